@@ -1,6 +1,6 @@
 /**
- * The heads of the nodes' audit chains, as the cluster has witnessed them: a node whose trail was rewritten can not bring
- * its present and its anchored head together any more (S50). A part of the replicated state: one line per member.
+ * An anchor is the head of a member's audit hash chain, recorded in the replicated state. A rewritten audit log no longer matches its
+ * anchor (S50).
  */
 import type { Configuration } from "@ferrite/raft";
 import { uuidText } from "./batch.ts";
@@ -11,15 +11,15 @@ export interface Anchor {
   readonly head: string;
 }
 
-/** As written into a snapshot. */
+/** The snapshot form of an anchor. */
 export type AnchorRecord = readonly [nodeId: string, sequence: number, head: string];
 
-/** Characters of a head: it is a digest in hexadecimal digits or base64, with room for a longer one. */
+/** A head is a hexadecimal or base64 digest. The limit allows for a longer digest than today's. */
 export const ANCHOR_HEAD_LENGTH_MAX = 128;
 
 const HEAD: RegExp = /^[\x21-\x7e]+$/;
 
-/** @throws RangeError when the head is no byte string */
+/** @throws RangeError if the head is not a byte string */
 export function encodeAnchor(anchor: Anchor): Buffer {
   return encodeInternalWrite(InternalWrite.Anchor, [String(anchor.sequence), anchor.head]);
 }
@@ -33,8 +33,8 @@ export class Anchors {
   }
 
   /**
-   * Takes the anchor of the node from which the batch came: `words` is what encodeAnchor made. Returns the error, or null.
-   * A chain never goes back; who starts one anew goes on from the anchored sequence.
+   * Stores the anchor of the batch's origin node. `words` come from `encodeAnchor`. Returns an error reply, or null. The sequence never
+   * decreases, so a node that restarts its chain continues from the anchored sequence.
    */
   apply(originKey: string, words: readonly string[], configuration: Configuration): string | null {
     const nodeId = uuidText(originKey);
@@ -50,7 +50,7 @@ export class Anchors {
     return null;
   }
 
-  /** Forgets the nodes that are no members any more. */
+  /** Drops the anchors of nodes that are no longer members. */
   keepMembers(configuration: Configuration): void {
     const kept = members(configuration);
     for (const nodeId of this.#anchors.keys()) {
@@ -58,7 +58,6 @@ export class Anchors {
     }
   }
 
-  /** The node is a member no more. */
   forget(nodeId: string): void {
     this.#anchors.delete(nodeId);
   }

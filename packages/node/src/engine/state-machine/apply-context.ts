@@ -1,4 +1,4 @@
-/** What write commands get in apply: time and chance come with the entry, equal on every node. */
+/** The context of write commands in apply. Time and randomness come from the log entry, so they are equal on every node. */
 import type { KeyspaceApi } from "@ferrite/storage";
 import type { LookupCounters, WriteContext } from "../commands/command.ts";
 import type { Computations } from "../commands/computations.ts";
@@ -25,7 +25,7 @@ import type { SearchIndexes } from "../commands/search-indexes.ts";
 import type { UnnamedKeysView } from "../commands/views/unnamed-keys-view.ts";
 import type { SlotOwnership } from "../shards/shard-state.ts";
 
-/** Small and fast, and the same everywhere: mulberry32, seeded per batch by the leader. */
+/** The mulberry32 generator. The leader chooses the seed for each batch. */
 class EntryRandom {
   #state = 0;
 
@@ -59,14 +59,14 @@ export class ApplyContext implements WriteContext {
   line: WaitingLine | undefined = undefined;
   unnamedKeys: UnnamedKeysView | undefined = undefined;
   userId = 0;
-  /** In which the record runs. */
+  /** The database in which the current record runs. */
   database = 0;
-  /** Where its command begins. */
+  /** The offset of the command, after the record's marks. */
   commandStart = 0;
   redisVersion: number = REDIS_7_0;
   lacksMemory = false;
   readonly audience: Audience = new Audience(this.argv);
-  /** Who waits for the command, on the node that has him. */
+  /** The client that waits for the reply. Undefined on all nodes but the client's own. */
   client: WriteClient | undefined = undefined;
 
   constructor(
@@ -97,7 +97,7 @@ export class ApplyContext implements WriteContext {
     return this.#members.level >= BUDGET_LEVEL ? this.#budget : undefined;
   }
 
-  /** Takes what the node that made the record says before the command. Returns where that begins. */
+  /** Reads the marks that the origin node put before the command (command-record.ts). Returns the offset of the command. */
   takeMarks(buffer: Buffer, start: number, end: number): number {
     if (!this.#hasMarks && hasNoMarks(buffer, start)) return (this.commandStart = start);
     this.#hasMarks = !hasNoMarks(buffer, start);

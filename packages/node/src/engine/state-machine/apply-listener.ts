@@ -1,4 +1,4 @@
-/** How this node takes part in apply: it knows who waits for which batch. */
+/** Connects apply to the local node, which knows the clients that wait for each batch. */
 import type { UsersChange } from "@ferrite/acl";
 import type { Index, NodeId } from "@ferrite/raft";
 import type { BatchReader } from "./batch.ts";
@@ -7,21 +7,21 @@ import type { WaitingListener } from "./waiting-listener.ts";
 import type { WriteClient } from "./write-client.ts";
 
 export interface ApplyListener {
-  /** A batch of commands comes up. The clients that wait for it, in order, when it is this node's and runs now. */
+  /** Called before a batch of commands. Returns its clients in record order if the batch is this node's and will run, else null. */
   batch(reader: BatchReader, verdict: SessionVerdict): readonly WriteClient[] | null;
-  /** A command threw: a defect of ours. It changed the same on every node and its client gets an error. */
+  /** A command threw because of a bug. Its effect is the same on every node, and its client gets an error. */
   commandThrew(name: string, error: unknown): void;
-  /** So many keys whose time was up have gone with an entry. */
+  /** Reports how many expired keys an entry has removed. */
   expired(count: number): void;
-  /** Keys begin to be removed, for this reason; null: it is over. */
+  /** Called with the cause before the keys of an expiry or eviction entry are removed, and with null afterwards. */
   removing?(cause: "expire-cycle" | "eviction-cycle" | null): void;
   evicted?(count: number): void;
-  /** The users have changed, just now: nothing behind it has run. */
+  /** Called right after the users change, before any later record runs. */
   usersChanged(change: UsersChange, index: Index): void;
-  /** A comparison of states begins here, or `origin` says what its state was (cluster/replica/checks/state-checks.ts). */
+  /** A state comparison starts at `index`, or `origin` reports its result (cluster/replica/checks/state-checks.ts). */
   stateWrite?(words: readonly string[], origin: NodeId, index: Index): void;
-  /** Who of this node waits for keys. */
+  /** Handles this node's blocked clients. */
   readonly waiting?: WaitingListener;
-  /** The members, their change, their configuration or the feature level have changed. */
+  /** The members, a pending membership change, the Raft configuration or the feature level have changed. */
   membersChanged(index: Index): void;
 }

@@ -1,8 +1,8 @@
-/** How long apply may go on at a time. */
+/** Limits how long apply runs without yielding to the event loop. */
 export interface ApplyPace {
-  /** Asked after each command of an entry that has more of them, and between very many clients that one has woken. True: the rest of them waits. */
+  /** Checked between the commands of an entry, and while many unblocked clients are served. True postpones the rest. */
   isOver(): boolean;
 }
 
-/** So many clients are served however long it takes: no read comes between them and the record that has woken them. */
+/** This many unblocked clients are served without yielding, so no read runs between them and the record that unblocked them. */
 export const SERVED_AT_ONCE_MIN = 128;

@@ -1,6 +1,6 @@
 /**
- * Who listens to what a script publishes, as the node of its client knew it when the script went on its way: the record says it
- * (command-record.ts), so that all nodes answer the same.
+ * The subscriber counts for channels that a script publishes to, as the client's node saw them when it proposed the script. They are part
+ * of the record (command-record.ts), so PUBLISH returns the same count on all nodes.
  */
 import type { Publication } from "../commands/views/pubsub-view.ts";
 import type { AudienceView } from "../commands/views/scripts-view.ts";
@@ -13,12 +13,12 @@ export class Audience implements AudienceView {
   #start = 0;
   #end = 0;
 
-  /** `argv`: will have the arguments of the command. */
+  /** `argv` is filled with the command's arguments later. */
   constructor(argv: Argv) {
     this.#argv = argv;
   }
 
-  /** Takes what stands at `start`, if anything does. Returns where the command begins. */
+  /** Reads the audience mark at `start`, if there is one. Returns the offset of the command. */
   take(buffer: Buffer, start: number, end: number): number {
     const behind = audienceEnd(buffer, start, end);
     this.#buffer = buffer;

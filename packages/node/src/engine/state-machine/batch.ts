@@ -9,11 +9,11 @@
  *                                           56  f64  revision of the users
  *   64  records, each: u32 length, u32 user (0: the default user), bytes
  *
- * A record of kind "commands" is one command in RESP, from `*` to the last CRLF, or an internal write, which begins with a
- * zero byte (internal-writes.ts); of kind "expiry" it is a key that the leader saw expire, of "eviction" one that has to make room; "user expiry" has none; of kind
- * "raise" (the cluster's feature level) and "leader" it is an internal write that only a leader makes. The
- * revision is the one of the users under which the origin has checked every record. All numbers are little-endian. The
- * bytes go unchanged to the leader, the log, the followers and apply.
+ * A record of kind "commands" is one command in RESP, from `*` to the last CRLF, or an internal write, which begins with a zero byte
+ * (internal-writes.ts). A record of kind "expiry" or "eviction" is a key that the leader has chosen for removal. A "user expiry" batch has
+ * no records. The kinds "raise" (of the feature level) and "leader" hold internal writes that only a leader makes. The revision is the ACL
+ * revision under which the origin checked every record. All numbers are little-endian. The bytes pass unchanged to the leader, the log, the
+ * followers and apply.
  *
  * In a batch of commands, the leader stamps its memory ceiling into bytes 2 and 3, in units of 16 MiB; 0 means none. Versions without
  * budgets write 0 there and ignore the value.
@@ -26,7 +26,7 @@ export const RECORD_HEADER_BYTES = 8;
 const FORMAT = 2;
 const CEILING_UNIT_BYTES = 16 * 1024 * 1024;
 
-/** The "user" of what a node writes on its own account. No user ever has this id. */
+/** The user ID of records that a node writes on its own behalf. No real user has it. */
 export const NODE_ACTOR_ID = 0xffffffff;
 
 export const BatchKind = {
@@ -39,17 +39,17 @@ export const BatchKind = {
 } as const;
 export type BatchKind = (typeof BatchKind)[keyof typeof BatchKind];
 
-/** Who made a batch, and where it stands in that node's stream. */
+/** The node that made a batch, and the batch's position in that node's session. */
 export interface BatchOrigin {
   /** UUID as 16 bytes. */
   readonly nodeBytes: Buffer;
   readonly incarnation: number;
   readonly sequence: number;
-  /** Of the users, when the batch was begun. */
+  /** The ACL revision when the batch was started. */
   readonly aclRevision: number;
 }
 
-/** Of an entry that a leader makes by itself: it belongs to no stream. */
+/** The origin of entries that the leader makes itself, which belong to no session. */
 export const NO_ORIGIN: BatchOrigin = {
   nodeBytes: Buffer.alloc(16),
   incarnation: 0,
@@ -57,7 +57,7 @@ export const NO_ORIGIN: BatchOrigin = {
   aclRevision: 0,
 };
 
-/** 16 bytes of a UUID in its text form. */
+/** Converts a UUID from its text form to 16 bytes. */
 export function uuidBytes(uuid: string): Buffer {
   const bytes = Buffer.from(uuid.replaceAll("-", ""), "hex");
   if (bytes.length !== 16) throw new RangeError(`not a UUID: ${uuid}`);
@@ -135,7 +135,7 @@ export class BatchBuilder {
     return null;
   }
 
-  /** The batch as bytes of its own; the builder begins anew. `database`: of the keys that a leader names for removal. */
+  /** Returns the finished batch and resets the builder. `database` holds the keys of an expiry or eviction batch. */
   seal(origin: BatchOrigin, database = 0): Buffer {
     const batch = this.#takeBytes();
     batch.fill(0, 0, BATCH_HEADER_BYTES);
@@ -177,7 +177,7 @@ export class BatchBuilder {
 }
 
 const BUILDER_START_BYTES = 64 * 1024;
-/** A builder that grew beyond this has done so for one large command: its buffer becomes the batch. */
+/** A buffer above this size was grown for one large command. It becomes the batch and is not reused. */
 const BUILDER_KEEP_BYTES = 4 * 1024 * 1024;
 
 /** Up to this length, a copy in words is cheaper than a call into Node.js. */
@@ -187,7 +187,7 @@ function viewOf(bytes: Uint8Array): DataView {
   return new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
 }
 
-/** `copy` where there is one: a plain Uint8Array has only `set`, which needs a view. */
+/** Prefers `Buffer.copy`, because `Uint8Array.set` needs a temporary view. */
 function copyRange(
   source: Uint8Array,
   start: number,
@@ -199,7 +199,7 @@ function copyRange(
   else target.set(source.subarray(start, end), at);
 }
 
-/** Gives the batch its place in another incarnation's stream. Only for a batch nobody has seen yet. */
+/** Moves the batch to another session incarnation. Allowed only for a batch that has never been sent. */
 export function renumber(
   batch: Buffer,
   origin: Pick<BatchOrigin, "incarnation" | "sequence">,
@@ -208,7 +208,7 @@ export function renumber(
   batch.writeDoubleLE(origin.sequence, 32);
 }
 
-/** The leader fixes time and randomness. Only for bytes that are not in a log yet. */
+/** Sets the leader's time and random seed. Allowed only before the batch is appended to a log. */
 export function stamp(
   batch: Buffer,
   fixed: { readonly timeMs: number; readonly seed: number },
@@ -217,7 +217,7 @@ export function stamp(
   batch.writeUInt32LE(fixed.seed >>> 0, 48);
 }
 
-/** Of a batch of commands; see `BudgetParts.ceilingBytes`. */
+/** Affects only batches of commands. See `BudgetParts.ceilingBytes`. */
 export function stampMemoryCeiling(batch: Buffer, bytes: number): void {
   if (batch[1] !== BatchKind.Commands) return;
   const units = Math.max(Math.floor(bytes / CEILING_UNIT_BYTES), 1);
@@ -235,9 +235,9 @@ export function withFirstRecords(batch: Uint8Array, count: number): Buffer {
 export class BatchReader {
   buffer: Buffer = EMPTY;
   kind: BatchKind = BatchKind.Commands;
-  /** Of keys that are to be removed. */
+  /** The database of the keys in an expiry or eviction batch. */
   database = 0;
-  /** A batch of removals has none of its own; the clients that it unblocks are served without one. */
+  /** Expiry and eviction batches carry no ceiling, so the clients that they unblock are served without one. */
   memoryCeilingBytes: number = Infinity;
   count = 0;
   originKey = "";
@@ -249,12 +249,11 @@ export class BatchReader {
   /** Range of the current record, after `next()`. */
   recordStart = 0;
   recordEnd = 0;
-  /** Who asked for the current record. */
   recordUserId = 0;
   #at = 0;
   #left = 0;
 
-  /** False when these are not the bytes of a batch. */
+  /** Returns false if `data` is not a batch. */
   open(data: Uint8Array): boolean {
     const buffer = asBuffer(data);
     if (buffer.length < BATCH_HEADER_BYTES || buffer[0] !== FORMAT) return false;
@@ -279,7 +278,7 @@ export class BatchReader {
     return true;
   }
 
-  /** Goes on from where `other` stands; only the records are read. */
+  /** Continues from the position of `other`. The header fields are not copied. */
   follow(other: BatchReader): void {
     this.buffer = other.buffer;
     this.recordStart = other.recordStart;
@@ -311,8 +310,8 @@ function uint32At(bytes: Uint8Array, at: number): number {
 }
 
 /**
- * Whether bytes from another node are a whole batch of commands: every length inside, nothing left over. A leader checks it
- * before it appends, because what is in the log is applied by all.
+ * Whether bytes from another node are a well-formed batch of commands, with all lengths in bounds and no trailing bytes. The leader checks
+ * this before it appends, because every node must apply whatever is in the log.
  */
 export function isWholeBatch(data: Uint8Array): boolean {
   const reader = new BatchReader();

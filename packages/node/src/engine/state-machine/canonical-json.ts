@@ -1,6 +1,6 @@
 /**
- * JSON in which equal values have equal texts: the fields of an object are in the order of their names. Two nodes may have made the
- * same object in different ways, one by applying the log, the other by reading a snapshot.
+ * JSON with object fields sorted by name, so that equal values give equal text. The insertion order may differ between a node that applied
+ * the log and one that restored a snapshot.
  */
 export function canonicalJson(value: unknown): string {
   return JSON.stringify(value, (_name, part: unknown) => {

@@ -1,22 +1,21 @@
 /**
- * When keys were changed last, for WATCH: whether one has changed since some moment is judged where EXEC is applied, by every node
- * with the same outcome.
+ * Records when keys last changed, so that every node reaches the same WATCH verdict when it applies EXEC.
  *
- * Changes are counted, and a moment is their count then. Each change leaves it in two of 65,536 places, which follow from the hash of
- * the key. A key has changed since only when both of its places say so. So no change is ever missed; and one key is taken for
- * another, which costs a transaction that has to be tried again, once in a million changes that come between.
+ * A counter of key changes serves as logical time. Each change writes the counter to two of 65,536 cells, chosen by the key's hash as in a
+ * Bloom filter. A key counts as changed only if both of its cells are newer. No change is ever missed. A false positive, which makes the
+ * client retry its transaction, occurs about once per million intervening changes.
  */
 import { keyHash } from "./key-hash.ts";
 
-/** Of each of the two halves. */
+/** The number of cells in each half of the table. */
 const PLACES = 32_768;
 const PLACE_BITS = 15;
-/** Changes that lie further back are not told apart in snapshots, and so nowhere. */
+/** Snapshots store ages as u32. Live nodes apply the same limit, so that they agree with restored ones. */
 const AGE_MAX = 0xffffffff;
 const RECORD_BYTES = 6;
 const NOTHING = new Float64Array(0);
 
-/** In a snapshot: for each place that was ever used its number (u16) and how many changes ago that was (u32). */
+/** The snapshot form. For each used cell, `ages` holds its number (u16) and its age in changes (u32). */
 export interface ChangeStampsRecord {
   readonly count: number;
   readonly ages: Uint8Array;
@@ -27,12 +26,12 @@ export class ChangeStamps {
   /** Null until something changes. */
   #stamps: Float64Array | null = null;
 
-  /** How many changes there were: this moment. */
+  /** The number of changes so far, which is the current logical time. */
   get count(): number {
     return this.#count;
   }
 
-  /** The key `buffer[start, end)` of a database has changed. */
+  /** Records a change of the key `buffer[start, end)`. */
   note(buffer: Uint8Array, start: number, end: number, database = 0): void {
     const stamps = (this.#stamps ??= new Float64Array(2 * PLACES));
     const hash = keyHash(buffer, start, end, database);
@@ -46,7 +45,7 @@ export class ChangeStamps {
     this.#count = Math.max(this.#count, count);
   }
 
-  /** Any key may have changed. */
+  /** Marks every key as changed. */
   noteAll(): void {
     const stamps = (this.#stamps ??= new Float64Array(2 * PLACES));
     stamps.fill(++this.#count);
@@ -67,7 +66,7 @@ export class ChangeStamps {
     return stamps[firstPlace(hash)] > count && stamps[secondPlace(hash)] > count;
   }
 
-  /** With every snapshot: one plain loop, as code that runs so seldom is never compiled for long. */
+  /** Runs once per snapshot, too rarely for V8 to keep it optimized, so it is one plain loop. */
   record(): ChangeStampsRecord {
     const stamps = this.#stamps ?? NOTHING;
     const count = this.#count;
@@ -86,7 +85,7 @@ export class ChangeStamps {
     return { count, ages: ages.subarray(0, used) };
   }
 
-  /** @throws RangeError when the record is none */
+  /** @throws RangeError if the record is malformed */
   restore(record: ChangeStampsRecord | null): void {
     this.#count = 0;
     this.#stamps = null;
@@ -105,7 +104,7 @@ export class ChangeStamps {
     this.#stamps = stamps;
   }
 
-  /** Equal on nodes that judge alike. */
+  /** Equal on nodes that reach the same WATCH verdicts. */
   digest(): string {
     const stamps = this.#stamps ?? NOTHING;
     let one = 0;

@@ -1,6 +1,6 @@
 /**
- * What the cluster has agreed on of its settings (engine/commands/agreed-settings.ts). Changed in apply alone, where the keyspace gets
- * what it has to know of them.
+ * The cluster-wide settings (engine/commands/agreed-settings.ts). They change only in apply, which also passes the relevant ones to the
+ * keyspace.
  */
 import type { KeyspaceApi } from "@ferrite/storage";
 import {
@@ -33,7 +33,7 @@ const CHOICES: Partial<Record<keyof AgreedSettings, readonly string[]>> = {
   isolatedShards: [...ISOLATION_RULES, "unset"],
 };
 
-/** In a snapshot, and in the hash of the state: values by the names of the settings. */
+/** The form for snapshots and the state hash. `values` is keyed by setting name. */
 export interface ClusterSettingsRecord {
   readonly revision: number;
   readonly values: Readonly<Record<string, string>>;
@@ -50,7 +50,7 @@ export class ClusterSettings {
     this.#keyspace = keyspace;
   }
 
-  /** Another object after each change. */
+  /** Each change replaces this object. */
   get current(): AgreedSettings {
     return this.#current;
   }
@@ -60,7 +60,7 @@ export class ClusterSettings {
     return this.#revision;
   }
 
-  /** Names and values in turn: all are taken, or none and an error is returned. */
+  /** `words` alternates names and values. Applies all of them, or none and returns an error. */
   change(words: readonly string[]): string | null {
     const changes = readChanges(words);
     if (typeof changes === "string") return changes;
@@ -100,15 +100,15 @@ export class ClusterSettings {
   }
 
   /**
-   * What the configuration of a node says, which a new cluster begins with: one that has agreed on nothing and has no keys.
-   * One that has keys has lived with the defaults, and stays with them.
+   * Takes the initial settings from a node's configuration, if no settings were committed yet. A cluster that already has keys has run with
+   * the defaults, and keeps them.
    */
   begin(words: readonly string[], hasKeys: boolean): string | null {
     if (this.#revision > 0) return null;
     return this.change(hasKeys ? [] : words);
   }
 
-  /** Null before anything was agreed: versions that know nothing of it then have the same state. */
+  /** Null until settings are committed, so that the state equals that of versions without cluster-wide settings. */
   record(): ClusterSettingsRecord | null {
     const isUntouched = SHARED_FIELDS.every((field) => this.#current[field] === DEFAULTS[field]);
     if (this.#revision === 0 && isUntouched) return null;
@@ -122,12 +122,12 @@ export class ClusterSettings {
     };
   }
 
-  /** Versions that do not know a setting have the same state as long as it is at its default. */
+  /** Newer settings are omitted while they have their default, so that the state equals that of versions without them. */
   #isTold(field: AgreedField): boolean {
     return levelOfField(field) === COLLECTIONS_LEVEL || this.#current[field] !== DEFAULTS[field];
   }
 
-  /** @throws RangeError when it is none that this version can read */
+  /** @throws RangeError if this version cannot read the record */
   restore(record: ClusterSettingsRecord | null): void {
     const { revision, values } = record ?? { revision: 0, values: {} };
     if (!Number.isSafeInteger(revision) || typeof values !== "object") {
@@ -172,7 +172,7 @@ function readChanges(words: readonly string[]): readonly Change[] | string {
   return changes;
 }
 
-/** The edge knows which values make sense; here it matters that all nodes read the same. */
+/** The client's node has validated the range. Apply only has to parse the value identically on all nodes. */
 function readValue(field: keyof AgreedSettings, text: string | undefined): number | string | null {
   const choices = CHOICES[field];
   if (choices !== undefined) return choices.find((choice) => choice === text) ?? null;

@@ -1,6 +1,6 @@
 /**
- * Reads one whole command out of a batch. The bytes were decoded once at the edge of some node, so every length is there; all
- * the same nothing outside the record is ever touched and anything else than a command is refused.
+ * Parses the command in a batch record. The client's node has already decoded these bytes, but the parser still never reads outside the
+ * record and rejects anything that is not a command.
  */
 import { DATABASES } from "@ferrite/storage";
 import type { Argv } from "../resp/argv.ts";
@@ -15,7 +15,7 @@ export function readCommandRecord(buffer: Buffer, start: number, end: number, ar
   return readCommand(buffer, start, end, argv) === end;
 }
 
-/** The same for a command with which the record only begins: where it ends, or -1. */
+/** Parses a command that may end before `end`. Returns the offset after it, or -1. */
 export function readCommand(buffer: Buffer, start: number, end: number, argv: Argv): number {
   argv.reset(buffer);
   if (end - start < 4 || buffer[start] !== STAR) return -1;
@@ -23,7 +23,7 @@ export function readCommand(buffer: Buffer, start: number, end: number, argv: Ar
   let count = 0;
   for (; at < end && buffer[at] !== CARRIAGE_RETURN; at++) count = count * 10 + (buffer[at] - 0x30);
   at += 2;
-  // The smallest argument is "$0\r\n\r\n": a count that can not fit is refused before the loop.
+  // The smallest argument is "$0\r\n\r\n", so a count that cannot fit is rejected before the loop.
   if (!(count > 0 && count <= (end - at) / 6)) return -1;
   for (let index = 0; index < count; index++) {
     if (at >= end || buffer[at] !== DOLLAR) return -1;
@@ -39,7 +39,7 @@ export function readCommand(buffer: Buffer, start: number, end: number, argv: Ar
   return at;
 }
 
-/** Before a command that is about another database than 0, and before its other marks. Behind it: which. No client can say that. */
+/** The first mark of a command that runs in a database other than 0. The next byte is the database. Clients cannot send marks. */
 const DATABASE_MARK = 4;
 const DATABASE_MARK_BYTES = 2;
 
@@ -47,7 +47,6 @@ export function inDatabase(database: number, record: Buffer): Buffer {
   return database === 0 ? record : Buffer.concat([Buffer.of(DATABASE_MARK, database), record]);
 }
 
-/** In which database the record runs. */
 export function databaseOfRecord(buffer: Uint8Array, start: number, end: number): number {
   const isMarked = buffer[start] === DATABASE_MARK && end - start > DATABASE_MARK_BYTES;
   return isMarked ? buffer[start + 1] % DATABASES : 0;
@@ -79,14 +78,14 @@ export function hasNoMarks(record: Buffer, start: number): boolean {
   return record[start] === STAR;
 }
 
-/** Where the command begins, behind all that a node has said of it. */
+/** The offset of the command, after all marks. */
 export function commandStart(record: Buffer, start: number, end: number): number {
   if (hasNoMarks(record, start)) return start;
   const at = versionMarkEnd(record, databaseMarkEnd(record, start));
   return audienceEnd(record, isWithoutMemory(record, at) ? at + 1 : at, end);
 }
 
-/** Before a command that came when the node that took it had no memory left (see WriteContext). No client can say that. */
+/** Marks a command that arrived while the client's node was out of memory (see WriteContext). Clients cannot send marks. */
 const NO_MEMORY_MARK = 2;
 
 export function withoutMemory(command: Buffer): Buffer {
@@ -98,13 +97,14 @@ export function isWithoutMemory(buffer: Uint8Array, start: number): boolean {
 }
 
 /**
- * Before a command that may publish: who listens, at the node that took it, to channels that are arguments of it. No client can say that.
+ * Marks a command that may publish. It gives the subscriber counts on the client's node for arguments that name a channel. Clients cannot
+ * send marks.
  *
- *    0  u8   3           4  of each channel: u32 which argument, u32 receivers of PUBLISH, u32 those of SPUBLISH
+ *    0  u8   3           4  per channel: u32 argument index, u32 PUBLISH receivers, u32 SPUBLISH receivers
  *    1  u8   zero
- *    2  u16  channels       behind the last: the command
+ *    2  u16  channels       the command follows the last channel
  *
- * It stands behind the mark for lack of memory, if there is one. Numbers are little-endian.
+ * It follows the out-of-memory mark, if there is one. Numbers are little-endian.
  */
 const AUDIENCE_MARK = 3;
 export const AUDIENCE_HEADER_BYTES = 4;
@@ -128,7 +128,7 @@ export function withAudience(channels: readonly HeardChannel[], command: Buffer)
   return Buffer.concat([header, command]);
 }
 
-/** Where the command begins behind its audience; `start` when there is none that is whole. */
+/** The offset after the audience mark, or `start` if there is no complete mark. */
 export function audienceEnd(buffer: Buffer, start: number, end: number): number {
   if (end - start < AUDIENCE_HEADER_BYTES || buffer[start] !== AUDIENCE_MARK) return start;
   const channels = buffer.readUInt16LE(start + 2);

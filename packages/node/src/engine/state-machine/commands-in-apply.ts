@@ -1,6 +1,6 @@
 /**
- * Runs commands in apply: whether one may run at this place in the log, and that nothing it does stops the others. Whatever brings a
- * command here (a record, a transaction, a script) puts its arguments and where it answers into the context.
+ * Runs a command in apply. It checks that the command may run at this log position, and contains its exceptions so that later commands
+ * still run. The caller puts the arguments and the reply into the context.
  */
 import type { Keyspace } from "@ferrite/storage";
 import type { WriteCommand } from "../commands/command.ts";
@@ -23,9 +23,9 @@ export interface CommandsInApplyParts {
   readonly commands: WriteLookup;
   readonly check: WriteCheck;
   readonly shards: ShardState;
-  /** At the record that is applied now: it says who asks. */
+  /** Positioned at the current record, which names the user. */
   readonly reader: BatchReader;
-  /** Whether commands that need room get none in a full keyspace. */
+  /** Whether `denyoom` commands are rejected when the keyspace is full. */
   refusesWhenFull(): boolean;
 }
 
@@ -36,17 +36,17 @@ export class CommandsInApply {
     this.#parts = parts;
   }
 
-  /** Runs the command of `context.argv`, which is the current record, and answers it in `context.reply`. */
+  /** Runs the current record's command from `context.argv` and replies to `context.reply`. */
   run(context: ApplyContext, listener: ApplyListener, client: WriteClient | undefined): void {
     const { commands, reader } = this.#parts;
     const command = commands.lookupWrite(context.argv);
     context.budget?.begin();
-    // Only a peer of another version, or one that lies, can bring this into the log.
+    // Only a peer of another version, or a faulty one, can put this into the log.
     if (command === null) context.reply.error("ERR unknown write command in the log");
     else this.runWrite(command, context, listener, client, reader);
   }
 
-  /** The same for one that was found already. `asker` says whose rights count. */
+  /** Runs a command that has been looked up already, with the permissions of `asker`. */
   runWrite(
     command: WriteCommand,
     context: ApplyContext,
@@ -71,7 +71,7 @@ export class CommandsInApply {
       : null;
     if (misplaced !== null) return refuseSlot(misplaced, reply, client, this.#parts.reader);
     keyspace.makeRoom();
-    // The edge refuses these too; here it is exact, whatever was on its way.
+    // The client's node checks this too, but cannot account for writes in flight.
     if (isFull(keyspace) && command.flags.includes("denyoom") && this.#parts.refusesWhenFull()) {
       reply.error(KEYSPACE_FULL);
       return;
@@ -87,7 +87,10 @@ export class CommandsInApply {
     }
   }
 
-  /** What a node puts right by itself: nobody's rights count, and what it brings was there a moment ago. False if its slot has moved. */
+  /**
+   * Runs a node's own compensating write, which restores data that was just removed, without an ACL check. Returns false if the slot has
+   * moved.
+   */
   runForNode(command: WriteCommand, context: ApplyContext, listener: ApplyListener): boolean {
     const { keyspace, shards } = this.#parts;
     if (shards.isSharded && admitWrite(shards, command, context.argv, keyspace.database) !== null) {
@@ -102,7 +105,7 @@ export class CommandsInApply {
     return true;
   }
 
-  /** Serves somebody who has waited; his request is that of `context`. */
+  /** Serves a blocked client, whose request must be in `context.argv`. */
   serve(
     context: ApplyContext,
     { userId, aclRevision }: Waiter,
@@ -144,7 +147,7 @@ function unnamedKeysOf(
   };
 }
 
-/** @throws ReplicaError when it is the trouble of this node alone */
+/** @throws ReplicaError if the failure is local to this node */
 function threw(
   { name }: WriteCommand,
   error: unknown,
@@ -156,6 +159,6 @@ function threw(
   if (own !== null) throw own;
   listener.commandThrew(name, error);
   reply.error("ERR internal error while the command ran");
-  // A part of the answer may be out, and a part of the write done.
+  // Part of the reply may already be written, and part of the write applied.
   reply.breakOff?.();
 }

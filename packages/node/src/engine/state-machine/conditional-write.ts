@@ -1,7 +1,7 @@
 /**
- * A write of a client within the process that is done only if some keys are as they were: a transaction for which nobody has to say WATCH or
- * MULTI, or be allowed to. It comes to the log as one record and is judged there (engine/state-machine/DESIGN.md, "Transactions"). When it is not done
- * the answer is that of EXEC.
+ * A write by an in-process client that runs only if certain keys are unchanged. It is logged as one transaction record, but needs neither
+ * WATCH and MULTI nor the permission to use them (engine/state-machine/DESIGN.md, "Transactions"). If the condition fails, the reply is
+ * that of an aborted EXEC.
  */
 import {
   TRANSACTION_HEADER_BYTES,
@@ -12,20 +12,20 @@ import {
 
 export interface WriteCondition {
   readonly keys: readonly Buffer[];
-  /** Whether they were there, and have to be. */
+  /** Whether the keys existed. The same must hold when the write is applied. */
   readonly wasThere: boolean;
-  /** How many changes of keys this node had applied when it was so: these may not have changed since. */
+  /** This node's count of key changes when it read the keys. They must not have changed since. */
   readonly changes: number;
   /** Requests, in RESP, that run before the write. */
   readonly before: readonly Buffer[];
 }
 
-/** Of the writes of one client, by their keys. */
+/** The conditions of one client's writes, by key. */
 export interface WriteConditions {
   get(key: string): WriteCondition | undefined;
 }
 
-/** `aclRevision`: of the users under which the write is allowed. */
+/** `aclRevision` is the ACL revision under which the write was authorized. */
 export function conditionalWrite(
   request: Buffer,
   { keys, wasThere, changes, before }: WriteCondition,

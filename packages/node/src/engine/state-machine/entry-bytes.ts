@@ -1,7 +1,8 @@
 /**
- * Memory for the data of entries. Small ones are cut from a block, since memory of its own costs a batch more than its copy does.
+ * Allocates the data of log entries. Small entries share a block, because a separate allocation costs more than copying the batch.
  *
- * Not from Buffer's pool: whatever is cut from that and lives long would hold a whole block of entries. These go in the order in which they came.
+ * Node's Buffer pool is not used, because any long-lived buffer from it would pin a whole block of entries. Entries themselves are freed in
+ * allocation order.
  */
 export const BLOCK_BYTES: number = 32 * 1024;
 /** Longer data gets memory of its own. */
@@ -10,7 +11,7 @@ export const CUT_BYTES_MAX = 4096;
 let block: ArrayBuffer = new ArrayBuffer(BLOCK_BYTES);
 let usedBytes = 0;
 
-/** To be filled by the caller. */
+/** The caller must fill the returned buffer. */
 export function entryBytes(length: number): Buffer {
   if (length > CUT_BYTES_MAX) return Buffer.allocUnsafeSlow(length);
   if (usedBytes + length > BLOCK_BYTES) {

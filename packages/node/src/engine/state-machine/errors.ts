@@ -1,18 +1,18 @@
 import { KeyspaceError } from "@ferrite/storage";
 
-/** Why a replica stops. Each code has one sentence; the message adds the facts. */
+/** The reasons for which a replica stops. The error message adds the details. */
 export type ReplicaErrorCode =
-  /** Entries were handed to apply out of order: a defect. */
+  /** Entries reached apply out of order, which is a bug. */
   | "APPLY_ORDER"
-  /** An entry can not be read: it was written by a newer version. */
+  /** An entry cannot be read, because a newer version wrote it. */
   | "UNKNOWN_ENTRY"
-  /** A snapshot's contents can not be read. */
+  /** A snapshot's contents cannot be read. */
   | "BAD_SNAPSHOT"
-  /** The state of this node is not that of the majority: it was changed in memory or on the disk, or by a defect. */
+  /** This node's state differs from the majority's, because of memory or disk corruption or a bug. */
   | "STATE_DIVERGED"
-  /** A command that the others can run can not run here: memory is short, or damaged. */
+  /** A command that other nodes can run fails here, because memory is exhausted or corrupt. */
   | "OWN_MEMORY"
-  /** Something happened that never may: the message is the broken invariant's. */
+  /** An invariant was violated. The message names it. */
   | "DEFECT";
 
 export class ReplicaError extends Error {
@@ -25,7 +25,7 @@ export class ReplicaError extends Error {
   }
 }
 
-/** A place or a size that can not be, as Node.js and V8 say it. With the same type they say that memory or the stack has run out. */
+/** Node.js and V8 throw RangeError both for an invalid offset or size, matched here, and when memory or the stack runs out. */
 const WRONG_NUMBER_CODES: ReadonlySet<unknown> = new Set([
   "ERR_OUT_OF_RANGE",
   "ERR_BUFFER_OUT_OF_BOUNDS",
@@ -33,7 +33,7 @@ const WRONG_NUMBER_CODES: ReadonlySet<unknown> = new Set([
 const WRONG_NUMBER_TEXT =
   /^Invalid .{0,20}(?:length|count value)|out(?:side the| of) bounds|converted to a BigInt|^Division by zero/;
 
-/** Words that are not known count as such: a node that stops does no harm to data. */
+/** An unrecognized RangeError counts as a memory shortage, because stopping the node cannot harm the data. */
 function isShortage(error: unknown): boolean {
   if (!(error instanceof Error)) return false;
   const { code } = error as NodeJS.ErrnoException;
@@ -42,8 +42,8 @@ function isShortage(error: unknown): boolean {
 }
 
 /**
- * What a command threw, when it comes from this node's memory and not from the entry: going on would make the node differ from the
- * others. Null when it is the same everywhere.
+ * Returns a fatal error if a command failed because of this node's memory, since continuing would make the replicas diverge. Returns null
+ * if the entry causes the same failure on every node.
  */
 export function ownMemoryError(command: string, error: unknown): ReplicaError | null {
   const isOwn = error instanceof KeyspaceError ? error.isOfThisNode : isShortage(error);
@@ -58,7 +58,7 @@ export function ownMemoryError(command: string, error: unknown): ReplicaError | 
   );
 }
 
-/** An entry of a newer version, or damage that no checksum saw. */
+/** The entry comes from a newer version, or has corruption that no checksum detected. */
 export function unreadableEntry(index: number, what: string): ReplicaError {
   return new ReplicaError("UNKNOWN_ENTRY", `entry ${index} contains ${what} that cannot be read`);
 }

@@ -1,7 +1,4 @@
-/**
- * Writes that nodes make and no client can (internal-writes.ts), when their turn has come: who may write what, and to which
- * part of the state it goes.
- */
+/** Applies internal writes (internal-writes.ts): authorizes each one and dispatches it to its part of the state. */
 import type { UserTable } from "@ferrite/acl";
 import type { Configuration, Index } from "@ferrite/raft";
 import type { KeyspaceApi } from "@ferrite/storage";
@@ -34,7 +31,7 @@ export interface InternalWritesParts {
   readonly shardParts: ShardParts;
 }
 
-/** Where in the log a write has its turn, and what holds there. */
+/** The log position of a write, with the time and Raft configuration at that position. */
 export interface WritePlace {
   readonly index: Index;
   readonly timeMs: number;
@@ -43,7 +40,7 @@ export interface WritePlace {
 
 export class InternalWritesInApply {
   readonly #parts: InternalWritesParts;
-  /** The batch that is applied now. */
+  /** Positioned at the record being applied. */
   readonly #reader: BatchReader;
   readonly #argv: Argv;
 
@@ -53,7 +50,7 @@ export class InternalWritesInApply {
     this.#argv = argv;
   }
 
-  /** The current record of a batch of commands. */
+  /** Applies the current record of a batch of commands. */
   run(place: WritePlace, reply: Reply, listener: ApplyListener): void {
     const reader = this.#reader;
     const words = readInternalWrite(reader, this.#argv);
@@ -157,8 +154,8 @@ export class InternalWritesInApply {
   }
 
   /**
-   * What a leader appends by itself, and no node takes from another: the level is raised, a change of members goes on.
-   * Returns how many records there were.
+   * Applies a batch that only the leader itself may append: a feature level raise or a step of a membership change. Returns the number of
+   * records.
    */
   lead({ index, timeMs, configuration }: WritePlace, listener: ApplyListener): number {
     const { membership } = this.#parts;

@@ -1,13 +1,13 @@
 /**
- * Writes that nodes make and no client can: changes of the users and members, anchors of audit trails. They are records in batches of
- * commands, so that sessions, retries and order hold for them as for any write.
+ * Writes that only nodes can make, such as changes of users and members, and audit log anchors. They are records in batches of commands, so
+ * they get the same deduplication, retries and ordering as client writes.
  *
  *   0   *3\r\n $7\r\nacl.set\r\n $3\r\nbob\r\n $2\r\non\r\n
  *   ^   ^
  *   |   the words of the write, in the form of a command
- *   a byte with which no command begins: the door for clients (Replica.submit) refuses it
+ *   a byte that starts no command; Replica.submit rejects it from clients
  *
- * Words are byte strings, one character a byte (latin1).
+ * Words are byte strings, with one character per byte (latin1).
  */
 import type { Argv } from "../resp/argv.ts";
 import type { BatchReader } from "./batch.ts";
@@ -15,7 +15,7 @@ import { readCommandRecord } from "./command-record.ts";
 
 const INTERNAL_MARK = 0;
 
-/** First word of a write. Stored in logs: never give a name another meaning. */
+/** The first word of a write. These names are stored in logs, so their meaning must never change. */
 export const InternalWrite = {
   SetUser: "acl.set",
   DeleteUsers: "acl.delete",
@@ -23,33 +23,33 @@ export const InternalWrite = {
   SeedUsers: "acl.seed",
   SetPolicy: "acl.policy",
   Anchor: "audit.anchor",
-  /** A comparison of all members' states begins, and what one of them has (cluster/replica/checks/state-checks.ts). */
+  /** Start a comparison of the members' states, and report one member's result (cluster/replica/checks/state-checks.ts). */
   CheckState: "state.check",
   ReportState: "state.report",
-  /** Settings of the cluster: names and values in turn (cluster-settings.ts). */
+  /** Changes cluster-wide settings. The words alternate names and values (cluster-settings.ts). */
   ChangeSettings: "settings.change",
-  /** The same, by a node that starts: what a new cluster begins with. */
+  /** The initial settings of a new cluster, proposed by a starting node. */
   FirstSettings: "settings.first",
-  /** Of clients that wait for keys (waiting-writes.ts). */
+  /** Writes about blocked clients (waiting-writes.ts). */
   ClaimForWaiter: "waiting.claim",
   CancelWaiter: "waiting.cancel",
   DropWaiters: "waiting.drop",
   GiveBack: "waiting.return",
-  /** Of a sharded cluster (shards/shard-writes.ts). */
+  /** Writes of a sharded cluster (shards/shard-writes.ts). */
   Shard: "shard",
   CopyShared: "shard.copy",
   /** Replaces a command that was skipped in safe mode. It needs no feature level: earlier versions also only reply with an error. */
   Skipped: "skipped",
-  /** Of the membership, by any node (engine/membership/member-writes.ts). */
+  /** A membership write from any node (engine/membership/member-writes.ts). */
   Members: "members",
-  /** The same, by the leader: in entries of the kind "leader" only. */
+  /** A membership write from the leader, valid only in batches of kind "leader". */
   LeadMembers: "members.lead",
-  /** In entries of the kind "raise" only: the level, and the version that raises it. */
+  /** The new feature level and the version that raises it, valid only in batches of kind "raise". */
   RaiseLevel: "cluster.level",
 } as const;
 export type InternalWrite = (typeof InternalWrite)[keyof typeof InternalWrite];
 
-/** @throws RangeError for a word with a character that is no byte: it would be another word in the log. */
+/** @throws RangeError if a word has a character above 0xff, which latin1 encoding would alter */
 export function encodeInternalWrite(name: InternalWrite, words: readonly string[]): Buffer {
   const parts = [name, ...words].map((word) => {
     for (let at = 0; at < word.length; at++) {
@@ -60,12 +60,12 @@ export function encodeInternalWrite(name: InternalWrite, words: readonly string[
   return Buffer.from(`\0*${parts.length}\r\n${parts.join("")}`, "latin1");
 }
 
-/** Whether bytes claim to be an internal write. */
+/** Checks only the leading mark. */
 export function isInternalWrite(buffer: Uint8Array, start: number, end: number): boolean {
   return start < end && buffer[start] === INTERNAL_MARK;
 }
 
-/** The words of the current record, which is an internal write; null when it is not whole. */
+/** The words of the internal write in the current record, or null if it is malformed. */
 export function readInternalWrite(reader: BatchReader, argv: Argv): readonly string[] | null {
   const { buffer, recordStart, recordEnd } = reader;
   if (!readCommandRecord(buffer, recordStart + 1, recordEnd, argv)) return null;

@@ -1,17 +1,14 @@
-/**
- * Which keys change while an entry is applied, and what happens to them. Commands say it once, in the order in which it happens; who
- * has to know is told here.
- */
+/** Distributes key changes during apply. Commands report each change once, in order, and this module notifies all listeners. */
 import type { KeyObserver } from "@ferrite/storage";
 import { KeyEvent } from "../commands/key-event.ts";
 import type { ApplyPace } from "./apply-pace.ts";
 import { ChangeStamps } from "./change-stamps.ts";
 
-/** Somebody on this node who wants to know: clients that watch or cache keys, wait for them, or are told of events. */
+/** A local listener for key changes, such as WATCH, client-side caching or keyspace notifications. */
 export interface KeyHearer {
-  /** Whether there is anybody at all; asked before anything else is done. */
+  /** False lets the caller skip all notifications. */
   readonly listens: boolean;
-  /** The key `buffer[start, end)` has another value, or is gone. The bytes are valid during the call only. */
+  /** The key `buffer[start, end)` was modified or deleted. The bytes are valid only during the call. */
   keyChanged(
     buffer: Uint8Array,
     start: number,
@@ -27,7 +24,7 @@ export interface KeyHearer {
     event: string,
     database: number,
   ): void;
-  /** See KeyObserver: it is shown as changed before its removal is agreed. Left out by who goes by the removal. */
+  /** See KeyObserver: reads see the expiry before the removal is committed. Listeners that only need the removal omit this. */
   keyOverdue?(
     buffer: Uint8Array,
     start: number,
@@ -35,50 +32,48 @@ export interface KeyHearer {
     fields: number,
     database: number,
   ): void;
-  /** All keys of a database are gone, or others have taken their places; null: of all. */
+  /** A database was flushed or swapped. Null means all databases. */
   allChanged(database: number | null): void;
-  /** The keys are those of a received snapshot: what has changed on the way there was not told. */
+  /** A received snapshot has replaced the keyspace. The individual changes were not reported. */
   stateReplaced(): void;
 }
 
-/** Keys that clients wait for: they are served when the record that has changed them is over. */
+/** Tracks keys on which clients are blocked. The clients are served after the record that changed the key has finished. */
 export interface AwaitedKeys {
-  /** Whether anybody waits at all; asked before anything else is done. */
+  /** False if no client is blocked, which lets the caller skip all notifications. */
   readonly isAwaited: boolean;
   /** See KeyHearer. */
   keyChanged(buffer: Uint8Array, start: number, end: number, database: number, event: string): void;
   allChanged(): void;
 }
 
-/** Those who wait as the cluster has agreed. */
+/** Blocked writes, whose wait queues are replicated. */
 export interface AwaitedLines extends AwaitedKeys {
-  /** Other entries of a stream may be new to its groups. Nobody is served for that alone. */
+  /** A stream's or group's last ID was set, which may change the entries that are new to a group. This alone serves no client. */
   lastIdSet(buffer: Uint8Array, start: number, end: number, database: number): void;
 }
 
-/** Those who wait on this node only. */
+/** Blocked reads, which are local to this node. */
 export interface AwaitedReads extends AwaitedKeys {
-  /** A key that somebody waits for has changed, and not all of them were looked at since. */
+  /** An awaited key has changed, and some of its blocked readers have not been checked since. */
   readonly hasReady: boolean;
-  /** False: `pace` had no time for all. It is to be called again before anything else is applied. */
+  /** Returns false if `pace` interrupted it. It must then be called again before anything else is applied. */
   serve(pace: ApplyPace | null): boolean;
 }
 
-/** A group is no value of the key, which stays as it is, but consumers wait for it. */
+/** Destroying a consumer group does not count as a change of the key, but must wake the group's blocked consumers. */
 const GROUP_IS_GONE = "xgroup-destroy";
 
 export class KeyChanges implements KeyObserver {
-  /** Whose keys change: that which the command runs in. */
+  /** Supplies the database of the running command. */
   readonly #place: { readonly database: number };
   hearer: KeyHearer | null = null;
-  /** Those who wait for keys as the cluster has agreed. */
   waiting: AwaitedLines | null = null;
-  /** Those who wait to read. */
   reads: AwaitedReads | null = null;
-  /** When keys changed last. Part of the state, from the feature level on at which somebody needs it. */
+  /** Part of the replicated state from the feature level that introduces WATCH. */
   readonly stamps: ChangeStamps = new ChangeStamps();
   isCounting = false;
-  /** Is told when all keys of database 0 are gone. */
+  /** Called when all keys of database 0 are removed. */
   onFlush: (() => void) | null = null;
   #expiredCount = 0;
 
@@ -86,9 +81,9 @@ export class KeyChanges implements KeyObserver {
     this.#place = place;
   }
 
-  /** The key `buffer[start, end)` has changed, which Redis calls `event`. */
+  /** Reports a change of the key `buffer[start, end)`. `event` is the name of Redis's keyspace event. */
   changed(buffer: Uint8Array, start: number, end: number, kind: KeyEvent, event: string): void {
-    // A key whose time is up is gone from then on, whenever it is removed.
+    // An expired key is logically gone from its expiry time on, so its later removal is not stamped.
     const { database } = this.#place;
     if (this.isCounting && kind !== KeyEvent.Expired)
       this.stamps.note(buffer, start, end, database);
@@ -101,7 +96,7 @@ export class KeyChanges implements KeyObserver {
     hearer.keyEvent(buffer, start, end, kind, event, database);
   }
 
-  /** `event` has happened to a key that is as it was. */
+  /** Reports an event that does not count as a change of the key. */
   happened(buffer: Uint8Array, start: number, end: number, kind: KeyEvent, event: string): void {
     const { hearer, waiting } = this;
     const { database } = this.#place;
@@ -136,7 +131,7 @@ export class KeyChanges implements KeyObserver {
     this.hearer?.keyOverdue?.(buffer, start, end, fields, this.#place.database);
   }
 
-  /** How many keys whose time was up have gone since this was asked last: by the leader's word, or as a write took their place. */
+  /** The number of expired keys removed since the last call, either by an expiry entry or by a write that replaced them. */
   takeExpiredCount(): number {
     const count = this.#expiredCount;
     this.#expiredCount = 0;
@@ -151,14 +146,14 @@ export class KeyChanges implements KeyObserver {
     if (hearer !== null && hearer.listens) hearer.allChanged(database);
   }
 
-  /** Each of two databases has the keys of the other now. */
+  /** Two databases were swapped. */
   exchanged(first: number, second: number): void {
     if (this.isCounting) this.stamps.noteAll();
     this.allChanged(first);
     this.allChanged(second);
   }
 
-  /** This state takes the place of another one, and is heard by the same. */
+  /** Takes over the listeners of the state that this one replaces. */
   replace(other: KeyChanges): void {
     this.hearer = other.hearer;
     this.reads = other.reads;

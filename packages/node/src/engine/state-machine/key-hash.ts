@@ -1,6 +1,6 @@
 /**
- * A quick hash of a key of a database, 30 good bits in [0, 2^31). It is not keyed, so that clients can make keys that collide: only where that
- * does no harm.
+ * A fast hash of a key and its database, in [0, 2^31) with 30 good bits. It is unkeyed and clients can craft collisions, so use it only
+ * where they are harmless.
  */
 export function keyHash(buffer: Uint8Array, start: number, end: number, database = 0): number {
   let hash = (end - start) ^ (database << 24);

@@ -1,6 +1,6 @@
 /**
- * The membership's part of apply: what an entry says of members goes to the table, and whoever is removed by it loses its
- * session and its anchor on every node at the same log position. Deterministic, with the entry's time.
+ * Applies membership writes to the members table, using the entry's time. A removed member loses its session and its audit anchor at the
+ * same log position on every node.
  */
 import type { Configuration, NodeId } from "@ferrite/raft";
 import { MEMBER_WRITES_LEVEL } from "../feature-level.ts";
@@ -26,15 +26,14 @@ export interface MembersInApplyParts {
   readonly supportedLevel: number;
 }
 
-/** Where a write stands. */
 export interface MemberWritePlace {
-  /** The node from which it came. */
+  /** The node that proposed the write. */
   readonly origin: NodeId;
-  /** Written by the node itself, for nobody. */
+  /** True if the node wrote it on its own behalf rather than for a user. */
   readonly byNode: boolean;
   readonly configuration: Configuration;
   readonly timeMs: number;
-  /** Null when the user for whom it is may give this command, else the error. */
+  /** Returns null if the requesting user may run this command, else the error reply. */
   refusal(command: string): string | null;
 }
 
@@ -45,7 +44,7 @@ export class MembersInApply {
     this.#parts = parts;
   }
 
-  /** A write of any node. The answer to a change that is taken is its number. Returns whether anything has changed. */
+  /** Applies a write from any node, and replies with the ID of an accepted change. Returns whether the write was accepted. */
   write(words: readonly string[], place: MemberWritePlace, reply: Reply): boolean {
     const { members } = this.#parts;
     const write = readMemberWrite(words[1] ?? "");
@@ -66,7 +65,7 @@ export class MembersInApply {
     return typeof outcome !== "string";
   }
 
-  /** An error text, or the number of the change. */
+  /** Returns an error reply or the ID of the change. */
   #run(write: MemberWrite, place: MemberWritePlace): string | number {
     const { members } = this.#parts;
     const { origin, timeMs } = place;
@@ -86,20 +85,20 @@ export class MembersInApply {
     return outcome.ok ? outcome.changeId : outcome.errorText;
   }
 
-  /** A write of the leader. */
+  /** Applies a write that only the leader makes. */
   lead(words: readonly string[], configuration: Configuration, timeMs: number): void {
     const { members } = this.#parts;
     if (words[0] !== InternalWrite.LeadMembers) throw unknownWrite(words[0]);
     const write = readLeaderWrite(words[1] ?? "");
     if (write === null) throw unknownWrite(words[1]);
-    // Nothing else of this level can come before the entry that raises the cluster to it.
+    // Such a write cannot precede the entry that raises the cluster to this level.
     if (members.level < MEMBER_WRITES_LEVEL) return;
     this.#depart(members.lead(write, configuration, timeMs));
   }
 
   /**
-   * The cluster reaches another feature level (O13).
-   * @throws ReplicaError UNKNOWN_ENTRY when this version does not know it: what follows can mean anything
+   * Raises the cluster's feature level (O13).
+   * @throws ReplicaError UNKNOWN_ENTRY if this version does not support the level, as it could misinterpret later entries
    */
   raise(words: readonly string[]): void {
     const { members, supportedLevel } = this.#parts;
@@ -112,7 +111,7 @@ export class MembersInApply {
     members.raise(level, version);
   }
 
-  /** A configuration entry. */
+  /** Applies a Raft configuration entry. */
   configured(before: Configuration, now: Configuration): void {
     this.#depart(this.#parts.members.configured(before, now));
   }
@@ -130,7 +129,7 @@ export class MembersInApply {
   }
 }
 
-/** @throws ReplicaError with `code` when this version does not know the level, naming the one that does */
+/** @throws ReplicaError with `code` if this version does not support the level. The message names a version that does. */
 export function checkLevel(
   reached: { readonly level: number; readonly version: string; readonly supportedLevel: number },
   code: "UNKNOWN_ENTRY" | "BAD_SNAPSHOT",

@@ -1,20 +1,20 @@
 /**
- * A Map that lives long, for values that come and go thousands of times a second.
+ * A long-lived Map for values that are added and deleted thousands of times a second.
  *
- * V8 gives a Map a new table every few changes, in the generation of the last one. Old tables count as living until the whole heap is
- * collected, and with them every key and value that they had: each small collection then moves garbage, and full ones come more often.
- * So the entries move to a new Map now and then, whose tables die young.
+ * V8 reallocates a Map's table every few changes, in the same GC generation as the previous table. Discarded old-generation tables keep
+ * their keys and values alive until a full collection, so minor collections copy garbage and full ones become more frequent. This class
+ * therefore moves its entries to a new Map periodically, whose tables die young.
  */
 
-/** They move after so many have gone, and no fewer than there are. */
+/** The entries move after this many deletions, and only once the deletions are at least as many as the remaining entries. */
 export const DELETIONS_MIN = 64;
-/** More stay: to move them would be a pause of its own, and so many grow old anyway. */
+/** A larger map is not copied: the copy would be a pause itself, and so many entries reach the old generation anyway. */
 const MOVED_ENTRIES_MAX = 16_384;
 
 export class ReleasingMap<Key, Value> {
   #map: Map<Key, Value> = new Map();
   #deletions = 0;
-  /** Nothing moves during a walk, which would miss what changes from then on. */
+  /** Active iterations. The map is not replaced during one, because the iterator would miss later changes. */
   #walks = 0;
 
   get size(): number {

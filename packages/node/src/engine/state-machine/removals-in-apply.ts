@@ -1,6 +1,6 @@
 /**
- * Keys that the leader has named for removal: because their time was up, or because memory is short. What they are like at the
- * entry's place in the log decides, so that all nodes remove the same.
+ * Removes the keys that the leader has named for expiry or eviction. Each key is checked again at the entry's log position, so all nodes
+ * remove the same keys.
  */
 import type { Keyspace } from "@ferrite/storage";
 import type { EvictionPolicy } from "../commands/agreed-settings.ts";
@@ -12,8 +12,8 @@ import { SlotState, type ShardState } from "../shards/shard-state.ts";
 import { slotOf } from "../shards/slots.ts";
 
 /**
- * Removes keys, and fields of hashes, that have expired at the entry's time: what was written again meanwhile stays. Each entry also frees some of
- * what is left of large collections.
+ * Removes keys and hash fields that have expired at the entry's time, so a key that was rewritten meanwhile stays. Each entry also frees
+ * part of the memory of deleted large collections.
  */
 export function applyExpiry(
   keyspace: Keyspace,
@@ -31,14 +31,14 @@ export function applyExpiry(
       changes.happened(buffer, recordStart, recordEnd, KeyEvent.Generic, "del");
       continue;
     }
-    // It tells `changes` itself, as it does when a write takes the place of an expired key.
+    // The keyspace notifies `changes` itself, as it does when a write replaces an expired key.
     keyspace.remove(buffer, recordStart, recordEnd, timeMs);
   }
 }
 
 /**
- * Removes keys that `policy`, which the cluster has agreed on by now, lets go. Each of them also frees some of what is left of
- * large collections; an entry without keys does only that. Returns how many are gone.
+ * Removes the named keys if the current cluster-wide `policy` allows it, and returns their number. Each key also frees part of the memory
+ * of deleted large collections; an entry without keys does only that.
  */
 export function applyEviction(
   keyspace: Keyspace,
@@ -61,7 +61,7 @@ export function applyEviction(
     keyspace.makeRoom();
     const { buffer, recordStart, recordEnd } = reader;
     const ref = keyspace.find(buffer, recordStart, recordEnd, timeMs);
-    // Somebody may have made it a key that stays.
+    // A client may have removed the key's TTL since the leader chose it.
     const stays = ref !== 0 && isVolatileOnly(policy) && keyspace.expireAtMs(ref) === 0;
     if (policy === "noeviction" || stays) continue;
     const state = shards.isSharded ? shards.stateOf(slotOf(buffer, recordStart, recordEnd)) : null;

@@ -1,10 +1,9 @@
 /**
- * Replicated sessions: what makes a write that was proposed twice apply once (R12).
+ * Replicated sessions, which ensure that a write proposed twice is applied once (R12).
  *
- * Every node's writes are one stream, numbered from 1 within an incarnation of the node. Apply takes a batch only
- * when it is the next of its stream: a repeated one is a duplicate, one that overtook its predecessor leaves a gap
- * and is refused, so that a connection's pipeline can be neither doubled nor reordered. The first batch of a higher
- * incarnation ends the one before it: what a dead process left on its way can not come back.
+ * Each node numbers its batches from 1 within an incarnation. Apply accepts only the next batch in sequence. It rejects duplicates and
+ * batches that overtook a predecessor, so a connection's pipeline is neither repeated nor reordered. The first batch of a higher
+ * incarnation ends the previous session, which fences off batches that a dead process left in flight.
  */
 
 export type SessionVerdict = "next" | "duplicate" | "gap" | "ended";
@@ -14,13 +13,13 @@ interface Session {
   sequence: number;
 }
 
-/** As written into a snapshot. */
+/** The snapshot form of a session. */
 export type SessionRecord = readonly [originKey: string, incarnation: number, sequence: number];
 
 export class Sessions {
   readonly #sessions: Map<string, Session> = new Map();
 
-  /** Decides about a batch and, when it is the next one, moves the stream on. */
+  /** Classifies a batch, and advances the session if the batch is the next in sequence. */
   advance(originKey: string, incarnation: number, sequence: number): SessionVerdict {
     const session = this.#sessions.get(originKey);
     if (session === undefined || incarnation > session.incarnation) {
@@ -35,21 +34,21 @@ export class Sessions {
     return "next";
   }
 
-  /** How far a node's stream has come; 0 when nothing of this incarnation was applied. */
+  /** The last applied sequence number of this incarnation, or 0. */
   sequenceOf(originKey: string, incarnation: number): number {
     const session = this.#sessions.get(originKey);
     return session?.incarnation === incarnation ? session.sequence : 0;
   }
 
   /**
-   * The node is a member no more: what is still on its way from it is never applied. The mark stays until `forget`, or one
-   * of its first batches that was sent twice would begin a session anew.
+   * Ends the session of a removed member, so that its batches in flight are never applied. The tombstone stays until `forget`; without it,
+   * a resent first batch would start a new session.
    */
   end(originKey: string): void {
     this.#sessions.set(originKey, { incarnation: Number.MAX_SAFE_INTEGER, sequence: 0 });
   }
 
-  /** So long after its end that nothing of it can be on its way. */
+  /** Deletes the tombstone. Call it only when no batch of the node can still be in flight. */
   forget(originKey: string): void {
     this.#sessions.delete(originKey);
   }

@@ -1,4 +1,4 @@
-/** Whether this shard owns the keys of a write when its turn in the log has come. The receiving node's check may be outdated by then. */
+/** Checks in apply that this shard owns the keys of a write. The receiving node's check may be outdated by then. */
 import {
   CROSSSLOT,
   keyIndexes,

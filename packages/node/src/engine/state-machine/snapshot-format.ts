@@ -8,14 +8,13 @@ import { isAnchor, type AnchorRecord } from "./anchors.ts";
 import { ReplicaError } from "./errors.ts";
 import type { StateHeader } from "./state-header.ts";
 
-/** What the first versions wrote, and read still as long as the cluster is at feature level 0. */
+/** The format of the first versions, which is still written while the cluster is at feature level 0. */
 const FORMAT = 2;
-/** The same with members that those versions must not ignore. */
+/** The same layout. The number differs so that the first versions reject it instead of ignoring its members. */
 const FORMAT_WITH_MEMBERS = 3;
 /**
- * A header holds a few lines per node, the users (of which apply takes no more than 8 MiB, AclLimits.tableBytesMax, which are at most
- * twice as many bytes here), scripts and functions of 20 MiB (scripts/), and 8 MiB of index definitions (at most 16 MiB here).
- * More than this is not one of ours.
+ * A header holds a few records per node, up to 8 MiB of users (AclLimits.tableBytesMax, at most 16 MiB encoded), 20 MiB of scripts and
+ * functions (scripts/), and 8 MiB of index definitions (at most 16 MiB encoded). A larger header is invalid.
  */
 export const SNAPSHOT_HEADER_BYTES_MAX: number = 64 * 1024 * 1024;
 
@@ -28,7 +27,7 @@ export function encodeHeader(header: StateHeader): Buffer {
   return bytes;
 }
 
-/** Reads a snapshot's body in pieces cut anywhere: the header first, then the keyspace's records. */
+/** Parses a snapshot's body from arbitrarily split chunks: first the header, then the keyspace's records. */
 export class SnapshotReader {
   readonly #restore: { write(bytes: Uint8Array): void; end(): void };
   readonly #onHeader: (header: StateHeader) => void;
@@ -101,8 +100,7 @@ function checkHeader(value: unknown): StateHeader {
     throw new ReplicaError("BAD_SNAPSHOT", "the snapshot's header holds a seed that is none");
   }
   const parts = { sessions, timeMs, users, anchors: checkAnchors(anchors) };
-  // What is in these is checked where it is taken over (engine/membership/members-table.ts, cluster-settings.ts, waiting-clients.ts,
-  // scripts/scripts.ts, change-stamps.ts).
+  // Each optional part is validated by the module that restores it (see `restoreParts` in state-header.ts).
   return {
     ...parts,
     ...(members === undefined ? {} : { members }),

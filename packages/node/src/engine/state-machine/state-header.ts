@@ -1,4 +1,4 @@
-/** All of the state that is not in the keyspace's own records: as a snapshot has it, and as a hash. */
+/** The replicated state outside the keyspace's records, in its snapshot form and as a hash. */
 import type { UserTable, UserTableRecord } from "@ferrite/acl";
 import type { Keyspace } from "@ferrite/storage";
 import type { ComputationRecord, Computations } from "../commands/computations.ts";
@@ -24,19 +24,19 @@ export interface StateHeader {
   readonly timeMs: number;
   readonly users: UserTableRecord;
   readonly anchors: readonly AnchorRecord[];
-  /** Absent in what versions wrote that had none. */
+  /** Absent in snapshots of versions without a members table. */
   readonly members?: MembersSnapshot;
-  /** Absent as long as none was agreed on. */
+  /** Absent until settings are committed. */
   readonly settings?: ClusterSettingsRecord;
-  /** Clients that stand in line for keys. Absent as long as nobody has. */
+  /** Blocked clients. Absent until the first client has blocked. */
   readonly waiting?: WaitingClientsRecord;
-  /** Absent as long as there are none. */
+  /** Absent if there are no scripts or functions. */
   readonly scripts?: ScriptsRecord;
-  /** Of the keyspace, whose large collections lie in the order of its hash. Absent in what versions wrote that had none. */
+  /** The keyspace's hash seed, which determines the order of large collections. Absent in snapshots of earlier versions. */
   readonly hashSeed?: number;
-  /** Values that clients compute. Absent as long as there are none. */
+  /** Values that clients are computing. Absent if there are none. */
   readonly computations?: readonly ComputationRecord[];
-  /** Absent as long as there are none. */
+  /** Absent if there are no indexes. */
   readonly searchIndexes?: SearchIndexesRecord;
   /** Absent in an unsharded cluster. */
   readonly shard?: ShardRecord;
@@ -44,7 +44,6 @@ export interface StateHeader {
   readonly changes?: ChangeStampsRecord;
 }
 
-/** Of a state machine. */
 export interface StateParts {
   readonly keyspace: Keyspace;
   readonly sessions: Sessions;
@@ -86,8 +85,8 @@ export function headerOf(parts: StateParts): StateHeader {
 }
 
 /**
- * All but the time.
- * @throws ReplicaError BAD_SNAPSHOT when a part can not be read, or is of a later feature level
+ * Restores everything in the header except the time.
+ * @throws ReplicaError BAD_SNAPSHOT if a part is unreadable or needs a higher feature level
  */
 export function restoreParts(parts: StateParts, header: StateHeader): void {
   readable("users", () => parts.users.restore(header.users));
@@ -116,7 +115,7 @@ export function partsHash(parts: StateParts): string {
     parts.sessions.records(),
     parts.anchors.records(),
     parts.members.record(),
-    // Members of versions that know of none have the same hash before there are any.
+    // Empty parts are omitted, so that the hash matches that of versions without them.
     ...(settings === null ? [] : [settings]),
     ...(parts.members.level < APPLICATIONS_LEVEL ? [] : [parts.changes.stamps.digest()]),
     ...(waiting === null ? [] : [waiting]),
@@ -128,7 +127,7 @@ export function partsHash(parts: StateParts): string {
   return `${parts.timeMs}-${parts.users.stateHash()}-${small}`;
 }
 
-/** @throws ReplicaError BAD_SNAPSHOT with what `restore` throws */
+/** @throws ReplicaError BAD_SNAPSHOT, wrapping any error from `restore` */
 function readable(what: string, restore: () => void): void {
   try {
     restore();

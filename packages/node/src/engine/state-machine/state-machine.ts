@@ -1,8 +1,7 @@
 /**
- * What the cluster agrees on: the keyspace, the users, the members, the sessions of the nodes that write to it, and their
- * anchors. `apply` is the only way in. It is deterministic: time and randomness come with the entry, and it does no I/O.
- * The same entries give the same state and the same replies on every node; the node that holds the clients is merely the
- * one that keeps the replies.
+ * The replicated state machine: the keyspace, users, members, node sessions and audit anchors. Only `apply` changes it. Apply is
+ * deterministic: it does no I/O, and takes time and randomness from the entry. The same entries give the same state and replies on every
+ * node, but only the client's node keeps the reply.
  */
 import type { UserTable } from "@ferrite/acl";
 import {
@@ -60,17 +59,17 @@ export interface StateMachineOptions {
   readonly observer?: CommandObserver;
   readonly commands: WriteLookup;
   /**
-   * Seeds the keyspace's hash; from the cluster id, so that SCAN cursors mean the same on every node. A cluster made of a backup
-   * goes on with the one in its first snapshot.
+   * The keyspace's hash seed. It derives from the cluster ID, so that SCAN cursors are valid on every node. A cluster restored from a
+   * backup keeps the seed of its first snapshot.
    */
   readonly hashSeed: number;
-  /** At index 0, before anything was applied. */
+  /** The Raft configuration at index 0. */
   readonly configuration: Configuration;
-  /** Of the genesis. */
+  /** The cluster's founding members. */
   readonly members: readonly Member[];
   readonly access: AccessPorts;
   readonly sha1: Sha1;
-  /** The highest feature level that this node supports; what this version knows when it is left out. */
+  /** The highest feature level that this node supports. Defaults to the highest that this version knows. */
   readonly supportedLevel?: number;
   /** See KeyspaceOptions. */
   readonly keyspaceChunksMax?: number | undefined;
@@ -79,14 +78,14 @@ export interface StateMachineOptions {
   readonly collectGarbage?: BudgetParts["collectGarbage"];
 }
 
-/** An entry that is applied in part. */
+/** A partly applied entry. */
 interface BegunEntry {
-  /** Of its commands; null: they are clients of another node. */
+  /** The client of each command, or null if the clients are on another node. */
   readonly clients: readonly WriteClient[] | null;
   readonly place: ServicePlace;
-  /** False: it has removed keys, and only those who wait for them are left. */
+  /** False for an expiry or eviction entry, where only serving the blocked clients remains. */
   readonly hasCommands: boolean;
-  /** How many have run. */
+  /** The number of records that have run. */
   ran: number;
 }
 
@@ -99,7 +98,7 @@ export class StateMachine {
   readonly settings: ClusterSettings;
   readonly budget: Budget;
   readonly changes: KeyChanges;
-  /** Clients that wait for keys. */
+  /** Serves blocked clients. */
   readonly waiting: WaitingService;
   readonly scripts: Scripts;
   readonly computations: Computations = new Computations();
@@ -215,7 +214,7 @@ export class StateMachine {
     return this.#configuration;
   }
 
-  /** Writes that need room get none in a full keyspace. Versions that do not know this run them. */
+  /** Whether `denyoom` commands are rejected when the keyspace is full. Versions below this feature level run them. */
   get refusesWhenFull(): boolean {
     return this.members.level >= COLLECTIONS_LEVEL;
   }
@@ -232,14 +231,14 @@ export class StateMachine {
     this.#context.nowMs = timeMs;
   }
 
-  /** Some commands of the next entry have run, and others have not: `apply` goes on with it. The state belongs to no index until then. */
+  /** True while the next entry is partly applied. The state corresponds to no log index until `apply` has finished it. */
   get isWithinEntry(): boolean {
     return this.#begun !== null;
   }
 
   /**
    * Applies one entry, or as much of it as `pace` allows.
-   * Throws ReplicaError when the entry is not readable: a newer format, or damage that no checksum saw.
+   * @throws ReplicaError if the entry has a newer format, or corruption that no checksum detected
    */
   apply(entry: Entry, listener: ApplyListener, pace: ApplyPace | null = null): void {
     if (entry.index !== this.#appliedIndex + 1) {
@@ -268,8 +267,8 @@ export class StateMachine {
   }
 
   /**
-   * Takes over what a snapshot says besides the keyspace, which is restored on its own, and afterwards.
-   * Throws ReplicaError BAD_SNAPSHOT when the users, members or settings in it can not be read, or are of a later feature level.
+   * Restores a snapshot's header. The keyspace is restored separately, afterwards.
+   * @throws ReplicaError BAD_SNAPSHOT if a part is unreadable or needs a higher feature level
    */
   restoreHeader(
     header: StateHeader,
@@ -287,12 +286,12 @@ export class StateMachine {
     return `${this.keyspace.stateHash()}-${this.restHash()}`;
   }
 
-  /** What of the state hash is not in the keyspace. */
+  /** The hash of the state outside the keyspace. */
   restHash(): string {
     return partsHash(this);
   }
 
-  /** Null: all is done with it. */
+  /** Returns null if nothing is left to do for the entry. */
   #beginBatch(entry: Entry, listener: ApplyListener): BegunEntry | null {
     const reader = this.#reader;
     if (!reader.open(entry.data)) {
@@ -323,13 +322,13 @@ export class StateMachine {
     if (verdict !== "next") return null;
     const { waiting } = this;
     const place = { index: entry.index, timeMs: this.#timeMs, node: reader.originKey };
-    // The process that had them is gone, or has given up what it had on its way.
+    // A new session means that the node has restarted or abandoned its writes in flight, so its blocked clients are dropped.
     if (reader.sequence === 1) waiting.drop(place.node, waiting.clients.lastId, listener);
     this.#context.entryRandom.seed(reader.seed);
     return { clients, place, hasCommands: true, ran: 0 };
   }
 
-  /** False: some are left. */
+  /** Returns false if `pace` interrupted the entry. */
   #runCommands(
     begun: BegunEntry,
     entry: Entry,
@@ -389,7 +388,7 @@ export class StateMachine {
     context.line = undefined;
   }
 
-  /** A record has run, and with it all that belongs together: whoever waits sees it as a whole. False: some are left. */
+  /** Serves blocked clients between records, so they never see part of a transaction or script. Returns false if interrupted. */
   #serveWaiting(at: ServicePlace, listener: ApplyListener, pace: ApplyPace | null): boolean {
     this.waiting.work(at, listener, pace);
     if (this.waiting.isInterrupted) return false;
@@ -409,7 +408,7 @@ export class StateMachine {
     listener.membersChanged(entry.index);
   }
 
-  /** Users whose time is up at the entry's time. */
+  /** Expires users as of the entry's time. */
   #expireUsers(index: Index, listener: ApplyListener): void {
     if (this.shards.isSecondary) return;
     const outcome = this.users.expire(this.#timeMs);

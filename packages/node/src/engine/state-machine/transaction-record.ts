@@ -1,16 +1,16 @@
 /**
- * A transaction as one record of a batch: EXEC, with all that was queued. No client can send one, as it does not begin like a command.
+ * EXEC and all queued commands as one batch record. Clients cannot send such a record, because it does not begin like a command.
  *
- *    0  u8   1                                         16  f64  changes of keys until which the watched ones were
- *    1  u8   database in which it begins                        as they had been (change-stamps.ts)
+ *    0  u8   1                                         16  f64  count of key changes up to which the watched keys
+ *    1  u8   database in which it begins                        were unchanged (change-stamps.ts)
  *    2  u16  announced Redis version; 0 for 7.0
  *    4  u32  number of commands                        24  u32  bytes of the commands
  *    8  f64  revision of the users under which         28  u32  number of watched keys
  *            all commands were allowed
- *   32  the commands in RESP, one behind the other; then the watched keys, each: u32 length, u8, bytes. Of the u8 the lowest bit
- *       says whether it was there, and the upper half in which database
+ *   32  the commands in RESP, then the watched keys, each: u32 length, u8 flags, bytes. Bit 0 of the flags says whether the key
+ *       existed, and the upper four bits are its database
  *
- * Numbers are little-endian. Commands that are no writes are in it too: the node that has the client runs them in their place.
+ * Numbers are little-endian. Commands other than writes are included, and only the client's node runs them, at their position.
  */
 import { DATABASES } from "@ferrite/storage";
 import { Argv } from "../resp/argv.ts";
@@ -19,7 +19,7 @@ import { REDIS_7_0 } from "../resp/redis-versions.ts";
 
 const TRANSACTION_MARK = 1;
 const COMMAND_BYTES_AT = 24;
-/** Of a name alone: `*1`, `$1`, the name, with their line ends. */
+/** The size of the shortest command: `*1`, `$1` and a one-byte name, each followed by CRLF. */
 const COMMAND_BYTES_MIN = 11;
 export const TRANSACTION_HEADER_BYTES = 32;
 export const WATCHED_KEY_HEADER_BYTES = 5;
@@ -59,12 +59,12 @@ export function writeWatchedKey(
   return at + WATCHED_KEY_HEADER_BYTES + key.copy(buffer, at + WATCHED_KEY_HEADER_BYTES);
 }
 
-/** Whether bytes claim to be a transaction. */
+/** Checks only the leading mark. */
 export function isTransaction(buffer: Uint8Array, start: number, end: number): boolean {
   return start < end && buffer[start] === TRANSACTION_MARK;
 }
 
-/** The same transaction with other requests in the place of those for which `rename` has one. */
+/** Returns a copy of the transaction in which each command is replaced by the result of `rename`, unless that is null. */
 export function renameInTransaction(record: Buffer, rename: (argv: Argv) => Buffer | null): Buffer {
   const argv = new Argv();
   const header = Buffer.from(record.subarray(0, TRANSACTION_HEADER_BYTES));
@@ -99,7 +99,7 @@ export class TransactionReader {
   #watchedLeft = 0;
   #end = 0;
 
-  /** False when these are not the bytes of a transaction. */
+  /** Returns false if the bytes are not a well-formed transaction. */
   open(buffer: Buffer, start: number, end: number): boolean {
     if (end - start < TRANSACTION_HEADER_BYTES || !isTransaction(buffer, start, end)) return false;
     this.#buffer = buffer;
@@ -116,7 +116,7 @@ export class TransactionReader {
     return this.#isWhole();
   }
 
-  /** Looked at before anything runs: no length leads out of the record, and no number makes apply go on for ever. */
+  /** Checked before any command runs, so that no length points outside the record and no count makes apply loop without bound. */
   #isWhole(): boolean {
     const commandBytes = this.#commandsEnd - this.#at;
     if (this.#commandsEnd > this.#end || this.count * COMMAND_BYTES_MIN > commandBytes)
@@ -129,7 +129,7 @@ export class TransactionReader {
     return at === this.#end;
   }
 
-  /** Moves to the next watched key; false behind the last. */
+  /** Moves to the next watched key. Returns false after the last. */
   nextWatched(): boolean {
     const at = this.#watchedAt;
     if (this.#watchedLeft === 0 || at + WATCHED_KEY_HEADER_BYTES > this.#end) return false;
@@ -142,7 +142,7 @@ export class TransactionReader {
     return true;
   }
 
-  /** Puts the arguments of the next command into `argv`; false behind the last. */
+  /** Puts the arguments of the next command into `argv`. Returns false after the last. */
   nextCommand(argv: Argv): boolean {
     if (this.#at >= this.#commandsEnd) return false;
     const end = readCommand(this.#buffer, this.#at, this.#commandsEnd, argv);

@@ -1,6 +1,6 @@
 /**
- * EXEC where it has its turn in the log: the commands of a transaction run one behind the other, with nothing between them, or none
- * runs because a watched key has changed. What decides is the same on every node: when keys changed last, and whether they are there.
+ * Applies EXEC. The commands run with nothing between them, or not at all if a watched key has changed. That verdict depends only on
+ * replicated state: the change stamps and whether the keys exist.
  */
 import type { Keyspace } from "@ferrite/storage";
 import { selectedDatabase } from "../commands/arguments/database.ts";
@@ -25,21 +25,21 @@ export interface TransactionsInApplyParts {
   readonly commands: CommandsInApply;
   readonly check: WriteCheck;
   readonly shards: ShardState;
-  /** At the record that is applied now. */
+  /** Positioned at the record being applied. */
   readonly reader: BatchReader;
 }
 
 export class TransactionsInApply {
   readonly #parts: TransactionsInApplyParts;
   readonly #transaction: TransactionReader = new TransactionReader();
-  /** Who asks for the commands, and under which users they were allowed. */
+  /** The user who queued the commands, and the ACL revision under which they were authorized. */
   readonly #asker = { recordUserId: 0, aclRevision: 0, denialText: lateDenialText };
 
   constructor(parts: TransactionsInApplyParts) {
     this.#parts = parts;
   }
 
-  /** Runs the current record and answers it in `context.reply`. */
+  /** Runs the current record and replies to `context.reply`. */
   run(context: ApplyContext, listener: ApplyListener, client: WriteClient | undefined): void {
     const { keyspace } = this.#parts;
     this.#run(context, listener, client);
@@ -83,7 +83,7 @@ export class TransactionsInApply {
       if (command === null) {
         const selected = selectedDatabase(argv, context.featureLevel);
         if (selected !== null && this.#isAllowed(argv, nowMs)) keyspace.database = selected;
-        // It changes nothing else, so that nobody else has to run it.
+        // The command changes no replicated state, so only the client's node runs it.
         client?.runInTransaction?.(argv, nowMs, hasRead ? "next" : "first");
         hasRead ||= client !== undefined && lookup.lookup(argv)?.kind === "read";
         continue;
@@ -93,14 +93,14 @@ export class TransactionsInApply {
     }
   }
 
-  /** What is no write is judged by the node of its client, too, and comes to the same. */
+  /** The client's node also authorizes commands other than writes, and reaches the same verdict. */
   #isAllowed(argv: Argv, nowMs: number): boolean {
     const { check, lookup } = this.#parts;
     const command = lookup.resolve(argv);
     return command !== null && check.refusal(this.#asker, nowMs, command, argv) === null;
   }
 
-  /** Whether a watched key is not as it was: changed by a write, or gone because its time was up. */
+  /** Whether a watched key was modified or has expired. */
   #isOvertaken(nowMs: number): boolean {
     const { keyspace, stamps, reader } = this.#parts;
     const transaction = this.#transaction;

@@ -1,7 +1,4 @@
-/**
- * Changes of the users as internal writes: from the proposal to the words in the log, and from there to the table. Runs in
- * apply: deterministic, with the entry's time.
- */
+/** Encodes ACL changes as internal writes, and applies them to the user table deterministically, with the entry's time. */
 import type { ApplyOutcome, UserTable } from "@ferrite/acl";
 import type { UsersProposal } from "../commands/views/access-state.ts";
 import { encodeInternalWrite, InternalWrite } from "./internal-writes.ts";
@@ -16,7 +13,7 @@ const KINDS: ReadonlyMap<string, UsersWriteKind> = new Map([
   [InternalWrite.SetPolicy, "policy"],
 ]);
 
-/** @throws RangeError when a name, rule or line is no byte string */
+/** @throws RangeError if a name, rule or line is not a byte string */
 export function encodeUsersWrite(proposal: UsersProposal): Buffer {
   switch (proposal.kind) {
     case "set":
@@ -32,12 +29,11 @@ export function encodeUsersWrite(proposal: UsersProposal): Buffer {
   }
 }
 
-/** Which change the write makes, or undefined when it is none of the users. */
+/** Undefined if the write does not change the users. */
 export function usersWriteKind(words: readonly string[]): UsersWriteKind | undefined {
   return KINDS.get(words[0]);
 }
 
-/** Makes the change that the words name. */
 export function applyUsersWrite(
   users: UserTable,
   kind: UsersWriteKind,

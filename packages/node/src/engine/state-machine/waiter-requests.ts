@@ -1,18 +1,18 @@
 /**
- * The requests of those who wait, read. A waiter may be looked at for each of its keys, so one with many is read once and kept: reading it
- * for each would take the square of their number.
+ * Parses the requests of blocked clients. A waiter may be examined once per key, so a request with many keys is cached to avoid quadratic
+ * time.
  */
 import { NameMap } from "../commands/registry/name-map.ts";
 import { Argv } from "../resp/argv.ts";
 import { readCommandRecord } from "./command-record.ts";
 import type { Waiter } from "./waiter.ts";
 
-/** A request with no more keys is read anew each time. */
+/** A request with at most this many keys is parsed again each time. */
 export const FEW_KEYS_MAX = 8;
 
 interface ReadRequest {
   readonly argv: Argv;
-  /** The argument that names a key first. */
+  /** The index of the first argument that names each key. */
   readonly indexes: NameMap<number>;
 }
 
@@ -20,13 +20,13 @@ export class WaiterRequests {
   readonly #kept = new WeakMap<Waiter, ReadRequest>();
   readonly #shown: Argv = new Argv();
 
-  /** Good until the next request is asked for. */
+  /** The result is valid until the next call. */
   argvOf(waiter: Waiter): Argv {
     if (waiter.place.count > FEW_KEYS_MAX) return this.#keptOf(waiter).argv;
     return read(waiter, this.#shown);
   }
 
-  /** The argument that names one of its keys. */
+  /** The index of the argument that names `key`. */
   indexOf(waiter: Waiter, key: string): number {
     const { first, count } = waiter.place;
     if (count > FEW_KEYS_MAX) return this.#keptOf(waiter).indexes.get(key)!;

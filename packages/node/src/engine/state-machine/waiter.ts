@@ -4,27 +4,26 @@ import type { WaitingPlace } from "../commands/waiting-line.ts";
 import { Argv } from "../resp/argv.ts";
 import { readCommandRecord } from "./command-record.ts";
 
-/** A client that stands in line for keys: the same on every node. */
+/** A blocked client, as recorded in the replicated state. */
 export interface Waiter {
-  /** Counted up, in the order in which they came to the log. */
+  /** IDs increase in log order. */
   readonly id: number;
-  /** The node that has the client: the 16 bytes of its UUID as a byte string. */
+  /** The client's node, as the 16 bytes of its UUID in a byte string. */
   readonly node: string;
   readonly userId: number;
-  /** Of the users, when they were looked at last for this request. */
+  /** The ACL revision under which the request was last authorized. */
   readonly aclRevision: number;
   /** The command, in RESP. */
   readonly request: Buffer;
   readonly place: WaitingPlace;
-  /** In which its keys are. */
   readonly database: number;
-  /** As `nameIn` names them, in the order of the request. */
+  /** The keys as qualified by `nameIn`, in request order. */
   readonly keys: readonly string[];
-  /** When its node was last heard of while somebody before it was not served yet, by the time of the log; 0: never. */
+  /** The log time at which its node last showed presence while the waiter could not be served yet, or 0. */
   presentAtMs: number;
 }
 
-/** What is known of a client that comes to wait. */
+/** A client that is about to block. */
 export type Newcomer = Omit<Waiter, "id" | "keys" | "presentAtMs">;
 
 const argv = new Argv();
@@ -39,7 +38,7 @@ export function newWaiter(client: Newcomer, id: number, presentAtMs: number): Wa
   return { id, node, userId, aclRevision, request, place, database, keys, presentAtMs };
 }
 
-/** As written into a snapshot. */
+/** The snapshot form of a waiter. */
 export type WaiterRecord = readonly [
   id: number,
   node: string,
@@ -51,7 +50,7 @@ export type WaiterRecord = readonly [
   count: number,
   queue: string,
   presentAtMs: number,
-  /** Absent: 0, the only one that older members know. */
+  /** Omitted for database 0, the only one that older members know. */
   database?: number,
 ];
 
@@ -63,7 +62,7 @@ export function waiterRecord(waiter: Waiter): WaiterRecord {
   return database === 0 ? record : [...record, database];
 }
 
-/** @throws TypeError when the record is none */
+/** @throws TypeError if the record is malformed */
 export function waiterOf(record: WaiterRecord): Waiter {
   const [id, node, userId, aclRevision, request, first, count, queue, presentAtMs] = record;
   const database = record[9] ?? 0;

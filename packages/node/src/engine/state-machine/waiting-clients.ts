@@ -1,8 +1,7 @@
 /**
- * Who stands in line for which keys, as the cluster has agreed: clients of all nodes in one queue, in the order in which their
- * commands came to the log.
+ * The replicated wait queues of blocked clients. Clients of all nodes share the queues, in the log order of their commands.
  *
- *   name of a key ──▶ queue (lists, sorted sets, a group of a stream) ──▶ waiters, the first first
+ *   key ──▶ queue (lists, sorted sets, or one consumer group) ──▶ waiters, oldest first
  */
 import { NameMap } from "../commands/registry/name-map.ts";
 import { ReleasingMap } from "./releasing-map.ts";
@@ -17,9 +16,9 @@ import {
 } from "./waiter.ts";
 import { WaitingQueue } from "./waiting-queue.ts";
 
-/** Bytes of requests that wait: in a snapshot's header (snapshot-format.ts) they take twice as many at most. */
+/** Limits the total size of blocked requests. They take at most twice as much in a snapshot's header (snapshot-format.ts). */
 export const WAITING_BYTES_MAX: number = 6 * 1024 * 1024;
-/** What a waiter takes besides its request. */
+/** The overhead of a waiter besides its request. */
 const WAITER_BYTES = 100;
 
 export interface WaitingClientsRecord {
@@ -40,7 +39,7 @@ export class WaitingClients {
     return this.#waiters.size;
   }
 
-  /** Of the one who came last, whether it still waits or not. */
+  /** The ID of the newest waiter, even if it is no longer blocked. */
   get lastId(): number {
     return this.#lastId;
   }
@@ -49,12 +48,12 @@ export class WaitingClients {
     return this.#waiters.get(id);
   }
 
-  /** The first first. */
+  /** Oldest first. */
   all(): IterableIterator<Waiter> {
     return this.#waiters.values();
   }
 
-  /** Nodes whose clients wait: 16 bytes of each as a byte string. */
+  /** The nodes that have blocked clients, each as its 16 UUID bytes in a byte string. */
   nodes(): IterableIterator<string> {
     return this.#counts.keys();
   }
@@ -63,17 +62,17 @@ export class WaitingClients {
     return this.#counts.get(node) ?? 0;
   }
 
-  /** The queues for a key (`nameIn`), by their names. */
+  /** The queues of a key (qualified by `nameIn`), by queue name. */
   queuesOf(key: string): ReadonlyMap<string, WaitingQueue> | undefined {
     return this.#queues.get(key);
   }
 
-  /** Keys that somebody waits for. */
+  /** The keys on which clients are blocked. */
   keys(): IterableIterator<string> {
     return this.#queues.keys();
   }
 
-  /** Puts a client behind all others. Null when no more can wait. */
+  /** Appends a client to the queues of its keys. Returns null if that would exceed `WAITING_BYTES_MAX`. */
   add(client: Newcomer): Waiter | null {
     if (this.#usedBytes + sizeOf(client) > WAITING_BYTES_MAX) return null;
     const waiter = newWaiter(client, ++this.#lastId, 0);
@@ -81,7 +80,7 @@ export class WaitingClients {
     return waiter;
   }
 
-  /** Returns the keys it has waited for. */
+  /** Returns the keys on which the waiter was blocked. */
   remove(waiter: Waiter): readonly string[] {
     this.#waiters.delete(waiter.id);
     this.#usedBytes -= sizeOf(waiter);
@@ -99,13 +98,13 @@ export class WaitingClients {
     return keys;
   }
 
-  /** Null as long as nobody has ever waited: members of versions that do not know of it have the same state until then. */
+  /** Null until the first client has blocked, so that the state equals that of versions without blocking commands. */
   record(): WaitingClientsRecord | null {
     if (this.#lastId === 0) return null;
     return { lastId: this.#lastId, waiters: [...this.#waiters.values()].map(waiterRecord) };
   }
 
-  /** @throws TypeError when the record is none */
+  /** @throws TypeError if the record is malformed */
   restore(record: WaitingClientsRecord | null): void {
     this.#waiters.clear();
     this.#queues.clear();

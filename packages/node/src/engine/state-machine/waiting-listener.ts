@@ -1,13 +1,13 @@
 import type { Reply } from "../resp/reply.ts";
 import type { Waiter } from "./waiter.ts";
 
-/** How this node takes part: it knows its own clients. All is told of waiters of every node. */
+/** Connects the wait queues to this node's clients. The methods are called for the waiters of every node. */
 export interface WaitingListener {
-  /** It is served now. Where its answer goes; null: to another node. */
+  /** The waiter is about to be served. Returns its reply, or null if the client is on another node. */
   beginAnswer(waiter: Waiter): Reply | null;
   endAnswer(waiter: Waiter, index: number): void;
-  /** The key that is argument `index` has something for it, which it gets once its node has said that the client is there. */
+  /** The key at argument `index` has data for the waiter. It is served once its node claims the data, proving that the client exists. */
   offered(waiter: Waiter, index: number): void;
-  /** It waits no more, as its node was not heard of or has begun anew. */
+  /** The waiter was removed from its queues, for example because its node was unreachable or has restarted. */
   dropped(waiter: Waiter): void;
 }

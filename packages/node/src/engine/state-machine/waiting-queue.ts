@@ -1,4 +1,7 @@
-/** Those who want the same of one key, the first first. Linked: to find its first, a Map passes by all that have left it lately. */
+/**
+ * A FIFO queue of the waiters that want the same kind of data from one key. It is a linked list, because finding the first entry of a Map
+ * scans past all recently deleted ones.
+ */
 import type { Waiter } from "./waiter.ts";
 
 export interface QueuePlace {
@@ -11,19 +14,19 @@ interface Link extends QueuePlace {
   previous: Link | null;
 }
 
-/** How far a queue was gone through in one entry of the log, while its first could not be served. No part of the state. */
+/** How far the offers to a queue have got within one log entry, while its head could not be served. Not replicated. */
 export interface Walk {
   readonly entryIndex: number;
   last: QueuePlace | null;
   count: number;
-  /** What the key has to have for it to go on. */
+  /** The number of elements that the key must hold for the offers to continue. */
   stockMin: number;
 }
 
 export class WaitingQueue {
-  /** Until somebody leaves. */
+  /** Reset when a waiter leaves. */
   walk: Walk | null = null;
-  /** The entry of the log in which all was done for it that can be, until somebody comes or leaves, or its key changes. No part of the state. */
+  /** The index of the entry in which this queue has no work left. Reset when its waiters or its key change. Not replicated. */
   settledIn: number | null = null;
   readonly #links = new Map<number, Link>();
   #first: Link | null = null;
@@ -33,14 +36,14 @@ export class WaitingQueue {
     return this.#first;
   }
 
-  /** In the entry in which it is settled, more elements would be offered to nobody else. */
+  /** True if, within the entry `settledIn`, more elements would not lead to more offers. */
   get isSaturated(): boolean {
     const { walk } = this;
     if (walk === null || walk.entryIndex !== this.settledIn) return false;
     return walk.last === this.#last || walk.stockMin === Infinity;
   }
 
-  /** Who names a key twice stands here once. */
+  /** A waiter that names a key twice is queued once. */
   add(waiter: Waiter): void {
     if (this.#links.has(waiter.id)) return;
     const link: Link = { waiter, next: null, previous: this.#last };
@@ -59,7 +62,7 @@ export class WaitingQueue {
     else previous.next = next;
     if (next === null) this.#last = previous;
     else next.previous = previous;
-    // One that has grown old would keep all who come after it until the whole heap is collected.
+    // A removed link in the old generation would keep all its successors alive until a full garbage collection.
     link.next = link.previous = null;
     this.#links.delete(id);
     this.walk = null;

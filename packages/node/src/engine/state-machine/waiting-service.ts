@@ -1,11 +1,11 @@
 /**
- * Serves clients that stand in line, once a record has changed what they wait for.
+ * Serves blocked clients after a record has changed their keys.
  *
- *   the first in line ─ its node has brought this very entry ─▶ served: the node was there a moment ago, as for any write
- *                     └ another node has it ──▶ offered: the element stays, its node claims it by an entry of its own
+ *   head of the queue ─ its node proposed this entry ─▶ served: the node was alive a moment ago, as for any write
+ *                     └ it is on another node ────────▶ offered: the element stays until that node claims it in a later entry
  *
- * So a node that is gone gets nothing, and no element is given twice. Who stands behind one that is not served yet waits for him: a
- * claim that comes before its turn stands for CLAIM_STANDS_MS.
+ * A dead node therefore receives nothing, and no element is delivered twice. Waiters are served in queue order, so a claim that arrives
+ * before those of earlier waiters stays valid for CLAIM_STANDS_MS.
  */
 import { NameSet } from "../commands/registry/name-map.ts";
 import { DATABASES, ValueType, type Keyspace } from "@ferrite/storage";
@@ -34,7 +34,7 @@ import type { Waiter } from "./waiter.ts";
 import { WaitingClients } from "./waiting-clients.ts";
 import type { WaitingQueue } from "./waiting-queue.ts";
 
-/** Claims of different nodes come in any order: those before it have so long to come too. By the time of the log. */
+/** Claims from different nodes arrive in any order. An early claim waits this long, in log time, for those of earlier waiters. */
 export const CLAIM_STANDS_MS = 100;
 
 const TOO_MANY =
@@ -44,22 +44,22 @@ export interface ServiceParts {
   readonly keyspace: Keyspace;
   readonly lookup: WriteLookup;
   readonly commands: CommandsInApply;
-  /** The record that is applied now, and its arguments. */
+  /** The record being applied. `asking` holds its arguments. */
   readonly reader: BatchReader;
   readonly asking: ApplyContext;
-  /** Where waiters' commands run. Its arguments only show those of others. */
+  /** The context in which waiters' commands run. Its `argv` only aliases other argument lists. */
   readonly serving: ApplyContext;
   aclRevision(): number;
 }
 
-/** Where in the log somebody is served; `node` has brought the entry ("": the leader by itself). */
+/** The log position at which waiters are served. `node` is the entry's origin, or "" for an entry of the leader itself. */
 export interface ServicePlace {
   readonly index: number;
   readonly timeMs: number;
   readonly node: string;
 }
 
-/** A queue of whose first the node has to be asked. `waits` and `index` are of his request, which stands in `serving`. */
+/** A queue whose head needs a claim from its node. `waits` and `index` refer to the head's request, which is in `serving`. */
 interface HeldQueue {
   readonly key: string;
   readonly queue: WaitingQueue;
@@ -71,7 +71,7 @@ export class WaitingService implements WaitingLine, AwaitedLines {
   readonly clients: WaitingClients = new WaitingClients();
   readonly #parts: ServiceParts;
   readonly #silent: SilentReply = new SilentReply();
-  /** Keys that may have something for somebody, in the order in which they came to it. */
+  /** Keys that may have data for a waiter, in the order in which they became ready. */
   #ready = new NameSet();
   #serving: Generator<void> | null = null;
   #joined: Waiter | null = null;
@@ -80,7 +80,7 @@ export class WaitingService implements WaitingLine, AwaitedLines {
     this.#parts = parts;
   }
 
-  // ---- Those who come -----------------------------------------------------------------------------------------
+  // ---- Clients that block -------------------------------------------------------------------------------------
 
   isTaken(index: number, queue: string): boolean {
     if (this.clients.count === 0) return false;
@@ -101,11 +101,11 @@ export class WaitingService implements WaitingLine, AwaitedLines {
     });
     if (waiter === null) return asking.reply.error(TOO_MANY);
     this.#joined = waiter;
-    // There may be more than those before it take.
+    // The keys may hold more elements than the earlier waiters will take.
     this.#look(waiter.keys);
   }
 
-  /** Who has come to wait by the record that has just run, or null. */
+  /** The client that the last record has blocked, or null. */
   takeJoined(): Waiter | null {
     const joined = this.#joined;
     this.#joined = null;
@@ -137,7 +137,7 @@ export class WaitingService implements WaitingLine, AwaitedLines {
     const isWanted =
       (type === ValueType.List && queues.has(LIST_QUEUE)) ||
       (type === ValueType.SortedSet && queues.has(SORTED_SET_QUEUE));
-    // Consumers also want to know that their stream is gone.
+    // Blocked stream consumers must also wake when their stream is deleted.
     const others = Number(queues.has(LIST_QUEUE)) + Number(queues.has(SORTED_SET_QUEUE));
     if (isWanted || queues.size > others) this.#ready.add(name);
   }
@@ -162,7 +162,7 @@ export class WaitingService implements WaitingLine, AwaitedLines {
     return this.#serving !== null;
   }
 
-  /** Serves whom it can, or as many as `pace` has time for: one record can wake thousands. */
+  /** Serves as many waiters as `pace` allows. One record can unblock thousands. */
   work(at: ServicePlace, listener: ApplyListener, pace: ApplyPace | null): void {
     if (this.#serving === null && this.#ready.size === 0) return;
     const serving = (this.#serving ??= this.#serveReady(at, listener));
@@ -173,7 +173,7 @@ export class WaitingService implements WaitingLine, AwaitedLines {
     this.#parts.keyspace.database = 0;
   }
 
-  /** A client a step. What one gets may be what the next has waited for. */
+  /** Yields after each client. Serving one client may make another key ready, as BLMOVE does. */
   *#serveReady(at: ServicePlace, listener: ApplyListener): Generator<void> {
     while (this.#ready.size > 0) {
       const keys = this.#ready;
@@ -182,7 +182,7 @@ export class WaitingService implements WaitingLine, AwaitedLines {
         for (const queue of this.clients.queuesOf(key)?.values() ?? []) {
           if (queue.settledIn === at.index) continue;
           while (this.#serveFirst(key, queue, at, listener)) yield;
-          // A stream can have hundreds of groups, and whatever a consumer of one does brings all of them here.
+          // A stream can have hundreds of groups, and each action of any consumer would otherwise recheck all of them.
           const { first } = queue;
           if (first !== null && isGroupQueue(first.waiter.place.queue)) queue.settledIn = at.index;
         }
@@ -190,7 +190,7 @@ export class WaitingService implements WaitingLine, AwaitedLines {
     }
   }
 
-  /** False: there is none, nothing for him, or his node has to be asked. */
+  /** Returns false if the queue is empty, the key has nothing for its head, or the head's node must claim first. */
   #serveFirst(
     key: string,
     queue: WaitingQueue,
@@ -214,8 +214,8 @@ export class WaitingService implements WaitingLine, AwaitedLines {
   }
 
   /**
-   * To as many as the key has something for. A burst of thousands of elements comes here for each of them, and for each claim: so the walk
-   * goes on where it was, as nothing is new to those whom it has passed in this entry.
+   * Makes offers to as many waiters as the key has elements for. A burst of thousands of elements calls this for each element and each
+   * claim, so the scan resumes where it stopped: the waiters that it has passed in this entry need no second offer.
    */
   #offer({ key, queue, waits, index }: HeldQueue, at: ServicePlace, listener: ApplyListener): void {
     const { requests } = this.clients;
@@ -228,7 +228,7 @@ export class WaitingService implements WaitingLine, AwaitedLines {
     const stock = waits.stock(this.#parts.serving, index, Infinity);
     for (; place !== null; place = place.next) {
       const { waiter } = place;
-      // As if all before it took as many as it does.
+      // Assumes that every earlier waiter takes as many elements as this one.
       const taken =
         walk.count === 0 ? 0 : walk.count * (waits.portionOf?.(requests.argvOf(waiter)) ?? 1);
       walk.stockMin = Math.max(walk.stockMin, taken + 1);
@@ -253,33 +253,32 @@ export class WaitingService implements WaitingLine, AwaitedLines {
     listener.waiting?.endAnswer(waiter, at.index);
   }
 
-  /** Puts the waiter's request into the context where it is served. */
+  /** Loads the waiter's request into the `serving` context. */
   #commandOf(waiter: Waiter): WriteCommand {
     const { serving, lookup } = this.#parts;
     serving.argv.show(this.clients.requests.argvOf(waiter));
     return lookup.lookupWrite(serving.argv)!;
   }
 
-  /** These keys may have something for the next in line. */
+  /** Marks the keys as ready if they have waiters. */
   #look(keys: readonly string[]): void {
     for (const key of keys) if (this.clients.queuesOf(key) !== undefined) this.#ready.add(key);
   }
 
-  // ---- What nodes say of their clients ------------------------------------------------------------------------
+  // ---- Internal writes about blocked clients ------------------------------------------------------------------
 
-  /** The client is there, and takes what the key of argument `index` has for it; 0: any of its keys. */
+  /** The waiter's node confirms that the client still wants the data of the key at argument `index`. 0 means any of its keys. */
   claim(waiter: Waiter, index: number): void {
     const { keys } = waiter;
     const at = index - waiter.place.first;
     this.#look(index === 0 ? keys : keys.slice(at, at + 1));
   }
 
-  /** It waits no more. */
   cancel(waiter: Waiter): void {
     this.#look(this.clients.remove(waiter));
   }
 
-  /** Clients of this node wait no more, those that have come behind `lastId` excepted. */
+  /** Drops the waiters of `node` with IDs up to `lastId`. */
   drop(node: string, lastId: number, listener: ApplyListener): void {
     this.dropWhere((waiter) => waiter.node === node && waiter.id <= lastId, listener);
   }
@@ -293,7 +292,7 @@ export class WaitingService implements WaitingLine, AwaitedLines {
     }
   }
 
-  /** Runs the command that puts back what a client was given who had left. False if its slot has moved. */
+  /** Runs the command that puts back elements served to a client that had disconnected. Returns false if the slot has moved. */
   giveBack(database: number, words: readonly string[], listener: ApplyListener): boolean {
     const { keyspace, serving, asking, lookup, commands } = this.#parts;
     const request = encodeRequest(words.map((word) => Buffer.from(word, "latin1")));
@@ -312,7 +311,7 @@ export class WaitingService implements WaitingLine, AwaitedLines {
   }
 }
 
-/** Whether the waiter's node has brought this entry, or one a moment ago. */
+/** Whether the waiter's node proposed this entry, or showed presence within the last `CLAIM_STANDS_MS`. */
 function notePresence(waiter: Waiter, at: ServicePlace): boolean {
   if (waiter.node === at.node) waiter.presentAtMs = at.timeMs;
   return at.timeMs - waiter.presentAtMs <= CLAIM_STANDS_MS;

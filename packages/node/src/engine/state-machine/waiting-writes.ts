@@ -1,4 +1,4 @@
-/** What nodes write of clients that wait; see waiting-service.ts. */
+/** The internal writes about blocked clients. See waiting-service.ts. */
 import type { ApplyListener } from "./apply-listener.ts";
 import { encodeInternalWrite, InternalWrite } from "./internal-writes.ts";
 import type { Waiter } from "./waiter.ts";
@@ -12,7 +12,7 @@ export function encodeCancel(waiterId: number): Buffer {
   return encodeInternalWrite(InternalWrite.CancelWaiter, [String(waiterId)]);
 }
 
-/** A write of which only the time counts: no waiter has the id 0. */
+/** A no-op that only advances the log time, because no waiter has the ID 0. */
 export const NO_CHANGE: Buffer = encodeCancel(0);
 
 /** `node`: 16 bytes as a byte string. */
@@ -20,18 +20,18 @@ export function encodeDrop(node: string, lastId: number): Buffer {
   return encodeInternalWrite(InternalWrite.DropWaiters, [node, String(lastId)]);
 }
 
-/** Before the words of a command that is about another database than 0: this one and the database. No command is called so. */
+/** For a database other than 0, this word and the database number precede the command. No command has an empty name. */
 const IN_DATABASE = "";
 
-/** `words`: the command that puts back what somebody was given who had left. */
+/** `words` is the command that puts back elements served to a client that had disconnected. */
 export function encodeGiveBack(words: readonly string[], database: number): Buffer {
   const place = database === 0 ? [] : [IN_DATABASE, String(database)];
   return encodeInternalWrite(InternalWrite.GiveBack, [...place, ...words]);
 }
 
 /**
- * Carries one out that `node` has written. Returns how many waiters it was about: 0 when the one that is meant waits no more. Null:
- * these words are something else. A string is an error.
+ * Applies a write proposed by `node`. Returns the number of affected waiters (0 if the waiter is no longer blocked), an error reply, or
+ * null if the write is of another kind.
  */
 export function applyWaitingWrite(
   service: WaitingService,
@@ -54,7 +54,7 @@ export function applyWaitingWrite(
   }
   if (name !== InternalWrite.ClaimForWaiter && name !== InternalWrite.CancelWaiter) return null;
   const waiter = service.clients.get(Number(first));
-  // No node speaks for clients of another.
+  // A node may claim or cancel only for its own clients.
   if (waiter === undefined || waiter.node !== node) return 0;
   if (name === InternalWrite.CancelWaiter) service.cancel(waiter);
   else service.claim(waiter, Number(second));

@@ -1,11 +1,11 @@
 /**
- * Whether a write may still run when its turn in the log has come (S03, R24).
+ * Checks in apply that the user is still authorized for a write (S03, R24). The edge is the node that received the request.
  *
- *   edge: checked under revision 7 ──▶ log ──▶ apply: still revision 7, nobody expired?  ── yes ─▶ run
+ *   edge: checked under revision 7 ──▶ log ──▶ apply: still revision 7, no user expired? ── yes ─▶ run
  *                                                                                        └─ no ──▶ check again, run or NOPERM
  *
- * The revision names the state of the users, which is the same on every node at one log position, so that all of them decide
- * alike; when it is the one of the batch nothing can have changed since the edge looked, and the check costs one comparison.
+ * The revision identifies the state of the users, which is equal on all nodes at a log position, so all reach the same verdict. If it
+ * equals the batch's revision, the users have not changed since the edge's check, and a comparison is enough.
  */
 import { KeyAccess, Verdict, type User, type UserTable } from "@ferrite/acl";
 import { denialText } from "../commands/denial.ts";
@@ -14,15 +14,15 @@ import type { Argv } from "../resp/argv.ts";
 import { NODE_ACTOR_ID, type BatchReader } from "./batch.ts";
 import type { UsersWriteKind } from "./users-writes.ts";
 
-/** What apply needs to know of rules. All of it depends on its arguments alone. */
+/** The ACL functions that apply needs. Each depends only on its arguments. */
 export interface AccessPorts {
-  /** An empty table: the default user and nobody else. */
+  /** Returns a table with only the default user. */
   newUsers(): UserTable;
-  /** What the user's rules say of a command with these arguments. */
+  /** Evaluates the user's rules for a command with these arguments. */
   judge(user: User, command: CommandSpec, argv: Argv, database: number): Verdict;
-  /** Whether the user may give this command ("acl|setuser", "ferrite.member|add"), with any arguments. */
+  /** Whether the user may run this command ("acl|setuser", "ferrite.member|add"), with any arguments. */
   mayGive(user: User, command: string): boolean;
-  /** Whether the user may give this command for every possible key of database 0 with one of these prefixes. */
+  /** Whether the user may run this command on every possible key of database 0 with one of these prefixes. */
   mayUsePrefixes(
     user: User,
     command: CommandSpec,
@@ -31,11 +31,11 @@ export interface AccessPorts {
   ): boolean;
 }
 
-/** Whose rights count, and under which users the edge has checked them. */
+/** The requesting user, and the ACL revision under which the client's node authorized the request. */
 export interface Asker {
   readonly recordUserId: number;
   readonly aclRevision: number;
-  /** The words for who may not; those of a single command when it is absent. */
+  /** Formats a denial. Defaults to the text for a single command. */
   readonly denialText?: (verdict: Verdict, command: string) => string;
 }
 
@@ -44,7 +44,7 @@ const GONE =
 const EXPIRED = "NOPERM this user has expired before the command was applied; it was not applied";
 export const NODE_ONLY = "NOPERM only a node itself may write this";
 
-/** The command that makes a change, and so the one that its actor has to be allowed to run. */
+/** The command that a user must be allowed to run for each kind of change. */
 export const USERS_COMMANDS: Readonly<Record<UsersWriteKind, string>> = {
   set: "acl|setuser",
   delete: "acl|deluser",
@@ -65,7 +65,7 @@ export class WriteCheck {
     this.#ports = ports;
   }
 
-  /** Null when this command may run now; else the error of its client. */
+  /** Returns null if the command may run, else the error reply. */
   refusal(asker: Asker, timeMs: number, command: CommandSpec, argv: Argv): string | null {
     if (this.#stands(asker, timeMs)) return null;
     const user = this.#users.byId(asker.recordUserId);
@@ -77,7 +77,7 @@ export class WriteCheck {
     return (asker.denialText ?? denialText)(verdict, command.name);
   }
 
-  /** Null when the user has this access to all keys with these prefixes. No edge has checked that. */
+  /** Returns null if the user has this access to all keys with these prefixes. The client's node does not check this. */
   prefixRefusal(
     userId: number,
     command: CommandSpec,
@@ -91,25 +91,25 @@ export class WriteCheck {
     return `NOPERM this user has no permissions to ${verb} all keys with the prefixes of the index`;
   }
 
-  /** Who asks for a command; undefined: nobody any more. */
+  /** Undefined if the user has been deleted. */
   user(id: number): User | undefined {
     return this.#users.byId(id);
   }
 
-  /** Of a command that a script gives, which no edge has checked. */
+  /** Always evaluates the rules. Scripts need this, because the client's node cannot check their commands. */
   verdict(user: User, command: CommandSpec, argv: Argv): Verdict {
     return this.#ports.judge(user, command, argv, this.#keyspace.database);
   }
 
-  /** The same for a change of the users. */
+  /** Like `refusal`, for a change of the users. */
   actorRefusal(reader: BatchReader, timeMs: number, kind: UsersWriteKind): string | null {
     if (reader.recordUserId === NODE_ACTOR_ID) return null;
-    // A seed is of a node that starts: nobody asks for it.
+    // Only a starting node seeds the users.
     if (kind === "seed") return NODE_ONLY;
     return this.commandRefusal(reader, timeMs, USERS_COMMANDS[kind]);
   }
 
-  /** The same for what is asked for by a command that is not itself what runs here. */
+  /** Like `refusal`, for an internal write that a user requested with `command`. */
   commandRefusal(reader: BatchReader, timeMs: number, command: string): string | null {
     if (reader.recordUserId === NODE_ACTOR_ID || this.#stands(reader, timeMs)) return null;
     const user = this.#users.byId(reader.recordUserId);
@@ -123,7 +123,7 @@ export class WriteCheck {
   }
 }
 
-/** Null when the user is there and may do anything at all. */
+/** Returns null if the user exists, is enabled and has not expired. */
 function goneText(user: User | undefined, timeMs: number): string | null {
   if (user === undefined || !user.isEnabled) return GONE;
   return user.expiresAtMs !== 0 && user.expiresAtMs <= timeMs ? EXPIRED : null;

@@ -1,4 +1,4 @@
-/** Who waits for a write, and where apply finds what it means. */
+/** The interfaces through which apply replies to clients and looks up commands. */
 import type {
   CommandSpec,
   LookupCounters,
@@ -9,30 +9,30 @@ import type { ScriptOutlet } from "../commands/views/scripts-view.ts";
 import type { Argv } from "../resp/argv.ts";
 import type { Reply } from "../resp/reply.ts";
 
-/** Who waits for a write. A connection implements it once, for all its writes, which finish in the order they were given. */
+/** A client with writes in flight. One object serves all writes of a connection, which finish in submission order. */
 export interface WriteClient {
-  /** Where the answer of the oldest unfinished write goes. Asked once per write, just before it runs. */
+  /** Returns the reply for the oldest unfinished write. Called once per write, just before it runs. */
   replyForWrite(): Reply;
   /** The command of `argv`, which is the oldest unfinished write or a part of it, has just run. */
   writeRan?(command: WriteCommand, argv: Argv): void;
-  /** The oldest unfinished write has run at log position `index` and its answer is in the reply. */
+  /** The oldest unfinished write has run at log position `index`, and its reply is written. */
   writeApplied(index: number): void;
-  /** The write has found nothing, and its client stands in line for its keys. Only to writes that may (BLPOP). */
+  /** A blocking write such as BLPOP has found no data, and its client has joined the wait queues. */
   writeWaits?(waiterId: number): void;
-  /** The oldest unfinished write may not run any more: rules have changed since it was taken. Its answer follows. */
+  /** The oldest unfinished write is denied, because the ACL rules have changed since it was accepted. Its error reply follows. */
   writeDenied?(command: WriteCommand, errorText: string): void;
   /**
    * The oldest unfinished write did not run, because its slot is frozen or belongs to another shard. The client writes the reply.
    * `record` is the write as the log has it, and is valid during the call.
    */
   writeRedirected?(slot: number, record: Buffer): void;
-  /** A command of the oldest unfinished write, which is a transaction, runs next and answers into the same reply. */
+  /** The oldest unfinished write is a transaction, and this command of it runs next, into the same reply. */
   writeInTransaction?(command: WriteCommand): void;
-  /** The same for one that is no write: it is run here, at the entry's time. */
+  /** Runs a command of that transaction that is not a write, on this node only and at the entry's time. */
   runInTransaction?(argv: Argv, timeMs: number, position: QueuedRead): void;
-  /** Where a script speaks that is the oldest unfinished write. */
+  /** Receives the log lines and publications of the oldest unfinished write, if it is a script. */
   readonly scriptOutlet?: ScriptOutlet;
-  /** Where its writes count the keys that they read (GETEX, a script): on this node alone, as reads do. */
+  /** Counts key lookups by writes such as GETEX and scripts. As for reads, only the client's node counts them. */
   readonly lookups?: LookupCounters;
   /** The oldest unfinished write did not run (CLUSTERDOWN ...) or may have (UNKNOWNOUTCOME ...). */
   writeFailed(errorText: string): void;
@@ -41,9 +41,9 @@ export interface WriteClient {
 /** Finds a command by the bytes of its name (case-insensitive) and, for a container, its sub-command. */
 export interface WriteLookup {
   lookupWrite(argv: Argv): WriteCommand | null;
-  /** Any command, when the number of its arguments is right. */
+  /** Finds a command of any kind, if the number of arguments is valid. */
   lookup(argv: Argv): RunnableCommand | null;
-  /** The same whatever their number. */
+  /** Finds a command of any kind, whatever the number of arguments. */
   resolve(argv: Argv): CommandSpec | null;
 }
 

@@ -30,16 +30,16 @@ export interface BudgetParts {
   readonly keyspace: KeyspaceApi;
   readonly settings: { readonly current: AgreedSettings };
   readonly members: { readonly level: number };
-  /** What the data and the memory of the request may take together. */
+  /** The limit on the data plus the request's memory. */
   readonly ceilingBytes: () => number;
   /** Runs the garbage collector. No verdict depends on it. */
   readonly collectGarbage?: (() => void) | undefined;
 }
 
 export class Budget implements BudgetView {
-  /** Of the whole request so far. */
+  /** The work of the whole request so far. */
   workNs = 0;
-  /** Of the running command. */
+  /** The memory of the running command. */
   temporaryBytes = 0;
   storedBytes = 0;
   readonly #parts: BudgetParts;
@@ -206,7 +206,7 @@ export class Budget implements BudgetView {
     if (extraBytes > 0 && bytes > roomBytes) throw ceilingRefusal(bytes, roomBytes);
   }
 
-  /** The error for so much work on top of what is charged. */
+  /** The error for a request that needs `workNs` more than it has been charged. */
   workRefusal(workNs: number): OverBudget {
     const neededMs = Math.ceil((this.workNs + workNs) / NS_PER_MS);
     // Scripts can see this text, so it depends on the feature level.
@@ -219,7 +219,7 @@ export class Budget implements BudgetView {
     );
   }
 
-  /** The error for so much memory on top of what is charged. */
+  /** The error for a request that needs `bytes` more than it has been charged. */
   memoryRefusal(bytes: number): OverBudget {
     const { requestMemoryBytesMax } = this.#parts.settings.current;
     const neededBytes = this.#scriptBytes + this.temporaryBytes + bytes;
@@ -232,7 +232,7 @@ export class Budget implements BudgetView {
     );
   }
 
-  /** A read's reply buffer is about to take so many bytes. `client-output-buffer-limit` takes the place of `request-memory-limit`. */
+  /** Checks that a read's reply buffer may grow to `bytes`. `client-output-buffer-limit` applies instead of `request-memory-limit`. */
   checkReply(bytes: number): void {
     this.#checkRoom(bytes);
     this.storedBytes = bytes;

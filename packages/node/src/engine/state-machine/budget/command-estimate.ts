@@ -12,7 +12,7 @@ const ARGUMENT_BYTE_NS = 2;
 const NEGLIGIBLE_NS = 5000;
 const EMPTY: ValueSize = { elements: 0, bytes: 0 };
 
-/** What every command costs. */
+/** The base cost of every command. */
 export function fixedWorkNs({ count, starts, ends }: Argv): number {
   if (count === 0) return 0;
   return COMMAND_NS + count * ARGUMENT_NS + (ends[count - 1] - starts[0]) * ARGUMENT_BYTE_NS;

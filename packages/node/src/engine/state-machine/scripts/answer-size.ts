@@ -1,14 +1,14 @@
 /**
- * How large the answer would be that `value-answer.ts` makes of a value. A table that holds itself twice, or one long string a thousand
- * times, costs a script next to nothing; and an answer that is begun can not be taken back.
+ * Measures the reply that `value-answer.ts` would produce from a Lua value. A script can cheaply build a table that contains itself twice,
+ * or one long string a thousand times, and a reply cannot be withdrawn once it has begun.
  */
 import { LuaTable, type LuaValue } from "../../lua/index.ts";
 import { hashString } from "../../lua/values/string-hash.ts";
 import { DEPTH_MAX } from "./value-answer.ts";
 
-/** More than a script can make without naming something twice. */
+/** A script can exceed this only by referencing a value more than once. */
 export const ANSWER_BYTES_MAX: number = 512 * 1024 * 1024;
-/** What is counted besides the bytes of strings; by the time that it takes to answer. */
+/** Overheads besides the bytes of strings, weighted by the time that they take to encode. */
 const VALUE_BYTES = 16;
 const LIST_BYTES = 128;
 const FIELDS_BYTES = 256;
@@ -24,7 +24,7 @@ export function answerBytes(value: LuaValue): number {
   return ANSWER_BYTES_MAX - roomBehind(value, ANSWER_BYTES_MAX, 0);
 }
 
-/** What is left of `roomBytes`; looks no further when that is below 0. */
+/** Returns `roomBytes` minus the size of the value, and stops counting once that is negative. */
 function roomBehind(value: LuaValue, roomBytes: number, depth: number): number {
   if (!(value instanceof LuaTable)) return roomBytes - VALUE_BYTES - lengthOf(value);
   let left = roomBytes - LIST_BYTES;
@@ -62,7 +62,7 @@ function roomBehindEntries(
   return left;
 }
 
-/** The one value that a table stands for, whatever else it has. */
+/** The scalar that a special table such as {err = ...} represents, regardless of its other fields. */
 function singleOf(table: LuaTable, verbatim: LuaValue): string | number | undefined {
   const text = textOf(valueOf(table, ERR)) ?? textOf(valueOf(table, OK));
   if (text !== undefined) return text;

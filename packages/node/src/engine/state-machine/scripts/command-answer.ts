@@ -1,6 +1,6 @@
 /**
- * What a command answers to a script: the same calls that write to a client make values of Lua here, without bytes on the way. In RESP2,
- * which scripts have until they ask for RESP3, nothing is false and doubles are strings.
+ * A `Reply` that builds Lua values directly, without encoding RESP. Scripts use RESP2 until they select RESP3; in RESP2, null becomes false
+ * and doubles become strings.
  */
 import { addEffort } from "../../commands/effort.ts";
 import { formatDoubleAs } from "../../resp/double.ts";
@@ -14,36 +14,33 @@ import { REDIS_7_0 } from "../../resp/redis-versions.ts";
 
 const OK_HASH: number = hashString("ok");
 const ERR_HASH: number = hashString("err");
-/** Redis marks errors that are in its statistics already, and scripts can see it. */
+/** Redis sets this field, visibly to scripts, on errors that its statistics have already counted. */
 const COUNTED = "ignore_error_stats_update";
 const COUNTED_HASH: number = hashString(COUNTED);
 
-/** A list, map or set that is being answered. */
+/** A list, map or set that is still being filled. */
 interface Open {
   readonly table: LuaTable;
   readonly kind: "list" | "map" | "set";
   left: number;
-  /** Of a map: the key whose value comes next. */
+  /** The key whose value comes next. */
   key: LuaValue;
 }
 
-/** What a script pays for each value that a command answers. */
+/** The steps charged for each value in a command's reply. */
 const VALUE_STEPS = 8;
 
 export class CommandAnswer implements Reply {
   protocol: 2 | 3 = 2;
   redisVersion: number = REDIS_7_0;
   value: LuaValue = undefined;
-  /** Null unless the whole answer is an error. */
+  /** Null unless the entire reply is an error. */
   errorText: string | null = null;
   readonly #open: Open[] = [];
   #floorBytes = -Infinity;
   hasOverflowed = false;
 
-  /**
-   * Begins an answer for which the script may use so many bytes. What is beyond is dropped: a command must not end in the middle of
-   * what it does.
-   */
+  /** Starts a reply that may use `bytesLeft` of the script's memory. The excess is dropped, because a command must not stop halfway. */
   begin(bytesLeft: number): void {
     this.value = undefined;
     this.errorText = null;
@@ -63,9 +60,9 @@ export class CommandAnswer implements Reply {
 
   error(text: string): void {
     if (!this.#hasRoom(text.length)) return;
-    // It may quote arguments, of which every byte is a line end.
+    // The text may quote arguments that consist entirely of line breaks, each of which is replaced below.
     addEffort(text.length * 4);
-    // In the place of a set that was begun before its keys were looked at.
+    // The error replaces a set that the command began before it checked its keys.
     if (this.#open.at(-1)?.left === Infinity) this.#open.length = 0;
     this.#put(errorTable(text.replace(/(?<![\r\n])[\r\n]+$/, "").replace(/[\r\n]/g, " "), true));
     this.errorText = this.#open.length === 0 ? text : null;
@@ -190,7 +187,7 @@ export class CommandAnswer implements Reply {
     else if (!this.hasOverflowed) this.#fill(this.#open[length - 1], value);
   }
 
-  /** The next part of the list, map or set that was begun last. */
+  /** Adds a value to the innermost open list, map or set. */
   #fill(open: Open, value: LuaValue): void {
     const { table, kind, key } = open;
     if (kind === "list") {
@@ -215,7 +212,7 @@ export function errorTable(text: string, isCounted: boolean): LuaTable {
   return table;
 }
 
-/** Whether this is the error of a command, which statistics have already. */
+/** Whether this is a command's error, which the statistics have already counted. */
 export function isCountedError(value: LuaValue): boolean {
   return value instanceof LuaTable && value.get(COUNTED) === true;
 }

@@ -1,6 +1,6 @@
 /**
- * The commands that scripts find: those that all members of the cluster know. To the others a command of a later version is unknown, and a script
- * has to do the same everywhere.
+ * Hides commands above the cluster's feature level from scripts. Older members do not know those commands, and a script must behave
+ * identically on every node.
  */
 import type { CommandSpec, RunnableCommand, WriteCommand } from "../../commands/command.ts";
 import { levelInScripts } from "../../commands/registry/command-level.ts";
@@ -11,7 +11,7 @@ export class CommandsOfLevel implements WriteLookup {
   readonly #commands: WriteLookup;
   readonly #level: () => number;
 
-  /** `level`: that the cluster has reached, at the entry that is applied. */
+  /** `level` returns the cluster's feature level at the entry being applied. */
   constructor(commands: WriteLookup, level: () => number) {
     this.#commands = commands;
     this.#level = level;

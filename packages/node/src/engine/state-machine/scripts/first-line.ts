@@ -1,10 +1,10 @@
 /**
- * The first line of a script or library that says what it is:
+ * Parses the shebang line of a script or library:
  *
- *   #!lua flags=no-writes,allow-oom        of a script, which may have none
- *   #!lua name=shop                        of a library, which has to have one
+ *   #!lua flags=no-writes,allow-oom        optional in a script
+ *   #!lua name=shop                        required in a library
  *
- * Words are separated and quoted as in requests that people type. Texts are byte strings; errors are in Redis' words, without a code.
+ * Words are split and quoted as in inline commands. Texts are byte strings. Errors use Redis's wording, without an error code.
  */
 import { asCString } from "../../commands/registry/refusal.ts";
 import { scriptFlag } from "../../commands/scripting/script-flags.ts";
@@ -12,13 +12,13 @@ import { Argv } from "../../resp/argv.ts";
 import { splitInline } from "../../resp/inline.ts";
 
 export type Described<Facts> = Facts & {
-  /** From its end on, so that lines keep their numbers. */
+  /** Starts at the newline after the shebang, which preserves line numbers. */
   readonly code: string;
 };
 
 const argv: Argv = new Argv();
 
-/** Flags are null when there is no such line. */
+/** `flags` is null if the script has no shebang. */
 export function readScript(text: string): Described<{ readonly flags: number | null }> | string {
   if (!text.startsWith("#!")) return { flags: null, code: text };
   const end = endOfLine(text);
@@ -60,12 +60,12 @@ export function readLibrary(
   return { name, engine: engine.slice(2), code: text.slice(end) };
 }
 
-/** Redis looks for it as in a C string, which ends at a zero byte. */
+/** Redis searches a C string, so the search stops at a zero byte. */
 function endOfLine(text: string): number {
   return asCString(text).indexOf("\n");
 }
 
-/** None when a quote is not closed. */
+/** Returns no words if a quote is unbalanced. */
 function wordsOf(line: string): string[] {
   const bytes = Buffer.from(line, "latin1");
   if (!splitInline(bytes, 0, bytes.length, argv)) return [];

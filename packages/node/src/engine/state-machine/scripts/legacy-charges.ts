@@ -11,13 +11,13 @@ import { VALUE_TYPES } from "../../commands/value-types.ts";
 import { CORRECTIONS_LEVEL } from "../../feature-level.ts";
 import { COPIED_BYTES_PER_STEP, effort } from "../../commands/effort.ts";
 
-/** Walks along a list. */
+/** Steps per element for traversing a list. */
 const WALKED = 4;
-/** Compares, or looks up, each element. */
+/** Steps per element for a comparison or lookup. */
 const COMPARED = 64;
-/** Makes a collection. */
+/** Steps per element for building a collection. */
 const STORED = 256;
-/** Marks all keys as changed. */
+/** Steps for SWAPDB, which marks all keys as changed. */
 const EXCHANGED = 2048;
 /** Pairs of bytes that LCS compares in one step. */
 const PAIRS_PER_STEP = 8;
@@ -41,7 +41,7 @@ function paying(steps: number): (name: string) => readonly [string, number] {
   return (name) => [name, steps];
 }
 
-/** How many words each has before its options. */
+/** The number of arguments before the options of each scan command. */
 const SCANS: ReadonlyMap<string, number> = new Map([
   ["scan", 2],
   ["hscan", 3],
@@ -49,16 +49,15 @@ const SCANS: ReadonlyMap<string, number> = new Map([
   ["zscan", 3],
 ]);
 
-/** What a command of a script runs in. */
 export interface PaidContext extends KeyContext {
   readonly featureLevel: number;
 }
 
-/** Of a command that has run. */
+/** The steps to charge for a command that has just run. */
 export function legacySteps(command: CommandSpec, context: PaidContext): number {
   const options = SCANS.get(command.name);
   if (options !== undefined) {
-    // On lower levels scripts have run that paid nothing.
+    // Scans were free at lower feature levels, and those entries must replay identically.
     return context.featureLevel < CORRECTIONS_LEVEL ? 0 : WALKED * scannedBy(context, options);
   }
   if (command.name === "swapdb") return EXCHANGED;
@@ -85,7 +84,7 @@ function scannedBy({ argv, keyspace, nowMs }: KeyContext, firstOption: number): 
 function elementsOf(command: CommandSpec, context: KeyContext): number {
   const { keyspace } = context;
   if (command.name === "keys") return keyspace.size;
-  // They pass the keys of other databases. Where there are none they cost what they did before there were databases.
+  // FLUSHDB and RANDOMKEY skip over the keys of other databases. With a single database, they stay free as in earlier versions.
   const size = keyspace.sizeOf(keyspace.database);
   if (command.name === "flushdb") return keyspace.size - size;
   if (command.name === "randomkey") return size === 0 ? 0 : Math.floor(keyspace.size / size) - 1;
@@ -103,25 +102,25 @@ function sizeOf(keyspace: KeyspaceApi, ref: EntryRef): number {
   return VALUE_TYPES[keyspace.type(ref)].sizeInScripts(keyspace, ref);
 }
 
-/** Each may be an element that is stored, and `unpack` gives it for one step. */
+/** Each argument may become a stored element, although `unpack` produces it in one step. */
 const ARGUMENT_WORK = 64;
 /** The fixed cost of FLUSHDB or FLUSHALL. */
 const FLUSH_WORK = 16_384;
 /** Bytes that are hashed, compared or decoded in a step. */
 const READ_BYTES_PER_STEP = 8;
-/** Bytes of pages that are made in a step. */
+/** Bytes of pages allocated per step. */
 const PAGE_BYTES_PER_STEP = 4;
-/** To estimate the size of a consumer group. */
+/** The work of estimating the size of one consumer group. */
 const GROUP_WORK = 64;
 
 type Work = (command: CommandSpec, context: KeyContext) => number;
 
-/** Goes through all that its keys hold. */
+/** For commands that read the entire contents of their keys. */
 const reading: Work = (command, context) =>
   sumOfKeys(command, context, (keyspace, ref) => keyspace.entryBytes(ref, true)) /
   READ_BYTES_PER_STEP;
 
-/** Copies what is in the entries of its keys; their pages stay where they are, or are counted as they are made. */
+/** For commands that copy the entries of their keys. Pages either stay in place or are charged when they are allocated. */
 const copying: Work = (command, context) =>
   sumOfKeys(command, context, (keyspace, ref) => keyspace.valueLength(ref)) / COPIED_BYTES_PER_STEP;
 
@@ -152,7 +151,7 @@ function doing(work: Work): (name: string) => readonly [string, Work] {
   return (name) => [name, work];
 }
 
-/** Of a command that has just run, and has made pages of so many bytes. */
+/** The work to charge for a command that has just run and has allocated `madePageBytes` of pages. */
 export function legacyWork(
   command: CommandSpec,
   context: KeyContext,

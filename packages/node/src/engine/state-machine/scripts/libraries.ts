@@ -1,4 +1,4 @@
-/** The libraries of functions that the cluster has, the same on every node at one place in the log. */
+/** The function libraries, which are part of the replicated state. */
 import type {
   LibrariesView,
   Library,
@@ -14,7 +14,7 @@ import type { BudgetView } from "../../commands/views/budget-view.ts";
 /** Bytes of the code of all libraries. */
 export const LIBRARY_BYTES_MAX: number = 8 * 1024 * 1024;
 
-/** In a snapshot. What was registered stands there too: a version that reads a code otherwise has the same functions. */
+/** The snapshot form. It lists the registered functions, so that a version that evaluates the code differently has the same ones. */
 export interface LibraryRecord {
   readonly code: Uint8Array;
   readonly functions: readonly (readonly [
@@ -95,7 +95,7 @@ export class Libraries implements LibrariesView {
     }));
   }
 
-  /** @throws RangeError when these are none */
+  /** @throws RangeError if a record is malformed */
   restoreRecord(records: readonly LibraryRecord[]): void {
     const restored = new Shelf();
     for (const { code: bytes, functions } of records) {
@@ -116,7 +116,7 @@ export class Libraries implements LibrariesView {
     this.#shelf = restored;
   }
 
-  /** All that makes two of them the same. */
+  /** The input to the state hash. */
   hashes(): readonly string[] {
     return this.all.map(({ code }) =>
       this.#engine.sha1(Buffer.from(code, "latin1")).toString("hex"),
@@ -173,7 +173,7 @@ class Shelf {
     return this.#functions.get(name) ?? this.#functions.get(name.toLowerCase());
   }
 
-  /** Why this library can not be put beside the others, of which it replaces `former`. */
+  /** The error that prevents adding this library in place of `former`, or null. */
   refusal({ code, functions }: Library, former?: Library): string | null {
     const replaced = new Set(former?.functions);
     for (const { name } of functions) {

@@ -23,7 +23,7 @@ import { redisVersionOf } from "./script-commands.ts";
 const CHUNK_NAME = "@user_function";
 /** Arguments of FCALL before the keys. */
 const KEYS_AT = 3;
-/** What is kept of a library for each byte of its code, which is limited, while a line can make a table of 100 MB. */
+/** Limits the saved variables of a library per byte of code. The code size is limited, but one line can build a table of 100 MB. */
 const KEPT_PLACES_PER_BYTE = 2;
 
 /** A library that allocates more than this while it loads is not kept: a short substring can hold on to a long string. */
@@ -36,7 +36,6 @@ export function libraryBytes(code: string): number {
   return compiledBytes(code) + keptBytesMax(code);
 }
 
-/** What runs the code of libraries. */
 export interface LibraryEngine {
   readonly runner: Runner;
   readonly runtimes: Runtimes;
@@ -47,21 +46,21 @@ export interface LibraryEngine {
 
 interface Loaded {
   readonly functions: ReadonlyMap<string, Registered>;
-  /** Undoes what a call has done to the variables around them; null: that can not be done. */
+  /** Restores the functions' upvalues after a call. Null if they could not be saved. */
   readonly putBack: (() => void) | null;
   /** What loading has cost; null below the feature level of budgets. */
   readonly cost: LoadMeter | null;
 }
 
 /**
- * The code of a library, with its functions as they are once it was loaded. What a call does to the variables around them is undone, or
- * the library is loaded anew for each: what they keep would else depend on what has run on this node.
+ * A library's code and its loaded functions. After each call, the upvalues are restored or the library is reloaded. Otherwise their values
+ * would depend on which calls this node has run.
  */
 export class LibraryCode {
   readonly #code: string;
   readonly #engine: LibraryEngine;
   #chunk: LuaFunction | null = null;
-  /** Null when they have to be loaded for each call, or were not yet. */
+  /** Null before the first load, and if the library must be reloaded for each call. */
   #loaded: Loaded | null = null;
 
   constructor(code: string, engine: LibraryEngine) {
@@ -69,7 +68,7 @@ export class LibraryCode {
     this.#engine = engine;
   }
 
-  /** Runs the code of a library that the cluster does not have yet. All that it registers, or an error. */
+  /** Runs the code of a new library. Returns the functions that it registers, or an error. */
   register(budget: BudgetView | undefined): readonly FunctionFacts[] | string {
     const loaded = this.#load(true, budget);
     return typeof loaded === "string" ? loaded : [...loaded.functions.values()];
@@ -115,7 +114,7 @@ export class LibraryCode {
     if (typeof loaded === "string") return caller.reply.error(loaded);
     const found = loaded.functions.get(facts.name);
     if (found === undefined) return caller.reply.error("ERR Function not found");
-    // For putting its variables back.
+    // Charges for restoring the upvalues.
     caller.budget?.require((loaded.cost?.bytes ?? 0) / 8, 0);
     const { runner, runtimes } = this.#engine;
     const { argv } = caller;
@@ -137,7 +136,7 @@ export class LibraryCode {
   }
 }
 
-/** Of what Lua has raised. */
+/** The message of a Lua error. Other errors are rethrown. */
 function textOf(error: unknown): string {
   if (!(error instanceof LuaError)) throw error;
   return messageOf(error);

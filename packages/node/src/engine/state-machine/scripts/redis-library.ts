@@ -1,6 +1,6 @@
 /**
- * The table `redis` that scripts see. Its fields are set in the order in which Redis sets them, which decides the order of `pairs`. Errors are
- * Redis' own, also where they count wrongly.
+ * The `redis` table that scripts see. Its fields are set in Redis's order, which determines the order of `pairs`. Error messages match
+ * Redis's, even those that state a wrong argument count.
  */
 import { versionText } from "../../commands/redis-version.ts";
 import {
@@ -19,10 +19,10 @@ import type { ScriptCommands } from "./script-commands.ts";
 import type { Sha1 } from "../../commands/views/sha1.ts";
 import { REDIS_7_0 } from "../../resp/redis-versions.ts";
 
-/** Of `redis.log`; the last one is the most important. */
+/** The levels of `redis.log`, from least to most severe. */
 const LOG_LEVELS = ["debug", "verbose", "notice", "warning"] as const;
 
-/** Where writes of a script go: kept for scripts that ask. They go to all nodes whatever is said. */
+/** Accepted for compatibility. A script's writes always reach all nodes. */
 const REPLICATION_FLAGS: Readonly<Record<string, number>> = {
   REPL_NONE: 0,
   REPL_AOF: 1,
@@ -33,7 +33,7 @@ const REPLICATION_FLAGS: Readonly<Record<string, number>> = {
 
 type Field = readonly [name: string, value: LuaValue | NativeFunction];
 
-/** For scripts and functions that run. `forTexts`: scripts have a few functions more than functions do. */
+/** The table for running code. `forTexts` is true for EVAL scripts, which have a few more fields than library functions. */
 export function redisLibrary(
   commands: ScriptCommands,
   sha1: Sha1,
@@ -61,7 +61,7 @@ export function osLibrary(commands: ScriptCommands): LuaTable {
   return tableOf([["clock", () => commands.workSeconds()]]);
 }
 
-/** While a library is loaded, there is only this. */
+/** The reduced table that is available while a library loads. */
 export function loadingLibrary(register: NativeFunction, commands: ScriptCommands): LuaTable {
   return tableOf([
     ["register_function", register],
@@ -70,7 +70,7 @@ export function loadingLibrary(register: NativeFunction, commands: ScriptCommand
   ]);
 }
 
-/** There is no debugger to stop for or to tell. */
+/** Stubs, because there is no debugger and scripts are always replicated. */
 const TEXT_FIELDS: readonly Field[] = [
   ["breakpoint", () => false],
   ["debug", () => NOTHING],
@@ -114,12 +114,12 @@ function refuse(call: LuaCall, error: LuaValue, raises: boolean): LuaValue {
   return raises ? call.raise(error) : error;
 }
 
-/** `text` has no code of its own. */
+/** Raises `text` with the code ERR. */
 function fail(call: LuaCall, text: string): never {
   return call.raise(errorTable(`ERR ${text}`, false));
 }
 
-/** A line of the log takes long to write, and a script that says too much fills the disk. */
+/** Logging is expensive, because writing a line is slow and a verbose script could fill the disk. */
 const LOG_STEPS = 5000;
 
 function writeLog(commands: ScriptCommands, call: LuaCall): LuaValue | readonly LuaValue[] {
@@ -146,7 +146,7 @@ function setProtocol(commands: ScriptCommands, call: LuaCall): readonly LuaValue
   return NOTHING;
 }
 
-/** What a hash costs beside a step for each byte. */
+/** The fixed cost of a hash. Each byte costs one more step. */
 const HASH_STEPS = 100;
 
 function hashText(sha1: Sha1, call: LuaCall): LuaValue {
@@ -166,7 +166,7 @@ function errorReply(call: LuaCall): LuaValue {
   return errorTable(withCode(text.startsWith("-") ? text.slice(1) : text), false);
 }
 
-/** What stands before the first blank is the code; a text without any gets one. */
+/** The text before the first space is the error code. A text without a space gets ERR. */
 function withCode(text: string): string {
   const blank = text.indexOf(" ");
   const message = text.slice(blank + 1).replace(/^[\r\n]+|(?<![\r\n])[\r\n]+$/g, "");
@@ -195,14 +195,14 @@ function checkRights(commands: ScriptCommands, call: LuaCall): LuaValue {
   return mayRun ?? fail(call, "Invalid command passed to redis.acl_check_cmd()");
 }
 
-/** As Lua takes numbers: also from strings that say one. */
+/** Follows Lua's coercion, which accepts numeric strings. */
 function asNumber(value: LuaValue): number | undefined {
   if (typeof value !== "string") return typeof value === "number" ? value : undefined;
   spendWork(value.length >>> 3);
   return parseNumber(value);
 }
 
-/** As Lua takes strings: also from numbers. */
+/** Follows Lua's coercion, which accepts numbers. */
 function asText(value: LuaValue): string | null {
   if (typeof value === "string") return value;
   return typeof value === "number" ? formatNumber(value) : null;

@@ -1,4 +1,4 @@
-/** What a library registers while it is loaded: `redis.register_function(name, callback)`, or with a table of named arguments. */
+/** Implements `redis.register_function`, which takes a name and a callback, or a table of named arguments. */
 import { scriptFlag } from "../../commands/scripting/script-flags.ts";
 import { describe } from "../../lua/library/base.ts";
 import { LuaFunction, LuaTable, NOTHING, type LuaCall, type LuaValue } from "../../lua/index.ts";
@@ -22,7 +22,7 @@ export function isName(name: string): boolean {
   return /^\w+$/.test(name);
 }
 
-/** What a function is told that has kept `redis.register_function` from when its library was loaded. */
+/** The error for a function that has saved `redis.register_function` during loading and calls it later. */
 export function refuseRegistration(call: LuaCall): never {
   const text = "ERR redis.register_function can only be called on FUNCTION LOAD command";
   return call.raise(errorTable(text, false));
@@ -122,7 +122,7 @@ function readFlags(list: LuaTable): number | null {
   return flags;
 }
 
-/** As Lua takes strings: also from numbers. */
+/** Follows Lua's coercion, which accepts numbers. */
 function asText(value: LuaValue): string | null {
   return typeof value === "string" || typeof value === "number" ? describe(value) : null;
 }

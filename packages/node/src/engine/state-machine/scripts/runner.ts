@@ -1,6 +1,6 @@
 /**
- * Runs scripts and functions in the context of the command that calls them, and answers what they return. Nothing that one does stays behind:
- * a script has the same outcome on a node that has run a thousand before it and on one that has just begun.
+ * Runs scripts and functions in the context of the calling command, and replies with their result. A run leaves no interpreter state
+ * behind, so the outcome does not depend on which scripts this node has run before.
  */
 import { asCString } from "../../commands/registry/refusal.ts";
 import { OOM } from "../../commands/memory-refusals.ts";
@@ -31,7 +31,7 @@ const TOO_LARGE =
 /** A script that has finished at its limit can still report that. */
 const RESULT_BYTES_UNCHECKED = 64 * 1024;
 
-/** What runs, for errors and for what it may do. */
+/** Identifies the running script for error messages and permission checks. */
 export interface Running {
   /** The hash of a script, the name of a function. */
   readonly name: string;
@@ -45,7 +45,7 @@ export class Runner {
     this.#commands = commands;
   }
 
-  /** `values` are made when the limits of the script hold already. */
+  /** `values` is called after the script's limits take effect. */
   run(
     running: Running,
     { runtime, callee, values }: ScriptStart,
@@ -101,21 +101,21 @@ export function argumentList({ buffer, starts, ends }: Argv, from: number, end: 
   return list;
 }
 
-/** Of scripts that say what they are. For others each command is looked at when it comes. */
+/** Checks a script that declares flags. Other scripts are checked command by command. */
 function refusalOf(flags: number | null, { isReadOnly, lacksMemory }: ScriptCall): string | null {
   if (flags === null) return null;
   if (lacksMemory && (flags & (ALLOW_OOM | NO_WRITES)) === 0) return OOM;
   return isReadOnly && (flags & NO_WRITES) === 0 ? ONLY_READS : null;
 }
 
-/** What the client of a script is told that has raised `error`. */
+/** The error reply for a script that has raised `error`. */
 export function errorText(error: LuaError, name: string): string {
   const text = messageOf(error);
   if (error.line < 0) return `${text} script: ${name}`;
   return `${text} script: ${name}, on ${error.source}:${error.line}.`;
 }
 
-/** With its code. */
+/** The message, including its error code. */
 export function messageOf({ value, limit }: LuaError): string {
   if (limit === "budget") return `ERR ${describe(value)}`;
   if (limit !== null) {
@@ -124,6 +124,6 @@ export function messageOf({ value, limit }: LuaError): string {
   if (!(value instanceof LuaTable)) return asCString(`ERR ${describe(value)}`);
   const text = value.get("err");
   if (typeof text === "string" || typeof text === "number") return asCString(describe(text));
-  // Redis 7.0 ends here.
+  // Redis 7.0 crashes in this case.
   return "ERR a table was raised that has no 'err'";
 }

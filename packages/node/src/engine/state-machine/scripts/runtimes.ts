@@ -1,6 +1,6 @@
 /**
- * The environments in which Lua runs here. Scripts and functions see the same libraries, but for a few functions of `redis`; while a library is
- * loaded it sees nothing but `redis.register_function` and `redis.log`.
+ * The Lua environments. Scripts and functions see the same libraries, except for a few fields of `redis`. A library that is loading sees
+ * only a reduced `redis` table.
  */
 import type { AgreedSettings } from "../../commands/agreed-settings.ts";
 import { LuaRuntime, type LuaLimits, type NativeFunction } from "../../lua/index.ts";
@@ -12,9 +12,9 @@ import { entriesOf } from "./table-entries.ts";
 import type { Sha1 } from "../../commands/views/sha1.ts";
 import { REDIS_7_4 } from "../../resp/redis-versions.ts";
 
-/** `lua-memory-limit`: what one script may make, forgotten or not. V8 holds a multiple of it at worst. */
+/** `lua-memory-limit`: the total that one script may allocate, including garbage. V8 may hold a multiple of it. */
 const SCRIPT_BYTES_MAX = 128 * 1024 * 1024;
-/** These never change: what was loaded once can be loaded again. */
+/** These limits must never change, so that a library that loaded once can always be reloaded. */
 const LOADING_AGAIN: Partial<LuaLimits> = { bytesMax: 512 * 1024 * 1024, countsClosures: false };
 const LOADING_FIRST: Partial<LuaLimits> = { bytesMax: SCRIPT_BYTES_MAX, countsClosures: true };
 
@@ -25,13 +25,13 @@ export interface RuntimesParts {
   readonly settings: { readonly current: AgreedSettings };
   readonly commands: ScriptCommands;
   readonly sha1: Sha1;
-  /** That the cluster has reached. */
+  /** The cluster's feature level. */
   readonly level: () => number;
-  /** What `redis.register_function` does. */
+  /** Implements `redis.register_function`. */
   readonly register: NativeFunction;
 }
 
-/** Of a script: of many cluster nodes few have any, so they are made when somebody asks. */
+/** Creates the runtimes lazily, because many nodes never run a script. */
 export class Runtimes {
   /** The node started from a snapshot with cached scripts, so the other members have probably run a script. */
   hasRestoredScripts = false;
@@ -66,7 +66,7 @@ export class Runtimes {
     globals.set("ARGV", false);
   }
 
-  /** `isFirst`: the cluster does not have the library yet. */
+  /** `isFirst` is true for a new library, and false when a stored one is reloaded. */
   loading(isFirst: boolean): LuaRuntime {
     const runtime = (this.#loading ??= this.#bare());
     const level = this.#parts.level();
@@ -76,7 +76,7 @@ export class Runtimes {
     return runtime;
   }
 
-  /** By what the cluster has agreed on now. */
+  /** Applies the current cluster-wide limits. */
   #limited(runtime: LuaRuntime): LuaRuntime {
     const { scriptStepsMax: stepsMax } = this.#parts.settings.current;
     const level = this.#parts.level();
@@ -111,7 +111,7 @@ export class Runtimes {
     const library = loadingLibrary(register, commands);
     globals.set("redis", library);
     runtime.protect();
-    // Its fields are asked for as variables are, with the same error.
+    // Reading a missing field raises the same error as reading a missing global.
     library.metatable = globals.metatable;
     return runtime;
   }

@@ -1,6 +1,6 @@
 /**
- * The scripts that the cluster knows by their hash. The same on every node at one place in the log, with the order in which those that
- * were only evaluated are forgotten: each use in the log puts one at the end.
+ * The script cache, which is part of the replicated state. So is the LRU order of scripts added by EVAL: only uses that go through the log
+ * update it.
  */
 import type { CachedScript, ScriptCacheView } from "../../commands/views/scripts-view.ts";
 import { readScript } from "./first-line.ts";
@@ -9,18 +9,18 @@ import { chargeCode } from "./script-budget.ts";
 import type { BudgetView } from "../../commands/views/budget-view.ts";
 import { compiledBytes } from "../../lua/index.ts";
 
-/** Bytes of one script: all nodes stand still while it is compiled. */
+/** The size limit of one script, because compiling it stalls every node. */
 export const SCRIPT_BYTES_MAX: number = 1024 * 1024;
-/** Scripts that came by EVAL alone: the one not used for longest goes first. */
+/** Scripts added only by EVAL are evicted in LRU order beyond this count. */
 export const EVALUATED_SCRIPTS_MAX = 1000;
-/** Bytes of their texts. */
+/** The total source size of scripts added only by EVAL. */
 export const EVALUATED_BYTES_MAX: number = 4 * 1024 * 1024;
-/** Scripts that came by SCRIPT LOAD, which stay until SCRIPT FLUSH. */
+/** Scripts added by SCRIPT LOAD stay until SCRIPT FLUSH. */
 export const LOADED_SCRIPTS_MAX = 10_000;
-/** Bytes of their texts. */
+/** The total source size of scripts added by SCRIPT LOAD. */
 export const LOADED_BYTES_MAX: number = 8 * 1024 * 1024;
 
-/** In a snapshot: texts, those that go first in front. */
+/** The snapshot form: the script sources, least recently used first. */
 export interface ScriptCacheRecord {
   readonly evaluated: readonly Uint8Array[];
   readonly loaded: readonly Uint8Array[];
@@ -86,7 +86,7 @@ export class ScriptCache implements ScriptCacheView {
     return { evaluated: this.#evaluated.texts(), loaded: this.#loaded.texts() };
   }
 
-  /** @throws RangeError when it is none */
+  /** @throws RangeError if the record is malformed */
   restore({ evaluated, loaded }: ScriptCacheRecord): void {
     this.clear();
     for (const [texts, shelf] of [
@@ -104,7 +104,7 @@ export class ScriptCache implements ScriptCacheView {
     }
   }
 
-  /** All that makes two caches the same. */
+  /** The input to the state hash. */
   hashes(): readonly (readonly string[])[] {
     return [[...this.#evaluated.scripts.keys()], [...this.#loaded.scripts.keys()]];
   }
@@ -158,7 +158,7 @@ class Shelf {
   readonly scripts = new Map<string, ScriptText>();
   bytes = 0;
   memoryBytes = 0;
-  /** Its hash; most are used several times in a row. */
+  /** The hash of the most recently used script. It avoids reordering when a script runs several times in a row. */
   #last = "";
 
   add(script: ScriptText): void {

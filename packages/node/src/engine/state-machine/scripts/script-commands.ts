@@ -1,6 +1,6 @@
 /**
- * The commands that a script gives. They run in the context of the command that runs the script: at the time, with the chance and the rights of
- * its entry. Their arguments are written into a buffer that is used again, and their answers are values of Lua at once.
+ * Runs the commands that a script calls, with the time, randomness and permissions of the script's own log entry. Arguments go into a
+ * reused buffer, and replies become Lua values directly.
  */
 import type { Keyspace, KeyspaceApi } from "@ferrite/storage";
 import { Verdict, type User } from "@ferrite/acl";
@@ -59,19 +59,19 @@ import type { ShardState } from "../../shards/shard-state.ts";
 import { slotOf } from "../../shards/slots.ts";
 import { admitWrite, scriptRefusal } from "../slot-check.ts";
 
-/** What each command costs a script besides its answer, in steps of the engine: they take about as long. */
+/** The fixed cost of a command, excluding its reply, in interpreter steps of about the same duration. */
 const COMMAND_STEPS = 64;
-/** Bytes of an argument that are copied for a step, as of an answer; whether the command then runs or not. */
+/** Argument bytes copied per step, as for replies. They are charged even if the command does not run. */
 const ARGUMENT_BYTES_PER_STEP = 64;
-/** To write a number that is no plain integer. */
+/** The work of formatting a number that is not a safe integer. */
 const FRACTION_WORK = 32;
 const EXPONENT_WORK = 512;
 /** More than any command charges. */
 const AMPLE = 2 ** 50;
-/** Behind the command, the script and the number of keys. */
+/** The first key follows the command name, the script and the number of keys. */
 const FIRST_KEY = 3;
 const BUFFER_BYTES = 4096;
-/** A larger buffer is given back when the script has ended. */
+/** A larger buffer is released when the script finishes. */
 const BUFFER_BYTES_KEPT_MAX = 1024 * 1024;
 
 const NO_ARGUMENTS = "ERR Please specify at least one argument for this redis lib call";
@@ -105,11 +105,11 @@ export class ScriptCommands {
   #budget: ScriptBudget | null = null;
   #isRunning = false;
   #lacksMemory = false;
-  /** In which the script was called: SELECT holds until it ends. */
+  /** The caller's database, restored afterwards because SELECT lasts only until the script finishes. */
   #database = 0;
   /** In a sharded cluster, the one slot whose keys the script may use. */
   #slot: RequestSlot = NO_SLOT;
-  /** Of the last command. */
+  /** The cost of the last command. */
   #steps = 0;
   #bytes = 0;
 
@@ -118,12 +118,11 @@ export class ScriptCommands {
     this.#context = new NestedContext(this.answer, parts);
   }
 
-  /** Whether a script or function runs, in a cluster that has reached this feature level; a library that is loaded is neither. */
+  /** Whether a script or function is running at this feature level or above. Loading a library does not count. */
   runsAt(featureLevel: number): boolean {
     return this.#isRunning && this.#context.featureLevel >= featureLevel;
   }
 
-  /** Of the script that runs next. */
   begin(caller: ScriptCaller, call: ScriptCall, flags: number, budget: ScriptBudget | null): void {
     this.#budget = budget;
     this.#isRunning = true;
@@ -152,7 +151,7 @@ export class ScriptCommands {
     return script.budget.workNs / 1e9;
   }
 
-  /** For the random numbers of the script: of the entry, so that they are the same on all nodes and others for each script. */
+  /** Seeds the script's random numbers from the entry, so they are equal on all nodes but differ between scripts. */
   drawSeed(): number {
     return Math.floor(this.#context.random() * 2 ** 32);
   }
@@ -164,7 +163,7 @@ export class ScriptCommands {
     this.#context.argv.forget();
   }
 
-  /** Null when the arguments of a call are a command's; else an error. */
+  /** Copies the arguments of a Lua call into `argv`. Returns an error reply if they are invalid, else null. */
   read(call: LuaCall): string | null {
     const { count } = call;
     if (count === 0) return NO_ARGUMENTS;
@@ -188,7 +187,7 @@ export class ScriptCommands {
     return null;
   }
 
-  /** Runs the command that was read. Null when `answer` has what it answered, else why it did not run. */
+  /** Runs the command from `read`. Returns null if its reply is in `answer`, or the error that prevented it from running. */
   run(): string | null {
     const { argv } = this.#context;
     const { commands } = this.#parts;
@@ -201,7 +200,7 @@ export class ScriptCommands {
     return refusal;
   }
 
-  /** What `redis.acl_check_cmd` answers for the command that was read; null when there is none. */
+  /** The result of `redis.acl_check_cmd` for the command from `read`, or null if the command is unknown. */
   mayRun(): boolean | null {
     const { argv } = this.#context;
     const command = this.#parts.commands.resolve(argv);
@@ -232,7 +231,7 @@ export class ScriptCommands {
       if (this.#lacksMemory) return OOM;
       if (isFull(this.#context.keyspace)) return KEYSPACE_FULL;
     }
-    // What has begun to write goes on: it could not be stopped at a place that its author has foreseen.
+    // As in Redis, a script that has started writing is not stopped for lack of memory, which would leave its work half done.
     this.#lacksMemory = false;
     return null;
   }
@@ -324,7 +323,7 @@ export class ScriptCommands {
   }
 }
 
-/** As Redis words them. */
+/** The wording is Redis's. */
 const DENIALS: Readonly<Record<Verdict, string>> = {
   [Verdict.Allowed]: "lacking the permissions for the command",
   [Verdict.Command]: "can't run this command or subcommand",
@@ -333,7 +332,7 @@ const DENIALS: Readonly<Record<Verdict, string>> = {
   [Verdict.Channel]: "can't publish to the channel mentioned in the command",
 };
 
-/** Arguments one behind the other, in a buffer of their own. */
+/** Stores the arguments contiguously in its own buffer. */
 class ScriptArgv extends Argv {
   #length = 0;
   #longest = 0;
@@ -374,7 +373,7 @@ class ScriptArgv extends Argv {
   }
 }
 
-/** One serves all commands of all scripts, which run one after the other: scripts run no scripts. */
+/** One instance serves the commands of all scripts, because scripts neither overlap nor nest. */
 class NestedContext implements ScriptContext {
   readonly argv: ScriptArgv = new ScriptArgv();
   readonly reply: Reply;

@@ -37,7 +37,7 @@ export class ScriptText implements CachedScript {
     this.#engine = engine;
   }
 
-  /** Null, or why it is no script. */
+  /** Returns the compilation error, or null. */
   compile(): string | null {
     try {
       this.#chunk = chunkFunction(compile(this.#code, CHUNK_NAME));

@@ -1,4 +1,4 @@
-/** The scripts and functions of the cluster: a part of the replicated state, and what runs them. */
+/** The replicated scripts and functions, and the engine that runs them. */
 import type { Keyspace } from "@ferrite/storage";
 import type { AgreedSettings } from "../../commands/agreed-settings.ts";
 import type { ScriptsView } from "../../commands/views/scripts-view.ts";
@@ -27,11 +27,11 @@ export interface ScriptsParts {
   readonly searchIndexes: SearchIndexes;
   readonly shards: ShardState;
   readonly settings: { readonly current: AgreedSettings };
-  /** That the cluster has reached. */
+  /** The cluster's feature level. */
   readonly level: () => number;
 }
 
-/** In a snapshot. */
+/** The snapshot form. */
 export interface ScriptsRecord {
   readonly cache: ScriptCacheRecord;
   readonly libraries: readonly LibraryRecord[];
@@ -73,20 +73,20 @@ export class Scripts implements ScriptsView {
     return Math.max(this.cache.memoryBytes + this.libraries.memoryBytes - UNCOUNTED_BYTES, 0);
   }
 
-  /** Null when there are none: versions that know of none then have the same state. */
+  /** Null if empty, so that the state equals that of versions without scripting. */
   record(): ScriptsRecord | null {
     if (this.#isEmpty()) return null;
     return { cache: this.cache.record(), libraries: this.libraries.record() };
   }
 
-  /** @throws RangeError when it is none */
+  /** @throws RangeError if the record is malformed */
   restore(record: ScriptsRecord | null): void {
     this.cache.restore(record?.cache ?? { evaluated: [], loaded: [] });
     this.#runtimes.hasRestoredScripts = !this.cache.isEmpty;
     this.libraries.restoreRecord(record?.libraries ?? []);
   }
 
-  /** Equal on nodes that have the same, and would forget them in the same order. */
+  /** Equal on nodes that have the same scripts and libraries, in the same eviction order. */
   digest(): string | null {
     if (this.#isEmpty()) return null;
     const hashes = [...this.cache.hashes(), this.libraries.hashes()];

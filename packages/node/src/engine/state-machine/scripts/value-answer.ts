@@ -1,6 +1,6 @@
 /**
- * Answers a client with a value of Lua, as Redis 7.0 does: numbers lose their fraction, lists end at their first nil, and tables with certain
- * fields stand for what Lua has no type for ({ok = ...}, {err = ...}, {double = ...}, {map = ...}).
+ * Converts a Lua value to a reply as Redis 7.0 does. Numbers are truncated, lists end at their first nil, and tables with special fields
+ * represent the RESP types that Lua lacks ({ok = ...}, {err = ...}, {double = ...}, {map = ...}).
  */
 import { asCString } from "../../commands/registry/refusal.ts";
 import { LuaTable, type LuaValue } from "../../lua/index.ts";
@@ -8,14 +8,14 @@ import { writeByteString } from "../../resp/byte-strings.ts";
 import type { Reply } from "../../resp/reply.ts";
 import { entriesOf } from "./table-entries.ts";
 
-/** Tables in tables. Redis answers this from some thousands on, or dies of it. */
+/** The nesting limit of tables. Redis returns the same error at a depth of some thousands, or crashes. */
 export const DEPTH_MAX = 500;
 const TOO_DEEP = "ERR reached lua stack limit";
 const SHORT_BYTES_MAX = 1024;
 const short = Buffer.allocUnsafeSlow(SHORT_BYTES_MAX);
 const INT64_MIN = -(2n ** 63n);
 
-/** `protocol`: that the script has chosen by `redis.setresp`, which decides what becomes of false and true. */
+/** `protocol` is the version selected by `redis.setresp`, which determines how booleans are converted. */
 export function answerValue(reply: Reply, value: LuaValue, protocol: 2 | 3, depth = 0): void {
   if (typeof value === "string") answerText(reply, value);
   else if (typeof value === "number") answerNumber(reply, value);
@@ -29,7 +29,7 @@ export function answerValue(reply: Reply, value: LuaValue, protocol: 2 | 3, dept
   }
 }
 
-/** Short ones, as most are, make no buffer of their own. */
+/** Short strings, the common case, reuse one buffer. */
 function answerText(reply: Reply, text: string): void {
   if (text.length > SHORT_BYTES_MAX) return reply.bulk(Buffer.from(text, "latin1"));
   writeByteString(text, short, 0);
@@ -39,7 +39,7 @@ function answerText(reply: Reply, text: string): void {
 function answerNumber(reply: Reply, value: number): void {
   const whole = Math.trunc(value);
   if (Number.isSafeInteger(whole)) reply.integer(whole);
-  // What 64 bits do not hold becomes the least of them, as on the processors that most people have.
+  // A value outside the int64 range becomes INT64_MIN, as the conversion does on x86-64.
   else reply.integer(Math.abs(whole) < 2 ** 63 ? BigInt(whole) : INT64_MIN);
 }
 

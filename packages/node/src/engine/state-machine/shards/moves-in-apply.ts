@@ -199,7 +199,7 @@ function importBatch(
   return hiddenKeys;
 }
 
-/** By how many the keys have grown, or an error. */
+/** Returns the change in the number of keys, or an error reply. */
 function storeKeys(parts: MoveParts, batch: Buffer): StepOutcome {
   const { shards, keyspace, changes, timeMs: nowMs } = parts;
   const sizeBefore = keyspace.size;
