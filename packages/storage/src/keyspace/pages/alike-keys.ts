@@ -1,29 +1,29 @@
 /**
- * Passes keys of a page that begin like the sought one, as ids of streams and scores that are times do. Their heads (`headOf`) tell nothing,
- * so they are compared a word at a time, each of which is one load.
+ * Skips the keys of a page that share a prefix with the search key, as stream IDs and timestamp scores do. Their heads (`headOf`) are
+ * equal, so they are compared one 32-bit word at a time.
  *
- * A word may reach beyond a short key, into what follows it. That can only make the key seem larger than it is: so what seems to come
- * before the sought one does. What is left open is the caller's to compare.
+ * A word may extend past the end of a short key. That can only make the key look larger, so a key that looks smaller than the search key is
+ * smaller. The caller compares the keys that remain undecided.
  */
 import { CHUNK_BYTES } from "../entries/chunk-supply.ts";
 import { headOf } from "./byte-order.ts";
 import { SHORT_BYTES_MAX } from "./prefixed.ts";
 
 const WORD_BYTES = 4;
-/** The longest keys of our own making fit: a consumer's number with an id of a stream. */
+/** Enough for the longest internally generated key: a consumer number followed by a stream ID. */
 const WORDS = 6;
 const SIGN = 1 << 31;
-/** The words of a key that begins behind this would reach beyond its chunk. */
+/** The words of a key that starts after this offset would extend past its chunk. */
 const PREFIX_END = CHUNK_BYTES - WORDS * WORD_BYTES;
 
 export class AlikeKeys {
-  /** Keys that the last `pass` has passed, and where the last of them has its prefix. */
+  /** The number of keys that the last `pass` skipped, and the offset of the last one's length prefix. */
   passed = 0;
   lastPassed = 0;
-  /** The heads of the sought key from every fourth byte on. */
+  /** The search key as comparable words (see `headOf`). */
   readonly #words: Int32Array = new Int32Array(WORDS);
 
-  /** `key[start, end)` is sought from now on. */
+  /** Sets the search key. */
   seek(key: Uint8Array, start: number, end: number): void {
     for (let place = 0; place < WORDS; place += 1) {
       this.#words[place] = headOf(key, start + place * WORD_BYTES, end);
@@ -31,12 +31,12 @@ export class AlikeKeys {
   }
 
   /**
-   * Goes on from the prefix at `from` of a chunk while keys are sure to come before the sought one and all lengths are short, and returns where
-   * it stops. Behind each key stand a value if `isPair`, and then `gapBytes`.
+   * Skips keys from the length prefix at `from` while they are certainly smaller than the search key and all length prefixes are one byte.
+   * Returns the offset at which it stopped. Each key is followed by a value if `isPair`, and then by `gapBytes`.
    */
   pass(chunk: DataView, from: number, end: number, isPair: boolean, gapBytes: number): number {
     const words = this.#words;
-    // As integers: else V8 converts them in every round.
+    // Without the coercion to integers, V8 converts these in every iteration.
     const last = Math.min(end, PREFIX_END) | 0;
     const gap = gapBytes | 0;
     let at = from | 0;

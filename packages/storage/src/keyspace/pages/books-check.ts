@@ -1,13 +1,10 @@
-/**
- * Whether the books of the pages are right, and the trees that wait there for being taken apart are whole: for what comes from
- * elsewhere, and for tests.
- */
+/** Validates the metadata page (page 0) and the deleted trees that it lists. Used after a restore and in tests. */
 import { KeyspaceError } from "../entries/errors.ts";
 import { innerEnd, INNER_HEAD_BYTES, innerPageId } from "./inner-page.ts";
 import { PAGE_ID_BYTES, readPageId } from "./page-id.ts";
 import { BOOKS, BURIED_BYTES, isCalendarPage, type Pages } from "./pages.ts";
 
-/** Throws TREE_BROKEN, or returns how many pages belong to no collection: the books, and those of buried trees. */
+/** Throws TREE_BROKEN, or returns the number of pages that no collection owns: the metadata page and those of deleted trees. */
 export function checkBooks(pages: Pages): number {
   const books = pages.lookup(BOOKS);
   if (books === 0) return 0;
@@ -25,7 +22,7 @@ export function checkBooks(pages: Pages): number {
   return count;
 }
 
-/** The highest number that was given to a page. */
+/** The highest page number in use, apart from the reserved calendar pages. */
 function newestOf(pages: Pages): number {
   const { entries, index } = pages.live.store;
   let newest = 0;
@@ -37,7 +34,7 @@ function newestOf(pages: Pages): number {
   return newest;
 }
 
-/** Pages are looked at one by one, and no more than there are. */
+/** Counts the pages of a subtree. The total number of pages bounds the loop, so a cycle cannot make it run forever. */
 function countBelow(pages: Pages, root: number, rootHeight: number): number {
   const { entries } = pages.live.store;
   const left = [{ id: root, height: rootHeight }];

@@ -1,4 +1,4 @@
-/** Orders two ranges as `Buffer.compare` does: below 0, 0 or above 0. Without a call of the engine, which costs more here. */
+/** Compares two ranges like `Buffer.compare`, but avoids the native call, which costs more for short keys. */
 export function compareBytes(
   left: Uint8Array,
   leftStart: number,
@@ -16,12 +16,10 @@ export function compareBytes(
 }
 
 const HEAD_BYTES = 4;
-/** Lets 32 bits with a sign have the order of bytes. */
+/** Flipping this bit makes signed 32-bit comparison match byte order. */
 const SIGN = 0x80;
 
-/**
- * The first bytes of a range as one number; what it lacks counts as zeros. Ranges with different heads have the order of these.
- */
+/** Returns the first four bytes of a range as a number, padded with zeros. Ranges with different heads sort like their heads. */
 export function headOf(buffer: Uint8Array, start: number, end: number): number {
   const length = end - start;
   if (length >= HEAD_BYTES) {
@@ -38,7 +36,7 @@ export function headOf(buffer: Uint8Array, start: number, end: number): number {
   return head;
 }
 
-/** Whether the bytes from `at` on are `bytes[start, end)`; so many are there. */
+/** Whether `buffer` contains `bytes[start, end)` at `at`. The caller ensures that the buffer is long enough. */
 export function startsWith(
   buffer: Uint8Array,
   at: number,

@@ -1,24 +1,24 @@
 /**
- * Short texts of digits as lists keep them, two characters in a byte: numbers, times, dates, prices and addresses take half.
+ * Packs short numeric strings at two characters per byte, which halves numbers, times, dates, prices and IP addresses.
  *
  *   character   0 1 2 3 4 5 6 7 8 9  -  .  :  ,  +  none
  *   half byte   0 1 2 3 4 5 6 7 8 9 10 11 12 13 14  15
  *
- * The mark before them (prefixed.ts) says how many bytes there are; what is left over at the end is none. A text has one form
- * only, so that equal elements have equal bytes.
+ * The preceding mark (prefixed.ts) gives the number of bytes, and the end is padded with "none". Each string has only one encoding, so
+ * equal elements have equal bytes.
  */
 import { DIGITS_MARK_MIN, DIGITS_MARKED_BYTES } from "./prefixed.ts";
 
 const CHARACTERS: Uint8Array = Buffer.from("0123456789-.:,+\0", "latin1");
 export const NONE = 15;
-/** Shorter ones gain nothing. */
+/** Packing shorter strings saves nothing. */
 const TEXT_BYTES_MIN = 3;
 export const DIGITS_TEXT_BYTES_MAX = 20;
 
 export const HALF_BYTES: Uint8Array = new Uint8Array(256).fill(NONE);
 CHARACTERS.subarray(0, NONE).forEach((character, half) => (HALF_BYTES[character] = half));
 
-/** By the length of the text. */
+/** The mark for each string length. */
 export const MARKS: Uint8Array = Uint8Array.from(
   { length: DIGITS_TEXT_BYTES_MAX + 1 },
   (_, length) =>
@@ -27,7 +27,7 @@ export const MARKS: Uint8Array = Uint8Array.from(
       : DIGITS_MARK_MIN + DIGITS_MARKED_BYTES.findIndex((bytes) => bytes * 2 >= length),
 );
 
-/** The mark under which `bytes[start, end)` is packed, or 0 when it is kept as it is. */
+/** Returns the mark for packing `bytes[start, end)`, or 0 if the string cannot be packed. */
 export function digitsMark(bytes: Uint8Array, start: number, end: number): number {
   if (end - start > DIGITS_TEXT_BYTES_MAX) return 0;
   for (let at = start; at < end; at += 1) {
@@ -36,7 +36,7 @@ export function digitsMark(bytes: Uint8Array, start: number, end: number): numbe
   return MARKS[end - start];
 }
 
-/** Writes the text packed to `target[at, behind)`, which is as long as its mark says. */
+/** Packs the string into `target[at, behind)`, whose length must match its mark. */
 export function packDigits(
   bytes: Uint8Array,
   start: number,
@@ -54,20 +54,20 @@ export function packDigits(
   }
 }
 
-/** The two characters of each byte, the first one in the lower byte. */
+/** Maps a packed byte to its two characters, with the first one in the low byte. */
 const PAIRS: Uint16Array = Uint16Array.from(
   { length: 256 },
   (_, pair) => CHARACTERS[pair >>> 4] | (CHARACTERS[pair & 15] << 8),
 );
 
-/** How many half bytes of `packed[start, end)` stand before those that are left over; the first one always counts. */
+/** Counts the nibbles of `packed[start, end)` before the padding. The first nibble always counts. */
 export function halvesInUse(packed: Uint8Array, start: number, end: number): number {
   let last = end - 1;
   while (last > start && packed[last] === 0xff) last -= 1;
   return (last - start) * 2 + ((packed[last] & 15) === NONE ? 1 : 2);
 }
 
-/** Writes the characters of `count` half bytes, of which `skipped` (0 or 1) are passed in the byte at `start`. */
+/** Unpacks `count` nibbles, after skipping `skipped` (0 or 1) nibbles of the byte at `start`. */
 export function unpackHalves(
   packed: Uint8Array,
   start: number,

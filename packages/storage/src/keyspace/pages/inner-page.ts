@@ -3,13 +3,13 @@
  *
  *   ( child 48 bits | elements below it u32 | separator with its length ) ...
  *
- * No element below a child comes before its separator, and all below the children before it do. The first child's separator
- * says nothing: whatever comes before the second one belongs to the first. Trees without an order have empty separators.
+ * Every element in a child's subtree is at or above its separator, and every element of earlier children is below it. The first child's
+ * separator is ignored. Trees without keys have empty separators.
  */
 import { PAGE_ID_BYTES, readPageId, writePageId } from "./page-id.ts";
 import { endAt, prefixBytes, writePrefix } from "./prefixed.ts";
 
-/** Bytes of a child before its separator. */
+/** The bytes of a child record before its separator. */
 export const INNER_HEAD_BYTES: number = PAGE_ID_BYTES + 4;
 
 export function innerPageId(buffer: Uint8Array, at: number): number {

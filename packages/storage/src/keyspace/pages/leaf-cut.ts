@@ -1,10 +1,10 @@
-/** Where a page that has become too long is cut in two. */
+/** Chooses where to split a page that has become too long. */
 import type { ByteRange } from "../entries/ports.ts";
 import { innerCount, innerEnd, INNER_HEAD_BYTES } from "./inner-page.ts";
 import { lengthAt, startAt } from "./prefixed.ts";
 import type { TreePath } from "./tree-path.ts";
 
-/** The key before a cut, and the one behind it. */
+/** The keys on either side of a split. */
 export interface KeysAtCut {
   readonly beforeStart: number;
   readonly beforeEnd: number;
@@ -13,7 +13,7 @@ export interface KeysAtCut {
 }
 
 export interface Cut extends KeysAtCut {
-  /** Bytes and elements before it. */
+  /** The number of bytes and of elements before the split. */
   readonly offset: number;
   readonly place: number;
 }
@@ -22,7 +22,7 @@ export interface InnerCut {
   readonly offset: number;
   readonly countBefore: number;
   readonly countBehind: number;
-  /** A copy. */
+  /** A copy, which stays valid when the page changes. */
   readonly separator: Buffer;
 }
 
@@ -34,8 +34,8 @@ export class LeafCut {
   }
 
   /**
-   * In the middle; or so that only the element goes that was added at an end of the tree, as the next ones will follow it.
-   * The leaf on the path has two elements at least.
+   * Splits in the middle. If the tree grew at one end, only the new element is split off, because further ones will probably follow it. The
+   * current leaf must have at least two elements.
    */
   find(length: number, growth: "start" | "middle" | "end"): Cut {
     const path = this.#path;
@@ -63,7 +63,7 @@ export class LeafCut {
     };
   }
 
-  /** Between children of an inner page; null when it has only two. */
+  /** Chooses a split between the children of an inner page. Returns null if it has fewer than three. */
   findInner(
     buffer: Buffer,
     start: number,
@@ -86,7 +86,7 @@ export class LeafCut {
   }
 }
 
-/** The shortest bytes that come behind the key before the cut and not behind the one after it. A copy. */
+/** Returns a copy of the shortest separator that is above the left key and not above the right key. */
 export function separatorBetween(buffer: Buffer, cut: KeysAtCut): Buffer {
   return separatorOf(
     { buffer, start: cut.beforeStart, end: cut.beforeEnd },
@@ -94,7 +94,7 @@ export function separatorBetween(buffer: Buffer, cut: KeysAtCut): Buffer {
   );
 }
 
-/** The same for keys in any two places. */
+/** Like `separatorBetween`, for keys in different buffers. */
 export function separatorOf(before: ByteRange, behind: ByteRange): Buffer {
   const lengthMax = Math.min(before.end - before.start, behind.end - behind.start);
   let same = 0;

@@ -1,4 +1,4 @@
-/** Writes a new element of a tree with keys into a leaf. */
+/** Writes a new element into a leaf of a keyed tree. */
 import type { ByteRange } from "../entries/ports.ts";
 import type { InnerChild } from "./inner-page.ts";
 import { separatorOf } from "./leaf-cut.ts";
@@ -9,7 +9,7 @@ import type { TreeShape } from "./tree-shape.ts";
 
 const NO_BYTES = Buffer.alloc(0);
 
-/** Whether the leaf on the path is full with a single element, which has a Buffer of its own. */
+/** Whether the current leaf holds a single oversized element in an external Buffer. */
 export function holdsOneLongElement(pages: Pages, at: TreePath, shape: TreeShape): boolean {
   if (at.leafCount !== 1) return false;
   const { entries } = pages.live.store;
@@ -17,7 +17,7 @@ export function holdsOneLongElement(pages: Pages, at: TreePath, shape: TreeShape
 }
 
 /**
- * Puts an element into a new leaf before or behind such a leaf, and returns both. The long element is not copied, because one
+ * Puts an element into a new leaf next to a leaf with one long element, and returns both. The long element is not copied, because one
  * ZADD can add and remove its neighbor thousands of times. Page numbers are part of the state hash, so they are the same as
  * after a split: the left leaf has the old number.
  */

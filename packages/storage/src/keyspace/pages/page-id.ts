@@ -1,11 +1,11 @@
-/** Numbers of pages: 48 bits, little-endian. At a million new pages a second they last for nine years. */
+/** Page numbers have 48 bits, little-endian. At a million new pages per second they last for nine years. */
 export const PAGE_ID_BYTES = 6;
 export const TWO_32 = 0x100000000;
 
 export function readPageId(buffer: Uint8Array, at: number): number {
   const low = buffer[at] | (buffer[at + 1] << 8) | (buffer[at + 2] << 16) | (buffer[at + 3] << 24);
   const high = buffer[at + 4] | (buffer[at + 5] << 8);
-  // Apart, so that the engine goes on with a small integer until it has met a large one.
+  // The separate branch lets V8 use small integers until it sees a large number.
   return high === 0 && low >= 0 ? low : high * TWO_32 + (low >>> 0);
 }
 

@@ -1,8 +1,8 @@
 /**
- * A row of byte strings of any length, in pages: a B+ tree that knows how many elements lie below each page. So an element is
- * found by its key, and by its rank, in O(log n); nothing that is done to one element touches more than a few pages.
+ * A counted B+ tree of byte strings of any length. Inner pages store the number of elements in each subtree, so lookups by key and by rank
+ * take O(log n), and a change to one element touches only a few pages.
  *
- * Keys and values that are handed in must not lie in the memory of this keyspace.
+ * Key and value arguments must not point into this keyspace's memory.
  */
 import type { ByteRange, EntryRef } from "../entries/ports.ts";
 import { copyBytes } from "../entries/copy-bytes.ts";
@@ -26,16 +26,16 @@ import type { TreeRoot } from "./tree-root.ts";
 import { INNER_BYTES_MAX, type TreeShape } from "./tree-shape.ts";
 
 const NO_BYTES = Buffer.alloc(0);
-/** Leaves shorter than this part of their limit look for a neighbour to join, and do when both fill at most `JOINED_PART`. */
+/** A leaf below this fraction of its limit merges with a neighbour if together they fill at most `JOINED_PART`. */
 const SPARSE_PART = 0.25;
 const JOINED_PART = 0.75;
 
-/** Where elements are added: a tree that only grows at an end keeps its pages full. */
+/** Where an element was added. A tree that grows only at one end keeps its pages full. */
 export type Growth = "start" | "middle" | "end";
 
 export class PageTree {
   readonly shape: TreeShape;
-  /** Where the last call of `find` or `seek` has led. */
+  /** The cursor, as positioned by the last `find` or `seek`. */
   readonly at: TreePath;
   readonly #pages: Pages;
   readonly #cut: LeafCut;
@@ -47,7 +47,7 @@ export class PageTree {
     this.#cut = new LeafCut(this.at);
   }
 
-  /** Whether the key is there; `at` then stands on it, else `at.rank` is where it would be. */
+  /** Returns whether the key exists. If so, `at` points to it; otherwise `at.rank` is its insertion rank. */
   find(root: TreeRoot, key: Uint8Array, start: number, end: number): boolean {
     if (root.count === 0) {
       this.at.standNowhere();
@@ -62,12 +62,12 @@ export class PageTree {
     return this.at.toKeyNearEnd(root, buffer, start, end);
   }
 
-  /** Lets `at` stand on the element of this rank, which has to be there. */
+  /** Moves `at` to the element with this rank, which must exist. */
   seek(root: TreeRoot, rank: number): void {
     this.at.toRank(root, rank);
   }
 
-  /** Lets `at` stand on this key or the first one behind it; false when there is none. */
+  /** Moves `at` to the first key at or after this one. Returns false if there is none. */
   seekKey(root: TreeRoot, { buffer, start, end }: ByteRange): boolean {
     if (root.count === 0) return false;
     const { at } = this;
@@ -75,12 +75,12 @@ export class PageTree {
     return at.place < at.leafCount || at.toNextLeaf(root);
   }
 
-  /** Lets `at` stand on the next element; false when there is none. */
+  /** Advances `at`. Returns false at the end of the tree. */
   next(root: TreeRoot): boolean {
     return this.at.nextInLeaf() || this.at.toNextLeaf(root);
   }
 
-  /** Sets the value of a key, or adds the key (of "key" trees: `value` is null). True when it was not there. */
+  /** Inserts or updates a key, and returns true if it is new. `value` is null in a "key" tree. */
   put(root: TreeRoot, key: ByteRange, value: ByteRange | null): boolean {
     if (!this.find(root, key.buffer, key.start, key.end)) {
       this.#insert(root, key, value);
@@ -92,12 +92,12 @@ export class PageTree {
     return false;
   }
 
-  /** Adds the key that `find` has just looked for and not found. */
+  /** Inserts a key at the position where the preceding `find` failed to find it. */
   addKey(root: TreeRoot, key: ByteRange, value: ByteRange | null): void {
     this.#insert(root, key, value);
   }
 
-  /** Gives the element on which `at` stands another value. */
+  /** Replaces the value of the element at the cursor. */
   replace(root: TreeRoot, value: ByteRange): void {
     const { at, shape } = this;
     this.#pages.watchers.of(root)?.splicing(root, at.rank, 1, 1);
@@ -117,8 +117,8 @@ export class PageTree {
   }
 
   /**
-   * Puts `added` in the place of `removed` bytes at `offset` of the value on which `at` stands, in a "pair" tree: for values
-   * that grow and change little by little.
+   * Replaces `removed` bytes at `offset` of the value at the cursor with `added`. It serves values in a "pair" tree that change
+   * incrementally.
    */
   spliceValue(root: TreeRoot, offset: number, removed: number, added: ByteRange): void {
     const { at } = this;
@@ -143,20 +143,20 @@ export class PageTree {
     }
   }
 
-  /** Removes a key; true when it was there. */
+  /** Returns whether the key existed. */
   delete(root: TreeRoot, key: Uint8Array, start: number, end: number): boolean {
     if (!this.find(root, key, start, end)) return false;
     this.removeFound(root);
     return true;
   }
 
-  /** Removes the element on which `at` stands. */
+  /** Removes the element at the cursor. */
   removeFound(root: TreeRoot): void {
     this.#pages.watchers.of(root)?.splicing(root, this.at.rank, 1, 0);
     this.#removeHere(root, 1);
   }
 
-  /** Removes the elements of the ranks from `rank` to before `rank + count`, as far as they are there. */
+  /** Removes up to `count` elements, starting at `rank`. */
   remove(root: TreeRoot, rank: number, count: number): void {
     let left = Math.min(count, root.count - rank);
     if (left > 0) this.#pages.watchers.of(root)?.splicing(root, rank, left, 0);
@@ -166,7 +166,7 @@ export class PageTree {
     }
   }
 
-  /** Lets all pages go. */
+  /** Empties the tree. Its pages are freed incrementally (`Pages.bury`). */
   free(root: TreeRoot): void {
     if (root.count > 0) {
       this.#pages.bury(root.id, root.height);
@@ -174,14 +174,14 @@ export class PageTree {
     root.clear();
   }
 
-  /** Gives `root` pages of its own, which hold the same as those it has now. */
+  /** Points `root` to a deep copy of its pages. */
   copy(root: TreeRoot): void {
     if (root.count > 0) {
       root.id = copyPages(this.#pages, root.id, root.height);
     }
   }
 
-  /** Where `at` stands. */
+  /** Inserts at the cursor. */
   #insert(root: TreeRoot, first: ByteRange, second: ByteRange | null): void {
     const added = stringBytes(first) + (second === null ? 0 : stringBytes(second));
     const { entries } = this.#pages.live.store;
@@ -214,7 +214,7 @@ export class PageTree {
     }
   }
 
-  /** Changes the counts of the inner pages on the way, from a height on up. None of them may have changed since. */
+  /** Adds `change` to the counts on the cursor's path, from `fromHeight` up. Those pages must not have changed since the lookup. */
   protected addToCounts(root: TreeRoot, fromHeight: number, change: number): void {
     root.count += change;
     const { live } = this.#pages;
@@ -228,20 +228,20 @@ export class PageTree {
     }
   }
 
-  /** The inner page on the way at this height, ready to be written in place. */
+  /** Returns the path's inner page at this height, prepared for a write in place. */
   #ownInner(height: number): EntryRef {
     const page = this.#pages.find(this.at.ids[height]);
     this.#pages.live.prepareWrite(page);
     return page;
   }
 
-  /** Until the leaf that has the element of this rank is short enough, or has nothing else. */
+  /** Splits the leaf that holds this rank until it is within its limit or has only one element. */
   protected splitLeaf(root: TreeRoot, rank: number, growth: Growth): void {
     do this.at.toRank(root, rank);
     while (this.#splitHere(root, growth));
   }
 
-  /** Cuts the leaf on the way in two, if it is too long. True when one of them may be so, too. */
+  /** Splits the current leaf if it is too long. Returns true if one of the halves may still be too long. */
   #splitHere(root: TreeRoot, growth: Growth): boolean {
     const { at, shape } = this;
     const length = this.#pages.live.store.entries.valueLength(at.leafRef);
@@ -259,7 +259,7 @@ export class PageTree {
     return Math.max(cut.offset, length - cut.offset) > shape.leafBytesMax;
   }
 
-  /** Moves what a page has from `offset` on into a new one, and returns its number. */
+  /** Moves a page's bytes from `offset` onward to a new page, and returns its number. */
   #cutOff(id: number, offset: number): number {
     const { live } = this.#pages;
     const { entries } = live.store;
@@ -272,7 +272,7 @@ export class PageTree {
     return right;
   }
 
-  /** Puts `left` and `right` in the place of the child on the way at this height. */
+  /** Replaces the path's child at this height with `left` and `right`. */
   protected addSibling(
     root: TreeRoot,
     height: number,
@@ -326,7 +326,7 @@ export class PageTree {
     );
   }
 
-  /** Removes up to `count` elements from where `at` stands on, those of one page or of one child; returns how many. */
+  /** Removes up to `count` elements at the cursor, either from one leaf or as one whole subtree. Returns their number. */
   #removeHere(root: TreeRoot, count: number): number {
     const { at } = this;
     if (count >= root.count && at.rank === 0) {
@@ -346,7 +346,7 @@ export class PageTree {
     return removed;
   }
 
-  /** A whole child, with all below it. */
+  /** Removes the path's child at this height with its subtree. */
   #removeChild(root: TreeRoot, height: number): void {
     const { at } = this;
     const { live } = this.#pages;
@@ -367,7 +367,7 @@ export class PageTree {
         live.splice(page, at.offsets[above], bytes, 0);
         break;
       }
-      // Nothing else is in it: it goes, too.
+      // The page has no other child, so it is removed too.
       this.#pages.free(at.ids[above]);
     }
     this.#lower(root);
@@ -387,14 +387,14 @@ export class PageTree {
     this.joinSparse(root, entries.valueLength(leaf));
   }
 
-  /** Joins the leaf on the way with a neighbour when it has become short. */
+  /** Tries to merge the current leaf if it has become sparse. */
   protected joinSparse(root: TreeRoot, leafBytes: number): void {
     if (root.height > 0 && leafBytes < this.shape.leafBytesMax * SPARSE_PART) {
       this.#joinLeaf(root);
     }
   }
 
-  /** Joins the leaf on the way with a neighbour below the same page, if both are short enough. */
+  /** Merges the current leaf with an adjacent sibling if the result is small enough. */
   #joinLeaf(root: TreeRoot): void {
     const { entries } = this.#pages.live.store;
     const page = this.#pages.find(this.at.ids[1]);
@@ -424,7 +424,7 @@ export class PageTree {
     return bytes <= this.shape.leafBytesMax * JOINED_PART;
   }
 
-  /** Two leaves whose places in their inner page are given by offsets. */
+  /** Merges two leaves, given by the offsets of their records in the parent page. */
   #join(root: TreeRoot, left: number, right: number): void {
     const { live } = this.#pages;
     const { entries } = live.store;
@@ -453,7 +453,7 @@ export class PageTree {
     this.#lower(root);
   }
 
-  /** A root with one child gives its place to that. */
+  /** Replaces the root with its child for as long as it has only one. */
   #lower(root: TreeRoot): void {
     const { entries } = this.#pages.live.store;
     while (root.height > 0) {

@@ -1,8 +1,8 @@
 /**
- * Pages: what a large collection is made of. They are entries like those of keys, in a store of their own, found by number;
- * so snapshots, accounting and the state hash hold for them as for any key.
+ * Stores the pages of large collections. A page is an entry in a separate store, keyed by its number, so snapshots, accounting and the
+ * state hash treat it like any key.
  *
- * Page 0 keeps the next free number, and the trees that were let go and are not taken apart yet (see `bury`):
+ * Page 0 (`BOOKS`) is the metadata page. It holds the next page number and the deleted trees that are not yet freed (see `bury`):
  *
  *   | next number 48 bits | ( page 48 bits | height ) ... |
  */
@@ -16,11 +16,11 @@ import { innerEnd, innerPageId } from "./inner-page.ts";
 import { PAGE_ID_BYTES, readPageId, TWO_32, writePageId } from "./page-id.ts";
 import { TreeWatchers } from "./tree-watcher.ts";
 
-/** No value of a key has this type. */
+/** No key's value has this type. */
 export const PAGE_TYPE_BYTE = 0x0f;
 
 export const BOOKS = 0;
-/** The page that says where the tree of all deadlines of a database begins: see values/field-calendar.ts. */
+/** Each database has a reserved page for the root of its tree of field expiries (values/hash/field-calendar.ts). */
 const FIRST_CALENDAR_PAGE: number = 2 ** 48 - 1;
 
 export function calendarPage(database: number): number {
@@ -31,20 +31,20 @@ export function isCalendarPage(id: number): boolean {
   return id > FIRST_CALENDAR_PAGE - SHELVES;
 }
 
-/** Of a tree in the books. */
+/** The size of a deleted tree's record in the metadata page. */
 export const BURIED_BYTES: number = PAGE_ID_BYTES + 1;
 
 export class Pages {
   readonly live: LiveEntries;
   readonly watchers: TreeWatchers = new TreeWatchers();
   readonly #key: Buffer = Buffer.alloc(PAGE_ID_BYTES);
-  /** Another number after every change of where children lie in inner pages: each comes with a page that is made or let go. */
+  /** Increases whenever a page is created or deleted, which accompanies every change to the child offsets of inner pages. */
   changes = 0;
-  /** Of all pages that were made in this process, as long as they began. */
+  /** The sum of the initial lengths of all pages created in this process. */
   madeBytes = 0;
-  /** Says nothing, but bytes whose sum nobody could ask for would not be read. */
+  /** Stores the result of prefetch reads, so that the compiler cannot eliminate them. */
   fetched = 0;
-  /** Spares the look into the books before each command. */
+  /** Avoids reading the metadata page before each command. */
   #mayHaveBuried = true;
 
   constructor(options: ArenaOptions) {
@@ -55,7 +55,7 @@ export class Pages {
     return this.live.store.index.size;
   }
 
-  /** The page's entry. Valid until a page is made, freed or becomes longer. */
+  /** Returns the page's entry, which is valid until a page is created, freed or enlarged. */
   find(id: number): EntryRef {
     const ref = this.lookup(id);
     assertInvariant(ref !== 0, "a page is missing");
@@ -72,10 +72,7 @@ export class Pages {
     return index.findNumber(hashOf(low, high), low, high);
   }
 
-  /**
-   * Has the processor fetch a page that is about to be searched, and its slot in the index, which is needed when it grows or shrinks.
-   * Nothing depends on it.
-   */
+  /** Prefetches a page that is about to be searched, and its index slot, which a resize needs. No result depends on it. */
   fetch(id: number): void {
     const { entries, index } = this.live.store;
     const slot = index.hashAtHome(hashOf(id | 0, 0));
@@ -83,7 +80,7 @@ export class Pages {
     this.fetched = (slot ^ entries.arena.fetch(ref)) & 0xff;
   }
 
-  /** Makes a page of `length` undefined bytes and returns its number. */
+  /** Creates a page of `length` uninitialized bytes and returns its number. */
   make(length: number): number {
     const id = this.#nextId(length);
     this.#insert(id, length);
@@ -100,7 +97,7 @@ export class Pages {
     return moved;
   }
 
-  /** Takes a number, and accounts for a new page of this length. */
+  /** Allocates a page number, and accounts for a new page of this length. */
   #nextId(length: number): number {
     this.madeBytes += length;
     this.changes += 1;
@@ -112,7 +109,7 @@ export class Pages {
     return id;
   }
 
-  /** A page whose number is known to who needs it, and given to nobody by `make`: as it is, or made, ready to be written. */
+  /** Opens or creates a page with a reserved number, which `make` never allocates, and prepares it for writing. */
   openKnown(id: number, length: number): EntryRef {
     const there = this.lookup(id);
     return there === 0 ? this.#insert(id, length) : this.live.resizeValue(there, length);
@@ -125,10 +122,7 @@ export class Pages {
     assertInvariant(lived, "a page is freed twice");
   }
 
-  /**
-   * Lets a tree go. A page alone is freed at once; what has more is taken apart in steps, so that no removal of a large
-   * collection holds anybody up.
-   */
+  /** Deletes a tree. A single page is freed immediately. A larger tree is queued for `digest`, so that the deletion does not block. */
   bury(id: number, height: number): void {
     if (height === 0) {
       this.free(id);
@@ -144,7 +138,7 @@ export class Pages {
     this.#mayHaveBuried = true;
   }
 
-  /** Whether trees wait for being taken apart. */
+  /** Whether deleted trees are waiting to be freed. */
   get hasBuried(): boolean {
     if (!this.#mayHaveBuried) return false;
     const books = this.lookup(BOOKS);
@@ -152,7 +146,7 @@ export class Pages {
     return this.#mayHaveBuried;
   }
 
-  /** A running snapshot keeps what it needs. */
+  /** A running snapshot keeps the old store. */
   clear(): void {
     this.changes += 1;
     this.live.clear();
@@ -160,7 +154,7 @@ export class Pages {
     this.#mayHaveBuried = true;
   }
 
-  /** Frees about `pagesMax` pages of buried trees. Called in apply, so that all nodes do it alike. */
+  /** Frees about `pagesMax` pages of deleted trees. It runs in apply, so all replicas free the same pages. */
   digest(pagesMax: number): void {
     let left = pagesMax;
     while (left > 0 && this.hasBuried) {
@@ -168,7 +162,7 @@ export class Pages {
     }
   }
 
-  /** Takes the newest buried page apart: its children are freed, or buried in its place. */
+  /** Frees the most recently queued page, and frees or queues its children. */
   #digestOne(): number {
     const { entries } = this.live.store;
     const books = this.find(BOOKS);
@@ -198,7 +192,7 @@ export class Pages {
     return children;
   }
 
-  /** The books, ready to be written in place. */
+  /** Returns the metadata page, prepared for a write in place. */
   #openBooks(): EntryRef {
     const there = this.lookup(BOOKS);
     if (there !== 0) {
@@ -219,7 +213,7 @@ export class Pages {
   }
 }
 
-/** Numbers of pages are ours, not a client's: mixing their bits is enough. */
+/** Clients cannot choose page numbers, so an unkeyed hash is sufficient. */
 class PageHasher implements Hasher {
   hash(buffer: Uint8Array, start: number): number {
     return hashPageId(buffer, start);
@@ -231,7 +225,7 @@ function hashPageId(buffer: Uint8Array, at: number): number {
   return hashOf(low, buffer[at + 4] | (buffer[at + 5] << 8));
 }
 
-/** Of a number whose lower 32 bits and upper 16 bits are these. */
+/** Hashes a page number given as its low 32 and high 16 bits. */
 function hashOf(low: number, high: number): number {
   let mixed = low ^ Math.imul(high, 0x9e3779b1);
   mixed = Math.imul(mixed ^ (mixed >>> 16), 0x85ebca6b);

@@ -1,5 +1,5 @@
 /**
- * Byte strings one behind the other, each with its length in front: how collections lie in entries and pages.
+ * Sequences of length-prefixed byte strings, the format of collections in entries and pages.
  *
  *   | length | bytes |            up to 247 bytes
  *   | 248 | length u16 | bytes |  up to 65,535
@@ -14,10 +14,10 @@ const MARK_16 = 248;
 const MARK_32 = 249;
 const BYTES_MAX_16 = 0xffff;
 export const DIGITS_MARK_MIN = 250;
-/** Bytes behind each of the marks of packed digits. */
+/** The payload length for each mark of packed digits. */
 export const DIGITS_MARKED_BYTES: Uint8Array = Uint8Array.of(2, 3, 4, 5, 7, 10);
 
-/** The bytes that a length takes in front of its string. */
+/** The size of the prefix for a string of this length. */
 export function prefixBytes(length: number): number {
   if (length <= SHORT_BYTES_MAX) return 1;
   return length <= BYTES_MAX_16 ? 3 : 5;
@@ -34,14 +34,14 @@ export function lengthAt(buffer: Uint8Array, at: number): number {
   );
 }
 
-/** Where the bytes of the string begin whose prefix stands at `at`. */
+/** The offset of the payload of the string whose prefix is at `at`. */
 export function startAt(buffer: Uint8Array, at: number): number {
   const mark = buffer[at];
   if (mark <= SHORT_BYTES_MAX || mark >= DIGITS_MARK_MIN) return at + 1;
   return at + (mark === MARK_16 ? 3 : 5);
 }
 
-/** Where the string ends, and the next one begins, whose prefix stands at `at`. */
+/** The offset just past the string whose prefix is at `at`. */
 export function endAt(buffer: Uint8Array, at: number): number {
   const mark = buffer[at];
   if (mark <= SHORT_BYTES_MAX) return at + 1 + mark;
@@ -50,8 +50,8 @@ export function endAt(buffer: Uint8Array, at: number): number {
 }
 
 /**
- * Where the next string begins behind `count` of them from `start` on. Ids, times and their like are all as long as the first: while
- * that holds, the processor knows the next place without waiting for the length that it reads.
+ * Skips `count` strings and returns the next offset. IDs and timestamps usually have equal lengths. While they do, the CPU can compute the
+ * next offset without waiting for the length to load.
  */
 export function passStrings(buffer: Uint8Array, start: number, count: number): number {
   if (count <= 0) return start;
@@ -97,7 +97,7 @@ export function writeString(buffer: Uint8Array, at: number, range: ByteRange): n
   return from + range.end - range.start;
 }
 
-/** Whether `buffer[start, end)` is a row of whole strings; how many, or -1. For bytes from elsewhere. */
+/** Validates untrusted bytes. Returns the number of strings in `buffer[start, end)`, or -1 if the sequence is malformed. */
 export function countStrings(
   buffer: Uint8Array,
   start: number,

@@ -1,8 +1,8 @@
 /**
- * A tree of elements that stand where they were put. They are handed in as rows: one behind the other, with their prefixes, as
- * they will lie in a leaf. So many are added at the price of one, and a tree that grows at its ends is made of full leaves.
+ * A tree ordered by position, for lists. Elements are passed as rows: length-prefixed sequences in the leaf format. So a batch costs about
+ * as much as one element, and a tree that grows at its ends has full leaves.
  *
- * Rows must not lie in the memory of this keyspace, and are no longer than a leaf unless they have one element.
+ * A row must not point into this keyspace's memory, and must fit in a leaf unless it has only one element.
  */
 import { copyBytes } from "../entries/copy-bytes.ts";
 import type { ByteRange } from "../entries/ports.ts";
@@ -15,7 +15,7 @@ import type { TreeShape } from "./tree-shape.ts";
 const NO_BYTES = Buffer.alloc(0);
 
 export interface Row extends ByteRange {
-  /** Elements in it. */
+  /** The number of elements. */
   readonly count: number;
 }
 
@@ -27,7 +27,7 @@ export class RowTree extends PageTree {
     this.#pages = pages;
   }
 
-  /** Puts a row behind the last element, or before the first. */
+  /** Appends or prepends a row. */
   add(root: TreeRoot, side: "start" | "end", row: Row): void {
     const { buffer, start, end, count } = row;
     if (root.count === 0) {
@@ -45,7 +45,7 @@ export class RowTree extends PageTree {
       this.#put(root, buffer, start, end, count);
       return;
     }
-    // As much as there is room for stays with its neighbours, the rest gets a leaf of its own.
+    // Fill the existing leaf as far as possible, and put the rest into a new leaf.
     const wanted = side === "end" ? room : end - start - room;
     let cut = start;
     let before = 0;
@@ -64,7 +64,7 @@ export class RowTree extends PageTree {
     }
   }
 
-  /** Puts a row at this rank; the elements from there on move up. */
+  /** Inserts a row before the element at this rank. */
   insert(root: TreeRoot, rank: number, row: Row): void {
     if (rank === 0 || rank === root.count) {
       this.add(root, rank === 0 ? "start" : "end", row);
@@ -76,7 +76,7 @@ export class RowTree extends PageTree {
     this.#splitLong(root, rank);
   }
 
-  /** Puts one element in the place of that of this rank, which has to be there. */
+  /** Replaces the element at this rank, which must exist, with a row of one element. */
   replaceAt(root: TreeRoot, rank: number, row: Row): void {
     const { at } = this;
     this.#pages.watchers.of(root)?.splicing(root, rank, 1, 1);
@@ -89,7 +89,7 @@ export class RowTree extends PageTree {
     this.#splitLong(root, rank);
   }
 
-  /** Leaves of the leaf at which `at` stands these elements, one at least. */
+  /** Replaces the contents of the current leaf with `kept`, which must not be empty. */
   thin(root: TreeRoot, kept: Row): void {
     const { at } = this;
     this.#pages.watchers.of(root)?.splicing(root, at.leafRank, at.leafCount, kept.count);
@@ -106,7 +106,7 @@ export class RowTree extends PageTree {
     }
   }
 
-  /** Where `at` stands. */
+  /** Inserts at the cursor. */
   #put(root: TreeRoot, buffer: Uint8Array, start: number, end: number, count: number): void {
     const { at } = this;
     const { live } = this.#pages;

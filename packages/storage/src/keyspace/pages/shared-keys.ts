@@ -1,7 +1,6 @@
 /**
- * The keys that two trees have in common, for trees of keys that begin with a hash of 31 bits. Both are walked side by side, leaf by
- * leaf. Which of two hashes is the lower one is a matter of chance, and a processor that guesses wrong loses more time than a step
- * takes: so steps are computed and not chosen, and what looks like the same key is compared afterwards.
+ * Intersects two trees whose keys begin with a 31-bit hash, by merging them leaf by leaf. The order of two hashes is unpredictable, and a
+ * branch misprediction costs more than a step. So the merge is branchless, and keys with equal hashes are compared in full afterwards.
  */
 import { compareBytes } from "./byte-order.ts";
 import { endAt, SHORT_BYTES_MAX, startAt } from "./prefixed.ts";
@@ -9,16 +8,16 @@ import type { TreeWalk } from "./tree-walk.ts";
 
 const HASH_BYTES = 4;
 const WORD_BYTES = 4;
-/** A leaf seldom has more: the lists grow then. */
+/** The initial capacity of the arrays. They grow for the rare leaf with more keys. */
 const KEYS = 256;
 
-/** The keys of a leaf, and how far one has come with them. */
+/** The decoded keys of one leaf, and the position of the merge in them. */
 class LeafKeys {
   buffer: Buffer = Buffer.alloc(0);
   /** The same bytes, to compare four at a time. */
   view: DataView = viewOf(this.buffer);
   hashes: Int32Array = new Int32Array(KEYS);
-  /** Where each begins with its prefix, and behind the last one where it ends. */
+  /** The offset of each key's length prefix, followed by the end of the leaf. */
   places: Int32Array = new Int32Array(KEYS + 1);
   next = 0;
   count = 0;
@@ -28,7 +27,7 @@ class LeafKeys {
     this.count = 0;
   }
 
-  /** Those of the next leaf, when all of this one are passed; false when there is none. */
+  /** Loads the next leaf if this one is exhausted. Returns false at the end of the tree. */
   fill(walk: TreeWalk): boolean {
     if (this.next < this.count) return true;
     if (!walk.nextLeaf()) return false;
@@ -66,7 +65,7 @@ function viewOf({ buffer, byteOffset, length }: Buffer): DataView {
   return new DataView(buffer, byteOffset, length);
 }
 
-/** Whether two keys are the same that begin with the same hash. */
+/** Compares two keys whose hashes are known to be equal. */
 function isSame(one: LeafKeys, place: number, other: LeafKeys, otherPlace: number): boolean {
   const from = one.places[place];
   const otherFrom = other.places[otherPlace];
@@ -74,7 +73,7 @@ function isSame(one: LeafKeys, place: number, other: LeafKeys, otherPlace: numbe
   if (other.places[otherPlace + 1] - otherFrom !== length) return false;
   const { view } = one;
   const { view: otherView } = other;
-  // With the length in front, which is one byte at least; the last word may have bytes in it that were compared already.
+  // The length includes a prefix of at least one byte. The last word may overlap bytes that were already compared.
   const last = length - WORD_BYTES;
   for (let at = HASH_BYTES + 1; at < last; at += WORD_BYTES) {
     if (view.getInt32(from + at) !== otherView.getInt32(otherFrom + at)) return false;
@@ -82,7 +81,6 @@ function isSame(one: LeafKeys, place: number, other: LeafKeys, otherPlace: numbe
   return view.getInt32(from + last) === otherView.getInt32(otherFrom + last);
 }
 
-/** Of two keys: below 0, 0 or above 0, as the one at `place` comes before, is or comes behind the other's. */
 function compareKeys(one: LeafKeys, place: number, other: LeafKeys, otherPlace: number): number {
   const { buffer, places } = one;
   return compareBytes(
@@ -96,7 +94,7 @@ function compareKeys(one: LeafKeys, place: number, other: LeafKeys, otherPlace: 
 }
 
 export class SharedKeys {
-  /** The key on which it stands. */
+  /** The current key. */
   buffer: Buffer = Buffer.alloc(0);
   keyStart = 0;
   keyEnd = 0;
@@ -104,13 +102,13 @@ export class SharedKeys {
   readonly #other: LeafKeys = new LeafKeys();
   #walk: TreeWalk | null = null;
   #otherWalk: TreeWalk | null = null;
-  /** Places of keys of the leaves at hand that are in both. */
+  /** The indexes of the matching keys in the current leaves. */
   #found: Int32Array = new Int32Array(KEYS + 1);
   #alike: Int32Array = new Int32Array(KEYS + 1);
   #next = 0;
   #count = 0;
 
-  /** Both walks stand before their first keys. */
+  /** Both walks must be positioned before their first keys. */
   begin(walk: TreeWalk, other: TreeWalk): void {
     this.#walk = walk;
     this.#otherWalk = other;
@@ -120,10 +118,10 @@ export class SharedKeys {
     this.#count = 0;
   }
 
-  /** To the next key, in the memory of the first tree; false behind the last one. */
+  /** Advances to the next common key, which points into the first tree. Returns false at the end. */
   next(): boolean {
     while (this.#next === this.#count) {
-      // What was found lies in the leaf that is at hand: it is left only when all of that was handed out.
+      // Matches point into the current leaf, so the walk advances only after all of them were returned.
       if (!this.#one.fill(this.#walk!) || !this.#other.fill(this.#otherWalk!)) return false;
       this.#next = 0;
       this.#count = this.#meet();
@@ -137,7 +135,7 @@ export class SharedKeys {
     return true;
   }
 
-  /** Goes on until one of the leaves is at its end. Returns how many keys were found. */
+  /** Merges until one of the leaves is exhausted, and returns the number of matches. */
   #meet(): number {
     const one = this.#one;
     const other = this.#other;
@@ -154,7 +152,7 @@ export class SharedKeys {
     let length = 0;
     while (at < count && otherAt < otherCount) {
       const difference = hashes[at] - otherHashes[otherAt];
-      // -1 when it is so, else 0.
+      // Each mask is -1 for true and 0 for false.
       const isBefore = difference >> 31;
       const isBehind = -difference >> 31;
       found[length] = at;
@@ -164,7 +162,7 @@ export class SharedKeys {
       otherAt += 1 + isBefore;
     }
     for (let place = 0; place < length; place += 1) {
-      // Two keys with one hash: one in a thousand million pairs.
+      // Different keys have equal hashes in about one of a billion pairs.
       if (!isSame(one, found[place], other, alike[place])) return this.#meetExactly();
     }
     one.next = at;
@@ -172,7 +170,7 @@ export class SharedKeys {
     return length;
   }
 
-  /** The same, key by key. */
+  /** The fallback after a hash collision, which compares full keys. */
   #meetExactly(): number {
     const one = this.#one;
     const other = this.#other;

@@ -1,17 +1,17 @@
 /**
- * Elements of a list that begin alike and end in digits, as "job:1041" and "job:1042". What they begin with, their stem, is kept
- * once for the list; the same for values in a row of a stream. Of each only the digits are packed (digits.ts), behind a half byte that says so: no text of digits alone
- * begins with it.
+ * Encodes strings that share a prefix and end in digits, such as "job:1041" and "job:1042". The prefix (stem) is stored once per list, or
+ * once per field in a row of a stream. Each element stores only its packed digits (digits.ts), after a marker nibble with which no plain
+ * digit string begins.
  */
 import { DIGITS_TEXT_BYTES_MAX, HALF_BYTES, MARKS, NONE } from "./digits.ts";
 
-/** Shorter ones gain little, longer ones would have to be copied for each element that is read. */
+/** A shorter stem saves little, and a longer one is too costly to copy for every element that is read. */
 const STEM_BYTES_MIN = 3;
 export const STEM_BYTES_MAX = 40;
-/** The least for which there is a mark. */
+/** The smallest number of nibbles that has a mark. */
 const HALVES_MIN = 3;
 
-/** How long the stem of an element is; 0 when it has none that is worth keeping. */
+/** Returns the length of an element's stem, or 0 if it has none worth storing. */
 export function stemBytes(bytes: Uint8Array, start: number, end: number): number {
   let at = end;
   while (at > start && HALF_BYTES[bytes[at - 1]] !== NONE) at -= 1;
@@ -19,7 +19,7 @@ export function stemBytes(bytes: Uint8Array, start: number, end: number): number
   return at < end && length >= STEM_BYTES_MIN && length <= STEM_BYTES_MAX ? length : 0;
 }
 
-/** The mark under which what stands behind a stem is packed, or 0 when it is not only digits. */
+/** Returns the mark for packing the suffix after a stem, or 0 if the suffix cannot be packed. */
 export function stemmedMark(bytes: Uint8Array, start: number, end: number): number {
   const halves = end - start + 1;
   if (halves > DIGITS_TEXT_BYTES_MAX) return 0;
@@ -29,12 +29,12 @@ export function stemmedMark(bytes: Uint8Array, start: number, end: number): numb
   return MARKS[Math.max(halves, HALVES_MIN)];
 }
 
-/** Whether packed digits that begin at `at` stand behind the stem. */
+/** Whether the packed digits at `at` are a suffix of the stem. */
 export function isStemmed(packed: Uint8Array, at: number): boolean {
   return packed[at] >>> 4 === NONE;
 }
 
-/** Writes `bytes[start, end)` packed to `target[at, behind)`, which is as long as its mark says. */
+/** Packs `bytes[start, end)` into `target[at, behind)`, whose length must match its mark. */
 export function packStemmed(
   bytes: Uint8Array,
   start: number,

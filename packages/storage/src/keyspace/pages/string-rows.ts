@@ -1,6 +1,6 @@
 /**
- * Hands on strings that lie one behind the other (prefixed.ts). A reply is given short ones as the bulk strings of RESP, in one loop that
- * writes into its memory: that takes half the time of a call for each.
+ * Passes a sequence of length-prefixed strings (prefixed.ts) to a sink. For a reply, one loop writes short strings as RESP bulk strings
+ * directly into its buffer, which takes half the time of a call per string.
  */
 import { copyBytes } from "../entries/copy-bytes.ts";
 import { copyWords, wordsOf } from "../entries/words.ts";
@@ -8,50 +8,50 @@ import { DIGITS_TEXT_BYTES_MAX, halvesInUse, unpackHalves } from "./digits.ts";
 import { DIGITS_MARK_MIN, DIGITS_MARKED_BYTES, endAt, startAt } from "./prefixed.ts";
 import { isStemmed, STEM_BYTES_MAX } from "./stemmed-digits.ts";
 
-/** Takes elements one by one. A reply is one. Their bytes are theirs only during the call. */
+/** Receives elements one by one, as a reply does. The bytes are valid only during the call. */
 export interface ElementSink {
   bulkRange(buffer: Buffer, start: number, end: number): void;
-  /** Of one that keeps RESP: its memory, which a call of `bulkRange` may exchange. */
+  /** The output buffer of a sink that stores RESP. A call of `bulkRange` may replace it. */
   readonly room?: DataView;
-  /** How much of `room` is written. Who writes behind that says so here. */
+  /** The number of bytes used in `room`. Code that appends directly must update it. */
   writtenBytes?: number;
 }
 
-/** Its length has two digits. */
+/** The longest string whose length has two digits. */
 const SHORT_BULK_BYTES_MAX = 99;
-/** With `$`, its length and two line ends. */
+/** Includes `$`, the length and two CRLFs. */
 const SHORT_BULK_ROOM_BYTES = SHORT_BULK_BYTES_MAX + 7;
-/** Fewer are not worth a view. */
+/** For fewer strings, looking up a view costs more than it saves. */
 const STRINGS_MIN = 3;
 const LINE_FEED = 0x0a;
-/** As a word of two bytes, lowest byte first. */
+/** CRLF as a little-endian 16-bit word. */
 const LINE_END = 0x0a0d;
-/** By length: the first four bytes in front of a string. Behind one digit that is all, behind two a line feed follows. */
+/** The first four header bytes for each length. A two-digit length needs a line feed after them. */
 const HEADS: Int32Array = Int32Array.from({ length: SHORT_BULK_BYTES_MAX + 1 }, (_, length) =>
   Buffer.from(`$${length}\r\n`).readInt32LE(),
 );
 
 export class StringRows {
   readonly #skippedBytes: number;
-  /** The stem, and behind it room for digits. */
+  /** The stem, followed by space for the digits. */
   readonly #stemmed: Buffer = Buffer.alloc(STEM_BYTES_MAX + DIGITS_TEXT_BYTES_MAX);
   readonly #stemmedWords: DataView = wordsOf(this.#stemmed);
   #stemBytes = 0;
-  /** Where the string begins at which `#writeBulks` has stopped. */
+  /** The offset of the string at which `#writeBulks` stopped. */
   #next = 0;
 
-  /** `skippedBytes`: what each string begins with and is not handed on, as the score of a member. */
+  /** `skippedBytes` is the length of a prefix to omit from each string, such as a member's score. */
   constructor(skippedBytes: number) {
     this.#skippedBytes = skippedBytes;
   }
 
-  /** What the stemmed ones begin with from now on (stemmed-digits.ts). */
+  /** Sets the stem for subsequent reads (stemmed-digits.ts). */
   useStem(buffer: Buffer, start: number, end: number): void {
     this.#stemBytes = end - start;
     copyBytes(buffer, start, end, this.#stemmed, 0);
   }
 
-  /** Hands on `count` strings from `start` on, of memory that stays. */
+  /** Emits `count` strings from `start`. The buffer must be long-lived, because its view is cached. */
   read(buffer: Buffer, start: number, count: number, sink: ElementSink): void {
     const keepsResp = sink.room !== undefined;
     let at = start;
@@ -65,7 +65,7 @@ export class StringRows {
     }
   }
 
-  /** Returns where the next one begins. */
+  /** Returns the offset of the next string. */
   #readOne(buffer: Buffer, at: number, sink: ElementSink): number {
     const start = startAt(buffer, at);
     const end = endAt(buffer, at);
@@ -81,7 +81,7 @@ export class StringRows {
     return end;
   }
 
-  /** Until one is long, or the sink has to grow. Returns how many are left. */
+  /** Writes until a string is too long or the sink has to grow. Returns the number of strings left. */
   #writeBulks(buffer: Buffer, start: number, count: number, sink: ElementSink): number {
     const source = wordsOf(buffer);
     const room = sink.room!;

@@ -1,4 +1,4 @@
-/** Makes a tree of elements that come in the order of their keys: each page is written once, and none is searched. */
+/** Bulk-loads a keyed tree from sorted elements. Each page is written once, without searches. */
 import type { ByteRange } from "../entries/ports.ts";
 import { innerBytes, writeInner, type InnerChild } from "./inner-page.ts";
 import { separatorBetween } from "./leaf-cut.ts";
@@ -7,28 +7,27 @@ import { endAt, startAt, stringBytes, writeString } from "./prefixed.ts";
 import { TreeRoot } from "./tree-root.ts";
 import { INNER_BYTES_MAX, type TreeShape } from "./tree-shape.ts";
 
-/** Full pages would each be split by the next element that comes to them. */
+/** Leaves free space, because a full page would be split by its first insertion. */
 const FILLED_PART = 0.75;
 
 export class TreeBuilder {
   readonly #pages: Pages;
   readonly #leafBytes: number;
   readonly #leaves: InnerChild[] = [];
-  /** The leaf that is being filled: its bytes, where its last element begins, and what tells it from the one before. */
+  /** The leaf being filled: its bytes, the offset of its last element, and its separator. */
   #leaf: Buffer;
   #length = 0;
   #last = 0;
   #count = 0;
   #separator: Buffer = Buffer.alloc(0);
 
-  /** For trees with keys. */
   constructor(pages: Pages, shape: TreeShape) {
     this.#pages = pages;
     this.#leafBytes = shape.leafBytesMax * FILLED_PART;
     this.#leaf = Buffer.allocUnsafe(shape.leafBytesMax);
   }
 
-  /** The key comes behind all before it. `value` is null in trees without values. */
+  /** Keys must be added in ascending order. `value` is null in trees without values. */
   add(key: ByteRange, value: ByteRange | null): void {
     const at = this.#length;
     const end = at + stringBytes(key) + (value === null ? 0 : stringBytes(value));
@@ -43,7 +42,7 @@ export class TreeBuilder {
     this.#count += 1;
   }
 
-  /** After one element at least. */
+  /** Requires at least one element. */
   end(): TreeRoot {
     this.#writeLeaf();
     const root = new TreeRoot();
@@ -86,7 +85,7 @@ export class TreeBuilder {
     let bytes = 0;
     for (const [place, { separator }] of children.entries()) {
       const added = innerBytes(separator.length);
-      // Two at least, however long their separators are: so each height has fewer pages than the one below.
+      // A page gets at least two children however long their separators are, so each level is smaller than the one below.
       if (place - first >= 2 && bytes + added > INNER_BYTES_MAX * FILLED_PART) {
         parents.push(this.#writeInner(children.slice(first, place), bytes));
         first = place;

@@ -1,6 +1,4 @@
-/**
- * Whether the pages of a tree are what they have to be: for what comes from elsewhere, and for tests. Looks at every element.
- */
+/** Validates every page and element of a tree. Used after a restore and in tests. */
 import { KeyspaceError } from "../entries/errors.ts";
 import { compareBytes } from "./byte-order.ts";
 import { innerCount, innerEnd, innerPageId, INNER_HEAD_BYTES } from "./inner-page.ts";
@@ -21,7 +19,7 @@ export function checkTree(pages: Pages, shape: TreeShape, root: TreeRoot): numbe
 class TreeCheck {
   readonly #pages: Pages;
   readonly #shape: TreeShape;
-  /** The key before, to compare the next one with. */
+  /** The previous key, for checking the order. */
   #before: Buffer = NO_BYTES;
   #hasBefore = false;
   #pageCount = 0;
@@ -41,7 +39,7 @@ class TreeCheck {
     return this.#pageCount;
   }
 
-  /** Returns how many elements lie below. */
+  /** Returns the number of elements in the subtree. */
   #page(id: number, height: number): number {
     const ref = this.#pages.lookup(id);
     demand(ref !== 0 && id !== 0, "a page is missing");

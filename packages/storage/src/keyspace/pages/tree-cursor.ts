@@ -1,17 +1,17 @@
-/** Walks over the elements of a tree, in either direction. Valid until the next change. */
+/** A bidirectional cursor over a tree. It is valid until the next change. */
 import type { Pages } from "./pages.ts";
 import { TreePath } from "./tree-path.ts";
 import type { TreeRoot } from "./tree-root.ts";
 import type { TreeShape } from "./tree-shape.ts";
 
 export class TreeCursor {
-  /** Where it stands, as long as `isAtElement`. */
+  /** The current position, valid while `isAtElement`. */
   readonly at: TreePath;
   isAtElement = false;
   readonly #root: TreeRoot;
-  /** Offsets of the elements of the leaf, up to the one on which it stands; filled when it walks backwards. */
+  /** Caches the offsets of the leaf's elements before the current one, for moving backwards. */
   #offsets: number[] = [];
-  /** The rank of the leaf whose offsets these are. */
+  /** The rank of the leaf to which `#offsets` belongs. */
   #offsetsOf = -1;
 
   constructor(pages: Pages, shape: TreeShape, root: TreeRoot) {
@@ -26,7 +26,7 @@ export class TreeCursor {
     }
   }
 
-  /** To the key, or the first one behind it. */
+  /** Moves to the first key at or after this one. */
   toKey(key: Uint8Array, start: number, end: number): void {
     this.isAtElement = this.#root.count > 0;
     if (!this.isAtElement) return;

@@ -1,6 +1,6 @@
 /**
- * The way from a root down to an element: which child was taken in each inner page, and where the element lies in its leaf.
- * Valid until the next change of a page, except as `page-tree.ts` says.
+ * The path from a root to an element: the child chosen in each inner page, and the element's position in its leaf. It is valid until a page
+ * changes, with the exceptions noted in `page-tree.ts`.
  */
 import { assertInvariant } from "../entries/errors.ts";
 import type { EntryRef } from "../entries/ports.ts";
@@ -17,24 +17,24 @@ const NO_BYTES = Buffer.alloc(0);
 export class TreePath {
   readonly #pages: Pages;
   readonly #alike: AlikeKeys = new AlikeKeys();
-  /** Whether `#alike` has the key that is sought: most searches do without. */
+  /** Whether `#alike` has the current search key. It is set lazily, because most searches do not need it. */
   #isAlikeSought = false;
   readonly #isPair: boolean;
   readonly #isRow: boolean;
   readonly #elementBytes: number;
-  /** By height, from 1: inner page, and the offset of the child that was taken in its value. */
+  /** The inner pages on the path, indexed by height from 1. `offsets` has the offset of the chosen child in each. */
   readonly ids: number[] = [];
-  /** Their entries, valid until one of them becomes longer or shorter. */
+  /** The entries of those pages, valid until one of them is resized. */
   readonly refs: EntryRef[] = [];
   readonly offsets: number[] = [];
-  /** By height, from 1: elements below that child. */
+  /** By height, the number of elements in the chosen child's subtree. */
   readonly counts: number[] = [];
-  /** By height, from 1: elements before it. On the way to a key they are counted only when somebody asks. */
+  /** By height, the number of elements before the chosen child. After a search by key they are computed on demand. */
   readonly #ranks: number[] = [];
   #uncounted = 0;
   #leafRank = 0;
 
-  /** By height, from 1: an inner page, and the offset of its last child, as they were after `#lastKnownAt` of `Pages.changes`. */
+  /** Caches, by height, an inner page and the offset of its last child. Valid while `Pages.changes` equals `#lastKnownAt`. */
   readonly #lastIds: number[] = [];
   readonly #lastOffsets: number[] = [];
   #lastKnownAt = -1;
@@ -43,11 +43,11 @@ export class TreePath {
   leafRef: EntryRef = 0;
   /** Elements in the leaf. */
   leafCount = 0;
-  /** Offset of the element in the leaf's value, and its place among those of the leaf. */
+  /** The element's byte offset and index in its leaf. */
   offset = 0;
   place = 0;
 
-  /** Of the element that was found, or of the first one behind the place where it would be. */
+  /** The location of the element that was found, or of its successor if the key is missing. */
   buffer: Buffer = NO_BYTES;
   keyStart = 0;
   keyEnd = 0;
@@ -61,38 +61,38 @@ export class TreePath {
     this.#elementBytes = shape.elementBytes ?? 0;
   }
 
-  /** Elements before the one that was found. Right also after a change of its leaf and of counts on the way. */
+  /** The number of elements before the current one. It stays correct after changes to the leaf and to the counts on the path. */
   get rank(): number {
     return this.leafRank + this.place;
   }
 
-  /** Elements before the leaf. */
+  /** The number of elements before the current leaf. */
   get leafRank(): number {
     if (this.#uncounted > 0) this.#countBefore();
     return this.#leafRank;
   }
 
-  /** Elements before the child that was taken at this height. */
+  /** The number of elements before the child chosen at this height. */
   rankAt(height: number): number {
     if (this.#uncounted > 0) this.#countBefore();
     return this.#ranks[height];
   }
 
-  /** The leaf on the way has one element more, and is the entry `ref` now. */
+  /** Records that the leaf gained one element and is now the entry `ref`. */
   leafHasGrown(ref: EntryRef): void {
     this.leafRef = ref;
     this.buffer = this.#pages.live.store.entries.valueBuffer(ref);
     this.leafCount += 1;
   }
 
-  /** In an empty tree. */
+  /** Sets the position for an empty tree. */
   standNowhere(): void {
     this.#uncounted = 0;
     this.#leafRank = 0;
     this.place = 0;
   }
 
-  /** Goes to where the key is, or would be. True when it is there. The tree must not be empty. */
+  /** Moves to the key or its insertion point, and returns whether it exists. The tree must not be empty. */
   toKey(root: TreeRoot, key: Uint8Array, start: number, end: number): boolean {
     let id = root.id;
     this.#leafRank = 0;
@@ -108,7 +108,7 @@ export class TreePath {
     return this.#toKeyInLeaf(head, key, start, end);
   }
 
-  /** `toKey` for a key that is likely to belong into the last leaf, which is found without comparing any separator. */
+  /** `toKey` for a key that probably belongs in the last leaf, which is reached without comparing separators. */
   toKeyNearEnd(root: TreeRoot, key: Uint8Array, start: number, end: number): boolean {
     this.toLeaf(root, root.count - 1);
     const { buffer, leafStart } = this;
@@ -120,7 +120,7 @@ export class TreePath {
     return this.#toKeyInLeaf(headOf(key, start, end), key, start, end);
   }
 
-  /** Nearly all keys are told apart by what they begin with. */
+  /** Compares heads first, which decides nearly every comparison. */
   #toKeyInLeaf(head: number, key: Uint8Array, start: number, end: number): boolean {
     const { buffer } = this;
     const leafEnd = this.leafEnd;
@@ -150,13 +150,13 @@ export class TreePath {
     return order === 0;
   }
 
-  /** Goes to the leaf of this rank, or the last one, and to none of its elements. The tree must not be empty. */
+  /** Moves to the leaf that holds this rank, or to the last leaf, without selecting an element. The tree must not be empty. */
   toLeaf(root: TreeRoot, rank: number): void {
     let id = root.id;
     this.#leafRank = 0;
     this.#uncounted = 0;
     this.leafCount = root.count;
-    // The pages of a small tree are at hand, and those at the ends of any.
+    // The pages of a small tree, and those at the ends of any tree, are probably in the CPU cache already.
     const isSeldomThere = root.height > 1 && rank > 0 && rank < root.count - 1;
     for (let height = root.height; height > 0; height -= 1) {
       id = this.#childOfRank(height, id, rank);
@@ -165,7 +165,7 @@ export class TreePath {
     this.#enterLeaf(id);
   }
 
-  /** Goes to the element of this rank, or behind the last one. The tree must not be empty. */
+  /** Moves to the element at this rank, or past the last one. The tree must not be empty. */
   toRank(root: TreeRoot, rank: number): void {
     this.toLeaf(root, rank);
     const place = rank - this.leafRank;
@@ -180,13 +180,13 @@ export class TreePath {
     this.#stand(at, place);
   }
 
-  /** To the next element of this leaf, or false. */
+  /** Advances within the leaf. Returns false at its end. */
   nextInLeaf(): boolean {
     this.#stand(this.behind(this.buffer, this.leafStart + this.offset), this.place + 1);
     return this.place < this.leafCount;
   }
 
-  /** From behind the last element of a leaf to the first of the next one, or false. */
+  /** Moves from the end of a leaf to the first element of the next. Returns false if there is none. */
   toNextLeaf(root: TreeRoot): boolean {
     const { rank } = this;
     if (rank >= root.count) return false;
@@ -194,12 +194,12 @@ export class TreePath {
     return true;
   }
 
-  /** To another element of this leaf, whose offset is known. */
+  /** Moves to an element of this leaf whose offset is known. */
   standAt(offset: number, place: number): void {
     this.#stand(this.leafStart + offset, place);
   }
 
-  /** Where the element at `at` of the buffer ends. */
+  /** Returns the offset just past the element at `at`. */
   behind(buffer: Uint8Array, at: number): number {
     const end = endAt(buffer, at);
     return this.#isPair ? endAt(buffer, end) : end;
@@ -242,7 +242,7 @@ export class TreePath {
     return this.#take(height, id, chosen - first, buffer, chosen);
   }
 
-  /** Readies `#alike` for a page. Null for one that lies in memory of its own: it has few keys. */
+  /** Prepares `#alike` and returns the page's chunk. Returns null for a page in an external Buffer, which has few keys. */
   #chunkForAlike(page: EntryRef, key: Uint8Array, start: number, end: number): DataView | null {
     const { entries } = this.#pages.live.store;
     if (entries.isWide(page)) return null;
@@ -251,7 +251,7 @@ export class TreePath {
     return entries.arena.viewOf(page);
   }
 
-  /** Fills in what the way to a key has left out. */
+  /** Computes the ranks that a search by key has skipped. */
   #countBefore(): void {
     const { entries } = this.#pages.live.store;
     let rank = 0;
@@ -275,7 +275,7 @@ export class TreePath {
     const first = entries.valueStart(ref);
     const last = first + entries.valueLength(ref);
     if (this.#isRow) {
-      // Without separators all children are equally long: the last one, which lists grow at, is found without a walk.
+      // Without separators all child records have the same size, so the last one, where lists grow, needs no scan.
       const child = last - innerBytes(0);
       const before = this.leafCount - innerCount(buffer, child);
       if (rank - this.#leafRank >= before) {
@@ -283,7 +283,7 @@ export class TreePath {
         return this.#take(height, id, child - first, buffer, child);
       }
     } else if (rank - this.#leafRank >= this.leafCount - 1) {
-      // The last element: streams ask for it with every entry that is added.
+      // Streams look up their last element on every append.
       const offset = this.#lastChild(height, id, buffer, first, last);
       this.#leafRank += this.leafCount - innerCount(buffer, first + offset);
       return this.#take(height, id, offset, buffer, first + offset);
@@ -340,7 +340,7 @@ export class TreePath {
     return this.leafStart + this.#pages.live.store.entries.valueLength(this.leafRef);
   }
 
-  /** At the element at `at`, if there is one. */
+  /** Sets the position, and decodes the element at `at` if there is one. */
   #stand(at: number, place: number): void {
     this.offset = at - this.leafStart;
     this.place = place;

@@ -1,6 +1,5 @@
 /**
- * Where a tree begins. It stands in the value of whoever has the tree, and is read from there before and written back after
- * each change.
+ * The root of a tree. It is stored in the value that owns the tree, read before each change and written back afterwards.
  *
  *   | page 48 bits | height | elements 48 bits |
  */
@@ -9,11 +8,11 @@ import { PAGE_ID_BYTES, readPageId, writePageId } from "./page-id.ts";
 export const TREE_ROOT_BYTES: number = PAGE_ID_BYTES + 1 + PAGE_ID_BYTES;
 
 export class TreeRoot {
-  /** The topmost page; 0 when the tree is empty. */
+  /** The root page, or 0 if the tree is empty. */
   id = 0;
-  /** Inner pages between the root and an element; 0 when the root is a leaf. */
+  /** The number of levels of inner pages, or 0 if the root is a leaf. */
   height = 0;
-  /** Elements. */
+  /** The number of elements. */
   count = 0;
 
   read(buffer: Uint8Array, at: number): this {

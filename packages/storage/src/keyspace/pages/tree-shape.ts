@@ -1,21 +1,18 @@
-/** What the elements of a tree are, and how much of them a page holds. */
+/** Describes a tree's elements and the size of its pages. */
 export interface TreeShape {
-  /**
-   * "value": elements stand where they were put (lists). "key": each is a key, in the order of its bytes (sets). "pair": a
-   * key and a value (hashes).
-   */
+  /** "value": elements in positional order (lists). "key": keys in byte order (sets). "pair": keys with values (hashes). */
   readonly element: "value" | "key" | "pair";
-  /** Keys are not shorter: who reads them takes that for granted. */
+  /** The minimum key length, on which readers rely. */
   readonly keyBytesMin?: number;
-  /** Where each key has the seeded hash of the bytes behind that hash (values/hashed-key.ts), if it has one. */
+  /** If keys contain a seeded hash of their remaining bytes (values/hashed-key.ts), the offset of that hash. */
   readonly hashOffset?: number;
-  /** Values are as long as this, if it is said. */
+  /** The length of every value, if it is fixed. */
   readonly valueBytes?: number;
-  /** All elements are as long as this with their prefixes, if it is said: one is found without a look at those before it. */
+  /** The length of every element including its prefixes, if it is fixed. It allows direct indexing within a leaf. */
   readonly elementBytes?: number;
-  /** A leaf with more than one element is not longer. */
+  /** Only a leaf with a single element may exceed this. */
   readonly leafBytesMax: number;
 }
 
-/** An inner page with more than two children is not longer. Short, as children are looked at one by one. */
+/** Only an inner page with at most two children may exceed this. It is small because children are searched linearly. */
 export const INNER_BYTES_MAX = 640;

@@ -1,7 +1,4 @@
-/**
- * Walks over the elements of a tree from one on, forwards and nothing else: what answers with all of a large collection spends
- * its time here. Valid until the next change.
- */
+/** A fast forward-only iterator over a tree, for commands that return a whole collection. It is valid until the next change. */
 import type { EntryRef } from "../entries/ports.ts";
 import { compareBytes, headOf } from "./byte-order.ts";
 import { innerCount, innerEnd, innerPageId } from "./inner-page.ts";
@@ -11,7 +8,7 @@ import { TreePath } from "./tree-path.ts";
 import type { TreeRoot } from "./tree-root.ts";
 import type { TreeShape } from "./tree-shape.ts";
 
-/** Where an element lies; the value says nothing in trees that have none. */
+/** The location of an element. The value range is meaningless in trees without values. */
 export interface TreeElement {
   readonly buffer: Buffer;
   readonly keyStart: number;
@@ -20,10 +17,10 @@ export interface TreeElement {
   readonly valueEnd: number;
 }
 
-/** A tree of so many times the elements of another is not walked beside it: each is looked up. */
+/** If one tree is this many times larger than another, elements are looked up in it instead of merging the two. */
 export const WALKED_RATIO = 8;
 
-/** Stands on an element itself. */
+/** Exposes the current element through its own fields. */
 export class TreeWalk implements TreeElement {
   buffer: Buffer = Buffer.alloc(0);
   keyStart = 0;
@@ -35,11 +32,11 @@ export class TreeWalk implements TreeElement {
   readonly #path: TreePath;
   readonly #isPair: boolean;
   readonly #root: TreeRoot;
-  /** Where the next element begins, and where the leaf ends; the rank of the next leaf. */
+  /** The offsets of the next element and of the leaf's end, and the rank of the next leaf. */
   #next = 0;
   #end = 0;
   #nextRank = 0;
-  /** The inner page above the leaf: where the next child begins, and where the page ends. */
+  /** The leaf's parent page, with the offsets of its next child and of its end. */
   #children: Buffer = this.buffer;
   #nextChild = 0;
   #childrenEnd = 0;
@@ -51,7 +48,7 @@ export class TreeWalk implements TreeElement {
     this.#root = root;
   }
 
-  /** Puts it before the first element. */
+  /** Resets the position to before the first element. */
   begin(): void {
     this.#next = 0;
     this.#end = 0;
@@ -60,7 +57,7 @@ export class TreeWalk implements TreeElement {
     this.#childrenEnd = 0;
   }
 
-  /** To the next element, or false behind the last one. */
+  /** Advances to the next element. Returns false at the end. */
   next(): boolean {
     if (this.#next === this.#end && !this.#enterLeaf()) return false;
     const { buffer } = this;
@@ -79,8 +76,8 @@ export class TreeWalk implements TreeElement {
   }
 
   /**
-   * Passes all elements before a key, and the one that is that key; true when there is one. For keys in rising order, of at least four
-   * bytes: two trees are walked side by side by it. Of the element that it has found it knows `valueStart` alone.
+   * Advances past all elements up to and including a key, and returns whether that key exists. Keys must have at least four bytes and be
+   * passed in ascending order, as when merging two trees. Of the element found, only `valueStart` is set.
    */
   nextIs(key: Buffer, start: number, end: number): boolean {
     const head = headOf(key, start, end);
@@ -94,7 +91,7 @@ export class TreeWalk implements TreeElement {
         const keyEnd = mark <= SHORT_BYTES_MAX ? keyStart + mark : endAt(buffer, at);
         const there = headOf(buffer, keyStart, keyEnd);
         if (there >= head) {
-          // Nearly always what they begin with tells.
+          // The heads decide nearly every comparison.
           const order = there > head ? 1 : compareBytes(buffer, keyStart, keyEnd, key, start, end);
           if (order >= 0) {
             this.#next = order === 0 ? this.#passValue(keyEnd) : at;
@@ -108,20 +105,20 @@ export class TreeWalk implements TreeElement {
     return false;
   }
 
-  /** Where the element ends whose key ends at `keyEnd`. */
+  /** Returns the end of the element whose key ends at `keyEnd`. */
   #passValue(keyEnd: number): number {
     if (!this.#isPair) return keyEnd;
     this.valueStart = startAt(this.buffer, keyEnd);
     return endAt(this.buffer, keyEnd);
   }
 
-  /** To the next leaf as a whole, which is `buffer[leafStart, leafEnd)`; false behind the last one. */
+  /** Advances to the next leaf, which is then `buffer[leafStart, leafEnd)`. Returns false at the end. */
   nextLeaf(): boolean {
     this.#next = this.#end;
     return this.#enterLeaf();
   }
 
-  /** Of what is not passed yet. */
+  /** The start of the leaf's unread part. */
   get leafStart(): number {
     return this.#next;
   }
@@ -152,7 +149,7 @@ export class TreeWalk implements TreeElement {
     return true;
   }
 
-  /** Keeps the page above the leaf at hand: the next leaves stand in it. */
+  /** Caches the leaf's parent page, so that the next leaves need no descent from the root. */
   #readChildren(): void {
     const { entries } = this.#pages.live.store;
     const page = this.#pages.find(this.#path.ids[1]);

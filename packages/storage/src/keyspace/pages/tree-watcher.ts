@@ -2,13 +2,13 @@ import type { ByteRange } from "../entries/ports.ts";
 import type { TreeRoot } from "./tree-root.ts";
 
 /**
- * Follows the changes of one tree, which it knows by its topmost page. Page numbers are never used twice, so a tree with another
- * topmost page than `rootId` is another tree. A watcher may read pages but never change them.
+ * Observes the changes of one tree, identified by its root page. Page numbers are never reused, so a root other than `rootId` means a
+ * different tree. A watcher may read pages but must not change them.
  */
 export interface TreeWatcher {
   /** `Pages` keeps it current. It is -1 once the watcher no longer follows any tree. */
   rootId: number;
-  /** It no longer follows its tree, although it was not removed. */
+  /** Called when the watcher is detached other than by `remove`. */
   lost(): void;
   /** `added` elements are about to replace `removed` elements at `rank`. A new key is in `key`. */
   splicing(root: TreeRoot, rank: number, removed: number, added: number, key?: ByteRange): void;
@@ -36,7 +36,7 @@ export class TreeWatchers {
     watcher.rootId = -1;
   }
 
-  /** Page numbers start over. */
+  /** Detaches all watchers, because page numbers restart after the store is cleared. */
   clear(): void {
     for (const watcher of this.#byRootId.values()) this.#drop(watcher);
   }
@@ -46,7 +46,7 @@ export class TreeWatchers {
     watcher.lost();
   }
 
-  /** Gives a tree another topmost page. */
+  /** Changes a tree's root page and updates its watcher. */
   setRootId(root: TreeRoot, id: number): void {
     const watcher = this.of(root);
     if (watcher !== undefined) this.add(watcher, id);

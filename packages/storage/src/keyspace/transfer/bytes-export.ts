@@ -11,13 +11,13 @@ const COMPARED_BLOCKS_MAX = 128;
 export class BytesExport implements ValueExport {
   readonly #live: LiveEntries;
   readonly #options: ExportOptions;
-  /** Of the blocks that the receiver has. */
+  /** The digests of the blocks that the receiver has. */
   readonly #digests: string[] = [];
   #hasBegun = false;
-  /** Since the current or last pass began. */
+  /** Whether the value may have changed since the latest pass began. */
   #isChanged = true;
   #nextBlock = 0;
-  /** Of the current pass, or 0 between passes. */
+  /** The number of blocks in the current pass, or 0 between passes. */
   #blockCount = 0;
 
   constructor(live: LiveEntries, options: ExportOptions) {
@@ -47,7 +47,7 @@ export class BytesExport implements ValueExport {
       this.#isChanged = false;
       this.#blockCount = Infinity;
     }
-    // The pass never extends behind a short block, because that would leave a hole at the receiver.
+    // The pass never extends past a short block, because that would leave a hole at the receiver.
     this.#blockCount = Math.min(this.#blockCount, Math.ceil(length / blockBytes));
     const end = Math.min(this.#blockCount, this.#nextBlock + COMPARED_BLOCKS_MAX);
     const isIdle = this.#nextBlock >= end;

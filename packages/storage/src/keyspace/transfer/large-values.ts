@@ -1,4 +1,4 @@
-/** Copies values of any size from one keyspace to another in chunks. DESIGN.md has the reasons. */
+/** Copies values of any size between keyspaces. See "Large values in chunks" in packages/storage/DESIGN.md. */
 import { VALUE_BYTES_MAX } from "../entries/entry-layout.ts";
 import { HAS_PAGES } from "../entries/live-entries.ts";
 import type { ByteRange, EntryRef } from "../entries/ports.ts";
@@ -15,7 +15,7 @@ import { TreesExport } from "./trees-export.ts";
 import { TreesImport } from "./trees-import.ts";
 import type { ExportOptions, ValueExport } from "./value-export.ts";
 
-/** Above the longest entry that any type with pages has. */
+/** An upper bound on the entry of any type with pages. */
 const PAGED_ENTRY_BYTES_MAX = 256;
 
 export class LargeValues {
@@ -105,7 +105,7 @@ export class LargeValues {
     return ref;
   }
 
-  /** The sender's entry gets the receiver's roots. */
+  /** Builds the final entry from the sender's entry and the receiver's tree roots. */
   #finishTrees(ref: EntryRef, { first: typeByte, payload }: Step): EntryRef {
     const { unfinished } = this.#collections;
     const value = this.#entries.bytesOf(ref);

@@ -9,13 +9,13 @@
 import { KeyspaceError } from "../entries/errors.ts";
 
 export const StepKind = {
-  /** These two replace what the key has. The second has the value's type in `first`. */
+  /** Both Begin steps replace the key's value. `BeginTrees` has the value's type in `first`. */
   BeginBytes: 0,
   BeginTrees: 1,
   /** Writes the payload at the offset `first`. The value is expected to need `second` bytes. */
   Write: 2,
   Clear: 3,
-  /** In a tree with keys. The payload is elements as they lie in a leaf, or one key. */
+  /** For keyed trees. The payload of `Put` is elements in the leaf format, and that of `Delete` is one key. */
   Put: 4,
   Delete: 5,
   /** In a list, at the rank `first`: inserts the payload's elements, or removes `second` elements. */

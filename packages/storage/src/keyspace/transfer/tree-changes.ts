@@ -1,4 +1,4 @@
-/** What the receiver lacks of one tree: the part that was not sent yet, and the changes of the part that was. */
+/** Tracks what the receiver lacks of one tree: the unsent part, and changes to the part already sent. */
 import type { ByteRange } from "../entries/ports.ts";
 import type { TreeCursor } from "../pages/tree-cursor.ts";
 import type { TreeRoot } from "../pages/tree-root.ts";
@@ -38,7 +38,7 @@ interface Gap {
 }
 
 export class ListChanges implements TreeChanges {
-  /** In order, and no two touch. A queue has one at each end. */
+  /** Sorted and never adjacent. A list that is used as a queue has one gap at each end. */
   readonly #gaps: Gap[];
 
   constructor({ count }: TreeRoot) {
@@ -105,7 +105,7 @@ export class KeyedChanges implements TreeChanges {
   readonly #onKey: ((key: Buffer, isThere: boolean) => void) | null;
   /** Keys up to `#sentKey` that were added, changed or removed. */
   readonly #changed = new Set<string>();
-  /** The scan goes on behind this key. */
+  /** The scan resumes after this key. */
   #sentKey: Buffer | null = null;
   /** An estimate, which is 0 exactly when the scan is over. */
   #unscanned: number;
@@ -205,7 +205,7 @@ function bytesOf(name: string): number {
   return name.length + CHANGED_KEY_OVERHEAD_BYTES;
 }
 
-/** Goes to the key, or to the first one behind it. True in the first case. */
+/** Moves to the first key at or after `key`, and returns whether it is an exact match. */
 function seek(cursor: TreeCursor, key: Buffer): boolean {
   cursor.toKey(key, 0, key.length);
   return cursor.isAtElement && key.equals(keyAt(cursor));

@@ -27,7 +27,7 @@ export class TreesExport implements ValueExport {
   readonly #options: ExportOptions;
   readonly #type: number;
   readonly #trees: readonly SentTree[];
-  /** By tree, and then by the key of the element that has them. */
+  /** Indexed by outer tree, then by the key of the element that owns the inner trees. */
   readonly #innerTrees = new Map<SentTree, Map<string, readonly SentTree[]>>();
   /** Inner trees that may have something to send. */
   readonly #waiting = new Set<SentTree>();
@@ -135,7 +135,7 @@ export class TreesExport implements ValueExport {
     const sink = this.#sinkOf(tree);
     if (sink.filled >= 1) return false;
     const root = this.#readRoot(tree, value);
-    // Its parent has been removed, which is sent with the parent's tree.
+    // The parent element was removed, and the outer tree's changes carry that removal.
     if (root === null) return true;
     if (root.id !== tree.rootId) {
       this.#forget(tree);
@@ -179,7 +179,7 @@ export class TreesExport implements ValueExport {
         byKey.get(text) ??
         inner.map((each, innerTree) => this.#newTree(each, { ...name, innerTree, parent }));
       byKey.set(text, trees);
-      // The element may have another root for any of them.
+      // The root of any of the element's inner trees may have changed.
       for (const each of trees) this.#waiting.add(each);
     });
   }

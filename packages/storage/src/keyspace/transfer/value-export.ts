@@ -1,4 +1,4 @@
-/** The sender's side of a large value that is copied to another keyspace while it may change. DESIGN.md has the reasons. */
+/** The sender's side of copying a large value that may change meanwhile. See "Large values in chunks" in packages/storage/DESIGN.md. */
 import type { EntryRef } from "../entries/ports.ts";
 
 export interface ExportOptions {
@@ -13,11 +13,11 @@ export interface ExportOptions {
 export interface Chunk {
   /** May be empty. */
   readonly steps: readonly Buffer[];
-  /** What storing it costs the receiver, as a number of plain bytes. */
+  /** The receiver's cost of storing the chunk, expressed as an equivalent number of plain bytes. */
   readonly costBytes: number;
-  /** The work that was waiting when the pass began is done. */
+  /** Whether all work that was pending at the start of the pass is done. */
   readonly endsPass: boolean;
-  /** With this chunk, the receiver has the value as it is now. */
+  /** Whether this chunk brings the receiver up to date. */
   readonly isCurrent: boolean;
   /** There was nothing to send or compare, so the call took almost no time. */
   readonly isIdle: boolean;
@@ -26,7 +26,7 @@ export interface Chunk {
 export interface ValueExport {
   /** False if the key now has a kind of value that needs another export. */
   suits(ref: EntryRef): boolean;
-  /** A write may have changed the value. It can be called at any time. */
+  /** Reports that a write may have changed the value. It may be called at any time. */
   markChanged(): void;
   /** With `finishes`, a chunk that `isCurrent` also turns the receiver's copy into an ordinary value. */
   nextChunk(ref: EntryRef, finishes: boolean): Chunk;
