@@ -6,6 +6,7 @@ import { findStringToRead, NOT_A_STRING } from "../string/value.ts";
 import { spanEnd, spanStart } from "./bit-span.ts";
 import { countOnes, onesOf } from "./ones.ts";
 import { bitScanCost } from "./costs.ts";
+import { KEY, keyAt } from "../key-specs.ts";
 
 /** BITCOUNT key [start end [BYTE | BIT]] */
 export const bitcount: ReadCommand = {
@@ -19,15 +20,9 @@ export const bitcount: ReadCommand = {
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["readonly"],
   categories: ["read", "bitmap", "slow"],
-  keySpecs: [
-    {
-      flags: ["RO", "access"],
-      beginSearch: { kind: "index", index: 1 },
-      findKeys: { kind: "range", lastKey: 0, keyStep: 1, limit: 0 },
-    },
-  ],
+  keySpecs: [keyAt(1, "RO", "access")],
   arguments: [
-    { name: "key", type: "key", keySpecIndex: 0 },
+    KEY,
     {
       name: "index",
       type: "block",

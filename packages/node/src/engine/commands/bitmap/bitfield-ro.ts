@@ -4,6 +4,7 @@ import { findStringToRead, NOT_A_STRING } from "../string/value.ts";
 import { runFieldOperations } from "./field-changes.ts";
 import { readFieldOperations } from "./field-operations.ts";
 import { basicCost } from "../costs.ts";
+import { KEY, keyAt } from "../key-specs.ts";
 
 /** BITFIELD_RO key [GET encoding offset [GET encoding offset ...]] */
 export const bitfieldRo: ReadCommand = {
@@ -17,15 +18,9 @@ export const bitfieldRo: ReadCommand = {
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["readonly", "fast"],
   categories: ["read", "bitmap", "fast"],
-  keySpecs: [
-    {
-      flags: ["RO", "access"],
-      beginSearch: { kind: "index", index: 1 },
-      findKeys: { kind: "range", lastKey: 0, keyStep: 1, limit: 0 },
-    },
-  ],
+  keySpecs: [keyAt(1, "RO", "access")],
   arguments: [
-    { name: "key", type: "key", keySpecIndex: 0 },
+    KEY,
     {
       name: "encoding_offset",
       type: "block",

@@ -13,6 +13,7 @@ import {
 import { runFieldOperations } from "./field-changes.ts";
 import { farthestChangedByte, readFieldOperations } from "./field-operations.ts";
 import { growthCost } from "../string/costs.ts";
+import { KEY } from "../key-specs.ts";
 
 /** BITFIELD key [GET encoding offset | [OVERFLOW <WRAP | SAT | FAIL>] <SET encoding offset value | INCRBY encoding offset increment> [GET encoding offset | [OVERFLOW <WRAP | SAT | FAIL>] <SET encoding offset value | INCRBY encoding offset increment> ...]] */
 export const bitfield: WriteCommand = {
@@ -38,7 +39,7 @@ export const bitfield: WriteCommand = {
     },
   ],
   arguments: [
-    { name: "key", type: "key", keySpecIndex: 0 },
+    KEY,
     {
       name: "operation",
       type: "oneof",

@@ -5,6 +5,7 @@ import { SYNTAX_ERROR } from "../error-texts.ts";
 import { findStringToRead, NOT_A_STRING } from "../string/value.ts";
 import { combineBits, invertBits, keepSingleBits } from "./combined-bits.ts";
 import { bitopCost } from "./costs.ts";
+import { keyAt, keyRange } from "../key-specs.ts";
 
 const OPERATIONS = ["and", "or", "xor", "not"] as const;
 const ALL_OPERATIONS = [...OPERATIONS, "diff", "diff1", "andor", "one"] as const;
@@ -25,18 +26,7 @@ export const bitop: WriteCommand = {
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["write", "denyoom"],
   categories: ["write", "bitmap", "slow"],
-  keySpecs: [
-    {
-      flags: ["OW", "update"],
-      beginSearch: { kind: "index", index: 2 },
-      findKeys: { kind: "range", lastKey: 0, keyStep: 1, limit: 0 },
-    },
-    {
-      flags: ["RO", "access"],
-      beginSearch: { kind: "index", index: 3 },
-      findKeys: { kind: "range", lastKey: -1, keyStep: 1, limit: 0 },
-    },
-  ],
+  keySpecs: [keyAt(2, "OW", "update"), keyRange(3, -1, "RO", "access")],
   arguments: [
     { name: "operation", type: "string" },
     { name: "destkey", type: "key", keySpecIndex: 0 },

@@ -6,6 +6,7 @@ import { findStringToRead, NOT_A_STRING } from "../string/value.ts";
 import { spanEnd, spanStart } from "./bit-span.ts";
 import { findBit } from "./first-bit.ts";
 import { bitScanCost } from "./costs.ts";
+import { KEY, keyAt } from "../key-specs.ts";
 
 /** BITPOS key bit [start [end [BYTE | BIT]]] */
 export const bitpos: ReadCommand = {
@@ -19,15 +20,9 @@ export const bitpos: ReadCommand = {
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["readonly"],
   categories: ["read", "bitmap", "slow"],
-  keySpecs: [
-    {
-      flags: ["RO", "access"],
-      beginSearch: { kind: "index", index: 1 },
-      findKeys: { kind: "range", lastKey: 0, keyStep: 1, limit: 0 },
-    },
-  ],
+  keySpecs: [keyAt(1, "RO", "access")],
   arguments: [
-    { name: "key", type: "key", keySpecIndex: 0 },
+    KEY,
     { name: "bit", type: "integer" },
     {
       name: "index",

@@ -6,6 +6,7 @@ import { findString, NOT_A_STRING, resizeValue } from "../string/value.ts";
 import { NO_OFFSET, readBitOffset } from "./bit-offset.ts";
 import { growthCost } from "../string/costs.ts";
 import { integerAt } from "../costs.ts";
+import { KEY, keyAt } from "../key-specs.ts";
 
 /** SETBIT key offset value */
 export const setbit: WriteCommand = {
@@ -22,18 +23,8 @@ export const setbit: WriteCommand = {
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["write", "denyoom"],
   categories: ["write", "bitmap", "slow"],
-  keySpecs: [
-    {
-      flags: ["RW", "access", "update"],
-      beginSearch: { kind: "index", index: 1 },
-      findKeys: { kind: "range", lastKey: 0, keyStep: 1, limit: 0 },
-    },
-  ],
-  arguments: [
-    { name: "key", type: "key", keySpecIndex: 0 },
-    { name: "offset", type: "integer" },
-    { name: "value", type: "integer" },
-  ],
+  keySpecs: [keyAt(1, "RW", "access", "update")],
+  arguments: [KEY, { name: "offset", type: "integer" }, { name: "value", type: "integer" }],
   grows: { lengthOf: (argv) => parseSmallInteger(argv.buffer, argv.starts[2], argv.ends[2]) >>> 3 },
   cost: growthCost((argv) => integerAt(argv, 2) / 8),
   run: runSetbit,

@@ -1,10 +1,11 @@
 import { APPLICATIONS_LEVEL } from "../../feature-level.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
 import { KeyEvent } from "../key-event.ts";
-import { GROWN_KEY, KEY } from "../sketch/key-specs.ts";
+import { GROWN_KEY } from "../sketch/key-specs.ts";
 import { replyOutcome } from "./add-items.ts";
 import { DEFAULTS, filterToFill } from "./found-filter.ts";
 import { bloomCost } from "./costs.ts";
+import { KEY } from "../key-specs.ts";
 
 /** BF.ADD key item */
 export const bfAdd: WriteCommand = {

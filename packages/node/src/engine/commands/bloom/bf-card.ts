@@ -2,9 +2,10 @@ import { ValueType } from "@ferrite/storage";
 import { APPLICATIONS_LEVEL } from "../../feature-level.ts";
 import type { KeyContext, ReadCommand } from "../command.ts";
 import { findOfTypeToRead, OTHER_TYPE } from "../lookup.ts";
-import { KEY, READ_KEY } from "../sketch/key-specs.ts";
+import { READ_KEY } from "../sketch/key-specs.ts";
 import { BloomFilter } from "./bloom-filter.ts";
 import { bloomCost } from "./costs.ts";
+import { KEY } from "../key-specs.ts";
 
 /** BF.CARD key */
 export const bfCard: ReadCommand = {

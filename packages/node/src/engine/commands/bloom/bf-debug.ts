@@ -1,10 +1,11 @@
 import { formatGeneral } from "../../lua/numbers/format-number.ts";
 import { APPLICATIONS_LEVEL } from "../../feature-level.ts";
 import type { KeyContext, ReadCommand } from "../command.ts";
-import { KEY, READ_KEY } from "../sketch/key-specs.ts";
+import { READ_KEY } from "../sketch/key-specs.ts";
 import type { BloomPart } from "./bloom-filter.ts";
 import { requireFilter } from "./found-filter.ts";
 import { bloomCost } from "./costs.ts";
+import { KEY } from "../key-specs.ts";
 
 /** BF.DEBUG key: what RedisBloom's documentation does not name, and tests of clients compare filters by. */
 export const bfDebug: ReadCommand = {

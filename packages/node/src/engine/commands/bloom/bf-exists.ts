@@ -1,8 +1,9 @@
 import { APPLICATIONS_LEVEL } from "../../feature-level.ts";
 import type { KeyContext, ReadCommand } from "../command.ts";
-import { KEY, READ_KEY } from "../sketch/key-specs.ts";
+import { READ_KEY } from "../sketch/key-specs.ts";
 import { findFilter } from "./found-filter.ts";
 import { bloomCost } from "./costs.ts";
+import { KEY } from "../key-specs.ts";
 
 /** BF.EXISTS key item */
 export const bfExists: ReadCommand = {

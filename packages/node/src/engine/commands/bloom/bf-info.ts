@@ -2,10 +2,11 @@ import { APPLICATIONS_LEVEL } from "../../feature-level.ts";
 import type { Reply } from "../../resp/reply.ts";
 import type { KeyContext, ReadCommand } from "../command.ts";
 import { wrongArityText } from "../registry/refusal.ts";
-import { KEY, READ_KEY } from "../sketch/key-specs.ts";
+import { READ_KEY } from "../sketch/key-specs.ts";
 import type { BloomFilter } from "./bloom-filter.ts";
 import { requireFilter } from "./found-filter.ts";
 import { bloomCost } from "./costs.ts";
+import { KEY } from "../key-specs.ts";
 
 /** BF.INFO key [CAPACITY | SIZE | FILTERS | ITEMS | EXPANSION] */
 export const bfInfo: ReadCommand = {

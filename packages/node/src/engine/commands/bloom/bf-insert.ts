@@ -2,12 +2,13 @@ import { APPLICATIONS_LEVEL } from "../../feature-level.ts";
 import type { Argv } from "../../resp/argv.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
 import { wrongArityText } from "../registry/refusal.ts";
-import { GROWN_KEY, KEY } from "../sketch/key-specs.ts";
+import { GROWN_KEY } from "../sketch/key-specs.ts";
 import { readInteger, readNumber } from "../sketch/options.ts";
 import { addItems } from "./add-items.ts";
 import type { BloomSettings } from "./bloom-filter.ts";
 import { DEFAULTS, EXPANSION_MAX, filterToFill } from "./found-filter.ts";
 import { bloomInsertCost } from "./costs.ts";
+import { KEY } from "../key-specs.ts";
 
 /** BF.INSERT key [CAPACITY capacity] [ERROR error] [EXPANSION expansion] [NOCREATE] [NONSCALING] ITEMS item [item ...] */
 export const bfInsert: WriteCommand = {

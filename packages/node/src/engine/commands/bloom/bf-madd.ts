@@ -1,9 +1,10 @@
 import { APPLICATIONS_LEVEL } from "../../feature-level.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
-import { GROWN_KEY, KEY } from "../sketch/key-specs.ts";
+import { GROWN_KEY } from "../sketch/key-specs.ts";
 import { addItems } from "./add-items.ts";
 import { DEFAULTS, filterToFill } from "./found-filter.ts";
 import { bloomCost } from "./costs.ts";
+import { KEY } from "../key-specs.ts";
 
 /** BF.MADD key item [item ...] */
 export const bfMadd: WriteCommand = {

@@ -5,11 +5,12 @@ import type { WriteCommand, WriteContext } from "../command.ts";
 import { KeyEvent } from "../key-event.ts";
 import { findOfType, OTHER_TYPE } from "../lookup.ts";
 import { wrongArityText } from "../registry/refusal.ts";
-import { GROWN_KEY, KEY } from "../sketch/key-specs.ts";
+import { GROWN_KEY } from "../sketch/key-specs.ts";
 import { placeOf, readInteger, readNumber } from "../sketch/options.ts";
 import type { BloomSettings } from "./bloom-filter.ts";
 import { DEFAULTS, EXPANSION_MAX, makeFilter } from "./found-filter.ts";
 import { bloomReserveCost } from "./costs.ts";
+import { KEY } from "../key-specs.ts";
 
 const ARGUMENTS_MAX = 7;
 const OPTIONS_AT = 4;

@@ -4,10 +4,11 @@ import type { WriteCommand, WriteContext } from "../command.ts";
 import { parseInteger } from "../arguments/integer.ts";
 import { KeyEvent } from "../key-event.ts";
 import { wrongArityText } from "../registry/refusal.ts";
-import { CHANGED_KEY, KEY } from "../sketch/key-specs.ts";
+import { CHANGED_KEY } from "../sketch/key-specs.ts";
 import { CELL_MAX } from "./count-min-sketch.ts";
 import { requireSketchToChange } from "./found-sketch.ts";
 import { countMinCost } from "./costs.ts";
+import { KEY } from "../key-specs.ts";
 
 /** CMS.INCRBY key item increment [item increment ...] */
 export const cmsIncrby: WriteCommand = {

@@ -1,9 +1,10 @@
 import { APPLICATIONS_LEVEL } from "../../feature-level.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
-import { GROWN_KEY, KEY } from "../sketch/key-specs.ts";
+import { GROWN_KEY } from "../sketch/key-specs.ts";
 import { readInteger } from "../sketch/options.ts";
 import { makeCountMinSketch } from "./make-sketch.ts";
 import { dimensionsCost } from "./costs.ts";
+import { KEY } from "../key-specs.ts";
 
 /** CMS.INITBYDIM key width depth */
 export const cmsInitbydim: WriteCommand = {

@@ -1,10 +1,11 @@
 import { APPLICATIONS_LEVEL } from "../../feature-level.ts";
 import { log10 } from "../../lua/numbers/elementary.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
-import { GROWN_KEY, KEY } from "../sketch/key-specs.ts";
+import { GROWN_KEY } from "../sketch/key-specs.ts";
 import { readNumber } from "../sketch/options.ts";
 import { makeCountMinSketch } from "./make-sketch.ts";
 import { probabilityCost } from "./costs.ts";
+import { KEY } from "../key-specs.ts";
 
 /** CMS.INITBYPROB key error probability */
 export const cmsInitbyprob: WriteCommand = {

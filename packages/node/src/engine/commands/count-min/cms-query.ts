@@ -1,8 +1,9 @@
 import { APPLICATIONS_LEVEL } from "../../feature-level.ts";
 import type { KeyContext, ReadCommand } from "../command.ts";
-import { KEY, READ_KEY } from "../sketch/key-specs.ts";
+import { READ_KEY } from "../sketch/key-specs.ts";
 import { requireSketch } from "./found-sketch.ts";
 import { countMinCost } from "./costs.ts";
+import { KEY } from "../key-specs.ts";
 
 /** CMS.QUERY key item [item ...] */
 export const cmsQuery: ReadCommand = {

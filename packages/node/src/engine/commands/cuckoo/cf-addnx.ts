@@ -1,9 +1,10 @@
 import { APPLICATIONS_LEVEL } from "../../feature-level.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
 import { KeyEvent } from "../key-event.ts";
-import { GROWN_KEY, KEY } from "../sketch/key-specs.ts";
+import { GROWN_KEY } from "../sketch/key-specs.ts";
 import { DEFAULT_CAPACITY, filterToFill } from "./filter-to-fill.ts";
 import { cuckooInsertCost } from "./costs.ts";
+import { KEY } from "../key-specs.ts";
 
 /** CF.ADDNX key item */
 export const cfAddnx: WriteCommand = {

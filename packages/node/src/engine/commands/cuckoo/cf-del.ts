@@ -3,9 +3,10 @@ import { APPLICATIONS_LEVEL } from "../../feature-level.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
 import { KeyEvent } from "../key-event.ts";
 import { findKey } from "../lookup.ts";
-import { KEY, REDUCED_KEY } from "../sketch/key-specs.ts";
+import { REDUCED_KEY } from "../sketch/key-specs.ts";
 import { CuckooFilter } from "./cuckoo-filter.ts";
 import { cuckooDeleteCost } from "./costs.ts";
+import { KEY } from "../key-specs.ts";
 
 /** CF.DEL key item */
 export const cfDel: WriteCommand = {

@@ -3,12 +3,13 @@ import { APPLICATIONS_LEVEL } from "../../feature-level.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
 import { KeyEvent } from "../key-event.ts";
 import { findOfType, OTHER_TYPE } from "../lookup.ts";
-import { GROWN_KEY, KEY } from "../sketch/key-specs.ts";
+import { GROWN_KEY } from "../sketch/key-specs.ts";
 import { readInteger } from "../sketch/options.ts";
 import { HEAD_BYTES, loadHead } from "./cuckoo-dump.ts";
 import { CuckooFilter } from "./cuckoo-filter.ts";
 import { NOT_FOUND } from "./found-filter.ts";
 import { loadChunkCost } from "../sketch/costs.ts";
+import { KEY } from "../key-specs.ts";
 
 /** CF.LOADCHUNK key iterator data */
 export const cfLoadchunk: WriteCommand = {

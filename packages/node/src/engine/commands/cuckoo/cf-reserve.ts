@@ -5,12 +5,13 @@ import type { WriteCommand, WriteContext } from "../command.ts";
 import { KeyEvent } from "../key-event.ts";
 import { findOfType, OTHER_TYPE } from "../lookup.ts";
 import { wrongArityText } from "../registry/refusal.ts";
-import { GROWN_KEY, KEY } from "../sketch/key-specs.ts";
+import { GROWN_KEY } from "../sketch/key-specs.ts";
 import { placeOf, readInteger } from "../sketch/options.ts";
 import { TOO_LARGE } from "../sketch/sketch-value.ts";
 import { CuckooFilter, type CuckooSettings } from "./cuckoo-filter.ts";
 import { DEFAULTS, settingsFor } from "./filter-to-fill.ts";
 import { cuckooReserveCost } from "./costs.ts";
+import { KEY } from "../key-specs.ts";
 
 /** CF.RESERVE key capacity [BUCKETSIZE bucketsize] [MAXITERATIONS maxiterations] [EXPANSION expansion] */
 export const cfReserve: WriteCommand = {

@@ -1,10 +1,11 @@
 import { APPLICATIONS_LEVEL } from "../../feature-level.ts";
 import type { KeyContext, ReadCommand } from "../command.ts";
-import { KEY, READ_KEY } from "../sketch/key-specs.ts";
+import { READ_KEY } from "../sketch/key-specs.ts";
 import { readInteger } from "../sketch/options.ts";
 import { dumpHead } from "./cuckoo-dump.ts";
 import { requireFilter } from "./found-filter.ts";
 import { basicCost } from "../costs.ts";
+import { KEY } from "../key-specs.ts";
 
 /** CF.SCANDUMP key iterator */
 export const cfScandump: ReadCommand = {

@@ -3,9 +3,9 @@ import type { Argv } from "../../resp/argv.ts";
 import type { CommandArgument, CommandSpec, WriteContext } from "../command.ts";
 import { KeyEvent } from "../key-event.ts";
 import { wrongArityText } from "../registry/refusal.ts";
-import { KEY } from "../sketch/key-specs.ts";
 import { readInteger } from "../sketch/options.ts";
 import { DEFAULT_CAPACITY, DEFAULTS, filterToFill } from "./filter-to-fill.ts";
+import { KEY } from "../key-specs.ts";
 
 export const INSERT_ARGUMENTS: readonly CommandArgument[] = [
   KEY,

@@ -11,6 +11,7 @@ import { findKeyToRead } from "../lookup.ts";
 import { VALUE_TYPES } from "../value-types.ts";
 import { READ_NS } from "../costs.ts";
 import type { Estimate } from "../views/budget-view.ts";
+import { KEY, keyAt } from "../key-specs.ts";
 
 /** DUMP key */
 export const dump: ReadCommand = {
@@ -24,14 +25,8 @@ export const dump: ReadCommand = {
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["readonly"],
   categories: ["keyspace", "read", "slow"],
-  keySpecs: [
-    {
-      flags: ["RO", "access"],
-      beginSearch: { kind: "index", index: 1 },
-      findKeys: { kind: "range", lastKey: 0, keyStep: 1, limit: 0 },
-    },
-  ],
-  arguments: [{ name: "key", type: "key", keySpecIndex: 0 }],
+  keySpecs: [keyAt(1, "RO", "access")],
+  arguments: [KEY],
   tips: ["nondeterministic_output"],
   cost: dumpCost,
   run: runDump,

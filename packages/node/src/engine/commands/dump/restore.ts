@@ -18,6 +18,7 @@ import { payloadVersionMax } from "./payload-version.ts";
 import { RestoredValue } from "./restored-value.ts";
 import { READ_NS, unpackingCharge } from "../costs.ts";
 import { type Estimate, OverBudget } from "../views/budget-view.ts";
+import { KEY, keyAt } from "../key-specs.ts";
 
 /** RESTORE key ttl serialized-value [REPLACE] [ABSTTL] [IDLETIME seconds] [FREQ frequency] */
 export const restore: WriteCommand = {
@@ -32,15 +33,9 @@ export const restore: WriteCommand = {
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["write", "denyoom"],
   categories: ["keyspace", "write", "slow", "dangerous"],
-  keySpecs: [
-    {
-      flags: ["OW", "update"],
-      beginSearch: { kind: "index", index: 1 },
-      findKeys: { kind: "range", lastKey: 0, keyStep: 1, limit: 0 },
-    },
-  ],
+  keySpecs: [keyAt(1, "OW", "update")],
   arguments: [
-    { name: "key", type: "key", keySpecIndex: 0 },
+    KEY,
     { name: "ttl", type: "integer" },
     { name: "serialized-value", type: "string" },
     { name: "replace", type: "pure-token", token: "REPLACE", since: "3.0.0", flags: ["optional"] },

@@ -5,6 +5,7 @@ import { KeyEvent } from "../key-event.ts";
 import { findString, NOT_A_STRING, storeArgument } from "../string/value.ts";
 import { firstKey, isArgument, NOT_A_COUNT, positiveArgument } from "./own-key.ts";
 import { basicCost } from "../costs.ts";
+import { KEY } from "../key-specs.ts";
 
 const KEEP_EXPIRY = -1;
 
@@ -23,7 +24,7 @@ export const cas: WriteCommand = {
   categories: ["write", "string", "fast"],
   keySpecs: firstKey("RW", "access", "update"),
   arguments: [
-    { name: "key", type: "key", keySpecIndex: 0 },
+    KEY,
     { name: "expected", type: "string" },
     { name: "new", type: "string" },
     { name: "seconds", type: "integer", token: "EX", flags: ["optional"] },

@@ -4,6 +4,7 @@ import { KeyEvent } from "../key-event.ts";
 import { lockEndMs, ownLock } from "./held-lock.ts";
 import { firstKey, NOT_A_COUNT } from "./own-key.ts";
 import { basicCost } from "../costs.ts";
+import { KEY } from "../key-specs.ts";
 
 const NOT_HELD = "DISTLOCK lock does not exist or has expired";
 
@@ -19,11 +20,7 @@ export const extend: WriteCommand = {
   flags: ["write", "fast"],
   categories: ["write", "string", "fast"],
   keySpecs: firstKey("RW", "access", "update"),
-  arguments: [
-    { name: "key", type: "key", keySpecIndex: 0 },
-    { name: "owner", type: "string" },
-    { name: "milliseconds", type: "integer" },
-  ],
+  arguments: [KEY, { name: "owner", type: "string" }, { name: "milliseconds", type: "integer" }],
   needsLevel: APPLICATIONS_LEVEL,
   cost: basicCost,
   run: runExtend,

@@ -4,6 +4,7 @@ import { nameIn } from "../arguments/database.ts";
 import { KeyEvent } from "../key-event.ts";
 import { firstKey } from "./own-key.ts";
 import { basicCost } from "../costs.ts";
+import { KEY } from "../key-specs.ts";
 
 /** It is answered to each who waits, and kept until somebody computes anew. */
 export const ERROR_BYTES_MAX = 1024;
@@ -20,10 +21,7 @@ export const fetchOrComputeError: WriteCommand = {
   flags: ["write"],
   categories: ["write", "string", "slow"],
   keySpecs: firstKey("OW", "update"),
-  arguments: [
-    { name: "key", type: "key", keySpecIndex: 0 },
-    { name: "message", type: "string" },
-  ],
+  arguments: [KEY, { name: "message", type: "string" }],
   needsLevel: APPLICATIONS_LEVEL,
   cost: basicCost,
   run: runError,

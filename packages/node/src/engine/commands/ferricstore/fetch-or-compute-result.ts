@@ -6,6 +6,7 @@ import { KeyEvent } from "../key-event.ts";
 import { storeArgument } from "../string/value.ts";
 import { firstKey, NOT_A_COUNT } from "./own-key.ts";
 import { basicCost } from "../costs.ts";
+import { KEY } from "../key-specs.ts";
 
 /** FETCH_OR_COMPUTE_RESULT key value milliseconds */
 export const fetchOrComputeResult: WriteCommand = {
@@ -21,11 +22,7 @@ export const fetchOrComputeResult: WriteCommand = {
   flags: ["write", "denyoom"],
   categories: ["write", "string", "slow"],
   keySpecs: firstKey("OW", "update"),
-  arguments: [
-    { name: "key", type: "key", keySpecIndex: 0 },
-    { name: "value", type: "string" },
-    { name: "milliseconds", type: "integer" },
-  ],
+  arguments: [KEY, { name: "value", type: "string" }, { name: "milliseconds", type: "integer" }],
   needsLevel: APPLICATIONS_LEVEL,
   cost: basicCost,
   run: runResult,

@@ -6,6 +6,7 @@ import { COMPUTE_MS } from "../computations.ts";
 import { nameIn } from "../arguments/database.ts";
 import { firstKey, NOT_A_COUNT, positiveArgument } from "./own-key.ts";
 import { valueCost } from "../string/costs.ts";
+import { KEY } from "../key-specs.ts";
 
 /** Clients that wait for a value that another one computes. */
 const COMPUTED_QUEUE = "computed";
@@ -29,7 +30,7 @@ export const fetchOrCompute: WriteCommand = {
   categories: ["write", "string", "slow", "blocking"],
   keySpecs: firstKey("RW", "access", "insert"),
   arguments: [
-    { name: "key", type: "key", keySpecIndex: 0 },
+    KEY,
     { name: "milliseconds", type: "integer" },
     { name: "hint", type: "string", flags: ["optional"] },
   ],

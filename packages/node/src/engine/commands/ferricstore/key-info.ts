@@ -6,6 +6,7 @@ import { findKeyUntouched } from "../lookup.ts";
 import { typeName } from "../value-types.ts";
 import { firstKey } from "./own-key.ts";
 import { measuringCost } from "../generic/costs.ts";
+import { KEY } from "../key-specs.ts";
 
 /** FERRICSTORE.KEY_INFO key, which is also KEYINFO */
 function keyInfoCalled(name: string): ReadCommand {
@@ -20,7 +21,7 @@ function keyInfoCalled(name: string): ReadCommand {
     flags: ["readonly", "fast"],
     categories: ["keyspace", "read", "fast"],
     keySpecs: firstKey("RO"),
-    arguments: [{ name: "key", type: "key", keySpecIndex: 0 }],
+    arguments: [KEY],
     needsLevel: APPLICATIONS_LEVEL,
     cost: measuringCost(1),
     run: runKeyInfo,

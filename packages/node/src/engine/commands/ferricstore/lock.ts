@@ -6,6 +6,7 @@ import { findString, NOT_A_STRING, storeArgument } from "../string/value.ts";
 import { HELD_BY_ANOTHER, lockEndMs } from "./held-lock.ts";
 import { firstKey, isArgument, NOT_A_COUNT } from "./own-key.ts";
 import { basicCost } from "../costs.ts";
+import { KEY } from "../key-specs.ts";
 
 /** LOCK key owner milliseconds [FENCING] */
 export const lock: WriteCommand = {
@@ -21,7 +22,7 @@ export const lock: WriteCommand = {
   categories: ["write", "string", "fast"],
   keySpecs: firstKey("RW", "access", "update"),
   arguments: [
-    { name: "key", type: "key", keySpecIndex: 0 },
+    KEY,
     { name: "owner", type: "string" },
     { name: "milliseconds", type: "integer" },
     { name: "fencing", type: "pure-token", token: "FENCING", flags: ["optional"] },

@@ -11,6 +11,7 @@ import { KeyEvent } from "../key-event.ts";
 import { findString, NOT_A_STRING } from "../string/value.ts";
 import { firstKey, NOT_A_COUNT, positiveArgument } from "./own-key.ts";
 import { basicCost } from "../costs.ts";
+import { KEY } from "../key-specs.ts";
 
 const NO_LIMIT = "WRONGTYPE the key holds a string that RATELIMIT.ADD has not written";
 
@@ -35,7 +36,7 @@ export const ratelimitAdd: WriteCommand = {
   categories: ["write", "string", "fast"],
   keySpecs: firstKey("RW", "access", "update"),
   arguments: [
-    { name: "key", type: "key", keySpecIndex: 0 },
+    KEY,
     { name: "window-milliseconds", type: "integer" },
     { name: "max", type: "integer" },
     { name: "count", type: "integer", flags: ["optional"] },

@@ -4,6 +4,7 @@ import { KeyEvent } from "../key-event.ts";
 import { ownLock } from "./held-lock.ts";
 import { firstKey } from "./own-key.ts";
 import { basicCost } from "../costs.ts";
+import { KEY } from "../key-specs.ts";
 
 /** UNLOCK key owner */
 export const unlock: WriteCommand = {
@@ -19,10 +20,7 @@ export const unlock: WriteCommand = {
   flags: ["write", "fast"],
   categories: ["write", "string", "fast"],
   keySpecs: firstKey("RW", "access", "delete"),
-  arguments: [
-    { name: "key", type: "key", keySpecIndex: 0 },
-    { name: "owner", type: "string" },
-  ],
+  arguments: [KEY, { name: "owner", type: "string" }],
   needsLevel: APPLICATIONS_LEVEL,
   cost: basicCost,
   run: runUnlock,

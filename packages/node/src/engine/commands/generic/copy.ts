@@ -6,6 +6,7 @@ import { SYNTAX_ERROR } from "../error-texts.ts";
 import { findKey, findKeyToRead } from "../lookup.ts";
 import { sameArguments } from "./same-arguments.ts";
 import { copyCost } from "./costs.ts";
+import { keyAt } from "../key-specs.ts";
 
 /** COPY source destination [DB destination-db] [REPLACE] */
 export const copy: WriteCommand = {
@@ -24,18 +25,7 @@ export const copy: WriteCommand = {
     for (let index = 4; index < argv.count; index++) used |= databaseBit(argv, index);
     return used;
   },
-  keySpecs: [
-    {
-      flags: ["RO", "access"],
-      beginSearch: { kind: "index", index: 1 },
-      findKeys: { kind: "range", lastKey: 0, keyStep: 1, limit: 0 },
-    },
-    {
-      flags: ["OW", "update"],
-      beginSearch: { kind: "index", index: 2 },
-      findKeys: { kind: "range", lastKey: 0, keyStep: 1, limit: 0 },
-    },
-  ],
+  keySpecs: [keyAt(1, "RO", "access"), keyAt(2, "OW", "update")],
   arguments: [
     { name: "source", type: "key", keySpecIndex: 0 },
     { name: "destination", type: "key", keySpecIndex: 1 },

@@ -2,6 +2,7 @@ import { BASE_LEVEL } from "../../feature-level.ts";
 import type { WriteCommand } from "../command.ts";
 import { removeKeys } from "./remove-keys.ts";
 import { basicCost } from "../costs.ts";
+import { keyRange } from "../key-specs.ts";
 
 /** DEL key [key ...] */
 export const del: WriteCommand = {
@@ -15,13 +16,7 @@ export const del: WriteCommand = {
   needsLevel: BASE_LEVEL,
   flags: ["write"],
   categories: ["keyspace", "write", "slow"],
-  keySpecs: [
-    {
-      flags: ["RM", "delete"],
-      beginSearch: { kind: "index", index: 1 },
-      findKeys: { kind: "range", lastKey: -1, keyStep: 1, limit: 0 },
-    },
-  ],
+  keySpecs: [keyRange(1, -1, "RM", "delete")],
   arguments: [{ name: "key", type: "key", keySpecIndex: 0, flags: ["multiple"] }],
   tips: ["request_policy:multi_shard", "response_policy:agg_sum"],
   cost: basicCost,

@@ -5,6 +5,7 @@ import { addCopyEffort } from "../effort.ts";
 import { KeyEvent } from "../key-event.ts";
 import { findKey } from "../lookup.ts";
 import { moveCost } from "./costs.ts";
+import { KEY, keyAt } from "../key-specs.ts";
 
 /** MOVE key database */
 export const move: WriteCommand = {
@@ -18,17 +19,8 @@ export const move: WriteCommand = {
   flags: ["write", "fast"],
   categories: ["keyspace", "write", "fast"],
   databasesOf: (argv, selected) => selected | databaseBit(argv, 2),
-  keySpecs: [
-    {
-      flags: ["RW", "access", "update"],
-      beginSearch: { kind: "index", index: 1 },
-      findKeys: { kind: "range", lastKey: 0, keyStep: 1, limit: 0 },
-    },
-  ],
-  arguments: [
-    { name: "key", type: "key", keySpecIndex: 0 },
-    { name: "db", type: "integer" },
-  ],
+  keySpecs: [keyAt(1, "RW", "access", "update")],
+  arguments: [KEY, { name: "db", type: "integer" }],
   needsLevel: DATABASES_LEVEL,
   wasNotForScripts: true,
   cost: moveCost,

@@ -3,6 +3,7 @@ import type { KeyContext, ReadCommand } from "../command.ts";
 import { findKeyUntouched } from "../lookup.ts";
 import { VALUE_TYPES } from "../value-types.ts";
 import { basicCost } from "../costs.ts";
+import { KEY, keyAt } from "../key-specs.ts";
 
 /** OBJECT ENCODING key */
 export const objectEncoding: ReadCommand = {
@@ -19,14 +20,8 @@ export const objectEncoding: ReadCommand = {
   needsLevel: BASE_LEVEL,
   flags: ["readonly"],
   categories: ["keyspace", "read", "slow"],
-  keySpecs: [
-    {
-      flags: ["RO"],
-      beginSearch: { kind: "index", index: 2 },
-      findKeys: { kind: "range", lastKey: 0, keyStep: 1, limit: 0 },
-    },
-  ],
-  arguments: [{ name: "key", type: "key", keySpecIndex: 0 }],
+  keySpecs: [keyAt(2, "RO")],
+  arguments: [KEY],
   tips: ["nondeterministic_output"],
   cost: basicCost,
   run: runEncoding,

@@ -2,6 +2,7 @@ import { BASE_LEVEL } from "../../feature-level.ts";
 import type { KeyContext, ReadCommand } from "../command.ts";
 import { findKeyUntouched } from "../lookup.ts";
 import { basicCost } from "../costs.ts";
+import { KEY, keyAt } from "../key-specs.ts";
 
 /** What Redis says to who asks for what the policy does not keep. */
 export const AFTER_A_CHANGE: string =
@@ -22,14 +23,8 @@ export const objectIdletime: ReadCommand = {
   needsLevel: BASE_LEVEL,
   flags: ["readonly"],
   categories: ["keyspace", "read", "slow"],
-  keySpecs: [
-    {
-      flags: ["RO"],
-      beginSearch: { kind: "index", index: 2 },
-      findKeys: { kind: "range", lastKey: 0, keyStep: 1, limit: 0 },
-    },
-  ],
-  arguments: [{ name: "key", type: "key", keySpecIndex: 0 }],
+  keySpecs: [keyAt(2, "RO")],
+  arguments: [KEY],
   tips: ["nondeterministic_output"],
   tellsOfNode: true,
   cost: basicCost,

@@ -3,6 +3,7 @@ import type { KeyContext, ReadCommand } from "../command.ts";
 import { parseSmallInteger } from "../arguments/integer.ts";
 import { findKeyUntouched } from "../lookup.ts";
 import { basicCost } from "../costs.ts";
+import { KEY, keyAt } from "../key-specs.ts";
 
 /** OBJECT REFCOUNT key */
 export const objectRefcount: ReadCommand = {
@@ -19,14 +20,8 @@ export const objectRefcount: ReadCommand = {
   needsLevel: BASE_LEVEL,
   flags: ["readonly"],
   categories: ["keyspace", "read", "slow"],
-  keySpecs: [
-    {
-      flags: ["RO"],
-      beginSearch: { kind: "index", index: 2 },
-      findKeys: { kind: "range", lastKey: 0, keyStep: 1, limit: 0 },
-    },
-  ],
-  arguments: [{ name: "key", type: "key", keySpecIndex: 0 }],
+  keySpecs: [keyAt(2, "RO")],
+  arguments: [KEY],
   tips: ["nondeterministic_output"],
   cost: basicCost,
   run: runRefcount,

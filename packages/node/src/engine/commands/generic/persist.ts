@@ -3,6 +3,7 @@ import type { WriteCommand, WriteContext } from "../command.ts";
 import { KeyEvent } from "../key-event.ts";
 import { findKey } from "../lookup.ts";
 import { basicCost } from "../costs.ts";
+import { KEY, keyAt } from "../key-specs.ts";
 
 /** PERSIST key */
 export const persist: WriteCommand = {
@@ -16,14 +17,8 @@ export const persist: WriteCommand = {
   needsLevel: BASE_LEVEL,
   flags: ["write", "fast"],
   categories: ["keyspace", "write", "fast"],
-  keySpecs: [
-    {
-      flags: ["RW", "update"],
-      beginSearch: { kind: "index", index: 1 },
-      findKeys: { kind: "range", lastKey: 0, keyStep: 1, limit: 0 },
-    },
-  ],
-  arguments: [{ name: "key", type: "key", keySpecIndex: 0 }],
+  keySpecs: [keyAt(1, "RW", "update")],
+  arguments: [KEY],
   cost: basicCost,
   run: runPersist,
 };

@@ -2,6 +2,7 @@ import { BASE_LEVEL } from "../../feature-level.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
 import { setExpiry } from "./set-expiry.ts";
 import { basicCost } from "../costs.ts";
+import { KEY, keyAt } from "../key-specs.ts";
 
 /** PEXPIRE key milliseconds [NX | XX | GT | LT] */
 export const pexpire: WriteCommand = {
@@ -15,15 +16,9 @@ export const pexpire: WriteCommand = {
   needsLevel: BASE_LEVEL,
   flags: ["write", "fast"],
   categories: ["keyspace", "write", "fast"],
-  keySpecs: [
-    {
-      flags: ["RW", "update"],
-      beginSearch: { kind: "index", index: 1 },
-      findKeys: { kind: "range", lastKey: 0, keyStep: 1, limit: 0 },
-    },
-  ],
+  keySpecs: [keyAt(1, "RW", "update")],
   arguments: [
-    { name: "key", type: "key", keySpecIndex: 0 },
+    KEY,
     { name: "milliseconds", type: "integer" },
     {
       name: "condition",

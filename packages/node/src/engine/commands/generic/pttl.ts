@@ -2,6 +2,7 @@ import { BASE_LEVEL } from "../../feature-level.ts";
 import type { KeyContext, ReadCommand } from "../command.ts";
 import { replyExpiry } from "./reply-expiry.ts";
 import { basicCost } from "../costs.ts";
+import { KEY, keyAt } from "../key-specs.ts";
 
 /** PTTL key */
 export const pttl: ReadCommand = {
@@ -15,14 +16,8 @@ export const pttl: ReadCommand = {
   needsLevel: BASE_LEVEL,
   flags: ["readonly", "fast"],
   categories: ["keyspace", "read", "fast"],
-  keySpecs: [
-    {
-      flags: ["RO", "access"],
-      beginSearch: { kind: "index", index: 1 },
-      findKeys: { kind: "range", lastKey: 0, keyStep: 1, limit: 0 },
-    },
-  ],
-  arguments: [{ name: "key", type: "key", keySpecIndex: 0 }],
+  keySpecs: [keyAt(1, "RO", "access")],
+  arguments: [KEY],
   history: [["2.8.0", "Returns -2 if the key does not exist."]],
   tips: ["nondeterministic_output"],
   cost: basicCost,

@@ -2,6 +2,7 @@ import { BASE_LEVEL } from "../../feature-level.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
 import { moveKey } from "./move-key.ts";
 import { moveCost } from "./costs.ts";
+import { KEY, keyAt } from "../key-specs.ts";
 
 /** RENAME key newkey */
 export const rename: WriteCommand = {
@@ -15,22 +16,8 @@ export const rename: WriteCommand = {
   needsLevel: BASE_LEVEL,
   flags: ["write"],
   categories: ["keyspace", "write", "slow"],
-  keySpecs: [
-    {
-      flags: ["RW", "access", "delete"],
-      beginSearch: { kind: "index", index: 1 },
-      findKeys: { kind: "range", lastKey: 0, keyStep: 1, limit: 0 },
-    },
-    {
-      flags: ["OW", "update"],
-      beginSearch: { kind: "index", index: 2 },
-      findKeys: { kind: "range", lastKey: 0, keyStep: 1, limit: 0 },
-    },
-  ],
-  arguments: [
-    { name: "key", type: "key", keySpecIndex: 0 },
-    { name: "newkey", type: "key", keySpecIndex: 1 },
-  ],
+  keySpecs: [keyAt(1, "RW", "access", "delete"), keyAt(2, "OW", "update")],
+  arguments: [KEY, { name: "newkey", type: "key", keySpecIndex: 1 }],
   cost: moveCost,
   run: runRename,
 };

@@ -2,6 +2,7 @@ import { BASE_LEVEL } from "../../feature-level.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
 import { moveKey } from "./move-key.ts";
 import { moveCost } from "./costs.ts";
+import { KEY, keyAt } from "../key-specs.ts";
 
 /** RENAMENX key newkey */
 export const renamenx: WriteCommand = {
@@ -15,22 +16,8 @@ export const renamenx: WriteCommand = {
   needsLevel: BASE_LEVEL,
   flags: ["write", "fast"],
   categories: ["keyspace", "write", "fast"],
-  keySpecs: [
-    {
-      flags: ["RW", "access", "delete"],
-      beginSearch: { kind: "index", index: 1 },
-      findKeys: { kind: "range", lastKey: 0, keyStep: 1, limit: 0 },
-    },
-    {
-      flags: ["OW", "insert"],
-      beginSearch: { kind: "index", index: 2 },
-      findKeys: { kind: "range", lastKey: 0, keyStep: 1, limit: 0 },
-    },
-  ],
-  arguments: [
-    { name: "key", type: "key", keySpecIndex: 0 },
-    { name: "newkey", type: "key", keySpecIndex: 1 },
-  ],
+  keySpecs: [keyAt(1, "RW", "access", "delete"), keyAt(2, "OW", "insert")],
+  arguments: [KEY, { name: "newkey", type: "key", keySpecIndex: 1 }],
   history: [["3.2.0", "Renaming a key to its own name is no longer an error."]],
   cost: moveCost,
   run: runRenameNx,

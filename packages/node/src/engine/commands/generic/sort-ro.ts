@@ -3,6 +3,7 @@ import type { ReadCommand } from "../command.ts";
 import { sortElements } from "./sort-elements.ts";
 import { unnamedSortKeys } from "./sort-words.ts";
 import { sortCost } from "./costs.ts";
+import { KEY, keyAt } from "../key-specs.ts";
 
 /** SORT_RO key [BY pattern] [LIMIT offset count] [GET pattern [GET pattern ...]] [ASC | DESC] [ALPHA] */
 export const sortRo: ReadCommand = {
@@ -17,11 +18,7 @@ export const sortRo: ReadCommand = {
   flags: ["readonly", "movablekeys"],
   categories: ["read", "set", "sortedset", "list", "slow", "dangerous"],
   keySpecs: [
-    {
-      flags: ["RO", "access"],
-      beginSearch: { kind: "index", index: 1 },
-      findKeys: { kind: "range", lastKey: 0, keyStep: 1, limit: 0 },
-    },
+    keyAt(1, "RO", "access"),
     {
       flags: ["RO", "access"],
       notes: "BY and GET: the keys are named by what the sorted elements hold",
@@ -30,7 +27,7 @@ export const sortRo: ReadCommand = {
     },
   ],
   arguments: [
-    { name: "key", type: "key", keySpecIndex: 0 },
+    KEY,
     { name: "pattern", type: "pattern", keySpecIndex: 1, token: "BY", flags: ["optional"] },
     {
       name: "offset_count",

@@ -2,6 +2,7 @@ import { BASE_LEVEL } from "../../feature-level.ts";
 import type { KeyContext, ReadCommand } from "../command.ts";
 import { findKeyUntouched } from "../lookup.ts";
 import { basicCost } from "../costs.ts";
+import { keyRange } from "../key-specs.ts";
 
 /** TOUCH key [key ...] */
 export const touch: ReadCommand = {
@@ -15,13 +16,7 @@ export const touch: ReadCommand = {
   needsLevel: BASE_LEVEL,
   flags: ["readonly", "fast"],
   categories: ["keyspace", "read", "fast"],
-  keySpecs: [
-    {
-      flags: ["RO"],
-      beginSearch: { kind: "index", index: 1 },
-      findKeys: { kind: "range", lastKey: -1, keyStep: 1, limit: 0 },
-    },
-  ],
+  keySpecs: [keyRange(1, -1, "RO")],
   arguments: [{ name: "key", type: "key", keySpecIndex: 0, flags: ["multiple"] }],
   tips: ["request_policy:multi_shard", "response_policy:agg_sum"],
   cost: basicCost,

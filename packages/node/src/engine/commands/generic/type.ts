@@ -3,6 +3,7 @@ import type { KeyContext, ReadCommand } from "../command.ts";
 import { findKeyUntouched } from "../lookup.ts";
 import { typeName } from "../value-types.ts";
 import { basicCost } from "../costs.ts";
+import { KEY, keyAt } from "../key-specs.ts";
 
 /** TYPE key */
 export const type: ReadCommand = {
@@ -16,14 +17,8 @@ export const type: ReadCommand = {
   needsLevel: BASE_LEVEL,
   flags: ["readonly", "fast"],
   categories: ["keyspace", "read", "fast"],
-  keySpecs: [
-    {
-      flags: ["RO"],
-      beginSearch: { kind: "index", index: 1 },
-      findKeys: { kind: "range", lastKey: 0, keyStep: 1, limit: 0 },
-    },
-  ],
-  arguments: [{ name: "key", type: "key", keySpecIndex: 0 }],
+  keySpecs: [keyAt(1, "RO")],
+  arguments: [KEY],
   cost: basicCost,
   run: runType,
 };

@@ -5,6 +5,7 @@ import { putMembers, readOptions } from "../sorted-set/add-members.ts";
 import { scoreAt } from "./cells.ts";
 import { readPosition } from "./position-arguments.ts";
 import { costPerArgument, SEEK_NS } from "../costs.ts";
+import { KEY, keyAt } from "../key-specs.ts";
 
 /** GEOADD key [NX | XX] [CH] longitude latitude member [longitude latitude member ...] */
 export const geoadd: WriteCommand = {
@@ -18,15 +19,9 @@ export const geoadd: WriteCommand = {
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["write", "denyoom"],
   categories: ["write", "geo", "slow"],
-  keySpecs: [
-    {
-      flags: ["RW", "update"],
-      beginSearch: { kind: "index", index: 1 },
-      findKeys: { kind: "range", lastKey: 0, keyStep: 1, limit: 0 },
-    },
-  ],
+  keySpecs: [keyAt(1, "RW", "update")],
   arguments: [
-    { name: "key", type: "key", keySpecIndex: 0 },
+    KEY,
     {
       name: "condition",
       type: "oneof",

@@ -8,6 +8,7 @@ import { positionOf } from "./cells.ts";
 import { DISTANCE_DIGITS, distanceMeters } from "./distance.ts";
 import { metersIn, UNKNOWN_UNIT } from "./units.ts";
 import { costPerArgument, SEEK_NS } from "../costs.ts";
+import { KEY, keyAt } from "../key-specs.ts";
 
 /** GEODIST key member1 member2 [M | KM | FT | MI] */
 export const geodist: ReadCommand = {
@@ -21,15 +22,9 @@ export const geodist: ReadCommand = {
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["readonly"],
   categories: ["read", "geo", "slow"],
-  keySpecs: [
-    {
-      flags: ["RO", "access"],
-      beginSearch: { kind: "index", index: 1 },
-      findKeys: { kind: "range", lastKey: 0, keyStep: 1, limit: 0 },
-    },
-  ],
+  keySpecs: [keyAt(1, "RO", "access")],
   arguments: [
-    { name: "key", type: "key", keySpecIndex: 0 },
+    KEY,
     { name: "member1", type: "string" },
     { name: "member2", type: "string" },
     {

@@ -3,6 +3,7 @@ import type { KeyContext, ReadCommand } from "../command.ts";
 import { forEachPosition } from "./member-positions.ts";
 import { replyPosition } from "./position-reply.ts";
 import { costPerArgument, SEEK_NS } from "../costs.ts";
+import { KEY, keyAt } from "../key-specs.ts";
 
 /** GEOPOS key member [member ...] */
 export const geopos: ReadCommand = {
@@ -16,17 +17,8 @@ export const geopos: ReadCommand = {
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["readonly"],
   categories: ["read", "geo", "slow"],
-  keySpecs: [
-    {
-      flags: ["RO", "access"],
-      beginSearch: { kind: "index", index: 1 },
-      findKeys: { kind: "range", lastKey: 0, keyStep: 1, limit: 0 },
-    },
-  ],
-  arguments: [
-    { name: "key", type: "key", keySpecIndex: 0 },
-    { name: "member", type: "string", flags: ["multiple"] },
-  ],
+  keySpecs: [keyAt(1, "RO", "access")],
+  arguments: [KEY, { name: "member", type: "string", flags: ["multiple"] }],
   cost: costPerArgument(3 * SEEK_NS),
   run: runGeopos,
 };

@@ -3,6 +3,7 @@ import type { ReadCommand } from "../command.ts";
 import { searchPlaces } from "./search.ts";
 import type { SearchForm } from "./search-request.ts";
 import { searchCost } from "./costs.ts";
+import { KEY, keyAt } from "../key-specs.ts";
 
 const FORM: SearchForm = { kind: "radius", mayStore: false };
 
@@ -18,15 +19,9 @@ export const georadiusRo: ReadCommand = {
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["readonly"],
   categories: ["read", "geo", "slow"],
-  keySpecs: [
-    {
-      flags: ["RO", "access"],
-      beginSearch: { kind: "index", index: 1 },
-      findKeys: { kind: "range", lastKey: 0, keyStep: 1, limit: 0 },
-    },
-  ],
+  keySpecs: [keyAt(1, "RO", "access")],
   arguments: [
-    { name: "key", type: "key", keySpecIndex: 0 },
+    KEY,
     { name: "longitude", type: "double" },
     { name: "latitude", type: "double" },
     { name: "radius", type: "double" },

@@ -3,6 +3,7 @@ import type { WriteCommand } from "../command.ts";
 import { searchPlaces } from "./search.ts";
 import type { SearchForm } from "./search-request.ts";
 import { searchCost } from "./costs.ts";
+import { KEY, keyAt } from "../key-specs.ts";
 
 const FORM: SearchForm = { kind: "radius", mayStore: true };
 
@@ -19,11 +20,7 @@ export const georadius: WriteCommand = {
   flags: ["write", "denyoom", "movablekeys"],
   categories: ["write", "geo", "slow"],
   keySpecs: [
-    {
-      flags: ["RO", "access"],
-      beginSearch: { kind: "index", index: 1 },
-      findKeys: { kind: "range", lastKey: 0, keyStep: 1, limit: 0 },
-    },
+    keyAt(1, "RO", "access"),
     {
       flags: ["OW", "update"],
       beginSearch: { kind: "keyword", keyword: "STORE", startFrom: 6 },
@@ -36,7 +33,7 @@ export const georadius: WriteCommand = {
     },
   ],
   arguments: [
-    { name: "key", type: "key", keySpecIndex: 0 },
+    KEY,
     { name: "longitude", type: "double" },
     { name: "latitude", type: "double" },
     { name: "radius", type: "double" },

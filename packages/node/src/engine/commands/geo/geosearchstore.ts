@@ -3,6 +3,7 @@ import type { WriteCommand } from "../command.ts";
 import { searchPlaces } from "./search.ts";
 import type { SearchForm } from "./search-request.ts";
 import { searchCost } from "./costs.ts";
+import { keyAt } from "../key-specs.ts";
 
 const FORM: SearchForm = { kind: "searchstore", mayStore: true };
 
@@ -19,18 +20,7 @@ export const geosearchstore: WriteCommand = {
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["write", "denyoom"],
   categories: ["write", "geo", "slow"],
-  keySpecs: [
-    {
-      flags: ["OW", "update"],
-      beginSearch: { kind: "index", index: 1 },
-      findKeys: { kind: "range", lastKey: 0, keyStep: 1, limit: 0 },
-    },
-    {
-      flags: ["RO", "access"],
-      beginSearch: { kind: "index", index: 2 },
-      findKeys: { kind: "range", lastKey: 0, keyStep: 1, limit: 0 },
-    },
-  ],
+  keySpecs: [keyAt(1, "OW", "update"), keyAt(2, "RO", "access")],
   arguments: [
     { name: "destination", type: "key", keySpecIndex: 0 },
     { name: "source", type: "key", keySpecIndex: 1 },

@@ -4,6 +4,7 @@ import { KeyEvent } from "../key-event.ts";
 import { tellRemoval } from "../removal-events.ts";
 import { openHashToWrite } from "./open-hash.ts";
 import { seekCost } from "../costs.ts";
+import { KEY, keyAt } from "../key-specs.ts";
 
 /** HDEL key field [field ...] */
 export const hdel: WriteCommand = {
@@ -17,17 +18,8 @@ export const hdel: WriteCommand = {
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["write", "fast"],
   categories: ["write", "hash", "fast"],
-  keySpecs: [
-    {
-      flags: ["RW", "delete"],
-      beginSearch: { kind: "index", index: 1 },
-      findKeys: { kind: "range", lastKey: 0, keyStep: 1, limit: 0 },
-    },
-  ],
-  arguments: [
-    { name: "key", type: "key", keySpecIndex: 0 },
-    { name: "field", type: "string", flags: ["multiple"] },
-  ],
+  keySpecs: [keyAt(1, "RW", "delete")],
+  arguments: [KEY, { name: "field", type: "string", flags: ["multiple"] }],
   history: [["2.4.0", "Accepts multiple fields."]],
   cost: seekCost,
   run: runHdel,

@@ -2,6 +2,7 @@ import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
 import type { KeyContext, ReadCommand } from "../command.ts";
 import { openHashToRead, replyValueOf } from "./open-hash.ts";
 import { seekCost } from "../costs.ts";
+import { KEY, keyAt } from "../key-specs.ts";
 
 /** HGET key field */
 export const hget: ReadCommand = {
@@ -15,17 +16,8 @@ export const hget: ReadCommand = {
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["readonly", "fast"],
   categories: ["read", "hash", "fast"],
-  keySpecs: [
-    {
-      flags: ["RO", "access"],
-      beginSearch: { kind: "index", index: 1 },
-      findKeys: { kind: "range", lastKey: 0, keyStep: 1, limit: 0 },
-    },
-  ],
-  arguments: [
-    { name: "key", type: "key", keySpecIndex: 0 },
-    { name: "field", type: "string" },
-  ],
+  keySpecs: [keyAt(1, "RO", "access")],
+  arguments: [KEY, { name: "field", type: "string" }],
   cost: seekCost,
   run: runHget,
 };

@@ -3,6 +3,7 @@ import { BulkRow } from "../bulk-row.ts";
 import type { KeyContext, ReadCommand } from "../command.ts";
 import { openHashToRead } from "./open-hash.ts";
 import { costPerElement, WALK_NS } from "../costs.ts";
+import { KEY, keyAt } from "../key-specs.ts";
 
 /** HGETALL key */
 export const hgetall: ReadCommand = {
@@ -16,14 +17,8 @@ export const hgetall: ReadCommand = {
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["readonly"],
   categories: ["read", "hash", "slow"],
-  keySpecs: [
-    {
-      flags: ["RO", "access"],
-      beginSearch: { kind: "index", index: 1 },
-      findKeys: { kind: "range", lastKey: 0, keyStep: 1, limit: 0 },
-    },
-  ],
-  arguments: [{ name: "key", type: "key", keySpecIndex: 0 }],
+  keySpecs: [keyAt(1, "RO", "access")],
+  arguments: [KEY],
   tips: ["nondeterministic_output_order"],
   cost: costPerElement(WALK_NS),
   run: runHgetall,

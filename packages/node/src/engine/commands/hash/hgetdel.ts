@@ -5,6 +5,7 @@ import { tellRemoval } from "../removal-events.ts";
 import { readNamedFields } from "./named-fields.ts";
 import { openHashToWrite, replyValueOf } from "./open-hash.ts";
 import { costPerArgument, SEEK_NS } from "../costs.ts";
+import { KEY, keyAt } from "../key-specs.ts";
 
 /** HGETDEL key FIELDS numfields field [field ...] */
 export const hgetdel: WriteCommand = {
@@ -17,15 +18,9 @@ export const hgetdel: WriteCommand = {
   arity: -5,
   flags: ["write", "fast"],
   categories: ["write", "hash", "fast"],
-  keySpecs: [
-    {
-      flags: ["RW", "access", "delete"],
-      beginSearch: { kind: "index", index: 1 },
-      findKeys: { kind: "range", lastKey: 0, keyStep: 1, limit: 0 },
-    },
-  ],
+  keySpecs: [keyAt(1, "RW", "access", "delete")],
   arguments: [
-    { name: "key", type: "key", keySpecIndex: 0 },
+    KEY,
     {
       name: "fields",
       type: "block",

@@ -6,6 +6,7 @@ import { tellRemoval } from "../removal-events.ts";
 import { readFieldOptions, type FieldSyntax } from "./field-options.ts";
 import { openHashToWrite, replyValueOf } from "./open-hash.ts";
 import { costPerArgument, SEEK_NS } from "../costs.ts";
+import { KEY, keyAt } from "../key-specs.ts";
 
 /** HGETEX key [EX s | PX ms | EXAT s | PXAT ms | PERSIST] FIELDS numfields field [field ...] */
 export const hgetex: WriteCommand = {
@@ -18,15 +19,9 @@ export const hgetex: WriteCommand = {
   arity: -5,
   flags: ["write", "fast"],
   categories: ["write", "hash", "fast"],
-  keySpecs: [
-    {
-      flags: ["RW", "access", "update"],
-      beginSearch: { kind: "index", index: 1 },
-      findKeys: { kind: "range", lastKey: 0, keyStep: 1, limit: 0 },
-    },
-  ],
+  keySpecs: [keyAt(1, "RW", "access", "update")],
   arguments: [
-    { name: "key", type: "key", keySpecIndex: 0 },
+    KEY,
     {
       name: "expiration",
       type: "oneof",

@@ -6,6 +6,7 @@ import { NOT_AN_INTEGER } from "../error-texts.ts";
 import { INT64_MAX, INT64_MIN, parseInteger } from "../arguments/integer.ts";
 import { openHashToWrite } from "./open-hash.ts";
 import { seekCost } from "../costs.ts";
+import { KEY, keyAt } from "../key-specs.ts";
 
 /** HINCRBY key field increment */
 export const hincrby: WriteCommand = {
@@ -19,18 +20,8 @@ export const hincrby: WriteCommand = {
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["write", "denyoom", "fast"],
   categories: ["write", "hash", "fast"],
-  keySpecs: [
-    {
-      flags: ["RW", "access", "update"],
-      beginSearch: { kind: "index", index: 1 },
-      findKeys: { kind: "range", lastKey: 0, keyStep: 1, limit: 0 },
-    },
-  ],
-  arguments: [
-    { name: "key", type: "key", keySpecIndex: 0 },
-    { name: "field", type: "string" },
-    { name: "increment", type: "integer" },
-  ],
+  keySpecs: [keyAt(1, "RW", "access", "update")],
+  arguments: [KEY, { name: "field", type: "string" }, { name: "increment", type: "integer" }],
   cost: seekCost,
   run: runHincrby,
 };

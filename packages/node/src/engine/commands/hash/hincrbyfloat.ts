@@ -7,6 +7,7 @@ import { addExtended, formatHuman, isInfinite } from "../string/extended-float.t
 import { EXTENDED_ZERO, readExtended } from "../string/extended-float-text.ts";
 import { openHashToWrite } from "./open-hash.ts";
 import { costPerArgument, SEEK_NS } from "../costs.ts";
+import { KEY, keyAt } from "../key-specs.ts";
 
 /** HINCRBYFLOAT key field increment */
 export const hincrbyfloat: WriteCommand = {
@@ -20,18 +21,8 @@ export const hincrbyfloat: WriteCommand = {
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["write", "denyoom", "fast"],
   categories: ["write", "hash", "fast"],
-  keySpecs: [
-    {
-      flags: ["RW", "access", "update"],
-      beginSearch: { kind: "index", index: 1 },
-      findKeys: { kind: "range", lastKey: 0, keyStep: 1, limit: 0 },
-    },
-  ],
-  arguments: [
-    { name: "key", type: "key", keySpecIndex: 0 },
-    { name: "field", type: "string" },
-    { name: "increment", type: "double" },
-  ],
+  keySpecs: [keyAt(1, "RW", "access", "update")],
+  arguments: [KEY, { name: "field", type: "string" }, { name: "increment", type: "double" }],
   cost: costPerArgument(3 * SEEK_NS),
   run: runHincrbyfloat,
 };

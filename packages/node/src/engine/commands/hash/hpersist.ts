@@ -5,6 +5,7 @@ import { ArgumentRange } from "../arguments/argument-range.ts";
 import { forEachNamedField, NO_EXPIRY } from "./named-fields.ts";
 import { openHashToWrite } from "./open-hash.ts";
 import { costPerArgument, SEEK_NS } from "../costs.ts";
+import { KEY, keyAt } from "../key-specs.ts";
 
 /** HPERSIST key FIELDS numfields field [field ...] */
 export const hpersist: WriteCommand = {
@@ -18,15 +19,9 @@ export const hpersist: WriteCommand = {
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["write", "fast"],
   categories: ["write", "hash", "fast"],
-  keySpecs: [
-    {
-      flags: ["RW", "update"],
-      beginSearch: { kind: "index", index: 1 },
-      findKeys: { kind: "range", lastKey: 0, keyStep: 1, limit: 0 },
-    },
-  ],
+  keySpecs: [keyAt(1, "RW", "update")],
   arguments: [
-    { name: "key", type: "key", keySpecIndex: 0 },
+    KEY,
     {
       name: "fields",
       type: "block",

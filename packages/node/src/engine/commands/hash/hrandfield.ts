@@ -5,6 +5,7 @@ import { INT64_MAX } from "../arguments/integer.ts";
 import { drawRanks, randomRank, readRandomCount } from "../random-ranks.ts";
 import { openHashToRead } from "./open-hash.ts";
 import { drawCost } from "../costs.ts";
+import { KEY, keyAt } from "../key-specs.ts";
 
 /** So many fields with their values may be asked for: half of what 63 bits count. */
 const PAIRS_MAX = INT64_MAX / 2n;
@@ -22,15 +23,9 @@ export const hrandfield: ReadCommand = {
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["readonly"],
   categories: ["read", "hash", "slow"],
-  keySpecs: [
-    {
-      flags: ["RO", "access"],
-      beginSearch: { kind: "index", index: 1 },
-      findKeys: { kind: "range", lastKey: 0, keyStep: 1, limit: 0 },
-    },
-  ],
+  keySpecs: [keyAt(1, "RO", "access")],
   arguments: [
-    { name: "key", type: "key", keySpecIndex: 0 },
+    KEY,
     {
       name: "options",
       type: "block",

@@ -3,6 +3,7 @@ import type { KeyContext, ReadCommand } from "../command.ts";
 import { ValueType } from "@ferrite/storage";
 import { scanCollection } from "../collection-scan.ts";
 import { collectionScanCost } from "../costs.ts";
+import { KEY, keyAt } from "../key-specs.ts";
 
 /** HSCAN key cursor [MATCH pattern] [COUNT count] [NOVALUES] */
 export const hscan: ReadCommand = {
@@ -19,15 +20,9 @@ export const hscan: ReadCommand = {
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["readonly"],
   categories: ["read", "hash", "slow"],
-  keySpecs: [
-    {
-      flags: ["RO", "access"],
-      beginSearch: { kind: "index", index: 1 },
-      findKeys: { kind: "range", lastKey: 0, keyStep: 1, limit: 0 },
-    },
-  ],
+  keySpecs: [keyAt(1, "RO", "access")],
   arguments: [
-    { name: "key", type: "key", keySpecIndex: 0 },
+    KEY,
     { name: "cursor", type: "integer" },
     { name: "pattern", type: "pattern", token: "MATCH", flags: ["optional"] },
     { name: "count", type: "integer", token: "COUNT", flags: ["optional"] },

@@ -6,6 +6,7 @@ import { tellRemoval } from "../removal-events.ts";
 import { readFieldOptions, type FieldOptions, type FieldSyntax } from "./field-options.ts";
 import { openHashToWrite } from "./open-hash.ts";
 import { costPerArgument, SEEK_NS } from "../costs.ts";
+import { KEY, keyAt } from "../key-specs.ts";
 
 /** HSETEX key [FNX | FXX] [EX s | PX ms | EXAT s | PXAT ms | KEEPTTL] FIELDS numfields field value [field value ...] */
 export const hsetex: WriteCommand = {
@@ -18,15 +19,9 @@ export const hsetex: WriteCommand = {
   arity: -6,
   flags: ["write", "denyoom", "fast"],
   categories: ["write", "hash", "fast"],
-  keySpecs: [
-    {
-      flags: ["RW", "update"],
-      beginSearch: { kind: "index", index: 1 },
-      findKeys: { kind: "range", lastKey: 0, keyStep: 1, limit: 0 },
-    },
-  ],
+  keySpecs: [keyAt(1, "RW", "update")],
   arguments: [
-    { name: "key", type: "key", keySpecIndex: 0 },
+    KEY,
     {
       name: "condition",
       type: "oneof",

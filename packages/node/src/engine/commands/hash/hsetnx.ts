@@ -4,6 +4,7 @@ import { KeyEvent } from "../key-event.ts";
 import { ArgumentRange } from "../arguments/argument-range.ts";
 import { openHashToWrite } from "./open-hash.ts";
 import { seekCost } from "../costs.ts";
+import { KEY, keyAt } from "../key-specs.ts";
 
 /** HSETNX key field value */
 export const hsetnx: WriteCommand = {
@@ -17,18 +18,8 @@ export const hsetnx: WriteCommand = {
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["write", "denyoom", "fast"],
   categories: ["write", "hash", "fast"],
-  keySpecs: [
-    {
-      flags: ["RW", "insert"],
-      beginSearch: { kind: "index", index: 1 },
-      findKeys: { kind: "range", lastKey: 0, keyStep: 1, limit: 0 },
-    },
-  ],
-  arguments: [
-    { name: "key", type: "key", keySpecIndex: 0 },
-    { name: "field", type: "string" },
-    { name: "value", type: "string" },
-  ],
+  keySpecs: [keyAt(1, "RW", "insert")],
+  arguments: [KEY, { name: "field", type: "string" }, { name: "value", type: "string" }],
   cost: seekCost,
   run: runHsetnx,
 };

@@ -9,6 +9,7 @@ import { CORRUPTED, HEADER_BYTES, STALE, STALE_AT } from "./layout.ts";
 import { storeDraft, takeDraft } from "./shared-draft.ts";
 import { isDense, NOT_A_HYPERLOGLOG, requireHyperLogLog } from "./value.ts";
 import { costPerArgument, SEEK_NS } from "../costs.ts";
+import { KEY, keyAt } from "../key-specs.ts";
 
 /** PFADD key [element [element ...]] */
 export const pfadd: WriteCommand = {
@@ -22,17 +23,8 @@ export const pfadd: WriteCommand = {
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["write", "denyoom", "fast"],
   categories: ["write", "hyperloglog", "fast"],
-  keySpecs: [
-    {
-      flags: ["RW", "insert"],
-      beginSearch: { kind: "index", index: 1 },
-      findKeys: { kind: "range", lastKey: 0, keyStep: 1, limit: 0 },
-    },
-  ],
-  arguments: [
-    { name: "key", type: "key", keySpecIndex: 0 },
-    { name: "element", type: "string", flags: ["optional", "multiple"] },
-  ],
+  keySpecs: [keyAt(1, "RW", "insert")],
+  arguments: [KEY, { name: "element", type: "string", flags: ["optional", "multiple"] }],
   cost: costPerArgument(SEEK_NS),
   run: runPfadd,
 };

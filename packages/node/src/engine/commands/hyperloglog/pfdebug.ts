@@ -8,6 +8,7 @@ import { storeDraft, takeDraft } from "./shared-draft.ts";
 import { runBytes, runLength, runValue } from "./sparse-runs.ts";
 import { isDense, NOT_A_HYPERLOGLOG, requireHyperLogLog } from "./value.ts";
 import { registersCost } from "../costs.ts";
+import { KEY, keyAt } from "../key-specs.ts";
 
 /** PFDEBUG subcommand key */
 export const pfdebug: WriteCommand = {
@@ -21,17 +22,8 @@ export const pfdebug: WriteCommand = {
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["write", "denyoom", "admin"],
   categories: ["write", "hyperloglog", "admin", "slow", "dangerous"],
-  keySpecs: [
-    {
-      flags: ["RW", "access"],
-      beginSearch: { kind: "index", index: 2 },
-      findKeys: { kind: "range", lastKey: 0, keyStep: 1, limit: 0 },
-    },
-  ],
-  arguments: [
-    { name: "subcommand", type: "string" },
-    { name: "key", type: "key", keySpecIndex: 0 },
-  ],
+  keySpecs: [keyAt(2, "RW", "access")],
+  arguments: [{ name: "subcommand", type: "string" }, KEY],
   docFlags: ["syscmd"],
   cost: registersCost,
   run: runPfdebug,

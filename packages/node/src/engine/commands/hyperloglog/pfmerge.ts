@@ -6,6 +6,7 @@ import { CORRUPTED, REGISTERS } from "./layout.ts";
 import { storeDraft, takeDraft } from "./shared-draft.ts";
 import { isDense, mergeRegisters, NOT_A_HYPERLOGLOG, requireHyperLogLog } from "./value.ts";
 import { registersCost } from "../costs.ts";
+import { keyAt, keyRange } from "../key-specs.ts";
 
 /** PFMERGE destkey sourcekey [sourcekey ...] */
 export const pfmerge: WriteCommand = {
@@ -19,18 +20,7 @@ export const pfmerge: WriteCommand = {
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["write", "denyoom"],
   categories: ["write", "hyperloglog", "slow"],
-  keySpecs: [
-    {
-      flags: ["RW", "access", "insert"],
-      beginSearch: { kind: "index", index: 1 },
-      findKeys: { kind: "range", lastKey: 0, keyStep: 1, limit: 0 },
-    },
-    {
-      flags: ["RO", "access"],
-      beginSearch: { kind: "index", index: 2 },
-      findKeys: { kind: "range", lastKey: -1, keyStep: 1, limit: 0 },
-    },
-  ],
+  keySpecs: [keyAt(1, "RW", "access", "insert"), keyRange(2, -1, "RO", "access")],
   arguments: [
     { name: "destkey", type: "key", keySpecIndex: 0 },
     { name: "sourcekey", type: "key", keySpecIndex: 1, flags: ["multiple"] },

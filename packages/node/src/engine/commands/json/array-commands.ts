@@ -3,10 +3,10 @@ import { printJson, type JsonValue } from "../../json/index.ts";
 import { clampIndex } from "../../json/select.ts";
 import { isEqual } from "../../json/value.ts";
 import type { CommandArgument, CommandSpec } from "../command.ts";
-import { KEY } from "../sketch/key-specs.ts";
 import { JSON_VALUE, jsonRead, jsonWrite, OPTIONAL_PATH, PATH, type Result } from "./definition.ts";
 import { editEach, editResult, readEach, type Kind } from "./matches.ts";
 import { missingPath, Refusal, type JsonWrite } from "./request.ts";
+import { KEY } from "../key-specs.ts";
 
 const ARRAY: Kind<JsonValue[]> = { name: "array", includes: (value) => Array.isArray(value) };
 

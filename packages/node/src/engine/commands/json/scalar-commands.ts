@@ -10,10 +10,10 @@ import {
   type JsonNumber,
 } from "../../json/value.ts";
 import type { CommandSpec } from "../command.ts";
-import { KEY } from "../sketch/key-specs.ts";
 import { JSON_VALUE, jsonRead, jsonWrite, OPTIONAL_PATH, PATH, type Result } from "./definition.ts";
 import { editEach, editResult, readEach, type Kind } from "./matches.ts";
 import { missingPath, Refusal, type JsonWrite } from "./request.ts";
+import { KEY } from "../key-specs.ts";
 
 const NUMBER: Kind<JsonNumber> = { name: "number", includes: isNumber };
 const STRING: Kind<string> = { name: "string", includes: (value) => typeof value === "string" };

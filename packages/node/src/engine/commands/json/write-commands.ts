@@ -2,7 +2,7 @@
 import { numberOf, type JsonPath, type JsonValue } from "../../json/index.ts";
 import type { CommandSpec } from "../command.ts";
 import { wrongArityText } from "../registry/refusal.ts";
-import { CHANGED_KEY, KEY } from "../sketch/key-specs.ts";
+import { CHANGED_KEY } from "../sketch/key-specs.ts";
 import type { Estimate } from "../views/budget-view.ts";
 import {
   addEditCost,
@@ -15,6 +15,7 @@ import {
   type Result,
 } from "./definition.ts";
 import { Refusal, type JsonWrite } from "./request.ts";
+import { KEY } from "../key-specs.ts";
 
 type Mode = "always" | "NX" | "XX" | "merge";
 

@@ -6,6 +6,7 @@ import { moveOrWait } from "./move-or-wait.ts";
 import { sideOf } from "./side.ts";
 import { waitsForElements } from "./waits-for-elements.ts";
 import { seekCost } from "../costs.ts";
+import { keyAt } from "../key-specs.ts";
 
 /** BLMOVE source destination <LEFT | RIGHT> <LEFT | RIGHT> timeout */
 export const blmove: WriteCommand = {
@@ -20,18 +21,7 @@ export const blmove: WriteCommand = {
   arity: 6,
   flags: ["write", "denyoom", "noscript", "blocking"],
   categories: ["write", "list", "slow", "blocking"],
-  keySpecs: [
-    {
-      flags: ["RW", "access", "delete"],
-      beginSearch: { kind: "index", index: 1 },
-      findKeys: { kind: "range", lastKey: 0, keyStep: 1, limit: 0 },
-    },
-    {
-      flags: ["RW", "insert"],
-      beginSearch: { kind: "index", index: 2 },
-      findKeys: { kind: "range", lastKey: 0, keyStep: 1, limit: 0 },
-    },
-  ],
+  keySpecs: [keyAt(1, "RW", "access", "delete"), keyAt(2, "RW", "insert")],
   arguments: [
     { name: "source", type: "key", keySpecIndex: 0 },
     { name: "destination", type: "key", keySpecIndex: 1 },

@@ -8,6 +8,7 @@ import { multiPopOptions, type MultiPopOptions } from "./multi-pop-options.ts";
 import { popSeveral } from "./pop-several.ts";
 import { waitsForElements } from "./waits-for-elements.ts";
 import { multiPopCost, WALK_NS } from "../costs.ts";
+import { countedKeys } from "../key-specs.ts";
 
 /** BLMPOP timeout numkeys key [key ...] <LEFT | RIGHT> [COUNT count] */
 export const blmpop: WriteCommand = {
@@ -22,13 +23,7 @@ export const blmpop: WriteCommand = {
   arity: -5,
   flags: ["write", "blocking", "movablekeys"],
   categories: ["write", "list", "slow", "blocking"],
-  keySpecs: [
-    {
-      flags: ["RW", "access", "delete"],
-      beginSearch: { kind: "index", index: 2 },
-      findKeys: { kind: "keynum", keyNumberIndex: 0, firstKey: 1, keyStep: 1 },
-    },
-  ],
+  keySpecs: [countedKeys(2, "RW", "access", "delete")],
   arguments: [
     { name: "timeout", type: "double" },
     { name: "numkeys", type: "integer" },

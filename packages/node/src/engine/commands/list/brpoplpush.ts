@@ -4,6 +4,7 @@ import { moveElement } from "./move-element.ts";
 import { moveOrWait } from "./move-or-wait.ts";
 import { waitsForElements } from "./waits-for-elements.ts";
 import { seekCost } from "../costs.ts";
+import { keyAt } from "../key-specs.ts";
 
 /** BRPOPLPUSH source destination timeout */
 export const brpoplpush: WriteCommand = {
@@ -17,18 +18,7 @@ export const brpoplpush: WriteCommand = {
   arity: 4,
   flags: ["write", "denyoom", "noscript", "blocking"],
   categories: ["write", "list", "slow", "blocking"],
-  keySpecs: [
-    {
-      flags: ["RW", "access", "delete"],
-      beginSearch: { kind: "index", index: 1 },
-      findKeys: { kind: "range", lastKey: 0, keyStep: 1, limit: 0 },
-    },
-    {
-      flags: ["RW", "insert"],
-      beginSearch: { kind: "index", index: 2 },
-      findKeys: { kind: "range", lastKey: 0, keyStep: 1, limit: 0 },
-    },
-  ],
+  keySpecs: [keyAt(1, "RW", "access", "delete"), keyAt(2, "RW", "insert")],
   arguments: [
     { name: "source", type: "key", keySpecIndex: 0 },
     { name: "destination", type: "key", keySpecIndex: 1 },

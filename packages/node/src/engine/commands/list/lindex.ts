@@ -5,6 +5,7 @@ import { NOT_AN_INTEGER } from "../error-texts.ts";
 import { findOfTypeToRead, OTHER_TYPE } from "../lookup.ts";
 import { integerArgument, rankOf } from "./ranks.ts";
 import { seekCost } from "../costs.ts";
+import { KEY, keyAt } from "../key-specs.ts";
 
 /** LINDEX key index */
 export const lindex: ReadCommand = {
@@ -19,17 +20,8 @@ export const lindex: ReadCommand = {
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["readonly"],
   categories: ["read", "list", "slow"],
-  keySpecs: [
-    {
-      flags: ["RO", "access"],
-      beginSearch: { kind: "index", index: 1 },
-      findKeys: { kind: "range", lastKey: 0, keyStep: 1, limit: 0 },
-    },
-  ],
-  arguments: [
-    { name: "key", type: "key", keySpecIndex: 0 },
-    { name: "index", type: "integer" },
-  ],
+  keySpecs: [keyAt(1, "RO", "access")],
+  arguments: [KEY, { name: "index", type: "integer" }],
   cost: seekCost,
   run: runLindex,
 };

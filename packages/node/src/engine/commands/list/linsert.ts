@@ -5,6 +5,7 @@ import { KeyEvent } from "../key-event.ts";
 import { SYNTAX_ERROR } from "../error-texts.ts";
 import { findOfType, OTHER_TYPE } from "../lookup.ts";
 import { listSearchCost } from "./costs.ts";
+import { KEY, keyAt } from "../key-specs.ts";
 
 /** LINSERT key <BEFORE | AFTER> pivot element */
 export const linsert: WriteCommand = {
@@ -18,15 +19,9 @@ export const linsert: WriteCommand = {
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["write", "denyoom"],
   categories: ["write", "list", "slow"],
-  keySpecs: [
-    {
-      flags: ["RW", "insert"],
-      beginSearch: { kind: "index", index: 1 },
-      findKeys: { kind: "range", lastKey: 0, keyStep: 1, limit: 0 },
-    },
-  ],
+  keySpecs: [keyAt(1, "RW", "insert")],
   arguments: [
-    { name: "key", type: "key", keySpecIndex: 0 },
+    KEY,
     {
       name: "where",
       type: "oneof",

@@ -4,6 +4,7 @@ import { SYNTAX_ERROR } from "../error-texts.ts";
 import { moveElement } from "./move-element.ts";
 import { sideOf } from "./side.ts";
 import { seekCost } from "../costs.ts";
+import { keyAt } from "../key-specs.ts";
 
 /** LMOVE source destination <LEFT | RIGHT> <LEFT | RIGHT> */
 export const lmove: WriteCommand = {
@@ -17,18 +18,7 @@ export const lmove: WriteCommand = {
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["write", "denyoom"],
   categories: ["write", "list", "slow"],
-  keySpecs: [
-    {
-      flags: ["RW", "access", "delete"],
-      beginSearch: { kind: "index", index: 1 },
-      findKeys: { kind: "range", lastKey: 0, keyStep: 1, limit: 0 },
-    },
-    {
-      flags: ["RW", "insert"],
-      beginSearch: { kind: "index", index: 2 },
-      findKeys: { kind: "range", lastKey: 0, keyStep: 1, limit: 0 },
-    },
-  ],
+  keySpecs: [keyAt(1, "RW", "access", "delete"), keyAt(2, "RW", "insert")],
   arguments: [
     { name: "source", type: "key", keySpecIndex: 0 },
     { name: "destination", type: "key", keySpecIndex: 1 },

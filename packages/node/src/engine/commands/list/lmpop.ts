@@ -5,6 +5,7 @@ import { findOfType, OTHER_TYPE } from "../lookup.ts";
 import { multiPopOptions } from "./multi-pop-options.ts";
 import { popSeveral } from "./pop-several.ts";
 import { multiPopCost, WALK_NS } from "../costs.ts";
+import { countedKeys } from "../key-specs.ts";
 
 /** LMPOP numkeys key [key ...] <LEFT | RIGHT> [COUNT count] */
 export const lmpop: WriteCommand = {
@@ -18,13 +19,7 @@ export const lmpop: WriteCommand = {
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["write", "movablekeys"],
   categories: ["write", "list", "slow"],
-  keySpecs: [
-    {
-      flags: ["RW", "access", "delete"],
-      beginSearch: { kind: "index", index: 1 },
-      findKeys: { kind: "keynum", keyNumberIndex: 0, firstKey: 1, keyStep: 1 },
-    },
-  ],
+  keySpecs: [countedKeys(1, "RW", "access", "delete")],
   arguments: [
     { name: "numkeys", type: "integer" },
     { name: "key", type: "key", keySpecIndex: 0, flags: ["multiple"] },

@@ -2,6 +2,7 @@ import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
 import type { WriteCommand } from "../command.ts";
 import { popElements } from "./pop-elements.ts";
 import { popCost, WALK_NS } from "../costs.ts";
+import { KEY, keyAt } from "../key-specs.ts";
 
 /** LPOP key [count] */
 export const lpop: WriteCommand = {
@@ -15,17 +16,8 @@ export const lpop: WriteCommand = {
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["write", "fast"],
   categories: ["write", "list", "fast"],
-  keySpecs: [
-    {
-      flags: ["RW", "access", "delete"],
-      beginSearch: { kind: "index", index: 1 },
-      findKeys: { kind: "range", lastKey: 0, keyStep: 1, limit: 0 },
-    },
-  ],
-  arguments: [
-    { name: "key", type: "key", keySpecIndex: 0 },
-    { name: "count", type: "integer", since: "6.2.0", flags: ["optional"] },
-  ],
+  keySpecs: [keyAt(1, "RW", "access", "delete")],
+  arguments: [KEY, { name: "count", type: "integer", since: "6.2.0", flags: ["optional"] }],
   history: [["6.2.0", "Added the `count` argument."]],
   cost: popCost(WALK_NS),
   run: (context) => popElements(context, "start"),

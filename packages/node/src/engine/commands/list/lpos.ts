@@ -7,6 +7,7 @@ import { INT64_MIN } from "../arguments/integer.ts";
 import { findOfTypeToRead, OTHER_TYPE } from "../lookup.ts";
 import { integerArgument } from "./ranks.ts";
 import { listSearchCost } from "./costs.ts";
+import { KEY, keyAt } from "../key-specs.ts";
 
 /** LPOS key element [RANK rank] [COUNT num-matches] [MAXLEN len] */
 export const lpos: ReadCommand = {
@@ -20,15 +21,9 @@ export const lpos: ReadCommand = {
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["readonly"],
   categories: ["read", "list", "slow"],
-  keySpecs: [
-    {
-      flags: ["RO", "access"],
-      beginSearch: { kind: "index", index: 1 },
-      findKeys: { kind: "range", lastKey: 0, keyStep: 1, limit: 0 },
-    },
-  ],
+  keySpecs: [keyAt(1, "RO", "access")],
   arguments: [
-    { name: "key", type: "key", keySpecIndex: 0 },
+    KEY,
     { name: "element", type: "string" },
     { name: "rank", type: "integer", token: "RANK", flags: ["optional"] },
     { name: "num-matches", type: "integer", token: "COUNT", flags: ["optional"] },

@@ -2,6 +2,7 @@ import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
 import type { WriteCommand } from "../command.ts";
 import { pushElements } from "./push-elements.ts";
 import { basicCost } from "../costs.ts";
+import { KEY, keyAt } from "../key-specs.ts";
 
 /** LPUSHX key element [element ...] */
 export const lpushx: WriteCommand = {
@@ -15,17 +16,8 @@ export const lpushx: WriteCommand = {
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["write", "denyoom", "fast"],
   categories: ["write", "list", "fast"],
-  keySpecs: [
-    {
-      flags: ["RW", "insert"],
-      beginSearch: { kind: "index", index: 1 },
-      findKeys: { kind: "range", lastKey: 0, keyStep: 1, limit: 0 },
-    },
-  ],
-  arguments: [
-    { name: "key", type: "key", keySpecIndex: 0 },
-    { name: "element", type: "string", flags: ["multiple"] },
-  ],
+  keySpecs: [keyAt(1, "RW", "insert")],
+  arguments: [KEY, { name: "element", type: "string", flags: ["multiple"] }],
   history: [["4.0.0", "Accepts multiple elements."]],
   cost: basicCost,
   run: (context) => pushElements(context, "start", false),

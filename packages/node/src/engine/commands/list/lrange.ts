@@ -5,6 +5,7 @@ import { NOT_AN_INTEGER } from "../error-texts.ts";
 import { findOfTypeToRead, OTHER_TYPE } from "../lookup.ts";
 import { integerArgument, spanOf } from "./ranks.ts";
 import { listRangeCost } from "./costs.ts";
+import { KEY, keyAt } from "../key-specs.ts";
 
 /** LRANGE key start stop */
 export const lrange: ReadCommand = {
@@ -18,18 +19,8 @@ export const lrange: ReadCommand = {
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["readonly"],
   categories: ["read", "list", "slow"],
-  keySpecs: [
-    {
-      flags: ["RO", "access"],
-      beginSearch: { kind: "index", index: 1 },
-      findKeys: { kind: "range", lastKey: 0, keyStep: 1, limit: 0 },
-    },
-  ],
-  arguments: [
-    { name: "key", type: "key", keySpecIndex: 0 },
-    { name: "start", type: "integer" },
-    { name: "stop", type: "integer" },
-  ],
+  keySpecs: [keyAt(1, "RO", "access")],
+  arguments: [KEY, { name: "start", type: "integer" }, { name: "stop", type: "integer" }],
   cost: listRangeCost,
   run: runLrange,
 };

@@ -7,6 +7,7 @@ import { findOfType, OTHER_TYPE } from "../lookup.ts";
 import { tellRemoval } from "../removal-events.ts";
 import { integerArgument } from "./ranks.ts";
 import { listSearchCost } from "./costs.ts";
+import { KEY, keyAt } from "../key-specs.ts";
 
 /** LREM key count element */
 export const lrem: WriteCommand = {
@@ -20,18 +21,8 @@ export const lrem: WriteCommand = {
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["write"],
   categories: ["write", "list", "slow"],
-  keySpecs: [
-    {
-      flags: ["RW", "delete"],
-      beginSearch: { kind: "index", index: 1 },
-      findKeys: { kind: "range", lastKey: 0, keyStep: 1, limit: 0 },
-    },
-  ],
-  arguments: [
-    { name: "key", type: "key", keySpecIndex: 0 },
-    { name: "count", type: "integer" },
-    { name: "element", type: "string" },
-  ],
+  keySpecs: [keyAt(1, "RW", "delete")],
+  arguments: [KEY, { name: "count", type: "integer" }, { name: "element", type: "string" }],
   cost: listSearchCost(3),
   run: runLrem,
 };

@@ -6,6 +6,7 @@ import { NO_SUCH_KEY, NOT_AN_INTEGER } from "../error-texts.ts";
 import { findOfType, OTHER_TYPE } from "../lookup.ts";
 import { integerArgument, rankOf } from "./ranks.ts";
 import { seekCost } from "../costs.ts";
+import { KEY, keyAt } from "../key-specs.ts";
 
 /** LSET key index element */
 export const lset: WriteCommand = {
@@ -19,18 +20,8 @@ export const lset: WriteCommand = {
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["write", "denyoom"],
   categories: ["write", "list", "slow"],
-  keySpecs: [
-    {
-      flags: ["RW", "update"],
-      beginSearch: { kind: "index", index: 1 },
-      findKeys: { kind: "range", lastKey: 0, keyStep: 1, limit: 0 },
-    },
-  ],
-  arguments: [
-    { name: "key", type: "key", keySpecIndex: 0 },
-    { name: "index", type: "integer" },
-    { name: "element", type: "string" },
-  ],
+  keySpecs: [keyAt(1, "RW", "update")],
+  arguments: [KEY, { name: "index", type: "integer" }, { name: "element", type: "string" }],
   cost: seekCost,
   run: runLset,
 };

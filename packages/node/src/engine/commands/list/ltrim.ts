@@ -7,6 +7,7 @@ import { findOfType, OTHER_TYPE } from "../lookup.ts";
 import { tellRemoval } from "../removal-events.ts";
 import { integerArgument, spanOf } from "./ranks.ts";
 import { listTrimCost } from "./costs.ts";
+import { KEY, keyAt } from "../key-specs.ts";
 
 /** LTRIM key start stop */
 export const ltrim: WriteCommand = {
@@ -20,18 +21,8 @@ export const ltrim: WriteCommand = {
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["write"],
   categories: ["write", "list", "slow"],
-  keySpecs: [
-    {
-      flags: ["RW", "delete"],
-      beginSearch: { kind: "index", index: 1 },
-      findKeys: { kind: "range", lastKey: 0, keyStep: 1, limit: 0 },
-    },
-  ],
-  arguments: [
-    { name: "key", type: "key", keySpecIndex: 0 },
-    { name: "start", type: "integer" },
-    { name: "stop", type: "integer" },
-  ],
+  keySpecs: [keyAt(1, "RW", "delete")],
+  arguments: [KEY, { name: "start", type: "integer" }, { name: "stop", type: "integer" }],
   cost: listTrimCost,
   run: runLtrim,
 };

@@ -2,6 +2,7 @@ import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
 import type { WriteCommand } from "../command.ts";
 import { moveElement } from "./move-element.ts";
 import { seekCost } from "../costs.ts";
+import { keyAt } from "../key-specs.ts";
 
 /** RPOPLPUSH source destination */
 export const rpoplpush: WriteCommand = {
@@ -15,18 +16,7 @@ export const rpoplpush: WriteCommand = {
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["write", "denyoom"],
   categories: ["write", "list", "slow"],
-  keySpecs: [
-    {
-      flags: ["RW", "access", "delete"],
-      beginSearch: { kind: "index", index: 1 },
-      findKeys: { kind: "range", lastKey: 0, keyStep: 1, limit: 0 },
-    },
-    {
-      flags: ["RW", "insert"],
-      beginSearch: { kind: "index", index: 2 },
-      findKeys: { kind: "range", lastKey: 0, keyStep: 1, limit: 0 },
-    },
-  ],
+  keySpecs: [keyAt(1, "RW", "access", "delete"), keyAt(2, "RW", "insert")],
   arguments: [
     { name: "source", type: "key", keySpecIndex: 0 },
     { name: "destination", type: "key", keySpecIndex: 1 },

@@ -1,11 +1,8 @@
 /** A shard channel belongs to a slot, as a key does. */
 import type { KeySpec } from "../command.ts";
+import { keyRange } from "../key-specs.ts";
 
-export const SHARD_CHANNELS: KeySpec = {
-  flags: ["not_key"],
-  beginSearch: { kind: "index", index: 1 },
-  findKeys: { kind: "range", lastKey: -1, keyStep: 1, limit: 0 },
-};
+export const SHARD_CHANNELS: KeySpec = keyRange(1, -1, "not_key");
 
 export const ONE_SHARD_CHANNEL: KeySpec = {
   ...SHARD_CHANNELS,

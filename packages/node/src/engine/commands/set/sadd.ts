@@ -4,6 +4,7 @@ import { KeyEvent } from "../key-event.ts";
 import { ArgumentRange } from "../arguments/argument-range.ts";
 import { openSetToWrite } from "./open-set.ts";
 import { seekCost } from "../costs.ts";
+import { KEY, keyAt } from "../key-specs.ts";
 
 /** SADD key member [member ...] */
 export const sadd: WriteCommand = {
@@ -17,17 +18,8 @@ export const sadd: WriteCommand = {
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["write", "denyoom", "fast"],
   categories: ["write", "set", "fast"],
-  keySpecs: [
-    {
-      flags: ["RW", "insert"],
-      beginSearch: { kind: "index", index: 1 },
-      findKeys: { kind: "range", lastKey: 0, keyStep: 1, limit: 0 },
-    },
-  ],
-  arguments: [
-    { name: "key", type: "key", keySpecIndex: 0 },
-    { name: "member", type: "string", flags: ["multiple"] },
-  ],
+  keySpecs: [keyAt(1, "RW", "insert")],
+  arguments: [KEY, { name: "member", type: "string", flags: ["multiple"] }],
   history: [["2.4.0", "Accepts multiple members."]],
   cost: seekCost,
   run: runSadd,

@@ -3,6 +3,7 @@ import type { WriteCommand, WriteContext } from "../command.ts";
 import { subtract } from "./set-operations.ts";
 import { storeMembers } from "./store-members.ts";
 import { combinationCost } from "../combination-costs.ts";
+import { keyAt, keyRange } from "../key-specs.ts";
 
 /** SDIFFSTORE destination key [key ...] */
 export const sdiffstore: WriteCommand = {
@@ -16,18 +17,7 @@ export const sdiffstore: WriteCommand = {
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["write", "denyoom"],
   categories: ["write", "set", "slow"],
-  keySpecs: [
-    {
-      flags: ["OW", "update"],
-      beginSearch: { kind: "index", index: 1 },
-      findKeys: { kind: "range", lastKey: 0, keyStep: 1, limit: 0 },
-    },
-    {
-      flags: ["RO", "access"],
-      beginSearch: { kind: "index", index: 2 },
-      findKeys: { kind: "range", lastKey: -1, keyStep: 1, limit: 0 },
-    },
-  ],
+  keySpecs: [keyAt(1, "OW", "update"), keyRange(2, -1, "RO", "access")],
   arguments: [
     { name: "destination", type: "key", keySpecIndex: 0 },
     { name: "key", type: "key", keySpecIndex: 1, flags: ["multiple"] },

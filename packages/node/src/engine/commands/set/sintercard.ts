@@ -4,6 +4,7 @@ import { SYNTAX_ERROR } from "../error-texts.ts";
 import { parseInteger } from "../arguments/integer.ts";
 import { intersect } from "./set-operations.ts";
 import { combinationCost } from "../combination-costs.ts";
+import { countedKeys } from "../key-specs.ts";
 
 /** SINTERCARD numkeys key [key ...] [LIMIT limit] */
 export const sintercard: ReadCommand = {
@@ -17,13 +18,7 @@ export const sintercard: ReadCommand = {
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["readonly", "movablekeys"],
   categories: ["read", "set", "slow"],
-  keySpecs: [
-    {
-      flags: ["RO", "access"],
-      beginSearch: { kind: "index", index: 1 },
-      findKeys: { kind: "keynum", keyNumberIndex: 0, firstKey: 1, keyStep: 1 },
-    },
-  ],
+  keySpecs: [countedKeys(1, "RO", "access")],
   arguments: [
     { name: "numkeys", type: "integer" },
     { name: "key", type: "key", keySpecIndex: 0, flags: ["multiple"] },

@@ -2,6 +2,7 @@ import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
 import type { KeyContext, ReadCommand } from "../command.ts";
 import { openSetToRead } from "./open-set.ts";
 import { seekCost } from "../costs.ts";
+import { KEY, keyAt } from "../key-specs.ts";
 
 /** SISMEMBER key member */
 export const sismember: ReadCommand = {
@@ -15,17 +16,8 @@ export const sismember: ReadCommand = {
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["readonly", "fast"],
   categories: ["read", "set", "fast"],
-  keySpecs: [
-    {
-      flags: ["RO"],
-      beginSearch: { kind: "index", index: 1 },
-      findKeys: { kind: "range", lastKey: 0, keyStep: 1, limit: 0 },
-    },
-  ],
-  arguments: [
-    { name: "key", type: "key", keySpecIndex: 0 },
-    { name: "member", type: "string" },
-  ],
+  keySpecs: [keyAt(1, "RO")],
+  arguments: [KEY, { name: "member", type: "string" }],
   cost: seekCost,
   run: runSismember,
 };

@@ -2,6 +2,7 @@ import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
 import type { KeyContext, ReadCommand } from "../command.ts";
 import { openSetToRead, replyMembers } from "./open-set.ts";
 import { costPerElement, WALK_NS } from "../costs.ts";
+import { KEY, keyAt } from "../key-specs.ts";
 
 /** SMEMBERS key */
 export const smembers: ReadCommand = {
@@ -15,14 +16,8 @@ export const smembers: ReadCommand = {
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["readonly"],
   categories: ["read", "set", "slow"],
-  keySpecs: [
-    {
-      flags: ["RO", "access"],
-      beginSearch: { kind: "index", index: 1 },
-      findKeys: { kind: "range", lastKey: 0, keyStep: 1, limit: 0 },
-    },
-  ],
-  arguments: [{ name: "key", type: "key", keySpecIndex: 0 }],
+  keySpecs: [keyAt(1, "RO", "access")],
+  arguments: [KEY],
   tips: ["nondeterministic_output_order"],
   cost: costPerElement(WALK_NS),
   run: runSmembers,

@@ -2,6 +2,7 @@ import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
 import type { KeyContext, ReadCommand } from "../command.ts";
 import { openSetToRead } from "./open-set.ts";
 import { seekCost } from "../costs.ts";
+import { KEY, keyAt } from "../key-specs.ts";
 
 /** SMISMEMBER key member [member ...] */
 export const smismember: ReadCommand = {
@@ -15,17 +16,8 @@ export const smismember: ReadCommand = {
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["readonly", "fast"],
   categories: ["read", "set", "fast"],
-  keySpecs: [
-    {
-      flags: ["RO", "access"],
-      beginSearch: { kind: "index", index: 1 },
-      findKeys: { kind: "range", lastKey: 0, keyStep: 1, limit: 0 },
-    },
-  ],
-  arguments: [
-    { name: "key", type: "key", keySpecIndex: 0 },
-    { name: "member", type: "string", flags: ["multiple"] },
-  ],
+  keySpecs: [keyAt(1, "RO", "access")],
+  arguments: [KEY, { name: "member", type: "string", flags: ["multiple"] }],
   cost: seekCost,
   run: runSmismember,
 };

@@ -6,6 +6,7 @@ import { ArgumentRange } from "../arguments/argument-range.ts";
 import { findOfType, OTHER_TYPE } from "../lookup.ts";
 import { tellRemoval } from "../removal-events.ts";
 import { seekCost } from "../costs.ts";
+import { keyAt } from "../key-specs.ts";
 
 /** SMOVE source destination member */
 export const smove: WriteCommand = {
@@ -19,18 +20,7 @@ export const smove: WriteCommand = {
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["write", "fast"],
   categories: ["write", "set", "fast"],
-  keySpecs: [
-    {
-      flags: ["RW", "access", "delete"],
-      beginSearch: { kind: "index", index: 1 },
-      findKeys: { kind: "range", lastKey: 0, keyStep: 1, limit: 0 },
-    },
-    {
-      flags: ["RW", "insert"],
-      beginSearch: { kind: "index", index: 2 },
-      findKeys: { kind: "range", lastKey: 0, keyStep: 1, limit: 0 },
-    },
-  ],
+  keySpecs: [keyAt(1, "RW", "access", "delete"), keyAt(2, "RW", "insert")],
   arguments: [
     { name: "source", type: "key", keySpecIndex: 0 },
     { name: "destination", type: "key", keySpecIndex: 1 },

@@ -7,6 +7,7 @@ import { drawRanks, randomRank } from "../random-ranks.ts";
 import { tellRemoval } from "../removal-events.ts";
 import { openSetToWrite, replyMembers } from "./open-set.ts";
 import { popCost, SEEK_NS } from "../costs.ts";
+import { KEY, keyAt } from "../key-specs.ts";
 
 /** SPOP key [count] */
 export const spop: WriteCommand = {
@@ -20,17 +21,8 @@ export const spop: WriteCommand = {
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["write", "fast"],
   categories: ["write", "set", "fast"],
-  keySpecs: [
-    {
-      flags: ["RW", "access", "delete"],
-      beginSearch: { kind: "index", index: 1 },
-      findKeys: { kind: "range", lastKey: 0, keyStep: 1, limit: 0 },
-    },
-  ],
-  arguments: [
-    { name: "key", type: "key", keySpecIndex: 0 },
-    { name: "count", type: "integer", since: "3.2.0", flags: ["optional"] },
-  ],
+  keySpecs: [keyAt(1, "RW", "access", "delete")],
+  arguments: [KEY, { name: "count", type: "integer", since: "3.2.0", flags: ["optional"] }],
   history: [["3.2.0", "Added the `count` argument."]],
   tips: ["nondeterministic_output"],
   cost: popCost(SEEK_NS),

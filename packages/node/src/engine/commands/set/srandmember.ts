@@ -4,6 +4,7 @@ import { SYNTAX_ERROR } from "../error-texts.ts";
 import { drawRanks, randomRank, readRandomCount } from "../random-ranks.ts";
 import { openSetToRead } from "./open-set.ts";
 import { drawCost } from "../costs.ts";
+import { KEY, keyAt } from "../key-specs.ts";
 
 /** SRANDMEMBER key [count] */
 export const srandmember: ReadCommand = {
@@ -18,17 +19,8 @@ export const srandmember: ReadCommand = {
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["readonly"],
   categories: ["read", "set", "slow"],
-  keySpecs: [
-    {
-      flags: ["RO", "access"],
-      beginSearch: { kind: "index", index: 1 },
-      findKeys: { kind: "range", lastKey: 0, keyStep: 1, limit: 0 },
-    },
-  ],
-  arguments: [
-    { name: "key", type: "key", keySpecIndex: 0 },
-    { name: "count", type: "integer", since: "2.6.0", flags: ["optional"] },
-  ],
+  keySpecs: [keyAt(1, "RO", "access")],
+  arguments: [KEY, { name: "count", type: "integer", since: "2.6.0", flags: ["optional"] }],
   history: [["2.6.0", "Added the `count` argument."]],
   tips: ["nondeterministic_output"],
   cost: drawCost,

@@ -3,6 +3,7 @@ import type { KeyContext, ReadCommand } from "../command.ts";
 import { replyFound } from "./reply-members.ts";
 import { unite } from "./set-operations.ts";
 import { combinationCost } from "../combination-costs.ts";
+import { keyRange } from "../key-specs.ts";
 
 /** SUNION key [key ...] */
 export const sunion: ReadCommand = {
@@ -16,13 +17,7 @@ export const sunion: ReadCommand = {
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["readonly"],
   categories: ["read", "set", "slow"],
-  keySpecs: [
-    {
-      flags: ["RO", "access"],
-      beginSearch: { kind: "index", index: 1 },
-      findKeys: { kind: "range", lastKey: -1, keyStep: 1, limit: 0 },
-    },
-  ],
+  keySpecs: [keyRange(1, -1, "RO", "access")],
   arguments: [{ name: "key", type: "key", keySpecIndex: 0, flags: ["multiple"] }],
   tips: ["nondeterministic_output_order"],
   cost: combinationCost("union", "set"),

@@ -2,6 +2,7 @@ import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
 import type { WriteCommand } from "../command.ts";
 import { addMembers } from "./add-members.ts";
 import { seekCost } from "../costs.ts";
+import { KEY, keyAt } from "../key-specs.ts";
 
 /** ZADD key [NX | XX] [GT | LT] [CH] [INCR] score member [score member ...] */
 export const zadd: WriteCommand = {
@@ -16,15 +17,9 @@ export const zadd: WriteCommand = {
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["write", "denyoom", "fast"],
   categories: ["write", "sortedset", "fast"],
-  keySpecs: [
-    {
-      flags: ["RW", "update"],
-      beginSearch: { kind: "index", index: 1 },
-      findKeys: { kind: "range", lastKey: 0, keyStep: 1, limit: 0 },
-    },
-  ],
+  keySpecs: [keyAt(1, "RW", "update")],
   arguments: [
-    { name: "key", type: "key", keySpecIndex: 0 },
+    KEY,
     {
       name: "condition",
       type: "oneof",

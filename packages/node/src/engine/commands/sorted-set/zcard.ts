@@ -3,6 +3,7 @@ import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
 import type { KeyContext, ReadCommand } from "../command.ts";
 import { findOfTypeToRead, OTHER_TYPE } from "../lookup.ts";
 import { basicCost } from "../costs.ts";
+import { KEY, keyAt } from "../key-specs.ts";
 
 /** ZCARD key */
 export const zcard: ReadCommand = {
@@ -16,14 +17,8 @@ export const zcard: ReadCommand = {
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["readonly", "fast"],
   categories: ["read", "sortedset", "fast"],
-  keySpecs: [
-    {
-      flags: ["RO"],
-      beginSearch: { kind: "index", index: 1 },
-      findKeys: { kind: "range", lastKey: 0, keyStep: 1, limit: 0 },
-    },
-  ],
-  arguments: [{ name: "key", type: "key", keySpecIndex: 0 }],
+  keySpecs: [keyAt(1, "RO")],
+  arguments: [KEY],
   cost: basicCost,
   run: runZcard,
 };

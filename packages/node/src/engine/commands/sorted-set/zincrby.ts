@@ -2,6 +2,7 @@ import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
 import type { WriteCommand } from "../command.ts";
 import { addMembers } from "./add-members.ts";
 import { seekCost } from "../costs.ts";
+import { KEY, keyAt } from "../key-specs.ts";
 
 /** ZINCRBY key increment member */
 export const zincrby: WriteCommand = {
@@ -15,18 +16,8 @@ export const zincrby: WriteCommand = {
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["write", "denyoom", "fast"],
   categories: ["write", "sortedset", "fast"],
-  keySpecs: [
-    {
-      flags: ["RW", "access", "update"],
-      beginSearch: { kind: "index", index: 1 },
-      findKeys: { kind: "range", lastKey: 0, keyStep: 1, limit: 0 },
-    },
-  ],
-  arguments: [
-    { name: "key", type: "key", keySpecIndex: 0 },
-    { name: "increment", type: "integer" },
-    { name: "member", type: "string" },
-  ],
+  keySpecs: [keyAt(1, "RW", "access", "update")],
+  arguments: [KEY, { name: "increment", type: "integer" }, { name: "member", type: "string" }],
   cost: seekCost,
   run: (context) => addMembers(context, true),
 };

@@ -4,6 +4,7 @@ import type { KeyContext, ReadCommand } from "../command.ts";
 import { findOfTypeToRead, OTHER_TYPE } from "../lookup.ts";
 import { replyScore } from "./score-reply.ts";
 import { seekCost } from "../costs.ts";
+import { KEY, keyAt } from "../key-specs.ts";
 
 /** ZMSCORE key member [member ...] */
 export const zmscore: ReadCommand = {
@@ -17,17 +18,8 @@ export const zmscore: ReadCommand = {
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["readonly", "fast"],
   categories: ["read", "sortedset", "fast"],
-  keySpecs: [
-    {
-      flags: ["RO", "access"],
-      beginSearch: { kind: "index", index: 1 },
-      findKeys: { kind: "range", lastKey: 0, keyStep: 1, limit: 0 },
-    },
-  ],
-  arguments: [
-    { name: "key", type: "key", keySpecIndex: 0 },
-    { name: "member", type: "string", flags: ["multiple"] },
-  ],
+  keySpecs: [keyAt(1, "RO", "access")],
+  arguments: [KEY, { name: "member", type: "string", flags: ["multiple"] }],
   cost: seekCost,
   run: runZmscore,
 };

@@ -7,6 +7,7 @@ import { findOfTypeToRead, OTHER_TYPE } from "../lookup.ts";
 import { drawRanks, randomRank, readRandomCount } from "../random-ranks.ts";
 import { memberForm, replyMember, replyMembers } from "./member-reply.ts";
 import { drawCost } from "../costs.ts";
+import { KEY, keyAt } from "../key-specs.ts";
 
 /** ZRANDMEMBER key [count [WITHSCORES]] */
 export const zrandmember: ReadCommand = {
@@ -21,15 +22,9 @@ export const zrandmember: ReadCommand = {
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["readonly"],
   categories: ["read", "sortedset", "slow"],
-  keySpecs: [
-    {
-      flags: ["RO", "access"],
-      beginSearch: { kind: "index", index: 1 },
-      findKeys: { kind: "range", lastKey: 0, keyStep: 1, limit: 0 },
-    },
-  ],
+  keySpecs: [keyAt(1, "RO", "access")],
   arguments: [
-    { name: "key", type: "key", keySpecIndex: 0 },
+    KEY,
     {
       name: "options",
       type: "block",

@@ -5,6 +5,7 @@ import { KeyEvent } from "../key-event.ts";
 import { findOfType, OTHER_TYPE } from "../lookup.ts";
 import { tellRemoval } from "../removal-events.ts";
 import { costPerArgument, SEEK_NS } from "../costs.ts";
+import { KEY, keyAt } from "../key-specs.ts";
 
 /** ZREM key member [member ...] */
 export const zrem: WriteCommand = {
@@ -18,17 +19,8 @@ export const zrem: WriteCommand = {
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["write", "fast"],
   categories: ["write", "sortedset", "fast"],
-  keySpecs: [
-    {
-      flags: ["RW", "delete"],
-      beginSearch: { kind: "index", index: 1 },
-      findKeys: { kind: "range", lastKey: 0, keyStep: 1, limit: 0 },
-    },
-  ],
-  arguments: [
-    { name: "key", type: "key", keySpecIndex: 0 },
-    { name: "member", type: "string", flags: ["multiple"] },
-  ],
+  keySpecs: [keyAt(1, "RW", "delete")],
+  arguments: [KEY, { name: "member", type: "string", flags: ["multiple"] }],
   history: [["2.4.0", "Accepts multiple members."]],
   cost: costPerArgument(SEEK_NS),
   run: runZrem,

@@ -4,6 +4,7 @@ import { formatDouble, formatDoubleAs } from "../../resp/double.ts";
 import { scanCollection } from "../collection-scan.ts";
 import type { KeyContext, ReadCommand } from "../command.ts";
 import { collectionScanCost } from "../costs.ts";
+import { KEY, keyAt } from "../key-specs.ts";
 
 /** ZSCAN key cursor [MATCH pattern] [COUNT count] */
 export const zscan: ReadCommand = {
@@ -20,15 +21,9 @@ export const zscan: ReadCommand = {
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["readonly"],
   categories: ["read", "sortedset", "slow"],
-  keySpecs: [
-    {
-      flags: ["RO", "access"],
-      beginSearch: { kind: "index", index: 1 },
-      findKeys: { kind: "range", lastKey: 0, keyStep: 1, limit: 0 },
-    },
-  ],
+  keySpecs: [keyAt(1, "RO", "access")],
   arguments: [
-    { name: "key", type: "key", keySpecIndex: 0 },
+    KEY,
     { name: "cursor", type: "integer" },
     { name: "pattern", type: "pattern", token: "MATCH", flags: ["optional"] },
     { name: "count", type: "integer", token: "COUNT", flags: ["optional"] },

@@ -5,6 +5,7 @@ import { OTHER_TYPE } from "../lookup.ts";
 import { closeGroup, openGroup, openStreamToRead } from "./open-stream.ts";
 import { parseId } from "./parse-stream-id.ts";
 import { costPerArgument, SEEK_NS } from "../costs.ts";
+import { KEY, keyAt } from "../key-specs.ts";
 
 /** XACK key group id [id ...] */
 export const xack: WriteCommand = {
@@ -18,15 +19,9 @@ export const xack: WriteCommand = {
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["write", "fast"],
   categories: ["write", "stream", "fast"],
-  keySpecs: [
-    {
-      flags: ["RW", "update"],
-      beginSearch: { kind: "index", index: 1 },
-      findKeys: { kind: "range", lastKey: 0, keyStep: 1, limit: 0 },
-    },
-  ],
+  keySpecs: [keyAt(1, "RW", "update")],
   arguments: [
-    { name: "key", type: "key", keySpecIndex: 0 },
+    KEY,
     { name: "group", type: "string" },
     { name: "id", type: "string", flags: ["multiple"] },
   ],

@@ -3,6 +3,7 @@ import type { WriteCommand } from "../command.ts";
 import { deletionCost } from "./costs.ts";
 import { deleteEntries, IDS_ARGUMENT } from "./entry-deletion.ts";
 import { POLICY_ARGUMENT } from "./references.ts";
+import { KEY, keyAt } from "../key-specs.ts";
 
 /** XACKDEL key group [KEEPREF | DELREF | ACKED] IDS numids id [id ...] */
 export const xackdel: WriteCommand = {
@@ -16,19 +17,8 @@ export const xackdel: WriteCommand = {
   needsLevel: REDIS_8_LEVEL,
   flags: ["write", "fast"],
   categories: ["write", "stream", "fast"],
-  keySpecs: [
-    {
-      flags: ["RW", "update", "delete"],
-      beginSearch: { kind: "index", index: 1 },
-      findKeys: { kind: "range", lastKey: 0, keyStep: 1, limit: 0 },
-    },
-  ],
-  arguments: [
-    { name: "key", type: "key", keySpecIndex: 0 },
-    { name: "group", type: "string" },
-    POLICY_ARGUMENT,
-    IDS_ARGUMENT,
-  ],
+  keySpecs: [keyAt(1, "RW", "update", "delete")],
+  arguments: [KEY, { name: "group", type: "string" }, POLICY_ARGUMENT, IDS_ARGUMENT],
   cost: deletionCost,
   run: (context) => deleteEntries(context, true),
 };

@@ -11,6 +11,7 @@ import { TrimOptions } from "./trim-options.ts";
 import { trimCost } from "./costs.ts";
 import { POLICY_ARGUMENT, trimStream } from "./references.ts";
 import { idempotentIdOf } from "./idempotent-id.ts";
+import { KEY } from "../key-specs.ts";
 
 /** XADD key [NOMKSTREAM] [KEEPREF | DELREF | ACKED] [IDMPAUTO pid | IDMP pid iid] [<MAXLEN | MINID> [= | ~] threshold [LIMIT count]] <* | id> field value [field value ...] */
 export const xadd: WriteCommand = {
@@ -34,7 +35,7 @@ export const xadd: WriteCommand = {
     },
   ],
   arguments: [
-    { name: "key", type: "key", keySpecIndex: 0 },
+    KEY,
     {
       name: "nomkstream",
       type: "pure-token",

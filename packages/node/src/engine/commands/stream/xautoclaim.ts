@@ -13,6 +13,7 @@ import { replyDelivered } from "./reply-entry.ts";
 import { replyId } from "./stream-id-text.ts";
 import { autoClaimCost } from "./costs.ts";
 import { noteAttempt } from "./see-consumer.ts";
+import { KEY, keyAt } from "../key-specs.ts";
 
 /** XAUTOCLAIM key group consumer min-idle-time start [COUNT count] [JUSTID] */
 export const xautoclaim: WriteCommand = {
@@ -26,15 +27,9 @@ export const xautoclaim: WriteCommand = {
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["write", "fast"],
   categories: ["write", "stream", "fast"],
-  keySpecs: [
-    {
-      flags: ["RW", "delete"],
-      beginSearch: { kind: "index", index: 1 },
-      findKeys: { kind: "range", lastKey: 0, keyStep: 1, limit: 0 },
-    },
-  ],
+  keySpecs: [keyAt(1, "RW", "delete")],
   arguments: [
-    { name: "key", type: "key", keySpecIndex: 0 },
+    KEY,
     { name: "group", type: "string" },
     { name: "consumer", type: "string" },
     { name: "min-idle-time", type: "string" },

@@ -5,6 +5,7 @@ import { NO_SUCH_KEY, NOT_AN_INTEGER, SYNTAX_ERROR } from "../error-texts.ts";
 import { OTHER_TYPE } from "../lookup.ts";
 import { idempotencyResetCost } from "./costs.ts";
 import { openStream } from "./open-stream.ts";
+import { KEY, keyAt } from "../key-specs.ts";
 
 /** XCFGSET key [IDMP-DURATION seconds] [IDMP-MAXSIZE count] */
 export const xcfgset: WriteCommand = {
@@ -18,15 +19,9 @@ export const xcfgset: WriteCommand = {
   needsLevel: REDIS_8_LEVEL,
   flags: ["write", "fast"],
   categories: ["write", "stream", "fast"],
-  keySpecs: [
-    {
-      flags: ["RW", "update"],
-      beginSearch: { kind: "index", index: 1 },
-      findKeys: { kind: "range", lastKey: 0, keyStep: 1, limit: 0 },
-    },
-  ],
+  keySpecs: [keyAt(1, "RW", "update")],
   arguments: [
-    { name: "key", type: "key", keySpecIndex: 0 },
+    KEY,
     { name: "duration", type: "integer", token: "IDMP-DURATION", flags: ["optional"] },
     { name: "maxsize", type: "integer", token: "IDMP-MAXSIZE", flags: ["optional"] },
   ],

@@ -12,6 +12,7 @@ import { replyDelivered } from "./reply-entry.ts";
 import { replyId } from "./stream-id-text.ts";
 import { namedEntriesCost } from "./costs.ts";
 import { noteAttempt } from "./see-consumer.ts";
+import { KEY, keyAt } from "../key-specs.ts";
 
 /** XCLAIM key group consumer min-idle-time id [id ...] [IDLE ms] [TIME unix-time-milliseconds] [RETRYCOUNT count] [FORCE] [JUSTID] [LASTID id] */
 export const xclaim: WriteCommand = {
@@ -25,15 +26,9 @@ export const xclaim: WriteCommand = {
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["write", "fast"],
   categories: ["write", "stream", "fast"],
-  keySpecs: [
-    {
-      flags: ["RW", "update"],
-      beginSearch: { kind: "index", index: 1 },
-      findKeys: { kind: "range", lastKey: 0, keyStep: 1, limit: 0 },
-    },
-  ],
+  keySpecs: [keyAt(1, "RW", "update")],
   arguments: [
-    { name: "key", type: "key", keySpecIndex: 0 },
+    KEY,
     { name: "group", type: "string" },
     { name: "consumer", type: "string" },
     { name: "min-idle-time", type: "string" },

@@ -6,6 +6,7 @@ import { OTHER_TYPE } from "../lookup.ts";
 import { openStream } from "./open-stream.ts";
 import { parseId } from "./parse-stream-id.ts";
 import { namedEntriesCost } from "./costs.ts";
+import { KEY, keyAt } from "../key-specs.ts";
 
 /** XDEL key id [id ...] */
 export const xdel: WriteCommand = {
@@ -19,17 +20,8 @@ export const xdel: WriteCommand = {
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["write", "fast"],
   categories: ["write", "stream", "fast"],
-  keySpecs: [
-    {
-      flags: ["RW", "delete"],
-      beginSearch: { kind: "index", index: 1 },
-      findKeys: { kind: "range", lastKey: 0, keyStep: 1, limit: 0 },
-    },
-  ],
-  arguments: [
-    { name: "key", type: "key", keySpecIndex: 0 },
-    { name: "id", type: "string", flags: ["multiple"] },
-  ],
+  keySpecs: [keyAt(1, "RW", "delete")],
+  arguments: [KEY, { name: "id", type: "string", flags: ["multiple"] }],
   cost: namedEntriesCost(2, false),
   run: runXdel,
 };

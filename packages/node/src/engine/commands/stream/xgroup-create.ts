@@ -9,6 +9,7 @@ import { closeGroup, openGroup } from "./open-stream.ts";
 import { parseId } from "./parse-stream-id.ts";
 import { subcommandSyntaxText } from "../registry/subcommand-syntax.ts";
 import { costPerArgument, SEEK_NS } from "../costs.ts";
+import { KEY, keyAt } from "../key-specs.ts";
 
 /** XGROUP CREATE key groupname <id | $> [MKSTREAM] [ENTRIESREAD entries_read] */
 export const xgroupCreate: WriteCommand = {
@@ -22,15 +23,9 @@ export const xgroupCreate: WriteCommand = {
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["write", "denyoom"],
   categories: ["write", "stream", "slow"],
-  keySpecs: [
-    {
-      flags: ["RW", "insert"],
-      beginSearch: { kind: "index", index: 2 },
-      findKeys: { kind: "range", lastKey: 0, keyStep: 1, limit: 0 },
-    },
-  ],
+  keySpecs: [keyAt(2, "RW", "insert")],
   arguments: [
-    { name: "key", type: "key", keySpecIndex: 0 },
+    KEY,
     { name: "groupname", type: "string" },
     {
       name: "id",

@@ -5,6 +5,7 @@ import { openExistingGroup } from "./group-arguments.ts";
 import { closeGroup } from "./open-stream.ts";
 import { seeConsumer } from "./see-consumer.ts";
 import { costPerArgument, SEEK_NS } from "../costs.ts";
+import { KEY, keyAt } from "../key-specs.ts";
 
 /** XGROUP CREATECONSUMER key groupname consumername */
 export const xgroupCreateconsumer: WriteCommand = {
@@ -18,18 +19,8 @@ export const xgroupCreateconsumer: WriteCommand = {
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["write", "denyoom"],
   categories: ["write", "stream", "slow"],
-  keySpecs: [
-    {
-      flags: ["RW", "insert"],
-      beginSearch: { kind: "index", index: 2 },
-      findKeys: { kind: "range", lastKey: 0, keyStep: 1, limit: 0 },
-    },
-  ],
-  arguments: [
-    { name: "key", type: "key", keySpecIndex: 0 },
-    { name: "groupname", type: "string" },
-    { name: "consumername", type: "string" },
-  ],
+  keySpecs: [keyAt(2, "RW", "insert")],
+  arguments: [KEY, { name: "groupname", type: "string" }, { name: "consumername", type: "string" }],
   cost: costPerArgument(SEEK_NS),
   run: runXgroupCreateconsumer,
 };

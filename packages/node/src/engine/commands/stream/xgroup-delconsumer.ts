@@ -5,6 +5,7 @@ import { ArgumentRange } from "../arguments/argument-range.ts";
 import { openExistingGroup } from "./group-arguments.ts";
 import { closeGroup } from "./open-stream.ts";
 import { consumerRemovalCost } from "./costs.ts";
+import { KEY, keyAt } from "../key-specs.ts";
 
 /** XGROUP DELCONSUMER key groupname consumername */
 export const xgroupDelconsumer: WriteCommand = {
@@ -18,18 +19,8 @@ export const xgroupDelconsumer: WriteCommand = {
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["write"],
   categories: ["write", "stream", "slow"],
-  keySpecs: [
-    {
-      flags: ["RW", "delete"],
-      beginSearch: { kind: "index", index: 2 },
-      findKeys: { kind: "range", lastKey: 0, keyStep: 1, limit: 0 },
-    },
-  ],
-  arguments: [
-    { name: "key", type: "key", keySpecIndex: 0 },
-    { name: "groupname", type: "string" },
-    { name: "consumername", type: "string" },
-  ],
+  keySpecs: [keyAt(2, "RW", "delete")],
+  arguments: [KEY, { name: "groupname", type: "string" }, { name: "consumername", type: "string" }],
   cost: consumerRemovalCost,
   run: runXgroupDelconsumer,
 };

@@ -6,6 +6,7 @@ import { OTHER_TYPE } from "../lookup.ts";
 import { openStreamOfGroup } from "./group-arguments.ts";
 import { openGroup } from "./open-stream.ts";
 import { costPerArgument, SEEK_NS } from "../costs.ts";
+import { KEY, keyAt } from "../key-specs.ts";
 
 /** XGROUP DESTROY key groupname */
 export const xgroupDestroy: WriteCommand = {
@@ -19,17 +20,8 @@ export const xgroupDestroy: WriteCommand = {
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["write"],
   categories: ["write", "stream", "slow"],
-  keySpecs: [
-    {
-      flags: ["RW", "delete"],
-      beginSearch: { kind: "index", index: 2 },
-      findKeys: { kind: "range", lastKey: 0, keyStep: 1, limit: 0 },
-    },
-  ],
-  arguments: [
-    { name: "key", type: "key", keySpecIndex: 0 },
-    { name: "groupname", type: "string" },
-  ],
+  keySpecs: [keyAt(2, "RW", "delete")],
+  arguments: [KEY, { name: "groupname", type: "string" }],
   cost: costPerArgument(SEEK_NS),
   run: runXgroupDestroy,
 };

@@ -7,6 +7,7 @@ import { closeGroup } from "./open-stream.ts";
 import { parseId, readEdge } from "./parse-stream-id.ts";
 import { subcommandSyntaxText } from "../registry/subcommand-syntax.ts";
 import { costPerArgument, SEEK_NS } from "../costs.ts";
+import { KEY, keyAt } from "../key-specs.ts";
 
 /** XGROUP SETID key groupname <id | $> [ENTRIESREAD entries_read] */
 export const xgroupSetid: WriteCommand = {
@@ -20,15 +21,9 @@ export const xgroupSetid: WriteCommand = {
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["write"],
   categories: ["write", "stream", "slow"],
-  keySpecs: [
-    {
-      flags: ["RW", "update"],
-      beginSearch: { kind: "index", index: 2 },
-      findKeys: { kind: "range", lastKey: 0, keyStep: 1, limit: 0 },
-    },
-  ],
+  keySpecs: [keyAt(2, "RW", "update")],
   arguments: [
-    { name: "key", type: "key", keySpecIndex: 0 },
+    KEY,
     { name: "groupname", type: "string" },
     {
       name: "id",

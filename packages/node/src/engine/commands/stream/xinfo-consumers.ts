@@ -4,6 +4,7 @@ import { openStreamOfInfo } from "./info-stream.ts";
 import { noGroupOfKey, openGroup } from "./open-stream.ts";
 import { consumersInfoCost } from "./costs.ts";
 import { REDIS_7_2 } from "../../resp/redis-versions.ts";
+import { KEY, keyAt } from "../key-specs.ts";
 
 /** XINFO CONSUMERS key groupname */
 export const xinfoConsumers: ReadCommand = {
@@ -17,17 +18,8 @@ export const xinfoConsumers: ReadCommand = {
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["readonly"],
   categories: ["read", "stream", "slow"],
-  keySpecs: [
-    {
-      flags: ["RO", "access"],
-      beginSearch: { kind: "index", index: 2 },
-      findKeys: { kind: "range", lastKey: 0, keyStep: 1, limit: 0 },
-    },
-  ],
-  arguments: [
-    { name: "key", type: "key", keySpecIndex: 0 },
-    { name: "groupname", type: "string" },
-  ],
+  keySpecs: [keyAt(2, "RO", "access")],
+  arguments: [KEY, { name: "groupname", type: "string" }],
   tips: ["nondeterministic_output"],
   cost: consumersInfoCost,
   run: runXinfoConsumers,

@@ -5,6 +5,7 @@ import { openStreamOfInfo, replyIfKnown } from "./info-stream.ts";
 import { replyId } from "./stream-id-text.ts";
 import { lagOf } from "./stream-lag.ts";
 import { groupsInfoCost } from "./costs.ts";
+import { KEY, keyAt } from "../key-specs.ts";
 
 /** XINFO GROUPS key */
 export const xinfoGroups: ReadCommand = {
@@ -18,14 +19,8 @@ export const xinfoGroups: ReadCommand = {
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["readonly"],
   categories: ["read", "stream", "slow"],
-  keySpecs: [
-    {
-      flags: ["RO", "access"],
-      beginSearch: { kind: "index", index: 2 },
-      findKeys: { kind: "range", lastKey: 0, keyStep: 1, limit: 0 },
-    },
-  ],
-  arguments: [{ name: "key", type: "key", keySpecIndex: 0 }],
+  keySpecs: [keyAt(2, "RO", "access")],
+  arguments: [KEY],
   history: [["7.0.0", "Added the `entries-read` and `lag` fields."]],
   cost: groupsInfoCost,
   run: runXinfoGroups,

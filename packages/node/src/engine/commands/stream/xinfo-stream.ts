@@ -11,6 +11,7 @@ import { replyId } from "./stream-id-text.ts";
 import { subcommandSyntaxText } from "../registry/subcommand-syntax.ts";
 import { streamInfoCost } from "./costs.ts";
 import { REDIS_8_6 } from "../../resp/redis-versions.ts";
+import { KEY, keyAt } from "../key-specs.ts";
 
 /** XINFO STREAM key [FULL [COUNT count]] */
 export const xinfoStream: ReadCommand = {
@@ -24,15 +25,9 @@ export const xinfoStream: ReadCommand = {
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["readonly"],
   categories: ["read", "stream", "slow"],
-  keySpecs: [
-    {
-      flags: ["RO", "access"],
-      beginSearch: { kind: "index", index: 2 },
-      findKeys: { kind: "range", lastKey: 0, keyStep: 1, limit: 0 },
-    },
-  ],
+  keySpecs: [keyAt(2, "RO", "access")],
   arguments: [
-    { name: "key", type: "key", keySpecIndex: 0 },
+    KEY,
     {
       name: "full",
       type: "block",

@@ -11,6 +11,7 @@ import { noGroup, openGroup, openStreamToRead } from "./open-stream.ts";
 import { parseRangeEnd, parseRangeStart } from "./parse-stream-id.ts";
 import { replyId } from "./stream-id-text.ts";
 import { pendingCost } from "./costs.ts";
+import { KEY, keyAt } from "../key-specs.ts";
 
 /** XPENDING key group [[IDLE min-idle-time] start end count [consumer]] */
 export const xpending: ReadCommand = {
@@ -26,15 +27,9 @@ export const xpending: ReadCommand = {
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["readonly"],
   categories: ["read", "stream", "slow"],
-  keySpecs: [
-    {
-      flags: ["RO", "access"],
-      beginSearch: { kind: "index", index: 1 },
-      findKeys: { kind: "range", lastKey: 0, keyStep: 1, limit: 0 },
-    },
-  ],
+  keySpecs: [keyAt(1, "RO", "access")],
   arguments: [
-    { name: "key", type: "key", keySpecIndex: 0 },
+    KEY,
     { name: "group", type: "string" },
     {
       name: "filters",

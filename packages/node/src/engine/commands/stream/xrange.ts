@@ -2,6 +2,7 @@ import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
 import type { KeyContext, ReadCommand } from "../command.ts";
 import { runRange } from "./run-range.ts";
 import { streamRangeCost } from "./costs.ts";
+import { KEY, keyAt } from "../key-specs.ts";
 
 /** XRANGE key start end [COUNT count] */
 export const xrange: ReadCommand = {
@@ -15,15 +16,9 @@ export const xrange: ReadCommand = {
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["readonly"],
   categories: ["read", "stream", "slow"],
-  keySpecs: [
-    {
-      flags: ["RO", "access"],
-      beginSearch: { kind: "index", index: 1 },
-      findKeys: { kind: "range", lastKey: 0, keyStep: 1, limit: 0 },
-    },
-  ],
+  keySpecs: [keyAt(1, "RO", "access")],
   arguments: [
-    { name: "key", type: "key", keySpecIndex: 0 },
+    KEY,
     { name: "start", type: "string" },
     { name: "end", type: "string" },
     { name: "count", type: "integer", token: "COUNT", flags: ["optional"] },

@@ -9,6 +9,7 @@ import { openStream } from "./open-stream.ts";
 import { INVALID_ID, parseId, readId } from "./parse-stream-id.ts";
 import { costPerArgument, SEEK_NS } from "../costs.ts";
 import { REDIS_7_2 } from "../../resp/redis-versions.ts";
+import { KEY, keyAt } from "../key-specs.ts";
 
 /** XSETID key last-id [ENTRIESADDED entries_added] [MAXDELETEDID max_deleted_entry_id] */
 export const xsetid: WriteCommand = {
@@ -22,15 +23,9 @@ export const xsetid: WriteCommand = {
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["write", "denyoom", "fast"],
   categories: ["write", "stream", "fast"],
-  keySpecs: [
-    {
-      flags: ["RW", "update"],
-      beginSearch: { kind: "index", index: 1 },
-      findKeys: { kind: "range", lastKey: 0, keyStep: 1, limit: 0 },
-    },
-  ],
+  keySpecs: [keyAt(1, "RW", "update")],
   arguments: [
-    { name: "key", type: "key", keySpecIndex: 0 },
+    KEY,
     { name: "last-id", type: "string" },
     {
       name: "entries_added",

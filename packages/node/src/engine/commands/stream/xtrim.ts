@@ -6,6 +6,7 @@ import { openStream } from "./open-stream.ts";
 import { TrimOptions } from "./trim-options.ts";
 import { trimCost } from "./costs.ts";
 import { POLICY_ARGUMENT, trimStream } from "./references.ts";
+import { KEY, keyAt } from "../key-specs.ts";
 
 /** XTRIM key <MAXLEN | MINID> [= | ~] threshold [LIMIT count] [KEEPREF | DELREF | ACKED] */
 export const xtrim: WriteCommand = {
@@ -19,15 +20,9 @@ export const xtrim: WriteCommand = {
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["write"],
   categories: ["write", "stream", "slow"],
-  keySpecs: [
-    {
-      flags: ["RW", "delete"],
-      beginSearch: { kind: "index", index: 1 },
-      findKeys: { kind: "range", lastKey: 0, keyStep: 1, limit: 0 },
-    },
-  ],
+  keySpecs: [keyAt(1, "RW", "delete")],
   arguments: [
-    { name: "key", type: "key", keySpecIndex: 0 },
+    KEY,
     {
       name: "trim",
       type: "block",

@@ -4,6 +4,7 @@ import { KeyEvent } from "../key-event.ts";
 import { STRING_TOO_LONG } from "../error-texts.ts";
 import { findString, NOT_A_STRING, resizeValue, storeArgument, STRING_BYTES_MAX } from "./value.ts";
 import { appendCost } from "./costs.ts";
+import { KEY, keyAt } from "../key-specs.ts";
 
 /** APPEND key value */
 export const append: WriteCommand = {
@@ -20,17 +21,8 @@ export const append: WriteCommand = {
   needsLevel: BASE_LEVEL,
   flags: ["write", "denyoom", "fast"],
   categories: ["write", "string", "fast"],
-  keySpecs: [
-    {
-      flags: ["RW", "insert"],
-      beginSearch: { kind: "index", index: 1 },
-      findKeys: { kind: "range", lastKey: 0, keyStep: 1, limit: 0 },
-    },
-  ],
-  arguments: [
-    { name: "key", type: "key", keySpecIndex: 0 },
-    { name: "value", type: "string" },
-  ],
+  keySpecs: [keyAt(1, "RW", "insert")],
+  arguments: [KEY, { name: "value", type: "string" }],
   cost: appendCost,
   run: runAppend,
 };

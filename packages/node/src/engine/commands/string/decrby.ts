@@ -4,6 +4,7 @@ import { NOT_AN_INTEGER } from "../error-texts.ts";
 import { INT64_MIN, parseInteger } from "../arguments/integer.ts";
 import { increment } from "./increment.ts";
 import { basicCost } from "../costs.ts";
+import { KEY, keyAt } from "../key-specs.ts";
 
 /** DECRBY key decrement */
 export const decrby: WriteCommand = {
@@ -17,17 +18,8 @@ export const decrby: WriteCommand = {
   needsLevel: BASE_LEVEL,
   flags: ["write", "denyoom", "fast"],
   categories: ["write", "string", "fast"],
-  keySpecs: [
-    {
-      flags: ["RW", "access", "update"],
-      beginSearch: { kind: "index", index: 1 },
-      findKeys: { kind: "range", lastKey: 0, keyStep: 1, limit: 0 },
-    },
-  ],
-  arguments: [
-    { name: "key", type: "key", keySpecIndex: 0 },
-    { name: "decrement", type: "integer" },
-  ],
+  keySpecs: [keyAt(1, "RW", "access", "update")],
+  arguments: [KEY, { name: "decrement", type: "integer" }],
   cost: basicCost,
   run: runDecrBy,
 };

@@ -5,6 +5,7 @@ import { KeyEvent } from "../key-event.ts";
 import { findKey } from "../lookup.ts";
 import { wrongArityText } from "../registry/refusal.ts";
 import { COMPARISON_ARGUMENTS, comparisonAt, conditionCost, meets } from "./comparison.ts";
+import { KEY, keyAt } from "../key-specs.ts";
 
 /** DELEX key [IFEQ value | IFNE value | IFDEQ digest | IFDNE digest] */
 export const delex: WriteCommand = {
@@ -18,15 +19,9 @@ export const delex: WriteCommand = {
   needsLevel: REDIS_8_LEVEL,
   flags: ["write", "fast"],
   categories: ["write", "string", "fast"],
-  keySpecs: [
-    {
-      flags: ["RW", "delete", "variable_flags"],
-      beginSearch: { kind: "index", index: 1 },
-      findKeys: { kind: "range", lastKey: 0, keyStep: 1, limit: 0 },
-    },
-  ],
+  keySpecs: [keyAt(1, "RW", "delete", "variable_flags")],
   arguments: [
-    { name: "key", type: "key", keySpecIndex: 0 },
+    KEY,
     { name: "condition", type: "oneof", flags: ["optional"], arguments: COMPARISON_ARGUMENTS },
   ],
   keyFlagsOf: (argv) => [argv.count > 2 ? "RW" : "RM", "delete"],

@@ -4,6 +4,7 @@ import { basicCost } from "../costs.ts";
 import { meets } from "./comparison.ts";
 import { deleteIf } from "./delex.ts";
 import { findString, NOT_A_STRING } from "./value.ts";
+import { KEY, keyAt } from "../key-specs.ts";
 
 /** DELIFEQ key value, from Valkey */
 export const delifeq: WriteCommand = {
@@ -17,17 +18,8 @@ export const delifeq: WriteCommand = {
   needsLevel: REDIS_8_LEVEL,
   flags: ["write", "fast"],
   categories: ["write", "string", "fast"],
-  keySpecs: [
-    {
-      flags: ["RM", "delete"],
-      beginSearch: { kind: "index", index: 1 },
-      findKeys: { kind: "range", lastKey: 0, keyStep: 1, limit: 0 },
-    },
-  ],
-  arguments: [
-    { name: "key", type: "key", keySpecIndex: 0 },
-    { name: "value", type: "string" },
-  ],
+  keySpecs: [keyAt(1, "RM", "delete")],
+  arguments: [KEY, { name: "value", type: "string" }],
   cost: basicCost,
   run: (context) => {
     const ref = findString(context, 1);

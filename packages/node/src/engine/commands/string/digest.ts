@@ -2,6 +2,7 @@ import { REDIS_8_LEVEL } from "../../feature-level.ts";
 import type { ReadCommand } from "../command.ts";
 import { digestCost, digestOf } from "./comparison.ts";
 import { findStringToRead, NOT_A_STRING } from "./value.ts";
+import { KEY, keyAt } from "../key-specs.ts";
 
 /** DIGEST key */
 export const digest: ReadCommand = {
@@ -15,14 +16,8 @@ export const digest: ReadCommand = {
   needsLevel: REDIS_8_LEVEL,
   flags: ["readonly", "fast"],
   categories: ["read", "string", "fast"],
-  keySpecs: [
-    {
-      flags: ["RO", "access"],
-      beginSearch: { kind: "index", index: 1 },
-      findKeys: { kind: "range", lastKey: 0, keyStep: 1, limit: 0 },
-    },
-  ],
-  arguments: [{ name: "key", type: "key", keySpecIndex: 0 }],
+  keySpecs: [keyAt(1, "RO", "access")],
+  arguments: [KEY],
   cost: digestCost,
   run: (context) => {
     const ref = findStringToRead(context, 1);

@@ -3,6 +3,7 @@ import type { WriteCommand, WriteContext } from "../command.ts";
 import { KeyEvent } from "../key-event.ts";
 import { findStringToRead, NOT_A_STRING, replyValue } from "./value.ts";
 import { valueCost } from "./costs.ts";
+import { KEY, keyAt } from "../key-specs.ts";
 
 /** GETDEL key */
 export const getdel: WriteCommand = {
@@ -16,14 +17,8 @@ export const getdel: WriteCommand = {
   needsLevel: BASE_LEVEL,
   flags: ["write", "fast"],
   categories: ["write", "string", "fast"],
-  keySpecs: [
-    {
-      flags: ["RW", "access", "delete"],
-      beginSearch: { kind: "index", index: 1 },
-      findKeys: { kind: "range", lastKey: 0, keyStep: 1, limit: 0 },
-    },
-  ],
-  arguments: [{ name: "key", type: "key", keySpecIndex: 0 }],
+  keySpecs: [keyAt(1, "RW", "access", "delete")],
+  arguments: [KEY],
   cost: valueCost,
   run: runGetDel,
 };

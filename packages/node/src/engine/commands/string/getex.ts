@@ -6,6 +6,7 @@ import { INVALID_EXPIRY } from "../arguments/expire-time.ts";
 import { parseSetOptions, readExpiry } from "./set-options.ts";
 import { findStringToRead, NOT_A_STRING, replyValue } from "./value.ts";
 import { valueCost } from "./costs.ts";
+import { KEY, keyAt } from "../key-specs.ts";
 
 /** GETEX key [EX s | PX ms | EXAT s | PXAT ms | PERSIST] */
 export const getex: WriteCommand = {
@@ -22,13 +23,11 @@ export const getex: WriteCommand = {
   keySpecs: [
     {
       notes: "Changes the expiry, so it counts as an update",
-      flags: ["RW", "access", "update"],
-      beginSearch: { kind: "index", index: 1 },
-      findKeys: { kind: "range", lastKey: 0, keyStep: 1, limit: 0 },
+      ...keyAt(1, "RW", "access", "update"),
     },
   ],
   arguments: [
-    { name: "key", type: "key", keySpecIndex: 0 },
+    KEY,
     {
       name: "expiration",
       type: "oneof",

@@ -2,6 +2,7 @@ import { BASE_LEVEL } from "../../feature-level.ts";
 import type { ReadCommand } from "../command.ts";
 import { getRange } from "./range.ts";
 import { basicCost } from "../costs.ts";
+import { KEY, keyAt } from "../key-specs.ts";
 
 /** GETRANGE key start end */
 export const getrange: ReadCommand = {
@@ -15,18 +16,8 @@ export const getrange: ReadCommand = {
   needsLevel: BASE_LEVEL,
   flags: ["readonly"],
   categories: ["read", "string", "slow"],
-  keySpecs: [
-    {
-      flags: ["RO", "access"],
-      beginSearch: { kind: "index", index: 1 },
-      findKeys: { kind: "range", lastKey: 0, keyStep: 1, limit: 0 },
-    },
-  ],
-  arguments: [
-    { name: "key", type: "key", keySpecIndex: 0 },
-    { name: "start", type: "integer" },
-    { name: "end", type: "integer" },
-  ],
+  keySpecs: [keyAt(1, "RO", "access")],
+  arguments: [KEY, { name: "start", type: "integer" }, { name: "end", type: "integer" }],
   cost: basicCost,
   run: getRange,
 };

@@ -3,6 +3,7 @@ import type { WriteCommand, WriteContext } from "../command.ts";
 import { KeyEvent } from "../key-event.ts";
 import { findStringToRead, NOT_A_STRING, replyValue, storeArgument } from "./value.ts";
 import { valueCost } from "./costs.ts";
+import { KEY, keyAt } from "../key-specs.ts";
 
 /** GETSET key value */
 export const getset: WriteCommand = {
@@ -16,17 +17,8 @@ export const getset: WriteCommand = {
   needsLevel: BASE_LEVEL,
   flags: ["write", "denyoom", "fast"],
   categories: ["write", "string", "fast"],
-  keySpecs: [
-    {
-      flags: ["RW", "access", "update"],
-      beginSearch: { kind: "index", index: 1 },
-      findKeys: { kind: "range", lastKey: 0, keyStep: 1, limit: 0 },
-    },
-  ],
-  arguments: [
-    { name: "key", type: "key", keySpecIndex: 0 },
-    { name: "value", type: "string" },
-  ],
+  keySpecs: [keyAt(1, "RW", "access", "update")],
+  arguments: [KEY, { name: "value", type: "string" }],
   docFlags: ["deprecated"],
   deprecatedSince: "6.2.0",
   replacedBy: "`SET` with the `!GET` argument",

@@ -2,6 +2,7 @@ import { BASE_LEVEL } from "../../feature-level.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
 import { increment } from "./increment.ts";
 import { basicCost } from "../costs.ts";
+import { KEY, keyAt } from "../key-specs.ts";
 
 /** INCR key */
 export const incr: WriteCommand = {
@@ -15,14 +16,8 @@ export const incr: WriteCommand = {
   needsLevel: BASE_LEVEL,
   flags: ["write", "denyoom", "fast"],
   categories: ["write", "string", "fast"],
-  keySpecs: [
-    {
-      flags: ["RW", "access", "update"],
-      beginSearch: { kind: "index", index: 1 },
-      findKeys: { kind: "range", lastKey: 0, keyStep: 1, limit: 0 },
-    },
-  ],
-  arguments: [{ name: "key", type: "key", keySpecIndex: 0 }],
+  keySpecs: [keyAt(1, "RW", "access", "update")],
+  arguments: [KEY],
   cost: basicCost,
   run: runIncr,
 };

@@ -7,6 +7,7 @@ import { addExtended, formatHuman, isInfinite } from "./extended-float.ts";
 import { EXTENDED_ZERO, readExtended } from "./extended-float-text.ts";
 import { findString, NOT_A_STRING, storeText } from "./value.ts";
 import { costPerArgument, SEEK_NS } from "../costs.ts";
+import { KEY, keyAt } from "../key-specs.ts";
 
 /** INCRBYFLOAT key increment */
 export const incrbyfloat: WriteCommand = {
@@ -20,17 +21,8 @@ export const incrbyfloat: WriteCommand = {
   needsLevel: BASE_LEVEL,
   flags: ["write", "denyoom", "fast"],
   categories: ["write", "string", "fast"],
-  keySpecs: [
-    {
-      flags: ["RW", "access", "update"],
-      beginSearch: { kind: "index", index: 1 },
-      findKeys: { kind: "range", lastKey: 0, keyStep: 1, limit: 0 },
-    },
-  ],
-  arguments: [
-    { name: "key", type: "key", keySpecIndex: 0 },
-    { name: "increment", type: "double" },
-  ],
+  keySpecs: [keyAt(1, "RW", "access", "update")],
+  arguments: [KEY, { name: "increment", type: "double" }],
   cost: costPerArgument(3 * SEEK_NS),
   run: runIncrByFloat,
 };

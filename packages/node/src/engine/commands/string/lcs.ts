@@ -9,6 +9,7 @@ import type { MatchRange } from "./longest-common-subsequence.ts";
 import { LongestCommonSubsequence } from "./longest-common-subsequence.ts";
 import { STRING_BYTES_MAX } from "./value.ts";
 import { lcsCost } from "./costs.ts";
+import { keyRange } from "../key-specs.ts";
 
 /** Bytes Redis takes per pair of positions; what it refuses to allocate is refused here in the same words. */
 const CELL_BYTES = 4;
@@ -25,13 +26,7 @@ export const lcs: ReadCommand = {
   needsLevel: BASE_LEVEL,
   flags: ["readonly"],
   categories: ["read", "string", "slow"],
-  keySpecs: [
-    {
-      flags: ["RO", "access"],
-      beginSearch: { kind: "index", index: 1 },
-      findKeys: { kind: "range", lastKey: 1, keyStep: 1, limit: 0 },
-    },
-  ],
+  keySpecs: [keyRange(1, 1, "RO", "access")],
   arguments: [
     { name: "key1", type: "key", keySpecIndex: 0 },
     { name: "key2", type: "key", keySpecIndex: 0 },

@@ -4,6 +4,7 @@ import type { KeyContext, ReadCommand } from "../command.ts";
 import { findKeyToRead } from "../lookup.ts";
 import { replyValue } from "./value.ts";
 import { basicCost } from "../costs.ts";
+import { keyRange } from "../key-specs.ts";
 
 /** MGET key [key ...] */
 export const mget: ReadCommand = {
@@ -17,13 +18,7 @@ export const mget: ReadCommand = {
   needsLevel: BASE_LEVEL,
   flags: ["readonly", "fast"],
   categories: ["read", "string", "fast"],
-  keySpecs: [
-    {
-      flags: ["RO", "access"],
-      beginSearch: { kind: "index", index: 1 },
-      findKeys: { kind: "range", lastKey: -1, keyStep: 1, limit: 0 },
-    },
-  ],
+  keySpecs: [keyRange(1, -1, "RO", "access")],
   arguments: [{ name: "key", type: "key", keySpecIndex: 0, flags: ["multiple"] }],
   tips: ["request_policy:multi_shard"],
   cost: basicCost,

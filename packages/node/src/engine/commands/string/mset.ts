@@ -3,6 +3,7 @@ import type { WriteCommand, WriteContext } from "../command.ts";
 import { wrongArityText } from "../registry/refusal.ts";
 import { storePairs } from "./pairs.ts";
 import { basicCost } from "../costs.ts";
+import { KEY } from "../key-specs.ts";
 
 /** MSET key value [key value ...] */
 export const mset: WriteCommand = {
@@ -28,10 +29,7 @@ export const mset: WriteCommand = {
       name: "key_value",
       type: "block",
       flags: ["multiple"],
-      arguments: [
-        { name: "key", type: "key", keySpecIndex: 0 },
-        { name: "value", type: "string" },
-      ],
+      arguments: [KEY, { name: "value", type: "string" }],
     },
   ],
   tips: ["request_policy:multi_shard", "response_policy:all_succeeded"],

@@ -4,6 +4,7 @@ import { wrongArityText } from "../registry/refusal.ts";
 import { findKey } from "../lookup.ts";
 import { storePairs } from "./pairs.ts";
 import { basicCost } from "../costs.ts";
+import { KEY } from "../key-specs.ts";
 
 /** MSETNX key value [key value ...] */
 export const msetnx: WriteCommand = {
@@ -29,10 +30,7 @@ export const msetnx: WriteCommand = {
       name: "key_value",
       type: "block",
       flags: ["multiple"],
-      arguments: [
-        { name: "key", type: "key", keySpecIndex: 0 },
-        { name: "value", type: "string" },
-      ],
+      arguments: [KEY, { name: "value", type: "string" }],
     },
   ],
   tips: ["request_policy:multi_shard", "response_policy:agg_min"],

@@ -9,6 +9,7 @@ import type { SetOptions } from "./set-options.ts";
 import { parseSetOptions, readExpiry } from "./set-options.ts";
 import { findStringToRead, NOT_A_STRING, replyValue, storeArgument, findString } from "./value.ts";
 import { conditionCost, meets, COMPARISON_ARGUMENTS } from "./comparison.ts";
+import { KEY, keyAt } from "../key-specs.ts";
 
 const NO_EXPIRY = 0;
 const KEEP_EXPIRY = -1;
@@ -29,13 +30,11 @@ export const set: WriteCommand = {
   keySpecs: [
     {
       notes: "With GET it reads the key too",
-      flags: ["RW", "access", "update", "variable_flags"],
-      beginSearch: { kind: "index", index: 1 },
-      findKeys: { kind: "range", lastKey: 0, keyStep: 1, limit: 0 },
+      ...keyAt(1, "RW", "access", "update", "variable_flags"),
     },
   ],
   arguments: [
-    { name: "key", type: "key", keySpecIndex: 0 },
+    KEY,
     { name: "value", type: "string" },
     {
       name: "condition",

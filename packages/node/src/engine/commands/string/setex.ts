@@ -6,6 +6,7 @@ import { INVALID_EXPIRY } from "../arguments/expire-time.ts";
 import { readExpiry } from "./set-options.ts";
 import { storeArgument } from "./value.ts";
 import { basicCost } from "../costs.ts";
+import { KEY, keyAt } from "../key-specs.ts";
 
 const FORM: ExpiryForm = { unit: "seconds", origin: "now" };
 
@@ -21,18 +22,8 @@ export const setex: WriteCommand = {
   needsLevel: BASE_LEVEL,
   flags: ["write", "denyoom"],
   categories: ["write", "string", "slow"],
-  keySpecs: [
-    {
-      flags: ["OW", "update"],
-      beginSearch: { kind: "index", index: 1 },
-      findKeys: { kind: "range", lastKey: 0, keyStep: 1, limit: 0 },
-    },
-  ],
-  arguments: [
-    { name: "key", type: "key", keySpecIndex: 0 },
-    { name: "seconds", type: "integer" },
-    { name: "value", type: "string" },
-  ],
+  keySpecs: [keyAt(1, "OW", "update")],
+  arguments: [KEY, { name: "seconds", type: "integer" }, { name: "value", type: "string" }],
   cost: basicCost,
   run: runSetEx,
 };

@@ -4,6 +4,7 @@ import { KeyEvent } from "../key-event.ts";
 import { findKey } from "../lookup.ts";
 import { storeArgument } from "./value.ts";
 import { basicCost } from "../costs.ts";
+import { KEY, keyAt } from "../key-specs.ts";
 
 /** SETNX key value */
 export const setnx: WriteCommand = {
@@ -17,17 +18,8 @@ export const setnx: WriteCommand = {
   needsLevel: BASE_LEVEL,
   flags: ["write", "denyoom", "fast"],
   categories: ["write", "string", "fast"],
-  keySpecs: [
-    {
-      flags: ["OW", "insert"],
-      beginSearch: { kind: "index", index: 1 },
-      findKeys: { kind: "range", lastKey: 0, keyStep: 1, limit: 0 },
-    },
-  ],
-  arguments: [
-    { name: "key", type: "key", keySpecIndex: 0 },
-    { name: "value", type: "string" },
-  ],
+  keySpecs: [keyAt(1, "OW", "insert")],
+  arguments: [KEY, { name: "value", type: "string" }],
   cost: basicCost,
   run: runSetNx,
 };

@@ -6,6 +6,7 @@ import { parseInteger, parseSmallInteger } from "../arguments/integer.ts";
 import { findString, NOT_A_STRING, resizeValue, STRING_BYTES_MAX } from "./value.ts";
 import { growthCost } from "./costs.ts";
 import { integerAt } from "../costs.ts";
+import { KEY, keyAt } from "../key-specs.ts";
 
 /** SETRANGE key offset value */
 export const setrange: WriteCommand = {
@@ -22,18 +23,8 @@ export const setrange: WriteCommand = {
   needsLevel: BASE_LEVEL,
   flags: ["write", "denyoom"],
   categories: ["write", "string", "slow"],
-  keySpecs: [
-    {
-      flags: ["RW", "update"],
-      beginSearch: { kind: "index", index: 1 },
-      findKeys: { kind: "range", lastKey: 0, keyStep: 1, limit: 0 },
-    },
-  ],
-  arguments: [
-    { name: "key", type: "key", keySpecIndex: 0 },
-    { name: "offset", type: "integer" },
-    { name: "value", type: "string" },
-  ],
+  keySpecs: [keyAt(1, "RW", "update")],
+  arguments: [KEY, { name: "offset", type: "integer" }, { name: "value", type: "string" }],
   grows: { lengthOf: (argv) => parseSmallInteger(argv.buffer, argv.starts[2], argv.ends[2]) },
   cost: growthCost((argv) => integerAt(argv, 2)),
   run: runSetRange,

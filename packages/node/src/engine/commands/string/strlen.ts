@@ -2,6 +2,7 @@ import { BASE_LEVEL } from "../../feature-level.ts";
 import type { KeyContext, ReadCommand } from "../command.ts";
 import { findStringToRead, NOT_A_STRING } from "./value.ts";
 import { basicCost } from "../costs.ts";
+import { KEY, keyAt } from "../key-specs.ts";
 
 /** STRLEN key */
 export const strlen: ReadCommand = {
@@ -15,14 +16,8 @@ export const strlen: ReadCommand = {
   needsLevel: BASE_LEVEL,
   flags: ["readonly", "fast"],
   categories: ["read", "string", "fast"],
-  keySpecs: [
-    {
-      flags: ["RO"],
-      beginSearch: { kind: "index", index: 1 },
-      findKeys: { kind: "range", lastKey: 0, keyStep: 1, limit: 0 },
-    },
-  ],
-  arguments: [{ name: "key", type: "key", keySpecIndex: 0 }],
+  keySpecs: [keyAt(1, "RO")],
+  arguments: [KEY],
   cost: basicCost,
   run: runStrlen,
 };

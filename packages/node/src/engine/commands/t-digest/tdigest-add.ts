@@ -1,10 +1,11 @@
 import { APPLICATIONS_LEVEL } from "../../feature-level.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
 import { KeyEvent } from "../key-event.ts";
-import { GROWN_KEY, KEY } from "../sketch/key-specs.ts";
+import { GROWN_KEY } from "../sketch/key-specs.ts";
 import { readNumber } from "../sketch/options.ts";
 import { OVERFLOW, readArguments, requireDigestToChange } from "./found-digest.ts";
 import { digestAddCost } from "./costs.ts";
+import { KEY } from "../key-specs.ts";
 
 /** TDIGEST.ADD key value [value ...] */
 export const tdigestAdd: WriteCommand = {

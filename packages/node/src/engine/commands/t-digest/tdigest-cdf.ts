@@ -1,10 +1,11 @@
 import { APPLICATIONS_LEVEL } from "../../feature-level.ts";
 import type { KeyContext, ReadCommand } from "../command.ts";
-import { KEY, READ_KEY } from "../sketch/key-specs.ts";
+import { READ_KEY } from "../sketch/key-specs.ts";
 import { readNumber } from "../sketch/options.ts";
 import { shareBelow } from "./estimates.ts";
 import { readArguments, requireDigest } from "./found-digest.ts";
 import { digestQueryCost } from "./costs.ts";
+import { KEY } from "../key-specs.ts";
 
 /** TDIGEST.CDF key value [value ...] */
 export const tdigestCdf: ReadCommand = {

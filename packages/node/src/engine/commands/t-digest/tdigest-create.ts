@@ -5,11 +5,12 @@ import type { WriteCommand, WriteContext } from "../command.ts";
 import { KeyEvent } from "../key-event.ts";
 import { findOfType, OTHER_TYPE } from "../lookup.ts";
 import { wrongArityText } from "../registry/refusal.ts";
-import { GROWN_KEY, KEY } from "../sketch/key-specs.ts";
+import { GROWN_KEY } from "../sketch/key-specs.ts";
 import { TOO_LARGE } from "../sketch/sketch-value.ts";
 import { DEFAULT_COMPRESSION, Digest } from "./digest.ts";
 import { readCompression, storeDigest } from "./found-digest.ts";
 import { digestCreateCost } from "./costs.ts";
+import { KEY } from "../key-specs.ts";
 
 /** TDIGEST.CREATE key [COMPRESSION compression] */
 export const tdigestCreate: WriteCommand = {

@@ -1,8 +1,9 @@
 import { APPLICATIONS_LEVEL } from "../../feature-level.ts";
 import type { ReadCommand } from "../command.ts";
-import { KEY, READ_KEY } from "../sketch/key-specs.ts";
+import { READ_KEY } from "../sketch/key-specs.ts";
 import { replyRanks } from "./ranks.ts";
 import { digestQueryCost } from "./costs.ts";
+import { KEY } from "../key-specs.ts";
 
 /** TDIGEST.RANK key value [value ...] */
 export const tdigestRank: ReadCommand = {

@@ -1,9 +1,10 @@
 import { APPLICATIONS_LEVEL } from "../../feature-level.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
 import { KeyEvent } from "../key-event.ts";
-import { KEY, REDUCED_KEY } from "../sketch/key-specs.ts";
+import { REDUCED_KEY } from "../sketch/key-specs.ts";
 import { requireDigestToChange } from "./found-digest.ts";
 import { basicCost } from "../costs.ts";
+import { KEY } from "../key-specs.ts";
 
 /** TDIGEST.RESET key */
 export const tdigestReset: WriteCommand = {

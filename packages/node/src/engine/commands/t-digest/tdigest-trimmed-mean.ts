@@ -1,10 +1,11 @@
 import { APPLICATIONS_LEVEL } from "../../feature-level.ts";
 import type { KeyContext, ReadCommand } from "../command.ts";
-import { KEY, READ_KEY } from "../sketch/key-specs.ts";
+import { READ_KEY } from "../sketch/key-specs.ts";
 import { readNumber } from "../sketch/options.ts";
 import { trimmedMean } from "./estimates.ts";
 import { requireDigest } from "./found-digest.ts";
 import { digestQueryCost } from "./costs.ts";
+import { KEY } from "../key-specs.ts";
 
 /** TDIGEST.TRIMMED_MEAN key low_cut_quantile high_cut_quantile */
 export const tdigestTrimmedMean: ReadCommand = {

@@ -1,9 +1,10 @@
 import { APPLICATIONS_LEVEL } from "../../feature-level.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
 import { KeyEvent } from "../key-event.ts";
-import { CHANGED_KEY, KEY } from "../sketch/key-specs.ts";
+import { CHANGED_KEY } from "../sketch/key-specs.ts";
 import { countItem, requireTopKToChange } from "./found-top-k.ts";
 import { topKCost } from "./costs.ts";
+import { KEY } from "../key-specs.ts";
 
 /** TOPK.ADD key item [item ...] */
 export const topkAdd: WriteCommand = {

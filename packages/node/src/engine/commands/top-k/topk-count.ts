@@ -1,8 +1,9 @@
 import { APPLICATIONS_LEVEL } from "../../feature-level.ts";
 import type { KeyContext, ReadCommand } from "../command.ts";
-import { KEY, READ_KEY } from "../sketch/key-specs.ts";
+import { READ_KEY } from "../sketch/key-specs.ts";
 import { requireTopK } from "./found-top-k.ts";
 import { topKCost } from "./costs.ts";
+import { KEY } from "../key-specs.ts";
 
 /** TOPK.COUNT key item [item ...] */
 export const topkCount: ReadCommand = {

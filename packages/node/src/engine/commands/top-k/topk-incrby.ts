@@ -2,10 +2,11 @@ import { APPLICATIONS_LEVEL } from "../../feature-level.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
 import { KeyEvent } from "../key-event.ts";
 import { wrongArityText } from "../registry/refusal.ts";
-import { CHANGED_KEY, KEY } from "../sketch/key-specs.ts";
+import { CHANGED_KEY } from "../sketch/key-specs.ts";
 import { readInteger } from "../sketch/options.ts";
 import { countItem, requireTopKToChange } from "./found-top-k.ts";
 import { topKIncrementCost } from "./costs.ts";
+import { KEY } from "../key-specs.ts";
 
 /** TOPK.INCRBY key item increment [item increment ...] */
 export const topkIncrby: WriteCommand = {

@@ -1,9 +1,10 @@
 import { APPLICATIONS_LEVEL } from "../../feature-level.ts";
 import type { KeyContext, ReadCommand } from "../command.ts";
 import { wrongArityText } from "../registry/refusal.ts";
-import { KEY, READ_KEY } from "../sketch/key-specs.ts";
+import { READ_KEY } from "../sketch/key-specs.ts";
 import { requireTopK } from "./found-top-k.ts";
 import { topKListCost } from "./costs.ts";
+import { KEY } from "../key-specs.ts";
 
 /** TOPK.LIST key [WITHCOUNT] */
 export const topkList: ReadCommand = {

@@ -4,11 +4,12 @@ import type { WriteCommand, WriteContext } from "../command.ts";
 import { KeyEvent } from "../key-event.ts";
 import { findKey } from "../lookup.ts";
 import { wrongArityText } from "../registry/refusal.ts";
-import { GROWN_KEY, KEY } from "../sketch/key-specs.ts";
+import { GROWN_KEY } from "../sketch/key-specs.ts";
 import { readInteger, readNumber } from "../sketch/options.ts";
 import { TOO_LARGE } from "../sketch/sketch-value.ts";
 import { TopK, type TopKSettings } from "./top-k.ts";
 import { topKReserveCost } from "./costs.ts";
+import { KEY } from "../key-specs.ts";
 
 /** TOPK.RESERVE key topk [width depth decay] */
 export const topkReserve: WriteCommand = {

@@ -1,5 +1,6 @@
 import { APPLICATIONS_LEVEL } from "../../feature-level.ts";
 import type { EdgeCommand, EdgeContext } from "../command.ts";
+import { keyRange } from "../key-specs.ts";
 
 export const watch: EdgeCommand = {
   kind: "edge",
@@ -11,13 +12,7 @@ export const watch: EdgeCommand = {
   arity: -2,
   flags: ["noscript", "loading", "stale", "fast", "allow_busy"],
   categories: ["fast", "transaction"],
-  keySpecs: [
-    {
-      flags: ["RO"],
-      beginSearch: { kind: "index", index: 1 },
-      findKeys: { kind: "range", lastKey: -1, keyStep: 1, limit: 0 },
-    },
-  ],
+  keySpecs: [keyRange(1, -1, "RO")],
   arguments: [{ name: "key", type: "key", keySpecIndex: 0, flags: ["multiple"] }],
   needsLevel: APPLICATIONS_LEVEL,
   // It looks whether keys are there, and what was written before is no change of them.

@@ -6,7 +6,7 @@ import type { WriteCommand, WriteContext } from "../command.ts";
 import { parseSmallInteger } from "../arguments/integer.ts";
 import { KeyEvent } from "../key-event.ts";
 import { wrongArityText } from "../registry/refusal.ts";
-import { GROWN_KEY, KEY } from "../sketch/key-specs.ts";
+import { GROWN_KEY } from "../sketch/key-specs.ts";
 import { readAddOptions, type AddOptions } from "./add-options.ts";
 import { openSetToWrite } from "./found-set.ts";
 import { ATTRIBUTE_BYTES_MAX, DIMENSIONS_MAX, NAME_BYTES_MAX } from "./limits.ts";
@@ -14,6 +14,7 @@ import { project } from "./projection.ts";
 import { INVALID_VECTOR, SentVector } from "./sent-vector.ts";
 import { VectorCode } from "./vector-code.ts";
 import { vectorCost } from "./scan-cost.ts";
+import { KEY } from "../key-specs.ts";
 
 /** VADD key [REDUCE dim] FP32 | VALUES vector element [CAS] [NOQUANT | Q8 | BIN] [EF ef] [SETATTR json] [M links] */
 export const vadd: WriteCommand = {

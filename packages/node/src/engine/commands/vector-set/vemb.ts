@@ -2,11 +2,12 @@ import { Quantization } from "@ferrite/storage";
 import { VECTOR_SETS_LEVEL } from "../../feature-level.ts";
 import { readKeptVector } from "../../rdb/kept-vector.ts";
 import type { KeyContext, ReadCommand } from "../command.ts";
-import { KEY, READ_KEY } from "../sketch/key-specs.ts";
+import { READ_KEY } from "../sketch/key-specs.ts";
 import { findElement, openSetToRead } from "./found-set.ts";
 import { quantizationName } from "./quantization-name.ts";
 import { shortDecimal } from "../../resp/short-decimal.ts";
 import { vectorCost } from "./scan-cost.ts";
+import { KEY } from "../key-specs.ts";
 
 /** VEMB key element [RAW] */
 export const vemb: ReadCommand = {

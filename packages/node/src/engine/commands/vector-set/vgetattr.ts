@@ -1,9 +1,10 @@
 import { VECTOR_SETS_LEVEL } from "../../feature-level.ts";
 import type { KeyContext, ReadCommand } from "../command.ts";
-import { KEY, READ_KEY } from "../sketch/key-specs.ts";
+import { READ_KEY } from "../sketch/key-specs.ts";
 import { findElement, openSetToRead } from "./found-set.ts";
 import { replyAttribute } from "./reply-attribute.ts";
 import { seekCost } from "../costs.ts";
+import { KEY } from "../key-specs.ts";
 
 /** VGETATTR key element */
 export const vgetattr: ReadCommand = {

@@ -2,7 +2,7 @@ import { VECTOR_SETS_LEVEL } from "../../feature-level.ts";
 import { readKeptVector } from "../../rdb/kept-vector.ts";
 import type { KeyContext, ReadCommand } from "../command.ts";
 import { wrongArityText } from "../registry/refusal.ts";
-import { KEY, READ_KEY } from "../sketch/key-specs.ts";
+import { READ_KEY } from "../sketch/key-specs.ts";
 import { findElement, openSetToRead } from "./found-set.ts";
 import { nearestOf, nearestOfAll } from "./nearest-elements.ts";
 import { pickCandidates } from "./picked-candidates.ts";
@@ -10,6 +10,7 @@ import { shortDecimal } from "../../resp/short-decimal.ts";
 import { VectorCode } from "./vector-code.ts";
 import { VectorDistance } from "./vector-distance.ts";
 import { vectorSearchCost } from "./scan-cost.ts";
+import { KEY } from "../key-specs.ts";
 
 /** What VSIM takes where nothing is said. */
 const AS_VSIM = { explored: 0, isExact: false } as const;

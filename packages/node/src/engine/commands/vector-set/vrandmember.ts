@@ -4,9 +4,10 @@ import type { KeyContext, ReadCommand } from "../command.ts";
 import { parseInteger } from "../arguments/integer.ts";
 import { drawRanks, randomRank, REPEATED_DRAWS_MAX } from "../random-ranks.ts";
 import { wrongArityText } from "../registry/refusal.ts";
-import { KEY, READ_KEY } from "../sketch/key-specs.ts";
+import { READ_KEY } from "../sketch/key-specs.ts";
 import { openSetToRead } from "./found-set.ts";
 import { drawCost } from "../costs.ts";
+import { KEY } from "../key-specs.ts";
 
 /** VRANDMEMBER key [count] */
 export const vrandmember: ReadCommand = {

@@ -4,9 +4,10 @@ import type { Argv } from "../../resp/argv.ts";
 import type { KeyContext, ReadCommand } from "../command.ts";
 import { parseInteger } from "../arguments/integer.ts";
 import { wrongArityText } from "../registry/refusal.ts";
-import { KEY, READ_KEY } from "../sketch/key-specs.ts";
+import { READ_KEY } from "../sketch/key-specs.ts";
 import { openSetToRead } from "./found-set.ts";
 import { basicCost } from "../costs.ts";
+import { KEY } from "../key-specs.ts";
 
 /** VRANGE key start end [count] */
 export const vrange: ReadCommand = {

@@ -2,9 +2,10 @@ import { VECTOR_SETS_LEVEL } from "../../feature-level.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
 import { KeyEvent } from "../key-event.ts";
 import { tellRemoval } from "../removal-events.ts";
-import { KEY, REDUCED_KEY } from "../sketch/key-specs.ts";
+import { REDUCED_KEY } from "../sketch/key-specs.ts";
 import { openSetToWrite } from "./found-set.ts";
 import { costPerArgument, SEEK_NS } from "../costs.ts";
+import { KEY } from "../key-specs.ts";
 
 /** VREM key element */
 export const vrem: WriteCommand = {

@@ -2,10 +2,11 @@ import { VECTOR_SETS_LEVEL } from "../../feature-level.ts";
 import { ArgumentRange } from "../arguments/argument-range.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
 import { KeyEvent } from "../key-event.ts";
-import { CHANGED_KEY, KEY } from "../sketch/key-specs.ts";
+import { CHANGED_KEY } from "../sketch/key-specs.ts";
 import { findElement, openSetToWrite } from "./found-set.ts";
 import { attributeProblem } from "./vadd.ts";
 import { costPerArgument, SEEK_NS } from "../costs.ts";
+import { KEY } from "../key-specs.ts";
 
 /** VSETATTR key element json */
 export const vsetattr: WriteCommand = {

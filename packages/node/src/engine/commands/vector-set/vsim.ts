@@ -1,7 +1,7 @@
 import { VECTOR_SETS_LEVEL } from "../../feature-level.ts";
 import { readKeptVector } from "../../rdb/kept-vector.ts";
 import type { KeyContext, ReadCommand } from "../command.ts";
-import { KEY, READ_KEY } from "../sketch/key-specs.ts";
+import { READ_KEY } from "../sketch/key-specs.ts";
 import type { BestElements } from "./best-elements.ts";
 import { findElement, openSetToRead } from "./found-set.ts";
 import { nearestOf, nearestOfAll } from "./nearest-elements.ts";
@@ -15,6 +15,7 @@ import { inputProblem } from "./vadd.ts";
 import { VectorCode } from "./vector-code.ts";
 import { VectorDistance } from "./vector-distance.ts";
 import { vectorSearchCost } from "./scan-cost.ts";
+import { KEY } from "../key-specs.ts";
 
 /**
  * VSIM key ELE | FP32 | VALUES vector-or-element [WITHSCORES] [WITHATTRIBS] [COUNT count] [EPSILON distance] [EF ef]

@@ -5,6 +5,7 @@ import { NOT_AN_INTEGER, SYNTAX_ERROR } from "../../error-texts.ts";
 import { parseInteger } from "../../arguments/integer.ts";
 import { keyBytes } from "../../key-bytes.ts";
 import { measuringCost } from "../../generic/costs.ts";
+import { KEY, keyAt } from "../../key-specs.ts";
 
 /**
  * MEMORY USAGE key [SAMPLES count]: bytes of the entry with its share of the index. The count is checked and has no
@@ -24,17 +25,8 @@ export const memoryUsage: ReadCommand = {
   needsLevel: BASE_LEVEL,
   flags: ["readonly"],
   categories: ["read", "slow"],
-  keySpecs: [
-    {
-      flags: ["RO"],
-      beginSearch: { kind: "index", index: 2 },
-      findKeys: { kind: "range", lastKey: 0, keyStep: 1, limit: 0 },
-    },
-  ],
-  arguments: [
-    { name: "key", type: "key", keySpecIndex: 0 },
-    { name: "count", type: "integer", token: "SAMPLES", flags: ["optional"] },
-  ],
+  keySpecs: [keyAt(2, "RO")],
+  arguments: [KEY, { name: "count", type: "integer", token: "SAMPLES", flags: ["optional"] }],
   cost: measuringCost(2),
   run: runUsage,
 };

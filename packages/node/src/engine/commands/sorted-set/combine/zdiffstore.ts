@@ -3,6 +3,7 @@ import type { WriteCommand } from "../../command.ts";
 import { storeCombination } from "./combination-reply.ts";
 import { subtract } from "./combinations.ts";
 import { combinationCost } from "../../combination-costs.ts";
+import { countedKeys, keyAt } from "../../key-specs.ts";
 
 /** ZDIFFSTORE destination numkeys key [key ...] */
 export const zdiffstore: WriteCommand = {
@@ -18,18 +19,7 @@ export const zdiffstore: WriteCommand = {
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["write", "denyoom", "movablekeys"],
   categories: ["write", "sortedset", "slow"],
-  keySpecs: [
-    {
-      flags: ["OW", "update"],
-      beginSearch: { kind: "index", index: 1 },
-      findKeys: { kind: "range", lastKey: 0, keyStep: 1, limit: 0 },
-    },
-    {
-      flags: ["RO", "access"],
-      beginSearch: { kind: "index", index: 2 },
-      findKeys: { kind: "keynum", keyNumberIndex: 0, firstKey: 1, keyStep: 1 },
-    },
-  ],
+  keySpecs: [keyAt(1, "OW", "update"), countedKeys(2, "RO", "access")],
   arguments: [
     { name: "destination", type: "key", keySpecIndex: 0 },
     { name: "numkeys", type: "integer" },

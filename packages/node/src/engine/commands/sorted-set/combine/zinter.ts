@@ -3,6 +3,7 @@ import type { ReadCommand } from "../../command.ts";
 import { replyCombination } from "./combination-reply.ts";
 import { intersect } from "./combinations.ts";
 import { combinationCost } from "../../combination-costs.ts";
+import { countedKeys } from "../../key-specs.ts";
 
 /** ZINTER numkeys key [key ...] [WEIGHTS weight [weight ...]] [AGGREGATE <SUM | MIN | MAX>] [WITHSCORES] */
 export const zinter: ReadCommand = {
@@ -18,13 +19,7 @@ export const zinter: ReadCommand = {
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["readonly", "movablekeys"],
   categories: ["read", "sortedset", "slow"],
-  keySpecs: [
-    {
-      flags: ["RO", "access"],
-      beginSearch: { kind: "index", index: 1 },
-      findKeys: { kind: "keynum", keyNumberIndex: 0, firstKey: 1, keyStep: 1 },
-    },
-  ],
+  keySpecs: [countedKeys(1, "RO", "access")],
   arguments: [
     { name: "numkeys", type: "integer" },
     { name: "key", type: "key", keySpecIndex: 0, flags: ["multiple"] },

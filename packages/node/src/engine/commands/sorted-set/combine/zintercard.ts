@@ -3,6 +3,7 @@ import type { KeyContext, ReadCommand } from "../../command.ts";
 import { readCombination } from "./combination-request.ts";
 import { intersect } from "./combinations.ts";
 import { combinationCost } from "../../combination-costs.ts";
+import { countedKeys } from "../../key-specs.ts";
 
 /** ZINTERCARD numkeys key [key ...] [LIMIT limit] */
 export const zintercard: ReadCommand = {
@@ -16,13 +17,7 @@ export const zintercard: ReadCommand = {
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["readonly", "movablekeys"],
   categories: ["read", "sortedset", "slow"],
-  keySpecs: [
-    {
-      flags: ["RO", "access"],
-      beginSearch: { kind: "index", index: 1 },
-      findKeys: { kind: "keynum", keyNumberIndex: 0, firstKey: 1, keyStep: 1 },
-    },
-  ],
+  keySpecs: [countedKeys(1, "RO", "access")],
   arguments: [
     { name: "numkeys", type: "integer" },
     { name: "key", type: "key", keySpecIndex: 0, flags: ["multiple"] },

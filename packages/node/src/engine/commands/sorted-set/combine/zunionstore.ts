@@ -3,6 +3,7 @@ import type { WriteCommand } from "../../command.ts";
 import { storeCombination } from "./combination-reply.ts";
 import { unite } from "./combinations.ts";
 import { combinationCost } from "../../combination-costs.ts";
+import { countedKeys, keyAt } from "../../key-specs.ts";
 
 /** ZUNIONSTORE destination numkeys key [key ...] [WEIGHTS weight [weight ...]] [AGGREGATE <SUM | MIN | MAX>] */
 export const zunionstore: WriteCommand = {
@@ -16,18 +17,7 @@ export const zunionstore: WriteCommand = {
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["write", "denyoom", "movablekeys"],
   categories: ["write", "sortedset", "slow"],
-  keySpecs: [
-    {
-      flags: ["OW", "update"],
-      beginSearch: { kind: "index", index: 1 },
-      findKeys: { kind: "range", lastKey: 0, keyStep: 1, limit: 0 },
-    },
-    {
-      flags: ["RO", "access"],
-      beginSearch: { kind: "index", index: 2 },
-      findKeys: { kind: "keynum", keyNumberIndex: 0, firstKey: 1, keyStep: 1 },
-    },
-  ],
+  keySpecs: [keyAt(1, "OW", "update"), countedKeys(2, "RO", "access")],
   arguments: [
     { name: "destination", type: "key", keySpecIndex: 0 },
     { name: "numkeys", type: "integer" },

@@ -8,6 +8,7 @@ import { multiPopRequest, type MultiPopRequest } from "./multi-pop-request.ts";
 import { popMembers } from "./pop-members.ts";
 import { waitsForMembers } from "./waits-for-members.ts";
 import { multiPopCost, SEEK_NS } from "../../costs.ts";
+import { countedKeys } from "../../key-specs.ts";
 
 /** BZMPOP timeout numkeys key [key ...] <MIN | MAX> [COUNT count] */
 export const bzmpop: WriteCommand = {
@@ -22,13 +23,7 @@ export const bzmpop: WriteCommand = {
   arity: -5,
   flags: ["write", "blocking", "movablekeys"],
   categories: ["write", "sortedset", "slow", "blocking"],
-  keySpecs: [
-    {
-      flags: ["RW", "access", "delete"],
-      beginSearch: { kind: "index", index: 2 },
-      findKeys: { kind: "keynum", keyNumberIndex: 0, firstKey: 1, keyStep: 1 },
-    },
-  ],
+  keySpecs: [countedKeys(2, "RW", "access", "delete")],
   arguments: [
     { name: "timeout", type: "double" },
     { name: "numkeys", type: "integer" },

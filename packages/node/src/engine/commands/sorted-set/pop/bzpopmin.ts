@@ -2,6 +2,7 @@ import type { WriteCommand } from "../../command.ts";
 import { APPLICATIONS_LEVEL } from "../../../feature-level.ts";
 import { popMemberOrWait, waitsForMember } from "./pop-member.ts";
 import { seekCost } from "../../costs.ts";
+import { keyRange } from "../../key-specs.ts";
 
 /** BZPOPMIN key [key ...] timeout */
 export const bzpopmin: WriteCommand = {
@@ -16,13 +17,7 @@ export const bzpopmin: WriteCommand = {
   arity: -3,
   flags: ["write", "noscript", "blocking", "fast"],
   categories: ["write", "sortedset", "fast", "blocking"],
-  keySpecs: [
-    {
-      flags: ["RW", "access", "delete"],
-      beginSearch: { kind: "index", index: 1 },
-      findKeys: { kind: "range", lastKey: -2, keyStep: 1, limit: 0 },
-    },
-  ],
+  keySpecs: [keyRange(1, -2, "RW", "access", "delete")],
   arguments: [
     { name: "key", type: "key", keySpecIndex: 0, flags: ["multiple"] },
     { name: "timeout", type: "double" },

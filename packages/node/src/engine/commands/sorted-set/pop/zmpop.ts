@@ -5,6 +5,7 @@ import { findOfType, OTHER_TYPE } from "../../lookup.ts";
 import { multiPopRequest } from "./multi-pop-request.ts";
 import { popMembers } from "./pop-members.ts";
 import { multiPopCost, SEEK_NS } from "../../costs.ts";
+import { countedKeys } from "../../key-specs.ts";
 
 /** ZMPOP numkeys key [key ...] <MIN | MAX> [COUNT count] */
 export const zmpop: WriteCommand = {
@@ -18,13 +19,7 @@ export const zmpop: WriteCommand = {
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["write", "movablekeys"],
   categories: ["write", "sortedset", "slow"],
-  keySpecs: [
-    {
-      flags: ["RW", "access", "delete"],
-      beginSearch: { kind: "index", index: 1 },
-      findKeys: { kind: "keynum", keyNumberIndex: 0, firstKey: 1, keyStep: 1 },
-    },
-  ],
+  keySpecs: [countedKeys(1, "RW", "access", "delete")],
   arguments: [
     { name: "numkeys", type: "integer" },
     { name: "key", type: "key", keySpecIndex: 0, flags: ["multiple"] },

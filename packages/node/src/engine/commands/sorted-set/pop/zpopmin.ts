@@ -2,6 +2,7 @@ import { COLLECTIONS_LEVEL } from "../../../feature-level.ts";
 import type { WriteCommand } from "../../command.ts";
 import { popFromKey } from "./pop-members.ts";
 import { popCost, SEEK_NS } from "../../costs.ts";
+import { KEY, keyAt } from "../../key-specs.ts";
 
 /** ZPOPMIN key [count] */
 export const zpopmin: WriteCommand = {
@@ -15,17 +16,8 @@ export const zpopmin: WriteCommand = {
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["write", "fast"],
   categories: ["write", "sortedset", "fast"],
-  keySpecs: [
-    {
-      flags: ["RW", "access", "delete"],
-      beginSearch: { kind: "index", index: 1 },
-      findKeys: { kind: "range", lastKey: 0, keyStep: 1, limit: 0 },
-    },
-  ],
-  arguments: [
-    { name: "key", type: "key", keySpecIndex: 0 },
-    { name: "count", type: "integer", flags: ["optional"] },
-  ],
+  keySpecs: [keyAt(1, "RW", "access", "delete")],
+  arguments: [KEY, { name: "count", type: "integer", flags: ["optional"] }],
   cost: popCost(SEEK_NS),
   run: (context) => popFromKey(context, "lowest"),
 };

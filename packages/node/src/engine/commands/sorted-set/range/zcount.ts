@@ -3,6 +3,7 @@ import type { ReadCommand } from "../../command.ts";
 import { countRange } from "./count-range.ts";
 import { parseScores } from "./range-bounds.ts";
 import { seekCost } from "../../costs.ts";
+import { KEY, keyAt } from "../../key-specs.ts";
 
 /** ZCOUNT key min max */
 export const zcount: ReadCommand = {
@@ -16,18 +17,8 @@ export const zcount: ReadCommand = {
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["readonly", "fast"],
   categories: ["read", "sortedset", "fast"],
-  keySpecs: [
-    {
-      flags: ["RO", "access"],
-      beginSearch: { kind: "index", index: 1 },
-      findKeys: { kind: "range", lastKey: 0, keyStep: 1, limit: 0 },
-    },
-  ],
-  arguments: [
-    { name: "key", type: "key", keySpecIndex: 0 },
-    { name: "min", type: "double" },
-    { name: "max", type: "double" },
-  ],
+  keySpecs: [keyAt(1, "RO", "access")],
+  arguments: [KEY, { name: "min", type: "double" }, { name: "max", type: "double" }],
   cost: seekCost,
   run: (context) => countRange(context, parseScores(context.argv, 2, 3)),
 };

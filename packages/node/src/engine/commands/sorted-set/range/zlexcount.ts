@@ -3,6 +3,7 @@ import type { ReadCommand } from "../../command.ts";
 import { countRange } from "./count-range.ts";
 import { parseNames } from "./range-bounds.ts";
 import { seekCost } from "../../costs.ts";
+import { KEY, keyAt } from "../../key-specs.ts";
 
 /** ZLEXCOUNT key min max */
 export const zlexcount: ReadCommand = {
@@ -16,18 +17,8 @@ export const zlexcount: ReadCommand = {
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["readonly", "fast"],
   categories: ["read", "sortedset", "fast"],
-  keySpecs: [
-    {
-      flags: ["RO", "access"],
-      beginSearch: { kind: "index", index: 1 },
-      findKeys: { kind: "range", lastKey: 0, keyStep: 1, limit: 0 },
-    },
-  ],
-  arguments: [
-    { name: "key", type: "key", keySpecIndex: 0 },
-    { name: "min", type: "string" },
-    { name: "max", type: "string" },
-  ],
+  keySpecs: [keyAt(1, "RO", "access")],
+  arguments: [KEY, { name: "min", type: "string" }, { name: "max", type: "string" }],
   cost: seekCost,
   run: (context) => countRange(context, parseNames(context.argv, 2, 3)),
 };

@@ -5,6 +5,7 @@ import { findOfTypeToRead, OTHER_TYPE } from "../../lookup.ts";
 import { parseRangeRequest, walkRange } from "./range-request.ts";
 import { storeMembers } from "../store-members.ts";
 import { rangeStoreCost } from "./costs.ts";
+import { keyAt } from "../../key-specs.ts";
 
 /** ZRANGESTORE dst src min max [BYSCORE | BYLEX] [REV] [LIMIT offset count] */
 export const zrangestore: WriteCommand = {
@@ -18,18 +19,7 @@ export const zrangestore: WriteCommand = {
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["write", "denyoom"],
   categories: ["write", "sortedset", "slow"],
-  keySpecs: [
-    {
-      flags: ["OW", "update"],
-      beginSearch: { kind: "index", index: 1 },
-      findKeys: { kind: "range", lastKey: 0, keyStep: 1, limit: 0 },
-    },
-    {
-      flags: ["RO", "access"],
-      beginSearch: { kind: "index", index: 2 },
-      findKeys: { kind: "range", lastKey: 0, keyStep: 1, limit: 0 },
-    },
-  ],
+  keySpecs: [keyAt(1, "OW", "update"), keyAt(2, "RO", "access")],
   arguments: [
     { name: "dst", type: "key", keySpecIndex: 0 },
     { name: "src", type: "key", keySpecIndex: 1 },

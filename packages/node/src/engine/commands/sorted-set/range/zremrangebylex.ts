@@ -3,6 +3,7 @@ import type { WriteCommand } from "../../command.ts";
 import { parseNames } from "./range-bounds.ts";
 import { removeRange } from "./remove-range.ts";
 import { rangeRemovalCost } from "./costs.ts";
+import { KEY, keyAt } from "../../key-specs.ts";
 
 /** ZREMRANGEBYLEX key min max */
 export const zremrangebylex: WriteCommand = {
@@ -16,18 +17,8 @@ export const zremrangebylex: WriteCommand = {
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["write"],
   categories: ["write", "sortedset", "slow"],
-  keySpecs: [
-    {
-      flags: ["RW", "delete"],
-      beginSearch: { kind: "index", index: 1 },
-      findKeys: { kind: "range", lastKey: 0, keyStep: 1, limit: 0 },
-    },
-  ],
-  arguments: [
-    { name: "key", type: "key", keySpecIndex: 0 },
-    { name: "min", type: "string" },
-    { name: "max", type: "string" },
-  ],
+  keySpecs: [keyAt(1, "RW", "delete")],
+  arguments: [KEY, { name: "min", type: "string" }, { name: "max", type: "string" }],
   cost: rangeRemovalCost({ order: "name" }),
   run: (context) => removeRange(context, parseNames(context.argv, 2, 3), "zremrangebylex"),
 };

@@ -3,6 +3,7 @@ import type { WriteCommand } from "../../command.ts";
 import { parseRanks } from "./range-bounds.ts";
 import { removeRange } from "./remove-range.ts";
 import { rangeRemovalCost } from "./costs.ts";
+import { KEY, keyAt } from "../../key-specs.ts";
 
 /** ZREMRANGEBYRANK key start stop */
 export const zremrangebyrank: WriteCommand = {
@@ -16,18 +17,8 @@ export const zremrangebyrank: WriteCommand = {
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["write"],
   categories: ["write", "sortedset", "slow"],
-  keySpecs: [
-    {
-      flags: ["RW", "delete"],
-      beginSearch: { kind: "index", index: 1 },
-      findKeys: { kind: "range", lastKey: 0, keyStep: 1, limit: 0 },
-    },
-  ],
-  arguments: [
-    { name: "key", type: "key", keySpecIndex: 0 },
-    { name: "start", type: "integer" },
-    { name: "stop", type: "integer" },
-  ],
+  keySpecs: [keyAt(1, "RW", "delete")],
+  arguments: [KEY, { name: "start", type: "integer" }, { name: "stop", type: "integer" }],
   cost: rangeRemovalCost({ order: "rank" }),
   run: (context) => removeRange(context, parseRanks(context.argv, 2, 3), "zremrangebyrank"),
 };

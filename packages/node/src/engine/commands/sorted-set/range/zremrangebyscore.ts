@@ -3,6 +3,7 @@ import type { WriteCommand } from "../../command.ts";
 import { parseScores } from "./range-bounds.ts";
 import { removeRange } from "./remove-range.ts";
 import { rangeRemovalCost } from "./costs.ts";
+import { KEY, keyAt } from "../../key-specs.ts";
 
 /** ZREMRANGEBYSCORE key min max */
 export const zremrangebyscore: WriteCommand = {
@@ -16,18 +17,8 @@ export const zremrangebyscore: WriteCommand = {
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["write"],
   categories: ["write", "sortedset", "slow"],
-  keySpecs: [
-    {
-      flags: ["RW", "delete"],
-      beginSearch: { kind: "index", index: 1 },
-      findKeys: { kind: "range", lastKey: 0, keyStep: 1, limit: 0 },
-    },
-  ],
-  arguments: [
-    { name: "key", type: "key", keySpecIndex: 0 },
-    { name: "min", type: "double" },
-    { name: "max", type: "double" },
-  ],
+  keySpecs: [keyAt(1, "RW", "delete")],
+  arguments: [KEY, { name: "min", type: "double" }, { name: "max", type: "double" }],
   cost: rangeRemovalCost({ order: "score" }),
   run: (context) => removeRange(context, parseScores(context.argv, 2, 3), "zremrangebyscore"),
 };

@@ -3,6 +3,7 @@ import type { ReadCommand } from "../../command.ts";
 import { readRange } from "./read-range.ts";
 import type { RangeForm } from "./range-request.ts";
 import { rangeCost } from "./costs.ts";
+import { KEY, keyAt } from "../../key-specs.ts";
 
 const FORM: RangeForm = { order: "name", isReverse: true };
 
@@ -18,15 +19,9 @@ export const zrevrangebylex: ReadCommand = {
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["readonly"],
   categories: ["read", "sortedset", "slow"],
-  keySpecs: [
-    {
-      flags: ["RO", "access"],
-      beginSearch: { kind: "index", index: 1 },
-      findKeys: { kind: "range", lastKey: 0, keyStep: 1, limit: 0 },
-    },
-  ],
+  keySpecs: [keyAt(1, "RO", "access")],
   arguments: [
-    { name: "key", type: "key", keySpecIndex: 0 },
+    KEY,
     { name: "max", type: "string" },
     { name: "min", type: "string" },
     {
