@@ -4,7 +4,7 @@ import { inFaults, type Mutation } from "../mutation.ts";
 const LISTS = "packages/storage/src/keyspace/values/list/lists.ts";
 const SETS = "packages/storage/src/keyspace/values/set/sets.ts";
 const STREAM_ROWS = "packages/storage/src/keyspace/values/stream/stream-rows.ts";
-const HINCRBY = "packages/node/src/engine/commands/hash/hincrby.ts";
+const HINCRBY = "packages/node/src/engine/commands/hash/field-writes.ts";
 
 const SOURCE = "What clients see of collections has to be judged, too";
 /** The elements of a packed list go into the first page. */

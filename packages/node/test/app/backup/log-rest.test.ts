@@ -4,7 +4,7 @@ import { emptyState, replay } from "../../../src/app/backup/loaded-state.ts";
 import { entriesBefore, restOfLog } from "../../../src/app/backup/log-rest.ts";
 import { findSlowCommand } from "../../../src/app/backup/slow-command.ts";
 import { createCommandTable } from "../../../src/engine/commands/all-commands.ts";
-import { incr } from "../../../src/engine/commands/string/incr.ts";
+import { incr } from "../../../src/engine/commands/string/counter-commands.ts";
 import { accessPorts } from "../../../src/app/startup/boot/access-ports.ts";
 import {
   BatchBuilder,

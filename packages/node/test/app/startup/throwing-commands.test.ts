@@ -1,9 +1,8 @@
 /** A defect is planted in some commands: in the middle of their answers they read behind a buffer. */
 import { beforeEach, expect, it, vi } from "vitest";
-import { clientId } from "../../../src/engine/commands/connection/client-id.ts";
-import { blpop } from "../../../src/engine/commands/list/blpop.ts";
-import { llen } from "../../../src/engine/commands/list/llen.ts";
-import { lpop } from "../../../src/engine/commands/list/lpop.ts";
+import { clientId } from "../../../src/engine/commands/connection/client-identity.ts";
+import { blpop, lpop } from "../../../src/engine/commands/list/pop-commands.ts";
+import { llen } from "../../../src/engine/commands/list/read-commands.ts";
 import type { Reply } from "../../../src/engine/resp/reply.ts";
 import { clientsOfLoneNode } from "./lone-node.ts";
 

@@ -9,8 +9,7 @@ import {
 import { QueuedWork } from "../../../src/server/redis/queued-work.ts";
 import { CommandCounts } from "../../../src/server/redis/monitoring/command-counts.ts";
 import { WritesInFlight } from "../../../src/server/redis/dispatch/writes-in-flight.ts";
-import { echo } from "../../../src/engine/commands/connection/echo.ts";
-import { ping } from "../../../src/engine/commands/connection/ping.ts";
+import { echo, ping } from "../../../src/engine/commands/connection/basic-commands.ts";
 
 describe("the input buffer", () => {
   it("hands out what was put in, in order, however it is filled and emptied", () => {

@@ -1,19 +1,167 @@
+/** ACL, and its subcommands that need no change of the users. */
+import type { CommandCatalogue, CommandEntry } from "@ferrite/acl";
 import { BASE_LEVEL } from "../../feature-level.ts";
-import type { ContainerCommand } from "../command.ts";
-import { aclCat } from "./acl-cat.ts";
-import { aclDeluser } from "./acl-deluser.ts";
-import { aclDryrun } from "./acl-dryrun.ts";
-import { aclExplain } from "./acl-explain.ts";
-import { aclGenpass } from "./acl-genpass.ts";
-import { aclGetuser } from "./acl-getuser.ts";
-import { aclHelp } from "./acl-help.ts";
-import { aclList } from "./acl-list.ts";
-import { aclLoad } from "./acl-load.ts";
-import { aclLog } from "./acl-log.ts";
-import { aclSave } from "./acl-save.ts";
-import { aclSetuser } from "./acl-setuser.ts";
-import { aclUsers } from "./acl-users.ts";
-import { aclWhoami } from "./acl-whoami.ts";
+import { parseInteger } from "../arguments/integer.ts";
+import type { ContainerCommand, EdgeCommand, EdgeContext } from "../command.ts";
+import { NOT_AN_INTEGER } from "../error-texts.ts";
+import { replyHelp } from "../registry/help.ts";
+import { quotedArgument } from "../registry/refusal.ts";
+import { subcommandSyntaxText } from "../registry/subcommand-syntax.ts";
+import {
+  aclDeluser,
+  aclGetuser,
+  aclList,
+  aclLoad,
+  aclSave,
+  aclSetuser,
+  aclUsers,
+} from "./user-commands.ts";
+import { aclDryrun, aclExplain, aclLog } from "./permission-commands.ts";
+import { replyBytes, replyByteStrings } from "./byte-string.ts";
+
+/** ACL CAT [categoryname] */
+const aclCat: EdgeCommand = {
+  kind: "edge",
+  name: "acl|cat",
+  summary: "Lists the categories of commands, or the commands of one",
+  complexity: "O(1): their number is fixed",
+  since: "6.0.0",
+  group: "server",
+  arity: -2,
+  needsLevel: BASE_LEVEL,
+  flags: ["noscript", "loading", "stale"],
+  categories: ["slow"],
+  keySpecs: [],
+  arguments: [{ name: "categoryname", type: "string", flags: ["optional"] }],
+  run: runCat,
+};
+
+function runCat({ argv, reply, server }: EdgeContext): void {
+  const { catalogue } = server.access;
+  if (argv.count === 2) return replyByteStrings(reply, catalogue.categories);
+  if (argv.count > 3) return reply.error(subcommandSyntaxText(argv, "ACL"));
+  const category = argv.latin1(2).toLowerCase();
+  if (!catalogue.categories.includes(category)) {
+    return reply.error(`ERR Unknown category '${quotedArgument(argv, 2)}'`);
+  }
+  return replyByteStrings(reply, commandsIn(catalogue, category));
+}
+
+/** Sub-commands follow their container, which may be of another category. */
+function commandsIn(catalogue: CommandCatalogue, category: string): string[] {
+  const isIn = ({ categories, isForeseen }: CommandEntry): boolean =>
+    isForeseen !== true && categories.includes(category);
+  return catalogue.commands
+    .flatMap((command) => [command, ...command.subcommands])
+    .filter(isIn)
+    .map(({ name }) => name);
+}
+
+const BITS_DEFAULT = 256;
+const BITS_MAX = 4096;
+const BITS_PER_DIGIT = 4;
+const OUT_OF_RANGE =
+  "ERR ACL GENPASS argument must be the number of bits for the output password, " +
+  `a positive number up to ${BITS_MAX}`;
+
+/** ACL GENPASS [bits]: random hexadecimal digits, as many as hold that many bits. */
+const aclGenpass: EdgeCommand = {
+  kind: "edge",
+  name: "acl|genpass",
+  summary: "Generates a random password",
+  complexity: "O(1)",
+  since: "6.0.0",
+  group: "server",
+  arity: -2,
+  needsLevel: BASE_LEVEL,
+  flags: ["noscript", "loading", "stale"],
+  categories: ["slow"],
+  keySpecs: [],
+  arguments: [{ name: "bits", type: "integer", flags: ["optional"] }],
+  run: runGenpass,
+};
+
+function runGenpass({ argv, reply, server }: EdgeContext): void {
+  if (argv.count > 3) return reply.error(subcommandSyntaxText(argv, "ACL"));
+  let bits: number | bigint = BITS_DEFAULT;
+  if (argv.count === 3) {
+    const given = parseInteger(argv.buffer, argv.starts[2], argv.ends[2]);
+    if (given === null) return reply.error(NOT_AN_INTEGER);
+    if (given < 1 || given > BITS_MAX) return reply.error(OUT_OF_RANGE);
+    bits = given;
+  }
+  const digits = Math.ceil(Number(bits) / BITS_PER_DIGIT);
+  const random = server.randomBytes(Math.ceil(digits / 2));
+  return reply.bulkText(random.toString("hex").slice(0, digits));
+}
+
+/** ACL WHOAMI: the user this connection acts as. */
+const aclWhoami: EdgeCommand = {
+  kind: "edge",
+  name: "acl|whoami",
+  summary: "Returns the username of the connection",
+  complexity: "O(1)",
+  since: "6.0.0",
+  group: "server",
+  arity: 2,
+  needsLevel: BASE_LEVEL,
+  flags: ["noscript", "loading", "stale"],
+  categories: ["slow"],
+  keySpecs: [],
+  arguments: [],
+  run: ({ reply, client }) => {
+    if (client.user === null) reply.nullBulk();
+    else replyBytes(reply, client.user);
+  },
+};
+
+const LINES: readonly string[] = [
+  "CAT [<category>]",
+  "    List all commands that belong to <category>, or all command categories",
+  "    when no category is specified.",
+  "DELUSER <username> [<username> ...]",
+  "    Delete a list of users.",
+  "DRYRUN <username> <command> [<arg> ...]",
+  "    Returns whether the user can execute the given command without executing the command.",
+  "EXPLAIN <username> <command> [<arg> ...]",
+  "    Returns which rules decide whether the user can execute the given command.",
+  "GETUSER <username>",
+  "    Get the user's details.",
+  "GENPASS [<bits>]",
+  "    Generate a secure 256-bit user password. The optional `bits` argument can",
+  "    be used to specify a different size.",
+  "LIST",
+  "    Show users details in config file format.",
+  "LOAD",
+  "    Reload users from the ACL file.",
+  "LOG [<count> | RESET]",
+  "    Show the ACL log entries.",
+  "SAVE",
+  "    Save the current config to the ACL file.",
+  "SETUSER <username> <attribute> [<attribute> ...]",
+  "    Create or modify a user with the specified attributes.",
+  "USERS",
+  "    List all the registered usernames.",
+  "WHOAMI",
+  "    Return the current connection username.",
+];
+
+/** ACL HELP: Redis' text, and EXPLAIN, which Redis does not have. */
+const aclHelp: EdgeCommand = {
+  kind: "edge",
+  name: "acl|help",
+  summary: "Returns help text for the subcommands",
+  complexity: "O(1)",
+  since: "6.0.0",
+  group: "server",
+  arity: 2,
+  needsLevel: BASE_LEVEL,
+  flags: ["loading", "stale"],
+  categories: ["slow"],
+  keySpecs: [],
+  arguments: [],
+  run: (context) => replyHelp(context, "ACL", LINES),
+};
 
 /** ACL */
 export const acl: ContainerCommand = {

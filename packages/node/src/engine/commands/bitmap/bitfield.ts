@@ -1,8 +1,12 @@
+/** BITFIELD and BITFIELD_RO. */
 import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
 import type { Argv } from "../../resp/argv.ts";
-import type { KeyFlag, WriteCommand, WriteContext } from "../command.ts";
+import type { KeyContext, KeyFlag, ReadCommand, WriteCommand, WriteContext } from "../command.ts";
+import { basicCost } from "../costs.ts";
 import { STRING_TOO_LONG } from "../error-texts.ts";
 import { KeyEvent } from "../key-event.ts";
+import { KEY, keyAt } from "../key-specs.ts";
+import { growthCost } from "../string/costs.ts";
 import {
   findString,
   findStringToRead,
@@ -12,8 +16,6 @@ import {
 } from "../string/value.ts";
 import { runFieldOperations } from "./field-changes.ts";
 import { farthestChangedByte, readFieldOperations } from "./field-operations.ts";
-import { growthCost } from "../string/costs.ts";
-import { KEY } from "../key-specs.ts";
 
 /** BITFIELD key [GET encoding offset | [OVERFLOW <WRAP | SAT | FAIL>] <SET encoding offset value | INCRBY encoding offset increment> [GET encoding offset | [OVERFLOW <WRAP | SAT | FAIL>] <SET encoding offset value | INCRBY encoding offset increment> ...]] */
 export const bitfield: WriteCommand = {
@@ -139,4 +141,45 @@ function keyFlags(argv: Argv): readonly KeyFlag[] {
     else return WRITES;
   }
   return READS;
+}
+
+/** BITFIELD_RO key [GET encoding offset [GET encoding offset ...]] */
+export const bitfieldRo: ReadCommand = {
+  kind: "read",
+  name: "bitfield_ro",
+  summary: "Returns integers of any width inside a string",
+  complexity: "O(1) for each operation",
+  since: "6.0.0",
+  group: "bitmap",
+  arity: -2,
+  needsLevel: COLLECTIONS_LEVEL,
+  flags: ["readonly", "fast"],
+  categories: ["read", "bitmap", "fast"],
+  keySpecs: [keyAt(1, "RO", "access")],
+  arguments: [
+    KEY,
+    {
+      name: "encoding_offset",
+      type: "block",
+      token: "GET",
+      flags: ["optional", "multiple", "multiple_token"],
+      arguments: [
+        { name: "encoding", type: "string" },
+        { name: "offset", type: "integer" },
+      ],
+    },
+  ],
+  cost: basicCost,
+  run: runBitfieldRo,
+};
+
+function runBitfieldRo(context: KeyContext): void {
+  const operations = readFieldOperations(context);
+  if (operations === null) return;
+  if (operations.some(({ kind }) => kind !== "get")) {
+    context.reply.error("ERR BITFIELD_RO only supports the GET subcommand");
+    return;
+  }
+  const ref = findStringToRead(context, 1);
+  if (ref !== NOT_A_STRING) runFieldOperations(context, ref, operations);
 }

@@ -1,16 +1,57 @@
+/** CLUSTER and its help. */
 import { BASE_LEVEL } from "../../feature-level.ts";
-import type { ContainerCommand } from "../command.ts";
-import { clusterHelp } from "./cluster-help.ts";
-import { clusterInfo } from "./cluster-info.ts";
-import { clusterKeyslot } from "./cluster-keyslot.ts";
+import type { ContainerCommand, EdgeCommand } from "../command.ts";
+import { replyHelp } from "../registry/help.ts";
+import {
+  clusterInfo,
+  clusterKeyslot,
+  clusterMyid,
+  clusterMyshardid,
+  clusterNodes,
+  clusterReplicas,
+  clusterShards,
+  clusterSlaves,
+  clusterSlots,
+} from "./topology-commands.ts";
 import { clusterMigrateslots } from "./cluster-migrateslots.ts";
-import { clusterMyid } from "./cluster-myid.ts";
-import { clusterNodes } from "./cluster-nodes.ts";
-import { clusterReplicas } from "./cluster-replicas.ts";
-import { clusterShards } from "./cluster-shards.ts";
-import { clusterSlaves } from "./cluster-slaves.ts";
-import { clusterSlots } from "./cluster-slots.ts";
-import { clusterMyshardid } from "./cluster-myshardid.ts";
+
+const LINES: readonly string[] = [
+  "INFO",
+  "    Return information about the cluster.",
+  "KEYSLOT <key>",
+  "    Return the hash slot for <key>.",
+  "MIGRATESLOTS SLOTSRANGE <start> <end> [<start> <end> ...] NODE <node-id>",
+  "    Move slots to the shard of <node-id>.",
+  "MYID",
+  "    Return the node id.",
+  "NODES",
+  "    Return cluster configuration seen by node. Output format:",
+  "    <id> <ip:port> <flags> <master> <pings> <pongs> <epoch> <link> <slot> ...",
+  "REPLICAS <node-id>",
+  "    Return <node-id> replicas.",
+  "SLOTS",
+  "    Return information about slots range mappings. Each range is made of:",
+  "    start, end, master and replicas IP addresses, ports and ids",
+  "SHARDS",
+  "    Return information about slot range mappings and the nodes associated with them.",
+];
+
+/** CLUSTER HELP */
+const clusterHelp: EdgeCommand = {
+  kind: "edge",
+  name: "cluster|help",
+  summary: "Returns help text for the subcommands",
+  complexity: "O(1)",
+  since: "5.0.0",
+  group: "cluster",
+  arity: 2,
+  needsLevel: BASE_LEVEL,
+  flags: ["loading", "stale"],
+  categories: ["slow"],
+  keySpecs: [],
+  arguments: [],
+  run: (context) => replyHelp(context, "CLUSTER", LINES),
+};
 
 /** CLUSTER: the topology for cluster clients and tools. Without shards INFO says cluster_enabled:0, so that clients do not look for slots. */
 export const cluster: ContainerCommand = {

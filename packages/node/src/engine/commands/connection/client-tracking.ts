@@ -1,11 +1,12 @@
+/** The CLIENT subcommands of client-side caching. */
 import { BASE_LEVEL } from "../../feature-level.ts";
-import { NameSet } from "../registry/name-map.ts";
 import type { Argv } from "../../resp/argv.ts";
+import { parseInt64 } from "../arguments/integer.ts";
 import type { EdgeCommand, EdgeContext } from "../command.ts";
 import { NOT_AN_INTEGER, SYNTAX_ERROR } from "../error-texts.ts";
-import { parseInt64 } from "../arguments/integer.ts";
+import { NameSet } from "../registry/name-map.ts";
+import type { ClientTracking, TrackingMode } from "../views/client-tracking.ts";
 import type { ClientView } from "../views/client-view.ts";
-import type { TrackingMode } from "../views/client-tracking.ts";
 
 /** CLIENT TRACKING ON|OFF [REDIRECT id] [PREFIX prefix ...] [BCAST] [OPTIN] [OPTOUT] [NOLOOP] */
 export const clientTracking: EdgeCommand = {
@@ -161,3 +162,104 @@ function overlaps(one: string, other: string): boolean {
 function overlapText(prefix: string, other: string): string {
   return `ERR Prefix '${prefix}' overlaps with ${other}. Prefixes for a single client must not overlap.`;
 }
+
+/** CLIENT TRACKINGINFO */
+export const clientTrackinginfo: EdgeCommand = {
+  kind: "edge",
+  name: "client|trackinginfo",
+  summary: "Returns the client-side caching settings of the connection",
+  complexity: "O(1)",
+  since: "6.2.0",
+  group: "connection",
+  arity: 2,
+  needsLevel: BASE_LEVEL,
+  flags: ["noscript", "loading", "stale"],
+  categories: ["slow", "connection"],
+  keySpecs: [],
+  arguments: [],
+  run: ({ reply, client: { tracking } }) => {
+    const flags = tracking === null ? ["off"] : flagsOf(tracking);
+    const prefixes = tracking?.prefixes ?? [];
+    reply.map(3);
+    reply.bulkText("flags");
+    reply.set(flags.length);
+    for (const flag of flags) reply.bulkText(flag);
+    reply.bulkText("redirect");
+    reply.integer(tracking?.redirectsTo ?? -1);
+    reply.bulkText("prefixes");
+    reply.array(prefixes.length);
+    for (const prefix of prefixes) reply.bulk(Buffer.from(prefix, "latin1"));
+  },
+};
+
+function flagsOf(tracking: ClientTracking): readonly string[] {
+  const { isCachingGiven, isOptIn, isOptOut } = tracking;
+  const flags: readonly (readonly [string, boolean])[] = [
+    ["on", true],
+    ["bcast", tracking.isBroadcast],
+    ["optin", isOptIn],
+    ["caching-yes", isOptIn && isCachingGiven],
+    ["optout", isOptOut],
+    ["caching-no", isOptOut && isCachingGiven],
+    ["noloop", tracking.isNoLoop],
+    ["broken_redirect", tracking.isRedirectBroken],
+  ];
+  return flags.filter(([, isSet]) => isSet).map(([flag]) => flag);
+}
+
+const NOT_TRACKING =
+  "ERR CLIENT CACHING can be called only when the client is in tracking mode with OPTIN or OPTOUT mode enabled";
+
+/** CLIENT CACHING YES|NO: about the next command. */
+export const clientCaching: EdgeCommand = {
+  kind: "edge",
+  name: "client|caching",
+  summary: "Sets whether the keys that the next command reads are tracked",
+  complexity: "O(1)",
+  since: "6.0.0",
+  group: "connection",
+  arity: 3,
+  needsLevel: BASE_LEVEL,
+  flags: ["noscript", "loading", "stale"],
+  categories: ["slow", "connection"],
+  keySpecs: [],
+  arguments: [
+    {
+      name: "mode",
+      type: "oneof",
+      arguments: [
+        { name: "yes", type: "pure-token", token: "YES" },
+        { name: "no", type: "pure-token", token: "NO" },
+      ],
+    },
+  ],
+  run: ({ argv, reply, client: { tracking } }) => {
+    if (tracking === null) return reply.error(NOT_TRACKING);
+    const isYes = argv.isWord(2, "YES");
+    if (!isYes && !argv.isWord(2, "NO")) return reply.error(SYNTAX_ERROR);
+    if (isYes ? !tracking.isOptIn : !tracking.isOptOut) {
+      const [word, mode] = isYes ? ["YES", "OPTIN"] : ["NO", "OPTOUT"];
+      const text = `ERR CLIENT CACHING ${word} is only valid when tracking is enabled in ${mode} mode.`;
+      return reply.error(text);
+    }
+    tracking.isCachingGiven = true;
+    reply.ok();
+  },
+};
+
+/** CLIENT GETREDIR */
+export const clientGetredir: EdgeCommand = {
+  kind: "edge",
+  name: "client|getredir",
+  summary: "Returns the ID of the client that receives this connection's invalidation messages",
+  complexity: "O(1)",
+  since: "6.0.0",
+  group: "connection",
+  arity: 2,
+  needsLevel: BASE_LEVEL,
+  flags: ["noscript", "loading", "stale"],
+  categories: ["slow", "connection"],
+  keySpecs: [],
+  arguments: [],
+  run: ({ reply, client }) => reply.integer(client.tracking?.redirectsTo ?? -1),
+};

@@ -1,24 +1,89 @@
+/** CLIENT and its help. */
 import { BASE_LEVEL } from "../../feature-level.ts";
-import type { ContainerCommand } from "../command.ts";
-import { clientCaching } from "./client-caching.ts";
-import { clientGetname } from "./client-getname.ts";
-import { clientGetredir } from "./client-getredir.ts";
-import { clientHelp } from "./client-help.ts";
-import { clientId } from "./client-id.ts";
-import { clientInfo } from "./client-info.ts";
+import type { ContainerCommand, EdgeCommand } from "../command.ts";
+import { replyHelp } from "../registry/help.ts";
+import {
+  clientCaching,
+  clientGetredir,
+  clientTracking,
+  clientTrackinginfo,
+} from "./client-tracking.ts";
+import {
+  clientCapa,
+  clientGetname,
+  clientId,
+  clientInfo,
+  clientList,
+  clientSetinfo,
+  clientSetname,
+} from "./client-identity.ts";
 import { clientKill } from "./client-kill.ts";
-import { clientList } from "./client-list.ts";
-import { clientNoEvict } from "./client-no-evict.ts";
-import { clientNoTouch } from "./client-no-touch.ts";
-import { clientPause } from "./client-pause.ts";
-import { clientReply } from "./client-reply.ts";
-import { clientSetinfo } from "./client-setinfo.ts";
-import { clientSetname } from "./client-setname.ts";
-import { clientTracking } from "./client-tracking.ts";
-import { clientTrackinginfo } from "./client-trackinginfo.ts";
-import { clientUnblock } from "./client-unblock.ts";
-import { clientUnpause } from "./client-unpause.ts";
-import { clientCapa } from "./client-capa.ts";
+import { clientNoEvict, clientNoTouch, clientReply } from "./client-modes.ts";
+import { clientPause, clientUnblock, clientUnpause } from "./client-pause.ts";
+
+const LINES: readonly string[] = [
+  "CACHING (YES|NO)",
+  "    Enable/disable tracking of the keys for next command in OPTIN/OPTOUT modes.",
+  "GETREDIR",
+  "    Return the client ID we are redirecting to when tracking is enabled.",
+  "GETNAME",
+  "    Return the name of the current connection.",
+  "ID",
+  "    Return the ID of the current connection.",
+  "INFO",
+  "    Return information about the current client connection.",
+  "KILL <ip:port>",
+  "    Kill connection made from <ip:port>.",
+  "KILL <option> <value> [<option> <value> [...]]",
+  "    Kill connections. Options are:",
+  "    * ADDR (<ip:port>|<unixsocket>:0)",
+  "      Kill connections made from the specified address",
+  "    * LADDR (<ip:port>|<unixsocket>:0)",
+  "      Kill connections made to specified local address",
+  "    * TYPE (NORMAL|MASTER|REPLICA|PUBSUB)",
+  "      Kill connections by type.",
+  "    * USER <username>",
+  "      Kill connections authenticated by <username>.",
+  "    * SKIPME (YES|NO)",
+  "      Skip killing current connection (default: yes).",
+  "LIST [options ...]",
+  "    Return information about client connections. Options:",
+  "    * TYPE (NORMAL|MASTER|REPLICA|PUBSUB)",
+  "      Return clients of specified type.",
+  "UNPAUSE",
+  "    Stop the current client pause, resuming traffic.",
+  "PAUSE <timeout> [WRITE|ALL]",
+  "    Suspend all, or just write, clients for <timeout> milliseconds.",
+  "REPLY (ON|OFF|SKIP)",
+  "    Control the replies sent to the current connection.",
+  "SETINFO (LIB-NAME|LIB-VER) <value>",
+  "    Set the name or version of the client library.",
+  "SETNAME <name>",
+  "    Assign the name <name> to the current connection.",
+  "UNBLOCK <clientid> [TIMEOUT|ERROR]",
+  "    Unblock the specified blocked client.",
+  "NO-EVICT (ON|OFF)",
+  "    Protect current client connection from eviction.",
+  "NO-TOUCH (ON|OFF)",
+  "    Do not count accesses of this connection as use of keys.",
+];
+
+/** CLIENT HELP: Redis' text without the sub-commands that are not there. */
+const clientHelp: EdgeCommand = {
+  kind: "edge",
+  name: "client|help",
+  summary: "Returns help text for the subcommands",
+  complexity: "O(1)",
+  since: "5.0.0",
+  group: "connection",
+  arity: 2,
+  needsLevel: BASE_LEVEL,
+  flags: ["loading", "stale"],
+  categories: ["slow", "connection"],
+  keySpecs: [],
+  arguments: [],
+  run: (context) => replyHelp(context, "CLIENT", LINES),
+};
 
 /** CLIENT */
 export const client: ContainerCommand = {

@@ -1,12 +1,16 @@
+/** The commands of FerricStore with which one client computes a missing value for all. */
 import type { EntryRef } from "@ferrite/storage";
 import { APPLICATIONS_LEVEL } from "../../feature-level.ts";
-import type { WriteCommand, WriteContext } from "../command.ts";
-import { findString, NOT_A_STRING, replyValue } from "../string/value.ts";
-import { COMPUTE_MS } from "../computations.ts";
 import { nameIn } from "../arguments/database.ts";
-import { firstKey, NOT_A_COUNT, positiveArgument } from "./own-key.ts";
-import { valueCost } from "../string/costs.ts";
+import { parseSmallInteger } from "../arguments/integer.ts";
+import type { WriteCommand, WriteContext } from "../command.ts";
+import { COMPUTE_MS } from "../computations.ts";
+import { basicCost } from "../costs.ts";
+import { KeyEvent } from "../key-event.ts";
 import { KEY } from "../key-specs.ts";
+import { valueCost } from "../string/costs.ts";
+import { findString, NOT_A_STRING, replyValue, storeArgument } from "../string/value.ts";
+import { firstKey, NOT_A_COUNT, positiveArgument } from "./own-key.ts";
 
 /** Clients that wait for a value that another one computes. */
 const COMPUTED_QUEUE = "computed";
@@ -89,4 +93,70 @@ function replyCompute({ argv, reply }: WriteContext): void {
   reply.bulkText("compute");
   if (argv.count > 3) reply.bulkRange(argv.buffer, argv.starts[3], argv.ends[3]);
   else reply.bulkText("");
+}
+
+/** FETCH_OR_COMPUTE_RESULT key value milliseconds */
+export const fetchOrComputeResult: WriteCommand = {
+  kind: "write",
+  name: "fetch_or_compute_result",
+  summary:
+    "Stores a computed value with a TTL in milliseconds (0 for none) and unblocks the waiting " +
+    "clients",
+  complexity: "O(N) where N is the number of blocked clients",
+  since: "1.0.0",
+  group: "ferrite",
+  arity: 4,
+  flags: ["write", "denyoom"],
+  categories: ["write", "string", "slow"],
+  keySpecs: firstKey("OW", "update"),
+  arguments: [KEY, { name: "value", type: "string" }, { name: "milliseconds", type: "integer" }],
+  needsLevel: APPLICATIONS_LEVEL,
+  cost: basicCost,
+  run: runResult,
+};
+
+function runResult(context: WriteContext): void {
+  const { argv, computations, keyspace, nowMs, reply } = context;
+  const milliseconds = parseSmallInteger(argv.buffer, argv.starts[3], argv.ends[3]);
+  if (!(milliseconds >= 0)) return reply.error(NOT_A_COUNT);
+  storeArgument(context, { key: 1, value: 2 }, milliseconds === 0 ? 0 : nowMs + milliseconds);
+  computations.end(nameIn(keyspace.database, argv.latin1(1)));
+  context.changed(1, KeyEvent.String, "set");
+  if (milliseconds > 0) context.happened(1, KeyEvent.Generic, "expire");
+  reply.ok();
+}
+
+/** It is answered to each who waits, and kept until somebody computes anew. */
+const ERROR_BYTES_MAX = 1024;
+
+/** FETCH_OR_COMPUTE_ERROR key message */
+export const fetchOrComputeError: WriteCommand = {
+  kind: "write",
+  name: "fetch_or_compute_error",
+  summary: "Reports a failed computation to all clients waiting for the value",
+  complexity: "O(N) where N is the number of blocked clients",
+  since: "1.0.0",
+  group: "ferrite",
+  arity: 3,
+  flags: ["write"],
+  categories: ["write", "string", "slow"],
+  keySpecs: firstKey("OW", "update"),
+  arguments: [KEY, { name: "message", type: "string" }],
+  needsLevel: APPLICATIONS_LEVEL,
+  cost: basicCost,
+  run: runError,
+};
+
+function runError(context: WriteContext): void {
+  const { argv, computations, keyspace, nowMs, reply } = context;
+  // An error is one line.
+  const text = argv
+    .latin1(2)
+    .slice(0, ERROR_BYTES_MAX)
+    .replace(/[\r\n]+/g, " ");
+  // The key is as it was; but who waits for it has to look.
+  if (computations.fail(nameIn(keyspace.database, argv.latin1(1)), text, nowMs)) {
+    context.changed(1, KeyEvent.Generic, "compute_failed");
+  }
+  reply.ok();
 }

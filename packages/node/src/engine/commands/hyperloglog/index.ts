@@ -1,9 +1,7 @@
 /** The HyperLogLog family: how many different elements were seen, in a string of at most 12 KiB. */
 import type { CommandSpec } from "../command.ts";
-import { pfadd } from "./pfadd.ts";
-import { pfcount } from "./pfcount.ts";
+import { pfadd, pfcount, pfmerge } from "./commands.ts";
 import { pfdebug } from "./pfdebug.ts";
-import { pfmerge } from "./pfmerge.ts";
 import { pfselftest } from "./pfselftest.ts";
 
 export const hyperLogLogCommands: readonly CommandSpec[] = [

@@ -1,11 +1,164 @@
+/** PUBSUB and its subcommands. */
+import { GLOB_BYTES_MAX, PATTERN_TOO_LONG } from "@ferrite/acl";
 import { BASE_LEVEL } from "../../feature-level.ts";
-import type { ContainerCommand } from "../command.ts";
-import { pubsubChannels } from "./pubsub-channels.ts";
-import { pubsubHelp } from "./pubsub-help.ts";
-import { pubsubNumpat } from "./pubsub-numpat.ts";
-import { pubsubNumsub } from "./pubsub-numsub.ts";
-import { pubsubShardchannels } from "./pubsub-shardchannels.ts";
-import { pubsubShardnumsub } from "./pubsub-shardnumsub.ts";
+import type { Reply } from "../../resp/reply.ts";
+import type { ContainerCommand, EdgeCommand, EdgeContext } from "../command.ts";
+import { replyHelp } from "../registry/help.ts";
+import type { SubscriptionKind } from "../views/client-subscriptions.ts";
+import { wrongCountText } from "./wrong-count.ts";
+
+/** PUBSUB CHANNELS [pattern] */
+const pubsubChannels: EdgeCommand = {
+  kind: "edge",
+  name: "pubsub|channels",
+  summary: "Lists the active channels on all nodes",
+  complexity: "O(N) where N is the number of channels",
+  since: "2.8.0",
+  group: "pubsub",
+  arity: -2,
+  needsLevel: BASE_LEVEL,
+  flags: ["pubsub", "loading", "stale"],
+  categories: ["pubsub", "slow"],
+  keySpecs: [],
+  arguments: [{ name: "pattern", type: "pattern", flags: ["optional"] }],
+  run: (context) => runChannels(context, "channel"),
+};
+
+function runChannels(context: EdgeContext, kind: SubscriptionKind): void {
+  const { argv, reply, server } = context;
+  if (argv.count > 3) return reply.error(wrongCountText(argv));
+  if (argv.count === 3 && argv.length(2) > GLOB_BYTES_MAX) return reply.error(PATTERN_TOO_LONG);
+  const pattern = argv.count === 3 ? argv.latin1(2) : null;
+  if (context.answersNow) return replyNames(reply, server.pubsub.names(kind, pattern));
+  const answer = context.answerLater();
+  server.pubsub.allNames(kind, pattern, (names) => answer((later) => replyNames(later, names)));
+}
+
+function replyNames(reply: Reply, names: readonly string[]): void {
+  reply.array(names.length);
+  for (const name of names) reply.bulk(Buffer.from(name, "latin1"));
+}
+
+/** PUBSUB SHARDCHANNELS [pattern] */
+const pubsubShardchannels: EdgeCommand = {
+  kind: "edge",
+  name: "pubsub|shardchannels",
+  summary: "Lists the active shard channels on all nodes",
+  complexity: "O(N) where N is the number of channels",
+  since: "7.0.0",
+  group: "pubsub",
+  arity: -2,
+  needsLevel: BASE_LEVEL,
+  flags: ["pubsub", "loading", "stale"],
+  categories: ["pubsub", "slow"],
+  keySpecs: [],
+  arguments: [{ name: "pattern", type: "pattern", flags: ["optional"] }],
+  run: (context) => runChannels(context, "shard"),
+};
+
+/** PUBSUB NUMSUB [channel [channel ...]] */
+const pubsubNumsub: EdgeCommand = {
+  kind: "edge",
+  name: "pubsub|numsub",
+  summary:
+    "Returns the number of subscribers of each channel on all nodes, excluding pattern " +
+    "subscribers",
+  complexity: "O(N) where N is the number of channels",
+  since: "2.8.0",
+  group: "pubsub",
+  arity: -2,
+  needsLevel: BASE_LEVEL,
+  flags: ["pubsub", "loading", "stale"],
+  categories: ["pubsub", "slow"],
+  keySpecs: [],
+  arguments: [{ name: "channel", type: "string", flags: ["optional", "multiple"] }],
+  run: (context) => runNumsub(context, "channel"),
+};
+
+function runNumsub(context: EdgeContext, kind: SubscriptionKind): void {
+  const { argv, server } = context;
+  const names = Array.from({ length: argv.count - 2 }, (_, index) => argv.latin1(index + 2));
+  const replyCounts = (reply: Reply, counts: readonly number[]): void => {
+    reply.array(names.length * 2);
+    for (const [index, name] of names.entries()) {
+      reply.bulk(Buffer.from(name, "latin1"));
+      reply.integer(counts[index]);
+    }
+  };
+  if (context.answersNow) return replyCounts(context.reply, server.pubsub.counts(kind, names));
+  const answer = context.answerLater();
+  server.pubsub.allCounts(kind, names, (counts) => answer((later) => replyCounts(later, counts)));
+}
+
+/** PUBSUB SHARDNUMSUB [shardchannel [shardchannel ...]] */
+const pubsubShardnumsub: EdgeCommand = {
+  kind: "edge",
+  name: "pubsub|shardnumsub",
+  summary: "Returns the number of subscribers of each shard channel on all nodes",
+  complexity: "O(N) where N is the number of channels",
+  since: "7.0.0",
+  group: "pubsub",
+  arity: -2,
+  needsLevel: BASE_LEVEL,
+  flags: ["pubsub", "loading", "stale"],
+  categories: ["pubsub", "slow"],
+  keySpecs: [],
+  arguments: [{ name: "shardchannel", type: "string", flags: ["optional", "multiple"] }],
+  run: (context) => runNumsub(context, "shard"),
+};
+
+/** PUBSUB NUMPAT */
+const pubsubNumpat: EdgeCommand = {
+  kind: "edge",
+  name: "pubsub|numpat",
+  summary: "Returns the number of subscribed patterns on all nodes",
+  complexity: "O(N) where N is the number of patterns",
+  since: "2.8.0",
+  group: "pubsub",
+  arity: 2,
+  needsLevel: BASE_LEVEL,
+  flags: ["pubsub", "loading", "stale"],
+  categories: ["pubsub", "slow"],
+  keySpecs: [],
+  arguments: [],
+  run: (context) => {
+    const { pubsub } = context.server;
+    if (context.answersNow) return context.reply.integer(pubsub.size("pattern"));
+    const answer = context.answerLater();
+    pubsub.allNames("pattern", null, (names) => answer((reply) => reply.integer(names.length)));
+  },
+};
+
+const LINES: readonly string[] = [
+  "CHANNELS [<pattern>]",
+  "    Return the currently active channels matching a <pattern> (default: '*').",
+  "NUMPAT",
+  "    Return number of subscriptions to patterns.",
+  "NUMSUB [<channel> ...]",
+  "    Return the number of subscribers for the specified channels, excluding",
+  "    pattern subscriptions(default: no channels).",
+  "SHARDCHANNELS [<pattern>]",
+  "    Return the currently active shard level channels matching a <pattern> (default: '*').",
+  "SHARDNUMSUB [<shardchannel> ...]",
+  "    Return the number of subscribers for the specified shard level channel(s)",
+];
+
+/** PUBSUB HELP */
+const pubsubHelp: EdgeCommand = {
+  kind: "edge",
+  name: "pubsub|help",
+  summary: "Returns help text for the subcommands",
+  complexity: "O(1)",
+  since: "6.2.0",
+  group: "pubsub",
+  arity: 2,
+  needsLevel: BASE_LEVEL,
+  flags: ["loading", "stale"],
+  categories: ["slow"],
+  keySpecs: [],
+  arguments: [],
+  run: (context) => replyHelp(context, "PUBSUB", LINES),
+};
 
 /** PUBSUB */
 export const pubsub: ContainerCommand = {

@@ -1,23 +1,16 @@
 /** The server family, COMMAND excepted (introspection/). */
 import type { CommandSpec } from "../command.ts";
-import { bgrewriteaof } from "./bgrewriteaof.ts";
-import { bgsave } from "./bgsave.ts";
+import { bgrewriteaof, bgsave, lastsave, save } from "./save-commands.ts";
 import { config } from "./config/config.ts";
-import { dbsize } from "./dbsize.ts";
+import { dbsize, flushall, flushdb, swapdb } from "./database-commands.ts";
 import { failover } from "./failover.ts";
-import { flushall } from "./flushall.ts";
-import { flushdb } from "./flushdb.ts";
 import { info } from "./info/info.ts";
-import { lastsave } from "./lastsave.ts";
 import { lolwut } from "./lolwut.ts";
 import { memory } from "./memory/memory.ts";
 import { monitor } from "./monitor.ts";
-import { replicaof } from "./replicaof.ts";
+import { replicaof, slaveof } from "./replicaof.ts";
 import { role } from "./role.ts";
-import { save } from "./save.ts";
 import { shutdown } from "./shutdown.ts";
-import { slaveof } from "./slaveof.ts";
-import { swapdb } from "./swapdb.ts";
 import { time } from "./time.ts";
 import { wait } from "./wait.ts";
 import { waitaof } from "./waitaof.ts";

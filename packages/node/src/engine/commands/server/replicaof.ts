@@ -1,8 +1,9 @@
+/** REPLICAOF and its older name SLAVEOF. */
 import { BASE_LEVEL } from "../../feature-level.ts";
 import type { CommandArgument, EdgeCommand, EdgeContext } from "../command.ts";
 
 /** REPLICAOF and SLAVEOF have the same. */
-export const REPLICAOF_ARGUMENTS: readonly CommandArgument[] = [
+const REPLICAOF_ARGUMENTS: readonly CommandArgument[] = [
   {
     name: "args",
     type: "oneof",
@@ -27,7 +28,7 @@ export const REPLICAOF_ARGUMENTS: readonly CommandArgument[] = [
   },
 ];
 
-export const REPLICAOF_DIFFERS: string =
+const REPLICAOF_DIFFERS: string =
   "accepts only `NO ONE`, and only on the leader; use `FAILOVER` to transfer leadership and " +
   "`FERRITE.MEMBER` to change membership";
 
@@ -55,8 +56,29 @@ const NO_REDIS_TO_FOLLOW =
 const FOLLOWS =
   "ERR this node is a follower: use FAILOVER or FERRITE.LEADER to transfer leadership";
 
-export function runReplicaof({ argv, reply, server }: EdgeContext): void {
+function runReplicaof({ argv, reply, server }: EdgeContext): void {
   if (!argv.isWord(1, "NO") || !argv.isWord(2, "ONE")) return reply.error(NO_REDIS_TO_FOLLOW);
   if (server.replica.role() !== "leader") return reply.error(FOLLOWS);
   return reply.ok();
 }
+
+/** SLAVEOF NO ONE: the older name of REPLICAOF. */
+export const slaveof: EdgeCommand = {
+  kind: "edge",
+  name: "slaveof",
+  summary: "Confirms that this node is not a replica",
+  differs: REPLICAOF_DIFFERS,
+  complexity: "O(1)",
+  since: "1.0.0",
+  group: "server",
+  arity: 3,
+  needsLevel: BASE_LEVEL,
+  flags: ["admin", "noscript", "stale", "no_async_loading"],
+  categories: ["admin", "slow", "dangerous"],
+  keySpecs: [],
+  arguments: REPLICAOF_ARGUMENTS,
+  docFlags: ["deprecated"],
+  deprecatedSince: "5.0.0",
+  replacedBy: "`REPLICAOF`",
+  run: runReplicaof,
+};

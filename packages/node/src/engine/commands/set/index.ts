@@ -1,22 +1,16 @@
 /** The set family. */
 import type { CommandSpec } from "../command.ts";
-import { sadd } from "./sadd.ts";
-import { scard } from "./scard.ts";
-import { sdiff } from "./sdiff.ts";
-import { sdiffstore } from "./sdiffstore.ts";
-import { sinter } from "./sinter.ts";
-import { sintercard } from "./sintercard.ts";
-import { sinterstore } from "./sinterstore.ts";
-import { sismember } from "./sismember.ts";
-import { smembers } from "./smembers.ts";
-import { smismember } from "./smismember.ts";
-import { smove } from "./smove.ts";
-import { spop } from "./spop.ts";
-import { srandmember } from "./srandmember.ts";
-import { srem } from "./srem.ts";
-import { sscan } from "./sscan.ts";
-import { sunion } from "./sunion.ts";
-import { sunionstore } from "./sunionstore.ts";
+import { sadd, smove, spop, srem } from "./write-commands.ts";
+import { scard, sismember, smembers, smismember, srandmember, sscan } from "./read-commands.ts";
+import {
+  sdiff,
+  sdiffstore,
+  sinter,
+  sintercard,
+  sinterstore,
+  sunion,
+  sunionstore,
+} from "./combine-commands.ts";
 
 export const setCommands: readonly CommandSpec[] = [
   sadd,

@@ -1,9 +1,291 @@
+/** XINFO and its subcommands. */
+import { StreamId, UNKNOWN_READ } from "@ferrite/storage";
 import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
-import type { ContainerCommand } from "../command.ts";
-import { xinfoConsumers } from "./xinfo-consumers.ts";
-import { xinfoGroups } from "./xinfo-groups.ts";
-import { xinfoHelp } from "./xinfo-help.ts";
-import { xinfoStream } from "./xinfo-stream.ts";
+import { REDIS_7_2, REDIS_8_6 } from "../../resp/redis-versions.ts";
+import { parseInteger } from "../arguments/integer.ts";
+import type { ContainerCommand, KeyContext, ReadCommand } from "../command.ts";
+import { basicCost } from "../costs.ts";
+import { addEffort } from "../effort.ts";
+import { NOT_AN_INTEGER } from "../error-texts.ts";
+import { KEY, keyAt } from "../key-specs.ts";
+import { replyHelp } from "../registry/help.ts";
+import { subcommandSyntaxText } from "../registry/subcommand-syntax.ts";
+import { consumersInfoCost, groupsInfoCost, streamInfoCost } from "./costs.ts";
+import { openStreamOfInfo, replyIfKnown } from "./info-stream.ts";
+import { noGroupOfKey, openGroup } from "./open-stream.ts";
+import { replyEntry, replyForwards } from "./reply-entry.ts";
+import { replyGroupInFull } from "./reply-group.ts";
+import { replyId } from "./stream-id-text.ts";
+import { lagOf } from "./stream-lag.ts";
+
+/** XINFO STREAM key [FULL [COUNT count]] */
+const xinfoStream: ReadCommand = {
+  kind: "read",
+  name: "xinfo|stream",
+  summary: "Returns information about a stream",
+  complexity: "O(1)",
+  since: "5.0.0",
+  group: "stream",
+  arity: -3,
+  needsLevel: COLLECTIONS_LEVEL,
+  flags: ["readonly"],
+  categories: ["read", "stream", "slow"],
+  keySpecs: [keyAt(2, "RO", "access")],
+  arguments: [
+    KEY,
+    {
+      name: "full",
+      type: "block",
+      token: "FULL",
+      flags: ["optional"],
+      arguments: [{ name: "count", type: "integer", token: "COUNT", flags: ["optional"] }],
+    },
+  ],
+  history: [
+    ["6.0.0", "Added the `FULL` option."],
+    [
+      "7.0.0",
+      "Added the `max-deleted-entry-id`, `entries-added`, `recorded-first-entry-id`, " +
+        "`entries-read` and `lag` fields.",
+    ],
+  ],
+  cost: streamInfoCost,
+  run: runXinfoStream,
+};
+
+const COUNT_DEFAULT = 10;
+
+const first = new StreamId();
+
+/** To count one of the nodes that Redis would have. */
+const NODE_STEPS = 12;
+
+function runXinfoStream(context: KeyContext): void {
+  const { argv, reply } = context;
+  if (!openStreamOfInfo(context)) return;
+  if (argv.count === 3) {
+    replyHead(context, 10);
+    replyEdges(context);
+    return;
+  }
+  const most = readCount(context);
+  if (typeof most === "string") {
+    reply.error(most);
+    return;
+  }
+  replyHead(context, 9);
+  replyAll(context, most);
+}
+
+/** `FULL [COUNT count]`: an error text when it is something else. */
+function readCount(context: KeyContext): number | string {
+  const { argv } = context;
+  const isPlain = argv.count === 4;
+  const isFull = argv.isWord(3, "FULL") && (isPlain || argv.count === 6);
+  if (!isFull || (!isPlain && !argv.isWord(4, "COUNT"))) {
+    return subcommandSyntaxText(context.argv, "XINFO");
+  }
+  if (isPlain) return COUNT_DEFAULT;
+  const count = parseInteger(argv.buffer, argv.starts[5], argv.ends[5]);
+  if (count === null) return NOT_AN_INTEGER;
+  if (count < 0) return COUNT_DEFAULT;
+  return count === 0 ? Infinity : Number(count);
+}
+
+/** `fields`: how many the whole reply has in Redis 7.0. */
+function replyHead(context: KeyContext, fields: number): void {
+  const { keyspace, reply } = context;
+  const { streams } = keyspace;
+  const { head } = streams;
+  const later = reply.redisVersion >= REDIS_8_6 ? idempotencyFields(context) : [];
+  reply.map(fields + later.length);
+  reply.bulkText("length");
+  reply.integer(head.length);
+  reply.bulkText("radix-tree-keys");
+  reply.integer(head.sizes.count);
+  reply.bulkText("radix-tree-nodes");
+  addEffort(head.sizes.count * NODE_STEPS);
+  reply.integer(streams.countRadixNodes());
+  reply.bulkText("last-generated-id");
+  replyId(reply, head.lastId);
+  reply.bulkText("max-deleted-entry-id");
+  replyId(reply, head.maxDeletedId);
+  reply.bulkText("entries-added");
+  reply.integer(head.added);
+  reply.bulkText("recorded-first-entry-id");
+  replyId(reply, head.firstId);
+  for (const [name, value] of later) {
+    reply.bulkText(name);
+    reply.integer(value);
+  }
+}
+
+function idempotencyFields({
+  keyspace,
+  nowMs,
+}: KeyContext): readonly (readonly [string, number])[] {
+  const { idempotentIds } = keyspace.streams;
+  const summary = idempotentIds.summary();
+  const tracked = idempotentIds.tracked(nowMs);
+  return [
+    ["idmp-duration", summary.durationSeconds],
+    ["idmp-maxsize", summary.idsPerProducerMax],
+    ["pids-tracked", tracked.producers],
+    ["iids-tracked", tracked.ids],
+    ["iids-added", summary.added],
+    ["iids-duplicates", summary.duplicates],
+  ];
+}
+
+function replyEdges({ keyspace, reply }: KeyContext): void {
+  const { head, range } = keyspace.streams;
+  reply.bulkText("groups");
+  reply.integer(head.groups.count);
+  reply.bulkText("first-entry");
+  if (head.length === 0) {
+    reply.nullBulk();
+  } else {
+    range.openForwards(first);
+    range.next();
+    replyEntry(reply, range.entry);
+  }
+  reply.bulkText("last-entry");
+  if (head.length === 0) {
+    reply.nullBulk();
+  } else {
+    range.openBackwards(head.lastId);
+    range.previous();
+    replyEntry(reply, range.entry);
+  }
+}
+
+function replyAll(context: KeyContext, most: number): void {
+  const { keyspace, reply } = context;
+  const { head } = keyspace.streams;
+  reply.bulkText("entries");
+  replyForwards(reply, keyspace, first, Math.min(head.length, most));
+  reply.bulkText("groups");
+  reply.array(head.groups.count);
+  for (let rank = 0; rank < head.groups.count; rank += 1) replyGroupInFull(context, rank, most);
+}
+
+/** XINFO GROUPS key */
+const xinfoGroups: ReadCommand = {
+  kind: "read",
+  name: "xinfo|groups",
+  summary: "Returns information about the consumer groups of a stream",
+  complexity: "O(1)",
+  since: "5.0.0",
+  group: "stream",
+  arity: 3,
+  needsLevel: COLLECTIONS_LEVEL,
+  flags: ["readonly"],
+  categories: ["read", "stream", "slow"],
+  keySpecs: [keyAt(2, "RO", "access")],
+  arguments: [KEY],
+  history: [["7.0.0", "Added the `entries-read` and `lag` fields."]],
+  cost: groupsInfoCost,
+  run: runXinfoGroups,
+};
+
+function runXinfoGroups(context: KeyContext): void {
+  const { keyspace, reply } = context;
+  if (!openStreamOfInfo(context)) return;
+  const { head, group } = keyspace.streams;
+  reply.array(head.groups.count);
+  for (let rank = 0; rank < head.groups.count; rank += 1) {
+    const name = group.openAt(rank);
+    const { record } = group;
+    reply.map(6);
+    reply.bulkText("name");
+    reply.bulkRange(name.buffer, name.start, name.end);
+    reply.bulkText("consumers");
+    reply.integer(record.consumers.count);
+    reply.bulkText("pending");
+    reply.integer(record.pending.count);
+    reply.bulkText("last-delivered-id");
+    replyId(reply, record.lastId);
+    reply.bulkText("entries-read");
+    replyIfKnown(reply, record.entriesRead === UNKNOWN_READ ? null : record.entriesRead);
+    reply.bulkText("lag");
+    replyIfKnown(reply, lagOf(head, record, context.featureLevel));
+  }
+}
+
+/** XINFO CONSUMERS key groupname */
+const xinfoConsumers: ReadCommand = {
+  kind: "read",
+  name: "xinfo|consumers",
+  summary: "Returns information about the consumers of a group",
+  complexity: "O(1)",
+  since: "5.0.0",
+  group: "stream",
+  arity: 4,
+  needsLevel: COLLECTIONS_LEVEL,
+  flags: ["readonly"],
+  categories: ["read", "stream", "slow"],
+  keySpecs: [keyAt(2, "RO", "access")],
+  arguments: [KEY, { name: "groupname", type: "string" }],
+  tips: ["nondeterministic_output"],
+  cost: consumersInfoCost,
+  run: runXinfoConsumers,
+};
+
+function runXinfoConsumers(context: KeyContext): void {
+  const { keyspace, nowMs, reply } = context;
+  if (!openStreamOfInfo(context)) return;
+  const { group, head } = keyspace.streams;
+  if (!openGroup(context, head.ref, 3)) {
+    reply.error(noGroupOfKey(context, 2, 3));
+    return;
+  }
+  const { consumers } = group.record;
+  const hasInactive = reply.redisVersion >= REDIS_7_2;
+  reply.array(consumers.count);
+  for (let rank = 0; rank < consumers.count; rank += 1) {
+    const name = group.consumerAt(rank);
+    reply.map(hasInactive ? 4 : 3);
+    reply.bulkText("name");
+    reply.bulkRange(name.buffer, name.start, name.end);
+    reply.bulkText("pending");
+    reply.integer(group.ownedCount(group.consumer.number));
+    reply.bulkText("idle");
+    reply.integer(Math.max(nowMs - group.consumer.seenAtMs, 0));
+    if (!hasInactive) continue;
+    const { activeAtMs } = group.consumer;
+    reply.bulkText("inactive");
+    reply.integer(activeAtMs < 0 ? -1 : Math.max(nowMs - activeAtMs, 0));
+  }
+}
+
+/** XINFO HELP */
+const xinfoHelp: ReadCommand = {
+  kind: "read",
+  name: "xinfo|help",
+  summary: "Returns help text for the subcommands",
+  complexity: "O(1)",
+  since: "5.0.0",
+  group: "stream",
+  arity: 2,
+  needsLevel: COLLECTIONS_LEVEL,
+  flags: ["loading", "stale"],
+  categories: ["stream", "slow"],
+  keySpecs: [],
+  arguments: [],
+  cost: basicCost,
+  run: runHelp,
+};
+
+function runHelp(context: KeyContext): void {
+  replyHelp(context, "XINFO", [
+    "CONSUMERS <key> <groupname>",
+    "    Show consumers of <groupname>.",
+    "GROUPS <key>",
+    "    Show the stream consumer groups.",
+    "STREAM <key> [FULL [COUNT <count>]",
+    "    Show information about the stream.",
+  ]);
+}
 
 /** XINFO CONSUMERS | GROUPS | HELP | STREAM */
 export const xinfo: ContainerCommand = {

@@ -1,17 +1,11 @@
 /** The vector set family. */
 import type { CommandSpec } from "../command.ts";
 import { vadd } from "./vadd.ts";
-import { vcard } from "./vcard.ts";
-import { vdim } from "./vdim.ts";
-import { vemb } from "./vemb.ts";
-import { vgetattr } from "./vgetattr.ts";
-import { vinfo } from "./vinfo.ts";
-import { vismember } from "./vismember.ts";
+import { vcard, vdim, vinfo } from "./info-commands.ts";
+import { vemb, vgetattr, vismember, vrem, vsetattr } from "./element-commands.ts";
 import { vlinks } from "./vlinks.ts";
 import { vrandmember } from "./vrandmember.ts";
 import { vrange } from "./vrange.ts";
-import { vrem } from "./vrem.ts";
-import { vsetattr } from "./vsetattr.ts";
 import { vsim } from "./vsim.ts";
 
 export const vectorSetCommands: readonly CommandSpec[] = [

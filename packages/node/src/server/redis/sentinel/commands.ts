@@ -1,6 +1,6 @@
 /** The commands of a Sentinel port: SENTINEL, and a few that it shares with the data ports. */
 import type { CommandSpec, LaterCommand, LaterContext } from "../../../engine/commands/command.ts";
-import { runTransferTo } from "../../../engine/commands/ferrite/leader/leader-transfer.ts";
+import { runTransferTo } from "../../../engine/commands/ferrite/leader/leader.ts";
 import { replyHelp } from "../../../engine/commands/registry/help.ts";
 import { CommandTable } from "../../../engine/commands/registry/table.ts";
 import { BASE_LEVEL } from "../../../engine/feature-level.ts";

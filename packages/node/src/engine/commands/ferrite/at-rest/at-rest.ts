@@ -1,9 +1,130 @@
+/** The subcommands for encryption at rest. */
 import { BASE_LEVEL } from "../../../feature-level.ts";
-import type { ContainerCommand } from "../../command.ts";
-import { atRestHelp } from "./at-rest-help.ts";
-import { atRestRewrap } from "./at-rest-rewrap.ts";
-import { atRestRotate } from "./at-rest-rotate.ts";
-import { atRestStatus } from "./at-rest-status.ts";
+import type { Reply } from "../../../resp/reply.ts";
+import { answerLater } from "../../acl/answer-later.ts";
+import type { ContainerCommand, EdgeCommand, LaterContext } from "../../command.ts";
+import { replyHelp } from "../../registry/help.ts";
+import type { AtRestStatus, FileCount } from "../../views/at-rest-view.ts";
+import { replyFacts, type Fact } from "../facts-reply.ts";
+import { changeKeys } from "./at-rest-change.ts";
+
+/** FERRITE.ATREST STATUS: which keys are in use, and how many files are encrypted with which; never a key. */
+const atRestStatus: EdgeCommand = {
+  kind: "edge",
+  answersLater: true,
+  name: "ferrite.atrest|status",
+  summary: "Returns information about encryption at rest on this node",
+  complexity: "O(N) where N is the number of files of the data directory",
+  since: "0.1.0",
+  group: "ferrite",
+  arity: 2,
+  needsLevel: BASE_LEVEL,
+  flags: ["admin", "noscript", "loading", "stale"],
+  categories: ["admin", "slow", "dangerous"],
+  keySpecs: [],
+  arguments: [],
+  tips: ["nondeterministic_output"],
+  run: runStatus,
+};
+
+function runStatus(context: LaterContext): void {
+  const answer = answerLater(context);
+  void context.server.atRest.look().then((status) => {
+    answer((reply) => writeStatus(reply, status));
+  });
+}
+
+function writeStatus(reply: Reply, status: AtRestStatus): void {
+  const facts: readonly Fact[] = [
+    ["enabled", Number(status.enabled)],
+    ["source", status.source],
+    ["key_encryption_key", status.keyEncryptionKeyId],
+    ["rewriting", Number(status.isRewriting)],
+    ["failure", status.failure],
+    ["key_failure", status.keyFailure],
+    ...countFacts("encrypted", status.encrypted),
+    ...countFacts("outdated", status.outdated),
+    ...countFacts("plain", status.plain),
+    ["rewraps", status.rewraps],
+    ["rewrap_failures", status.rewrapFailures],
+  ];
+  replyFacts(reply, facts, 1);
+  reply.bulkText("node_keys");
+  reply.array(status.nodeKeyIds.length);
+  for (const id of status.nodeKeyIds) reply.integer(id);
+}
+
+function countFacts(name: string, { files, bytes }: FileCount): readonly Fact[] {
+  return [
+    [`${name}_files`, files],
+    [`${name}_bytes`, bytes],
+  ];
+}
+
+/** FERRITE.ATREST ROTATE: a new node key. OK once it is durable; STATUS tells when the older one is gone (S40). */
+const atRestRotate: EdgeCommand = {
+  kind: "edge",
+  answersLater: true,
+  name: "ferrite.atrest|rotate",
+  summary: "Generates a new node key and re-encrypts files in the background",
+  complexity: "O(1)",
+  since: "0.1.0",
+  group: "ferrite",
+  arity: 2,
+  needsLevel: BASE_LEVEL,
+  flags: ["admin", "noscript", "loading", "stale"],
+  categories: ["admin", "slow", "dangerous"],
+  keySpecs: [],
+  arguments: [],
+  tips: ["request_policy:all_nodes", "response_policy:all_succeeded"],
+  run: (context) => changeKeys(context, (atRest) => atRest.rotate(context.client)),
+};
+
+/** FERRITE.ATREST REWRAP: the keyring is wrapped anew, by the first key of the file or the newest version in Vault (S40). */
+const atRestRewrap: EdgeCommand = {
+  kind: "edge",
+  answersLater: true,
+  name: "ferrite.atrest|rewrap",
+  summary: "Rewraps this node's keys with the current key-encryption key",
+  complexity: "O(1)",
+  since: "0.1.0",
+  group: "ferrite",
+  arity: 2,
+  needsLevel: BASE_LEVEL,
+  flags: ["admin", "noscript", "loading", "stale"],
+  categories: ["admin", "slow", "dangerous"],
+  keySpecs: [],
+  arguments: [],
+  tips: ["request_policy:all_nodes", "response_policy:all_succeeded"],
+  run: (context) => changeKeys(context, (atRest) => atRest.rewrap(context.client)),
+};
+
+const LINES: readonly string[] = [
+  "REWRAP",
+  "    Rewrap this node's keys with the current key-encryption key. Only the keyring file " +
+    "changes.",
+  "ROTATE",
+  "    Generate a new node key. Files are re-encrypted in the background; see STATUS.",
+  "STATUS",
+  "    Return the keys in use and the number of files encrypted with each.",
+];
+
+/** FERRITE.ATREST HELP */
+const atRestHelp: EdgeCommand = {
+  kind: "edge",
+  name: "ferrite.atrest|help",
+  summary: "Returns help text for the subcommands",
+  complexity: "O(1)",
+  since: "0.1.0",
+  group: "ferrite",
+  arity: 2,
+  needsLevel: BASE_LEVEL,
+  flags: ["loading", "stale"],
+  categories: ["slow"],
+  keySpecs: [],
+  arguments: [],
+  run: (context) => replyHelp(context, "FERRITE.ATREST", LINES),
+};
 
 /** FERRITE.ATREST: encryption at rest on the node that is asked. */
 export const ferriteAtRest: ContainerCommand = {

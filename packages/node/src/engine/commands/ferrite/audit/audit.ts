@@ -1,10 +1,220 @@
+/** FERRITE.AUDIT and its subcommands. */
 import { BASE_LEVEL } from "../../../feature-level.ts";
-import type { ContainerCommand } from "../../command.ts";
-import { auditFollow } from "./audit-follow.ts";
-import { auditHelp } from "./audit-help.ts";
-import { auditRecent } from "./audit-recent.ts";
-import { auditSince } from "./audit-since.ts";
-import { auditStatus } from "./audit-status.ts";
+import type { Reply } from "../../../resp/reply.ts";
+import type { ContainerCommand, EdgeCommand, EdgeContext, LaterContext } from "../../command.ts";
+import { SYNTAX_ERROR } from "../../error-texts.ts";
+import { replyHelp } from "../../registry/help.ts";
+import type { SinkStatus } from "../../views/audit-log-view.ts";
+import { staysBlocked } from "../../views/client-view.ts";
+import { replyFacts, type Fact } from "../facts-reply.ts";
+import { COUNT_DEFAULT, COUNT_RANGE, readCount, replyPage, SEQUENCE_RANGE } from "./audit-page.ts";
+
+/** FERRITE.AUDIT STATUS: the head of the chain, what the cluster has witnessed, and how files and receivers are. */
+const auditStatus: EdgeCommand = {
+  kind: "edge",
+  name: "ferrite.audit|status",
+  summary: "Returns the status of this node's audit log and the anchors of all nodes",
+  complexity: "O(N) where N is the number of nodes",
+  since: "0.1.0",
+  group: "ferrite",
+  arity: 2,
+  needsLevel: BASE_LEVEL,
+  flags: ["admin", "noscript", "loading", "stale"],
+  categories: ["admin", "slow", "dangerous"],
+  keySpecs: [],
+  arguments: [],
+  tips: ["nondeterministic_output"],
+  run: runStatus,
+};
+
+function runStatus({ reply, server }: EdgeContext): void {
+  const status = server.audit.log?.status();
+  if (status === undefined) return reply.error("ERR the audit log is disabled on this node");
+  const facts: readonly Fact[] = [
+    ["enabled", Number(status.enabled)],
+    ["node_id", server.replica.nodeId],
+    ["chain", status.chain],
+    ["sequence", status.head.sequence],
+    ["head", status.head.hash],
+    ["anchored_sequence", status.anchored?.sequence ?? null],
+    ["anchored_head", status.anchored?.hash ?? null],
+    ["records", status.records],
+    ["dropped", status.dropped],
+    ["repeated", status.repeated],
+    ["refusal", status.refusal],
+  ];
+  replyFacts(reply, facts, 2);
+  reply.bulkText("anchors");
+  reply.array(status.anchors.length);
+  for (const [nodeId, { sequence, hash }] of status.anchors) {
+    replyFacts(reply, [
+      ["node_id", nodeId],
+      ["sequence", sequence],
+      ["head", hash],
+    ]);
+  }
+  reply.bulkText("sinks");
+  reply.array(status.sinks.length);
+  for (const sink of status.sinks) replySink(reply, sink);
+}
+
+function replySink(reply: Reply, sink: SinkStatus): void {
+  const facts: readonly Fact[] = [
+    ["name", sink.name],
+    ["delivered", sink.delivered],
+    ["failures", sink.failures],
+    ["dropped", sink.dropped],
+    ["queued_records", sink.queuedRecords],
+    ["queued_bytes", sink.queuedBytes],
+    ["failure", sink.failure],
+  ];
+  replyFacts(reply, facts);
+}
+
+/** FERRITE.AUDIT RECENT count: the newest records, newest first (F89). */
+const auditRecent: EdgeCommand = {
+  kind: "edge",
+  answersLater: true,
+  name: "ferrite.audit|recent",
+  summary: "Returns the most recent audit records",
+  complexity: "O(N) where N is the number of records returned",
+  since: "0.1.0",
+  group: "ferrite",
+  arity: 3,
+  needsLevel: BASE_LEVEL,
+  flags: ["admin", "noscript", "loading", "stale"],
+  categories: ["admin", "slow", "dangerous"],
+  keySpecs: [],
+  arguments: [{ name: "count", type: "integer" }],
+  tips: ["nondeterministic_output"],
+  run: runRecent,
+};
+
+function runRecent(context: LaterContext): void {
+  const count = readCount(context, 2, COUNT_RANGE);
+  if (count === null) return;
+  replyPage(context, (log, done) => {
+    let isWanted = true;
+    log.newest(count, (page) => {
+      if (isWanted) done(page);
+    });
+    return () => {
+      isWanted = false;
+    };
+  });
+}
+
+/** FERRITE.AUDIT SINCE sequence [COUNT count]: what was recorded after that record, oldest first. */
+const auditSince: EdgeCommand = {
+  kind: "edge",
+  answersLater: true,
+  name: "ferrite.audit|since",
+  summary: "Returns the audit records after a sequence number",
+  complexity: "O(N) where N is the number of records returned",
+  since: "0.1.0",
+  group: "ferrite",
+  arity: -3,
+  needsLevel: BASE_LEVEL,
+  flags: ["admin", "noscript", "loading", "stale"],
+  categories: ["admin", "slow", "dangerous"],
+  keySpecs: [],
+  arguments: [
+    { name: "sequence", type: "integer" },
+    { name: "count", type: "integer", token: "COUNT", flags: ["optional"] },
+  ],
+  tips: ["nondeterministic_output"],
+  run: runSince,
+};
+
+function runSince(context: LaterContext): void {
+  const { argv, reply } = context;
+  const hasCount = argv.count === 5 && argv.isWord(3, "COUNT");
+  if (argv.count !== 3 && !hasCount) return reply.error(SYNTAX_ERROR);
+  const after = readCount(context, 2, SEQUENCE_RANGE);
+  if (after === null) return undefined;
+  const count = hasCount ? readCount(context, 4, COUNT_RANGE) : COUNT_DEFAULT;
+  if (count === null) return undefined;
+  return replyPage(context, (log, done) => {
+    let isWanted = true;
+    log.since(after, count, (page) => {
+      if (isWanted) done(page);
+    });
+    return () => {
+      isWanted = false;
+    };
+  });
+}
+
+const TIMEOUT_MS_DEFAULT = 30_000;
+const TIMEOUT_RANGE = { min: 1, max: 300_000 } as const;
+
+/**
+ * FERRITE.AUDIT FOLLOW sequence [timeout-ms]: like SINCE, but waits until there is a record. Whoever follows asks again
+ * with the sequence of the last record it got: nothing is missed when the connection breaks, as it would be in a stream.
+ */
+const auditFollow: EdgeCommand = {
+  kind: "edge",
+  answersLater: true,
+  name: "ferrite.audit|follow",
+  summary: "Blocks until there are audit records after a sequence number",
+  complexity: "O(N) where N is the number of records returned",
+  since: "0.1.0",
+  group: "ferrite",
+  arity: -3,
+  needsLevel: BASE_LEVEL,
+  flags: ["admin", "noscript", "blocking", "loading", "stale"],
+  categories: ["admin", "slow", "blocking", "dangerous"],
+  keySpecs: [],
+  arguments: [
+    { name: "sequence", type: "integer" },
+    { name: "timeout-ms", type: "integer", flags: ["optional"] },
+  ],
+  tips: ["nondeterministic_output"],
+  run: runFollow,
+};
+
+function runFollow(context: LaterContext): void {
+  const { argv, reply } = context;
+  if (argv.count > 4)
+    return reply.error("ERR wrong number of arguments for 'ferrite.audit|follow' command");
+  const after = readCount(context, 2, SEQUENCE_RANGE);
+  if (after === null) return undefined;
+  const timeoutMs = argv.count === 4 ? readCount(context, 3, TIMEOUT_RANGE) : TIMEOUT_MS_DEFAULT;
+  if (timeoutMs === null) return undefined;
+  return replyPage(
+    context,
+    (log, done) => log.follow({ after, count: COUNT_DEFAULT, timeoutMs }, done),
+    staysBlocked,
+  );
+}
+
+const LINES: readonly string[] = [
+  "RECENT <count>",
+  "    Return the newest records, newest first.",
+  "SINCE <sequence> [COUNT <count>]",
+  "    Return the records above <sequence>, oldest first, at most 1000.",
+  "FOLLOW <sequence> [<timeout-ms>]",
+  "    Like SINCE, but block until there is a record. Return an empty reply on timeout.",
+  "STATUS",
+  "    Return the head of the hash chain, its anchors, and the status of files and receivers.",
+];
+
+/** FERRITE.AUDIT HELP */
+const auditHelp: EdgeCommand = {
+  kind: "edge",
+  name: "ferrite.audit|help",
+  summary: "Returns help text for the subcommands",
+  complexity: "O(1)",
+  since: "0.1.0",
+  group: "ferrite",
+  arity: 2,
+  needsLevel: BASE_LEVEL,
+  flags: ["loading", "stale"],
+  categories: ["slow"],
+  keySpecs: [],
+  arguments: [],
+  run: (context) => replyHelp(context, "FERRITE.AUDIT", LINES),
+};
 
 /** FERRITE.AUDIT: the audit trail of the node that is asked. */
 export const ferriteAudit: ContainerCommand = {

@@ -1,12 +1,258 @@
-import { BASE_LEVEL } from "../../../feature-level.ts";
-import type { ContainerCommand } from "../../command.ts";
-import { backupBegin } from "./backup-begin.ts";
-import { backupEnd } from "./backup-end.ts";
-import { backupFollow } from "./backup-follow.ts";
-import { backupHelp } from "./backup-help.ts";
-import { backupLog } from "./backup-log.ts";
-import { backupRead } from "./backup-read.ts";
-import { backupStored } from "./backup-stored.ts";
+/** FERRITE.BACKUP and its subcommands. */
+import type { SnapshotMeta } from "@ferrite/raft";
+import { BACKUP_STORED_LEVEL, BASE_LEVEL } from "../../../feature-level.ts";
+import type { Reply } from "../../../resp/reply.ts";
+import { answerLater } from "../../acl/answer-later.ts";
+import type { ContainerCommand, EdgeCommand, EdgeContext, LaterContext } from "../../command.ts";
+import { SYNTAX_ERROR } from "../../error-texts.ts";
+import { replyHelp } from "../../registry/help.ts";
+import { readCount, SEQUENCE_RANGE } from "../audit/audit-page.ts";
+import { replyFacts } from "../facts-reply.ts";
+import { newBackupName } from "./backup-name.ts";
+import { NO_ARCHIVE_OF_SHARDS, readerOf } from "./backup-reader.ts";
+
+/**
+ * FERRITE.BACKUP BEGIN [STALE]: holds a snapshot with all writes that were answered before, whichever node answered them;
+ * with STALE one of what this node has. Answered when it is durable. Its parts are read with FERRITE.BACKUP READ.
+ */
+const backupBegin: EdgeCommand = {
+  kind: "edge",
+  answersLater: true,
+  name: "ferrite.backup|begin",
+  summary: "Writes a snapshot of all keys and users and retains it for reading",
+  complexity: "O(N) where N is the size of the data, in time slices",
+  since: "0.1.0",
+  group: "ferrite",
+  arity: -2,
+  needsLevel: BASE_LEVEL,
+  flags: ["admin", "noscript", "stale"],
+  categories: ["admin", "slow", "dangerous"],
+  keySpecs: [],
+  readsAllKeys: true,
+  arguments: [{ name: "stale", type: "pure-token", token: "STALE", flags: ["optional"] }],
+  tips: ["nondeterministic_output"],
+  run: runBegin,
+};
+
+function runBegin(context: LaterContext): void {
+  const { argv, server, reply } = context;
+  const isStale = argv.count === 3 && argv.isWord(2, "STALE");
+  if (argv.count > 2 && !isStale) return reply.error(SYNTAX_ERROR);
+  const answer = answerLater(context);
+  const name = newBackupName(server);
+  const { clusterId, nodeName, backups } = server.replica;
+  return backups.begin(name, { isFresh: !isStale, reader: readerOf(context) }, (held) => {
+    answer((later) => {
+      if (typeof held === "string") later.error(held);
+      else writeHeld(later, held, { backup: name, cluster_id: clusterId, node: nodeName });
+    });
+  });
+}
+
+function writeHeld(
+  reply: Reply,
+  { index, term, sizeBytes, configuration }: SnapshotMeta,
+  names: Readonly<Record<string, string>>,
+): void {
+  const facts = {
+    ...names,
+    index,
+    term,
+    size_bytes: sizeBytes,
+    configuration: JSON.stringify(configuration),
+  };
+  replyFacts(reply, Object.entries(facts));
+}
+
+/** Of one answer. */
+const BACKUP_PART_BYTES_MAX: number = 4 * 1024 * 1024;
+
+/** FERRITE.BACKUP READ backup offset length: bytes of what BEGIN holds; fewer only at its end. */
+const backupRead: EdgeCommand = {
+  kind: "edge",
+  answersLater: true,
+  name: "ferrite.backup|read",
+  summary: "Returns a byte range of a retained snapshot",
+  complexity: "O(N) where N is the number of bytes returned",
+  since: "0.1.0",
+  group: "ferrite",
+  arity: 5,
+  needsLevel: BASE_LEVEL,
+  flags: ["admin", "noscript", "stale"],
+  categories: ["admin", "slow", "dangerous"],
+  keySpecs: [],
+  readsAllKeys: true,
+  arguments: [
+    { name: "backup", type: "string" },
+    { name: "offset", type: "integer" },
+    { name: "length", type: "integer" },
+  ],
+  tips: ["nondeterministic_output"],
+  run: runRead,
+};
+
+function runRead(context: LaterContext): void {
+  const { argv, server } = context;
+  const offsetBytes = readCount(context, 3, SEQUENCE_RANGE);
+  if (offsetBytes === null) return undefined;
+  const lengthBytes = readCount(context, 4, { min: 1, max: BACKUP_PART_BYTES_MAX });
+  if (lengthBytes === null) return undefined;
+  const name = argv.latin1(2);
+  const answer = answerLater(context);
+  return server.replica.backups.read(name, { offsetBytes, lengthBytes }, (bytes) => {
+    answer((later) => {
+      if (typeof bytes === "string") later.error(bytes);
+      else later.bulk(bytes);
+    });
+  });
+}
+
+/** FERRITE.BACKUP END backup: the snapshot may go, or nobody follows the log any more. Without it that takes ten minutes. */
+const backupEnd: EdgeCommand = {
+  kind: "edge",
+  name: "ferrite.backup|end",
+  summary: "Releases a backup snapshot or stops following the log",
+  complexity: "O(1)",
+  since: "0.1.0",
+  group: "ferrite",
+  arity: 3,
+  needsLevel: BASE_LEVEL,
+  flags: ["admin", "noscript", "stale"],
+  categories: ["admin", "slow", "dangerous"],
+  keySpecs: [],
+  arguments: [{ name: "backup", type: "string" }],
+  run: ({ argv, reply, server }) => {
+    server.replica.backups.end(argv.latin1(2));
+    reply.ok();
+  },
+};
+
+/**
+ * FERRITE.BACKUP LOG backup index: the entries that this node has applied behind that index. Null when it has forgotten them:
+ * what follows needs another backup to stand on.
+ */
+const backupLog: EdgeCommand = {
+  kind: "edge",
+  answersLater: true,
+  name: "ferrite.backup|log",
+  summary: "Returns the Raft log entries after an index",
+  complexity: "O(N) where N is the number of bytes returned",
+  since: "0.1.0",
+  group: "ferrite",
+  arity: 4,
+  needsLevel: BASE_LEVEL,
+  flags: ["admin", "noscript", "stale"],
+  categories: ["admin", "slow", "dangerous"],
+  keySpecs: [],
+  readsAllKeys: true,
+  arguments: [
+    { name: "backup", type: "string" },
+    { name: "index", type: "integer" },
+  ],
+  tips: ["nondeterministic_output"],
+  run: runLog,
+};
+
+const CUT_OFF = "CLUSTERDOWN this node knows no leader; its log may be out of date";
+
+function runLog(context: LaterContext): void {
+  const { argv, reply, server } = context;
+  const after = readCount(context, 3, SEQUENCE_RANGE);
+  if (after === null) return undefined;
+  if (server.shards.isSharded) return reply.error(NO_ARCHIVE_OF_SHARDS);
+  const { replica } = server;
+  const entries = replica.backups.log(argv.latin1(2), after);
+  if (entries === null) return reply.nullBulk();
+  if (typeof entries === "string") return reply.error(entries);
+  const isCutOff = replica.leaderId() === null && replica.writeRefusal() !== null;
+  // To say that there is nothing new would keep who asks here, while the others go on.
+  return entries.length === 0 && isCutOff ? reply.error(CUT_OFF) : reply.bulk(entries);
+}
+
+/** FERRITE.BACKUP FOLLOW: the name by which FERRITE.BACKUP LOG answers from now on. This one is in the trail, and each part not. */
+const backupFollow: EdgeCommand = {
+  kind: "edge",
+  name: "ferrite.backup|follow",
+  summary: "Starts following the Raft log",
+  complexity: "O(1)",
+  since: "0.1.0",
+  group: "ferrite",
+  arity: 2,
+  needsLevel: BASE_LEVEL,
+  flags: ["admin", "noscript", "stale"],
+  categories: ["admin", "slow", "dangerous"],
+  keySpecs: [],
+  readsAllKeys: true,
+  arguments: [],
+  tips: ["nondeterministic_output"],
+  run: runFollow,
+};
+
+function runFollow(context: EdgeContext): void {
+  const { reply, server } = context;
+  if (server.shards.isSharded) return reply.error(NO_ARCHIVE_OF_SHARDS);
+  const { clusterId, nodeName, backups } = server.replica;
+  const name = newBackupName(server);
+  const refusal = backups.follow(name, readerOf(context));
+  if (refusal !== null) return reply.error(refusal);
+  const index = server.replica.appliedIndex();
+  replyFacts(reply, Object.entries({ backup: name, cluster_id: clusterId, node: nodeName, index }));
+  return undefined;
+}
+
+/** FERRITE.BACKUP STORED backup: only the client knows whether the snapshot that it read has reached its destination. */
+const backupStored: EdgeCommand = {
+  kind: "edge",
+  name: "ferrite.backup|stored",
+  summary: "Reports that a backup was stored, for monitoring",
+  complexity: "O(1)",
+  since: "0.2.0",
+  group: "ferrite",
+  arity: 3,
+  needsLevel: BACKUP_STORED_LEVEL,
+  flags: ["admin", "noscript", "stale"],
+  categories: ["admin", "slow", "dangerous"],
+  keySpecs: [],
+  arguments: [{ name: "backup", type: "string" }],
+  run: ({ argv, reply, server }) => {
+    const refusal = server.replica.backups.markStored(argv.latin1(2), server.nowMs());
+    if (refusal === null) reply.ok();
+    else reply.error(refusal);
+  },
+};
+
+const LINES: readonly string[] = [
+  "BEGIN [STALE]",
+  "    Retain a snapshot of all acknowledged writes. Return its name and size.",
+  "    STALE: use this node's local state, even if there is no leader.",
+  "READ <backup> <offset> <length>",
+  "    Return a byte range of the snapshot.",
+  "STORED <backup>",
+  "    Report that the snapshot was stored. This updates the metric for the last backup.",
+  "END <backup>",
+  "    Release the snapshot. It is released automatically after ten minutes without a read.",
+  "FOLLOW",
+  "    Start following the log. Return a name for LOG and this node's applied index.",
+  "LOG <backup> <index>",
+  "    Return the entries after the index, or nil if this node has compacted them.",
+];
+
+/** FERRITE.BACKUP HELP */
+const backupHelp: EdgeCommand = {
+  kind: "edge",
+  name: "ferrite.backup|help",
+  summary: "Returns help text for the subcommands",
+  complexity: "O(1)",
+  since: "0.1.0",
+  group: "ferrite",
+  arity: 2,
+  needsLevel: BASE_LEVEL,
+  flags: ["loading", "stale"],
+  categories: ["slow"],
+  keySpecs: [],
+  arguments: [],
+  run: (context) => replyHelp(context, "FERRITE.BACKUP", LINES),
+};
 
 /** FERRITE.BACKUP: all data of this node at one position of the log, read in parts (`ferrite backup`). */
 export const ferriteBackup: ContainerCommand = {

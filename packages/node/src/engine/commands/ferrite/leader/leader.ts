@@ -1,10 +1,144 @@
+/** FERRITE.LEADER and its subcommands. */
 import { BASE_LEVEL } from "../../../feature-level.ts";
-import type { EdgeContext, CommandFacts, ContainerCommand } from "../../command.ts";
-import { leaderCancel } from "./leader-cancel.ts";
-import { leaderHelp } from "./leader-help.ts";
-import { leaderStepdown } from "./leader-stepdown.ts";
-import { leaderTransfer } from "./leader-transfer.ts";
+import { answerLater } from "../../acl/answer-later.ts";
+import type {
+  CommandFacts,
+  ContainerCommand,
+  EdgeCommand,
+  EdgeContext,
+  LaterContext,
+} from "../../command.ts";
+import { replyHelp } from "../../registry/help.ts";
 import { replyFacts } from "../facts-reply.ts";
+import { replyOutcome } from "./leader-reply.ts";
+
+/** For how long the leader tries, and the client waits. */
+const TIMEOUT_MS = 10_000;
+
+/** FERRITE.LEADER TRANSFER [name]: answered when another node leads. Writes are held meanwhile, not failed (R51). */
+const leaderTransfer: EdgeCommand = {
+  kind: "edge",
+  answersLater: true,
+  name: "ferrite.leader|transfer",
+  summary: "Transfers leadership to a member, or to the most up-to-date voter",
+  complexity: "O(N) where N is the number of members",
+  since: "0.1.0",
+  group: "ferrite",
+  arity: -2,
+  needsLevel: BASE_LEVEL,
+  flags: ["admin", "noscript", "stale"],
+  categories: ["admin", "slow", "dangerous"],
+  keySpecs: [],
+  arguments: [{ name: "name", type: "string", flags: ["optional"] }],
+  run: runTransfer,
+};
+
+function runTransfer(context: LaterContext): void {
+  const { argv, reply } = context;
+  if (argv.count > 3) return reply.error("ERR syntax error");
+  const target = argv.count === 3 ? memberNamed(context, argv.latin1(2)) : null;
+  if (target === undefined) return reply.error("ERR no member has this name");
+  if (target?.isLeader === true) return reply.ok();
+  runTransferTo(context, target?.id ?? null);
+}
+
+/** `target` is a node ID, or null for the most up-to-date voter. */
+export function runTransferTo(context: LaterContext, target: string | null): void {
+  const answer = answerLater(context);
+  context.server.replica.leadership.ask(
+    { kind: "transfer", target },
+    { until: "moved", timeoutMs: TIMEOUT_MS },
+    (outcome) => answer((later) => replyOutcome(later, outcome)),
+  );
+}
+
+function memberNamed(
+  { server }: LaterContext,
+  name: string,
+): { readonly id: string; readonly isLeader: boolean } | undefined {
+  return server.replica.members().find((member) => member.name === name);
+}
+
+/** FERRITE.LEADER STEPDOWN: the leader gives up at once, whoever comes next; writes wait for the election. */
+const leaderStepdown: EdgeCommand = {
+  kind: "edge",
+  answersLater: true,
+  name: "ferrite.leader|stepdown",
+  summary: "Makes the leader step down without waiting for a successor",
+  complexity: "O(1)",
+  since: "0.1.0",
+  group: "ferrite",
+  arity: 2,
+  needsLevel: BASE_LEVEL,
+  flags: ["admin", "noscript", "stale"],
+  categories: ["admin", "slow", "dangerous"],
+  keySpecs: [],
+  arguments: [],
+  run: runStepdown,
+};
+
+function runStepdown(context: LaterContext): void {
+  const answer = answerLater(context);
+  const options = { until: "accepted", timeoutMs: TIMEOUT_MS } as const;
+  context.server.replica.leadership.ask({ kind: "stepDown" }, options, (outcome) =>
+    answer((later) => replyOutcome(later, outcome)),
+  );
+}
+
+/** FERRITE.LEADER CANCEL: the leader takes writes again. Who has been told to take over already may still do so. */
+const leaderCancel: EdgeCommand = {
+  kind: "edge",
+  answersLater: true,
+  name: "ferrite.leader|cancel",
+  summary: "Cancels a leadership transfer",
+  complexity: "O(1)",
+  since: "0.1.0",
+  group: "ferrite",
+  arity: 2,
+  needsLevel: BASE_LEVEL,
+  flags: ["admin", "noscript", "stale"],
+  categories: ["admin", "slow", "dangerous"],
+  keySpecs: [],
+  arguments: [],
+  run: runCancel,
+};
+
+function runCancel(context: LaterContext): void {
+  const answer = answerLater(context);
+  const options = { until: "accepted", timeoutMs: TIMEOUT_MS } as const;
+  context.server.replica.leadership.ask({ kind: "cancel" }, options, (outcome) =>
+    answer((later) => replyOutcome(later, outcome)),
+  );
+}
+
+const LINES: readonly string[] = [
+  "(no subcommand)",
+  "    Return the current leader as known to this node.",
+  "CANCEL",
+  "    Cancel a leadership transfer.",
+  "STEPDOWN",
+  "    Make the leader step down without waiting for a successor.",
+  "TRANSFER [<name>]",
+  "    Transfer leadership to a member, or to the most up-to-date voter. Writes pause during " +
+    "the transfer.",
+];
+
+/** FERRITE.LEADER HELP */
+const leaderHelp: EdgeCommand = {
+  kind: "edge",
+  name: "ferrite.leader|help",
+  summary: "Returns help text for the subcommands",
+  complexity: "O(1)",
+  since: "0.1.0",
+  group: "ferrite",
+  arity: 2,
+  needsLevel: BASE_LEVEL,
+  flags: ["loading", "stale"],
+  categories: ["slow"],
+  keySpecs: [],
+  arguments: [],
+  run: (context) => replyHelp(context, "FERRITE.LEADER", LINES),
+};
 
 const FACTS: CommandFacts = {
   name: "ferrite.leader",

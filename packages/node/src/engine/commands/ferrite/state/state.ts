@@ -1,8 +1,69 @@
+/** FERRITE.STATE and its subcommands. */
 import { BASE_LEVEL } from "../../../feature-level.ts";
-import type { ContainerCommand, CommandFacts, EdgeContext } from "../../command.ts";
+import { answerLater } from "../../acl/answer-later.ts";
+import type {
+  CommandFacts,
+  ContainerCommand,
+  EdgeCommand,
+  EdgeContext,
+  LaterContext,
+} from "../../command.ts";
+import { replyHelp } from "../../registry/help.ts";
 import { replyVerdict } from "./state-reply.ts";
-import { stateCheck } from "./state-check.ts";
-import { stateHelp } from "./state-help.ts";
+
+/** FERRITE.STATE CHECK: all members hash their state at one log position; answered when they have, or after a minute. */
+const stateCheck: EdgeCommand = {
+  kind: "edge",
+  answersLater: true,
+  name: "ferrite.state|check",
+  summary: "Compares the data of all members at the same log index",
+  complexity: "O(N) where N is the size of the data on every node, in time slices",
+  since: "0.1.0",
+  group: "ferrite",
+  arity: 2,
+  needsLevel: BASE_LEVEL,
+  flags: ["admin", "noscript"],
+  categories: ["admin", "slow", "dangerous"],
+  keySpecs: [],
+  arguments: [],
+  run: runCheck,
+};
+
+function runCheck(context: LaterContext): void {
+  const answer = answerLater(context);
+  const { replica } = context.server;
+  replica.checks.check((verdict) =>
+    answer((later) => {
+      if (typeof verdict === "string") later.error(verdict);
+      else replyVerdict(later, verdict, replica.members());
+    }),
+  );
+}
+
+const LINES: readonly string[] = [
+  "(no subcommand)",
+  "    Return the result of the latest consistency check, or nil if none has run.",
+  "CHECK",
+  "    Compare the data of all members at one log index. A member that differs from the " +
+    "majority stops.",
+];
+
+/** FERRITE.STATE HELP */
+const stateHelp: EdgeCommand = {
+  kind: "edge",
+  name: "ferrite.state|help",
+  summary: "Returns help text for the subcommands",
+  complexity: "O(1)",
+  since: "0.1.0",
+  group: "ferrite",
+  arity: 2,
+  needsLevel: BASE_LEVEL,
+  flags: ["loading", "stale"],
+  categories: ["slow"],
+  keySpecs: [],
+  arguments: [],
+  run: (context) => replyHelp(context, "FERRITE.STATE", LINES),
+};
 
 const FACTS: CommandFacts = {
   name: "ferrite.state",

@@ -1,10 +1,119 @@
+/** CONFIG and its subcommands, apart from SET. */
 import { BASE_LEVEL } from "../../../feature-level.ts";
-import type { ContainerCommand } from "../../command.ts";
-import { configGet } from "./config-get.ts";
-import { configHelp } from "./config-help.ts";
-import { configResetstat } from "./config-resetstat.ts";
-import { configRewrite } from "./config-rewrite.ts";
+import { answerLater } from "../../acl/answer-later.ts";
+import type { ContainerCommand, EdgeCommand } from "../../command.ts";
+import { replyHelp } from "../../registry/help.ts";
 import { configSet } from "./config-set.ts";
+
+/** CONFIG GET pattern [pattern ...] */
+const configGet: EdgeCommand = {
+  kind: "edge",
+  name: "config|get",
+  summary: "Returns settings",
+  differs: "secrets are `(redacted)`",
+  complexity: "O(N) where N is the number of names given",
+  since: "2.0.0",
+  group: "server",
+  arity: -3,
+  needsLevel: BASE_LEVEL,
+  flags: ["admin", "noscript", "loading", "stale"],
+  categories: ["admin", "slow", "dangerous"],
+  keySpecs: [],
+  arguments: [
+    {
+      name: "parameter",
+      type: "block",
+      flags: ["multiple"],
+      arguments: [{ name: "parameter", type: "string" }],
+    },
+  ],
+  history: [["7.0.0", "Accepts multiple patterns."]],
+  run: ({ argv, reply, server }) => {
+    const patterns: string[] = [];
+    for (let index = 2; index < argv.count; index++) patterns.push(argv.utf8(index));
+    const pairs = server.settings.match(patterns);
+    reply.map(pairs.length);
+    for (const [name, value] of pairs) {
+      reply.bulkText(name);
+      reply.bulkText(value);
+    }
+  },
+};
+
+/** CONFIG REWRITE */
+const configRewrite: EdgeCommand = {
+  kind: "edge",
+  answersLater: true,
+  name: "config|rewrite",
+  summary: "Writes the current settings to the configuration file",
+  differs: "writes no secrets",
+  complexity: "O(1)",
+  since: "2.8.0",
+  group: "server",
+  arity: 2,
+  needsLevel: BASE_LEVEL,
+  flags: ["admin", "noscript", "loading", "stale"],
+  categories: ["admin", "slow", "dangerous"],
+  keySpecs: [],
+  arguments: [],
+  run: (context) => {
+    const answer = answerLater(context);
+    void context.server.settings.rewrite().then((errorText) => {
+      answer((reply) => {
+        if (errorText === null) reply.ok();
+        else reply.error(errorText);
+      });
+    });
+  },
+};
+
+/** CONFIG RESETSTAT */
+const configResetstat: EdgeCommand = {
+  kind: "edge",
+  name: "config|resetstat",
+  summary: "Resets the statistics reported by INFO",
+  complexity: "O(1)",
+  since: "2.0.0",
+  group: "server",
+  arity: 2,
+  needsLevel: BASE_LEVEL,
+  flags: ["admin", "noscript", "loading", "stale"],
+  categories: ["admin", "slow", "dangerous"],
+  keySpecs: [],
+  arguments: [],
+  run: ({ reply, server }) => {
+    server.statistics.reset();
+    reply.ok();
+  },
+};
+
+const LINES: readonly string[] = [
+  "GET <pattern>",
+  "    Return parameters matching the glob-like <pattern> and their values.",
+  "SET <directive> <value>",
+  "    Set the configuration <directive> to <value>.",
+  "RESETSTAT",
+  "    Reset statistics reported by the INFO command.",
+  "REWRITE",
+  "    Rewrite the configuration file.",
+];
+
+/** CONFIG HELP */
+const configHelp: EdgeCommand = {
+  kind: "edge",
+  name: "config|help",
+  summary: "Returns help text for the subcommands",
+  complexity: "O(1)",
+  since: "5.0.0",
+  group: "server",
+  arity: 2,
+  needsLevel: BASE_LEVEL,
+  flags: ["loading", "stale"],
+  categories: ["slow"],
+  keySpecs: [],
+  arguments: [],
+  run: (context) => replyHelp(context, "CONFIG", LINES),
+};
 
 /** CONFIG */
 export const config: ContainerCommand = {

@@ -1,0 +1,203 @@
+/** The ACL subcommands that test permissions and show denials. */
+import { Verdict, type AccessFinding } from "@ferrite/acl";
+import { BASE_LEVEL } from "../../feature-level.ts";
+import type { Reply } from "../../resp/reply.ts";
+import { parseInteger } from "../arguments/integer.ts";
+import type { EdgeCommand, EdgeContext } from "../command.ts";
+import { NOT_AN_INTEGER } from "../error-texts.ts";
+import { asCString, quotedArgument } from "../registry/refusal.ts";
+import { subcommandSyntaxText } from "../registry/subcommand-syntax.ts";
+import { secretsOfQuoted } from "../secret-arguments.ts";
+import type { AclLogEntry } from "../views/access-view.ts";
+import { replyBytes } from "./byte-string.ts";
+import { commandName, requestWords } from "./request-words.ts";
+
+/** ACL DRYRUN username command [arg ...]: OK, or why not; nothing is run. */
+export const aclDryrun: EdgeCommand = {
+  kind: "edge",
+  name: "acl|dryrun",
+  summary: "Checks whether a user may run a command, without running it",
+  complexity: "O(1)",
+  since: "7.0.0",
+  group: "server",
+  arity: -4,
+  needsLevel: BASE_LEVEL,
+  flags: ["admin", "noscript", "loading", "stale"],
+  categories: ["admin", "slow", "dangerous"],
+  keySpecs: [],
+  arguments: [
+    { name: "username", type: "string" },
+    { name: "command", type: "string" },
+    { name: "arg", type: "string", flags: ["optional", "multiple"] },
+  ],
+  secretsOf: secretsOfQuoted(3),
+  run: runDryrun,
+};
+
+function runDryrun({ argv, reply, server, client }: EdgeContext): void {
+  const { access } = server;
+  const user = access.users().get(argv.latin1(2));
+  if (user === undefined) return reply.error(`ERR User '${quotedArgument(argv, 2)}' not found`);
+  const words = requestWords(argv);
+  const judgement = access.judge(user, words, client.database);
+  if (judgement.kind === "notACommand") return reply.error(judgement.errorText);
+  const { verdict, denied } = judgement;
+  if (verdict === Verdict.Allowed) return reply.ok();
+  return replyBytes(reply, refusalOf(verdict, denied ?? commandName(access.catalogue, words)));
+}
+
+/** `what` is the command, key or channel. */
+function refusalOf(verdict: Verdict, what: string): string {
+  if (verdict === Verdict.Command) {
+    return `This user has no permissions to run the '${what}' command`;
+  }
+  if (verdict === Verdict.Database) return "This user has no permissions to access the database";
+  const kind = verdict === Verdict.Key ? "key" : "channel";
+  return `This user has no permissions to access the '${asCString(what)}' ${kind}`;
+}
+
+/**
+ * ACL EXPLAIN username command [arg ...]: what ACL DRYRUN says, and which rule decides about each part of the request. A
+ * map: allowed, denied-part and denied-object (null when it is allowed), findings. A request is allowed when one selector
+ * allows all its parts; selector 0 are the user's own rules.
+ */
+export const aclExplain: EdgeCommand = {
+  kind: "edge",
+  name: "acl|explain",
+  summary: "Returns the ACL rule that allows or denies a command for a user",
+  complexity: "O(N) where N is the number of rules of the user",
+  since: "0.1.0",
+  group: "ferrite",
+  arity: -4,
+  needsLevel: BASE_LEVEL,
+  flags: ["admin", "noscript", "loading", "stale"],
+  categories: ["admin", "slow", "dangerous"],
+  keySpecs: [],
+  arguments: [
+    { name: "username", type: "string" },
+    { name: "command", type: "string" },
+    { name: "arg", type: "string", flags: ["optional", "multiple"] },
+  ],
+  secretsOf: secretsOfQuoted(3),
+  run: runExplain,
+};
+
+const DENIED_PARTS: Readonly<Record<Verdict, string | null>> = {
+  [Verdict.Allowed]: null,
+  [Verdict.Command]: "command",
+  [Verdict.Key]: "key",
+  [Verdict.Channel]: "channel",
+  [Verdict.Database]: "database",
+};
+
+function runExplain({ argv, reply, server, client }: EdgeContext): void {
+  const { access } = server;
+  const user = access.users().get(argv.latin1(2));
+  if (user === undefined) return reply.error(`ERR User '${quotedArgument(argv, 2)}' not found`);
+  const words = requestWords(argv);
+  const explained = access.explain(user, words, client.database);
+  if (explained.kind === "notACommand") return reply.error(explained.errorText);
+  const { verdict, selectors } = explained.explanation;
+  const part = DENIED_PARTS[verdict];
+  const command = verdict === Verdict.Command ? commandName(access.catalogue, words) : null;
+  reply.map(4);
+  reply.bulkText("allowed");
+  reply.boolean(verdict === Verdict.Allowed);
+  reply.bulkText("denied-part");
+  replyOptional(reply, part);
+  reply.bulkText("denied-object");
+  replyOptional(reply, explained.denied ?? command);
+  reply.bulkText("findings");
+  const findings = selectors.flatMap((selector) =>
+    selector.findings.map((finding) => [selector.selector, finding] as const),
+  );
+  reply.array(findings.length);
+  for (const [selector, finding] of findings) replyFinding(reply, selector, finding);
+}
+
+function replyFinding(reply: Reply, selector: number, finding: AccessFinding): void {
+  reply.map(5);
+  reply.bulkText("selector");
+  reply.integer(selector);
+  reply.bulkText("part");
+  reply.bulkText(finding.part);
+  reply.bulkText("allowed");
+  reply.boolean(finding.isAllowed);
+  reply.bulkText("rule");
+  replyOptional(reply, finding.rule);
+  reply.bulkText("text");
+  replyBytes(reply, finding.text);
+}
+
+function replyOptional(reply: Reply, text: string | null): void {
+  if (text === null) reply.nullBulk();
+  else replyBytes(reply, text);
+}
+
+const COUNT_DEFAULT = 10;
+
+/** ACL LOG [count | RESET]: what was denied on this node, newest first. */
+export const aclLog: EdgeCommand = {
+  kind: "edge",
+  name: "acl|log",
+  summary: "Lists recently denied requests, or clears the list",
+  complexity: "O(N) where N is the number of entries returned",
+  since: "6.0.0",
+  group: "server",
+  arity: -2,
+  needsLevel: BASE_LEVEL,
+  flags: ["admin", "noscript", "loading", "stale"],
+  categories: ["admin", "slow", "dangerous"],
+  keySpecs: [],
+  arguments: [
+    {
+      name: "operation",
+      type: "oneof",
+      flags: ["optional"],
+      arguments: [
+        { name: "count", type: "integer" },
+        { name: "reset", type: "pure-token", token: "RESET" },
+      ],
+    },
+  ],
+  run: runLog,
+};
+
+function runLog({ argv, reply, server }: EdgeContext): void {
+  const { log } = server.access;
+  if (argv.count > 3) return reply.error(subcommandSyntaxText(argv, "ACL"));
+  if (argv.count === 3 && argv.isWord(2, "RESET")) {
+    log.reset();
+    return reply.ok();
+  }
+  let count: number | bigint = COUNT_DEFAULT;
+  if (argv.count === 3) {
+    const given = parseInteger(argv.buffer, argv.starts[2], argv.ends[2]);
+    if (given === null) return reply.error(NOT_AN_INTEGER);
+    // As in Redis, a negative number is none.
+    count = given < 0 ? 0 : given;
+  }
+  const entries = log.entries().slice(0, Number(count));
+  const nowMs = server.nowMs();
+  reply.array(entries.length);
+  for (const entry of entries) replyEntry(reply, entry, nowMs);
+}
+
+/** The seven fields of Redis 7.0. */
+function replyEntry(reply: Reply, entry: AclLogEntry, nowMs: number): void {
+  reply.map(7);
+  reply.bulkText("count");
+  reply.integer(entry.count);
+  reply.bulkText("reason");
+  reply.bulkText(entry.reason);
+  reply.bulkText("context");
+  reply.bulkText(entry.context);
+  reply.bulkText("object");
+  replyBytes(reply, entry.object);
+  reply.bulkText("username");
+  replyBytes(reply, entry.username);
+  reply.bulkText("age-seconds");
+  reply.double(Math.max(0, nowMs - entry.updatedAtMs) / 1000);
+  reply.bulkText("client-info");
+  replyBytes(reply, entry.clientInfo);
+}

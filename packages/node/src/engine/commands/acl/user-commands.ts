@@ -1,0 +1,296 @@
+/** The ACL subcommands that change, list, save and load users. */
+import type { SelectorDescription, User } from "@ferrite/acl";
+import { BASE_LEVEL } from "../../feature-level.ts";
+import type { Reply } from "../../resp/reply.ts";
+import type { EdgeCommand, EdgeContext, LaterContext } from "../command.ts";
+import { secretsFrom } from "../secret-arguments.ts";
+import { answerLater } from "./answer-later.ts";
+import { replyBytes, replyByteStrings } from "./byte-string.ts";
+import { proposeUsers, proposeWith } from "./propose-users.ts";
+
+const MALFORMED_NAME = "ERR Usernames can't contain spaces or null characters";
+/** What C's isspace() takes for a space, and the zero byte. */
+const NOT_IN_A_NAME = /[\0\t-\r ]/;
+
+/**
+ * ACL SETUSER username [rule ...]: all rules or none. Passwords are hashed before anything leaves this node; OK means
+ * that the rules hold on every node that is in contact.
+ */
+export const aclSetuser: EdgeCommand = {
+  kind: "edge",
+  answersLater: true,
+  name: "acl|setuser",
+  summary: "Creates a user or modifies its rules",
+  differs:
+    "the change applies cluster-wide before the reply is sent; accepts additional rules " +
+    "([users.md](../operating/users.md#rules)) and rejects some that Redis interprets in an " +
+    "unintended way",
+  complexity: "O(N) where N is the number of rules given",
+  since: "6.0.0",
+  group: "server",
+  arity: -3,
+  needsLevel: BASE_LEVEL,
+  flags: ["admin", "noscript", "loading", "stale"],
+  categories: ["admin", "slow", "dangerous"],
+  keySpecs: [],
+  arguments: [
+    { name: "username", type: "string" },
+    { name: "rule", type: "string", flags: ["optional", "multiple"] },
+  ],
+  history: [
+    ["6.2.0", "Added channel patterns."],
+    ["7.0.0", "Added selectors and separate read and write permissions."],
+  ],
+  secretsOf: secretsFrom(2),
+  run: runSetuser,
+};
+
+function runSetuser(context: LaterContext): void {
+  const { argv, reply, server, client } = context;
+  const name = argv.latin1(2);
+  if (NOT_IN_A_NAME.test(name)) return reply.error(MALFORMED_NAME);
+  const rules: string[] = [];
+  for (let index = 3; index < argv.count; index++) rules.push(argv.latin1(index));
+  const { access } = server;
+  // Before passwords are hashed and the cluster is bothered; what was in force then is checked when it is applied.
+  const problem = access.users().checkRules(name, rules, server.nowMs());
+  if (problem !== null) return reply.error(problem);
+  const answer = answerLater(context);
+  void access.prepareRules(rules, access.users().get(name)).then((prepared) => {
+    if (!prepared.ok) return answer((later) => later.error(prepared.errorText));
+    return proposeWith(
+      { server, client },
+      { kind: "set", name, rules: prepared.rules },
+      { answer, write: (later) => later.ok() },
+    );
+  });
+}
+
+/**
+ * ACL DELUSER username [username ...]: the number of users there were. Their connections are closed on every node
+ * before the answer is given.
+ */
+export const aclDeluser: EdgeCommand = {
+  kind: "edge",
+  answersLater: true,
+  name: "acl|deluser",
+  summary: "Removes users",
+  differs:
+    "the change applies cluster-wide, and the user's connections are closed, before the reply " +
+    "is sent",
+  complexity: "O(1) for each user",
+  since: "6.0.0",
+  group: "server",
+  arity: -3,
+  needsLevel: BASE_LEVEL,
+  flags: ["admin", "noscript", "loading", "stale"],
+  categories: ["admin", "slow", "dangerous"],
+  keySpecs: [],
+  arguments: [{ name: "username", type: "string", flags: ["multiple"] }],
+  run: runDeluser,
+};
+
+function runDeluser(context: LaterContext): void {
+  const { argv, reply } = context;
+  const names: string[] = [];
+  for (let index = 2; index < argv.count; index++) {
+    const name = argv.latin1(index);
+    if (name === "default") return reply.error("ERR The 'default' user cannot be removed");
+    names.push(name);
+  }
+  return proposeUsers(context, { kind: "delete", names }, (later, count) => later.integer(count));
+}
+
+/**
+ * ACL GETUSER username: Redis' map. Limits that Redis does not know (expire-at, max-clients, ops-per-sec) follow behind
+ * its fields, and only where the user has them.
+ */
+export const aclGetuser: EdgeCommand = {
+  kind: "edge",
+  name: "acl|getuser",
+  summary: "Returns information about the rules of a user",
+  differs:
+    "returns command rules as they were entered, slow password hashes, and limits that Redis " +
+    "does not have",
+  complexity: "O(N) where N is the number of rules and passwords of the user",
+  since: "6.0.0",
+  group: "server",
+  arity: 3,
+  needsLevel: BASE_LEVEL,
+  flags: ["admin", "noscript", "loading", "stale"],
+  categories: ["admin", "slow", "dangerous"],
+  keySpecs: [],
+  arguments: [{ name: "username", type: "string" }],
+  history: [
+    ["6.2.0", "Added channel patterns."],
+    ["7.0.0", "Added selectors; patterns are returned in rule syntax."],
+  ],
+  run: runGetuser,
+};
+
+/** Its fields; each of `selectors` is a map of three. */
+const REDIS_FIELDS = 6;
+
+function runGetuser({ argv, reply, server }: EdgeContext): void {
+  const user = server.access.users().get(argv.latin1(2));
+  if (user === undefined) return reply.nullBulk();
+  const [own, ...selectors] = user.selectors();
+  const limits = limitsOf(user);
+  reply.map(REDIS_FIELDS + limits.length + Number(own.databases !== undefined));
+  replyFlags(reply, user.flags());
+  reply.bulkText("passwords");
+  replyByteStrings(reply, user.passwords);
+  replySelector(reply, own);
+  reply.bulkText("selectors");
+  reply.array(selectors.length);
+  for (const selector of selectors) {
+    reply.map(3 + Number(selector.databases !== undefined));
+    replySelector(reply, selector);
+  }
+  for (const [name, value] of limits) {
+    reply.bulkText(name);
+    reply.integer(value);
+  }
+}
+
+function replyFlags(reply: Reply, flags: readonly string[]): void {
+  reply.bulkText("flags");
+  reply.set(flags.length);
+  for (const flag of flags) reply.bulkText(flag);
+}
+
+/** Three names and their values, and Valkey's `databases` where they are restricted. */
+function replySelector(
+  reply: Reply,
+  { commands, keys, channels, databases }: SelectorDescription,
+): void {
+  reply.bulkText("commands");
+  replyBytes(reply, commands);
+  reply.bulkText("keys");
+  replyBytes(reply, keys);
+  reply.bulkText("channels");
+  replyBytes(reply, channels);
+  if (databases === undefined) return;
+  reply.bulkText("databases");
+  reply.bulkText(databases);
+}
+
+/** In the units of the rules that set them: seconds since 1970, connections, commands a second. */
+function limitsOf(user: User): readonly (readonly [string, number])[] {
+  const all: readonly (readonly [string, number])[] = [
+    ["expire-at", Math.ceil(user.expiresAtMs / 1000)],
+    ["max-clients", user.clientsMax],
+    ["ops-per-sec", user.operationsPerSecondMax],
+  ];
+  return all.filter(([, value]) => value > 0);
+}
+
+/** ACL LIST: the users as lines of the ACL file, in the order of their names. */
+export const aclList: EdgeCommand = {
+  kind: "edge",
+  name: "acl|list",
+  summary: "Lists all users in ACL file format",
+  differs: "returns command rules as they were entered, and slow password hashes",
+  complexity: "O(N) where N is the number of users",
+  since: "6.0.0",
+  group: "server",
+  arity: 2,
+  needsLevel: BASE_LEVEL,
+  flags: ["admin", "noscript", "loading", "stale"],
+  categories: ["admin", "slow", "dangerous"],
+  keySpecs: [],
+  arguments: [],
+  run: ({ reply, server }) => {
+    const users = server.access.users().all();
+    replyByteStrings(
+      reply,
+      users.map((user) => user.describe()),
+    );
+  },
+};
+
+/** ACL USERS: names, in the order of their bytes. */
+export const aclUsers: EdgeCommand = {
+  kind: "edge",
+  name: "acl|users",
+  summary: "Lists the names of all users",
+  complexity: "O(N) where N is the number of users",
+  since: "6.0.0",
+  group: "server",
+  arity: 2,
+  needsLevel: BASE_LEVEL,
+  flags: ["admin", "noscript", "loading", "stale"],
+  categories: ["admin", "slow", "dangerous"],
+  keySpecs: [],
+  arguments: [],
+  run: ({ reply, server }) => {
+    const users = server.access.users().all();
+    replyByteStrings(
+      reply,
+      users.map((user) => user.name),
+    );
+  },
+};
+
+/**
+ * ACL LOAD: the users of this node's ACL file become the users of the whole cluster, all of them or, when a line is
+ * wrong, none.
+ */
+export const aclLoad: EdgeCommand = {
+  kind: "edge",
+  answersLater: true,
+  name: "acl|load",
+  summary: "Reloads all users from the ACL file",
+  differs:
+    "replaces the users of the whole cluster; without `aclfile` it reads `acl.conf` in the data directory",
+  complexity: "O(N) where N is the number of users",
+  since: "6.0.0",
+  group: "server",
+  arity: 2,
+  needsLevel: BASE_LEVEL,
+  flags: ["admin", "noscript", "loading", "stale"],
+  categories: ["admin", "slow", "dangerous"],
+  keySpecs: [],
+  arguments: [],
+  run: runLoad,
+};
+
+function runLoad(context: LaterContext): void {
+  const { server, client } = context;
+  const answer = answerLater(context);
+  void server.access.file.read().then((file) => {
+    if (!file.ok) return answer((reply) => reply.error(file.errorText));
+    return proposeWith(
+      { server, client },
+      { kind: "replace", lines: file.lines },
+      { answer, write: (reply) => reply.ok() },
+    );
+  });
+}
+
+/** ACL SAVE: writes all users into the ACL file of this node. */
+export const aclSave: EdgeCommand = {
+  kind: "edge",
+  answersLater: true,
+  name: "acl|save",
+  summary: "Writes all users to the ACL file",
+  differs: "without `aclfile` it writes `acl.conf` in the data directory",
+  complexity: "O(N) where N is the number of users",
+  since: "6.0.0",
+  group: "server",
+  arity: 2,
+  needsLevel: BASE_LEVEL,
+  flags: ["admin", "noscript", "loading", "stale"],
+  categories: ["admin", "slow", "dangerous"],
+  keySpecs: [],
+  arguments: [],
+  run: (context) => {
+    const answer = answerLater(context);
+    void context.server.access.file.save().then((errorText) => {
+      answer((reply) => {
+        if (errorText === null) reply.ok();
+        else reply.error(errorText);
+      });
+    });
+  },
+};

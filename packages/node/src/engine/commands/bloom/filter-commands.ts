@@ -1,0 +1,239 @@
+/** The commands that create and describe a Bloom filter. */
+import { ValueType } from "@ferrite/storage";
+import { APPLICATIONS_LEVEL } from "../../feature-level.ts";
+import { formatGeneral } from "../../lua/numbers/format-number.ts";
+import type { Argv } from "../../resp/argv.ts";
+import type { Reply } from "../../resp/reply.ts";
+import type { KeyContext, ReadCommand, WriteCommand, WriteContext } from "../command.ts";
+import { KeyEvent } from "../key-event.ts";
+import { KEY } from "../key-specs.ts";
+import { findOfType, findOfTypeToRead, OTHER_TYPE } from "../lookup.ts";
+import { wrongArityText } from "../registry/refusal.ts";
+import { GROWN_KEY, READ_KEY } from "../sketch/key-specs.ts";
+import { placeOf, readInteger, readNumber } from "../sketch/options.ts";
+import { BloomFilter, type BloomPart, type BloomSettings } from "./bloom-filter.ts";
+import { bloomCost, bloomReserveCost } from "./costs.ts";
+import { DEFAULTS, EXPANSION_MAX, makeFilter, requireFilter } from "./found-filter.ts";
+
+const ARGUMENTS_MAX = 7;
+const OPTIONS_AT = 4;
+
+/** BF.RESERVE key error_rate capacity [EXPANSION expansion] [NONSCALING] */
+export const bfReserve: WriteCommand = {
+  kind: "write",
+  name: "bf.reserve",
+  summary: "Creates an empty Bloom filter",
+  differs: "a filter is limited to 64 MiB",
+  complexity: "O(1)",
+  since: "1.0.0",
+  group: "probabilistic",
+  arity: -4,
+  flags: ["write", "denyoom"],
+  categories: ["write", "fast"],
+  keySpecs: GROWN_KEY,
+  needsLevel: APPLICATIONS_LEVEL,
+  arguments: [
+    KEY,
+    { name: "error_rate", type: "double" },
+    { name: "capacity", type: "integer" },
+    { name: "expansion", type: "integer", token: "EXPANSION", flags: ["optional"] },
+    { name: "nonscaling", type: "pure-token", token: "NONSCALING", flags: ["optional"] },
+  ],
+  grows: "anyhow",
+  cost: bloomReserveCost,
+  run: runReserve,
+};
+
+function runReserve(context: WriteContext): void {
+  const { argv, reply } = context;
+  const settings = readSettings(argv);
+  if (typeof settings === "string") {
+    reply.error(settings);
+    return;
+  }
+  const ref = findOfType(context, 1, ValueType.Bloom);
+  if (ref === OTHER_TYPE) return;
+  if (ref !== 0) {
+    reply.error("ERR item exists");
+    return;
+  }
+  if (makeFilter(context, settings) === null) return;
+  context.changed(1, KeyEvent.Module, "bf.reserve");
+  reply.ok();
+}
+
+/** Or an error text. */
+function readSettings(argv: Argv): BloomSettings | string {
+  if (argv.count > ARGUMENTS_MAX) return wrongArityText(bfReserve);
+  const errorRate = readNumber(argv, 2);
+  if (Number.isNaN(errorRate)) return "ERR bad error rate";
+  if (errorRate <= 0 || errorRate >= 1) return "ERR (0 < error rate range < 1) ";
+  const capacity = readInteger(argv, 3);
+  if (Number.isNaN(capacity)) return "ERR bad capacity";
+  if (capacity <= 0) return "ERR (capacity should be larger than 0)";
+  const isFixed = placeOf(argv, "NONSCALING", OPTIONS_AT) > 0;
+  const expansionAt = placeOf(argv, "EXPANSION", OPTIONS_AT);
+  if (expansionAt < 0) return { ...DEFAULTS, capacity, errorRate, isFixed };
+  if (expansionAt + 1 === argv.count) return "ERR no expansion";
+  if (isFixed) return "Nonscaling filters cannot expand";
+  const expansion = readInteger(argv, expansionAt + 1);
+  if (!(expansion >= 0 && expansion <= EXPANSION_MAX)) return "ERR bad expansion";
+  return { capacity, errorRate, expansion, isFixed: expansion === 0 };
+}
+
+/** BF.CARD key */
+export const bfCard: ReadCommand = {
+  kind: "read",
+  name: "bf.card",
+  summary: "Returns the number of unique items added to a Bloom filter",
+  complexity: "O(1)",
+  since: "2.4.4",
+  group: "probabilistic",
+  arity: 2,
+  flags: ["readonly", "fast"],
+  categories: ["read", "fast"],
+  keySpecs: READ_KEY,
+  needsLevel: APPLICATIONS_LEVEL,
+  arguments: [KEY],
+  cost: bloomCost,
+  run: runCard,
+};
+
+function runCard(context: KeyContext): void {
+  const ref = findOfTypeToRead(context, 1, ValueType.Bloom);
+  if (ref === OTHER_TYPE) return;
+  context.reply.integer(ref === 0 ? 0 : BloomFilter.at(context.keyspace, ref).items);
+}
+
+/** BF.INFO key [CAPACITY | SIZE | FILTERS | ITEMS | EXPANSION] */
+export const bfInfo: ReadCommand = {
+  kind: "read",
+  name: "bf.info",
+  summary: "Returns information about a Bloom filter",
+  complexity: "O(1)",
+  since: "1.0.0",
+  group: "probabilistic",
+  arity: -2,
+  flags: ["readonly", "fast"],
+  categories: ["read", "fast"],
+  keySpecs: READ_KEY,
+  needsLevel: APPLICATIONS_LEVEL,
+  arguments: [
+    KEY,
+    {
+      name: "single_value",
+      type: "oneof",
+      flags: ["optional"],
+      arguments: [
+        { name: "capacity", type: "pure-token", token: "CAPACITY" },
+        { name: "size", type: "pure-token", token: "SIZE" },
+        { name: "filters", type: "pure-token", token: "FILTERS" },
+        { name: "items", type: "pure-token", token: "ITEMS" },
+        { name: "expansion", type: "pure-token", token: "EXPANSION" },
+      ],
+    },
+  ],
+  cost: bloomCost,
+  run: runInfo,
+};
+
+/** What RedisBloom takes besides the bits: for a filter, and for each part. */
+const FILTER_BYTES = 32;
+const PART_BYTES = 64;
+
+interface Field {
+  readonly word: string;
+  readonly name: string;
+  /** Null: there is none. */
+  read(filter: BloomFilter): number | null;
+}
+
+const FIELDS: readonly Field[] = [
+  {
+    word: "CAPACITY",
+    name: "Capacity",
+    read: ({ parts }) => parts.reduce((sum, { capacity }) => sum + capacity, 0),
+  },
+  {
+    word: "SIZE",
+    name: "Size",
+    read: ({ parts }) => parts.reduce((sum, { bytes }) => sum + PART_BYTES + bytes, FILTER_BYTES),
+  },
+  { word: "FILTERS", name: "Number of filters", read: ({ partCount }) => partCount },
+  { word: "ITEMS", name: "Number of items inserted", read: ({ items }) => items },
+  {
+    word: "EXPANSION",
+    name: "Expansion rate",
+    read: ({ isFixed, expansion }) => (isFixed ? null : expansion),
+  },
+];
+
+function runInfo(context: KeyContext): void {
+  const { argv, reply } = context;
+  if (argv.count > 3) {
+    reply.error(wrongArityText(bfInfo));
+    return;
+  }
+  const filter = requireFilter(context);
+  if (filter === null) return;
+  if (argv.count === 2) {
+    reply.map(FIELDS.length);
+    for (const field of FIELDS) replyField(reply, field, filter);
+    return;
+  }
+  const field = FIELDS.find(({ word }) => argv.isWord(2, word));
+  if (field === undefined) reply.error("Invalid information value");
+  else if (reply.protocol === 3) {
+    reply.map(1);
+    replyField(reply, field, filter);
+  } else {
+    reply.array(1);
+    replyValue(reply, field.read(filter));
+  }
+}
+
+function replyField(reply: Reply, field: Field, filter: BloomFilter): void {
+  reply.simple(field.name);
+  replyValue(reply, field.read(filter));
+}
+
+function replyValue(reply: Reply, value: number | null): void {
+  if (value === null) reply.nullBulk();
+  else reply.integer(value);
+}
+
+/** BF.DEBUG key: what RedisBloom's documentation does not name, and tests of clients compare filters by. */
+export const bfDebug: ReadCommand = {
+  kind: "read",
+  name: "bf.debug",
+  summary: "Returns information about each part of a Bloom filter",
+  complexity: "O(N) where N is the number of parts",
+  since: "1.0.0",
+  group: "probabilistic",
+  arity: 2,
+  flags: ["readonly", "fast"],
+  categories: ["read", "fast"],
+  keySpecs: READ_KEY,
+  needsLevel: APPLICATIONS_LEVEL,
+  arguments: [KEY],
+  cost: bloomCost,
+  run: runDebug,
+};
+
+/** Of C's %g. */
+const RATIO_DIGITS = 6;
+
+function runDebug(context: KeyContext): void {
+  const { reply } = context;
+  const filter = requireFilter(context);
+  if (filter === null) return;
+  const { items, parts } = filter;
+  reply.array(1 + parts.length);
+  reply.bulkText(`size:${items}`);
+  for (const part of parts) reply.bulkText(describePart(part));
+}
+
+function describePart({ bytes, hashes, capacity, items, errorRate }: BloomPart): string {
+  const ratio = formatGeneral(errorRate, RATIO_DIGITS, false);
+  return `bytes:${bytes} bits:${bytes * 8} hashes:${hashes} hashwidth:64 capacity:${capacity} size:${items} ratio:${ratio}`;
+}

@@ -1,0 +1,197 @@
+/** The commands that add items to a Bloom filter and test for them. */
+import { APPLICATIONS_LEVEL } from "../../feature-level.ts";
+import type { Argv } from "../../resp/argv.ts";
+import type { KeyContext, ReadCommand, WriteCommand, WriteContext } from "../command.ts";
+import { KeyEvent } from "../key-event.ts";
+import { KEY } from "../key-specs.ts";
+import { wrongArityText } from "../registry/refusal.ts";
+import { GROWN_KEY, READ_KEY } from "../sketch/key-specs.ts";
+import { readInteger, readNumber } from "../sketch/options.ts";
+import { addItems, replyOutcome } from "./add-items.ts";
+import type { BloomSettings } from "./bloom-filter.ts";
+import { bloomCost, bloomInsertCost } from "./costs.ts";
+import { DEFAULTS, EXPANSION_MAX, filterToFill, findFilter } from "./found-filter.ts";
+
+/** BF.ADD key item */
+export const bfAdd: WriteCommand = {
+  kind: "write",
+  name: "bf.add",
+  summary: "Adds an item to a Bloom filter, creating the filter if needed",
+  complexity: "O(K) for K hashes",
+  since: "1.0.0",
+  group: "probabilistic",
+  arity: 3,
+  flags: ["write", "denyoom"],
+  categories: ["write", "fast"],
+  keySpecs: GROWN_KEY,
+  needsLevel: APPLICATIONS_LEVEL,
+  arguments: [KEY, { name: "item", type: "string" }],
+  cost: bloomCost,
+  run: runAdd,
+};
+
+function runAdd(context: WriteContext): void {
+  const { argv, reply } = context;
+  const filter = filterToFill(context, DEFAULTS);
+  if (filter === null) return;
+  const outcome = filter.add(argv.buffer, argv.starts[2], argv.ends[2]);
+  if (outcome === true) context.changed(1, KeyEvent.Module, "bf.add");
+  replyOutcome(reply, outcome);
+}
+
+/** BF.MADD key item [item ...] */
+export const bfMadd: WriteCommand = {
+  kind: "write",
+  name: "bf.madd",
+  summary: "Adds items to a Bloom filter, creating the filter if needed",
+  complexity: "O(K*N) for K hashes, N items",
+  since: "1.0.0",
+  group: "probabilistic",
+  arity: -3,
+  flags: ["write", "denyoom"],
+  categories: ["write", "fast"],
+  keySpecs: GROWN_KEY,
+  needsLevel: APPLICATIONS_LEVEL,
+  arguments: [KEY, { name: "item", type: "string", flags: ["multiple"] }],
+  cost: bloomCost,
+  run: runMadd,
+};
+
+function runMadd(context: WriteContext): void {
+  const filter = filterToFill(context, DEFAULTS);
+  if (filter !== null) addItems(context, filter, 2, "bf.madd");
+}
+
+/** BF.INSERT key [CAPACITY capacity] [ERROR error] [EXPANSION expansion] [NOCREATE] [NONSCALING] ITEMS item [item ...] */
+export const bfInsert: WriteCommand = {
+  kind: "write",
+  name: "bf.insert",
+  summary: "Adds items to a Bloom filter, creating it with the given options if needed",
+  complexity: "O(K*N) for K hashes, N items",
+  since: "1.0.0",
+  group: "probabilistic",
+  arity: -4,
+  flags: ["write", "denyoom"],
+  categories: ["write", "slow"],
+  keySpecs: GROWN_KEY,
+  needsLevel: APPLICATIONS_LEVEL,
+  arguments: [
+    KEY,
+    { name: "capacity", type: "integer", token: "CAPACITY", flags: ["optional"] },
+    { name: "error", type: "double", token: "ERROR", flags: ["optional"] },
+    { name: "expansion", type: "integer", token: "EXPANSION", flags: ["optional"] },
+    { name: "nocreate", type: "pure-token", token: "NOCREATE", flags: ["optional"] },
+    { name: "nonscaling", type: "pure-token", token: "NONSCALING", flags: ["optional"] },
+    { name: "items", type: "pure-token", token: "ITEMS" },
+    { name: "item", type: "string", flags: ["multiple"] },
+  ],
+  grows: "whenNew",
+  cost: bloomInsertCost,
+  run: runInsert,
+};
+
+interface Options extends BloomSettings {
+  readonly mayCreate: boolean;
+  readonly itemsAt: number;
+}
+
+function runInsert(context: WriteContext): void {
+  const { argv, reply } = context;
+  const options = readOptions(argv);
+  if (typeof options === "string") {
+    reply.error(options);
+    return;
+  }
+  const filter = filterToFill(context, options.mayCreate ? options : null);
+  if (filter !== null) addItems(context, filter, options.itemsAt, "bf.insert");
+}
+
+/** Or an error text. */
+function readOptions(argv: Argv): Options | string {
+  const options = { ...DEFAULTS, mayCreate: true, itemsAt: 0 };
+  for (let index = 2; index < argv.count && options.itemsAt === 0; index++) {
+    if (argv.isWord(index, "ITEMS")) options.itemsAt = index + 1;
+    else if (argv.isWord(index, "NOCREATE")) options.mayCreate = false;
+    else if (argv.isWord(index, "NONSCALING")) options.isFixed = true;
+    else {
+      const refusal = readValue(argv, index, options);
+      if (refusal !== null) return refusal;
+      index++;
+    }
+  }
+  if (options.itemsAt === 0 || options.itemsAt === argv.count) return wrongArityText(bfInsert);
+  const { capacity, errorRate, expansion } = options;
+  const isSound =
+    errorRate > 0 && errorRate < 1 && capacity >= 1 && expansion >= 1 && expansion <= EXPANSION_MAX;
+  return isSound ? options : "Bad argument received";
+}
+
+/** Takes an option with a value; an error text when it is none. */
+function readValue(
+  argv: Argv,
+  index: number,
+  options: { capacity: number; errorRate: number; expansion: number },
+): string | null {
+  const isCapacity = argv.isWord(index, "CAPACITY");
+  const isError = argv.isWord(index, "ERROR");
+  if (!isCapacity && !isError && !argv.isWord(index, "EXPANSION")) {
+    return "Unknown argument received";
+  }
+  if (index + 1 === argv.count) return wrongArityText(bfInsert);
+  const value = isError ? readNumber(argv, index + 1) : readInteger(argv, index + 1);
+  const name = isCapacity ? "capacity" : isError ? "errorRate" : "expansion";
+  options[name] = value;
+  if (!Number.isNaN(value)) return null;
+  return isError ? "Bad error rate" : `Bad ${name}`;
+}
+
+/** BF.EXISTS key item */
+export const bfExists: ReadCommand = {
+  kind: "read",
+  name: "bf.exists",
+  summary: "Checks whether an item may have been added to a Bloom filter",
+  complexity: "O(K) for K hashes",
+  since: "1.0.0",
+  group: "probabilistic",
+  arity: 3,
+  flags: ["readonly", "fast"],
+  categories: ["read", "fast"],
+  keySpecs: READ_KEY,
+  needsLevel: APPLICATIONS_LEVEL,
+  arguments: [KEY, { name: "item", type: "string" }],
+  cost: bloomCost,
+  run: runExists,
+};
+
+function runExists(context: KeyContext): void {
+  const { argv, reply } = context;
+  const filter = findFilter(context);
+  reply.boolean(filter !== null && filter.has(argv.buffer, argv.starts[2], argv.ends[2]));
+}
+
+/** BF.MEXISTS key item [item ...] */
+export const bfMexists: ReadCommand = {
+  kind: "read",
+  name: "bf.mexists",
+  summary: "Checks whether each item may have been added to a Bloom filter",
+  complexity: "O(K*N) for K hashes, N items",
+  since: "1.0.0",
+  group: "probabilistic",
+  arity: -3,
+  flags: ["readonly", "fast"],
+  categories: ["read", "fast"],
+  keySpecs: READ_KEY,
+  needsLevel: APPLICATIONS_LEVEL,
+  arguments: [KEY, { name: "item", type: "string", flags: ["multiple"] }],
+  cost: bloomCost,
+  run: runMexists,
+};
+
+function runMexists(context: KeyContext): void {
+  const { argv, reply } = context;
+  const filter = findFilter(context);
+  reply.array(argv.count - 2);
+  for (let index = 2; index < argv.count; index++) {
+    reply.boolean(filter !== null && filter.has(argv.buffer, argv.starts[index], argv.ends[index]));
+  }
+}

@@ -1,0 +1,285 @@
+/** The CLUSTER subcommands that describe nodes, shards and slots. */
+import { BASE_LEVEL, REDIS_8_LEVEL } from "../../feature-level.ts";
+import type { Reply } from "../../resp/reply.ts";
+import { countSlots, slotOf } from "../../shards/slots.ts";
+import { splitAddress } from "../arguments/host-and-port.ts";
+import type { EdgeCommand, EdgeContext } from "../command.ts";
+import { nodeLine } from "./node-line.ts";
+import { replyReplicas } from "./reply-replicas.ts";
+import { toolNodeId } from "./tool-node-id.ts";
+import { listShards, type ListedNode, type ListedShard } from "./topology.ts";
+
+/** CLUSTER INFO: as with `cluster-require-full-coverage no`, the failure of another shard leaves the state `ok`. */
+export const clusterInfo: EdgeCommand = {
+  kind: "edge",
+  name: "cluster|info",
+  summary: "Returns information about the state of the cluster",
+  differs:
+    "`cluster_state` says whether this node's shard accepts writes; an unsharded cluster is " +
+    "reported as one shard that owns every slot",
+  complexity: "O(1)",
+  since: "3.0.0",
+  group: "cluster",
+  arity: 2,
+  needsLevel: BASE_LEVEL,
+  flags: ["stale"],
+  categories: ["slow"],
+  keySpecs: [],
+  arguments: [],
+  tips: ["nondeterministic_output"],
+  run: (context) => {
+    const lines = infoLines(context).map(([name, value]) => `${name}:${value}\r\n`);
+    context.reply.verbatim("txt", lines.join(""));
+  },
+};
+
+function infoLines(context: EdgeContext): readonly (readonly [string, string | number])[] {
+  const { replica, shards: view } = context.server;
+  const shards = listShards(context);
+  const writable = replica.writeRefusal() === null;
+  const slotsOf = (some: readonly ListedShard[]): number =>
+    countSlots(some.flatMap(({ slots }) => slots));
+  const own = shards.filter(({ nodes }) => !view.isSharded || nodes.some(({ isSelf }) => isSelf));
+  const suspected = slotsOf(shards.filter((shard) => !shard.isInContact && !own.includes(shard)));
+  const failed = writable ? 0 : slotsOf(own);
+  const epoch = replica.term() + (view.slots.record?.epoch ?? 0);
+  return [
+    ["cluster_state", writable ? "ok" : "fail"],
+    ["cluster_slots_assigned", slotsOf(shards)],
+    ["cluster_slots_ok", slotsOf(shards) - suspected - failed],
+    ["cluster_slots_pfail", suspected],
+    ["cluster_slots_fail", failed],
+    ["cluster_known_nodes", shards.flatMap(({ nodes }) => nodes).length],
+    ["cluster_size", shards.filter(({ slots }) => slots.length > 0).length],
+    ["cluster_current_epoch", Math.max(epoch, ...shards.map((shard) => shard.epoch))],
+    ["cluster_my_epoch", epoch],
+    ["cluster_stats_messages_sent", 0],
+    ["cluster_stats_messages_received", 0],
+    ["total_cluster_links_buffer_limit_exceeded", 0],
+  ];
+}
+
+/** CLUSTER MYID */
+export const clusterMyid: EdgeCommand = {
+  kind: "edge",
+  name: "cluster|myid",
+  summary: "Returns the ID of this node",
+  complexity: "O(1)",
+  since: "3.0.0",
+  group: "cluster",
+  arity: 2,
+  needsLevel: BASE_LEVEL,
+  flags: ["stale"],
+  categories: ["slow"],
+  keySpecs: [],
+  arguments: [],
+  run: ({ reply, server }) => reply.bulkText(toolNodeId(server.replica.nodeId)),
+};
+
+/** CLUSTER MYSHARDID */
+export const clusterMyshardid: EdgeCommand = {
+  kind: "edge",
+  name: "cluster|myshardid",
+  summary: "Returns the ID of this node's shard",
+  complexity: "O(1)",
+  since: "7.2.0",
+  group: "cluster",
+  arity: 2,
+  needsLevel: REDIS_8_LEVEL,
+  flags: ["stale"],
+  categories: ["slow"],
+  keySpecs: [],
+  arguments: [],
+  tips: ["nondeterministic_output"],
+  run: ({ reply, server }) => reply.bulkText(toolNodeId(server.replica.clusterId)),
+};
+
+/** CLUSTER NODES: a line per member; the leader of a shard is the master that has its slots. */
+export const clusterNodes: EdgeCommand = {
+  kind: "edge",
+  name: "cluster|nodes",
+  summary: "Returns the cluster configuration, one line per node",
+  differs: "a shard's leader is the master of its slots, and the other members are its replicas",
+  complexity: "O(N) where N is the number of nodes",
+  since: "3.0.0",
+  group: "cluster",
+  arity: 2,
+  needsLevel: BASE_LEVEL,
+  flags: ["stale"],
+  categories: ["slow"],
+  keySpecs: [],
+  arguments: [],
+  tips: ["nondeterministic_output"],
+  run: (context) => {
+    const lines = listShards(context).flatMap((shard) =>
+      shard.nodes.map((node) => `${nodeLine(node, shard)}\n`),
+    );
+    context.reply.verbatim("txt", lines.join(""));
+  },
+};
+
+/** CLUSTER REPLICAS node-id */
+export const clusterReplicas: EdgeCommand = {
+  kind: "edge",
+  name: "cluster|replicas",
+  summary: "Returns information about the replicas of a node",
+  differs: "a shard's other members are the replicas of its leader",
+  complexity: "O(N) where N is the number of nodes",
+  since: "5.0.0",
+  group: "cluster",
+  arity: 3,
+  needsLevel: BASE_LEVEL,
+  flags: ["admin", "stale"],
+  categories: ["admin", "slow", "dangerous"],
+  keySpecs: [],
+  arguments: [{ name: "node-id", type: "string" }],
+  tips: ["nondeterministic_output"],
+  run: replyReplicas,
+};
+
+/** CLUSTER SLAVES node-id: the same. */
+export const clusterSlaves: EdgeCommand = {
+  kind: "edge",
+  name: "cluster|slaves",
+  summary: "Returns information about the replicas of a node",
+  differs: "a shard's other members are the replicas of its leader",
+  complexity: "O(N) where N is the number of nodes",
+  since: "3.0.0",
+  group: "cluster",
+  arity: 3,
+  needsLevel: BASE_LEVEL,
+  flags: ["admin", "stale"],
+  categories: ["admin", "slow", "dangerous"],
+  keySpecs: [],
+  arguments: [{ name: "node-id", type: "string" }],
+  tips: ["nondeterministic_output"],
+  docFlags: ["deprecated"],
+  deprecatedSince: "5.0.0",
+  replacedBy: "`CLUSTER REPLICAS`",
+  run: replyReplicas,
+};
+
+/** CLUSTER SHARDS */
+export const clusterShards: EdgeCommand = {
+  kind: "edge",
+  name: "cluster|shards",
+  summary: "Returns the mapping of hash slots to shards",
+  differs: "an unsharded cluster is one shard that contains all nodes",
+  complexity: "O(N) where N is the number of nodes",
+  since: "7.0.0",
+  group: "cluster",
+  arity: 2,
+  needsLevel: BASE_LEVEL,
+  flags: ["stale"],
+  categories: ["slow"],
+  keySpecs: [],
+  arguments: [],
+  tips: ["nondeterministic_output"],
+  run: (context) => {
+    const { reply } = context;
+    const shards = listShards(context);
+    reply.array(shards.length);
+    for (const { slots, nodes, masterId } of shards) {
+      reply.map(2);
+      reply.bulkText("slots");
+      reply.array(2 * slots.length);
+      for (const slot of slots.flat()) reply.integer(slot);
+      reply.bulkText("nodes");
+      reply.array(nodes.length);
+      for (const node of nodes) replyShardNode(reply, node, node.id === masterId);
+    }
+  },
+};
+
+function replyShardNode(reply: Reply, node: ListedNode, isMaster: boolean): void {
+  const { host, port } = splitAddress(node.clientAddress);
+  reply.map(node.tlsAddress === null ? 7 : 8);
+  reply.bulkText("id");
+  reply.bulkText(toolNodeId(node.id));
+  reply.bulkText("port");
+  reply.integer(port);
+  if (node.tlsAddress !== null) {
+    reply.bulkText("tls-port");
+    reply.integer(splitAddress(node.tlsAddress).port);
+  }
+  reply.bulkText("ip");
+  reply.bulkText(host);
+  reply.bulkText("endpoint");
+  reply.bulkText(host);
+  reply.bulkText("role");
+  reply.bulkText(isMaster ? "master" : "replica");
+  reply.bulkText("replication-offset");
+  reply.integer(node.offset);
+  reply.bulkText("health");
+  reply.bulkText(node.isConnected ? "online" : "fail");
+}
+
+/** CLUSTER SLOTS: in an unsharded cluster it is empty while there is no leader. */
+export const clusterSlots: EdgeCommand = {
+  kind: "edge",
+  name: "cluster|slots",
+  summary: "Returns the mapping of hash slot ranges to nodes",
+  differs: "a shard's leader comes first; an unsharded cluster has one range",
+  complexity: "O(N) where N is the number of nodes",
+  since: "3.0.0",
+  group: "cluster",
+  arity: 2,
+  needsLevel: BASE_LEVEL,
+  flags: ["stale"],
+  categories: ["slow"],
+  keySpecs: [],
+  arguments: [],
+  history: [
+    ["4.0.0", "Added node IDs."],
+    ["7.0.0", "Added networking metadata."],
+  ],
+  tips: ["nondeterministic_output"],
+  docFlags: ["deprecated"],
+  deprecatedSince: "7.0.0",
+  replacedBy: "`CLUSTER SHARDS`",
+  run: (context) => {
+    const { reply, server } = context;
+    const rows = listShards(context).flatMap(({ slots, nodes, masterId }) => {
+      const master = nodes.find(({ id }) => id === masterId);
+      if (master === undefined) return [];
+      // Cluster clients connect to the replicas that are listed, so Redis leaves out those that have failed.
+      const replicas = nodes.filter(
+        (node) => node !== master && (node.isConnected || !server.shards.isSharded),
+      );
+      return slots.map(([first, last]) => ({ first, last, nodes: [master, ...replicas] }));
+    });
+    reply.array(rows.length);
+    for (const { first, last, nodes } of rows.toSorted((one, other) => one.first - other.first)) {
+      reply.array(nodes.length + 2);
+      reply.integer(first);
+      reply.integer(last);
+      for (const node of nodes) replySlotNode(reply, node);
+    }
+  },
+};
+
+function replySlotNode(reply: Reply, node: ListedNode): void {
+  const { host, port } = splitAddress(node.address);
+  reply.array(4);
+  reply.bulkText(host);
+  reply.integer(port);
+  reply.bulkText(toolNodeId(node.id));
+  reply.map(0);
+}
+
+/** CLUSTER KEYSLOT key */
+export const clusterKeyslot: EdgeCommand = {
+  kind: "edge",
+  name: "cluster|keyslot",
+  summary: "Returns the slot of a key",
+  complexity: "O(N) where N is the number of bytes in the key",
+  since: "3.0.0",
+  group: "cluster",
+  arity: 3,
+  needsLevel: BASE_LEVEL,
+  flags: ["stale"],
+  categories: ["slow"],
+  keySpecs: [],
+  arguments: [{ name: "key", type: "string" }],
+  run: ({ argv, reply }) => reply.integer(slotOf(argv.bytes(2))),
+};

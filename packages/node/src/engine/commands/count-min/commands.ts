@@ -1,0 +1,289 @@
+/** The commands on count-min sketches. */
+import { APPLICATIONS_LEVEL } from "../../feature-level.ts";
+import { log10 } from "../../lua/numbers/elementary.ts";
+import type { Argv } from "../../resp/argv.ts";
+import { parseInteger } from "../arguments/integer.ts";
+import type { KeyContext, ReadCommand, WriteCommand, WriteContext } from "../command.ts";
+import { basicCost } from "../costs.ts";
+import { KeyEvent } from "../key-event.ts";
+import { KEY } from "../key-specs.ts";
+import { wrongArityText } from "../registry/refusal.ts";
+import { CHANGED_KEY, GROWN_KEY, MERGED_KEYS, READ_KEY } from "../sketch/key-specs.ts";
+import { placeOf, readInteger, readNumber } from "../sketch/options.ts";
+import { countMinCost, countMinMergeCost, dimensionsCost, probabilityCost } from "./costs.ts";
+import { CELL_MAX, type CountMinSketch, type WeightedSketch } from "./count-min-sketch.ts";
+import { requireSketch, requireSketchToChange } from "./found-sketch.ts";
+import { makeCountMinSketch } from "./make-sketch.ts";
+
+/** CMS.INITBYDIM key width depth */
+export const cmsInitbydim: WriteCommand = {
+  kind: "write",
+  name: "cms.initbydim",
+  summary: "Creates a count-min sketch with the given width and depth",
+  differs: "a sketch is limited to 64 MiB",
+  complexity: "O(1)",
+  since: "2.0.0",
+  group: "probabilistic",
+  arity: 4,
+  flags: ["write", "denyoom"],
+  categories: ["write", "fast"],
+  keySpecs: GROWN_KEY,
+  needsLevel: APPLICATIONS_LEVEL,
+  arguments: [KEY, { name: "width", type: "integer" }, { name: "depth", type: "integer" }],
+  grows: "anyhow",
+  cost: dimensionsCost,
+  run: runInitbydim,
+};
+
+function runInitbydim(context: WriteContext): void {
+  const { argv } = context;
+  makeCountMinSketch(context, "cms.initbydim", () => {
+    const width = readInteger(argv, 2);
+    if (!(width >= 1)) return "CMS: invalid width";
+    const depth = readInteger(argv, 3);
+    return depth >= 1 ? [width, depth] : "CMS: invalid depth";
+  });
+}
+
+/** CMS.INITBYPROB key error probability */
+export const cmsInitbyprob: WriteCommand = {
+  kind: "write",
+  name: "cms.initbyprob",
+  summary: "Creates a count-min sketch for the given error tolerance",
+  differs: "a sketch is limited to 64 MiB",
+  complexity: "O(1)",
+  since: "2.0.0",
+  group: "probabilistic",
+  arity: 4,
+  flags: ["write", "denyoom"],
+  categories: ["write", "fast"],
+  keySpecs: GROWN_KEY,
+  needsLevel: APPLICATIONS_LEVEL,
+  arguments: [KEY, { name: "error", type: "double" }, { name: "probability", type: "double" }],
+  grows: "anyhow",
+  cost: probabilityCost,
+  run: runInitbyprob,
+};
+
+function runInitbyprob(context: WriteContext): void {
+  const { argv } = context;
+  makeCountMinSketch(context, "cms.initbyprob", () => {
+    const error = readNumber(argv, 2);
+    if (!(error > 0 && error < 1)) return "CMS: invalid overestimation value";
+    const probability = readNumber(argv, 3);
+    if (!(probability > 0 && probability < 1)) return "CMS: invalid prob value";
+    return [Math.ceil(2 / error), depthFor(probability)];
+  });
+}
+
+/** In single precision, as RedisBloom counts. */
+function depthFor(probability: number): number {
+  const [wanted, half] = [probability, 0.5].map((share) => Math.fround(log10(Math.fround(share))));
+  return Math.ceil(Math.fround(wanted / half));
+}
+
+/** CMS.INCRBY key item increment [item increment ...] */
+export const cmsIncrby: WriteCommand = {
+  kind: "write",
+  name: "cms.incrby",
+  summary: "Increments the counts of items",
+  complexity: "O(N*D) for N items, D rows",
+  since: "2.0.0",
+  group: "probabilistic",
+  arity: -4,
+  flags: ["write", "denyoom"],
+  categories: ["write", "fast"],
+  keySpecs: CHANGED_KEY,
+  needsLevel: APPLICATIONS_LEVEL,
+  arguments: [
+    KEY,
+    {
+      name: "items",
+      type: "block",
+      flags: ["multiple"],
+      arguments: [
+        { name: "item", type: "string" },
+        { name: "increment", type: "integer" },
+      ],
+    },
+  ],
+  cost: countMinCost,
+  run: runIncrby,
+};
+
+function runIncrby(context: WriteContext): void {
+  const { argv, reply } = context;
+  if (argv.count % 2 === 1) {
+    reply.error(wrongArityText(cmsIncrby));
+    return;
+  }
+  const sketch = requireSketchToChange(context);
+  if (sketch === null) return;
+  const increments = readIncrements(argv);
+  if (typeof increments === "string") {
+    reply.error(increments);
+    return;
+  }
+  reply.array(increments.length);
+  for (const [place, increment] of increments.entries()) {
+    const index = 2 + 2 * place;
+    const count = sketch.add(argv.buffer, argv.starts[index], argv.ends[index], increment);
+    if (count === CELL_MAX) reply.error("CMS: INCRBY overflow");
+    else reply.integer(count);
+  }
+  context.changed(1, KeyEvent.Module, "cms.incrby");
+}
+
+/** Or an error text. */
+function readIncrements(argv: Argv): readonly (number | bigint)[] | string {
+  const increments: (number | bigint)[] = [];
+  for (let index = 3; index < argv.count; index += 2) {
+    const increment = parseInteger(argv.buffer, argv.starts[index], argv.ends[index]);
+    if (increment === null) return "CMS: Cannot parse number";
+    if (increment < 0) return "CMS: Number cannot be negative";
+    increments.push(increment);
+  }
+  return increments;
+}
+
+/** CMS.QUERY key item [item ...] */
+export const cmsQuery: ReadCommand = {
+  kind: "read",
+  name: "cms.query",
+  summary: "Returns the estimated counts of items, which are never below the true counts",
+  complexity: "O(N*D) for N items, D rows",
+  since: "2.0.0",
+  group: "probabilistic",
+  arity: -3,
+  flags: ["readonly", "fast"],
+  categories: ["read", "fast"],
+  keySpecs: READ_KEY,
+  needsLevel: APPLICATIONS_LEVEL,
+  arguments: [KEY, { name: "item", type: "string", flags: ["multiple"] }],
+  cost: countMinCost,
+  run: runQuery,
+};
+
+function runQuery(context: KeyContext): void {
+  const { argv, reply } = context;
+  const sketch = requireSketch(context, 1);
+  if (sketch === null) return;
+  reply.array(argv.count - 2);
+  for (let index = 2; index < argv.count; index++) {
+    reply.integer(sketch.query(argv.buffer, argv.starts[index], argv.ends[index]));
+  }
+}
+
+/** CMS.INFO key */
+export const cmsInfo: ReadCommand = {
+  kind: "read",
+  name: "cms.info",
+  summary: "Returns information about a count-min sketch",
+  complexity: "O(1)",
+  since: "2.0.0",
+  group: "probabilistic",
+  arity: 2,
+  flags: ["readonly", "fast"],
+  categories: ["read", "fast"],
+  keySpecs: READ_KEY,
+  needsLevel: APPLICATIONS_LEVEL,
+  arguments: [KEY],
+  cost: basicCost,
+  run: runInfo,
+};
+
+function runInfo(context: KeyContext): void {
+  const { reply } = context;
+  const sketch = requireSketch(context, 1);
+  if (sketch === null) return;
+  reply.map(3);
+  reply.simple("width");
+  reply.integer(sketch.width);
+  reply.simple("depth");
+  reply.integer(sketch.depth);
+  reply.simple("count");
+  reply.integer(sketch.count);
+}
+
+/** CMS.MERGE destination numkeys source [source ...] [WEIGHTS weight [weight ...]] */
+export const cmsMerge: WriteCommand = {
+  kind: "write",
+  name: "cms.merge",
+  summary: "Merges count-min sketches of equal dimensions into a weighted sum",
+  complexity: "O(N*M) for N sketches of M cells",
+  since: "2.0.0",
+  group: "probabilistic",
+  arity: -4,
+  flags: ["write", "denyoom", "movablekeys"],
+  categories: ["write", "slow"],
+  keySpecs: MERGED_KEYS,
+  needsLevel: APPLICATIONS_LEVEL,
+  arguments: [
+    { name: "destination", type: "key", keySpecIndex: 0 },
+    { name: "numkeys", type: "integer" },
+    { name: "source", type: "key", keySpecIndex: 1, flags: ["multiple"] },
+    { name: "weight", type: "integer", token: "WEIGHTS", flags: ["optional", "multiple"] },
+  ],
+  cost: countMinMergeCost,
+  run: runMerge,
+};
+
+const SOURCES_AT = 3;
+
+function runMerge(context: WriteContext): void {
+  const { argv, reply } = context;
+  // Before any key: the rules can not name them where their number is wrong.
+  const count = readInteger(argv, 2);
+  const weightsAt = placeOf(argv, "WEIGHTS", SOURCES_AT);
+  const refusal = refuse(argv.count, count, weightsAt);
+  if (refusal !== null) {
+    reply.error(refusal);
+    return;
+  }
+  const destination = requireSketchToChange(context);
+  if (destination === null) return;
+  const parts = readParts(context, destination, count, weightsAt);
+  if (parts === null) return;
+  if (!destination.become(parts)) {
+    reply.error("CMS: MERGE overflow");
+    return;
+  }
+  context.changed(1, KeyEvent.Module, "cms.merge");
+  reply.ok();
+}
+
+function refuse(argumentCount: number, count: number, weightsAt: number): string | null {
+  if (Number.isNaN(count)) return "CMS: invalid numkeys";
+  if (count <= 0) return "CMS: Number of keys must be positive";
+  const sourcesEnd = SOURCES_AT + count;
+  if (weightsAt < 0) return argumentCount === sourcesEnd ? null : "CMS: wrong number of keys";
+  const isWhole = weightsAt === sourcesEnd && argumentCount === sourcesEnd + 1 + count;
+  return isWhole ? null : "CMS: wrong number of keys/weights";
+}
+
+/** Null after an answer. */
+function readParts(
+  context: WriteContext,
+  { width, depth }: CountMinSketch,
+  count: number,
+  weightsAt: number,
+): readonly WeightedSketch[] | null {
+  const { argv, reply } = context;
+  const parts: WeightedSketch[] = [];
+  for (let place = 0; place < count; place++) {
+    const at = weightsAt + 1 + place;
+    const weight = weightsAt < 0 ? 1 : parseInteger(argv.buffer, argv.starts[at], argv.ends[at]);
+    if (weight === null) {
+      reply.error("CMS: invalid weight value");
+      return null;
+    }
+    const sketch = requireSketch(context, SOURCES_AT + place);
+    if (sketch === null) return null;
+    if (sketch.width !== width || sketch.depth !== depth) {
+      reply.error("CMS: width/depth is not equal");
+      return null;
+    }
+    parts.push({ sketch, weight });
+  }
+  return parts;
+}

@@ -1,0 +1,215 @@
+/** PFADD, PFCOUNT and PFMERGE. */
+import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
+import type { KeyContext, ReadCommand, WriteCommand, WriteContext } from "../command.ts";
+import { costPerArgument, registersCost, SEEK_NS } from "../costs.ts";
+import { KeyEvent } from "../key-event.ts";
+import { KEY, keyAt, keyRange } from "../key-specs.ts";
+import { findString, findStringToRead } from "../string/value.ts";
+import { readRegister, writeRegister } from "./dense-registers.ts";
+import { DAMAGED, RAISED } from "./draft.ts";
+import { hashElement, rankOf, registerOf } from "./element-hash.ts";
+import { estimateFrom } from "./estimate.ts";
+import { CORRUPTED, HEADER_BYTES, REGISTERS, STALE, STALE_AT } from "./layout.ts";
+import { storeDraft, takeDraft } from "./shared-draft.ts";
+import {
+  countRegisters,
+  isDense,
+  keptEstimate,
+  mergeRegisters,
+  NOT_A_HYPERLOGLOG,
+  requireHyperLogLog,
+} from "./value.ts";
+
+/** PFADD key [element [element ...]] */
+export const pfadd: WriteCommand = {
+  kind: "write",
+  name: "pfadd",
+  summary: "Adds elements to a HyperLogLog",
+  complexity: "O(1) for each element",
+  since: "2.8.9",
+  group: "hyperloglog",
+  arity: -2,
+  needsLevel: COLLECTIONS_LEVEL,
+  flags: ["write", "denyoom", "fast"],
+  categories: ["write", "hyperloglog", "fast"],
+  keySpecs: [keyAt(1, "RW", "insert")],
+  arguments: [KEY, { name: "element", type: "string", flags: ["optional", "multiple"] }],
+  cost: costPerArgument(SEEK_NS),
+  run: runPfadd,
+};
+
+function runPfadd(context: WriteContext): void {
+  const ref = requireHyperLogLog(context, findString(context, 1));
+  if (ref === NOT_A_HYPERLOGLOG) return;
+  if (ref !== 0 && isDense(context, ref)) addInPlace(context, ref);
+  else addToDraft(context, ref);
+}
+
+/** Dense ones keep their length, so only what changes is written. */
+function addInPlace(context: WriteContext, ref: number): void {
+  const { argv, keyspace, reply } = context;
+  let entry = ref;
+  let isRaised = false;
+  for (let index = 2; index < argv.count; index++) {
+    const hashed = hashElement(argv.buffer, argv.starts[index], argv.ends[index]);
+    const registers = keyspace.valueStart(entry) + HEADER_BYTES;
+    const old = readRegister(keyspace.valueBuffer(entry), registers, registerOf(hashed));
+    if (old >= rankOf(hashed)) continue;
+    if (!isRaised) entry = keyspace.resizeString(ref, keyspace.valueLength(ref));
+    isRaised = true;
+    writeRegister(
+      keyspace.valueBuffer(entry),
+      keyspace.valueStart(entry) + HEADER_BYTES,
+      registerOf(hashed),
+      rankOf(hashed),
+    );
+  }
+  if (isRaised) {
+    keyspace.valueBuffer(entry)[keyspace.valueStart(entry) + STALE_AT] |= STALE;
+    context.changed(1, KeyEvent.String, "pfadd");
+  }
+  reply.integer(isRaised ? 1 : 0);
+}
+
+function addToDraft(context: WriteContext, ref: number): void {
+  const { argv, reply } = context;
+  const draft = takeDraft(context, ref);
+  let isChanged = ref === 0;
+  let isDamaged = draft === null;
+  for (let index = 2; index < argv.count && !isDamaged; index++) {
+    const hashed = hashElement(argv.buffer, argv.starts[index], argv.ends[index]);
+    const outcome = draft!.raise(registerOf(hashed), rankOf(hashed));
+    isDamaged = outcome === DAMAGED;
+    isChanged ||= outcome === RAISED;
+  }
+  if (isChanged) {
+    draft!.markStale();
+    // Elements before the one that met the damage are in, as in Redis.
+    storeDraft(context, 1, ref);
+    context.changed(1, KeyEvent.String, "pfadd");
+  }
+  if (isDamaged) reply.error(CORRUPTED);
+  else reply.integer(isChanged ? 1 : 0);
+}
+
+/** Six bits have so many values. */
+const REGISTER_VALUES = 64;
+
+/** PFCOUNT key [key ...] */
+export const pfcount: ReadCommand = {
+  kind: "read",
+  name: "pfcount",
+  summary: "Returns the estimated cardinality of the union of HyperLogLogs",
+  differs: "does not cache the estimate in the value, because reads never modify data",
+  complexity: "O(1) for one key; O(N) for N keys, with a much larger constant",
+  since: "2.8.9",
+  group: "hyperloglog",
+  arity: -2,
+  needsLevel: COLLECTIONS_LEVEL,
+  flags: ["readonly"],
+  mayReplicate: true,
+  categories: ["read", "hyperloglog", "slow"],
+  keySpecs: [
+    {
+      flags: ["RW", "access"],
+      notes: "Reads, and may write: the estimate is kept inside the value",
+      beginSearch: { kind: "index", index: 1 },
+      findKeys: { kind: "range", lastKey: -1, keyStep: 1, limit: 0 },
+    },
+  ],
+  arguments: [{ name: "key", type: "key", keySpecIndex: 0, flags: ["multiple"] }],
+  cost: registersCost,
+  run: runPfcount,
+};
+
+function runPfcount(context: KeyContext): void {
+  if (context.argv.count === 2) countOne(context);
+  else countUnion(context);
+}
+
+/**
+ * Redis writes the estimate into the value here. A read changes nothing in Ferrite, so it is made anew until the value comes
+ * with one.
+ */
+function countOne(context: KeyContext): void {
+  const { reply } = context;
+  const ref = requireHyperLogLog(context, findStringToRead(context, 1));
+  if (ref === NOT_A_HYPERLOGLOG) return;
+  if (ref === 0) {
+    reply.integer(0);
+    return;
+  }
+  const kept = keptEstimate(context, ref);
+  if (kept !== null) {
+    reply.integer(kept);
+    return;
+  }
+  const histogram = new Int32Array(REGISTER_VALUES);
+  if (countRegisters(context, ref, histogram)) reply.integer(estimateFrom(histogram));
+  else reply.error(CORRUPTED);
+}
+
+function countUnion(context: KeyContext): void {
+  const { argv, reply } = context;
+  const highest = new Uint8Array(REGISTERS);
+  for (let index = 1; index < argv.count; index++) {
+    const ref = requireHyperLogLog(context, findStringToRead(context, index));
+    if (ref === NOT_A_HYPERLOGLOG) return;
+    if (ref !== 0 && !mergeRegisters(context, ref, highest)) {
+      reply.error(CORRUPTED);
+      return;
+    }
+  }
+  const histogram = new Int32Array(REGISTER_VALUES);
+  for (let index = 0; index < REGISTERS; index++) histogram[highest[index]]++;
+  reply.integer(estimateFrom(histogram));
+}
+
+/** PFMERGE destkey sourcekey [sourcekey ...] */
+export const pfmerge: WriteCommand = {
+  kind: "write",
+  name: "pfmerge",
+  summary: "Merges HyperLogLogs into one",
+  complexity: "O(N) where N is the number of keys merged, with a large constant",
+  since: "2.8.9",
+  group: "hyperloglog",
+  arity: -2,
+  needsLevel: COLLECTIONS_LEVEL,
+  flags: ["write", "denyoom"],
+  categories: ["write", "hyperloglog", "slow"],
+  keySpecs: [keyAt(1, "RW", "access", "insert"), keyRange(2, -1, "RO", "access")],
+  arguments: [
+    { name: "destkey", type: "key", keySpecIndex: 0 },
+    { name: "sourcekey", type: "key", keySpecIndex: 1, flags: ["multiple"] },
+  ],
+  cost: registersCost,
+  run: runPfmerge,
+};
+
+function runPfmerge(context: WriteContext): void {
+  const { argv, reply } = context;
+  const highest = new Uint8Array(REGISTERS);
+  let target = 0;
+  let becomesDense = false;
+  // The target is among the sources: it keeps what it had.
+  for (let index = 1; index < argv.count; index++) {
+    const ref = requireHyperLogLog(context, findStringToRead(context, index));
+    if (ref === NOT_A_HYPERLOGLOG) return;
+    if (index === 1) target = ref;
+    if (ref === 0) continue;
+    becomesDense ||= isDense(context, ref);
+    if (!mergeRegisters(context, ref, highest)) {
+      reply.error(CORRUPTED);
+      return;
+    }
+  }
+  const draft = takeDraft(context, target)!;
+  if (becomesDense) draft.makeDense();
+  for (let index = 0; index < REGISTERS; index++) {
+    if (highest[index] > 0) draft.raise(index, highest[index]);
+  }
+  draft.markStale();
+  storeDraft(context, 1, target);
+  context.changed(1, KeyEvent.String, "pfadd");
+  reply.ok();
+}

@@ -1,0 +1,204 @@
+/** The commands that take elements from an end of a list, with their blocking forms. */
+import { ValueType } from "@ferrite/storage";
+import { APPLICATIONS_LEVEL, COLLECTIONS_LEVEL } from "../../feature-level.ts";
+import type { WriteCommand, WriteContext } from "../command.ts";
+import { basicCost, multiPopCost, popCost, WALK_NS } from "../costs.ts";
+import { countedKeys, KEY, keyAt, keyRange } from "../key-specs.ts";
+import { findOfType, OTHER_TYPE } from "../lookup.ts";
+import { secondsArgument } from "../timeout.ts";
+import { LIST_QUEUE } from "../waiting-line.ts";
+import { popOrWait } from "../waiting-pops.ts";
+import { multiPopOptions, type MultiPopOptions } from "./multi-pop-options.ts";
+import { popElements } from "./pop-elements.ts";
+import { popPairOrWait, waitsForPair } from "./pop-pair.ts";
+import { popSeveral } from "./pop-several.ts";
+import { waitsForElements } from "./waits-for-elements.ts";
+
+/** LPOP key [count] */
+export const lpop: WriteCommand = {
+  kind: "write",
+  name: "lpop",
+  summary: "Removes and returns elements from the head of a list",
+  complexity: "O(N) where N is the number of elements popped",
+  since: "1.0.0",
+  group: "list",
+  arity: -2,
+  needsLevel: COLLECTIONS_LEVEL,
+  flags: ["write", "fast"],
+  categories: ["write", "list", "fast"],
+  keySpecs: [keyAt(1, "RW", "access", "delete")],
+  arguments: [KEY, { name: "count", type: "integer", since: "6.2.0", flags: ["optional"] }],
+  history: [["6.2.0", "Added the `count` argument."]],
+  cost: popCost(WALK_NS),
+  run: (context) => popElements(context, "start"),
+};
+
+/** RPOP key [count] */
+export const rpop: WriteCommand = {
+  kind: "write",
+  name: "rpop",
+  summary: "Removes and returns elements from the tail of a list",
+  complexity: "O(N) where N is the number of elements popped",
+  since: "1.0.0",
+  group: "list",
+  arity: -2,
+  needsLevel: COLLECTIONS_LEVEL,
+  flags: ["write", "fast"],
+  categories: ["write", "list", "fast"],
+  keySpecs: [keyAt(1, "RW", "access", "delete")],
+  arguments: [KEY, { name: "count", type: "integer", since: "6.2.0", flags: ["optional"] }],
+  history: [["6.2.0", "Added the `count` argument."]],
+  cost: popCost(WALK_NS),
+  run: (context) => popElements(context, "end"),
+};
+
+/** LMPOP numkeys key [key ...] <LEFT | RIGHT> [COUNT count] */
+export const lmpop: WriteCommand = {
+  kind: "write",
+  name: "lmpop",
+  summary: "Removes and returns elements from the first non-empty list",
+  complexity: "O(N+M) for N keys and M elements popped",
+  since: "7.0.0",
+  group: "list",
+  arity: -4,
+  needsLevel: COLLECTIONS_LEVEL,
+  flags: ["write", "movablekeys"],
+  categories: ["write", "list", "slow"],
+  keySpecs: [countedKeys(1, "RW", "access", "delete")],
+  arguments: [
+    { name: "numkeys", type: "integer" },
+    { name: "key", type: "key", keySpecIndex: 0, flags: ["multiple"] },
+    {
+      name: "where",
+      type: "oneof",
+      arguments: [
+        { name: "left", type: "pure-token", token: "LEFT" },
+        { name: "right", type: "pure-token", token: "RIGHT" },
+      ],
+    },
+    { name: "count", type: "integer", token: "COUNT", flags: ["optional"] },
+  ],
+  cost: multiPopCost(1, WALK_NS),
+  run: runLmpop,
+};
+
+function runLmpop(context: WriteContext): void {
+  const { argv, reply } = context;
+  const options = multiPopOptions(argv, 1);
+  if (typeof options === "string") {
+    reply.error(options);
+    return;
+  }
+  for (let index = 2; index < 2 + options.keyCount; index++) {
+    const ref = findOfType(context, index, ValueType.List);
+    if (ref === OTHER_TYPE) return;
+    if (ref === 0) continue;
+    popSeveral(context, index, ref, options);
+    return;
+  }
+  reply.nullArray();
+}
+
+/** BLPOP key [key ...] timeout */
+export const blpop: WriteCommand = {
+  kind: "write",
+  name: "blpop",
+  summary:
+    "Removes and returns the first element of the first non-empty list, blocking until one is " +
+    "available",
+  complexity: "O(N) where N is the number of keys",
+  since: "2.0.0",
+  group: "list",
+  arity: -3,
+  flags: ["write", "noscript", "blocking"],
+  categories: ["write", "list", "slow", "blocking"],
+  keySpecs: [keyRange(1, -2, "RW", "access", "delete")],
+  arguments: [
+    { name: "key", type: "key", keySpecIndex: 0, flags: ["multiple"] },
+    { name: "timeout", type: "double" },
+  ],
+  history: [["6.0.0", "The timeout can be fractional."]],
+  needsLevel: APPLICATIONS_LEVEL,
+  cost: basicCost,
+  run: (context) => popPairOrWait(context, "start"),
+  waits: waitsForPair("start"),
+};
+
+/** BRPOP key [key ...] timeout */
+export const brpop: WriteCommand = {
+  kind: "write",
+  name: "brpop",
+  summary:
+    "Removes and returns the last element of the first non-empty list, blocking until one is " +
+    "available",
+  complexity: "O(N) where N is the number of keys",
+  since: "2.0.0",
+  group: "list",
+  arity: -3,
+  flags: ["write", "noscript", "blocking"],
+  categories: ["write", "list", "slow", "blocking"],
+  keySpecs: [keyRange(1, -2, "RW", "access", "delete")],
+  arguments: [
+    { name: "key", type: "key", keySpecIndex: 0, flags: ["multiple"] },
+    { name: "timeout", type: "double" },
+  ],
+  history: [["6.0.0", "The timeout can be fractional."]],
+  needsLevel: APPLICATIONS_LEVEL,
+  cost: basicCost,
+  run: (context) => popPairOrWait(context, "end"),
+  waits: waitsForPair("end"),
+};
+
+/** BLMPOP timeout numkeys key [key ...] <LEFT | RIGHT> [COUNT count] */
+export const blmpop: WriteCommand = {
+  kind: "write",
+  name: "blmpop",
+  summary:
+    "Removes and returns elements from the first non-empty list, blocking until one is " +
+    "available",
+  complexity: "O(N+M) for N keys and M elements popped",
+  since: "7.0.0",
+  group: "list",
+  arity: -5,
+  flags: ["write", "blocking", "movablekeys"],
+  categories: ["write", "list", "slow", "blocking"],
+  keySpecs: [countedKeys(2, "RW", "access", "delete")],
+  arguments: [
+    { name: "timeout", type: "double" },
+    { name: "numkeys", type: "integer" },
+    { name: "key", type: "key", keySpecIndex: 0, flags: ["multiple"] },
+    {
+      name: "where",
+      type: "oneof",
+      arguments: [
+        { name: "left", type: "pure-token", token: "LEFT" },
+        { name: "right", type: "pure-token", token: "RIGHT" },
+      ],
+    },
+    { name: "count", type: "integer", token: "COUNT", flags: ["optional"] },
+  ],
+  needsLevel: APPLICATIONS_LEVEL,
+  cost: multiPopCost(2, WALK_NS),
+  run: runBlmpop,
+  waits: waitsForElements(
+    () => 1,
+    // They were right when the client began to wait.
+    (context, index, ref) =>
+      popSeveral(context, index, ref, multiPopOptions(context.argv, 2) as MultiPopOptions),
+    (argv) => (multiPopOptions(argv, 2) as MultiPopOptions).side,
+  ),
+};
+
+function runBlmpop(context: WriteContext): void {
+  const { argv, reply } = context;
+  const options = multiPopOptions(argv, 2);
+  const timeout = typeof options === "string" ? options : secondsArgument(argv, 1);
+  if (typeof options === "string" || typeof timeout === "string") {
+    reply.error(String(timeout));
+    return;
+  }
+  const place = { first: 3, count: options.keyCount, queue: LIST_QUEUE };
+  popOrWait(context, ValueType.List, place, (_, index, ref) =>
+    popSeveral(context, index, ref, options),
+  );
+}

@@ -1,0 +1,134 @@
+/** The commands on whole databases. */
+import { ALL_DATABASES } from "@ferrite/acl";
+import { BASE_LEVEL, DATABASES_LEVEL } from "../../feature-level.ts";
+import { databaseBit, readDatabase, usableDatabase } from "../arguments/database.ts";
+import type { ReadCommand, WriteCommand, WriteContext } from "../command.ts";
+import { basicCost, flushCost } from "../costs.ts";
+import { flushKeyspace } from "./flush-keyspace.ts";
+
+/** DBSIZE: keys that have expired and are not removed yet count, as in Redis. */
+export const dbsize: ReadCommand = {
+  kind: "read",
+  name: "dbsize",
+  summary: "Returns the number of keys of the database",
+  complexity: "O(1)",
+  since: "1.0.0",
+  group: "server",
+  arity: 1,
+  needsLevel: BASE_LEVEL,
+  flags: ["readonly", "fast"],
+  categories: ["keyspace", "read", "fast"],
+  keySpecs: [],
+  arguments: [],
+  tips: ["request_policy:all_shards", "response_policy:agg_sum"],
+  cost: basicCost,
+  run: ({ reply, keyspace, slots }) =>
+    reply.integer(
+      Math.max(keyspace.sizeOf(keyspace.database) - (slots?.record?.hiddenKeys ?? 0), 0),
+    ),
+};
+
+/** FLUSHDB [ASYNC | SYNC] */
+export const flushdb: WriteCommand = {
+  kind: "write",
+  name: "flushdb",
+  summary: "Deletes all keys of the database",
+  complexity: "O(N) where N is the number of keys",
+  since: "1.0.0",
+  group: "server",
+  arity: -1,
+  needsLevel: BASE_LEVEL,
+  flags: ["write"],
+  categories: ["keyspace", "write", "slow", "dangerous"],
+  keySpecs: [],
+  arguments: [
+    {
+      name: "async",
+      type: "oneof",
+      flags: ["optional"],
+      arguments: [
+        { name: "async", type: "pure-token", token: "ASYNC", since: "4.0.0" },
+        { name: "sync", type: "pure-token", token: "SYNC", since: "6.2.0" },
+      ],
+    },
+  ],
+  history: [
+    ["4.0.0", "Added the `ASYNC` option."],
+    ["6.2.0", "Added the `SYNC` option."],
+  ],
+  tips: ["request_policy:all_shards", "response_policy:all_succeeded"],
+  cost: flushCost,
+  run: (context) => flushKeyspace(context, context.keyspace.database),
+};
+
+/** FLUSHALL [ASYNC | SYNC] */
+export const flushall: WriteCommand = {
+  kind: "write",
+  name: "flushall",
+  summary: "Deletes all keys",
+  complexity: "O(N) where N is the number of keys",
+  since: "1.0.0",
+  group: "server",
+  arity: -1,
+  needsLevel: BASE_LEVEL,
+  flags: ["write"],
+  categories: ["keyspace", "write", "slow", "dangerous"],
+  databasesOf: () => ALL_DATABASES,
+  keySpecs: [],
+  arguments: [
+    {
+      name: "async",
+      type: "oneof",
+      flags: ["optional"],
+      arguments: [
+        { name: "async", type: "pure-token", token: "ASYNC", since: "4.0.0" },
+        { name: "sync", type: "pure-token", token: "SYNC", since: "6.2.0" },
+      ],
+    },
+  ],
+  history: [
+    ["4.0.0", "Added the `ASYNC` option."],
+    ["6.2.0", "Added the `SYNC` option."],
+  ],
+  tips: ["request_policy:all_shards", "response_policy:all_succeeded"],
+  cost: flushCost,
+  run: (context) => flushKeyspace(context, null),
+};
+
+/** SWAPDB index1 index2 */
+export const swapdb: WriteCommand = {
+  kind: "write",
+  name: "swapdb",
+  summary: "Swaps two databases",
+  complexity: "O(1)",
+  since: "4.0.0",
+  group: "server",
+  arity: 3,
+  flags: ["write", "fast"],
+  categories: ["keyspace", "write", "fast", "dangerous"],
+  databasesOf: (argv) => databaseBit(argv, 1) | databaseBit(argv, 2),
+  keySpecs: [],
+  arguments: [
+    { name: "index1", type: "integer" },
+    { name: "index2", type: "integer" },
+  ],
+  needsLevel: DATABASES_LEVEL,
+  wasNotForScripts: true,
+  cost: (estimate) => estimate.work(30_000),
+  run: runSwapdb,
+};
+
+function runSwapdb(context: WriteContext): void {
+  const { argv, keyspace, featureLevel, reply } = context;
+  if (typeof readDatabase(argv, 1) === "string") return reply.error("ERR invalid first DB index");
+  if (typeof readDatabase(argv, 2) === "string") return reply.error("ERR invalid second DB index");
+  const first = usableDatabase(argv, 1, featureLevel);
+  const second = usableDatabase(argv, 2, featureLevel);
+  if (typeof first === "string") return reply.error(first);
+  if (typeof second === "string") return reply.error(second);
+  if (first !== second) {
+    keyspace.exchangeDatabases(first, second);
+    context.exchanged(first, second);
+  }
+  return reply.ok();
+}

@@ -1,0 +1,214 @@
+/** The commands that take the lowest or highest members of a sorted set, with their blocking forms. */
+import { ValueType, type EntryRef } from "@ferrite/storage";
+import { APPLICATIONS_LEVEL, COLLECTIONS_LEVEL } from "../../../feature-level.ts";
+import type { WriteCommand, WriteContext } from "../../command.ts";
+import { multiPopCost, popCost, SEEK_NS, seekCost } from "../../costs.ts";
+import { countedKeys, KEY, keyAt, keyRange } from "../../key-specs.ts";
+import { findOfType, OTHER_TYPE } from "../../lookup.ts";
+import { secondsArgument } from "../../timeout.ts";
+import { SORTED_SET_QUEUE } from "../../waiting-line.ts";
+import { popOrWait } from "../../waiting-pops.ts";
+import { multiPopRequest, type MultiPopRequest } from "./multi-pop-request.ts";
+import { popMemberOrWait, waitsForMember } from "./pop-member.ts";
+import { popFromKey, popMembers } from "./pop-members.ts";
+import { waitsForMembers } from "./waits-for-members.ts";
+
+/** ZPOPMIN key [count] */
+export const zpopmin: WriteCommand = {
+  kind: "write",
+  name: "zpopmin",
+  summary: "Removes and returns the members with the lowest scores",
+  complexity: "O(log(N)*M) for M members popped from N",
+  since: "5.0.0",
+  group: "sorted-set",
+  arity: -2,
+  needsLevel: COLLECTIONS_LEVEL,
+  flags: ["write", "fast"],
+  categories: ["write", "sortedset", "fast"],
+  keySpecs: [keyAt(1, "RW", "access", "delete")],
+  arguments: [KEY, { name: "count", type: "integer", flags: ["optional"] }],
+  cost: popCost(SEEK_NS),
+  run: (context) => popFromKey(context, "lowest"),
+};
+
+/** ZPOPMAX key [count] */
+export const zpopmax: WriteCommand = {
+  kind: "write",
+  name: "zpopmax",
+  summary: "Removes and returns the members with the highest scores",
+  complexity: "O(log(N)*M) for M members popped from N",
+  since: "5.0.0",
+  group: "sorted-set",
+  arity: -2,
+  needsLevel: COLLECTIONS_LEVEL,
+  flags: ["write", "fast"],
+  categories: ["write", "sortedset", "fast"],
+  keySpecs: [keyAt(1, "RW", "access", "delete")],
+  arguments: [KEY, { name: "count", type: "integer", flags: ["optional"] }],
+  cost: popCost(SEEK_NS),
+  run: (context) => popFromKey(context, "highest"),
+};
+
+/** ZMPOP numkeys key [key ...] <MIN | MAX> [COUNT count] */
+export const zmpop: WriteCommand = {
+  kind: "write",
+  name: "zmpop",
+  summary: "Removes and returns the lowest or highest members of the first non-empty sorted set",
+  complexity: "O(K) + O(M*log(N)) for K keys and M members popped from a sorted set of N",
+  since: "7.0.0",
+  group: "sorted-set",
+  arity: -4,
+  needsLevel: COLLECTIONS_LEVEL,
+  flags: ["write", "movablekeys"],
+  categories: ["write", "sortedset", "slow"],
+  keySpecs: [countedKeys(1, "RW", "access", "delete")],
+  arguments: [
+    { name: "numkeys", type: "integer" },
+    { name: "key", type: "key", keySpecIndex: 0, flags: ["multiple"] },
+    {
+      name: "where",
+      type: "oneof",
+      arguments: [
+        { name: "min", type: "pure-token", token: "MIN" },
+        { name: "max", type: "pure-token", token: "MAX" },
+      ],
+    },
+    { name: "count", type: "integer", token: "COUNT", flags: ["optional"] },
+  ],
+  cost: multiPopCost(1, SEEK_NS),
+  run: runZmpop,
+};
+
+function runZmpop(context: WriteContext): void {
+  const { argv, reply } = context;
+  const request = multiPopRequest(argv, 1);
+  if (typeof request === "string") {
+    reply.error(request);
+    return;
+  }
+  for (let index = 2; index < 2 + request.keys; index++) {
+    const ref = findOfType(context, index, ValueType.SortedSet);
+    if (ref === OTHER_TYPE) return;
+    if (ref === 0) continue;
+    reply.array(2);
+    reply.bulkRange(argv.buffer, argv.starts[index], argv.ends[index]);
+    popMembers(context, index, ref, { ...request, form: "pairs" });
+    return;
+  }
+  reply.nullArray();
+}
+
+/** BZPOPMIN key [key ...] timeout */
+export const bzpopmin: WriteCommand = {
+  kind: "write",
+  name: "bzpopmin",
+  summary:
+    "Removes and returns the member with the lowest score of the first non-empty sorted set, " +
+    "blocking until one is available",
+  complexity: "O(log(N)) where N is the number of members",
+  since: "5.0.0",
+  group: "sorted-set",
+  arity: -3,
+  flags: ["write", "noscript", "blocking", "fast"],
+  categories: ["write", "sortedset", "fast", "blocking"],
+  keySpecs: [keyRange(1, -2, "RW", "access", "delete")],
+  arguments: [
+    { name: "key", type: "key", keySpecIndex: 0, flags: ["multiple"] },
+    { name: "timeout", type: "double" },
+  ],
+  history: [["6.0.0", "The timeout can be fractional."]],
+  needsLevel: APPLICATIONS_LEVEL,
+  cost: seekCost,
+  run: (context) => popMemberOrWait(context, "lowest"),
+  waits: waitsForMember("lowest"),
+};
+
+/** BZPOPMAX key [key ...] timeout */
+export const bzpopmax: WriteCommand = {
+  kind: "write",
+  name: "bzpopmax",
+  summary:
+    "Removes and returns the member with the highest score of the first non-empty sorted set, " +
+    "blocking until one is available",
+  complexity: "O(log(N)) where N is the number of members",
+  since: "5.0.0",
+  group: "sorted-set",
+  arity: -3,
+  flags: ["write", "noscript", "blocking", "fast"],
+  categories: ["write", "sortedset", "fast", "blocking"],
+  keySpecs: [keyRange(1, -2, "RW", "access", "delete")],
+  arguments: [
+    { name: "key", type: "key", keySpecIndex: 0, flags: ["multiple"] },
+    { name: "timeout", type: "double" },
+  ],
+  history: [["6.0.0", "The timeout can be fractional."]],
+  needsLevel: APPLICATIONS_LEVEL,
+  cost: seekCost,
+  run: (context) => popMemberOrWait(context, "highest"),
+  waits: waitsForMember("highest"),
+};
+
+/** BZMPOP timeout numkeys key [key ...] <MIN | MAX> [COUNT count] */
+export const bzmpop: WriteCommand = {
+  kind: "write",
+  name: "bzmpop",
+  summary:
+    "Removes and returns the lowest or highest members of the first non-empty sorted set, " +
+    "blocking until one is available",
+  complexity: "O(K) + O(M*log(N)) for K keys and M members popped from a sorted set of N",
+  since: "7.0.0",
+  group: "sorted-set",
+  arity: -5,
+  flags: ["write", "blocking", "movablekeys"],
+  categories: ["write", "sortedset", "slow", "blocking"],
+  keySpecs: [countedKeys(2, "RW", "access", "delete")],
+  arguments: [
+    { name: "timeout", type: "double" },
+    { name: "numkeys", type: "integer" },
+    { name: "key", type: "key", keySpecIndex: 0, flags: ["multiple"] },
+    {
+      name: "where",
+      type: "oneof",
+      arguments: [
+        { name: "min", type: "pure-token", token: "MIN" },
+        { name: "max", type: "pure-token", token: "MAX" },
+      ],
+    },
+    { name: "count", type: "integer", token: "COUNT", flags: ["optional"] },
+  ],
+  needsLevel: APPLICATIONS_LEVEL,
+  cost: multiPopCost(2, SEEK_NS),
+  run: runBzmpop,
+  waits: waitsForMembers(
+    () => 1,
+    // The request was right when the client began to wait.
+    (context, index, ref) =>
+      popSeveral(context, index, ref, multiPopRequest(context.argv, 2) as MultiPopRequest),
+  ),
+};
+
+function runBzmpop(context: WriteContext): void {
+  const { argv, reply } = context;
+  const request = multiPopRequest(argv, 2);
+  const timeout = typeof request === "string" ? request : secondsArgument(argv, 1);
+  if (typeof request === "string" || typeof timeout === "string") {
+    reply.error(String(timeout));
+    return;
+  }
+  const place = { first: 3, count: request.keys, queue: SORTED_SET_QUEUE };
+  popOrWait(context, ValueType.SortedSet, place, (_, index, ref) =>
+    popSeveral(context, index, ref, request),
+  );
+}
+
+function popSeveral(
+  context: WriteContext,
+  index: number,
+  ref: EntryRef,
+  request: MultiPopRequest,
+): void {
+  const { argv, reply } = context;
+  reply.array(2);
+  reply.bulkRange(argv.buffer, argv.starts[index], argv.ends[index]);
+  popMembers(context, index, ref, { ...request, form: "pairs" });
+}

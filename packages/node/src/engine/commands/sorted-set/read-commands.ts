@@ -1,0 +1,279 @@
+/** The commands that read the members of a sorted set, their scores and their ranks. */
+import { ValueType, type EntryRef } from "@ferrite/storage";
+import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
+import { formatDouble, formatDoubleAs } from "../../resp/double.ts";
+import { INT64_MAX } from "../arguments/integer.ts";
+import { scanCollection } from "../collection-scan.ts";
+import type { KeyContext, ReadCommand } from "../command.ts";
+import { basicCost, collectionScanCost, drawCost, seekCost } from "../costs.ts";
+import { SYNTAX_ERROR } from "../error-texts.ts";
+import { KEY, keyAt } from "../key-specs.ts";
+import { findOfTypeToRead, OTHER_TYPE } from "../lookup.ts";
+import { drawRanks, randomRank, readRandomCount } from "../random-ranks.ts";
+import { replyRank } from "./member-rank.ts";
+import { memberForm, replyMember, replyMembers } from "./member-reply.ts";
+import { replyScore } from "./score-reply.ts";
+
+/** ZCARD key */
+export const zcard: ReadCommand = {
+  kind: "read",
+  name: "zcard",
+  summary: "Returns the number of members of a sorted set",
+  complexity: "O(1)",
+  since: "1.2.0",
+  group: "sorted-set",
+  arity: 2,
+  needsLevel: COLLECTIONS_LEVEL,
+  flags: ["readonly", "fast"],
+  categories: ["read", "sortedset", "fast"],
+  keySpecs: [keyAt(1, "RO")],
+  arguments: [KEY],
+  cost: basicCost,
+  run: runZcard,
+};
+
+function runZcard(context: KeyContext): void {
+  const { keyspace, reply } = context;
+  const ref = findOfTypeToRead(context, 1, ValueType.SortedSet);
+  if (ref !== OTHER_TYPE) reply.integer(ref === 0 ? 0 : keyspace.sortedSets.length(ref));
+}
+
+/** ZSCORE key member */
+export const zscore: ReadCommand = {
+  kind: "read",
+  name: "zscore",
+  summary: "Returns the score of a member",
+  complexity: "O(1)",
+  since: "1.2.0",
+  group: "sorted-set",
+  arity: 3,
+  needsLevel: COLLECTIONS_LEVEL,
+  flags: ["readonly", "fast"],
+  categories: ["read", "sortedset", "fast"],
+  keySpecs: [keyAt(1, "RO", "access")],
+  arguments: [KEY, { name: "member", type: "string" }],
+  cost: seekCost,
+  run: runZscore,
+};
+
+function runZscore(context: KeyContext): void {
+  const ref = findOfTypeToRead(context, 1, ValueType.SortedSet);
+  if (ref !== OTHER_TYPE) replyScore(context, ref, 2);
+}
+
+/** ZMSCORE key member [member ...] */
+export const zmscore: ReadCommand = {
+  kind: "read",
+  name: "zmscore",
+  summary: "Returns the scores of several members",
+  complexity: "O(N) where N is the number of members given",
+  since: "6.2.0",
+  group: "sorted-set",
+  arity: -3,
+  needsLevel: COLLECTIONS_LEVEL,
+  flags: ["readonly", "fast"],
+  categories: ["read", "sortedset", "fast"],
+  keySpecs: [keyAt(1, "RO", "access")],
+  arguments: [KEY, { name: "member", type: "string", flags: ["multiple"] }],
+  cost: seekCost,
+  run: runZmscore,
+};
+
+function runZmscore(context: KeyContext): void {
+  const { argv, reply } = context;
+  const ref = findOfTypeToRead(context, 1, ValueType.SortedSet);
+  if (ref === OTHER_TYPE) return;
+  reply.array(argv.count - 2);
+  for (let index = 2; index < argv.count; index++) replyScore(context, ref, index);
+}
+
+/** ZRANK key member [WITHSCORE] */
+export const zrank: ReadCommand = {
+  kind: "read",
+  name: "zrank",
+  summary: "Returns the rank of a member, by ascending score",
+  complexity: "O(log(N))",
+  since: "2.0.0",
+  group: "sorted-set",
+  arity: -3,
+  needsLevel: COLLECTIONS_LEVEL,
+  flags: ["readonly", "fast"],
+  categories: ["read", "sortedset", "fast"],
+  keySpecs: [keyAt(1, "RO", "access")],
+  arguments: [
+    KEY,
+    { name: "member", type: "string" },
+    {
+      name: "withscore",
+      type: "pure-token",
+      token: "WITHSCORE",
+      since: "7.2.0",
+      flags: ["optional"],
+    },
+  ],
+  history: [["7.2.0", "`WITHSCORE`."]],
+  cost: seekCost,
+  run: (context) => replyRank(context, zrank),
+};
+
+/** ZREVRANK key member [WITHSCORE] */
+export const zrevrank: ReadCommand = {
+  kind: "read",
+  name: "zrevrank",
+  summary: "Returns the rank of a member, by descending score",
+  complexity: "O(log(N))",
+  since: "2.0.0",
+  group: "sorted-set",
+  arity: -3,
+  needsLevel: COLLECTIONS_LEVEL,
+  flags: ["readonly", "fast"],
+  categories: ["read", "sortedset", "fast"],
+  keySpecs: [keyAt(1, "RO", "access")],
+  arguments: [
+    KEY,
+    { name: "member", type: "string" },
+    {
+      name: "withscore",
+      type: "pure-token",
+      token: "WITHSCORE",
+      since: "7.2.0",
+      flags: ["optional"],
+    },
+  ],
+  history: [["7.2.0", "`WITHSCORE`."]],
+  cost: seekCost,
+  run: (context) => replyRank(context, zrevrank),
+};
+
+/** ZSCAN key cursor [MATCH pattern] [COUNT count] */
+export const zscan: ReadCommand = {
+  kind: "read",
+  name: "zscan",
+  summary: "Iterates over the members and scores of a sorted set with a cursor",
+  differs:
+    "patterns longer than 4,096 bytes are rejected, because matching time grows with pattern " +
+    "length",
+  complexity: "O(1) per call, O(N) for the whole sorted set",
+  since: "2.8.0",
+  group: "sorted-set",
+  arity: -3,
+  needsLevel: COLLECTIONS_LEVEL,
+  flags: ["readonly"],
+  categories: ["read", "sortedset", "slow"],
+  keySpecs: [keyAt(1, "RO", "access")],
+  arguments: [
+    KEY,
+    { name: "cursor", type: "integer" },
+    { name: "pattern", type: "pattern", token: "MATCH", flags: ["optional"] },
+    { name: "count", type: "integer", token: "COUNT", flags: ["optional"] },
+  ],
+  tips: ["nondeterministic_output"],
+  cost: collectionScanCost,
+  run: runZscan,
+};
+
+function runZscan(context: KeyContext): void {
+  const { sortedSets } = context.keyspace;
+  scanCollection(context, ValueType.SortedSet, (ref, { cursor, count }, add) => {
+    const textOf = sortedSets.isPacked(ref)
+      ? (score: number) => packedScoreText(context.reply.redisVersion, score)
+      : formatDouble;
+    return sortedSets.scan(ref, cursor, count, (buffer, start, end, score) =>
+      add(buffer.subarray(start, end), Buffer.from(textOf(score))),
+    );
+  });
+}
+
+/** Redis keeps whole scores of small sets as 64-bit integers, and shows them here without an exponent. */
+function packedScoreText(redisVersion: number, score: number): string {
+  const isWhole = Number.isInteger(score) && Math.abs(score) <= 2 ** 62;
+  return isWhole ? BigInt(score).toString() : formatDoubleAs(redisVersion, score);
+}
+
+/** ZRANDMEMBER key [count [WITHSCORES]] */
+export const zrandmember: ReadCommand = {
+  kind: "read",
+  name: "zrandmember",
+  summary: "Returns random members of a sorted set",
+  differs: "a count below -1,048,576 is rejected to limit the size of the reply",
+  complexity: "O(N) where N is the number of members returned",
+  since: "6.2.0",
+  group: "sorted-set",
+  arity: -2,
+  needsLevel: COLLECTIONS_LEVEL,
+  flags: ["readonly"],
+  categories: ["read", "sortedset", "slow"],
+  keySpecs: [keyAt(1, "RO", "access")],
+  arguments: [
+    KEY,
+    {
+      name: "options",
+      type: "block",
+      flags: ["optional"],
+      arguments: [
+        { name: "count", type: "integer" },
+        { name: "withscores", type: "pure-token", token: "WITHSCORES", flags: ["optional"] },
+      ],
+    },
+  ],
+  tips: ["nondeterministic_output"],
+  cost: drawCost,
+  run: runZrandmember,
+};
+
+function runZrandmember(context: KeyContext): void {
+  const { argv, keyspace, reply } = context;
+  const { sortedSets } = keyspace;
+  if (argv.count > 2) {
+    replyRandomMembers(context);
+    return;
+  }
+  const ref = findOfTypeToRead(context, 1, ValueType.SortedSet);
+  if (ref === OTHER_TYPE) return;
+  if (ref === 0) {
+    reply.nullBulk();
+    return;
+  }
+  const rank = randomRank(context, sortedSets.length(ref));
+  replyMember(reply, sortedSets.walk(ref, rank, 1, false), "alone");
+}
+
+function replyRandomMembers(context: KeyContext): void {
+  const { argv, reply } = context;
+  const count = readRandomCount(context, 2);
+  if (count === null) return;
+  const withScores = argv.count === 4 && argv.isWord(3, "WITHSCORES");
+  if (argv.count > 3 && !withScores) {
+    reply.error(SYNTAX_ERROR);
+    return;
+  }
+  if (withScores && (count > INT64_MAX / 2n || count < -INT64_MAX / 2n)) {
+    reply.error("ERR value is out of range");
+    return;
+  }
+  const ref = findOfTypeToRead(context, 1, ValueType.SortedSet);
+  if (ref === OTHER_TYPE) return;
+  if (ref === 0 || count === 0) reply.array(0);
+  else replyDrawn(context, ref, { count: Number(count), withScores });
+}
+
+function replyDrawn(
+  context: KeyContext,
+  ref: EntryRef,
+  { count, withScores }: { readonly count: number; readonly withScores: boolean },
+): void {
+  const { reply } = context;
+  const { sortedSets } = context.keyspace;
+  const form = memberForm(reply, withScores);
+  const length = sortedSets.length(ref);
+  if (count >= length) {
+    // All of them, the highest first, as Redis does it.
+    const walk = sortedSets.walk(ref, length - 1, length, true);
+    replyMembers(reply, { walk, count: length }, form);
+    return;
+  }
+  reply.array(Math.abs(count) * (form === "flat" ? 2 : 1));
+  drawRanks(context, { count, length }, (rank) => {
+    replyMember(reply, sortedSets.walk(ref, rank, 1, false), form);
+  });
+}

@@ -1,0 +1,107 @@
+/** DIGEST, and the commands that delete a string only if it has a given value. */
+import { ValueType } from "@ferrite/storage";
+import { REDIS_8_LEVEL } from "../../feature-level.ts";
+import type { ReadCommand, WriteCommand, WriteContext } from "../command.ts";
+import { basicCost } from "../costs.ts";
+import { KeyEvent } from "../key-event.ts";
+import { KEY, keyAt } from "../key-specs.ts";
+import { findKey } from "../lookup.ts";
+import { wrongArityText } from "../registry/refusal.ts";
+import {
+  COMPARISON_ARGUMENTS,
+  comparisonAt,
+  conditionCost,
+  digestCost,
+  digestOf,
+  meets,
+} from "./comparison.ts";
+import { findString, findStringToRead, NOT_A_STRING } from "./value.ts";
+
+/** DIGEST key */
+export const digest: ReadCommand = {
+  kind: "read",
+  name: "digest",
+  summary: "Returns the XXH3 hash of a string, for `IFDEQ` and `IFDNE`",
+  complexity: "O(N) where N is the length of the value",
+  since: "8.4.0",
+  group: "string",
+  arity: 2,
+  needsLevel: REDIS_8_LEVEL,
+  flags: ["readonly", "fast"],
+  categories: ["read", "string", "fast"],
+  keySpecs: [keyAt(1, "RO", "access")],
+  arguments: [KEY],
+  cost: digestCost,
+  run: (context) => {
+    const ref = findStringToRead(context, 1);
+    if (ref === 0) context.reply.nullBulk();
+    else if (ref !== NOT_A_STRING) context.reply.bulkText(digestOf(context.keyspace, ref));
+  },
+};
+
+/** DELEX key [IFEQ value | IFNE value | IFDEQ digest | IFDNE digest] */
+export const delex: WriteCommand = {
+  kind: "write",
+  name: "delex",
+  summary: "Deletes a key if its value meets a condition",
+  complexity: "O(N) where N is the length of the value",
+  since: "8.4.0",
+  group: "string",
+  arity: -2,
+  needsLevel: REDIS_8_LEVEL,
+  flags: ["write", "fast"],
+  categories: ["write", "string", "fast"],
+  keySpecs: [keyAt(1, "RW", "delete", "variable_flags")],
+  arguments: [
+    KEY,
+    { name: "condition", type: "oneof", flags: ["optional"], arguments: COMPARISON_ARGUMENTS },
+  ],
+  keyFlagsOf: (argv) => [argv.count > 2 ? "RW" : "RM", "delete"],
+  cost: conditionCost,
+  run: runDelex,
+};
+
+function runDelex(context: WriteContext): void {
+  const { argv, keyspace, reply } = context;
+  if (argv.count !== 2 && argv.count !== 4) return reply.error(wrongArityText(delex));
+  const ref = findKey(context, 1);
+  if (ref === 0 || argv.count === 2) return deleteIf(context, ref !== 0);
+  if (keyspace.type(ref) !== ValueType.String)
+    return reply.error("ERR Key should be of string type if conditions are specified");
+  const comparison = comparisonAt(argv, 2);
+  if (comparison === undefined)
+    return reply.error("ERR Invalid condition. Use IFEQ, IFNE, IFDEQ, or IFDNE");
+  return deleteIf(context, meets(context, ref, comparison, 3));
+}
+
+/** Null: the comparison has replied with an error. */
+function deleteIf(context: WriteContext, isMet: boolean | null): void {
+  const { argv, keyspace, nowMs, reply } = context;
+  if (isMet === null) return;
+  if (isMet) {
+    keyspace.remove(argv.buffer, argv.starts[1], argv.ends[1], nowMs);
+    context.changed(1, KeyEvent.Generic, "del");
+  }
+  reply.integer(Number(isMet));
+}
+
+/** DELIFEQ key value, from Valkey */
+export const delifeq: WriteCommand = {
+  kind: "write",
+  name: "delifeq",
+  summary: "Deletes a key if it has the given value, as in Valkey",
+  complexity: "O(N) where N is the length of the value",
+  since: "9.0.0",
+  group: "string",
+  arity: 3,
+  needsLevel: REDIS_8_LEVEL,
+  flags: ["write", "fast"],
+  categories: ["write", "string", "fast"],
+  keySpecs: [keyAt(1, "RM", "delete")],
+  arguments: [KEY, { name: "value", type: "string" }],
+  cost: basicCost,
+  run: (context) => {
+    const ref = findString(context, 1);
+    if (ref !== NOT_A_STRING) deleteIf(context, meets(context, ref, "IFEQ", 2));
+  },
+};

@@ -1,0 +1,231 @@
+/** The commands that create and change a t-digest. */
+import { ValueType } from "@ferrite/storage";
+import { APPLICATIONS_LEVEL } from "../../feature-level.ts";
+import type { Argv } from "../../resp/argv.ts";
+import type { WriteCommand, WriteContext } from "../command.ts";
+import { basicCost } from "../costs.ts";
+import { KeyEvent } from "../key-event.ts";
+import { KEY } from "../key-specs.ts";
+import { findOfType, OTHER_TYPE } from "../lookup.ts";
+import { wrongArityText } from "../registry/refusal.ts";
+import { GROWN_KEY, MERGED_KEYS, REDUCED_KEY } from "../sketch/key-specs.ts";
+import { placeOf, readInteger, readNumber } from "../sketch/options.ts";
+import { TOO_LARGE } from "../sketch/sketch-value.ts";
+import { digestAddCost, digestCreateCost, digestMergeCost } from "./costs.ts";
+import { DEFAULT_COMPRESSION, Digest } from "./digest.ts";
+import {
+  OVERFLOW,
+  readArguments,
+  readCompression,
+  requireDigest,
+  requireDigestToChange,
+  storeDigest,
+} from "./found-digest.ts";
+
+/** TDIGEST.CREATE key [COMPRESSION compression] */
+export const tdigestCreate: WriteCommand = {
+  kind: "write",
+  name: "tdigest.create",
+  summary: "Creates an empty t-digest",
+  differs: "a digest is limited to 64 MiB",
+  complexity: "O(1)",
+  since: "2.4.0",
+  group: "probabilistic",
+  arity: -2,
+  flags: ["write", "denyoom"],
+  categories: ["write", "fast"],
+  keySpecs: GROWN_KEY,
+  needsLevel: APPLICATIONS_LEVEL,
+  arguments: [
+    KEY,
+    { name: "compression", type: "integer", token: "COMPRESSION", flags: ["optional"] },
+  ],
+  grows: "anyhow",
+  cost: digestCreateCost,
+  run: runCreate,
+};
+
+function runCreate(context: WriteContext): void {
+  const { argv, reply } = context;
+  if (argv.count !== 2 && argv.count !== 4) {
+    reply.error(wrongArityText(tdigestCreate));
+    return;
+  }
+  const ref = findOfType(context, 1, ValueType.TDigest);
+  if (ref === OTHER_TYPE) return;
+  if (ref !== 0) {
+    reply.error("ERR T-Digest: key already exists");
+    return;
+  }
+  const compression = compressionOf(argv);
+  if (typeof compression === "string") {
+    reply.error(compression);
+    return;
+  }
+  const draft = Digest.draft(context, compression);
+  if (draft === null) {
+    reply.error(`ERR T-Digest: allocation failed: ${TOO_LARGE}`);
+    return;
+  }
+  storeDigest(context, draft.bytes);
+  context.changed(1, KeyEvent.Module, "tdigest.create");
+  reply.ok();
+}
+
+/** Or an error text. */
+function compressionOf(argv: Argv): number | string {
+  if (argv.count === 2) return DEFAULT_COMPRESSION;
+  return argv.isWord(2, "COMPRESSION") ? readCompression(argv, 3) : "ERR T-Digest: wrong keyword";
+}
+
+/** TDIGEST.ADD key value [value ...] */
+export const tdigestAdd: WriteCommand = {
+  kind: "write",
+  name: "tdigest.add",
+  summary: "Adds values to a t-digest",
+  complexity: "O(N) for N values",
+  since: "2.4.0",
+  group: "probabilistic",
+  arity: -3,
+  flags: ["write", "denyoom"],
+  categories: ["write", "fast"],
+  keySpecs: GROWN_KEY,
+  needsLevel: APPLICATIONS_LEVEL,
+  arguments: [KEY, { name: "value", type: "double", flags: ["multiple"] }],
+  cost: digestAddCost,
+  run: runAdd,
+};
+
+function runAdd(context: WriteContext): void {
+  const { argv, reply } = context;
+  const digest = requireDigestToChange(context);
+  if (digest === null) return;
+  const values = readArguments(argv, readNumber, (value) => {
+    if (Number.isNaN(value)) return "ERR T-Digest: error parsing val parameter";
+    return Number.isFinite(value)
+      ? null
+      : "ERR T-Digest: val parameter needs to be a finite number";
+  });
+  if (typeof values === "string") {
+    reply.error(values);
+    return;
+  }
+  const isWhole = values.every((value) => digest.add(value));
+  context.changed(1, KeyEvent.Module, "tdigest.add");
+  if (isWhole) reply.ok();
+  else reply.error(OVERFLOW);
+}
+
+/** TDIGEST.RESET key */
+export const tdigestReset: WriteCommand = {
+  kind: "write",
+  name: "tdigest.reset",
+  summary: "Empties a t-digest",
+  complexity: "O(1)",
+  since: "2.4.0",
+  group: "probabilistic",
+  arity: 2,
+  flags: ["write"],
+  categories: ["write", "fast"],
+  keySpecs: REDUCED_KEY,
+  needsLevel: APPLICATIONS_LEVEL,
+  arguments: [KEY],
+  cost: basicCost,
+  run: runReset,
+};
+
+function runReset(context: WriteContext): void {
+  const digest = requireDigestToChange(context);
+  if (digest === null) return;
+  digest.reset();
+  context.changed(1, KeyEvent.Module, "tdigest.reset");
+  context.reply.ok();
+}
+
+/** TDIGEST.MERGE destination numkeys source [source ...] [COMPRESSION compression] [OVERRIDE] */
+export const tdigestMerge: WriteCommand = {
+  kind: "write",
+  name: "tdigest.merge",
+  summary: "Merges t-digests into a new or existing t-digest",
+  differs: "a digest is limited to 64 MiB",
+  complexity: "O(N*M) for N digests of M centroids",
+  since: "2.4.0",
+  group: "probabilistic",
+  arity: -4,
+  flags: ["write", "denyoom", "movablekeys"],
+  categories: ["write", "slow"],
+  keySpecs: MERGED_KEYS,
+  needsLevel: APPLICATIONS_LEVEL,
+  arguments: [
+    { name: "destination", type: "key", keySpecIndex: 0 },
+    { name: "numkeys", type: "integer" },
+    { name: "source", type: "key", keySpecIndex: 1, flags: ["multiple"] },
+    { name: "compression", type: "integer", token: "COMPRESSION", flags: ["optional"] },
+    { name: "override", type: "pure-token", token: "OVERRIDE", flags: ["optional"] },
+  ],
+  cost: digestMergeCost,
+  run: runMerge,
+};
+
+const SOURCES_AT = 3;
+
+interface Options {
+  readonly count: number;
+  /** Null: that of the destination, or the largest of the sources. */
+  readonly compression: number | null;
+  readonly isOverriding: boolean;
+}
+
+function runMerge(context: WriteContext): void {
+  const { argv, reply } = context;
+  // Before any key: the rules can not name them where their number is wrong.
+  const options = readOptions(argv);
+  if (typeof options === "string") {
+    reply.error(options);
+    return;
+  }
+  const ref = findOfType(context, 1, ValueType.TDigest);
+  if (ref === OTHER_TYPE) return;
+  const sources: Digest[] = [];
+  for (let place = 0; place < options.count; place++) {
+    const source = requireDigest(context, SOURCES_AT + place);
+    if (source === null) return;
+    sources.push(source);
+  }
+  const kept = ref === 0 || options.isOverriding ? null : Digest.at(context, ref);
+  const compression =
+    options.compression ??
+    kept?.compression ??
+    sources.reduce((most, source) => Math.max(most, source.compression), 0);
+  const draft = Digest.draft(context, compression);
+  if (draft === null) {
+    reply.error(`ERR T-Digest: allocation of destination digest failed: ${TOO_LARGE}`);
+    return;
+  }
+  const all = kept === null ? sources : [kept, ...sources];
+  if (!all.every((source) => draft.digest.merge(source.centroids()))) {
+    reply.error(OVERFLOW);
+    return;
+  }
+  storeDigest(context, draft.bytes);
+  context.changed(1, KeyEvent.Module, "tdigest.merge");
+  reply.ok();
+}
+
+/** Or an error text. */
+function readOptions(argv: Argv): Options | string {
+  const count = readInteger(argv, 2);
+  if (Number.isNaN(count)) return "ERR T-Digest: error parsing numkeys";
+  if (count <= 0) return "ERR T-Digest: numkeys needs to be a positive integer";
+  const first = SOURCES_AT + count;
+  if (first > argv.count) return wrongArityText(tdigestMerge);
+  const compressionAt = placeOf(argv, "COMPRESSION", first);
+  const isOverriding = placeOf(argv, "OVERRIDE", first) > 0;
+  if (compressionAt < 0) {
+    if (first < argv.count && !isOverriding) return "ERR T-Digest: wrong keyword";
+    return { count, compression: null, isOverriding };
+  }
+  if (compressionAt + 1 === argv.count) return wrongArityText(tdigestMerge);
+  const compression = readCompression(argv, compressionAt + 1);
+  return typeof compression === "string" ? compression : { count, compression, isOverriding };
+}

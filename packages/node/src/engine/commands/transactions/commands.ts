@@ -1,0 +1,97 @@
+/** MULTI, EXEC, DISCARD, WATCH and UNWATCH. */
+import { APPLICATIONS_LEVEL } from "../../feature-level.ts";
+import type { EdgeCommand, EdgeContext, TransactionCommand } from "../command.ts";
+import { keyRange } from "../key-specs.ts";
+
+export const multi: TransactionCommand = {
+  kind: "transaction",
+  name: "multi",
+  summary: "Starts a transaction",
+  complexity: "O(1)",
+  since: "1.2.0",
+  group: "transactions",
+  arity: 1,
+  flags: ["noscript", "loading", "stale", "fast", "allow_busy"],
+  categories: ["fast", "transaction"],
+  keySpecs: [],
+  arguments: [],
+  needsLevel: APPLICATIONS_LEVEL,
+};
+
+export const exec: TransactionCommand = {
+  kind: "transaction",
+  name: "exec",
+  summary: "Runs the queued commands atomically, unless a watched key has changed",
+  differs:
+    "asynchronous commands cannot be queued (`AUTH`, `CONFIG SET`, user and membership " +
+    "changes); a transaction is limited to 64 MiB",
+  complexity: "Depends on the queued commands",
+  since: "1.2.0",
+  group: "transactions",
+  arity: 1,
+  flags: ["noscript", "loading", "stale", "skip_slowlog"],
+  categories: ["slow", "transaction"],
+  keySpecs: [],
+  arguments: [],
+  needsLevel: APPLICATIONS_LEVEL,
+};
+
+export const discard: TransactionCommand = {
+  kind: "transaction",
+  name: "discard",
+  summary: "Discards the queued commands and unwatches all keys",
+  complexity: "O(N) where N is the number of commands that were queued",
+  since: "2.0.0",
+  group: "transactions",
+  arity: 1,
+  flags: ["noscript", "loading", "stale", "fast", "allow_busy"],
+  categories: ["fast", "transaction"],
+  keySpecs: [],
+  arguments: [],
+  needsLevel: APPLICATIONS_LEVEL,
+};
+
+export const watch: EdgeCommand = {
+  kind: "edge",
+  name: "watch",
+  summary: "Watches keys and aborts the next transaction if any of them changes",
+  complexity: "O(1) for each key",
+  since: "2.2.0",
+  group: "transactions",
+  arity: -2,
+  flags: ["noscript", "loading", "stale", "fast", "allow_busy"],
+  categories: ["fast", "transaction"],
+  keySpecs: [keyRange(1, -1, "RO")],
+  arguments: [{ name: "key", type: "key", keySpecIndex: 0, flags: ["multiple"] }],
+  needsLevel: APPLICATIONS_LEVEL,
+  // It looks whether keys are there, and what was written before is no change of them.
+  isConfirmed: true,
+  run: runWatch,
+};
+
+function runWatch({ argv, reply, client }: EdgeContext): void {
+  for (let index = 1; index < argv.count; index++) {
+    const refusal = client.transaction.watch(argv.bytes(index), client.database);
+    if (refusal !== null) return reply.error(refusal);
+  }
+  return reply.ok();
+}
+
+export const unwatch: EdgeCommand = {
+  kind: "edge",
+  name: "unwatch",
+  summary: "Unwatches all keys",
+  complexity: "O(1)",
+  since: "2.2.0",
+  group: "transactions",
+  arity: 1,
+  flags: ["noscript", "loading", "stale", "fast", "allow_busy"],
+  categories: ["fast", "transaction"],
+  keySpecs: [],
+  arguments: [],
+  needsLevel: APPLICATIONS_LEVEL,
+  run: ({ client, reply }) => {
+    client.transaction.unwatch();
+    reply.ok();
+  },
+};
