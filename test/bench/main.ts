@@ -17,13 +17,13 @@ import { allRows } from "./rows/all-rows.ts";
 import type { Row } from "./rows/row.ts";
 import { fullSettings, quickSettings, type BenchSettings } from "./settings.ts";
 
-const USAGE = `usage: pnpm bench [options]
+const USAGE = `usage: pnpm bench [compare] [options]
   --rounds N      alternating rounds per row (default ${fullSettings.rounds})
   --seconds S     measured time of one side of a round (default ${fullSettings.durationMs / 1000})
   --rows A,B      only these rows
   --dir PATH      where the servers keep their data (default: the system's temporary folder)
   --quick         one short round of everything: shows that it runs, its numbers say nothing
-  --list          print the rows and end`;
+  --list          after the word compare: print the rows and end`;
 
 const { values } = parseArgs({
   options: {
@@ -61,7 +61,7 @@ function chooseRows(): readonly Row[] {
   return values.rows.split(",").map((id) => {
     const row = allRows.find((candidate) => candidate.id === id);
     if (row === undefined) {
-      throw new BenchError(`no row is called ${id}; --list prints them`);
+      throw new BenchError(`no row is called ${id}; pnpm bench compare --list prints them`);
     }
     return row;
   });

@@ -1,5 +1,5 @@
 /**
- * `pnpm answers`: the semantic cache of three nodes on this machine, and libraries of PyPI that search the same embeddings.
+ * `pnpm bench semantic-cache`: the semantic cache of three nodes on this machine, and libraries of PyPI that search the same embeddings.
  *
  *   --dimensions N   default 384
  *   --entries N      default 100000

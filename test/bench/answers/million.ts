@@ -1,5 +1,5 @@
 /**
- * `pnpm answers-gaps`: how long others wait at one node while a million answers are written, put in order, read again after a start, and
+ * `pnpm bench semantic-cache-pauses`: how long others wait at one node while a million answers are written, put in order, read again after a start, and
  * expire; and how many GETs it serves meanwhile. They are written as keys: that is quicker than HTTP, and harder on the index.
  *
  *   --entries N      default 1000000

@@ -1,5 +1,5 @@
 /**
- * `pnpm budget [rows of the bench]`: what a request costs in processor time, by stage of its way and by process. It says the same
+ * `pnpm bench cpu-time [rows of the bench]`: what a request costs in processor time, by stage of its way and by process. It says the same
  * on a busy machine, where a ratio does not. Needs a build: the program is run as it is compiled, file by file.
  *
  * Each row runs twice: times are taken of nodes as they are, and divided into stages by profiles of others. A profiler takes

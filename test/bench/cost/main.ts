@@ -1,5 +1,5 @@
 /**
- * `pnpm cost [WORKLOAD...]`: instructions and allocated bytes per request, compared with `figures.json`. It fails when one has risen.
+ * `pnpm bench cost [WORKLOAD...]`: instructions and allocated bytes per request, compared with `figures.json`. It fails when one has risen.
  *
  *   --record        writes the figures instead
  *   --processes     counts the system calls and copied bytes of real nodes instead
@@ -68,7 +68,9 @@ async function countInstructions(): Promise<void> {
       writeFileSync(FIGURES_FILE, `${JSON.stringify({ ...figures, runtime }, null, 2)}\n`);
     } else {
       for (const rise of rises(recorded, cost)) {
-        console.error(`${name}: ${rise}. If that is intended, run pnpm cost --record ${name}`);
+        console.error(
+          `${name}: ${rise}. If that is intended, run pnpm bench cost --record ${name}`,
+        );
         process.exitCode = 1;
       }
     }

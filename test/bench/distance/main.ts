@@ -1,5 +1,5 @@
 /**
- * `pnpm distance`: writes when the nodes are far from each other, beside three redis-server with AOF always and WAIT 1 on the same lines.
+ * `pnpm bench network-latency`: writes when the nodes are far from each other, beside three redis-server with AOF always and WAIT 1 on the same lines.
  *
  *   --delays A,B   milliseconds each way; default 0,1,30
  *   --rounds N     default 3

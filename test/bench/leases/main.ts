@@ -2,7 +2,7 @@
  * Compares the default read consistency with `session` on two clusters of three nodes, in alternating runs. Every node serves reads
  * throughout, because a follower holds a lease only while it does.
  *
- *   pnpm leases [--rows kill-leader,set] [--rounds 5] [--stops 20]
+ *   pnpm bench leases [--rows kill-leader,set] [--rounds 5] [--stops 20]
  *
  * `--rounds` is for the throughput rows, and `--stops` for the write pauses.
  */

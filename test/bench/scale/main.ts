@@ -1,5 +1,5 @@
 /**
- * `pnpm scale [keys connections values users restart]`: three nodes at a usual size and at ten times that, beside three redis-server
+ * `pnpm bench scale [keys connections values users restart]`: three nodes at a usual size and at ten times that, beside three redis-server
  * with AOF always and WAIT 1. Each size gets new servers. Needs 12 GB of memory and 11,000 open files.
  *
  *   --seconds S   measured time of each load; default 8

@@ -1,5 +1,5 @@
 /**
- * `pnpm run search`: FT.SEARCH on one node with one client. CPU times are those of the whole server process.
+ * `pnpm bench search`: FT.SEARCH on one node with one client. CPU times are those of the whole server process.
  *
  *   --vectors N        default 100000; 0 skips the vector queries
  *   --dimensions N     default 384

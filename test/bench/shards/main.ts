@@ -2,7 +2,7 @@
  * Grows a cluster from one shard to three under load, moves large values, and compares the CPU time of a write with and without
  * shards. Every shard has three nodes on this machine.
  *
- *   pnpm shards [--keys 1000000] [--rounds 11] [--elements 4000000] [--string-mb 400] [--only growth|large|cpu]
+ *   pnpm bench shards [--keys 1000000] [--rounds 11] [--elements 4000000] [--string-mb 400] [--only growth|large|cpu]
  */
 import { parseArgs } from "node:util";
 import { Cluster } from "ioredis";

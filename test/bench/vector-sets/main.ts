@@ -1,5 +1,5 @@
 /**
- * `pnpm vector-sets --redis PATH`: VADD and VSIM at one node and at a redis-server of version 8, one client each, the same made-up
+ * `pnpm bench vector-sets --redis PATH`: VADD and VSIM at one node and at a redis-server of version 8, one client each, the same made-up
  * embeddings.
  *
  *   --elements N       default 100000

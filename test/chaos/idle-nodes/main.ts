@@ -1,5 +1,5 @@
 /**
- *   pnpm idle [--seconds N] [--settle N] [--set name=value]...
+ *   pnpm bench idle [--seconds N] [--settle N] [--set name=value]...
  *
  * Prints what each node of a cluster costs that serves nobody. Needs a build.
  */

@@ -1,5 +1,5 @@
 /**
- *   pnpm gaps [--end SIGTERM|SIGKILL|SIGSTOP] [--rounds N] [--clients N] [--rest MS] [--set name=value]...
+ *   pnpm bench failover [--end SIGTERM|SIGKILL|SIGSTOP] [--rounds N] [--clients N] [--rest MS] [--set name=value]...
  *
  * Prints how long clients of the other nodes could not write when the leader ended, as a histogram. Needs a build. Exit code 0:
  * no client saw an error. 1: some did. 2: wrong arguments.
@@ -8,7 +8,7 @@ import { parseArgs } from "node:util";
 import { renderHistogram } from "./histogram.ts";
 import { ENDS, measureGaps, type GapOptions } from "./measure.ts";
 
-const USAGE = `usage: pnpm gaps [options]
+const USAGE = `usage: pnpm bench failover [options]
   --end SIGNAL       what ends the leader: ${ENDS.join(", ")} (default SIGTERM)
   --rounds N         how often (default 20)
   --clients N        connections to each of the other nodes (default 2)

@@ -1,4 +1,4 @@
-/** A small version of `pnpm shards --only large`. */
+/** A small version of `pnpm bench shards --only large`. */
 import { expect, it, onTestFinished } from "vitest";
 import { moveLargeValues } from "../../bench/shards/large-move.ts";
 import { ShardedCluster } from "../harness/sharded-cluster.ts";

@@ -110,7 +110,7 @@ export const READERS: Readonly<Record<string, Reader>> = {
   },
   "docs/reference/benchmarks.md": {
     scenes: {
-      "pnpm answers --python python3": SUITE,
+      "pnpm bench semantic-cache --python python3": SUITE,
     },
   },
   "docs/operating/certificates.md": {

@@ -1,4 +1,4 @@
-/** Prints the table of docs/concepts/gossip.md: `pnpm gossip`. */
+/** Prints the table of docs/concepts/gossip.md: `pnpm bench gossip`. */
 import { measureConvergence } from "./measure.ts";
 
 const SIZES = [3, 10, 30, 100];

@@ -1,0 +1,66 @@
+/** `pnpm bench [NAME] [OPTIONS]` runs one benchmark, by default `compare`. `pnpm bench --list` names them. */
+import { join } from "node:path";
+import { runInForeground } from "../../scripts/setup/child.mjs";
+
+/** By name: the program, relative to this folder, and what it measures. */
+const BENCHMARKS: ReadonlyMap<string, readonly [program: string, about: string]> = new Map([
+  [
+    "compare",
+    [
+      "main.ts",
+      "Throughput, latency and memory against Redis and etcd; `compare --list` names the rows",
+    ],
+  ],
+  ["cost", ["cost/main.ts", "Instructions and allocated bytes per request, without noise"]],
+  ["cpu-time", ["budget/main.ts", "CPU time per request, by stage and node"]],
+  [
+    "failover",
+    ["../chaos/leader-gaps/main.ts", "The write pause after a leader fails, as a histogram"],
+  ],
+  [
+    "gossip",
+    [
+      "../../packages/node/test/cluster/gossip/convergence/main.ts",
+      "Convergence time and traffic for up to 100 simulated members",
+    ],
+  ],
+  ["idle", ["../chaos/idle-nodes/main.ts", "The CPU time of idle nodes"]],
+  [
+    "leases",
+    [
+      "leases/main.ts",
+      "Throughput and write pauses of the default read consistency against `session`",
+    ],
+  ],
+  ["network-latency", ["distance/main.ts", "Writes with a high latency between the nodes"]],
+  ["scale", ["scale/main.ts", "Ten times the usual keys, connections, value size and users"]],
+  ["search", ["search/main.ts", "FT.SEARCH: query time, build time and index memory"]],
+  ["semantic-cache", ["answers/main.ts", "The semantic cache against hnswlib and usearch"]],
+  [
+    "semantic-cache-pauses",
+    ["answers/million.ts", "How a million semantic cache entries delay other clients"],
+  ],
+  [
+    "shards",
+    ["shards/main.ts", "Growing from one shard to three under load, and a move of large values"],
+  ],
+  ["vector-sets", ["vector-sets/main.ts", "Vector set searches against Redis 8"]],
+]);
+const NODE_OPTIONS = ["--conditions=@ferrite/source", "--disable-warning=ExperimentalWarning"];
+
+const words = process.argv.slice(2);
+const [name, ...options] =
+  words.length === 0 || words[0].startsWith("-") ? ["compare", ...words] : words;
+const benchmark = BENCHMARKS.get(name);
+if (words[0] === "--list") {
+  for (const [each, [, about]] of BENCHMARKS) console.log(`${each.padEnd(22)} ${about}`);
+} else if (benchmark === undefined) {
+  console.error(`bench: no benchmark is called ${name}; pnpm bench --list names them`);
+  process.exitCode = 2;
+} else {
+  const args = [...NODE_OPTIONS, join(import.meta.dirname, benchmark[0]), ...options];
+  process.exitCode = await runInForeground(process.execPath, args, {
+    cwd: process.cwd(),
+    env: process.env,
+  });
+}
