@@ -1,6 +1,7 @@
 /** The ACL subcommands that test permissions and show denials. */
-import { Verdict, type AccessFinding } from "@ferrite/acl";
+import { Verdict, type AccessFinding, type CommandCatalogue } from "@ferrite/acl";
 import { BASE_LEVEL } from "../../feature-level.ts";
+import type { Argv } from "../../resp/argv.ts";
 import type { Reply } from "../../resp/reply.ts";
 import { parseInteger } from "../arguments/integer.ts";
 import type { EdgeCommand, EdgeContext } from "../command.ts";
@@ -10,7 +11,20 @@ import { subcommandSyntaxText } from "../registry/subcommand-syntax.ts";
 import { secretsOfQuoted } from "../secret-arguments.ts";
 import type { AclLogEntry } from "../views/access-view.ts";
 import { replyBytes } from "./byte-string.ts";
-import { commandName, requestWords } from "./request-words.ts";
+
+/** The words behind "ACL DRYRUN username", copied. */
+function requestWords(argv: Argv): Buffer[] {
+  const words: Buffer[] = [];
+  for (let index = 3; index < argv.count; index++) words.push(Buffer.from(argv.bytes(index)));
+  return words;
+}
+
+/** Full name of the command that runs, lower case: "get", "client|kill". */
+function commandName(catalogue: CommandCatalogue, words: readonly Buffer[]): string {
+  const [first = "", second] = words.slice(0, 2).map((word) => word.toString("latin1"));
+  const subcommand = second === undefined ? undefined : catalogue.find(`${first}|${second}`);
+  return (subcommand ?? catalogue.find(first))?.name ?? first;
+}
 
 /** ACL DRYRUN username command [arg ...]: OK, or why not; nothing is run. */
 export const aclDryrun: EdgeCommand = {

@@ -1,16 +1,38 @@
 /** The commands that add items to a Bloom filter and test for them. */
 import { APPLICATIONS_LEVEL } from "../../feature-level.ts";
 import type { Argv } from "../../resp/argv.ts";
+import type { Reply } from "../../resp/reply.ts";
 import type { KeyContext, ReadCommand, WriteCommand, WriteContext } from "../command.ts";
 import { KeyEvent } from "../key-event.ts";
 import { KEY } from "../key-specs.ts";
 import { wrongArityText } from "../registry/refusal.ts";
 import { GROWN_KEY, READ_KEY } from "../sketch/key-specs.ts";
 import { readInteger, readNumber } from "../sketch/options.ts";
-import { addItems, replyOutcome } from "./add-items.ts";
-import type { BloomSettings } from "./bloom-filter.ts";
+import type { BloomFilter, BloomOutcome, BloomSettings } from "./bloom-filter.ts";
 import { bloomCost, bloomInsertCost } from "./costs.ts";
 import { DEFAULTS, EXPANSION_MAX, filterToFill, findFilter } from "./found-filter.ts";
+
+/**
+ * Adds the arguments from `first` on and answers with what became of each. Behind one for which there is no room there are no
+ * others.
+ */
+function addItems(context: WriteContext, filter: BloomFilter, first: number, event: string): void {
+  const { argv, reply } = context;
+  const outcomes: BloomOutcome[] = [];
+  for (let index = first; index < argv.count; index++) {
+    const outcome = filter.add(argv.buffer, argv.starts[index], argv.ends[index]);
+    outcomes.push(outcome);
+    if (typeof outcome === "string") break;
+  }
+  if (outcomes.includes(true)) context.changed(1, KeyEvent.Module, event);
+  reply.array(outcomes.length);
+  for (const outcome of outcomes) replyOutcome(reply, outcome);
+}
+
+function replyOutcome(reply: Reply, outcome: BloomOutcome): void {
+  if (typeof outcome === "string") reply.error(outcome);
+  else reply.boolean(outcome);
+}
 
 /** BF.ADD key item */
 export const bfAdd: WriteCommand = {

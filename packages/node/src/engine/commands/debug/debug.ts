@@ -1,9 +1,14 @@
+import { ALL_DATABASES } from "@ferrite/acl";
 import { BASE_LEVEL } from "../../feature-level.ts";
 import type { EdgeCommand, LaterContext } from "../command.ts";
-import { isLocal } from "./local-client.ts";
-import { DEBUG_WORDS } from "./debug-words.ts";
 import { subcommandSyntaxText } from "../registry/subcommand-syntax.ts";
-import { ALL_DATABASES } from "@ferrite/acl";
+import type { ClientView } from "../views/client-view.ts";
+import { DEBUG_WORDS } from "./debug-words.ts";
+
+/** Whether a client is on this machine. */
+function isLocal({ origin }: ClientView): boolean {
+  return origin !== "remote";
+}
 
 const NOT_ALLOWED =
   'ERR DEBUG command not allowed. If the enable-debug-command option is set to "local", you can run it from a local connection, otherwise you need to set this option in the configuration file, and then restart the server.';

@@ -1,4 +1,5 @@
-/** The lock commands of FerricStore. */
+/** The lock commands of FerricStore. A lock is an expiring string whose value is its owner. */
+import type { EntryRef } from "@ferrite/storage";
 import { APPLICATIONS_LEVEL } from "../../feature-level.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
 import { basicCost } from "../costs.ts";
@@ -6,8 +7,25 @@ import { SYNTAX_ERROR } from "../error-texts.ts";
 import { KeyEvent } from "../key-event.ts";
 import { KEY } from "../key-specs.ts";
 import { findString, NOT_A_STRING, storeArgument } from "../string/value.ts";
-import { HELD_BY_ANOTHER, lockEndMs, ownLock } from "./held-lock.ts";
-import { firstKey, isArgument, NOT_A_COUNT } from "./own-key.ts";
+import { firstKey, isArgument, NOT_A_COUNT, positiveArgument } from "./own-key.ts";
+
+const HELD_BY_ANOTHER = "DISTLOCK lock is held by another owner";
+const NOT_THE_OWNER = "DISTLOCK caller is not the lock owner";
+
+/** The lock that is argument 1 when argument 2 is its owner; 0: nobody holds it. Null: the client was told why not. */
+function ownLock(context: WriteContext): EntryRef | null {
+  const ref = findString(context, 1);
+  if (ref === NOT_A_STRING) return null;
+  if (ref === 0 || isArgument(context, ref, 2)) return ref;
+  context.reply.error(NOT_THE_OWNER);
+  return null;
+}
+
+/** When a lock ends that is held from now on for as many ms as argument `index` says; null when that is no number above 0. */
+function lockEndMs(context: WriteContext, index: number): number | null {
+  const milliseconds = positiveArgument(context, index);
+  return milliseconds === null ? null : context.nowMs + milliseconds;
+}
 
 /** LOCK key owner milliseconds [FENCING] */
 export const lock: WriteCommand = {

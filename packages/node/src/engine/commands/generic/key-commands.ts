@@ -1,11 +1,23 @@
 /** The commands that test for keys of any type and delete them. */
 import { BASE_LEVEL } from "../../feature-level.ts";
-import type { KeyContext, ReadCommand, WriteCommand } from "../command.ts";
+import type { KeyContext, ReadCommand, WriteCommand, WriteContext } from "../command.ts";
 import { basicCost } from "../costs.ts";
+import { KeyEvent } from "../key-event.ts";
 import { KEY, keyAt, keyRange } from "../key-specs.ts";
 import { findKeyUntouched } from "../lookup.ts";
 import { typeName } from "../value-types.ts";
-import { removeKeys } from "./remove-keys.ts";
+
+/** Removes the keys from argument 1 on and replies with their number. DEL and UNLINK are the same, because freeing a block is cheap. */
+function removeKeys(context: WriteContext): void {
+  const { argv, keyspace, nowMs } = context;
+  let removed = 0;
+  for (let index = 1; index < argv.count; index++) {
+    if (!keyspace.remove(argv.buffer, argv.starts[index], argv.ends[index], nowMs)) continue;
+    removed++;
+    context.changed(index, KeyEvent.Generic, "del");
+  }
+  context.reply.integer(removed);
+}
 
 /** EXISTS key [key ...] */
 export const exists: ReadCommand = {

@@ -5,9 +5,41 @@ import { BASE_LEVEL } from "../../feature-level.ts";
 import { INVALID_CURSOR, parseCursor, parseScanOptions } from "../arguments/scan-options.ts";
 import type { KeyContext, ReadCommand } from "../command.ts";
 import { WALK_NS } from "../costs.ts";
+import { matchesWithEffort } from "../effort.ts";
 import { typeName } from "../value-types.ts";
 import { keysCost, randomKeyCost, scanCost } from "./costs.ts";
-import { entryMatches, isHidden, replyKey, replyKeys } from "./key-list.ts";
+
+/** Does the key of `ref` match? */
+function entryMatches({ keyspace, budget }: KeyContext, ref: EntryRef, glob: Glob): boolean {
+  const start = keyspace.keyStart(ref);
+  return matchesWithEffort(
+    budget,
+    glob,
+    keyspace.keyBuffer(ref),
+    start,
+    start + keyspace.keyLength(ref),
+  );
+}
+
+/** An array of the keys of `refs`. */
+function replyKeys(context: KeyContext, refs: readonly EntryRef[]): void {
+  context.reply.array(refs.length);
+  for (const ref of refs) replyKey(context, ref);
+}
+
+/** The key of `ref`. */
+function replyKey(context: KeyContext, ref: EntryRef): void {
+  const { keyspace } = context;
+  const start = keyspace.keyStart(ref);
+  context.reply.bulkRange(keyspace.keyBuffer(ref), start, start + keyspace.keyLength(ref));
+}
+
+/** Whether the key belongs to another shard, and is only here because its slot is being moved. */
+function isHidden({ keyspace, slots }: KeyContext, ref: EntryRef): boolean {
+  if (slots?.hasHiddenKeys !== true) return false;
+  const start = keyspace.keyStart(ref);
+  return slots.hides(keyspace.keyBuffer(ref), start, start + keyspace.keyLength(ref));
+}
 
 /** KEYS pattern */
 export const keys: ReadCommand = {

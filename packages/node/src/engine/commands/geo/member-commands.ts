@@ -10,10 +10,24 @@ import { findOfTypeToRead, OTHER_TYPE } from "../lookup.ts";
 import { putMembers, readOptions } from "../sorted-set/add-members.ts";
 import { cellAt, FINEST_STEP, numberOf, positionOf, scoreAt, type Position } from "./cells.ts";
 import { DISTANCE_DIGITS, distanceMeters } from "./distance.ts";
-import { forEachPosition } from "./member-positions.ts";
 import { readPosition } from "./position-arguments.ts";
 import { replyPosition } from "./position-reply.ts";
 import { metersIn, UNKNOWN_UNIT } from "./units.ts";
+
+/** Answers with an array of what `reply` says to the position of each member named, null where there is none. */
+function forEachPosition(context: KeyContext, reply: (position: Position | null) => void): void {
+  const { argv, keyspace } = context;
+  const ref = findOfTypeToRead(context, 1, ValueType.SortedSet);
+  if (ref === OTHER_TYPE) return;
+  context.reply.array(argv.count - 2);
+  for (let index = 2; index < argv.count; index++) {
+    const score =
+      ref === 0
+        ? NaN
+        : keyspace.sortedSets.find(ref, argv.buffer, argv.starts[index], argv.ends[index]);
+    reply(Number.isNaN(score) ? null : positionOf(score));
+  }
+}
 
 /** GEOADD key [NX | XX] [CH] longitude latitude member [longitude latitude member ...] */
 export const geoadd: WriteCommand = {

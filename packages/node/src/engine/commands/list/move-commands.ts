@@ -1,13 +1,31 @@
 /** The commands that move an element between lists, with their blocking forms. */
+import { ValueType, type ListSide } from "@ferrite/storage";
 import { APPLICATIONS_LEVEL, COLLECTIONS_LEVEL } from "../../feature-level.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
 import { seekCost } from "../costs.ts";
 import { SYNTAX_ERROR } from "../error-texts.ts";
 import { keyAt } from "../key-specs.ts";
+import { findOfType, OTHER_TYPE } from "../lookup.ts";
+import { secondsArgument } from "../timeout.ts";
+import { LIST_QUEUE } from "../waiting-line.ts";
 import { moveElement } from "./move-element.ts";
-import { moveOrWait } from "./move-or-wait.ts";
 import { sideOf } from "./side.ts";
 import { waitsForElements } from "./waits-for-elements.ts";
+
+/** Moves an element of the list in argument 1 to the one in argument 2, or waits for it until argument `timeoutAt`. */
+function moveOrWait(context: WriteContext, from: ListSide, to: ListSide, timeoutAt: number): void {
+  const { argv, line, reply } = context;
+  const timeout = secondsArgument(argv, timeoutAt);
+  if (typeof timeout === "string") {
+    reply.error(timeout);
+    return;
+  }
+  const source = findOfType(context, 1, ValueType.List);
+  if (source === OTHER_TYPE) return;
+  if (source !== 0 && line?.isTaken(1, LIST_QUEUE) !== true) moveElement(context, from, to);
+  else if (line === undefined) reply.nullBulk();
+  else line.join({ first: 1, count: 1, queue: LIST_QUEUE });
+}
 
 /** LMOVE source destination <LEFT | RIGHT> <LEFT | RIGHT> */
 export const lmove: WriteCommand = {

@@ -1,18 +1,96 @@
 /** The commands that take elements from an end of a list, with their blocking forms. */
-import { ValueType } from "@ferrite/storage";
+import { ValueType, type EntryRef, type ListSide } from "@ferrite/storage";
 import { APPLICATIONS_LEVEL, COLLECTIONS_LEVEL } from "../../feature-level.ts";
-import type { WriteCommand, WriteContext } from "../command.ts";
+import type { WaitingWrite, WriteCommand, WriteContext } from "../command.ts";
 import { basicCost, multiPopCost, popCost, WALK_NS } from "../costs.ts";
+import { KeyEvent } from "../key-event.ts";
 import { countedKeys, KEY, keyAt, keyRange } from "../key-specs.ts";
 import { findOfType, OTHER_TYPE } from "../lookup.ts";
+import { wrongArityText } from "../registry/refusal.ts";
+import { tellRemoval } from "../removal-events.ts";
 import { secondsArgument } from "../timeout.ts";
 import { LIST_QUEUE } from "../waiting-line.ts";
 import { popOrWait } from "../waiting-pops.ts";
 import { multiPopOptions, type MultiPopOptions } from "./multi-pop-options.ts";
-import { popElements } from "./pop-elements.ts";
-import { popPairOrWait, waitsForPair } from "./pop-pair.ts";
-import { popSeveral } from "./pop-several.ts";
+import { integerArgument } from "./ranks.ts";
+import { popEvent } from "./side.ts";
 import { waitsForElements } from "./waits-for-elements.ts";
+
+/** Takes one element from an end, or as many as argument 2 says. */
+function popElements(context: WriteContext, side: ListSide): void {
+  const { argv, keyspace, reply } = context;
+  const isCounted = argv.count > 2;
+  if (argv.count > 3) {
+    reply.error(wrongArityText({ name: side === "start" ? "lpop" : "rpop" }));
+    return;
+  }
+  const count = isCounted ? integerArgument(argv, 2) : 1;
+  if (!(count >= 0)) {
+    reply.error("ERR value is out of range, must be positive");
+    return;
+  }
+  const ref = findOfType(context, 1, ValueType.List);
+  if (ref === OTHER_TYPE) return;
+  if (ref === 0) {
+    if (isCounted) reply.nullArray();
+    else reply.nullBulk();
+    return;
+  }
+  const { lists } = keyspace;
+  const length = lists.length(ref);
+  const taken = Math.min(count, length);
+  if (isCounted) reply.array(taken);
+  if (taken === 0) return;
+  lists.take(ref, side, taken, reply);
+  tellRemoval(context, 1, KeyEvent.List, popEvent(side), taken === length);
+}
+
+/** What BLPOP and BRPOP do: key [key ...] timeout */
+function popPairOrWait(context: WriteContext, side: ListSide): void {
+  const { argv, reply } = context;
+  const timeout = secondsArgument(argv, argv.count - 1);
+  if (typeof timeout === "string") {
+    reply.error(timeout);
+    return;
+  }
+  const place = { first: 1, count: argv.count - 2, queue: LIST_QUEUE };
+  popOrWait(context, ValueType.List, place, (_, index, ref) => popPair(context, index, ref, side));
+}
+
+function waitsForPair(side: ListSide): WaitingWrite {
+  return waitsForElements(
+    (argv) => argv.count - 1,
+    (context, index, ref) => popPair(context, index, ref, side),
+    () => side,
+  );
+}
+
+/** Answers with the key and one element. */
+function popPair(context: WriteContext, index: number, ref: EntryRef, side: ListSide): void {
+  const { argv, keyspace, reply } = context;
+  const isLast = keyspace.lists.length(ref) === 1;
+  reply.array(2);
+  reply.bulkRange(argv.buffer, argv.starts[index], argv.ends[index]);
+  keyspace.lists.take(ref, side, 1, reply);
+  tellRemoval(context, index, KeyEvent.List, popEvent(side), isLast);
+}
+
+/** Takes elements from the list that is argument `index`. */
+function popSeveral(
+  context: WriteContext,
+  index: number,
+  ref: EntryRef,
+  options: MultiPopOptions,
+): void {
+  const { argv, keyspace, reply } = context;
+  const length = keyspace.lists.length(ref);
+  const count = Math.min(options.count, length);
+  reply.array(2);
+  reply.bulkRange(argv.buffer, argv.starts[index], argv.ends[index]);
+  reply.array(count);
+  keyspace.lists.take(ref, options.side, count, reply);
+  tellRemoval(context, index, KeyEvent.List, popEvent(options.side), count === length);
+}
 
 /** LPOP key [count] */
 export const lpop: WriteCommand = {

@@ -1,8 +1,13 @@
 /** MODULE and its subcommands. */
 import { BASE_LEVEL } from "../../feature-level.ts";
-import type { ContainerCommand, EdgeCommand } from "../command.ts";
+import type { ContainerCommand, EdgeCommand, EdgeContext } from "../command.ts";
 import { replyHelp } from "../registry/help.ts";
-import { refuseModule } from "./refuse-module.ts";
+
+/** MODULE LOAD and LOADEX. Clients know the error word by word, so the reason stands where it sends them. */
+function refuseModule({ reply, server }: EdgeContext): void {
+  server.explainModules();
+  reply.error("ERR Error loading the extension. Please check the server logs.");
+}
 
 /** redisvl reads a schema from FT.INFO from search 2.8.10 on, and would use features that Ferrite lacks with version 8. */
 const BUILT_IN_MODULES: readonly (readonly [name: string, version: number])[] = [

@@ -1,10 +1,54 @@
 /** The commands that publish, subscribe and unsubscribe. */
 import { GLOB_BYTES_MAX } from "@ferrite/acl";
 import { BASE_LEVEL } from "../../feature-level.ts";
-import type { EdgeCommand } from "../command.ts";
-import { publishInScript, runPublish } from "./run-publish.ts";
-import { ONE_SHARD_CHANNEL, SHARD_CHANNELS } from "./shard-channels.ts";
+import type { EdgeCommand, EdgeContext, KeySpec, WriteContext } from "../command.ts";
+import { keyRange } from "../key-specs.ts";
 import { runSubscribe, runUnsubscribe } from "./subscriptions.ts";
+
+/**
+ * Behind the answers of the writes before it, as every command that is no write: who is told finds what they have written. The
+ * others' answers are waited for, and the connection goes on meanwhile. In a transaction the answer counts the receivers at this
+ * node: the others get the message all the same.
+ */
+function runPublish(context: EdgeContext, isShard: boolean): void {
+  const { argv, reply, client, server } = context;
+  const { pubsub } = server;
+  const sizeBytes = argv.length(1) + argv.length(2);
+  if (sizeBytes > pubsub.publicationBytesMax) {
+    const text = `ERR a message and its channel may have ${pubsub.publicationBytesMax} bytes (peer-frame-bytes-max)`;
+    return reply.error(text);
+  }
+  const publication = { isShard, channel: argv.bytes(1), message: argv.bytes(2) };
+  // First: who listens itself gets the message before the answer.
+  const here = pubsub.deliver(publication);
+  if (context.answersNow) {
+    pubsub.relay(publication, null, () => undefined);
+    return reply.integer(here);
+  }
+  const answer = context.answerLater(sizeBytes);
+  pubsub.relay(publication, client.lastWriteIndex, (elsewhere) => {
+    answer((later) => later.integer(here + elsewhere));
+  });
+}
+
+/**
+ * The node that has the client of the script sends the message. The answer has to be the same on all nodes: it counts who listened there
+ * when the script went on its way.
+ */
+function publishInScript(context: WriteContext, isShard: boolean): void {
+  const { argv, reply, audience, outlet } = context;
+  const publication = { isShard, channel: argv.bytes(1), message: argv.bytes(2) };
+  outlet?.published(publication);
+  reply.integer(audience?.receivers(publication) ?? 0);
+}
+
+/** A shard channel belongs to a slot, as a key does. */
+const SHARD_CHANNELS: KeySpec = keyRange(1, -1, "not_key");
+
+const ONE_SHARD_CHANNEL: KeySpec = {
+  ...SHARD_CHANNELS,
+  findKeys: { kind: "range", lastKey: 0, keyStep: 1, limit: 0 },
+};
 
 /** PUBLISH channel message */
 export const publish: EdgeCommand = {

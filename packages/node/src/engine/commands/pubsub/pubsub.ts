@@ -1,11 +1,17 @@
 /** PUBSUB and its subcommands. */
 import { GLOB_BYTES_MAX, PATTERN_TOO_LONG } from "@ferrite/acl";
 import { BASE_LEVEL } from "../../feature-level.ts";
+import type { Argv } from "../../resp/argv.ts";
 import type { Reply } from "../../resp/reply.ts";
 import type { ContainerCommand, EdgeCommand, EdgeContext } from "../command.ts";
 import { replyHelp } from "../registry/help.ts";
+import { quotedArgument } from "../registry/refusal.ts";
 import type { SubscriptionKind } from "../views/client-subscriptions.ts";
-import { wrongCountText } from "./wrong-count.ts";
+
+/** Redis' words for a sub-command of PUBSUB with too many arguments. */
+function wrongCountText(argv: Argv): string {
+  return `ERR unknown subcommand or wrong number of arguments for '${quotedArgument(argv, 1)}'. Try PUBSUB HELP.`;
+}
 
 /** PUBSUB CHANNELS [pattern] */
 const pubsubChannels: EdgeCommand = {

@@ -3,12 +3,25 @@
  * to all nodes; from then on it runs as a read where it is asked for (`asRead`).
  */
 import type { Argv } from "../../resp/argv.ts";
+import { parseInteger } from "../arguments/integer.ts";
 import type { KeyContext, ReadRun, WriteContext } from "../command.ts";
-import { NOT_AN_INTEGER } from "../error-texts.ts";
-import { readKeyCount } from "./key-count.ts";
-import { NO_WRITES } from "./script-flags.ts";
-import type { Script, ScriptAsker } from "../views/scripts-view.ts";
 import { scriptCost } from "../costs.ts";
+import { NOT_AN_INTEGER } from "../error-texts.ts";
+import type { Script, ScriptAsker } from "../views/scripts-view.ts";
+import { NO_WRITES } from "./script-flags.ts";
+
+/** Of argument 2. -1: there is no such number, and the client was told, by `notANumber` when it is none at all. */
+function readKeyCount(
+  { argv, reply }: Pick<KeyContext, "argv" | "reply">,
+  notANumber: string,
+): number {
+  const count = parseInteger(argv.buffer, argv.starts[2], argv.ends[2]);
+  if (count !== null && count >= 0 && count <= argv.count - 3) return Number(count);
+  if (count === null) reply.error(notANumber);
+  else if (count < 0) reply.error("ERR Number of keys can't be negative");
+  else reply.error("ERR Number of keys can't be greater than number of args");
+  return -1;
+}
 
 const NO_SCRIPT = "NOSCRIPT No matching script. Please use EVAL.";
 const NOT_A_COUNT = "ERR Bad number of keys provided";

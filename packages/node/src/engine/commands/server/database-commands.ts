@@ -1,10 +1,28 @@
 /** The commands on whole databases. */
 import { ALL_DATABASES } from "@ferrite/acl";
-import { BASE_LEVEL, DATABASES_LEVEL } from "../../feature-level.ts";
+import { BASE_LEVEL, BUDGET_LEVEL, DATABASES_LEVEL } from "../../feature-level.ts";
 import { databaseBit, readDatabase, usableDatabase } from "../arguments/database.ts";
 import type { ReadCommand, WriteCommand, WriteContext } from "../command.ts";
 import { basicCost, flushCost } from "../costs.ts";
-import { flushKeyspace } from "./flush-keyspace.ts";
+import { SYNTAX_ERROR } from "../error-texts.ts";
+
+/** Removes the keys of a database, or (null) of all. Removing all always takes constant time: the garbage collector frees the arena. */
+function flushKeyspace(context: WriteContext, database: number | null): void {
+  const { argv, reply, keyspace } = context;
+  const isAsync = argv.count === 2 && argv.isWord(1, "ASYNC");
+  const isOption = isAsync || (argv.count === 2 && argv.isWord(1, "SYNC"));
+  if (argv.count > 1 && !isOption) {
+    reply.error(SYNTAX_ERROR);
+    return;
+  }
+  if (database === null) keyspace.clear();
+  else if (isAsync && (context.featureLevel ?? 0) >= BUDGET_LEVEL) keyspace.clearDatabaseLazily();
+  else keyspace.clearDatabase();
+  // The other shards keep the definitions until the first one is flushed.
+  if ((database ?? 0) === 0 && context.slots?.isSecondary !== true) context.searchIndexes.clear();
+  context.allChanged(database);
+  reply.ok();
+}
 
 /** DBSIZE: keys that have expired and are not removed yet count, as in Redis. */
 export const dbsize: ReadCommand = {

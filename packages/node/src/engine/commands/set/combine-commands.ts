@@ -1,13 +1,63 @@
 /** The union, intersection and difference of sets. */
-import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
+import type { ByteRange, MemberList, SetReader } from "@ferrite/storage";
+import { BUILT_COLLECTIONS_LEVEL, COLLECTIONS_LEVEL } from "../../feature-level.ts";
+import { ArgumentRange } from "../arguments/argument-range.ts";
 import { parseInteger } from "../arguments/integer.ts";
+import { BulkRow } from "../bulk-row.ts";
 import { combinationCost } from "../combination-costs.ts";
 import type { KeyContext, ReadCommand, WriteCommand, WriteContext } from "../command.ts";
 import { SYNTAX_ERROR } from "../error-texts.ts";
+import { KeyEvent } from "../key-event.ts";
 import { countedKeys, keyAt, keyRange } from "../key-specs.ts";
-import { replyFound } from "./reply-members.ts";
 import { intersect, subtract, unite, walkAll } from "./set-operations.ts";
-import { storeMembers } from "./store-members.ts";
+
+const row = new BulkRow();
+
+/** Answers with what `find` takes, unless it returns false, having answered itself. */
+function replyFound(
+  { reply }: KeyContext,
+  find: (take: (member: SetReader) => void) => boolean,
+): void {
+  let count = 0;
+  const begin = reply.beginSet();
+  row.begin(reply);
+  const isFound = find((member) => {
+    row.add(member.buffer, member.start, member.end);
+    count++;
+  });
+  row.end();
+  if (isFound) reply.endSet(begin, count);
+}
+
+const destination = new ArgumentRange();
+
+/**
+ * Makes a set of what `find` takes, under the key of argument 1 and in the place of what is there, which Redis calls `event`, and
+ * answers how many members it has. `find` returns false when it has answered itself.
+ */
+function storeMembers(
+  context: WriteContext,
+  event: string,
+  find: (take: (member: ByteRange) => void) => boolean,
+): void {
+  const { argv, keyspace, nowMs, reply } = context;
+  const members = keyspace.sets.memberList();
+  if (!find((member) => void members.add(member))) return;
+  const key = destination.set(argv, 1);
+  if (members.count > 0) {
+    const mayBuild = context.featureLevel >= BUILT_COLLECTIONS_LEVEL;
+    if (!mayBuild || !keyspace.sets.build(key, members, nowMs)) addEach(context, key, members);
+    context.changed(1, KeyEvent.Set, event);
+  } else if (keyspace.remove(key.buffer, key.start, key.end, nowMs)) {
+    context.changed(1, KeyEvent.Generic, "del");
+  }
+  reply.integer(members.count);
+}
+
+function addEach({ keyspace, nowMs }: WriteContext, key: ByteRange, members: MemberList): void {
+  keyspace.sets.edit(key, 0, nowMs);
+  for (let place = 0; place < members.count; place++) keyspace.sets.add(members.seek(place));
+}
 
 /** SUNION key [key ...] */
 export const sunion: ReadCommand = {

@@ -10,9 +10,34 @@ import { SYNTAX_ERROR } from "../error-texts.ts";
 import { KEY, keyAt } from "../key-specs.ts";
 import { findOfTypeToRead, OTHER_TYPE } from "../lookup.ts";
 import { drawRanks, randomRank, readRandomCount } from "../random-ranks.ts";
-import { replyRank } from "./member-rank.ts";
+import { wrongArityText } from "../registry/refusal.ts";
 import { memberForm, replyMember, replyMembers } from "./member-reply.ts";
-import { replyScore } from "./score-reply.ts";
+
+/** ZRANK and ZREVRANK. What stands in the place of WITHSCORE is one word too many, as before there was that. */
+function replyRank(context: KeyContext, command: ReadCommand): void {
+  const { argv, keyspace, reply } = context;
+  const { sortedSets } = keyspace;
+  const withScore = argv.count === 4 && argv.isWord(3, "WITHSCORE");
+  if (argv.count > 3 && !withScore) return reply.error(wrongArityText(command));
+  const ref = findOfTypeToRead(context, 1, ValueType.SortedSet);
+  if (ref === OTHER_TYPE) return;
+  const score = ref === 0 ? NaN : sortedSets.find(ref, argv.buffer, argv.starts[2], argv.ends[2]);
+  if (Number.isNaN(score)) return withScore ? reply.nullArray() : reply.nullBulk();
+  if (withScore) reply.array(2);
+  const rank = sortedSets.rankOfFound(ref);
+  reply.integer(command.name === "zrank" ? rank : sortedSets.length(ref) - 1 - rank);
+  if (withScore) reply.double(score);
+}
+
+/** Answers with the score of the member that is argument `index`, if it is there. `ref` may be 0. */
+function replyScore({ argv, keyspace, reply }: KeyContext, ref: EntryRef, index: number): void {
+  const score =
+    ref === 0
+      ? NaN
+      : keyspace.sortedSets.find(ref, argv.buffer, argv.starts[index], argv.ends[index]);
+  if (Number.isNaN(score)) reply.nullBulk();
+  else reply.double(score);
+}
 
 /** ZCARD key */
 export const zcard: ReadCommand = {

@@ -4,9 +4,25 @@ import type { Reply } from "../../../resp/reply.ts";
 import { answerLater } from "../../acl/answer-later.ts";
 import type { ContainerCommand, EdgeCommand, LaterContext } from "../../command.ts";
 import { replyHelp } from "../../registry/help.ts";
-import type { AtRestStatus, FileCount } from "../../views/at-rest-view.ts";
+import type { AtRestStatus, AtRestView, FileCount } from "../../views/at-rest-view.ts";
 import { replyFacts, type Fact } from "../facts-reply.ts";
-import { changeKeys } from "./at-rest-change.ts";
+
+/** OK when it is done, else why not: all is as it was then. */
+function changeKeys(
+  context: LaterContext,
+  change: (atRest: AtRestView) => Promise<string | null>,
+): void {
+  const { server } = context;
+  const blocked = server.audit.refusal();
+  if (blocked !== null) return context.reply.error(blocked);
+  const answer = answerLater(context);
+  void change(server.atRest).then((refusal) => {
+    answer((reply) => {
+      if (refusal === null) reply.ok();
+      else reply.error(`ERR ${refusal}`);
+    });
+  });
+}
 
 /** FERRITE.ATREST STATUS: which keys are in use, and how many files are encrypted with which; never a key. */
 const atRestStatus: EdgeCommand = {

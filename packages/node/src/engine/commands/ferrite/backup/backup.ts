@@ -6,10 +6,26 @@ import { answerLater } from "../../acl/answer-later.ts";
 import type { ContainerCommand, EdgeCommand, EdgeContext, LaterContext } from "../../command.ts";
 import { SYNTAX_ERROR } from "../../error-texts.ts";
 import { replyHelp } from "../../registry/help.ts";
+import type { BackupReader } from "../../views/backups-view.ts";
+import type { ServerView } from "../../views/server-view.ts";
 import { readCount, SEQUENCE_RANGE } from "../audit/audit-page.ts";
 import { replyFacts } from "../facts-reply.ts";
-import { newBackupName } from "./backup-name.ts";
-import { NO_ARCHIVE_OF_SHARDS, readerOf } from "./backup-reader.ts";
+
+const NAME_BYTES = 16;
+
+/** Nobody else can guess it, and read what was held for another. */
+function newBackupName(server: ServerView): string {
+  return server.randomBytes(NAME_BYTES).toString("hex");
+}
+
+/** Shards restored to one time could lose or repeat the slots that were moving then. The CLI looks for "sharded cluster". */
+const NO_ARCHIVE_OF_SHARDS =
+  "ERR log archiving (--archive) is not supported in a sharded cluster; take periodic backups instead";
+
+/** The client that asks. It is known by its id, so that its connection is not kept for it. */
+function readerOf({ server, client: { id } }: EdgeContext): BackupReader {
+  return { hasGone: () => server.clientById(id) === undefined };
+}
 
 /**
  * FERRITE.BACKUP BEGIN [STALE]: holds a snapshot with all writes that were answered before, whichever node answered them;

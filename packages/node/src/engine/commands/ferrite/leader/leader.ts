@@ -1,5 +1,6 @@
 /** FERRITE.LEADER and its subcommands. */
 import { BASE_LEVEL } from "../../../feature-level.ts";
+import type { Reply } from "../../../resp/reply.ts";
 import { answerLater } from "../../acl/answer-later.ts";
 import type {
   CommandFacts,
@@ -9,8 +10,23 @@ import type {
   LaterContext,
 } from "../../command.ts";
 import { replyHelp } from "../../registry/help.ts";
+import type { LeadershipOutcome } from "../../views/leadership-control.ts";
 import { replyFacts } from "../facts-reply.ts";
-import { replyOutcome } from "./leader-reply.ts";
+
+const ERRORS: Readonly<Record<Exclude<LeadershipOutcome, "accepted">, string>> = {
+  notLeader: "CLUSTERDOWN no leader responded; leadership is unchanged",
+  timeout: "CLUSTERDOWN no leader responded; leadership is unchanged",
+  nobody: "REFUSED no voter can take over: no eligible target is in contact with the leader",
+  underWay:
+    "REFUSED a leadership transfer is already in progress; cancel it with FERRITE.LEADER CANCEL",
+  nothing: "REFUSED no leadership transfer is in progress",
+  stays: "REFUSED the target node did not take over in time; the leader is unchanged",
+};
+
+function replyOutcome(reply: Reply, outcome: LeadershipOutcome): void {
+  if (outcome === "accepted") reply.ok();
+  else reply.error(ERRORS[outcome]);
+}
 
 /** For how long the leader tries, and the client waits. */
 const TIMEOUT_MS = 10_000;

@@ -1,5 +1,6 @@
 /** FERRITE.STATE and its subcommands. */
 import { BASE_LEVEL } from "../../../feature-level.ts";
+import type { Reply } from "../../../resp/reply.ts";
 import { answerLater } from "../../acl/answer-later.ts";
 import type {
   CommandFacts,
@@ -9,7 +10,28 @@ import type {
   LaterContext,
 } from "../../command.ts";
 import { replyHelp } from "../../registry/help.ts";
-import { replyVerdict } from "./state-reply.ts";
+import type { MemberView, StateVerdict } from "../../views/replica-view.ts";
+import { replyFacts } from "../facts-reply.ts";
+
+/** The comparison, with every member's part in it. `report` is its hash, "busy", or null when it did not answer. */
+function replyVerdict(reply: Reply, verdict: StateVerdict, members: readonly MemberView[]): void {
+  reply.map(3);
+  reply.bulkText("outcome");
+  reply.bulkText(verdict.outcome);
+  reply.bulkText("index");
+  reply.integer(verdict.index);
+  reply.bulkText("members");
+  reply.array(verdict.members.length);
+  for (const { id, state, report } of verdict.members) {
+    const name = members.find((member) => member.id === id)?.name ?? null;
+    replyFacts(reply, [
+      ["name", name],
+      ["id", id],
+      ["state", state],
+      ["report", report],
+    ]);
+  }
+}
 
 /** FERRITE.STATE CHECK: all members hash their state at one log position; answered when they have, or after a minute. */
 const stateCheck: EdgeCommand = {

@@ -1,18 +1,109 @@
 /** The sections of INFO in the order Redis prints them, ours last but one. */
 import type { ServerView } from "../../views/server-view.ts";
 import { certificateLines } from "./info-certificates.ts";
-import { clientLines } from "./info-clients.ts";
-import { commandLines, errorLines, latencyLines } from "./info-command-statistics.ts";
 import { keyspaceLines } from "./info-keyspace.ts";
+import type { InfoLine } from "./info-line.ts";
 import { memoryLines } from "./info-memory.ts";
 import { persistenceLines } from "./info-persistence.ts";
-import { processorLines } from "./info-processor.ts";
-import { raftLines } from "./info-raft.ts";
 import { replicationLines } from "./info-replication.ts";
-import { securityLines } from "./info-security.ts";
 import { serverLines } from "./info-server.ts";
 import { statisticsLines } from "./info-statistics.ts";
-import type { InfoLine } from "./info-line.ts";
+
+/** INFO clients */
+function clientLines(server: ServerView): readonly InfoLine[] {
+  let blocked = 0;
+  let inputBytesMax = 0;
+  let outputBytesMax = 0;
+  for (const client of server.clients()) {
+    if (client.isBlocked) blocked++;
+    inputBytesMax = Math.max(inputBytesMax, client.queryBufferBytes());
+    outputBytesMax = Math.max(outputBytesMax, client.outputBufferBytes());
+  }
+  return [
+    ["connected_clients", server.clientCount],
+    ["cluster_connections", 0],
+    ["maxclients", server.settings.get("maxclients") ?? 0],
+    ["maxclients_reserved", server.settings.get("maxclients-reserved") ?? 0],
+    ["reserved_clients", server.reservedClientCount],
+    ["client_recent_max_input_buffer", inputBytesMax],
+    ["client_recent_max_output_buffer", outputBytesMax],
+    ["blocked_clients", blocked],
+    ["tracking_clients", server.tracking.clientCount],
+    ["clients_in_timeout_table", 0],
+    ["tls_connected_clients", server.tls.connectedClients],
+  ];
+}
+
+/** INFO commandstats, latencystats and errorstats */
+function commandLines({ statistics }: ServerView): readonly InfoLine[] {
+  return statistics.commands().map((one) => {
+    const microseconds = Math.round(one.microseconds);
+    const perCall = (one.calls === 0 ? 0 : one.microseconds / one.calls).toFixed(2);
+    const calls = `calls=${one.calls},usec=${microseconds},usec_per_call=${perCall}`;
+    const refused = `rejected_calls=${one.rejectedCalls},failed_calls=${one.failedCalls}`;
+    return [`cmdstat_${one.name}`, `${calls},${refused}`];
+  });
+}
+
+/** Code words are bytes that scripts may have chosen. What has a meaning in INFO is "_" in them, as in Redis. */
+function errorLines({ statistics }: ServerView): readonly InfoLine[] {
+  return statistics
+    .errors()
+    .map(([code, count]) => [`errorstat_${code.replaceAll(/[#:]/g, "_")}`, `count=${count}`]);
+}
+
+function latencyLines({ settings, statistics }: ServerView): readonly InfoLine[] {
+  const percentiles = settings.get("latency-tracking-info-percentiles") ?? "";
+  const percents = percentiles.split(" ").filter((text) => text !== "");
+  return statistics.commands().flatMap(({ name, latency }) => {
+    if (latency === null || percents.length === 0) return [];
+    const parts = percents.map((text) => `p${text}=${latency.percentile(Number(text)).toFixed(3)}`);
+    return [[`latency_percentiles_usec_${name}`, parts.join(",")] as const];
+  });
+}
+
+/** INFO cpu */
+function processorLines({ process }: ServerView): readonly InfoLine[] {
+  return [
+    ["used_cpu_sys", process.cpuSystemSeconds().toFixed(6)],
+    ["used_cpu_user", process.cpuUserSeconds().toFixed(6)],
+    ["used_cpu_sys_children", "0.000000"],
+    ["used_cpu_user_children", "0.000000"],
+  ];
+}
+
+/** INFO raft: the node's place in its cluster. */
+function raftLines({ replica }: ServerView): readonly InfoLine[] {
+  const members = replica.members();
+  const silenceMs = replica.leaderSilenceMs();
+  return [
+    ["raft_group_id", 0],
+    ["raft_cluster_id", replica.clusterId],
+    ["raft_node_id", replica.nodeId],
+    ["raft_node_name", replica.nodeName],
+    ["raft_role", replica.role()],
+    ["raft_term", replica.term()],
+    ["raft_leader_id", replica.leaderId() ?? ""],
+    ["raft_leader_name", members.find((member) => member.isLeader)?.name ?? ""],
+    ["raft_leader_silence_ms", Number.isFinite(silenceMs) ? Math.round(silenceMs) : -1],
+    ["raft_commit_index", replica.commitIndex()],
+    ["raft_applied_index", replica.appliedIndex()],
+    ["raft_first_index", replica.firstIndex()],
+    ["raft_last_index", replica.lastIndex()],
+    ["raft_snapshot_index", replica.snapshotIndex()],
+    ["raft_snapshot_bytes_sent", replica.snapshotBytesSent()],
+    ["raft_log_bytes_read", replica.logBytesRead()],
+    ["raft_log_bytes", replica.logBytes()],
+    ["raft_members", members.length],
+    ["raft_members_connected", members.filter((member) => member.connected).length],
+    ["raft_writable", replica.writeRefusal() === null ? 1 : 0],
+  ];
+}
+
+/** INFO security: users, logins, denials and the audit trail of this node. */
+function securityLines({ access }: ServerView): readonly InfoLine[] {
+  return access.facts();
+}
 
 export interface InfoSection<Source = ServerView> {
   /** As clients ask for it, lower case. */

@@ -2,9 +2,8 @@ import { NameSet } from "../../registry/name-map.ts";
 import { BASE_LEVEL, INFO_IN_SCRIPTS_LEVEL } from "../../../feature-level.ts";
 import type { EdgeCommand, EdgeContext } from "../../command.ts";
 import { SECTIONS_IN_SCRIPTS } from "./info-in-scripts.ts";
-import { INFO_SECTIONS } from "./info-sections.ts";
+import { INFO_SECTIONS, type InfoSection } from "./info-sections.ts";
 import { sentinelSections } from "./info-sentinel.ts";
-import type { InfoSection } from "./info-sections.ts";
 
 /** INFO [section [section ...]] */
 export const info: EdgeCommand = {

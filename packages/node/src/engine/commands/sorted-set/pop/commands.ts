@@ -1,17 +1,75 @@
 /** The commands that take the lowest or highest members of a sorted set, with their blocking forms. */
 import { ValueType, type EntryRef } from "@ferrite/storage";
 import { APPLICATIONS_LEVEL, COLLECTIONS_LEVEL } from "../../../feature-level.ts";
-import type { WriteCommand, WriteContext } from "../../command.ts";
+import type { Argv } from "../../../resp/argv.ts";
+import { parseInteger } from "../../arguments/integer.ts";
+import type { WaitingWrite, WriteCommand, WriteContext } from "../../command.ts";
 import { multiPopCost, popCost, SEEK_NS, seekCost } from "../../costs.ts";
+import { SYNTAX_ERROR } from "../../error-texts.ts";
 import { countedKeys, KEY, keyAt, keyRange } from "../../key-specs.ts";
 import { findOfType, OTHER_TYPE } from "../../lookup.ts";
 import { secondsArgument } from "../../timeout.ts";
 import { SORTED_SET_QUEUE } from "../../waiting-line.ts";
 import { popOrWait } from "../../waiting-pops.ts";
-import { multiPopRequest, type MultiPopRequest } from "./multi-pop-request.ts";
-import { popMemberOrWait, waitsForMember } from "./pop-member.ts";
-import { popFromKey, popMembers } from "./pop-members.ts";
+import { popFromKey, popMembers, type PoppedEnd } from "./pop-members.ts";
 import { waitsForMembers } from "./waits-for-members.ts";
+
+/** numkeys key [key ...] <MIN | MAX> [COUNT count] */
+interface MultiPopRequest {
+  readonly keys: number;
+  readonly end: PoppedEnd;
+  readonly count: number;
+}
+
+/** What stands from argument `index`, the number of keys, on; or an error text. */
+function multiPopRequest(argv: Argv, index: number): MultiPopRequest | string {
+  const keys = positiveAt(argv, index);
+  if (keys === null) return "ERR numkeys should be greater than 0";
+  const where = index + 1 + keys;
+  if (where >= argv.count) return SYNTAX_ERROR;
+  const isMax = argv.isWord(where, "MAX");
+  if (!isMax && !argv.isWord(where, "MIN")) return SYNTAX_ERROR;
+  const end = isMax ? "highest" : "lowest";
+  if (argv.count === where + 1) return { keys, end, count: 1 };
+  if (argv.count < where + 3 || !argv.isWord(where + 1, "COUNT")) return SYNTAX_ERROR;
+  const count = positiveAt(argv, where + 2);
+  if (count === null) return "ERR count should be greater than 0";
+  return argv.count === where + 3 ? { keys, end, count } : SYNTAX_ERROR;
+}
+
+function positiveAt(argv: Argv, index: number): number | null {
+  const value = parseInteger(argv.buffer, argv.starts[index], argv.ends[index]);
+  return value === null || value < 1 ? null : Number(value);
+}
+
+/** What BZPOPMIN and BZPOPMAX do: key [key ...] timeout */
+function popMemberOrWait(context: WriteContext, end: PoppedEnd): void {
+  const { argv, reply } = context;
+  const timeout = secondsArgument(argv, argv.count - 1);
+  if (typeof timeout === "string") {
+    reply.error(timeout);
+    return;
+  }
+  const place = { first: 1, count: argv.count - 2, queue: SORTED_SET_QUEUE };
+  popOrWait(context, ValueType.SortedSet, place, (_, index, ref) =>
+    popMember(context, index, ref, end),
+  );
+}
+
+function waitsForMember(end: PoppedEnd): WaitingWrite {
+  return waitsForMembers(
+    (argv) => argv.count - 1,
+    (context, index, ref) => popMember(context, index, ref, end),
+  );
+}
+
+/** Answers with key, member and score. */
+function popMember(context: WriteContext, index: number, ref: EntryRef, end: PoppedEnd): void {
+  const { argv, reply } = context;
+  reply.array(3);
+  reply.bulkRange(argv.buffer, argv.starts[index], argv.ends[index]);
+  popMembers(context, index, ref, { end, count: 1, form: "bare" });
+}
 
 /** ZPOPMIN key [count] */
 export const zpopmin: WriteCommand = {

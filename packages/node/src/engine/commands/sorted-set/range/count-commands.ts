@@ -1,12 +1,46 @@
 /** The commands that count or remove a range of a sorted set. */
+import { ValueType } from "@ferrite/storage";
 import { COLLECTIONS_LEVEL } from "../../../feature-level.ts";
-import type { ReadCommand, WriteCommand } from "../../command.ts";
+import type { KeyContext, ReadCommand, WriteCommand, WriteContext } from "../../command.ts";
 import { seekCost } from "../../costs.ts";
+import { KeyEvent } from "../../key-event.ts";
 import { KEY, keyAt } from "../../key-specs.ts";
+import { findOfType, findOfTypeToRead, OTHER_TYPE } from "../../lookup.ts";
+import { tellRemoval } from "../../removal-events.ts";
 import { rangeRemovalCost } from "./costs.ts";
-import { countRange } from "./count-range.ts";
-import { parseNames, parseRanks, parseScores } from "./range-bounds.ts";
-import { removeRange } from "./remove-range.ts";
+import { parseNames, parseRanks, parseScores, type FindRange } from "./range-bounds.ts";
+
+/** Counts the members of a range, or answers with the error text that its bounds have led to. */
+function countRange(context: KeyContext, find: FindRange | string): void {
+  const { keyspace, reply } = context;
+  if (typeof find === "string") {
+    reply.error(find);
+    return;
+  }
+  const ref = findOfTypeToRead(context, 1, ValueType.SortedSet);
+  if (ref === OTHER_TYPE) return;
+  const { from, to } = ref === 0 ? { from: 0, to: 0 } : find(keyspace, ref, false);
+  reply.integer(Math.max(to - from, 0));
+}
+
+/**
+ * Removes the members of a range, which Redis calls `event`; or answers with the error text that its bounds have led to.
+ */
+function removeRange(context: WriteContext, find: FindRange | string, event: string): void {
+  const { keyspace, reply } = context;
+  if (typeof find === "string") {
+    reply.error(find);
+    return;
+  }
+  const ref = findOfType(context, 1, ValueType.SortedSet);
+  if (ref === OTHER_TYPE) return;
+  const range = ref === 0 ? { from: 0, to: 0 } : find(keyspace, ref, false);
+  if (range.to > range.from) {
+    const left = keyspace.sortedSets.removeRange(ref, range);
+    tellRemoval(context, 1, KeyEvent.SortedSet, event, left === 0);
+  }
+  reply.integer(Math.max(range.to - range.from, 0));
+}
 
 /** ZCOUNT key min max */
 export const zcount: ReadCommand = {
