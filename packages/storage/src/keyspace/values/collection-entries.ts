@@ -1,6 +1,6 @@
 /**
- * What the rooms of all collections work with: the entries of keys, the pages of what is large, the agreed limits. And what
- * each of them needs besides: making the entry of a key, changing what it holds, taking it away when nothing is left.
+ * The shared context of all collection types: key entries, pages and cluster-wide limits, with helpers to create, convert and remove a
+ * key's entry.
  */
 import { checkKeyLength } from "../entries/limit-checks.ts";
 import type { LiveEntries } from "../entries/live-entries.ts";
@@ -8,7 +8,7 @@ import type { ByteRange, EntryRef } from "../entries/ports.ts";
 import type { Pages } from "../pages/pages.ts";
 import type { CollectionLimits } from "./collection-limits.ts";
 
-/** The high half of a type byte. From 8 on the value has pages of its own. */
+/** Encodings are the high nibble of the type byte. From 8 upward, the value has pages. */
 export const ENCODING_PACKED = 1;
 export const ENCODING_PAGED = 8;
 
@@ -34,7 +34,7 @@ export class CollectionEntries {
     return entries.valueBuffer(ref).subarray(start, start + entries.valueLength(ref));
   }
 
-  /** Makes the entry of a key with `length` undefined bytes, in the place of what there is, expired or not. Without expiry. */
+  /** Creates an entry with `length` uninitialized bytes and no expiry, replacing any existing entry of the key. */
   make(key: ByteRange, typeByte: number, length: number, nowMs: number): EntryRef {
     checkKeyLength(key.end - key.start);
     const { live } = this;
@@ -48,14 +48,14 @@ export class CollectionEntries {
     return made;
   }
 
-  /** Gives the value `length` undefined bytes and another encoding, and returns the entry. Pages it had are not freed. */
+  /** Changes the value's type byte and length, and returns the entry. The caller rewrites the value. Its old pages are not freed. */
   reshape(ref: EntryRef, typeByte: number, length: number): EntryRef {
     const reshaped = this.live.resizeValue(ref, length);
     this.live.store.entries.setTypeByte(reshaped, typeByte);
     return reshaped;
   }
 
-  /** Takes the key away, with all that it has. */
+  /** Removes the key and releases its pages. */
   remove(ref: EntryRef): void {
     this.live.removeEntry(ref);
   }

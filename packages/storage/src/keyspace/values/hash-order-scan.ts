@@ -1,7 +1,6 @@
 /**
- * Cursors over large collections, whose trees begin with the hash of each member (hashed-key.ts): a cursor is the hash from
- * which to go on. So it means the same on every node, and whoever stays from the first call to the last is met exactly once,
- * whatever comes and goes meanwhile.
+ * Cursors for HSCAN, SSCAN and ZSCAN on large collections, whose trees are ordered by hash (hashed-key.ts). A cursor is the hash at which
+ * to resume. So it is valid on every node, and a member that exists throughout the scan is visited exactly once.
  */
 import { HASH_END } from "../entries/hash.ts";
 import type { TreeCursor } from "../pages/tree-cursor.ts";
@@ -10,8 +9,8 @@ import { HASH_PREFIX_BYTES, hashAt } from "./hashed-key.ts";
 const from = Buffer.alloc(HASH_PREFIX_BYTES);
 
 /**
- * Visits `count` elements from a cursor on, and those that have the same hash as the last of them; `elements.at` stands on each.
- * Returns the next cursor, 0 at the end.
+ * Visits `count` elements from the cursor, plus any that share the last one's hash. `elements.at` points to each during `visit`. Returns
+ * the next cursor, or 0 at the end.
  */
 export function scanByHash(
   elements: TreeCursor,

@@ -1,6 +1,6 @@
 /**
- * The key under which a field or member stands in the pages of a large collection: its hash, highest byte first, and its
- * bytes. So the order is the same on every node and spreads what clients choose; the hash is that of the keyspace.
+ * The tree key of a field or member in a large collection: its big-endian hash, followed by its bytes. The keyspace's seeded hash gives the
+ * same order on every node, and spreads keys evenly whatever clients choose.
  */
 import type { Hasher } from "../entries/hash.ts";
 import { PrefixedKey } from "./prefixed-key.ts";
@@ -12,7 +12,7 @@ export function hashAt(key: Uint8Array, at: number): number {
   return (key[at] << 24) | (key[at + 1] << 16) | (key[at + 2] << 8) | key[at + 3];
 }
 
-/** Made anew by each `set`; one is enough for a room. */
+/** A reusable buffer, which each `set` overwrites. */
 export class HashedKey extends PrefixedKey {
   readonly #hasher: Hasher;
 
@@ -26,7 +26,7 @@ export class HashedKey extends PrefixedKey {
     return this.setHashed(this.#hasher.hash(bytes, start, end), bytes, start, end);
   }
 
-  /** The same for one whose hash is known. */
+  /** Like `set`, with a precomputed hash. */
   setHashed(hash: number, bytes: Uint8Array, start: number, end: number): this {
     this.copy(bytes, start, end);
     this.buffer[0] = hash >>> 24;

@@ -6,7 +6,7 @@ import type { CollectionEntries } from "./collection-entries.ts";
 import { HashedKey } from "./hashed-key.ts";
 import type { MemberList } from "./member-list.ts";
 
-/** Makes the tree that has members, one at least, by their hashes. `valueOf` is asked while the list stands on each. */
+/** Bulk-loads a tree ordered by hash from a non-empty list. `valueOf` is called while `members` points to each member. */
 export function buildHashedTree(
   { live, pages }: CollectionEntries,
   shape: TreeShape,

@@ -1,7 +1,7 @@
 /**
- * Members on their way from some collections into another, or into an answer: copies, as what is stored must not lie in the keyspace.
- * Each is there once, with a score, and fields of a hash with a value. They stand in the order in which they came until they are
- * sorted, and none comes after that. Nothing of a member is in V8's heap, which may be smaller than a collection.
+ * A temporary set of members for building a collection or a reply. It holds copies, because data to be stored must not point into the
+ * keyspace. Each member has a score, and a hash field also has a value. Members are in insertion order until they are sorted, after which
+ * none may be added. All data is outside V8's heap, which may be smaller than a collection.
  */
 import { copyBytes } from "../entries/copy-bytes.ts";
 import type { Hasher } from "../entries/hash.ts";
@@ -10,21 +10,21 @@ import { compareBytes } from "../pages/byte-order.ts";
 
 const ROOM_BYTES = 256;
 const ROOM_RECORDS = 32;
-/** V8 makes a typed array of so few cheaply. */
+/** V8 allocates typed arrays of this size cheaply. */
 const SLOTS_MIN = 16;
 
-/** What is known of a member: | start f64 | score f64 | length u32 | hash u32 |. Its value reaches from its end to the next start. */
+/** A member's record: | start f64 | score f64 | length u32 | hash u32 |. Its value lies between its end and the next member's start. */
 const RECORD_BYTES = 24;
 const SCORE = 8;
 const LENGTH = 16;
 const HASH = 20;
 
-/** How the score that a member has, and one with which it comes again, become one. */
+/** Combines a member's existing score with the score of a duplicate. */
 export type JoinScores = (there: number, added: number) => number;
 
 export class MemberList implements ByteRange {
   count = 0;
-  /** The member on which it stands. */
+  /** The current member, as set by `seek`. */
   buffer: Buffer = Buffer.allocUnsafe(ROOM_BYTES);
   start = 0;
   end = 0;
@@ -38,20 +38,20 @@ export class MemberList implements ByteRange {
 
   readonly #hasher: Hasher;
   #usedBytes = 0;
-  /** By number, which is the place at which a member came. */
+  /** Indexed by member number, which is the insertion order. */
   #records: DataView = viewOf(Buffer.allocUnsafe(ROOM_RECORDS * RECORD_BYTES));
-  /** A table by hash, of numbers from 1. At least half of it is empty. */
+  /** An open-addressing table of member numbers plus one. It is at most half full. */
   #slots = new Uint32Array(SLOTS_MIN);
-  /** Numbers in the order that was asked for. */
+  /** The member numbers in sorted order. */
   #sorted: Uint32Array | null = null;
   #isByScore = false;
 
-  /** The hasher is that of the keyspace: no client knows its seed, and large collections are in its order. */
+  /** Takes the keyspace's hasher, because clients do not know its seed and large collections are ordered by it. */
   constructor(hasher: Hasher) {
     this.#hasher = hasher;
   }
 
-  /** True when it is new. Without `join`, one that is there keeps its score. */
+  /** Returns true if the member is new. Without `join`, an existing member keeps its score. */
   add({ buffer, start, end }: ByteRange, score = 0, join?: JoinScores): boolean {
     const hash = this.#hasher.hash(buffer, start, end);
     const slot = this.#slotOf(hash, buffer, start, end);
@@ -78,12 +78,12 @@ export class MemberList implements ByteRange {
     return true;
   }
 
-  /** Of the member that was just added. */
+  /** Sets the value of the member that was just added. */
   addValue({ buffer, start, end }: ByteRange): void {
     this.#append(buffer, start, end);
   }
 
-  /** Stands on the member of this place. */
+  /** Moves to the member at this position in the current order. */
   seek(place: number): this {
     const number = this.#sorted === null ? place : this.#sorted[place];
     this.start = this.#startOf(number);
@@ -95,7 +95,7 @@ export class MemberList implements ByteRange {
     return this;
   }
 
-  /** As in a sorted set. */
+  /** Sorts by score and then by bytes, like a sorted set. */
   sortByScore(): void {
     if (this.#isByScore) return;
     const numbers = new Uint32Array(this.count).map((_, number) => number);
@@ -108,9 +108,9 @@ export class MemberList implements ByteRange {
     this.#isByScore = true;
   }
 
-  /** As in a large set: see `hashed-key.ts`. */
+  /** Sorts in the order of a large set (`hashed-key.ts`). */
   sortByHash(): void {
-    // The engine sorts numbers many times as fast as it calls a function. The low word comes first.
+    // A native numeric sort is many times faster than a comparator. Each 64-bit value has the hash in its high (second) word.
     const words = new Uint32Array(this.count * 2);
     for (let number = 0; number < this.count; number += 1) {
       words[number * 2] = number;
@@ -118,7 +118,7 @@ export class MemberList implements ByteRange {
     }
     new BigUint64Array(words.buffer).sort();
     for (let last = 2; last < words.length; last += 2) {
-      // The few of one hash, by their bytes.
+      // Order members with equal hashes by their bytes.
       for (let at = last; at > 0 && words[at + 1] === words[at - 1]; at -= 2) {
         if (this.#compare(words[at - 2], words[at]) < 0) break;
         [words[at - 2], words[at]] = [words[at], words[at - 2]];
@@ -193,7 +193,7 @@ function viewOf({ buffer, byteOffset, length }: Buffer): DataView {
   return new DataView(buffer, byteOffset, length);
 }
 
-/** What is added is not touched, and so takes no memory yet. */
+/** The added part is left untouched, so it takes no physical memory yet. */
 function longer(bytes: Buffer, length: number): Buffer {
   const result = Buffer.allocUnsafe(length);
   bytes.copy(result);

@@ -1,4 +1,4 @@
-/** Checks of the value of a small collection, for bytes that come from a snapshot. */
+/** Validates small collections that come from a snapshot. */
 import { compareBytes } from "../pages/byte-order.ts";
 import { countStrings, endAt, startAt } from "../pages/prefixed.ts";
 import { ENCODING_PACKED } from "./collection-entries.ts";
@@ -39,7 +39,7 @@ export function isPackedSet(
   );
 }
 
-/** Of whole strings: whether each has a score, and comes behind the one before. */
+/** Whether every string has a score and sorts after its predecessor. The length prefixes must already be validated. */
 function areScoredInOrder(buffer: Uint8Array, start: number, end: number): boolean {
   let beforeStart = start;
   let beforeEnd = start;

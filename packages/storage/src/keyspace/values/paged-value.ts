@@ -1,6 +1,6 @@
 /**
- * Values with pages: they begin with the roots of their trees. Knows how to let these trees go, to copy and to check them,
- * which is all that the keyspace itself has to do with the values of a collection.
+ * Values with pages begin with the roots of their trees. This module frees, copies, measures and validates those trees, which is all that
+ * the keyspace itself does with a collection.
  */
 import type { EntryMeasure } from "../entries/entry-measure.ts";
 import { KeyspaceError } from "../entries/errors.ts";
@@ -19,7 +19,7 @@ export interface TreePlace {
   readonly inner?: readonly TreePlace[];
 }
 
-/** A value that ends before the place has an empty tree there. */
+/** A value that ends before the root's offset has an empty tree there. */
 export function rootIn(
   value: Buffer,
   { offset }: TreePlace,
@@ -30,27 +30,27 @@ export function rootIn(
   return root;
 }
 
-/** The places of trees whose roots follow each other. */
+/** The layout of trees whose roots are adjacent. */
 export function placesOf(trees: readonly PageTree[], firstOffset = 0): TreePlace[] {
   return trees.map((tree, index) => ({ offset: firstOffset + index * TREE_ROOT_BYTES, tree }));
 }
 
-/** What the keyspace asks of a room whose values have pages. */
+/** The operations that the keyspace needs from each type with pages. */
 export interface PagedValue {
-  /** All its trees. Logs name them by their index here (transfer/steps.ts), so new ones go to the end. */
+  /** All trees of the type. Log entries refer to them by index (transfer/steps.ts), so new ones must be appended. */
   readonly layout: readonly TreePlace[];
-  /** The value has arrived from another keyspace. */
+  /** Called after the value was imported from another keyspace. */
   imported?(ref: EntryRef): void;
-  /** Lets the pages go. The entry itself goes afterwards. */
+  /** Frees the pages. The caller then removes the entry. */
   release(ref: EntryRef): void;
-  /** The value was copied byte by byte: gives the copy pages of its own. */
+  /** Gives a bytewise copy of an entry its own pages. */
   separate(ref: EntryRef): void;
-  /** Called before the key gets another name, and after it, where the room keeps names. */
+  /** Called before and after a rename, for types that index their keys by name. */
   leaveKey?(ref: EntryRef): void;
   takeKey?(ref: EntryRef): void;
   /** Throws TREE_BROKEN, or returns the number of its pages. */
   check(ref: EntryRef): number;
-  /** About how many bytes its pages take. */
+  /** Estimates the memory of the value's pages. */
   bytes(ref: EntryRef, measure: EntryMeasure): number;
 }
 
@@ -59,7 +59,7 @@ export class TreesInValue implements PagedValue {
   readonly #entries: CollectionEntries;
   /** In the order of their roots. */
   readonly #trees: readonly PageTree[];
-  /** What may stand behind the roots. */
+  /** The most bytes that may follow the roots. */
   readonly #restBytesMax: number;
   readonly #root: TreeRoot = new TreeRoot();
 

@@ -1,4 +1,4 @@
-/** A key of a tree that is made of bytes with something in front of them. Its memory serves for one after the other. */
+/** A reusable buffer for a tree key that consists of a fixed-size prefix and arbitrary bytes. */
 import type { ByteRange } from "../entries/ports.ts";
 import { copyBytes } from "../entries/copy-bytes.ts";
 
@@ -14,7 +14,7 @@ export class PrefixedKey implements ByteRange {
     this.#prefixBytes = prefixBytes;
   }
 
-  /** The prefix is then undefined. A buffer that is much too long is given back. */
+  /** Copies the bytes and leaves the prefix uninitialized. A greatly oversized buffer is replaced. */
   protected copy(bytes: Uint8Array, start: number, end: number): void {
     this.end = this.#prefixBytes + end - start;
     if (this.end > this.buffer.length || this.buffer.length > this.end + ROOM_BYTES * ROOM_BYTES) {

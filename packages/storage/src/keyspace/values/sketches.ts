@@ -15,7 +15,7 @@ export class Sketches {
     this.#entries = entries;
   }
 
-  /** Makes one of `length` zeros under `key`, in the place of what there is. Without expiry. */
+  /** Replaces the key's value with `length` zero bytes and no expiry. */
   make(key: ByteRange, type: SketchType, length: number, nowMs: number): EntryRef {
     const made = this.#entries.make(key, type, length, nowMs);
     this.#clear(made, 0, length);
@@ -23,8 +23,8 @@ export class Sketches {
   }
 
   /**
-   * Makes it `length` bytes long and returns the entry, which may have moved: bytes are kept up to the smaller length, new ones are
-   * zero. To be called before any write in place, also for the same length: a running snapshot saves the old image here.
+   * Resizes the value, padding it with zeros, and returns the entry, which may have moved. Call it before any write in place, even with an
+   * unchanged length, so that a running snapshot can save the old image.
    */
   resize(ref: EntryRef, length: number): EntryRef {
     const { live } = this.#entries;

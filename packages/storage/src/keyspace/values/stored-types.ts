@@ -14,13 +14,13 @@ import { UNFINISHED_BYTES } from "./unfinished-trees.ts";
 import { TYPE_MASK, ValueType } from "./value-type.ts";
 
 interface StoredType {
-  /** The high halves that its type byte may have. From `ENCODING_PAGED` on, the value has pages. */
+  /** The valid high nibbles of its type byte. From `ENCODING_PAGED` upward, the value has pages. */
   readonly encodings: readonly number[];
   /** Validates a value without pages that comes from a snapshot. Null: the keyspace does not interpret such bytes. */
   readonly isWellPacked:
     | ((buffer: Uint8Array, start: number, end: number, encoding: number) => boolean)
     | null;
-  /** What sizes, copies, frees and validates its pages. Null: it never has pages. */
+  /** Returns the object that sizes, copies, frees and validates its pages. Null if the type never has pages. */
   readonly paged: ((collections: Collections) => PagedValue) | null;
 }
 

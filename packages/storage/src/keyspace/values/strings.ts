@@ -8,13 +8,13 @@ import type { LiveEntries } from "../entries/live-entries.ts";
 import { copyWords, WORD_COPY_BYTES_MAX, wordsOf } from "../entries/words.ts";
 
 export const STRING_TYPE_BYTE: number = (ENCODING_RAW << 4) | ValueType.String;
-/** One that was changed in place: Redis then calls it "raw", however short it is (OBJECT ENCODING). */
+/** A string that was modified in place. Redis reports its OBJECT ENCODING as "raw" regardless of its length. */
 export const CHANGED_STRING_TYPE_BYTE: number = (1 << 4) | ValueType.String;
-/** Passed as `expireAtMs`: keep what a living entry has. */
+/** The `expireAtMs` argument that keeps the expiry of an unexpired entry. */
 const KEEP_EXPIRY = -1;
 
 export class Strings {
-  /** False while versions are in the cluster that do not know such strings. */
+  /** False while any member of the cluster does not support `CHANGED_STRING_TYPE_BYTE`. */
   marksChanges = true;
   readonly #live: LiveEntries;
 

@@ -16,11 +16,11 @@ import { rootIn, type PagedValue, type TreePlace } from "./paged-value.ts";
 import { ValueType } from "./value-type.ts";
 
 export const UNFINISHED_TREES: number = (ENCODING_PAGED << 4) | ValueType.String;
-/** The same for a value without pages, which holds the bytes that have arrived. */
+/** The type byte of an unfinished value without pages, which holds the bytes received so far. */
 export const UNFINISHED_BYTES: number = (2 << 4) | ValueType.String;
 
 export class UnfinishedTrees implements PagedValue {
-  /** It depends on the entry; see `layoutOf`. */
+  /** Empty, because the layout depends on the entry (see `layoutOf`). */
   readonly layout: readonly TreePlace[] = [];
   readonly parts: TreePlace;
   readonly #entries: CollectionEntries;

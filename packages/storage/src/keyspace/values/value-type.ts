@@ -1,4 +1,4 @@
-/** What a key holds: the low half of an entry's type byte. The numbers are stored in snapshots and have no gaps. */
+/** The low nibble of an entry's type byte. The numbers are stored in snapshots and have no gaps. */
 export const ValueType = {
   String: 0,
   List: 1,

@@ -1,10 +1,10 @@
 /**
- * All hashes of which fields expire, by the moment at which the next one does: so the leader finds them without looking at any
- * other. It is a tree like those of collections, with the same elements on every node:
+ * An index of all hashes with expiring fields, ordered by their earliest deadline, so that the leader finds due fields without a scan. It
+ * is a replicated tree like those of collections, with these keys:
  *
  *   | earliest deadline 48 bits | key |
  *
- * Each database has one of its own.
+ * Each database has its own tree.
  */
 import { DATABASES, SHELVES } from "../../entries/entry-layout.ts";
 import { KeyspaceError } from "../../entries/errors.ts";
@@ -34,7 +34,7 @@ export class FieldCalendar {
     });
   }
 
-  /** True if no field expires. Every linearizable read asks, so the answer is kept until a page is made or freed. */
+  /** True if no field expires. Every linearizable read checks this, so the result is cached until a page is created or freed. */
   get isEmpty(): boolean {
     const { count, changes } = this.#pages;
     if (count === 0 || changes === this.#emptyAtChanges) return true;
@@ -45,7 +45,7 @@ export class FieldCalendar {
     return true;
   }
 
-  /** The earliest deadline of a hash was `beforeMs` and is `afterMs`; 0 for none. */
+  /** Records that a hash's earliest deadline changed from `beforeMs` to `afterMs`. 0 means none. */
   move(ref: EntryRef, beforeMs: number, afterMs: number): void {
     if (beforeMs === afterMs) return;
     const database = this.#live.store.entries.databaseOf(ref);
@@ -58,7 +58,7 @@ export class FieldCalendar {
     this.#save(database);
   }
 
-  /** Each of the two databases has the hashes of the other from now on. */
+  /** Swaps the trees of two databases. */
   exchange(first: number, second: number): void {
     const { id, height, count } = this.#load(first);
     this.#load(second);
@@ -67,7 +67,7 @@ export class FieldCalendar {
     this.#save(second);
   }
 
-  /** Visits hashes of which fields have expired, until `visit` returns false. */
+  /** Visits hashes that have expired fields, until `visit` returns false. */
   visitDue(nowMs: number, visit: (ref: EntryRef) => boolean): void {
     for (let database = 0; database < DATABASES; database += 1) {
       const { count } = this.#load(database);
@@ -80,7 +80,7 @@ export class FieldCalendar {
     }
   }
 
-  /** Throws TREE_BROKEN unless the trees are whole. Returns the number of pages. */
+  /** Throws TREE_BROKEN if a tree is corrupt. Returns the number of pages. */
   checkPages(): number {
     let pages = 0;
     for (let database = 0; database < SHELVES; database += 1) {
@@ -95,7 +95,7 @@ export class FieldCalendar {
     return pages;
   }
 
-  /** Throws TREE_BROKEN unless each listing is that of a hash whose earliest deadline it names. All trees are whole. */
+  /** Throws TREE_BROKEN unless each record names a hash and its earliest deadline. All trees must already be validated. */
   checkListings(earliestOf: (ref: EntryRef) => number): void {
     for (let database = 0; database < SHELVES; database += 1) {
       this.#checkListings(database, earliestOf);

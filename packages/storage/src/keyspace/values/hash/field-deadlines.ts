@@ -1,11 +1,11 @@
 /**
- * When fields of a hash expire. Such a hash has two trees besides that of its fields, with an element for each field that
- * expires, and its place in the calendar:
+ * Field expiry. A hash with expiring fields is listed in the calendar (field-calendar.ts), and has two additional trees with one element
+ * per expiring field:
  *
  *   hash of the field, field → deadline 48 bits
  *   deadline, hash of the field, field
  *
- * Others pay nothing for it.
+ * Other hashes have no such overhead.
  */
 import type { ByteRange, EntryRef } from "../../entries/ports.ts";
 import { PageTree } from "../../pages/page-tree.ts";
@@ -19,7 +19,7 @@ import { TIME_BYTES, timeAt, TimedKey } from "./timed-key.ts";
 const PLACE_BY_FIELD = 1;
 const PLACE_BY_TIME = 2;
 
-/** What the two trees consist of. */
+/** Creates the two deadline trees: by field and by time. */
 export function deadlineTrees(entries: CollectionEntries): readonly [PageTree, PageTree] {
   return [
     new PageTree(entries.pages, {
@@ -38,7 +38,7 @@ export function deadlineTrees(entries: CollectionEntries): readonly [PageTree, P
   ];
 }
 
-/** Of one hash at a time: that which `open` has named. Fields are named by their keys in the tree of fields. */
+/** Operates on the hash last passed to `open`. Fields are identified by their keys in the field tree, which include the hash. */
 export class FieldDeadlines {
   readonly #trees: TreesInValue;
   readonly #calendar: FieldCalendar;
@@ -54,7 +54,7 @@ export class FieldDeadlines {
     end: TIME_BYTES,
   };
 
-  /** `trees`: of the whole value, the tree of fields first. */
+  /** `trees` covers all trees of the value, starting with the field tree. */
   constructor(entries: CollectionEntries, trees: TreesInValue, calendar: FieldCalendar) {
     this.#trees = trees;
     this.#calendar = calendar;
@@ -68,32 +68,32 @@ export class FieldDeadlines {
     return this;
   }
 
-  /** Fields that expire. */
+  /** The number of fields with a deadline. */
   get count(): number {
     return this.#fieldRoot.count;
   }
 
-  /** 0 when none does. */
+  /** The earliest deadline, or 0 if there is none. */
   get earliestMs(): number {
     if (this.#timeRoot.count === 0) return 0;
     this.#byTime.seek(this.#timeRoot, 0);
     return timeAt(this.#byTime.at.buffer, this.#byTime.at.keyStart);
   }
 
-  /** Fields that have expired. As with keys, they live through the millisecond of their deadline. */
+  /** Counts the expired fields. Like a key, a field is still valid during the millisecond of its deadline. */
   expired(nowMs: number): number {
     const { buffer, start, end } = this.#timed.set(nowMs, this.#time.buffer, 0, 0);
     this.#byTime.find(this.#timeRoot, buffer, start, end);
     return this.#byTime.at.rank;
   }
 
-  /** When a field expires, 0 for never. */
+  /** Returns a field's deadline, or 0 if it has none. */
   of(name: Uint8Array, start: number, end: number): number {
     if (!this.#byField.find(this.#fieldRoot, name, start, end)) return 0;
     return timeAt(this.#byField.at.buffer, this.#byField.at.valueStart);
   }
 
-  /** Lets a field expire at another moment, 0 for never. */
+  /** Sets a field's deadline, or removes it for 0. */
   change(ref: EntryRef, name: ByteRange, timeMs: number): void {
     const { buffer, start, end } = name;
     const oldMs = this.of(buffer, start, end);
@@ -112,7 +112,7 @@ export class FieldDeadlines {
     this.#save(ref, earliestMs);
   }
 
-  /** Forgets the `count` fields that expire first, and hands each to `visit`. */
+  /** Removes the `count` earliest deadlines, and passes their fields to `visit`. */
   takeFirst(ref: EntryRef, count: number, visit: (name: ByteRange) => void): void {
     const earliestMs = this.earliestMs;
     for (let rank = 0; rank < count; rank += 1) {
@@ -124,7 +124,7 @@ export class FieldDeadlines {
     this.#save(ref, earliestMs);
   }
 
-  /** The ranks, as `rankOf` says them, of the `count` fields that expire first, in order. */
+  /** Applies `rankOf` to the `count` fields that expire first, and returns the sorted results. */
   ranksOfFirst(count: number, rankOf: (name: ByteRange) => number): Float64Array {
     return Float64Array.from({ length: count }, (_, rank) => rankOf(this.#nameAt(rank))).sort();
   }

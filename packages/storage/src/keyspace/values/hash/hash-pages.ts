@@ -1,4 +1,4 @@
-/** What the keyspace does with large hashes, whatever is in them; those of which fields expire have a place in the calendar. */
+/** Frees, copies and validates large hashes, and keeps the calendar in step for those with expiring fields. */
 import type { EntryMeasure } from "../../entries/entry-measure.ts";
 import { KeyspaceError } from "../../entries/errors.ts";
 import type { EntryRef } from "../../entries/ports.ts";
@@ -9,12 +9,12 @@ import { deadlineTrees, FieldDeadlines } from "./field-deadlines.ts";
 import { TreesInValue, type PagedValue, type TreePlace } from "../paged-value.ts";
 import { ValueType } from "../value-type.ts";
 
-/** The type byte of a hash of which fields expire. */
+/** The type byte of a hash with expiring fields. */
 export const EXPIRING_HASH: number = (9 << 4) | ValueType.Hash;
 
 export class HashPages implements PagedValue {
   readonly calendar: FieldCalendar;
-  /** Of hashes whose fields stay, and of those of which some expire. */
+  /** The tree layouts of hashes without and with expiring fields. */
   readonly plain: TreesInValue;
   readonly expiring: TreesInValue;
   readonly #entries: CollectionEntries;
@@ -54,7 +54,7 @@ export class HashPages implements PagedValue {
     this.calendar.move(ref, 0, this.#earliestMs(ref));
   }
 
-  /** The calendar's pages are whole. */
+  /** The calendar's pages must already be validated. */
   check(ref: EntryRef): number {
     const pages = this.#treesOf(ref).check(ref);
     const earliestMs = this.#earliestMs(ref);
@@ -64,7 +64,7 @@ export class HashPages implements PagedValue {
     return pages;
   }
 
-  /** Throws TREE_BROKEN unless the calendar lists hashes as they are, which are whole. */
+  /** Throws TREE_BROKEN unless the calendar matches the hashes, which must already be validated. */
   checkListings(): void {
     this.calendar.checkListings((ref) => this.#earliestMs(ref));
   }
@@ -77,7 +77,7 @@ export class HashPages implements PagedValue {
     return this.#isExpiring(ref) ? this.expiring : this.plain;
   }
 
-  /** 0 for a hash whose fields stay, and for what is none. */
+  /** Returns 0 for a hash without expiring fields and for any other type. */
   #earliestMs(ref: EntryRef): number {
     return this.#isExpiring(ref) ? this.#deadlines.open(ref).earliestMs : 0;
   }

@@ -1,9 +1,8 @@
 /**
- * Fields with their values: packed in the order in which they came while few and short, else in a tree in the order of their
- * hashes.
+ * Hashes. A small hash is packed in insertion order, and a large one is a tree ordered by the hashes of its fields.
  *
- * A hash is opened (`open`, `edit`), and what follows is about that one until the next is opened. `find`, `next`, `seek` and
- * `scan` lead to a field; where it lies can be read until something changes.
+ * `open` or `edit` selects a hash, and later calls operate on it. `find`, `next`, `seek` and `scan` move to a field, whose location is
+ * valid until the next change.
  */
 import { HAS_PAGES } from "../../entries/live-entries.ts";
 import type { ByteRange, EntryRef } from "../../entries/ports.ts";
@@ -30,7 +29,7 @@ import { buildHashedTree } from "../hashed-tree.ts";
 import type { MemberList } from "../member-list.ts";
 import { ValueType } from "../value-type.ts";
 
-/** Fields that have expired which one write removes from a hash: about 1 ms of work. */
+/** The most expired fields that one write removes from a hash, about 1 ms of work. */
 export const SWEPT_FIELDS_MAX = 200;
 const PACKED_TYPE_BYTE = (ENCODING_PACKED << 4) | ValueType.Hash;
 const PAGED_TYPE_BYTE = (ENCODING_PAGED << 4) | ValueType.Hash;
@@ -42,7 +41,7 @@ const packedRows = new StringRows(0);
 export class Hashes {
   readonly paged: HashPages;
 
-  /** Where the field lies to which the last call has led, and its value. */
+  /** The location of the current field and its value. */
   buffer: Buffer = NO_BYTES;
   fieldStart = 0;
   fieldEnd = 0;
@@ -57,21 +56,21 @@ export class Hashes {
     buffer: NO_BYTES,
   };
 
-  /** The hash that is open; 0 when there is none under its key. */
+  /** The open hash, or 0 if the key does not exist. */
   #ref: EntryRef = 0;
   #key: ByteRange = NO_RANGE;
   #nowMs = 0;
   #isPaged = false;
   readonly #deadlines: FieldDeadlines;
   #isExpiring = false;
-  /** Fields that have expired and are not removed yet: nobody sees them. Their ranks are looked for when they are needed. */
+  /** The number of expired fields that are not yet removed, which are hidden from commands. Their ranks are computed on demand. */
   #hidden = 0;
   #hiddenRanks: Float64Array | null = null;
   #hiddenPassed = 0;
   readonly #root: TreeRoot = new TreeRoot();
   readonly #walk: TreeWalk;
 
-  /** Of a packed hash: where the field begins on which it stands, where the next one does, and its rank. */
+  /** For a packed hash: the offsets of the current and next fields, and the current rank. */
   #at = 0;
   #next = 0;
   #rank = -1;
@@ -90,7 +89,7 @@ export class Hashes {
     this.#deadlines = new FieldDeadlines(entries, this.paged.expiring, this.paged.calendar);
   }
 
-  /** Opens the hash of an entry to read it; 0 opens one without fields. */
+  /** Opens a hash for reading. `ref` 0 stands for an empty hash. */
   open(ref: EntryRef, nowMs: number): void {
     this.#open(ref, nowMs);
     if (this.#hidden > 0) this.#entries.live.announceOverdue(ref, this.#hidden);
@@ -98,7 +97,7 @@ export class Hashes {
 
   #open(ref: EntryRef, nowMs: number): void {
     this.#ref = ref;
-    // Reads have parts of a millisecond; deadlines have none.
+    // The time of a read may have fractional milliseconds, but deadlines are integers.
     this.#nowMs = Math.floor(nowMs);
     const typeByte = ref === 0 ? 0 : this.#entries.live.store.entries.typeByte(ref);
     this.#isPaged = (typeByte & HAS_PAGES) !== 0;
@@ -110,10 +109,7 @@ export class Hashes {
     this.begin();
   }
 
-  /**
-   * Opens the hash of a key to change it, and removes fields that have expired; returns how many. With `ref` 0 there is none
-   * yet: the first `put` makes it.
-   */
+  /** Opens a hash for writing, removes some expired fields and returns their number. If `ref` is 0, the first `put` creates the hash. */
   edit(key: ByteRange, ref: EntryRef, nowMs: number): number {
     this.#key = key;
     this.#open(ref, nowMs);
@@ -121,8 +117,8 @@ export class Hashes {
   }
 
   /**
-   * Makes a large hash of these fields, whose scores are their deadlines, in the place of what the key has. False, and nothing is done,
-   * when so few may be packed.
+   * Replaces the key's value with a bulk-loaded hash. The scores in `fields` are deadlines. Returns false without a change if the fields
+   * are few enough to be packed.
    */
   build(key: ByteRange, fields: MemberList, nowMs: number): boolean {
     if (fields.count <= this.#entries.limits.hashPackedEntriesMax) return false;
@@ -136,17 +132,17 @@ export class Hashes {
     return true;
   }
 
-  /** Whether there is none under the key that is open: not yet, or not any more. */
+  /** Whether the open key does not exist, either yet or any longer. */
   get isMissing(): boolean {
     return this.#ref === 0;
   }
 
-  /** As OBJECT ENCODING says it. */
+  /** The name that OBJECT ENCODING reports. */
   encodingName(ref: EntryRef): string {
     return this.#entries.encoding(ref) === ENCODING_PACKED ? "listpack" : "hashtable";
   }
 
-  /** Fields. Costs a look at each while packed. */
+  /** The number of visible fields. It takes O(n) for a packed hash. */
   get length(): number {
     if (this.#isPaged) return this.#root.count - this.#hidden;
     const { entries } = this.#entries.live.store;
@@ -171,7 +167,7 @@ export class Hashes {
     return this.#findPacked(bytes, start, end);
   }
 
-  /** Passes fields without standing on them: until a hash gets a tree, there may be some hundred. */
+  /** Skips fields without decoding them, because a packed hash may have several hundred. */
   #findPacked(bytes: Uint8Array, start: number, end: number): boolean {
     this.begin();
     if (this.#ref === 0) {
@@ -198,7 +194,7 @@ export class Hashes {
     return this.next();
   }
 
-  /** Puts it before the first field. */
+  /** Moves to before the first field. */
   begin(): void {
     this.#rank = -1;
     this.#hiddenPassed = 0;
@@ -209,7 +205,7 @@ export class Hashes {
     this.#next = entries.valueStart(this.#ref);
   }
 
-  /** To the next field, or false behind the last one. */
+  /** Advances to the next field. Returns false at the end. */
   next(): boolean {
     this.#rank += 1;
     if (this.#isPaged) {
@@ -230,7 +226,7 @@ export class Hashes {
     return true;
   }
 
-  /** Hands on each field and its value if it is packed; false, and nothing, if not. `length` is its own, which takes a walk to count. */
+  /** Emits all fields and values of a packed hash, or returns false for a large one. The caller passes `length` to avoid a recount. */
   readPacked(length: number, sink: ElementSink): boolean {
     if (this.#isPaged) return false;
     this.begin();
@@ -238,7 +234,7 @@ export class Hashes {
     return true;
   }
 
-  /** To the field of this rank, which has to be there. Ranks that rise cost least. */
+  /** Moves to the field at this rank, which must exist. Ascending ranks are cheapest. */
   seek(rank: number): void {
     if (this.#isPaged) {
       this.#tree.seek(this.#root, this.#hidden === 0 ? rank : this.#rankWithHidden(rank));
@@ -249,7 +245,7 @@ export class Hashes {
     while (this.#rank < rank) this.next();
   }
 
-  /** Visits some fields from a cursor on, all of them while packed. Returns the next cursor, 0 at the end. */
+  /** Visits some fields from the cursor, or all fields of a packed hash. Returns the next cursor, or 0 at the end. */
   scan(cursor: number, count: number, visit: () => void): number {
     if (this.#isPaged) {
       const elements = new TreeCursor(this.#entries.pages, this.#tree.shape, this.#root);
@@ -264,7 +260,7 @@ export class Hashes {
     return 0;
   }
 
-  /** Sets a field, which then expires only when it did before and `keepsDeadline`. True when it is new. */
+  /** Sets a field and returns true if it is new. An existing deadline is removed unless `keepsDeadline`. */
   put(field: ByteRange, value: ByteRange, keepsDeadline = false): boolean {
     if (!this.#isPaged) {
       const longest = Math.max(field.end - field.start, value.end - value.start);
@@ -281,7 +277,7 @@ export class Hashes {
     return isNew;
   }
 
-  /** Removes a field; true when it was there. With the last one goes the key. */
+  /** Returns whether the field existed. Removing the last field removes the key. */
   delete(bytes: Uint8Array, start: number, end: number): boolean {
     if (!this.find(bytes, start, end)) return false;
     const { live } = this.#entries;
@@ -297,13 +293,13 @@ export class Hashes {
     return true;
   }
 
-  /** When the field expires to which `find` has led, in Unix ms; 0 for never. */
+  /** The deadline in Unix ms of the field last passed to `find`, or 0 if it has none. */
   get deadlineMs(): number {
     if (!this.#isExpiring) return 0;
     return this.#deadlines.of(this.#name.buffer, this.#name.start, this.#name.end);
   }
 
-  /** Lets a field that is there expire, at `timeMs` below 2^48; 0 for never. */
+  /** Sets the deadline of an existing field, or removes it for 0. `timeMs` must be below 2^48. */
   setDeadline(field: ByteRange, timeMs: number): void {
     if (!this.#isExpiring && timeMs === 0) return;
     if (!this.#isPaged) this.#spread();
@@ -320,12 +316,12 @@ export class Hashes {
     this.#changeDeadline(timeMs);
   }
 
-  /** Whether fields of any hash expire. */
+  /** Whether any hash in the keyspace has expiring fields. */
   get haveDeadlines(): boolean {
     return !this.paged.calendar.isEmpty;
   }
 
-  /** Visits hashes with fields that have expired, each with their number, until they have `limit` of them together. Returns how many they have. */
+  /** Visits hashes with their numbers of expired fields until the total reaches `limit`. Returns the total. */
   visitDue(nowMs: number, limit: number, visit: (ref: EntryRef, fields: number) => void): number {
     let fields = 0;
     this.paged.calendar.visitDue(Math.floor(nowMs), (ref) => {
@@ -337,7 +333,7 @@ export class Hashes {
     return fields;
   }
 
-  /** Removes fields that have expired, up to SWEPT_FIELDS_MAX, if `ref` is a hash that has some. Returns how many. */
+  /** Removes up to `SWEPT_FIELDS_MAX` expired fields and returns their number. `ref` may be of any type. */
   sweep(ref: EntryRef, nowMs: number): number {
     if (this.#entries.live.store.entries.typeByte(ref) !== EXPIRING_HASH) return 0;
     this.#open(ref, nowMs);
@@ -369,7 +365,7 @@ export class Hashes {
     return true;
   }
 
-  /** Gives the hash that is open a tree. */
+  /** Converts the open hash to a tree. */
   #spread(): void {
     const { live } = this.#entries;
     const { entries } = live.store;
@@ -404,7 +400,7 @@ export class Hashes {
     this.open(0, this.#nowMs);
   }
 
-  /** Of the field that `#name` names. When none expires any more, the hash is as if none ever had. */
+  /** Changes the deadline of the field in `#name`. When the last deadline goes, the hash reverts to the plain tree encoding. */
   #changeDeadline(timeMs: number): void {
     this.#deadlines.change(this.#ref, this.#name, timeMs);
     this.#hideExpired();
@@ -429,7 +425,7 @@ export class Hashes {
     this.#isExpiring = false;
   }
 
-  /** Whether a field has expired, by its key in the tree. */
+  /** Whether a field has expired. `name` is its key in the tree. */
   #isHidden(name: Uint8Array, start: number, end: number): boolean {
     if (this.#hidden === 0) return false;
     const deadlineMs = this.#deadlines.of(name, start, end);
@@ -444,7 +440,7 @@ export class Hashes {
     return this.#hiddenRanks;
   }
 
-  /** Those before the field that has the next rank among those that are seen. */
+  /** Skips the expired fields before the next visible one. */
   #passHidden(): void {
     const ranks = this.#ranksOfHidden();
     while (ranks[this.#hiddenPassed] === this.#rank + this.#hiddenPassed) {
@@ -453,7 +449,7 @@ export class Hashes {
     }
   }
 
-  /** The rank among all fields of one that has this rank among those that are seen. */
+  /** Converts a rank among the visible fields to a rank among all fields. */
   #rankWithHidden(rank: number): number {
     let result = rank;
     for (const hidden of this.#ranksOfHidden()) {

@@ -1,7 +1,7 @@
-/** A moment and bytes behind it: in the order of time. */
+/** A tree key with a timestamp prefix, so that keys sort by time. */
 import { PrefixedKey } from "../prefixed-key.ts";
 
-/** Unix ms up to 2^48, highest byte first. */
+/** Unix ms below 2^48, big-endian. */
 export const TIME_BYTES = 6;
 
 export class TimedKey extends PrefixedKey {

@@ -1,4 +1,4 @@
-/** Elements on their way into a list, as they will lie there: copied, with their prefixes, texts of digits packed. */
+/** A batch of list elements, copied into their stored form: length-prefixed, with digit strings packed. */
 import { copyBytes } from "../../entries/copy-bytes.ts";
 import { startsWith } from "../../pages/byte-order.ts";
 import { digitsMark, packDigits } from "../../pages/digits.ts";
@@ -11,7 +11,7 @@ import {
 } from "../../pages/prefixed.ts";
 import type { Row } from "../../pages/row-tree.ts";
 
-/** No leaf is shorter than this. */
+/** A row of this size fits in any leaf. */
 export const ROW_BYTES_MAX = 1024;
 
 export class ElementRow implements Row {
@@ -21,17 +21,17 @@ export class ElementRow implements Row {
   count = 0;
   readonly #usual: Buffer = this.buffer;
   #side: "start" | "end" = "end";
-  /** Of the list for which they are (stemmed-digits.ts). */
+  /** The stem of the destination list (stemmed-digits.ts). */
   readonly stem: Buffer = Buffer.alloc(STEM_BYTES_MAX);
   stemBytes = 0;
 
-  /** What follows is for a list with this stem. */
+  /** Sets the stem with which subsequent elements are encoded. */
   useStem(buffer: Uint8Array, start: number, end: number): void {
     this.stemBytes = end - start;
     if (end > start) copyBytes(buffer, start, end, this.stem, 0);
   }
 
-  /** Empties it; the stem stays. Elements are then added behind the last one, or before the first. */
+  /** Empties the row but keeps the stem. `side` chooses whether elements are then appended or prepended. */
   clear(side: "start" | "end" = "end"): this {
     this.buffer = this.#usual;
     this.start = side === "end" ? 0 : ROW_BYTES_MAX;
@@ -41,7 +41,7 @@ export class ElementRow implements Row {
     return this;
   }
 
-  /** Adds an element, unless there is no more room: false. An empty row takes any. */
+  /** Adds an element, or returns false if the row is full. An empty row accepts an element of any size. */
   take(bytes: Uint8Array, start: number, end: number): boolean {
     const digits = start + this.stemBytes;
     const stemmed = this.#hasStem(bytes, start, end) ? stemmedMark(bytes, digits, end) : 0;
@@ -76,18 +76,18 @@ export class ElementRow implements Row {
     );
   }
 
-  /** `take`, for an element that fits: so it can be read into. */
+  /** Implements `ElementSink`. The element must fit. */
   bulkRange(bytes: Uint8Array, start: number, end: number): void {
     this.take(bytes, start, end);
   }
 
-  /** Makes it hold this element alone. */
+  /** Replaces the row's contents with one element. */
   set(bytes: Uint8Array, start: number, end: number): this {
     this.clear().take(bytes, start, end);
     return this;
   }
 
-  /** Whether the element of a list at `at` is the one in here: equal elements have equal bytes. */
+  /** Whether the stored element at `at` equals this row's only element. Equal elements have equal encodings. */
   isAt(buffer: Uint8Array, at: number): boolean {
     const { buffer: own, end } = this;
     for (let offset = 0; offset < end; offset += 1) {

@@ -1,6 +1,6 @@
 /**
- * Reads the elements of lists where they lie: in the entry of the key (| count u16 | elements |) or in the leaves of its tree.
- * A piece is the one or a leaf of the other.
+ * Reads list elements in place, from a packed entry (| count u16 | elements |) or from the leaves of a tree. A "piece" is either the packed
+ * entry or one leaf.
  */
 import type { EntryRef } from "../../entries/ports.ts";
 import { endAt, passStrings } from "../../pages/prefixed.ts";
@@ -16,15 +16,15 @@ export const PACKED_HEAD_BYTES = 2;
 
 /** Where to look for equal elements. */
 export interface ElementSearch {
-  /** Looked at first. */
+  /** The rank at which the search starts. */
   readonly rank: number;
-  /** Elements looked at, at most. */
+  /** The most elements to examine. */
   readonly count: number;
   readonly isBackward: boolean;
 }
 
 export class ListElements {
-  /** Of the piece that was last asked for: its memory, its elements, and those before it. */
+  /** The current piece: its bytes, its number of elements and the rank of its first one. */
   buffer: Buffer = Buffer.alloc(0);
   start = 0;
   end = 0;
@@ -35,7 +35,7 @@ export class ListElements {
   readonly #tree: RowTree;
   readonly #root: TreeRoot = new TreeRoot();
   readonly #rows: StringRows = new StringRows(0);
-  /** Where elements begin, for walks from back to front. */
+  /** Element offsets, for reading backwards. */
   readonly #offsets: number[] = [];
 
   constructor(entries: CollectionEntries, trees: TreesInValue, tree: RowTree) {
@@ -56,7 +56,7 @@ export class ListElements {
     return buffer[at] | (buffer[at + 1] << 8);
   }
 
-  /** Finds the piece that has the element of this rank, which is there. */
+  /** Moves to the piece that holds this rank, which must exist. */
   findPiece(ref: EntryRef, rank: number): void {
     if (this.isPacked(ref)) {
       const { entries } = this.#entries.live.store;
@@ -77,12 +77,12 @@ export class ListElements {
     this.count = at.leafCount;
   }
 
-  /** Where the element of this place in the piece begins. */
+  /** The offset of the element with this index in the current piece. */
   offsetOf(place: number): number {
     return passStrings(this.buffer, this.start, place);
   }
 
-  /** Hands on `count` elements from `rank` on, which are there. */
+  /** Emits `count` elements starting at `rank`. They must exist. */
   read(ref: EntryRef, rank: number, count: number, sink: ElementSink): void {
     this.#openStem(ref);
     const end = rank + count;
@@ -93,14 +93,14 @@ export class ListElements {
     }
   }
 
-  /** Hands on the element on which the tree of a list stands. */
+  /** Emits the element at the tree's cursor. */
   readFound(ref: EntryRef, sink: ElementSink): void {
     this.#openStem(ref);
     const { at } = this.#tree;
     this.#rows.read(at.buffer, at.leafStart + at.offset, 1, sink);
   }
 
-  /** Hands on `count` elements from `rank` down, which are there. */
+  /** Emits `count` elements backwards from `rank`. They must exist. */
   readBackward(ref: EntryRef, rank: number, count: number, sink: ElementSink): void {
     this.#openStem(ref);
     const last = rank - count;
@@ -114,12 +114,12 @@ export class ListElements {
     }
   }
 
-  /** Hands on what is in a row that was made for a list without a stem. */
+  /** Emits the elements of a row that was encoded without a stem. */
   readPlain({ buffer, start, count }: Row, sink: ElementSink): void {
     this.#rows.read(buffer as Buffer, start, count, sink);
   }
 
-  /** Visits the ranks of elements equal to the one in `wanted` until `visit` says false. */
+  /** Visits the ranks of the elements equal to `wanted` until `visit` returns false. */
   search(
     ref: EntryRef,
     wanted: ElementRow,
@@ -143,7 +143,7 @@ export class ListElements {
     }
   }
 
-  /** A packed list has none, and no element that asks for one. */
+  /** A packed list has no stem and no stemmed elements, so the previous stem can stay. */
   #openStem(ref: EntryRef): void {
     if (this.isPacked(ref)) return;
     const { entries } = this.#entries.live.store;

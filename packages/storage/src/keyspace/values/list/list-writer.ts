@@ -1,6 +1,6 @@
 /**
- * Adds any number of elements at an end of a list, as many at a time as fit a page: begin, hand them over one by one, end. What
- * is handed over first may lie in the keyspace, what follows may not.
+ * Pushes any number of elements onto one end of a list in batches: call `begin`, `bulkRange` for each element, and `end`. Only the first
+ * element may point into the keyspace's memory.
  */
 import type { ByteRange, EntryRef } from "../../entries/ports.ts";
 import type { Row } from "../../pages/row-tree.ts";
@@ -8,11 +8,11 @@ import { ElementRow } from "./element-row.ts";
 
 export type ListSide = "start" | "end";
 
-/** What it needs of the room of lists. */
+/** The part of `Lists` that the writer needs. */
 export interface ListEnds {
   make(key: ByteRange, row: Row, nowMs: number): EntryRef;
   add(ref: EntryRef, side: ListSide, row: Row): EntryRef;
-  /** Lets the row take elements for this list; 0: for one that is to be made. */
+  /** Sets the row's stem for this list. `ref` is 0 for a list that does not exist yet. */
   prepare(row: ElementRow, ref: EntryRef): ElementRow;
 }
 
@@ -28,7 +28,7 @@ export class ListWriter {
     this.#lists = lists;
   }
 
-  /** Adds to a list that is there. */
+  /** Starts adding to an existing list. */
   begin(ref: EntryRef, side: ListSide): this {
     this.#ref = ref;
     this.#side = side;
@@ -36,21 +36,21 @@ export class ListWriter {
     return this;
   }
 
-  /** Makes a new list, in the place of whatever the key has. Without elements nothing is changed. */
+  /** Starts a new list that replaces the key's value. Nothing changes if no element follows. */
   beginNew(key: ByteRange, side: ListSide, nowMs: number): this {
     this.#key = key;
     this.#nowMs = nowMs;
     return this.begin(0, side);
   }
 
-  /** Adds one. Named so that it can be read into (`ElementSink`). */
+  /** Adds one element. The name comes from `ElementSink`. */
   bulkRange(buffer: Uint8Array, start: number, end: number): void {
     if (this.#row.take(buffer, start, end)) return;
     this.#flush();
     this.#row.take(buffer, start, end);
   }
 
-  /** The list, or 0 when there is none. */
+  /** Writes the last batch and returns the list, or 0 if none was created. */
   end(): EntryRef {
     if (this.#row.count > 0) this.#flush();
     this.#key = null;

@@ -1,4 +1,4 @@
-/** Elements in their order: packed one behind the other while short, else in the leaves of a tree. */
+/** Lists. A short list is packed into its entry, and a long one is stored in the leaves of a tree. */
 import { copyBytes } from "../../entries/copy-bytes.ts";
 import { NARROW_HEADER_BYTES } from "../../entries/entry-layout.ts";
 import type { ByteRange, EntryRef } from "../../entries/ports.ts";
@@ -17,11 +17,11 @@ import { ValueType } from "../value-type.ts";
 
 const PACKED_TYPE_BYTE = (ENCODING_PACKED << 4) | ValueType.List;
 const PAGED_TYPE_BYTE = (ENCODING_PAGED << 4) | ValueType.List;
-/** A longer list has pages. Short, because it is walked for its last element and copied when it grows. */
+/** The limit of a packed list. It is small because reaching the last element takes a scan, and growth takes a copy. */
 const PACKED_BYTES_MAX = 512;
 /**
- * The blocks of leaves, for -1 to -5 of `listPackedSize`: a quarter of what parts of lists have in Redis, as leaves are walked
- * from their beginning.
+ * The block size of a leaf for `listPackedSize` -1 to -5. It is a quarter of Redis' node size, because a leaf can only be scanned from its
+ * start.
  */
 const LEAF_BLOCK_BYTES = [1088, 2184, 4096, 8192, 16_360] as const;
 const LEAF_HEADER_BYTES = NARROW_HEADER_BYTES + PAGE_ID_BYTES;
@@ -54,17 +54,17 @@ export class Lists {
     return this.#elements.length(ref);
   }
 
-  /** Hands on `count` elements from `rank` on, which have to be there. */
+  /** Emits `count` elements starting at `rank`. They must exist. */
   read(ref: EntryRef, rank: number, count: number, sink: ElementSink): void {
     this.#elements.read(ref, rank, count, sink);
   }
 
-  /** The same from `rank` down. */
+  /** Like `read`, but backwards from `rank`. */
   readBackward(ref: EntryRef, rank: number, count: number, sink: ElementSink): void {
     this.#elements.readBackward(ref, rank, count, sink);
   }
 
-  /** Visits the ranks of elements equal to `wanted` until `visit` says false. Nothing may change meanwhile. */
+  /** Visits the ranks of the elements equal to `wanted` until `visit` returns false. `visit` must not change the keyspace. */
   search(
     ref: EntryRef,
     wanted: ByteRange,
@@ -76,8 +76,8 @@ export class Lists {
   }
 
   /**
-   * Makes the list of a key, of what `row` holds, in the place of whatever the key has. All lists begin here, but for those
-   * that are copied, renamed or restored as a whole.
+   * Replaces the key's value with a list of the elements in `row`. Every list is created here, unless it is copied, renamed or restored as
+   * a whole.
    */
   make(key: ByteRange, row: Row, nowMs: number): EntryRef {
     const bytes = row.end - row.start;
@@ -100,7 +100,7 @@ export class Lists {
     return made;
   }
 
-  /** Adds what `row` holds at an end. */
+  /** Adds the elements of `row` at one end. */
   add(ref: EntryRef, side: ListSide, row: Row): EntryRef {
     let list = ref;
     let fitting = row;
@@ -125,13 +125,12 @@ export class Lists {
     return list;
   }
 
-  /** Puts an element at a rank from 0 to the length; those from there on move up by one. */
+  /** Inserts an element at a rank between 0 and the list's length. */
   insert(ref: EntryRef, rank: number, element: ByteRange): EntryRef {
     const row = this.#rowOf(ref, element);
     return this.#change(ref, rank, 0, row);
   }
 
-  /** Puts another element in the place of the one of this rank. */
   replace(ref: EntryRef, rank: number, element: ByteRange): EntryRef {
     const row = this.#rowOf(ref, element);
     return this.#change(ref, rank, 1, row);
@@ -164,7 +163,7 @@ export class Lists {
     return list;
   }
 
-  /** Removes `count` elements from `rank` on, which have to be there. 0 when none is left: the key is gone. */
+  /** Removes `count` existing elements starting at `rank`. Returns the entry, or 0 if the list became empty and was deleted. */
   remove(ref: EntryRef, rank: number, count: number): EntryRef {
     if (count === 0) return ref;
     const elements = this.#elements;
@@ -188,7 +187,7 @@ export class Lists {
     return ref;
   }
 
-  /** Hands on `count` elements from an end, which have to be there, and removes them. 0 when none is left: the key is gone. */
+  /** Emits and removes `count` existing elements at one end. Returns the entry, or 0 if the list became empty and was deleted. */
   take(ref: EntryRef, side: ListSide, count: number, sink: ElementSink): EntryRef {
     const elements = this.#elements;
     const length = elements.length(ref);
@@ -229,7 +228,7 @@ export class Lists {
     return removed;
   }
 
-  /** What stays of the piece when equal elements go that lie from one place to before another. A copy. */
+  /** Returns the current piece without the matching elements in the index range [first, behind). It is a copy if any matched. */
   #withoutEqual(
     wanted: ElementRow,
     where: {
@@ -259,7 +258,7 @@ export class Lists {
     return { buffer: scratch, start: 0, end: to, count: count - gone.length };
   }
 
-  /** Leaves these elements of the piece. */
+  /** Replaces the contents of the current piece with `kept`. */
   #keep(ref: EntryRef, kept: Row): EntryRef {
     if (this.#elements.isPacked(ref)) {
       const length = PACKED_HEAD_BYTES + kept.end - kept.start;
@@ -274,7 +273,7 @@ export class Lists {
     return ref;
   }
 
-  /** Gives a packed list pages. */
+  /** Converts a packed list to a tree. */
   #spread(ref: EntryRef): EntryRef {
     const elements = this.#elements;
     const moved = this.#moved.clear();
@@ -290,7 +289,7 @@ export class Lists {
     return list;
   }
 
-  /** A list with pages gets the stem of its first element, and keeps it. */
+  /** A list takes its stem from its first element when it becomes a tree, and never changes it. */
   #chooseStem(row: ElementRow, buffer: Uint8Array, at: number): void {
     const length = buffer[at];
     const start = at + 1;
@@ -305,7 +304,7 @@ export class Lists {
     this.paged.write(ref, 0, this.#root);
   }
 
-  /** What was made for a packed list, for the same one with pages. */
+  /** Re-encodes a row that was built for a packed list with the stem that the list now has. */
   #fit(row: Row, list: EntryRef): Row {
     const moved = this.prepare(this.#moved, list).clear();
     if (moved.stemBytes === 0) return row;
@@ -349,7 +348,7 @@ export class Lists {
   }
 }
 
-/** Other values mean what is usual: how many elements a leaf has makes no difference to anybody. */
+/** Other settings get the default size, because the number of elements per leaf affects no command. */
 function leafBytesMax(listPackedSize: number): number {
   const bytes = LEAF_BLOCK_BYTES[-1 - listPackedSize] ?? LEAF_BLOCK_BYTES[1];
   return bytes - LEAF_HEADER_BYTES;

@@ -1,23 +1,21 @@
-/**
- * A 64-bit integer in two halves: exact, and without an object for each. Its text is the only one that Redis would print for it.
- */
+/** A mutable 64-bit integer in two halves, which is exact and avoids an allocation per value. Its text form is Redis' canonical one. */
 import { INTEGER_TEXT_BYTES_MAX, isCanonicalInteger } from "../canonical-integer.ts";
 
 const TWO_32 = 0x100000000;
-/** Up to so many bytes a double holds it, sign included. */
+/** A double represents an integer of up to this many characters exactly, including the sign. */
 const SMALL_TEXT_BYTES_MAX = 15;
 const MINUS = 0x2d;
 const DIGIT_0 = 0x30;
-/** Halves of the integers between -2^53 and 2^53. */
+/** The bound on the high half of integers between -2^53 and 2^53. */
 const SAFE_HIGH = 0x200000;
 
 export class Int64 {
   /** Signed. */
   high = 0;
-  /** Its 32 bits, as a signed number. */
+  /** The low 32 bits, as a signed number. */
   low = 0;
 
-  /** Takes the integer whose text is `bytes[start, end)`; false when it is not the text of one. */
+  /** Parses `bytes[start, end)`. Returns false if it is not a canonical integer. */
   read(bytes: Uint8Array, start: number, end: number): boolean {
     if (end - start > INTEGER_TEXT_BYTES_MAX || !isCanonicalInteger(bytes, start, end))
       return false;
@@ -38,7 +36,7 @@ export class Int64 {
     return true;
   }
 
-  /** Writes its text, of 20 bytes at most, and returns where that ends. */
+  /** Writes the decimal form (at most 20 bytes) and returns its end offset. */
   write(buffer: Buffer, at: number): number {
     const { high, low } = this;
     if (high >= SAFE_HIGH || high < -SAFE_HIGH) {

@@ -1,7 +1,4 @@
-/**
- * Different integers in rising order, each in so many bytes as the widest of them needs: 2, 4 or 8, little-endian. What a set of
- * integers is in memory.
- */
+/** The intset encoding: distinct integers in ascending order, little-endian, all as wide as the widest needs (2, 4 or 8 bytes). */
 import type { Int64 } from "./int64.ts";
 
 const WIDTH_MAX = 8;
@@ -30,10 +27,7 @@ export function writeInteger(buffer: Uint8Array, at: number, width: number, valu
   writeHalf(buffer, at + 6, value.high >> 16);
 }
 
-/**
- * The place of an integer among those of `buffer[start, end)`; when it is not there, -1 minus the place where it would be.
- * `probe` is written over.
- */
+/** Returns the index of an integer in `buffer[start, end)`, or -1 minus its insertion point. `probe` is scratch space. */
 export function findInteger(
   buffer: Uint8Array,
   start: number,
@@ -55,7 +49,7 @@ export function findInteger(
   return -1 - low;
 }
 
-/** Whether there are whole integers only, and each is above the one before. The two are written over. */
+/** Whether the bytes are complete integers in strictly ascending order. The last argument is scratch space. */
 export function areIntegersInOrder(
   buffer: Uint8Array,
   start: number,
@@ -74,7 +68,7 @@ export function areIntegersInOrder(
   return true;
 }
 
-/** The same integers with another width, which is enough for them. */
+/** Re-encodes the integers with a larger width. */
 export function widened(row: Uint8Array, width: number, wider: number, integer: Int64): Buffer {
   const result = Buffer.allocUnsafeSlow((row.length / width) * wider);
   for (let from = 0, to = 0; from < row.length; from += width, to += wider) {

@@ -43,7 +43,7 @@ export function widthOfEncoding(encoding: number): number {
   return WIDTHS[encoding] ?? 0;
 }
 
-/** Where a member begins among those of a packed set, with its length; -1 when it is not there. */
+/** Returns the offset of a member's length prefix in a packed set, or -1. */
 export function findPacked(
   buffer: Uint8Array,
   from: number,

@@ -1,4 +1,4 @@
-/** The members of one set: looked up, walked through, drawn by rank. Void after the next change. */
+/** Reads one set by member, by rank or in sequence. It is valid until the next change. */
 import type { EntryRef } from "../../entries/ports.ts";
 import { PageTree } from "../../pages/page-tree.ts";
 import { endAt, lengthAt, startAt } from "../../pages/prefixed.ts";
@@ -15,7 +15,7 @@ import { findInteger, readInteger } from "./integer-row.ts";
 import { findPacked, layoutOf, SET_SHAPE, widthOfEncoding, type SetLayout } from "./set-layout.ts";
 
 export class SetReader {
-  /** Where the member lies on which it stands. */
+  /** The location of the current member. */
   buffer: Buffer;
   start = 0;
   end = 0;
@@ -31,12 +31,12 @@ export class SetReader {
   readonly #text: Buffer = Buffer.alloc(INTEGER_TEXT_BYTES_MAX);
 
   #layout: SetLayout = "packed";
-  /** What is not in a tree: its bytes, and the bytes of an integer. */
+  /** For a set without a tree: its bytes, and the width of its integers. */
   #row: Buffer;
   #from = 0;
   #to = 0;
   #width = 0;
-  /** Where the next member begins, and the rank of the one on which it stands. */
+  /** The offset of the next member, and the rank of the current one. */
   #next = 0;
   #rank = -1;
 
@@ -49,7 +49,7 @@ export class SetReader {
     this.#row = this.#text;
   }
 
-  /** 0 opens a set without members. */
+  /** `ref` 0 stands for an empty set. */
   open(ref: EntryRef): this {
     this.#rank = -1;
     this.#from = 0;
@@ -71,7 +71,7 @@ export class SetReader {
     return this;
   }
 
-  /** Members. Costs a look at each while packed. */
+  /** The number of members. It takes O(n) for a packed set. */
   get length(): number {
     if (this.#layout === "tree") return this.#root.count;
     if (this.#layout === "integers") return (this.#to - this.#from) / this.#width;
@@ -92,8 +92,8 @@ export class SetReader {
   }
 
   /**
-   * Whether it has the member on which another one stands, which walks from its first to its last. Two large ones are in the same
-   * order, and are walked side by side.
+   * Whether this set contains the current member of `other`, which must iterate forwards. Two large sets have the same order, so they can
+   * be merged instead of searched.
    */
   hasThatOf(other: SetReader): boolean {
     if (this.#layout === "tree" && other.#layout === "tree") {
@@ -108,7 +108,7 @@ export class SetReader {
     return this.has(other.buffer, other.start, other.end);
   }
 
-  /** To the next member, or false behind the last one. */
+  /** Advances to the next member. Returns false at the end. */
   next(): boolean {
     this.#rank += 1;
     if (this.#layout === "tree") return this.#walk.next() && this.#stand(this.#walk);
@@ -130,8 +130,8 @@ export class SetReader {
   }
 
   /**
-   * Prepares for `nextShared`: both sets were just opened, and no other walk of them begins meanwhile. False when that does not pay or
-   * can not be.
+   * Prepares a merge for `nextShared`, or returns false if a merge is impossible or slower. Both sets must have just been opened, and must
+   * not be iterated otherwise meanwhile.
    */
   share(other: SetReader): boolean {
     const isBeside =
@@ -142,12 +142,12 @@ export class SetReader {
     return isBeside;
   }
 
-  /** To the next member that the other set has, too; false behind the last one. */
+  /** Advances to the next member that both sets contain. Returns false at the end. */
   nextShared(): boolean {
     return this.#shared.next() && this.#stand(this.#shared);
   }
 
-  /** To the member of this rank, which has to be there. Ranks that rise cost least. */
+  /** Moves to the member at this rank, which must exist. Ascending ranks are cheapest. */
   seek(rank: number): void {
     if (this.#layout === "tree") {
       this.#tree.seek(this.#root, rank);
@@ -164,7 +164,7 @@ export class SetReader {
     while (this.#rank < rank) this.next();
   }
 
-  /** Visits some members from a cursor on, all of them while there is no tree. Returns the next cursor, 0 at the end. */
+  /** Visits some members from the cursor, or all members of a small set. Returns the next cursor, or 0 at the end. */
   scan(cursor: number, count: number, visit: () => void): number {
     if (this.#layout === "tree") {
       const members = new TreeCursor(this.#entries.pages, SET_SHAPE, this.#root);

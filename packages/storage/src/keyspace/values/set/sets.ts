@@ -1,7 +1,4 @@
-/**
- * Members. `open` reads a set, `edit` opens one to change it: `add` and `delete` are about that one. See set-layout.ts for how
- * they lie in memory.
- */
+/** Sets. `open` returns a reader, and `edit` selects the set that `add` and `delete` modify. set-layout.ts describes the encodings. */
 import type { ByteRange, EntryRef } from "../../entries/ports.ts";
 import { PageTree } from "../../pages/page-tree.ts";
 import {
@@ -48,7 +45,7 @@ export class Sets {
   readonly #readers: SetReader[] = [];
   readonly #own: SetReader;
 
-  /** The set that is open to be changed; 0 when there is none under its key. */
+  /** The set being edited, or 0 if the key does not exist. */
   #ref: EntryRef = 0;
   #layout: SetLayout = "packed";
   #key: ByteRange = { buffer: NO_BYTES, start: 0, end: 0 };
@@ -63,13 +60,13 @@ export class Sets {
     this.paged = this.#trees;
   }
 
-  /** Opens the set of an entry to read it, 0 one without members. Sets that are read together have places of their own. */
+  /** Opens a set for reading; `ref` 0 stands for an empty set. Sets that are read at the same time need different `place` numbers. */
   open(ref: EntryRef, place = 0): SetReader {
     while (this.#readers.length <= place) this.#readers.push(new SetReader(this.#entries));
     return this.#readers[place].open(ref);
   }
 
-  /** Opens the set of a key to change it. With `ref` 0 there is none yet: the first member makes it. */
+  /** Opens a set for writing. If `ref` is 0, the first `add` creates it. */
   edit(key: ByteRange, ref: EntryRef, nowMs: number): void {
     this.#key = key;
     this.#nowMs = nowMs;
@@ -79,12 +76,12 @@ export class Sets {
     if (this.#layout === "tree") this.#trees.read(ref, 0, this.#root);
   }
 
-  /** An empty one, for sorted sets and hashes too. */
+  /** Creates an empty member list. Sorted sets and hashes use it too. */
   memberList(): MemberList {
     return new MemberList(this.#entries.live.hasher);
   }
 
-  /** Makes a large set of these members, in the place of what the key has. False, and nothing is done, when so few may be a small one. */
+  /** Replaces the key's value with a bulk-loaded set. Returns false without a change if the members may fit a small encoding. */
   build(key: ByteRange, members: MemberList, nowMs: number): boolean {
     const entries = this.#entries;
     if (
@@ -97,17 +94,17 @@ export class Sets {
     return true;
   }
 
-  /** Whether there is none under the key that is open to be changed: not yet, or not any more. */
+  /** Whether the key being edited does not exist, either yet or any longer. */
   get isMissing(): boolean {
     return this.#ref === 0;
   }
 
-  /** As OBJECT ENCODING says it. */
+  /** The name that OBJECT ENCODING reports. */
   encodingName(ref: EntryRef): string {
     return layoutOf(this.#entries.encoding(ref)) === "integers" ? "intset" : "hashtable";
   }
 
-  /** True when it is new. */
+  /** Returns true if the member is new. */
   add(member: ByteRange): boolean {
     if (this.#ref === 0) {
       this.#make(member);
@@ -121,7 +118,7 @@ export class Sets {
     return isNew;
   }
 
-  /** True when it was there. With the last member goes the key. */
+  /** Returns whether the member existed. Removing the last member removes the key. */
   delete(bytes: Uint8Array, start: number, end: number): boolean {
     if (this.#ref === 0) return false;
     if (this.#layout === "tree") {
@@ -147,10 +144,7 @@ export class Sets {
     return place >= 0;
   }
 
-  /**
-   * Removes the member of this rank, which has to be there; `sink` gets it before. Returns the entry, 0 when the key went with its
-   * last member.
-   */
+  /** Emits and removes the member at this rank, which must exist. Returns the entry, or 0 if the set became empty and was deleted. */
   deleteAt(rank: number, sink?: ElementSink): EntryRef {
     if (this.#layout === "tree") {
       const { at } = this.#tree;
@@ -262,7 +256,7 @@ export class Sets {
     return true;
   }
 
-  /** Turns integers into texts: packed, if one more of `nextLength` bytes fits there, too. */
+  /** Converts an intset to the packed encoding if another member of `nextLength` bytes fits there, and otherwise to a tree. */
   #relay(nextLength: number): void {
     const reader = this.#own.open(this.#ref);
     const count = reader.length;
@@ -281,7 +275,7 @@ export class Sets {
     }
   }
 
-  /** Gives what was packed a tree. */
+  /** Converts the set to a tree of the members in `packed`. */
   #spread(packed: Buffer): void {
     this.#root.clear();
     for (let at = 0; at < packed.length; at = endAt(packed, at)) {

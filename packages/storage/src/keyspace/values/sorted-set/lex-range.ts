@@ -1,10 +1,9 @@
-/** Ranges of members by their bytes (ZRANGEBYLEX). */
+/** Lexicographic ranges of members (ZRANGEBYLEX). */
 import type { ByteRange } from "../../entries/ports.ts";
 import { compareBytes } from "../../pages/byte-order.ts";
 
-/** One end. */
 export interface LexBound extends ByteRange {
-  /** -1 comes before all members, 1 behind all; the bytes then say nothing. */
+  /** -1 sorts before all members and 1 after them. In both cases the bytes are ignored. */
   readonly infinity: -1 | 0 | 1;
   readonly isExclusive: boolean;
 }
@@ -24,7 +23,7 @@ export function isBelowMax(max: LexBound, bytes: Uint8Array, start: number, end:
   return order < 0 || (order === 0 && !max.isExclusive);
 }
 
-/** Whether no member can ever be in it. */
+/** Whether the range is empty for every possible set. */
 export function isNeverMet({ min, max }: LexRange): boolean {
   if (min.infinity !== 0 || max.infinity !== 0) {
     return min.infinity === 1 || max.infinity === -1;

@@ -1,6 +1,6 @@
 /**
- * Sorted sets that are few and short: members with their scores (`scored-member.ts`) in their order, one behind the other in the
- * entry of their key. The same bytes as in a leaf of the large ones.
+ * Small sorted sets, stored in the key's entry as a sorted sequence of scored members (`scored-member.ts`). The format is that of a leaf in
+ * a large set's order tree.
  */
 import { copyBytes } from "../../entries/copy-bytes.ts";
 import type { ByteRange, EntryRef } from "../../entries/ports.ts";
@@ -21,10 +21,10 @@ import type { ScoredMember } from "./scored-member.ts";
 import type { RowOf } from "./sorted-set-walk.ts";
 
 export class PackedSortedSets {
-  /** How many come before the member that was found; all, when it was not. */
+  /** The rank of the member that `find` found, or the set's size if it found none. */
   rank = 0;
   readonly #entries: CollectionEntries;
-  /** Where it lies in the value. */
+  /** The offset of that member in the value. */
   #offset = 0;
 
   constructor(entries: CollectionEntries) {
@@ -35,7 +35,7 @@ export class PackedSortedSets {
     return this.#offsets(ref).length;
   }
 
-  /** The whole set, for a walk. */
+  /** Exposes the whole set as one row for `SortedSetWalk`. */
   rows(ref: EntryRef): RowOf {
     const { entries } = this.#entries.live.store;
     const row = {
@@ -71,7 +71,7 @@ export class PackedSortedSets {
     return score;
   }
 
-  /** How many come before these bytes. */
+  /** Counts the scored members that sort before these bytes. */
   rankOf(ref: EntryRef, { buffer, start, end }: ByteRange): number {
     this.#seek(ref, buffer, start, end);
     return this.rank;
@@ -84,7 +84,7 @@ export class PackedSortedSets {
     return added;
   }
 
-  /** Gives the member that was found another score: those between its old place and the new one move up or down. */
+  /** Changes the score of the member last found, and shifts the members between its old and new positions. */
   change(ref: EntryRef, member: ScoredMember): EntryRef {
     const { live } = this.#entries;
     const { entries } = live.store;
@@ -105,7 +105,7 @@ export class PackedSortedSets {
     return ref;
   }
 
-  /** Removes the member that was found. Returns 0 when nothing is left, and so the key is gone. */
+  /** Removes the member last found. Returns the entry, or 0 if the set became empty and was deleted. */
   removeFound(ref: EntryRef): EntryRef {
     return this.#cut(ref, this.#offset, 1);
   }
@@ -115,8 +115,8 @@ export class PackedSortedSets {
   }
 
   /**
-   * Members have the same score where ranges by their bytes mean something. Where they have not, the range is what Redis finds:
-   * from the first end that is met on, as far as the other allows.
+   * A lexicographic range is meaningful only if all scores are equal. Otherwise this matches Redis: the range starts at the first member
+   * that satisfies the near bound, and continues while members satisfy the far bound.
    */
   lexRange(ref: EntryRef, range: LexRange, isReverse: boolean): RankRange {
     const { entries } = this.#entries.live.store;
@@ -157,7 +157,7 @@ export class PackedSortedSets {
     return offsets;
   }
 
-  /** To the first one that does not come before these bytes. */
+  /** Moves to the first scored member at or after these bytes. */
   #seek(ref: EntryRef, bytes: Uint8Array, start: number, end: number): void {
     const { entries } = this.#entries.live.store;
     const buffer = entries.valueBuffer(ref);

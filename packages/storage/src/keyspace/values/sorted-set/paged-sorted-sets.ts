@@ -1,6 +1,6 @@
 /**
- * Large sorted sets: two trees. One has the members by their hashes, each with its score; the other has score and member in
- * order, and so knows ranks.
+ * Large sorted sets have two trees. The score tree maps members, ordered by hash, to scores. The order tree is keyed by score and member,
+ * and provides ranks.
  */
 import type { ByteRange, EntryRef } from "../../entries/ports.ts";
 import { PageTree } from "../../pages/page-tree.ts";
@@ -23,7 +23,7 @@ import { ScoredMember } from "./scored-member.ts";
 import { ScoresReader } from "./scores-reader.ts";
 import type { RowOf } from "./sorted-set-walk.ts";
 
-/** Places of the roots in the value. */
+/** The indexes of the two roots in the value. */
 const SCORES = 0;
 const ORDER = 1;
 export const SORTED_SET_ROOTS_BYTES: number = 2 * TREE_ROOT_BYTES;
@@ -35,11 +35,11 @@ export class PagedSortedSets {
   readonly #order: PageTree;
   readonly #scores: PageTree;
   readonly #entries: CollectionEntries;
-  /** For all walks: nothing of it is kept from one leaf to the next. */
+  /** All iterators can share this path, because none keeps it from one leaf to the next. */
   readonly #leaves: TreePath;
   readonly #scoresRoot: TreeRoot = new TreeRoot();
   readonly #orderRoot: TreeRoot = new TreeRoot();
-  /** The member that was last looked for. */
+  /** The member last passed to `find`. */
   readonly #hashed: HashedKey;
   readonly #old: ScoredMember = new ScoredMember();
 
@@ -66,7 +66,7 @@ export class PagedSortedSets {
     return this.trees.read(ref, ORDER, this.#orderRoot).count;
   }
 
-  /** The leaves of the order, for a walk. */
+  /** Exposes the leaves of the order tree for `SortedSetWalk`. */
   rows(ref: EntryRef): RowOf {
     const root = this.trees.read(ref, ORDER, new TreeRoot());
     const path = this.#leaves;
@@ -90,14 +90,14 @@ export class PagedSortedSets {
     return readScore(at.buffer, at.valueStart);
   }
 
-  /** How many come before these bytes. */
+  /** Counts the scored members that sort before these bytes. */
   rankOf(ref: EntryRef, { buffer, start, end }: ByteRange): number {
     const root = this.trees.read(ref, ORDER, this.#orderRoot);
     this.#order.find(root, buffer, start, end);
     return this.#order.at.rank;
   }
 
-  /** Adds the member that was looked for and not found. */
+  /** Adds the member that the preceding `find` did not find. */
   add(ref: EntryRef, member: ScoredMember): void {
     this.#scores.addKey(this.#scoresRoot, this.#hashed, member.score);
     this.trees.write(ref, SCORES, this.#scoresRoot);
@@ -106,7 +106,7 @@ export class PagedSortedSets {
     this.trees.write(ref, ORDER, root);
   }
 
-  /** Gives the member that was found with the score `old` another one. */
+  /** Changes the score of the member last found, whose current score is `old`. */
   change(ref: EntryRef, old: number, member: ScoredMember): void {
     this.#scores.replace(this.#scoresRoot, member.score);
     this.trees.write(ref, SCORES, this.#scoresRoot);
@@ -116,7 +116,7 @@ export class PagedSortedSets {
     this.trees.write(ref, ORDER, root);
   }
 
-  /** Removes the member that was found with this score. Returns 0 when nothing is left, and so the key is gone. */
+  /** Removes the member last found, which has this score. Returns the entry, or 0 if the set became empty and was deleted. */
   removeFound(ref: EntryRef, score: number): EntryRef {
     const root = this.trees.read(ref, ORDER, this.#orderRoot);
     if (root.count === 1) {
@@ -150,7 +150,7 @@ export class PagedSortedSets {
       });
       this.#order.remove(order, from, to - from);
     } else {
-      // Those that stay are fewer than those that go.
+      // Fewer members remain than are removed, so rebuilding the score tree is cheaper.
       this.#order.remove(order, from, to - from);
       this.#scores.free(scores);
       this.#addScores(scores, order);
@@ -160,7 +160,7 @@ export class PagedSortedSets {
     return ref;
   }
 
-  /** Hands on the member of this rank, which is not the only one, and removes it. Returns its score. */
+  /** Emits and removes the member at this rank, and returns its score. It must not be the only member. */
   takeAt(ref: EntryRef, rank: number, sink: ElementSink): number {
     this.#order.seek(this.trees.read(ref, ORDER, this.#orderRoot), rank);
     const { buffer, keyStart, keyEnd } = this.#order.at;
@@ -170,7 +170,7 @@ export class PagedSortedSets {
     return score;
   }
 
-  /** The member on which the order stands. */
+  /** Removes the member at the order tree's cursor. */
   #removeSought(ref: EntryRef): void {
     const { buffer, keyStart, keyEnd } = this.#order.at;
     const hashed = this.#hashed.set(buffer, keyStart + SCORE_BYTES, keyEnd);
@@ -181,7 +181,7 @@ export class PagedSortedSets {
     this.trees.write(ref, ORDER, this.#orderRoot);
   }
 
-  /** Gives an entry whose value has room for the roots what a packed set had. `row` is a copy. */
+  /** Builds both trees from `row`, a copy of a packed set. The entry's value must have space for the roots. */
   fill(ref: EntryRef, row: Uint8Array): void {
     const scores = this.#scoresRoot;
     const order = this.#orderRoot;
@@ -197,7 +197,7 @@ export class PagedSortedSets {
     this.trees.write(ref, ORDER, order);
   }
 
-  /** Gives an entry whose value has room for the roots these members, of which there is one at least. */
+  /** Bulk-loads both trees from a non-empty list. The entry's value must have space for the roots. */
   build(ref: EntryRef, members: MemberList): void {
     const order = new TreeBuilder(this.#entries.pages, this.#order.shape);
     const scored = new ScoredMember();
@@ -242,7 +242,7 @@ export class PagedSortedSets {
     });
   }
 
-  /** Visits copies of what these ranks have: pages may change meanwhile, but for those of the order. */
+  /** Visits copies of the scored members in this range of ranks, so `visit` may change any tree except the order tree. */
   #copyMembers(
     order: TreeRoot,
     from: number,

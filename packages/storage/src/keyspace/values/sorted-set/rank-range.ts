@@ -1,6 +1,6 @@
-/** Members by their places in the order, from 0. */
+/** A range of zero-based ranks. */
 export interface RankRange {
   readonly from: number;
-  /** Behind the last one; at or before `from` when there are none. */
+  /** Exclusive. The range is empty if this is at most `from`. */
   readonly to: number;
 }

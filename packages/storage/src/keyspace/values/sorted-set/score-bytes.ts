@@ -1,6 +1,6 @@
 /**
- * Scores as eight bytes whose order is that of the numbers: highest byte first, the sign bit flipped, and of negative numbers
- * all others, too. 0 and -0 are one score.
+ * Encodes scores as eight bytes that sort in numeric order: a big-endian double with the sign bit flipped, or with all bits flipped if it
+ * is negative. 0 and -0 have the same encoding.
  */
 export const SCORE_BYTES = 8;
 

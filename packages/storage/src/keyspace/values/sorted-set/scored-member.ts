@@ -1,7 +1,4 @@
-/**
- * A member as it stands in the order of a sorted set: its score (`score-bytes.ts`) and its bytes. So the order of these bytes
- * is that of the set: by score, and by member where scores are the same.
- */
+/** The sort key of a member: its encoded score (`score-bytes.ts`) followed by its bytes. So byte order is the order of a sorted set. */
 import { copyBytes } from "../../entries/copy-bytes.ts";
 import type { ByteRange } from "../../entries/ports.ts";
 import { SCORE_BYTES, writeScore } from "./score-bytes.ts";
@@ -9,7 +6,7 @@ import { SCORE_BYTES, writeScore } from "./score-bytes.ts";
 const ROOM_BYTES = 256;
 const KEPT_BYTES_MAX = 65_536;
 
-/** Made anew by each `set`; one is enough for a room. */
+/** A reusable buffer, which each `set` overwrites. */
 export class ScoredMember implements ByteRange {
   buffer: Buffer = Buffer.allocUnsafeSlow(ROOM_BYTES);
   readonly start = 0;
@@ -26,7 +23,7 @@ export class ScoredMember implements ByteRange {
     return this;
   }
 
-  /** What comes before every member with this score, or behind all of them and before those with the next one. */
+  /** Sets a bound that sorts before all members with this score or, with `isBehind`, directly after them. */
   setBound(score: number, isBehind: boolean): this {
     this.end = SCORE_BYTES;
     writeScore(this.buffer, 0, score);
@@ -41,7 +38,7 @@ export class ScoredMember implements ByteRange {
     return this;
   }
 
-  /** What comes directly behind the member that was set. */
+  /** Changes the key to its immediate successor in byte order. */
   moveBehind(): this {
     const { buffer, end } = this;
     this.#makeRoom(end + 1);

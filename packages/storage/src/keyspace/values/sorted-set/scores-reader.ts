@@ -1,12 +1,12 @@
-/** The members of a large sorted set in the order of their hashes, which all large ones share. Void after the next change. */
+/** Iterates over a large sorted set in hash order, which all large sets share. It is valid until the next change. */
 import type { ByteRange } from "../../entries/ports.ts";
 import type { TreeWalk } from "../../pages/tree-walk.ts";
 import { HASH_PREFIX_BYTES } from "../hashed-key.ts";
 import { readScore } from "./score-bytes.ts";
 
-/** Either walks by `next`, or is asked by `scoreOfThat`. */
+/** Use either `next` or `scoreOfThat` on one reader, not both. */
 export class ScoresReader implements ByteRange {
-  /** Where the member lies on which it stands. */
+  /** The location of the current member. */
   buffer: Buffer;
   start = 0;
   end = 0;
@@ -21,7 +21,7 @@ export class ScoresReader implements ByteRange {
     return readScore(this.buffer, this.#walk.valueStart);
   }
 
-  /** To the next member; false when there is none. */
+  /** Advances to the next member. Returns false at the end. */
   next(): boolean {
     const walk = this.#walk;
     if (!walk.next()) return false;
@@ -31,7 +31,7 @@ export class ScoresReader implements ByteRange {
     return true;
   }
 
-  /** The score of the member on which another one stands, which only goes forwards; NaN when it is not here. */
+  /** Returns this set's score for the current member of `other`, or NaN. `other` must only move forwards. */
   scoreOfThat(other: ScoresReader): number {
     const walk = this.#walk;
     const isThere = walk.nextIs(other.buffer, other.start - HASH_PREFIX_BYTES, other.end);

@@ -1,26 +1,26 @@
-/** Walks over members of a sorted set in their order, or backwards. Valid until the next change. */
+/** Iterates over a sorted set in either direction. It is valid until the next change. */
 import { endAt, lengthAt, passStrings, SHORT_BYTES_MAX, startAt } from "../../pages/prefixed.ts";
 import { StringRows, type ElementSink } from "../../pages/string-rows.ts";
 import { readScore, SCORE_BYTES } from "./score-bytes.ts";
 
-/** Some members that lie one behind the other: a packed set, or a leaf. */
+/** A contiguous sequence of members: a packed set or a leaf. */
 export interface MemberRow {
   readonly buffer: Buffer;
   readonly start: number;
-  /** Of the first one. */
+  /** The rank of the first member. */
   readonly rank: number;
-  /** At least as many as a walk asks for, when all lie in this row. */
+  /** The number of members. It may be Infinity if the row holds the whole set. */
   readonly count: number;
 }
 
-/** The row that has the member of this rank. */
+/** Returns the row that holds this rank. */
 export type RowOf = (rank: number) => MemberRow;
 
 const NO_BYTES = Buffer.alloc(0);
 const members = new StringRows(SCORE_BYTES);
 
 export class SortedSetWalk {
-  /** Where the member lies on which it stands. */
+  /** The location of the current member. */
   buffer: Buffer = NO_BYTES;
   start = 0;
   end = 0;
@@ -28,13 +28,13 @@ export class SortedSetWalk {
   readonly #isReverse: boolean;
   #rank: number;
   #left: number;
-  /** Members of the row that are still to come, and where the next one begins. */
+  /** The number of unread members in the row, and the offset of the next one. */
   #leftInRow = 0;
   #at = 0;
-  /** Where those before it begin; for the way back. */
+  /** The offsets of the row's members, for reverse iteration. */
   #offsets: number[] = [];
 
-  /** From this rank on, which has to be there as the `count - 1` after it. */
+  /** Iterates over `count` members starting at `rank`. All of them must exist. */
   constructor(rowOf: RowOf, rank: number, count: number, isReverse: boolean) {
     this.#rowOf = rowOf;
     this.#rank = rank;
@@ -46,7 +46,7 @@ export class SortedSetWalk {
     return readScore(this.buffer, this.start - SCORE_BYTES);
   }
 
-  /** To the next member; false when there is none. */
+  /** Advances to the next member. Returns false at the end. */
   next(): boolean {
     if (this.#left <= 0) return false;
     if (this.#leftInRow === 0) this.#enterRow();
@@ -61,7 +61,7 @@ export class SortedSetWalk {
     return true;
   }
 
-  /** Hands on all its members, without their scores, in the place of `next`. Not for one that is reverse. */
+  /** Emits all members without scores, as an alternative to `next`. It supports only forward iteration. */
   readMembers(sink: ElementSink): void {
     while (this.#left > 0) {
       this.#enterRow();
@@ -71,7 +71,6 @@ export class SortedSetWalk {
     }
   }
 
-  /** Whether it goes from the highest score down. */
   get isReverse(): boolean {
     return this.#isReverse;
   }

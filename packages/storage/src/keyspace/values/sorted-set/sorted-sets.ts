@@ -1,7 +1,4 @@
-/**
- * Members with their scores: packed in the order of scores while few and short, else in two trees, one by the hashes of the
- * members and one by score and member.
- */
+/** Sorted sets. A small one is packed in score order. A large one has two trees: by member hash, and by score and member. */
 import type { ByteRange, EntryRef } from "../../entries/ports.ts";
 import type { ElementSink } from "../../pages/string-rows.ts";
 import { ENCODING_PACKED, ENCODING_PAGED, type CollectionEntries } from "../collection-entries.ts";
@@ -25,7 +22,7 @@ export class SortedSets {
   readonly #packed: PackedSortedSets;
   readonly #large: PagedSortedSets;
   readonly #member: ScoredMember = new ScoredMember();
-  /** The member that was last looked for, and its score or NaN. */
+  /** The member last passed to `find`, and its score or NaN. */
   #bytes: Uint8Array = Buffer.alloc(0);
   #start = 0;
   #end = 0;
@@ -38,12 +35,12 @@ export class SortedSets {
     this.paged = this.#large.trees;
   }
 
-  /** Makes an empty one in the place of what the key has. Members have to follow at once. */
+  /** Replaces the key's value with an empty sorted set. The caller must add a member immediately. */
   make(key: ByteRange, nowMs: number): EntryRef {
     return this.#entries.make(key, PACKED_TYPE_BYTE, 0, nowMs);
   }
 
-  /** Makes a large one of these members, in the place of what the key has. False, and nothing is done, when so few may be packed. */
+  /** Replaces the key's value with a bulk-loaded set. Returns false without a change if the members are few enough to be packed. */
   build(key: ByteRange, members: MemberList, nowMs: number): boolean {
     if (members.count <= this.#entries.limits.sortedSetPackedEntriesMax) return false;
     const ref = this.#entries.make(key, PAGED_TYPE_BYTE, SORTED_SET_ROOTS_BYTES, nowMs);
@@ -55,7 +52,7 @@ export class SortedSets {
     return this.#entries.encoding(ref) === ENCODING_PACKED;
   }
 
-  /** As OBJECT ENCODING says it. */
+  /** The name that OBJECT ENCODING reports. */
   encodingName(ref: EntryRef): string {
     return this.isPacked(ref) ? "listpack" : "skiplist";
   }
@@ -64,7 +61,7 @@ export class SortedSets {
     return this.isPacked(ref) ? this.#packed.length(ref) : this.#large.length(ref);
   }
 
-  /** The score of a member, or NaN. What follows (`put`, `removeFound`, `rankOfFound`) is about this member. */
+  /** Returns a member's score, or NaN. It also selects the member for `put`, `removeFound` and `rankOfFound`. */
   find(ref: EntryRef, bytes: Uint8Array, start: number, end: number): number {
     this.#bytes = bytes;
     this.#start = start;
@@ -74,7 +71,7 @@ export class SortedSets {
     return this.#score;
   }
 
-  /** Gives the member that was last looked for a score, whether it is there or not. */
+  /** Adds or updates the member last passed to `find`. */
   put(ref: EntryRef, score: number): EntryRef {
     const member = this.#member.set(score, this.#bytes, this.#start, this.#end);
     const isNew = Number.isNaN(this.#score);
@@ -97,7 +94,7 @@ export class SortedSets {
     return promoted;
   }
 
-  /** Removes the member that was found. Returns 0 when nothing is left, and so the key is gone. */
+  /** Removes the member last found. Returns the entry, or 0 if the set became empty and was deleted. */
   removeFound(ref: EntryRef): EntryRef {
     return this.isPacked(ref)
       ? this.#packed.removeFound(ref)
@@ -110,12 +107,12 @@ export class SortedSets {
     return this.#large.rankOf(ref, member);
   }
 
-  /** How many have a lower score; or, `isBehind`, a score that is not higher. */
+  /** Counts the members with a lower score or, with `isBehind`, a lower or equal score. */
   rankOfScore(ref: EntryRef, score: number, isBehind: boolean): number {
     return this.#rankOf(ref, this.#member.setBound(score, isBehind));
   }
 
-  /** Members by their bytes, where all have the same score. `isReverse`: the caller goes from the end to the start. */
+  /** Finds a lexicographic range, assuming equal scores. `isReverse` means that the caller iterates backwards. */
   lexRange(ref: EntryRef, range: LexRange, isReverse: boolean): RankRange {
     if (this.isPacked(ref)) return this.#packed.lexRange(ref, range, isReverse);
     const walk = this.walk(ref, 0, 1, false);
@@ -127,14 +124,14 @@ export class SortedSets {
     };
   }
 
-  /** Removes members that are there. Returns 0 when nothing is left, and so the key is gone. */
+  /** The ranks must exist. Returns the entry, or 0 if the set became empty and was deleted. */
   removeRange(ref: EntryRef, range: RankRange): EntryRef {
     return this.isPacked(ref)
       ? this.#packed.removeRange(ref, range)
       : this.#large.removeRange(ref, range);
   }
 
-  /** Hands on the member of this rank, which is not the only one, and removes it. Returns its score. The entry may have moved then. */
+  /** Emits and removes the member at this rank, and returns its score. It must not be the only member. The entry may move. */
   takeAt(ref: EntryRef, rank: number, sink: ElementSink): number {
     if (!this.isPacked(ref)) return this.#large.takeAt(ref, rank, sink);
     const walk = this.walk(ref, rank, 1, false);
@@ -145,18 +142,18 @@ export class SortedSets {
     return score;
   }
 
-  /** Over `count` members that are there, from the one of this rank on. */
+  /** Iterates over `count` existing members starting at `rank`. */
   walk(ref: EntryRef, rank: number, count: number, isReverse: boolean): SortedSetWalk {
     const room = this.isPacked(ref) ? this.#packed : this.#large;
     return new SortedSetWalk(room.rows(ref), rank, count, isReverse);
   }
 
-  /** Over all members of a large one, to be walked beside another; null for one that is packed. */
+  /** Iterates in hash order, for merging with another set. Returns null for a packed set. */
   walkByHash(ref: EntryRef): ScoresReader | null {
     return this.isPacked(ref) ? null : this.#large.walkByHash(ref);
   }
 
-  /** Visits members, large sets a part at a time, and returns the cursor to go on from, 0 at the end. */
+  /** Visits some members from the cursor, or all members of a packed set. Returns the next cursor, or 0 at the end. */
   scan(
     ref: EntryRef,
     cursor: number,

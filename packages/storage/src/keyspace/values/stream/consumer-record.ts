@@ -31,7 +31,7 @@ export class ConsumerRecord implements ByteRange {
     return this;
   }
 
-  /** When it last received or claimed an entry; -1 if it never has. */
+  /** When the consumer last received or claimed an entry, or -1 if it never has. */
   get activeAtMs(): number {
     return this.end === SHORT_BYTES ? this.seenAtMs : readPageId(this.buffer, SHORT_BYTES) - 1;
   }

@@ -1,9 +1,9 @@
-/** Counters of 64 bits, with a sign: a number as long as that is exact, which is what they are in practice, else a BigInt. */
+/** A signed 64-bit counter. It is a number while that is exact, as it is in practice, and a BigInt otherwise. */
 export type Counter = number | bigint;
 
 export const COUNTER_BYTES = 8;
 const TWO_32 = 0x100000000;
-/** The high words of integers that a number holds exactly. */
+/** The bound on the high word of integers that a number represents exactly. */
 const SAFE_HIGH_MAX = 0x200000;
 
 export function readCounter(buffer: Buffer, at: number): Counter {

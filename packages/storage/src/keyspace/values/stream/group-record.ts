@@ -1,10 +1,10 @@
 /**
- * A consumer group, as it stands under its name:
+ * A consumer group, as it is stored under its name:
  *
  *   | last id delivered | entries read 64 bits, -1: not known | next consumer 48 bits | pending | owned | consumers | names |
  *
- * Four trees: `pending` has what was delivered and not acknowledged, by id; `owned` the same ids by consumer; `consumers` who
- * they are, by name; `names` their names, by number. Pending entries name a consumer by its number, so that they stay short.
+ * The last four fields are tree roots. `pending` is the pending entries list (PEL) by ID, and `owned` has the same IDs by consumer.
+ * `consumers` maps names to records, and `names` maps numbers to names. Pending entries refer to a consumer by number to stay short.
  */
 import type { ByteRange } from "../../entries/ports.ts";
 import { PAGE_ID_BYTES, readPageId, writePageId } from "../../pages/page-id.ts";
@@ -15,7 +15,7 @@ import { STREAM_ID_BYTES, StreamId } from "./stream-id.ts";
 const OFFSET_NEXT: number = STREAM_ID_BYTES + COUNTER_BYTES;
 export const OFFSET_ROOTS: number = OFFSET_NEXT + PAGE_ID_BYTES;
 export const GROUP_RECORD_BYTES: number = OFFSET_ROOTS + 4 * TREE_ROOT_BYTES;
-/** Entries read, when that is not known. */
+/** The value of `entriesRead` when it is unknown. */
 export const UNKNOWN_READ = -1;
 
 export class GroupRecord implements ByteRange {
@@ -30,7 +30,7 @@ export class GroupRecord implements ByteRange {
   readonly owned: TreeRoot = new TreeRoot();
   readonly consumers: TreeRoot = new TreeRoot();
   readonly names: TreeRoot = new TreeRoot();
-  /** In the order in which they are written. */
+  /** The roots in their stored order. */
   readonly roots: readonly TreeRoot[] = [this.pending, this.owned, this.consumers, this.names];
 
   clear(): void {
@@ -50,7 +50,7 @@ export class GroupRecord implements ByteRange {
     return this;
   }
 
-  /** Makes the range hold what the fields say. */
+  /** Serializes the fields into `buffer`. */
   write(): this {
     this.lastId.buffer.copy(this.buffer);
     writeCounter(this.buffer, STREAM_ID_BYTES, this.entriesRead);

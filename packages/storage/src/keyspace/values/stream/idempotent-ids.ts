@@ -22,7 +22,7 @@ const NUMBER_BYTES = 6;
 const STAMP_BYTES = 2 * NUMBER_BYTES;
 const LAST_STAMP = Buffer.alloc(STAMP_BYTES, 0xff);
 const NO_BYTES = Buffer.alloc(0);
-/** For each ID that is added. It is more than one, so expired IDs cannot pile up. */
+/** The limit per added ID. It exceeds one, so expired IDs cannot pile up. */
 const EXPIRED_IDS_REMOVED_MAX = 2;
 
 export interface IdempotencySummary {

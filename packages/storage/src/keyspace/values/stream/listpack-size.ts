@@ -1,6 +1,6 @@
 /**
- * How many bytes Redis needs for an element of a listpack. It begins a new part of a stream by that measure, and trimming by
- * whole parts shows where they begin.
+ * Computes the size of an element in a Redis listpack. Redis starts a new stream node by that size, and approximate trimming makes the node
+ * boundaries visible to clients.
  */
 import { INTEGER_TEXT_BYTES_MAX, isCanonicalInteger } from "../canonical-integer.ts";
 
@@ -9,9 +9,9 @@ export const LISTPACK_EMPTY_BYTES = 7;
 
 const TINY_MAX = 127;
 const INTEGER_BYTES_MAX = 9;
-/** Integers with more digits take the most bytes. */
+/** Longer integers always take the widest encoding. */
 const DIGITS_COUNTED = 11;
-/** The longest strings by the bytes of the length in front of them. */
+/** The longest strings with a length header of one and of two bytes. */
 const SHORT_MAX = 63;
 const MIDDLE_MAX = 4095;
 
@@ -31,7 +31,7 @@ export function listpackStringBytes(buffer: Uint8Array, start: number, end: numb
   return element + backLengthBytes(element);
 }
 
-/** Bytes of the length behind an element. */
+/** The size of the trailing length (backlen) of an element. */
 function backLengthBytes(element: number): number {
   if (element <= 127) return 1;
   if (element <= 16_382) return 2;

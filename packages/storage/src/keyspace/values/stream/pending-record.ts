@@ -1,5 +1,5 @@
 /**
- * An entry that was delivered and not acknowledged, as it stands under its id:
+ * A pending entry (delivered but not acknowledged), as it is stored under its ID:
  *
  *   | consumer 48 bits | last delivered, Unix ms 48 bits | deliveries 8 bits, or 64 |
  */
@@ -28,7 +28,7 @@ export class PendingRecord implements ByteRange {
     return this;
   }
 
-  /** Makes the range hold what the fields say. */
+  /** Serializes the fields into `buffer`. */
   write(): this {
     const { buffer, deliveries } = this;
     writePageId(buffer, 0, this.consumer);
@@ -41,7 +41,7 @@ export class PendingRecord implements ByteRange {
   }
 }
 
-/** Whether a value can be one. */
+/** Whether this is a valid length for a record. */
 export function isPendingLength(length: number): boolean {
   return length === SHORT_BYTES || length === LONG_BYTES;
 }

@@ -1,11 +1,11 @@
 /**
- * How many nodes a radix tree of Redis has for keys of one length that come in their order: one for each key, one where keys
- * part, and one for each row of bytes in between that all keys below have in common.
+ * Counts the nodes that a Redis radix tree would have for sorted keys of equal length: one per key, one per branching point, and one per
+ * compressed run of bytes in between.
  */
 export class RadixNodes {
   readonly #keyLength: number;
   readonly #before: Uint8Array;
-  /** Where the last key parts from earlier ones, from the root on. */
+  /** The depths of the branching points on the path to the latest key, from the root down. */
   readonly #partings: number[] = [];
   #count = 0;
 
@@ -29,14 +29,14 @@ export class RadixNodes {
     this.#before.set(buffer.subarray(start, start + this.#keyLength));
   }
 
-  /** To be asked once, at the end. */
+  /** Call this once, after the last key. */
   total(): number {
     if (this.#count === 0) return 1;
     this.#addBetween(-1, this.#close(-1));
     return this.#count;
   }
 
-  /** Leaves the partings that lie deeper; returns the highest of them, or where the key ends. */
+  /** Pops the branching points below this depth. Returns the shallowest of them, or the key length if there is none. */
   #close(parting: number): number {
     let below = this.#keyLength;
     for (let last = this.#partings.at(-1); last !== undefined && last > parting;) {

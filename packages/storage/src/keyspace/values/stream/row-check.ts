@@ -1,4 +1,4 @@
-/** Whether the rows of a stream are what they have to be, and its counts right: for what comes from elsewhere, and for tests. */
+/** Validates the rows and counters of a stream. Used after a restore and in tests. */
 import { KeyspaceError } from "../../entries/errors.ts";
 import type { PageTree } from "../../pages/page-tree.ts";
 import { DIGITS_MARK_MIN, endAt, lengthAt, startAt } from "../../pages/prefixed.ts";
@@ -72,7 +72,7 @@ export class RowCheck {
   }
 }
 
-/** Whether the row consists of whole entries, so that it can be read. */
+/** Throws unless the row consists of complete entries, so that `RowReader` can read it safely. */
 function checkStrings(buffer: Buffer, start: number, end: number): void {
   const count = countAt(buffer, start, end);
   let at = skipStrings(buffer, startAt(buffer, start), end, count);

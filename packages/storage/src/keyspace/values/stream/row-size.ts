@@ -1,5 +1,5 @@
 /**
- * What is counted of each row of a stream, so that rows need not be read to be trimmed or counted.
+ * The counters of a stream row, which allow trimming and counting without reading the row.
  *
  *   | entries u32 | deleted ones u32 | bytes u32 |
  *
@@ -38,7 +38,7 @@ export class RowSize implements ByteRange {
     return this;
   }
 
-  /** Makes the range hold what the fields say. */
+  /** Serializes the fields into `buffer`. */
   write(): this {
     this.buffer.writeUInt32LE(this.entries, 0);
     this.buffer.writeUInt32LE(this.deleted, 4);
@@ -50,7 +50,7 @@ export class RowSize implements ByteRange {
     return this.#bytes + listpackIntegerBytes(this.entries) + listpackIntegerBytes(this.deleted);
   }
 
-  /** The fields with which a row begins, and the mark behind them. */
+  /** Accounts for the field names that start a row, and for their terminator. */
   addFields(source: FieldsAndValues, from: number, to: number): void {
     this.#bytes += listpackIntegerBytes((to - from) / 2) + listpackIntegerBytes(0);
     for (let place = from; place < to; place += 2) this.#addString(source, place);

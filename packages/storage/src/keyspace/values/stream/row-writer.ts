@@ -1,4 +1,4 @@
-/** Writes what a row of a stream consists of (see `stream-row.ts`) into memory of its own, from where it goes into a page. */
+/** Encodes parts of a stream row (`stream-row.ts`) into a scratch buffer, from which they are copied into a page. */
 import { copyBytes } from "../../entries/copy-bytes.ts";
 import type { ByteRange } from "../../entries/ports.ts";
 import { startsWith } from "../../pages/byte-order.ts";
@@ -20,7 +20,7 @@ import {
   TIME_STEP,
 } from "./stream-row.ts";
 
-/** Fields and values by turns, as ranges of one buffer: the arguments of a command from some place on. */
+/** Alternating fields and values as ranges of one buffer, such as a command's arguments. */
 export interface FieldsAndValues {
   readonly buffer: Uint8Array;
   readonly starts: ArrayLike<number>;
@@ -29,7 +29,7 @@ export interface FieldsAndValues {
 
 const NO_BYTES = new Uint8Array(0);
 const ROOM_BYTES = 4096;
-/** More than this is given back after use. */
+/** `clear` releases a buffer that has grown beyond this. */
 const ROOM_BYTES_KEPT = 1024 * 1024;
 const LONGEST_PREFIX_BYTES = 5;
 
@@ -37,7 +37,7 @@ export class RowWriter implements ByteRange {
   buffer: Buffer = Buffer.allocUnsafeSlow(ROOM_BYTES);
   readonly start = 0;
   end = 0;
-  /** Where the stems of the row lie; 0: it has none. */
+  /** The offset of the row's stems, or 0 if it has none. */
   #stems = 0;
   #stemsBuffer: Uint8Array = NO_BYTES;
 
@@ -48,13 +48,13 @@ export class RowWriter implements ByteRange {
     return this;
   }
 
-  /** The fields with which a row begins. `from` and `to` are places of `source`. */
+  /** Writes the field names that start a row. `from` and `to` are indexes into `source`. */
   addFields(source: FieldsAndValues, from: number, to: number): void {
     this.#addCount((to - from) / 2);
     for (let place = from; place < to; place += 2) this.#addString(source, place);
   }
 
-  /** Behind the fields: the stems of the values, if any of them has one. */
+  /** Writes the stems of the values after the field names, unless no value has one. */
   addStems(source: FieldsAndValues, from: number, to: number): void {
     const mark = this.end;
     let allBytes = 0;
@@ -72,13 +72,13 @@ export class RowWriter implements ByteRange {
     else this.useStems(this.buffer, mark);
   }
 
-  /** For the next entry, which goes into a row whose fields end at `at`. */
+  /** Selects the stems for the next entry from a row whose field names end at `at`. */
   useStems(buffer: Uint8Array, at: number): void {
     this.#stemsBuffer = buffer;
     this.#stems = buffer[at] === STEMS_MARK ? at + 1 : 0;
   }
 
-  /** An entry of the row that begins with the id `first`. */
+  /** Writes an entry of the row whose first ID is `first`. */
   addEntry(first: StreamId, id: StreamId, { source, from, to, hasOwnFields }: EntryContent): void {
     this.#addHead(hasOwnFields ? KIND_OWN : KIND_SHARED, first, id);
     if (hasOwnFields) this.#addCount((to - from) / 2);
@@ -89,7 +89,7 @@ export class RowWriter implements ByteRange {
         this.#addValue(source, place + 1);
       if (stem !== 0) stem += 1 + this.#stemsBuffer[stem];
     }
-    // It may be a part of the keyspace.
+    // Drop the reference, because the buffer may belong to the keyspace.
     this.#stemsBuffer = NO_BYTES;
     this.#stems = 0;
   }
@@ -98,7 +98,7 @@ export class RowWriter implements ByteRange {
     this.#addHead(KIND_DELETED, first, id);
   }
 
-  /** Bytes of a row that stay as they are. */
+  /** Copies bytes of an existing row. */
   addUnchanged(buffer: Uint8Array, start: number, end: number): void {
     this.#makeRoom(end - start);
     copyBytes(buffer, start, end, this.buffer, this.end);
@@ -134,7 +134,7 @@ export class RowWriter implements ByteRange {
     this.end = at + end - start;
   }
 
-  /** Packed, when it is a short text of digits. */
+  /** Packs the value if it is a short digit string. */
   #addValue(source: FieldsAndValues, place: number): void {
     const { buffer, starts, ends } = source;
     const mark = digitsMark(buffer, starts[place], ends[place]);
@@ -146,7 +146,7 @@ export class RowWriter implements ByteRange {
     packDigits(buffer, starts[place], ends[place], this.buffer, at, this.end);
   }
 
-  /** False when it is not this stem with digits behind it. */
+  /** Returns false unless the value is this stem followed by digits. */
   #addStemmed({ buffer, starts, ends }: FieldsAndValues, place: number, stem: number): boolean {
     const stems = this.#stemsBuffer;
     const start = starts[place];
@@ -161,7 +161,7 @@ export class RowWriter implements ByteRange {
     return true;
   }
 
-  /** With the room for packed digits behind it, of which the start is returned. */
+  /** Writes a mark, reserves space for its packed digits and returns their offset. */
   #addMark(mark: number): number {
     const packed = DIGITS_MARKED_BYTES[mark - DIGITS_MARK_MIN];
     this.#makeRoom(1 + packed);
@@ -182,9 +182,9 @@ export class RowWriter implements ByteRange {
 
 export interface EntryContent {
   readonly source: FieldsAndValues;
-  /** Places of `source`. */
+  /** Indexes into `source`. */
   readonly from: number;
   readonly to: number;
-  /** Whether its fields are others than those of the row. */
+  /** Whether the entry's field names differ from the row's. */
   readonly hasOwnFields: boolean;
 }

@@ -1,7 +1,7 @@
 /**
- * Mends streams in snapshots of earlier versions. There an XTRIM that took nothing but a first row of deleted entries did not write
- * the stream's head: that counts one row too many, and may name a topmost page which gave its place to its last child. The entries
- * are all there.
+ * Repairs streams in snapshots from earlier releases. There, an XTRIM that removed only a first row of deleted entries did not write the
+ * stream's head back. Such a head counts one row too many, and may name a root page that was replaced by its only child. No entries are
+ * lost.
  */
 import { KeyspaceError } from "../../entries/errors.ts";
 import { innerEnd, innerPageId } from "../../pages/inner-page.ts";
@@ -14,7 +14,7 @@ import type { CollectionEntries } from "../collection-entries.ts";
 import { STREAM_HEAD_BYTES, STREAM_TYPE_BYTE, StreamHead } from "./stream-head.ts";
 import type { StreamTrees } from "./stream-trees.ts";
 
-/** False when there was none to mend, or one is broken otherwise. All has to be checked again afterwards. */
+/** Returns false if no stream needed repair or one cannot be repaired. The caller must validate everything again afterwards. */
 export function mendStaleStreams({ live, pages }: CollectionEntries, trees: StreamTrees): boolean {
   const { entries, index } = live.store;
   const stale: StreamHead[] = [];
@@ -33,14 +33,14 @@ export function mendStaleStreams({ live, pages }: CollectionEntries, trees: Stre
     const fitting = possibleRoots(pages, trees.rows.shape, head.rows, unclaimed)
       .flatMap((rows) => sizeRoots.map((sizes) => ({ rows, sizes })))
       .filter((roots) => isWhole(() => trees.checkEntries(withRoots(meant, roots))));
-    // Of two that fit, one is another stream's.
+    // If several candidates fit, the others belong to other streams, and the right one cannot be identified.
     if (fitting.length !== 1) return false;
     withRoots(meant, fitting[0]).write(live);
   }
   return stale.length > 0;
 }
 
-/** Whole trees with one element fewer, that `stale` may have become. */
+/** Returns the intact trees with one element fewer that `stale` may have become. */
 function possibleRoots(
   pages: Pages,
   shape: TreeShape,
@@ -74,7 +74,7 @@ function allPages(pages: Pages): Set<number> {
   return ids;
 }
 
-/** The pages of a tree that is whole: a copy of a stream has the same as the stream. */
+/** Excludes the pages of an intact tree from the candidates, because a copy of the stale stream could otherwise match too. */
 function claim(pages: Pages, id: number, height: number, unclaimed: Set<number>): void {
   if (id === 0 || !unclaimed.delete(id) || height === 0) return;
   const { entries } = pages.live.store;

@@ -1,6 +1,6 @@
 /**
- * The consumer group of a stream that was opened last: its consumers, and what they have not acknowledged. Every change is
- * made to its trees at once; `close` writes down where they begin now.
+ * Operates on the most recently opened consumer group: its consumers and pending entries. Changes go to its trees immediately, and `close`
+ * writes their new roots back.
  */
 import type { ByteRange } from "../../entries/ports.ts";
 import { PAGE_ID_BYTES, readPageId, writePageId } from "../../pages/page-id.ts";
@@ -17,9 +17,9 @@ const BYTE_MAX = 0xff;
 
 export class StreamGroup {
   readonly record: GroupRecord = new GroupRecord();
-  /** The consumer that was found or made last. */
+  /** The consumer that was last found or created. */
   readonly consumer: ConsumerRecord = new ConsumerRecord();
-  /** What `findPending` and the walks have found. */
+  /** The current pending entry, as set by `findPending` and the iteration methods. */
   readonly pending: PendingRecord = new PendingRecord();
   readonly pendingId: StreamId = new StreamId();
   readonly #trees: StreamTrees;
@@ -32,7 +32,7 @@ export class StreamGroup {
     this.#head = head;
   }
 
-  /** Opens a group of the stream that is open; false when there is none of this name. */
+  /** Opens a group of the open stream. Returns false if it does not exist. */
   open(name: ByteRange): boolean {
     const { groups } = this.#trees;
     if (!groups.find(this.#head.groups, name.buffer, name.start, name.end)) return false;
@@ -40,7 +40,7 @@ export class StreamGroup {
     return true;
   }
 
-  /** Opens the group of this rank, in the order of names; `name` is valid until the next change. */
+  /** Opens the group at this rank in name order. The returned name is valid until the next change. */
   openAt(rank: number): ByteRange {
     const { groups } = this.#trees;
     groups.seek(this.#head.groups, rank);
@@ -49,7 +49,7 @@ export class StreamGroup {
     return { buffer, start: keyStart, end: keyEnd };
   }
 
-  /** Makes a group, or writes down what has become of it. */
+  /** Stores the group's record, which creates the group if it is new. */
   close(name: ByteRange): void {
     this.#trees.groups.put(this.#head.groups, name, this.record.write());
   }
@@ -74,7 +74,7 @@ export class StreamGroup {
     return true;
   }
 
-  /** The consumer of this rank, in the order of names; the name is valid until the next change. */
+  /** Reads the consumer at this rank in name order. The returned name is valid until the next change. */
   consumerAt(rank: number): ByteRange {
     const { consumers } = this.#trees;
     consumers.seek(this.record.consumers, rank);
@@ -83,7 +83,7 @@ export class StreamGroup {
     return { buffer, start: keyStart, end: keyEnd };
   }
 
-  /** Finds a consumer or makes one, and notes that it was here. True when it is new. */
+  /** Finds or creates a consumer and updates its seen time. Returns true if it is new. */
   see(name: ByteRange, nowMs: number, isActive = true): boolean {
     const { record, consumer } = this;
     const { consumers, names } = this.#trees;
@@ -102,13 +102,13 @@ export class StreamGroup {
     return true;
   }
 
-  /** Removes the consumer that was found, with what it has not acknowledged. */
+  /** Removes the consumer last found, together with its pending entries. */
   deleteConsumer(name: ByteRange): void {
     const { record, consumer } = this;
     const { consumers, names, owned, pending } = this.#trees;
     const rank = this.#ownedRank(consumer.number, 0);
     const count = this.ownedCount(consumer.number);
-    // Alone it has all that is pending, often very much: that goes as a whole.
+    // If this consumer owns all pending entries, which may be many, the whole tree is freed at once.
     const oneByOne = count === record.pending.count ? 0 : count;
     if (oneByOne === 0 && count > 0) pending.free(record.pending);
     for (let place = 0; place < oneByOne; place += 1) {
@@ -130,7 +130,7 @@ export class StreamGroup {
     return { buffer: names.at.buffer, start: names.at.valueStart, end: names.at.valueEnd };
   }
 
-  /** How much a consumer has not acknowledged. */
+  /** The number of a consumer's pending entries. */
   ownedCount(consumer: number): number {
     return this.#ownedRank(consumer, BYTE_MAX) - this.#ownedRank(consumer, 0);
   }
@@ -142,7 +142,7 @@ export class StreamGroup {
     return true;
   }
 
-  /** To the first pending entry with this id or a higher one; false when there is none. */
+  /** Moves to the first pending entry at or after this ID. Returns false if there is none. */
   seekPending(id: StreamId): boolean {
     const { pending } = this.#trees;
     if (!pending.seekKey(this.record.pending, id)) return false;
@@ -150,14 +150,14 @@ export class StreamGroup {
     return true;
   }
 
-  /** To the pending entry behind the one that was found, if nothing has changed since. False behind the last. */
+  /** Advances to the next pending entry, or returns false at the end. The tree must not have changed since the last move. */
   nextPending(): boolean {
     if (!this.#trees.pending.next(this.record.pending)) return false;
     this.#readPending();
     return true;
   }
 
-  /** To the highest id that is pending: there has to be one. */
+  /** Moves to the highest pending ID, which must exist. */
   seekLastPending(): void {
     const { record } = this;
     this.#trees.pending.seek(record.pending, record.pending.count - 1);
@@ -172,12 +172,12 @@ export class StreamGroup {
     );
   }
 
-  /** `nextPending` behind what `seekOwned` has found. */
+  /** Like `nextPending`, after `seekOwned`. */
   nextOwned(consumer: number): boolean {
     return this.#trees.owned.next(this.record.owned) && this.#readOwned(consumer);
   }
 
-  /** The ids alone, for which nothing has to be searched. `visit` changes nothing. */
+  /** Visits a consumer's pending IDs without looking up their records. `visit` must not change the keyspace. */
   forEachOwnedId(consumer: number, visit: (id: StreamId) => void): void {
     const { owned } = this.#trees;
     this.#setOwned(consumer, this.pendingId.toFirst());
@@ -191,7 +191,7 @@ export class StreamGroup {
     return this.#readOwnedId(consumer) && this.findPending(this.pendingId);
   }
 
-  /** False when it is of another consumer. */
+  /** Returns false if the current entry belongs to another consumer. */
   #readOwnedId(consumer: number): boolean {
     const { buffer, keyStart } = this.#trees.owned.at;
     if (readPageId(buffer, keyStart) !== consumer) return false;
@@ -199,7 +199,7 @@ export class StreamGroup {
     return true;
   }
 
-  /** Notes that an entry was delivered, whoever had it before. */
+  /** Records a delivery, and transfers the entry from its previous owner if it has one. */
   deliver(id: StreamId, consumer: number, deliveredAtMs: number, deliveries: Counter): void {
     const { record, pending } = this;
     const { pending: tree, owned } = this.#trees;
@@ -218,7 +218,7 @@ export class StreamGroup {
     if (!owned.findNearEnd(record.owned, key)) owned.addKey(record.owned, key, null);
   }
 
-  /** Takes an entry off the lists; true when it was there. */
+  /** Removes a pending entry from both trees. Returns whether it was pending. */
   acknowledge(id: StreamId): boolean {
     const { record } = this;
     if (!this.findPending(id)) return false;
@@ -243,7 +243,7 @@ export class StreamGroup {
     id.writeTo(this.#owned, PAGE_ID_BYTES);
   }
 
-  /** The rank of a consumer's entries whose ids consist of these bytes: before all others, or behind them. */
+  /** The rank in `owned` of the start (`idBytes` 0) or exclusive end (`idBytes` 0xff) of a consumer's entries. */
   #ownedRank(consumer: number, idBytes: number): number {
     const { owned } = this.#trees;
     writePageId(this.#owned, 0, consumer);

@@ -1,11 +1,10 @@
 /**
- * What the entry of a stream's key holds: where its trees begin, and what Redis keeps of a stream besides its entries.
+ * The value of a stream's key: its tree roots, and the metadata that Redis keeps for a stream.
  *
  *   | rows | sizes | groups | entries 48 bits | entries ever added 64 bits | last id | first id | highest id deleted |
  *
- * The trees: `rows` has entries by the id with which a row of them began, `sizes` counts what is in each row, under the same
- * ids, and `groups` has the consumer groups by name. The root of a fourth tree follows once the stream has used idempotent IDs
- * (`idempotent-ids.ts`, feature level 10).
+ * `rows` maps the first ID of each row to its entries, `sizes` maps the same IDs to the rows' counters, and `groups` maps names to consumer
+ * groups. The root of a fourth tree follows once the stream has used idempotent IDs (`idempotent-ids.ts`, feature level 10).
  */
 import { ENCODING_PAGED } from "../collection-entries.ts";
 import type { EntryRef } from "../../entries/ports.ts";
@@ -31,12 +30,12 @@ export class StreamHead {
   readonly sizes: TreeRoot = new TreeRoot();
   readonly groups: TreeRoot = new TreeRoot();
   readonly idempotentIds: TreeRoot = new TreeRoot();
-  /** Entries that are there. */
+  /** The number of entries, excluding deleted ones. */
   length = 0;
-  /** Entries that ever were, as far as XSETID does not say otherwise. */
+  /** The number of entries ever added, unless XSETID has overridden it. */
   added: Counter = 0;
   readonly lastId: StreamId = new StreamId();
-  /** Of the first entry that is there; 0-0 when there is none. */
+  /** The ID of the first remaining entry, or 0-0 if the stream is empty. */
   readonly firstId: StreamId = new StreamId();
   readonly maxDeletedId: StreamId = new StreamId();
 
@@ -71,7 +70,7 @@ export class StreamHead {
     return this;
   }
 
-  /** Into the entry from which it was read. */
+  /** Writes the head back to the entry from which it was read. */
   write(live: LiveEntries): void {
     const { entries } = live.store;
     const isLong = this.idempotentIds.count > 0;

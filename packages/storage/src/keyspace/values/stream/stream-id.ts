@@ -1,6 +1,5 @@
 /**
- * The id of a stream's entry: milliseconds and a number that tells entries of one millisecond apart, 64 bits each, highest
- * byte first. So ids are in the order of their bytes, and stand as keys in trees.
+ * A stream entry ID: milliseconds and a sequence number, each 64 bits and big-endian. IDs sort in byte order, so they serve as tree keys.
  */
 import { copyBytes } from "../../entries/copy-bytes.ts";
 import type { ByteRange } from "../../entries/ports.ts";
@@ -11,7 +10,7 @@ const BYTE_MAX = 0xff;
 const TWO_32 = 0x100000000;
 const ZEROS = new DataView(new ArrayBuffer(STREAM_ID_BYTES));
 
-/** It takes long to make one: who needs one for each command keeps it. */
+/** Construction is slow, so hot paths should reuse an instance. */
 export class StreamId implements ByteRange {
   readonly buffer: Buffer = Buffer.alloc(STREAM_ID_BYTES);
   readonly start = 0;
@@ -40,7 +39,7 @@ export class StreamId implements ByteRange {
     copyBytes(this.buffer, 0, STREAM_ID_BYTES, to, at);
   }
 
-  /** 0-0. */
+  /** Sets the ID to 0-0. */
   toFirst(): this {
     return this.copyWords(ZEROS, 0);
   }
@@ -50,7 +49,7 @@ export class StreamId implements ByteRange {
     return this;
   }
 
-  /** From integers of which `milliseconds` is exact. The number of the entry becomes 0. */
+  /** Sets the time to a safe integer and the sequence number to 0. */
   toTime(milliseconds: number): this {
     const { buffer } = this;
     let high = Math.floor(milliseconds / TWO_32);
@@ -79,26 +78,25 @@ export class StreamId implements ByteRange {
     return (this.#words.getInt32(8) & this.#words.getInt32(12)) === -1;
   }
 
-  /** Bytes of the time, from the first one on in which it differs from that of the other. */
+  /** The number of time bytes from the first one that differs from `other`. */
   timeBytesBeside(other: StreamId): number {
     const words = this.#words;
     const high = words.getInt32(0) ^ other.#words.getInt32(0);
     return significantBytes(high, words.getInt32(4) ^ other.#words.getInt32(4));
   }
 
-  /** Bytes of the number, without leading zeros. */
+  /** The number of significant bytes in the sequence number. */
   get numberBytes(): number {
     return significantBytes(this.#words.getInt32(8), this.#words.getInt32(12));
   }
 
-  /** Between the 64-bit halves of two ids at this offset, as a signed number that wraps around; not exact when it is large. */
+  /** The signed, wrapping difference between the 64-bit halves of two IDs at offset `half`. Large differences are inexact. */
   distanceFrom(first: StreamId, half: number): number {
     const low = this.#words.getUint32(half + 4) - first.#words.getUint32(half + 4);
     const high = this.#words.getUint32(half) - first.#words.getUint32(half);
     return ((high - (low < 0 ? 1 : 0)) | 0) * TWO_32 + (low >>> 0);
   }
 
-  /** Below 0, 0 or above 0. */
   compare(other: StreamId): number {
     return compareIds(this.#words, other.#words);
   }
@@ -111,12 +109,12 @@ export class StreamId implements ByteRange {
     return this.#compare(other.buffer, 0, STREAM_ID_HALF_BYTES);
   }
 
-  /** To the next one. False when there was none: it is 0-0 then. */
+  /** Returns false on overflow, which wraps to 0-0. */
   increment(): boolean {
     return this.#step(BYTE_MAX, 0, 1);
   }
 
-  /** To the one before. False when there was none: it is the last one then. */
+  /** Returns false on underflow, which wraps to the highest ID. */
   decrement(): boolean {
     return this.#step(0, BYTE_MAX, -1);
   }
@@ -130,7 +128,7 @@ export class StreamId implements ByteRange {
     return 0;
   }
 
-  /** Bytes that are at their limit begin anew, and the one before them moves. */
+  /** Adds `change` to the last byte. A byte at `limit` wraps to `anew` and carries into the previous one. */
   #step(limit: number, anew: number, change: number): boolean {
     const { buffer } = this;
     for (let place = STREAM_ID_BYTES - 1; place >= 0; place -= 1) {
@@ -144,7 +142,7 @@ export class StreamId implements ByteRange {
   }
 }
 
-/** Of a 64-bit number, without leading zeros. */
+/** The length of a 64-bit number without its leading zero bytes. */
 function significantBytes(high: number, low: number): number {
   return high === 0 ? 4 - (Math.clz32(low) >>> 3) : 8 - (Math.clz32(high) >>> 3);
 }

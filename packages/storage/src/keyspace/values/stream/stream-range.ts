@@ -5,14 +5,14 @@ import { RowReader } from "./stream-row.ts";
 import type { StreamRows } from "./stream-rows.ts";
 import type { StreamTrees } from "./stream-trees.ts";
 
-/** Where an entry lies, as long as no entry is deleted. */
+/** An entry's row and offset, valid until an entry is deleted. */
 export interface EntryPlace {
   readonly rank: number;
   readonly offset: number;
 }
 
 export class StreamRange {
-  /** The entry on which it stands. */
+  /** The current entry. */
   readonly entry: RowReader = new RowReader();
   readonly #trees: StreamTrees;
   readonly #head: StreamHead;
@@ -21,7 +21,7 @@ export class StreamRange {
   readonly #to: StreamId = new StreamId();
   #rank = 0;
   #isOpen = false;
-  /** Offsets of the entries of the row that are still to come, when it reads backwards. */
+  /** The offsets of the row's unread entries when reading backwards. */
   readonly #offsets: number[] = [];
 
   constructor(trees: StreamTrees, head: StreamHead, rows: StreamRows) {
@@ -30,7 +30,7 @@ export class StreamRange {
     this.#rows = rows;
   }
 
-  /** How many entries there are between two ids, these included; counting ends at `most`. */
+  /** Counts the entries in an inclusive range of IDs, up to `most`. */
   count(from: StreamId, to: StreamId, most: number): number {
     const head = this.#head;
     if (head.length === 0 || from.compare(to) > 0) return 0;
@@ -50,19 +50,19 @@ export class StreamRange {
     return Math.min(total, most);
   }
 
-  /** Before the first entry from `from` on. */
+  /** Moves to before the first entry at or after `from`. */
   openForwards(from: StreamId): void {
     this.#from.copyOf(from);
     this.#rank = this.#rows.rankOf(from);
     this.#isOpen = false;
   }
 
-  /** Of the entry to which `next` has gone. */
+  /** The position of the current entry. */
   get place(): EntryPlace {
     return { rank: this.#rank, offset: this.entry.offset };
   }
 
-  /** Before an entry that was found already. */
+  /** Moves to before the entry at a saved position. */
   openAt({ rank, offset }: EntryPlace): void {
     this.#from.toFirst();
     this.#rank = rank;
@@ -71,7 +71,7 @@ export class StreamRange {
     this.#isOpen = true;
   }
 
-  /** To the next entry; false when there is none. */
+  /** Advances to the next entry. Returns false at the end. */
   next(): boolean {
     const { entry } = this;
     while (this.#rank < this.#head.rows.count) {
@@ -89,14 +89,14 @@ export class StreamRange {
     return false;
   }
 
-  /** Behind the last entry up to `to`. */
+  /** Moves to after the last entry at or before `to`. */
   openBackwards(to: StreamId): void {
     this.#to.copyOf(to);
     this.#rank = this.#rows.rankOf(to);
     this.#readOffsets();
   }
 
-  /** To the entry before; one has to be there. */
+  /** Moves to the previous entry, which must exist. */
   previous(): void {
     while (this.#offsets.length === 0) {
       this.#rank -= 1;
@@ -114,7 +114,7 @@ export class StreamRange {
     }
   }
 
-  /** Whether another row begins up to `to`, or the stream ends. */
+  /** Whether the whole row is at or before `to`, judging by the next row's first ID or the stream's last ID. */
   #endsBefore(rank: number, to: StreamId): boolean {
     const { sizes } = this.#trees;
     if (rank + 1 === this.#head.sizes.count) return to.compare(this.#head.lastId) >= 0;

@@ -1,6 +1,6 @@
 /**
- * A row of a stream: entries one behind the other, up to the limits at which Redis begins a new node. Fields are written once
- * when an entry has those of the first one, and of an id only what differs from that of the first.
+ * A row holds consecutive stream entries, up to the limits at which Redis starts a new node. Entries with the same field names as the first
+ * one omit them, and each ID stores only the bytes that differ from the first ID.
  *
  *   | number of fields | field ... | entry ...
  *   | number of fields | field ... | 255 | stem ... | entry ...                                  a stem for each field, which may be empty
@@ -9,9 +9,9 @@
  *          | head | ...                                             | fields | field, value ... fields of its own
  *          | head | ...                                             |                           deleted
  *
- * head = kind * 81 + bytes of the time * 9 + bytes of the number. Numbers of fields are written like lengths (`prefixed.ts`).
- * Values that are short texts of digits are packed (`digits.ts`), and so are those of the row's fields that have digits behind the stem of the
- * first entry's value (`stemmed-digits.ts`). Deleted entries keep their ids, because Redis trims by the last id of a node, deleted or not.
+ * head = kind * 81 + time bytes * 9 + sequence number bytes. Field counts are encoded like lengths (`prefixed.ts`). Short digit strings are
+ * packed (`digits.ts`), as are values of shared fields that consist of the first entry's stem and digits (`stemmed-digits.ts`). Deleted
+ * entries keep their IDs, because Redis trims by the last ID of a node even if it is deleted.
  */
 import { copyBytes } from "../../entries/copy-bytes.ts";
 import { wordsOf } from "../../entries/words.ts";
@@ -23,56 +23,56 @@ import { STREAM_ID_BYTES, STREAM_ID_HALF_BYTES, StreamId } from "./stream-id.ts"
 export const KIND_SHARED = 0;
 export const KIND_OWN = 1;
 export const KIND_DELETED = 2;
-/** Heads of one kind. */
+/** The number of head values per kind. */
 export const KIND_STEP = 81;
 export const TIME_STEP = 9;
-/** No head is as high. */
+/** Higher than any head, so it cannot be mistaken for an entry. */
 export const STEMS_MARK = 255;
 
 const NO_BYTES = Buffer.alloc(0);
 const HEAD_DELETED_MIN = KIND_DELETED * KIND_STEP;
-/** By head: the bytes of the id that follow it. */
+/** The number of ID bytes that follow each head value. */
 const ID_BYTES = Uint8Array.from({ length: 256 }, (_, head) => {
   const lengths = head % KIND_STEP;
   return Math.floor(lengths / TIME_STEP) + (lengths % TIME_STEP);
 });
 
-/** Walks over a row. Valid until the next change. */
+/** Iterates over a row. It is valid until the next change. */
 export class RowReader {
-  /** Of the entry on which it stands. */
+  /** The ID of the current entry. */
   readonly id: StreamId = new StreamId();
   /** Where the entry begins in the row. */
   offset = 0;
   isDeleted = false;
   fieldCount = 0;
-  /** Where the field and the value lie to which `nextField` went. */
+  /** The location of the field and value that `nextField` read. */
   buffer: Buffer = NO_BYTES;
   fieldStart = 0;
   fieldEnd = 0;
-  /** Another one when the value was packed. */
+  /** Differs from `buffer` if the value had to be unpacked. */
   valueBuffer: Buffer = NO_BYTES;
   valueStart = 0;
   valueEnd = 0;
 
-  /** The id of the first entry that the row had. */
+  /** The ID with which the row began. */
   readonly first: StreamId = new StreamId();
   #start = 0;
   #end = 0;
   #fields = 0;
   #fieldsCount = 0;
-  /** 0: the row has none. */
+  /** The offset of the stems, or 0 if the row has none. */
   #stems = 0;
-  /** What was not read yet of the entry: strings from here on. */
+  /** The offset and number of the current entry's unread strings. */
   #at = 0;
   #stringsLeft = 0;
-  /** The next of the row's fields, or 0 when the entry has its own. */
+  /** The offset of the next shared field name, or 0 if the entry has its own fields. */
   #sharedField = 0;
-  /** The stem of that field, or 0. */
+  /** The offset of that field's stem, or 0. */
   #stem = 0;
   readonly #text: Buffer = Buffer.alloc(STEM_BYTES_MAX + DIGITS_TEXT_BYTES_MAX);
   readonly #textWords: DataView = wordsOf(this.#text);
 
-  /** Before the first entry of the row `buffer[start, end)`, which stands under the id at `idStart` of the same buffer. */
+  /** Moves to before the first entry of the row `buffer[start, end)`, whose key is at `idStart` in the same buffer. */
   open(buffer: Buffer, idStart: number, start: number, end: number): void {
     this.first.copy(buffer, idStart);
     this.buffer = buffer;
@@ -89,7 +89,7 @@ export class RowReader {
     else this.#standBefore(behindFields);
   }
 
-  /** To the next entry, deleted or not; false behind the last one. */
+  /** Advances to the next entry, including deleted ones. Returns false at the end. */
   next(): boolean {
     const at = this.#behind();
     if (at >= this.#end) return false;
@@ -97,7 +97,7 @@ export class RowReader {
     return true;
   }
 
-  /** Passes the deleted entries that come next, without reading them. It stands on none then, as after `open`. */
+  /** Skips consecutive deleted entries without decoding them. There is no current entry until the following `next`. */
   passDeleted(): void {
     const { buffer } = this;
     const end = this.#end;
@@ -106,7 +106,7 @@ export class RowReader {
     this.#standBefore(at);
   }
 
-  /** The same for entries that come before the id, deleted or not; for none when the row does not begin before it. */
+  /** Like `passDeleted`, but skips all entries before `id`. It skips nothing unless the row begins before `id`. */
   passBefore(id: StreamId): void {
     if (id.compare(this.first) <= 0) return;
     const { buffer } = this;
@@ -120,22 +120,22 @@ export class RowReader {
     this.#standBefore(at);
   }
 
-  /** To the entry at this offset. */
+  /** Reads the entry at this offset. */
   standAt(offset: number): void {
     this.#read(this.#start + offset);
   }
 
-  /** Before it, as after `open`. */
+  /** Moves to before the entry at this offset. */
   passTo(offset: number): void {
     this.#standBefore(this.#start + offset);
   }
 
-  /** Where the entry ends in the row; before the first one, where that begins. */
+  /** The end offset of the current entry in the row. Without a current entry, it is the offset of the next one. */
   get endOffset(): number {
     return this.#behind() - this.#start;
   }
 
-  /** To the next field and its value: as often as `fieldCount` says. */
+  /** Reads the next field and value. Call it at most `fieldCount` times per entry. */
   nextField(): void {
     const { buffer } = this;
     const field = this.#sharedField === 0 ? this.#at : this.#sharedField;
@@ -244,8 +244,8 @@ export class RowReader {
 }
 
 /**
- * Whether the entry at `entry` comes before an id that is higher than the first of its row, and would be written with so many bytes.
- * What is written with fewer bytes is lower.
+ * Whether the entry at `entry` precedes `id`, which must be above the row's first ID. The last two arguments are the encoded lengths of
+ * that ID's parts. A part with a shorter encoding is lower.
  */
 function isBefore(
   buffer: Uint8Array,

@@ -11,22 +11,22 @@ import { StreamId } from "./stream-id.ts";
 import { RowReader } from "./stream-row.ts";
 import type { StreamTrees } from "./stream-trees.ts";
 
-/** Bytes of a row, where the settings leave it open. With the longest entry it still fits a page. */
+/** The size limit of a row regardless of the settings. Together with the longest entry it still fits in a page. */
 const ROW_BYTES_MAX: number = 64 * 1024 * 1024;
-/** More than the head of an entry, a length prefix or the key of a page takes. */
+/** An upper bound on the size of an entry's head, a length prefix or a page's key. */
 const OVERHEAD_BYTES_MAX = 24;
-/** Fields and values of one entry, together. */
+/** The limit on the combined fields and values of one entry. */
 export const STREAM_ENTRY_BYTES_MAX: number = 400 * 1024 * 1024;
 
 /** How far a stream is trimmed. */
 export interface StreamTrim {
-  /** Entries that may stay; Infinity when ids decide. */
+  /** MAXLEN, or Infinity when trimming by ID. */
   readonly lengthMax: number;
-  /** Entries before it go; null when the length decides. */
+  /** MINID, or null when trimming by length. */
   readonly minId: StreamId | null;
-  /** Only whole rows go. */
+  /** Whether only whole rows are removed. */
   readonly isApproximate: boolean;
-  /** No row goes with which more than so many entries would have gone; 0: no limit. */
+  /** Trimming stops before a row that would take the number of removed entries above this. 0 means no limit. */
   readonly limit: number;
 }
 
@@ -47,7 +47,7 @@ export class StreamRows {
     this.#limits = limits;
   }
 
-  /** Puts an entry at the end. Its id has to be higher than the last one. `mayStem`: a new row may keep stems, which earlier versions can not read. */
+  /** Appends an entry, whose ID must exceed the last one. `mayStem` lets a new row use stems, which earlier releases cannot read. */
   append(id: StreamId, source: FieldsAndValues, from: number, to: number, mayStem = false): void {
     const head = this.#head;
     const { rows, sizes } = this.#trees;
@@ -109,7 +109,7 @@ export class StreamRows {
     this.#bufferBytesMax = 0;
   }
 
-  /** Adds what was written to the row on which both trees stand. A size keeps its length, so neither change moves the other. */
+  /** Appends the writer's bytes to the current row. A size record has a fixed length, so updating it does not move the row. */
   #extendRow(): void {
     const { rows, sizes } = this.#trees;
     sizes.replace(this.#head.sizes, this.#size.write());
@@ -124,7 +124,7 @@ export class StreamRows {
     if (head.length === 1) head.firstId.copyOf(id);
   }
 
-  /** Deletes an entry; true when it was there. */
+  /** Returns whether the entry existed. */
   delete(id: StreamId): boolean {
     const head = this.#head;
     const reader = this.#reader;
@@ -216,14 +216,14 @@ export class StreamRows {
     return removed;
   }
 
-  /** The rank of the row in which an entry of this id is or would be: 0 also when it comes before all rows. */
+  /** The rank of the row that would hold this ID, or 0 if the ID precedes all rows. */
   rankOf(id: StreamId): number {
     const { sizes } = this.#trees;
     const isFirst = sizes.find(this.#head.sizes, id.buffer, id.start, id.end);
     return isFirst ? sizes.at.rank : Math.max(sizes.at.rank - 1, 0);
   }
 
-  /** Lets `reader` stand on the entry, which is in this row if anywhere; true when it is there. */
+  /** Moves `reader` to the entry in the row at `rank`, and returns whether it exists. */
   find(id: StreamId, rank: number, reader: RowReader): boolean {
     if (rank >= this.#head.rows.count) return false;
     this.openRow(rank, reader);
@@ -242,14 +242,14 @@ export class StreamRows {
     reader.open(buffer, keyStart, valueStart, valueEnd);
   }
 
-  /** One object, filled anew by each call. */
+  /** The returned object is reused by the next call. */
   sizeAt(rank: number): RowSize {
     const { sizes } = this.#trees;
     sizes.seek(this.#head.sizes, rank);
     return this.#size.read(sizes.at.buffer, sizes.at.valueStart);
   }
 
-  /** Lets both trees stand on a row, and reads its size and first id. */
+  /** Moves the cursors of both trees to a row, and reads its size and first ID. */
   #seekRow(rank: number): void {
     const { rows, sizes } = this.#trees;
     this.sizeAt(rank);
@@ -257,7 +257,7 @@ export class StreamRows {
     rows.seek(this.#head.rows, rank);
   }
 
-  /** Whether an entry of so many bytes still goes into that row. */
+  /** Whether an entry of this size fits in the current row. */
   #fits(bytes: number): boolean {
     const { streamNodeBytesMax, streamNodeEntriesMax } = this.#limits;
     const size = this.#size;
@@ -266,7 +266,7 @@ export class StreamRows {
     return streamNodeEntriesMax === 0 || size.entries + size.deleted < streamNodeEntriesMax;
   }
 
-  /** Whether the entry has the fields of that row; if so, the writer has its stems. */
+  /** Whether the entry has the current row's field names. If so, it also gives the row's stems to the writer. */
   #hasFieldsOfRow(source: FieldsAndValues, from: number, to: number): boolean {
     const { buffer, valueStart } = this.#trees.rows.at;
     if (lengthAt(buffer, valueStart) !== (to - from) / 2) return false;
@@ -284,7 +284,7 @@ export class StreamRows {
     return true;
   }
 
-  /** Whether all entries of a row come before the id, deleted ones too. */
+  /** Whether all entries of a row, including deleted ones, precede the ID. */
   #isBefore(rank: number, id: StreamId): boolean {
     const { sizes } = this.#trees;
     if (this.#size.deleted === 0 && rank + 1 < this.#head.sizes.count) {
@@ -295,7 +295,7 @@ export class StreamRows {
     this.openRow(rank, reader);
     reader.passBefore(id);
     if (!reader.next()) return true;
-    // The last one decides: XSETID lets entries follow deleted ones of higher ids.
+    // The last entry decides, because after XSETID an entry may follow deleted ones with higher IDs.
     while (reader.next());
     return reader.id.compare(id) < 0;
   }
@@ -306,13 +306,13 @@ export class StreamRows {
     sizes.remove(this.#head.sizes, rank, count);
   }
 
-  /** Deletes entries from the start of the first row on, of which some stay or were deleted before. */
+  /** Marks leading entries of the first row as deleted, for a trim that ends inside that row. */
   #trimFirstRow({ lengthMax, minId }: StreamTrim): void {
     const head = this.#head;
     const reader = this.#reader;
     const writer = this.#writer.clear();
     this.openRow(0, reader);
-    // Trimming by id ends at a deleted entry, too.
+    // Trimming by ID also stops at a deleted entry, so those are skipped only when trimming by length.
     if (minId === null) reader.passDeleted();
     const start = reader.endOffset;
     let end = start;
@@ -331,7 +331,7 @@ export class StreamRows {
     head.length -= deleted;
   }
 
-  /** Puts what was written in the place of the bytes from `start` to `end`. */
+  /** Replaces the row's bytes from `start` to `end` with the writer's. */
   #replaceInRow(rank: number, start: number, end: number): void {
     const { rows } = this.#trees;
     rows.seek(this.#head.rows, rank);

@@ -1,4 +1,4 @@
-/** The trees of streams and of their consumer groups: how they are let go, copied and checked. */
+/** Frees, copies, measures and validates the trees of streams and their consumer groups. */
 import type { EntryMeasure } from "../../entries/entry-measure.ts";
 import { KeyspaceError } from "../../entries/errors.ts";
 import type { EntryRef } from "../../entries/ports.ts";
@@ -18,7 +18,7 @@ import { STREAM_ID_BYTES } from "./stream-id.ts";
 import { RowCheck } from "./row-check.ts";
 import { IdempotentIds } from "./idempotent-ids.ts";
 
-/** Each row has a page of its own, as it grows entry by entry. */
+/** Gives each row its own page, because rows grow one entry at a time. */
 const ROW_LEAF_BYTES = 1;
 const LEAF_BYTES = 1000;
 
@@ -115,7 +115,7 @@ export class StreamTrees implements PagedValue {
     return pages;
   }
 
-  /** The same without its groups. */
+  /** Like `check`, but only for the rows and their counters. */
   checkEntries(head: StreamHead): number {
     const pages =
       this.#checkPairs(this.rows, head.rows, STREAM_ID_BYTES, null) +
@@ -124,7 +124,7 @@ export class StreamTrees implements PagedValue {
     return pages;
   }
 
-  /** Whether each pending entry has a consumer, and stands among that one's entries. */
+  /** Verifies that each pending entry has a consumer and is listed under that consumer. */
   #checkPending({ pending, owned, consumers, names }: GroupRecord): void {
     demand(owned.count === pending.count, "a pending entry has no owner");
     demand(consumers.count === names.count, "a consumer has no name");
@@ -157,7 +157,7 @@ export class StreamTrees implements PagedValue {
     return bytes;
   }
 
-  /** The tree, and the lengths of its keys and values where they are fixed. Returns the number of its pages. */
+  /** Validates a tree and its fixed key and value lengths. Returns the number of its pages. */
   #checkPairs(
     tree: PageTree,
     root: TreeRoot,

@@ -1,6 +1,6 @@
 /**
- * Entries in the order of their ids, in rows, with the consumer groups that read them. One stream is open at a time: `open` or
- * `make` reads what its key holds into `head`, and after a change `close` writes it back.
+ * Streams, with their consumer groups. One stream is open at a time: `open` or `make` loads its metadata into `head`, and `close` writes it
+ * back after a change.
  */
 import type { ByteRange, EntryRef } from "../../entries/ports.ts";
 import { TreeCursor } from "../../pages/tree-cursor.ts";
@@ -18,7 +18,6 @@ import { IdempotentIds } from "./idempotent-ids.ts";
 
 export class Streams {
   readonly paged: PagedValue;
-  /** Of the stream that is open. */
   readonly head: StreamHead = new StreamHead();
   readonly rows: StreamRows;
   readonly range: StreamRange;
@@ -41,9 +40,9 @@ export class Streams {
     this.head.read(this.#entries.live, ref);
   }
 
-  /** Makes a stream without entries, and opens it. */
+  /** Creates and opens an empty stream. */
   make(key: ByteRange, nowMs: number): void {
-    // A command that threw may have left some.
+    // A command that threw may have left buffered entries.
     this.rows.discardBuffered();
     this.head.clear();
     this.head.ref = this.#entries.make(key, STREAM_TYPE_BYTE, STREAM_HEAD_BYTES, nowMs);
@@ -54,17 +53,16 @@ export class Streams {
     this.head.write(this.#entries.live);
   }
 
-  /** After a restore that was not found whole. False when streams were not the reason. */
+  /** Tries to repair streams after a restore failed validation (stale-streams.ts). Returns false if that does not help. */
   mendStale(): boolean {
     return mendStaleStreams(this.#entries, this.#trees);
   }
 
-  /** Whether the entry is there. */
   has(id: StreamId): boolean {
     return this.rows.find(id, this.rows.rankOf(id), this.range.entry);
   }
 
-  /** The highest id of an entry that is there; false when there is none. */
+  /** Copies the highest remaining ID into `id`. Returns false if the stream is empty. */
   readLastId(id: StreamId): boolean {
     if (this.head.length === 0) return false;
     this.range.openBackwards(this.head.lastId);

@@ -1,9 +1,9 @@
 /**
- * An element of a vector set, as it stands under its id:
+ * An element of a vector set, as it is stored under its ID:
  *
  *   | norm f32 | range f32 | vector | name, with its length in front | attribute, up to the end |
  *
- * Ids are six bytes, the highest first: so their order is that in which elements came.
+ * IDs are six bytes, big-endian, so rows sort in insertion order.
  */
 import { copyBytes } from "../../entries/copy-bytes.ts";
 import type { ByteRange } from "../../entries/ports.ts";
@@ -15,12 +15,12 @@ const FLOAT_BYTES = 4;
 export const ROW_HEAD_BYTES: number = 2 * FLOAT_BYTES;
 const ROOM_BYTES = 4096;
 
-/** A vector as it is kept, with what leads back to the one that was sent. */
+/** A vector in its stored form, with the factors needed to reconstruct the original. */
 export interface StoredVector {
   readonly bytes: Uint8Array;
-  /** The length that it had, in space. */
+  /** The Euclidean norm of the original vector. */
   readonly norm: number;
-  /** The largest of its numbers, without signs, where they are kept in eight bits; else 0. */
+  /** The largest absolute component for 8-bit quantization, and 0 otherwise. */
   readonly range: number;
 }
 
@@ -41,7 +41,7 @@ export function rowIdAt(buffer: Buffer, at: number): number {
   return buffer.readUInt16BE(at) * TWO_32 + buffer.readUInt32BE(at + 2);
 }
 
-/** Made anew by each `set`. */
+/** A reusable buffer, which each `set` overwrites. */
 export class VectorRow implements ByteRange {
   buffer: Buffer = Buffer.allocUnsafeSlow(ROOM_BYTES);
   readonly start = 0;

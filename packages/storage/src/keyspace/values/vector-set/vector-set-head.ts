@@ -1,10 +1,10 @@
 /**
- * What the entry of a vector set's key holds: where its trees begin, and what all its elements have in common.
+ * The value of a vector set's key: its tree roots, and the properties that all its elements share.
  *
  *   | names | rows | quantization | links u16 | dimensions u32 | input dimensions u32 | number of the set 48 bits |
  *   | newest id 48 bits | elements with an attribute 48 bits |
  *
- * The trees: `names` has the id of each element by its name, `rows` has what is known of it by its id.
+ * `names` maps an element's name to its ID, and `rows` maps the ID to the element (vector-row.ts).
  */
 import type { EntryRef } from "../../entries/ports.ts";
 import type { LiveEntries } from "../../entries/live-entries.ts";
@@ -15,25 +15,25 @@ const OFFSET_FORM: number = 2 * TREE_ROOT_BYTES;
 const OFFSET_COUNTERS: number = OFFSET_FORM + 11;
 export const VECTOR_SET_HEAD_BYTES: number = OFFSET_COUNTERS + 3 * PAGE_ID_BYTES;
 
-/** How the numbers of vectors are kept. The values stand in snapshots, and are those of Redis. */
+/** How vector components are stored. The values appear in snapshots and match those of Redis. */
 export const Quantization = {
-  /** As floats. */
+  /** 32-bit floats. */
   None: 0,
-  /** In eight bits each. */
+  /** Eight bits per component. */
   Byte: 1,
-  /** Whether they are above 0. */
+  /** One bit per component, set if it is positive. */
   Bit: 2,
 } as const;
 export type Quantization = (typeof Quantization)[keyof typeof Quantization];
 
-/** What is said when a set is made, and holds for all its elements. */
+/** The parameters that are fixed when a set is created. */
 export interface VectorForm {
   readonly quantization: Quantization;
-  /** Of each element in the graph that Redis would make (M). */
+  /** The links per element in the HNSW graph that Redis would build (M). */
   readonly links: number;
-  /** Of the vectors that are kept. */
+  /** The dimensions of the stored vectors. */
   readonly dimensions: number;
-  /** Of those that clients send, where they are reduced; else 0. */
+  /** The dimensions of the vectors that clients send if the set reduces them, and 0 otherwise. */
   readonly inputDimensions: number;
 }
 
@@ -45,12 +45,12 @@ export class VectorSetHead implements VectorForm {
   links = 0;
   dimensions = 0;
   inputDimensions = 0;
-  /** No other set has it, or had it since all keys were removed. */
+  /** Unique among all sets created since the keyspace was last cleared. */
   uid = 0;
   newestId = 0;
   attributes = 0;
 
-  /** Of a set without elements. */
+  /** Initializes the head of an empty set. */
   begin(form: VectorForm): void {
     this.names.clear();
     this.rows.clear();
@@ -82,7 +82,7 @@ export class VectorSetHead implements VectorForm {
     return this;
   }
 
-  /** Into the entry from which it was read. */
+  /** Writes the head back to the entry from which it was read. */
   write(live: LiveEntries): void {
     const { entries } = live.store;
     this.ref = live.resizeValue(this.ref, VECTOR_SET_HEAD_BYTES);
@@ -103,11 +103,11 @@ export class VectorSetHead implements VectorForm {
 }
 
 const FLOAT_BYTES = 4;
-/** Bits are kept in words of 64, as in Redis. */
+/** Binary vectors are padded to 64-bit words, as in Redis. */
 const WORD_BITS = 64;
 const WORD_BYTES = 8;
 
-/** Of a vector, as it is kept. */
+/** The size of a stored vector. */
 export function vectorBytes({ quantization, dimensions }: VectorForm): number {
   if (quantization === Quantization.None) return dimensions * FLOAT_BYTES;
   if (quantization === Quantization.Byte) return dimensions;

@@ -1,4 +1,4 @@
-/** The trees of vector sets: how they are let go, copied and checked. */
+/** Frees, copies, measures and validates the trees of vector sets. */
 import type { EntryMeasure } from "../../entries/entry-measure.ts";
 import { KeyspaceError } from "../../entries/errors.ts";
 import type { EntryRef } from "../../entries/ports.ts";
@@ -19,7 +19,7 @@ import {
 } from "./vector-set-head.ts";
 
 const NAME_LEAF_BYTES = 1000;
-/** Long, as rows are: who looks for the nearest reads one behind the other. */
+/** Leaves are large, because rows are long and a nearest-neighbour search reads them sequentially. */
 const ROW_LEAF_BYTES = 8000;
 
 export class VectorSetTrees implements PagedValue {
@@ -45,7 +45,7 @@ export class VectorSetTrees implements PagedValue {
     this.layout = placesOf([this.names, this.rows]);
   }
 
-  /** The sender's number may be in use here. */
+  /** Assigns a new `uid`, because the sender's may already be in use here. */
   imported(ref: EntryRef): void {
     const { live } = this.#entries;
     const head = this.#head.read(live, ref);
@@ -64,7 +64,7 @@ export class VectorSetTrees implements PagedValue {
     const head = this.#head.read(live, ref);
     this.names.copy(head.names);
     this.rows.copy(head.rows);
-    // Numbers of pages are given once, so this one tells the copy from all other sets.
+    // Page numbers are never reused, so this one distinguishes the copy from all other sets.
     head.uid = head.rows.id;
     head.write(live);
   }
@@ -90,7 +90,7 @@ export class VectorSetTrees implements PagedValue {
     );
   }
 
-  /** Whether each row is whole and stands under the id that its name leads to. */
+  /** Verifies that each row is complete and that its name maps to its ID. */
   #checkRows(head: VectorSetHead): void {
     const rows = new TreeCursor(this.#entries.pages, this.rows.shape, head.rows);
     const vector = ROW_HEAD_BYTES + vectorBytes(head);

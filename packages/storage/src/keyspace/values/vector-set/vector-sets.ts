@@ -1,11 +1,11 @@
 /**
- * Elements with vectors and attributes, in the order in which they came. Always in two trees: by name, and by id.
+ * Vector sets. Each has two trees: by name, and by ID, which is insertion order.
  *
- * An id stands for one vector for good: an element that gets another one gets another id, too, which is higher than all before
- * it. So whoever keeps an index of them has to read what is new alone, and finds that what is gone is gone.
+ * An ID always refers to the same vector, because an element whose vector changes gets a new, higher ID. So an external index only has to
+ * read the new IDs, and a lookup of a stale ID finds nothing.
  *
- * A set is opened, and what follows is about that one until the next is opened. `find`, `toId`, `seek` and `next` lead to an
- * element; where it lies can be read until something changes.
+ * `open` selects a set, and later calls operate on it. `find`, `toId`, `seek` and `next` move to an element, whose location is valid until
+ * the next change.
  */
 import type { ByteRange, EntryRef } from "../../entries/ports.ts";
 import { startAt, lengthAt } from "../../pages/prefixed.ts";
@@ -28,11 +28,11 @@ const TYPE_BYTE: number = (ENCODING_PAGED << 4) | ValueType.VectorSet;
 const NO_BYTES = Buffer.alloc(0);
 const NO_RANGE: ByteRange = { buffer: NO_BYTES, start: 0, end: 0 };
 
-/** Who keeps an index of elements. What is new has higher ids; of what goes it has to hear. */
+/** A listener for external indexes. They can discover new elements by their higher IDs, but must be notified of removals. */
 export interface ElementHearer {
-  /** The element `id` of the set `uid` is gone, or has another vector under another id. Not told when a whole set goes. */
+  /** The element was removed, or its vector was replaced under a new ID. Not called when a whole set is deleted. */
   elementRemoved(uid: number, id: number): void;
-  /** All keys are gone, and sets get their numbers anew. */
+  /** The keyspace was cleared, so `uid` values will be reused. */
   allRemoved(): void;
 }
 
@@ -40,14 +40,14 @@ export class VectorSets implements VectorForm {
   hearer: ElementHearer | null = null;
   readonly paged: PagedValue;
 
-  /** The element to which the last call has led, and where it lies. */
+  /** The ID and location of the current element. */
   id = 0;
   buffer: Buffer = NO_BYTES;
   vectorStart = 0;
   vectorEnd = 0;
   nameStart = 0;
   nameEnd = 0;
-  /** Where both are the same it has none. */
+  /** An empty range means that the element has no attribute. */
   attributeStart = 0;
   attributeEnd = 0;
 
@@ -74,7 +74,7 @@ export class VectorSets implements VectorForm {
     this.#vectorBytes = vectorBytes(this.#head);
   }
 
-  /** Makes a set without elements in the place of what the key has, and opens it. One has to follow at once. */
+  /** Replaces the key's value with an empty set and opens it. The caller must add an element immediately. */
   make(key: ByteRange, form: VectorForm, nowMs: number): void {
     this.#head.begin(form);
     this.#head.ref = this.#entries.make(key, TYPE_BYTE, VECTOR_SET_HEAD_BYTES, nowMs);
@@ -98,32 +98,31 @@ export class VectorSets implements VectorForm {
     return this.#head.inputDimensions;
   }
 
-  /** Elements. */
   get count(): number {
     return this.#head.rows.count;
   }
 
-  /** Those that have an attribute. */
+  /** The number of elements with an attribute. */
   get attributes(): number {
     return this.#head.attributes;
   }
 
-  /** Another one for each set that is made, also by copying; only when all keys are removed at once do they begin anew. */
+  /** Differs for every set, including copies. Values are reused only after the keyspace is cleared. */
   get uid(): number {
     return this.#head.uid;
   }
 
-  /** The highest id that was given. */
+  /** The highest ID assigned so far. */
   get newestId(): number {
     return this.#head.newestId;
   }
 
-  /** The length that the vector had in space before it was brought to 1. */
+  /** The Euclidean norm of the current vector before normalization. */
   get norm(): number {
     return this.buffer.readFloatLE(this.vectorStart - ROW_HEAD_BYTES);
   }
 
-  /** What the largest number of eight bits, 127, stands for. */
+  /** The magnitude that 127 represents in 8-bit quantization. */
   get range(): number {
     return this.buffer.readFloatLE(this.vectorStart - ROW_HEAD_BYTES / 2);
   }
@@ -140,27 +139,27 @@ export class VectorSets implements VectorForm {
     return rows.find(this.#head.rows, buffer, start, end) && this.#stand(rows.at);
   }
 
-  /** To the element of this rank by age, which has to be there. */
+  /** Moves to the element at this rank in insertion order. It must exist. */
   seek(rank: number): void {
     this.#trees.rows.seek(this.#head.rows, rank);
     this.#stand(this.#trees.rows.at);
   }
 
-  /** Puts it before the first element, or the first that has this id or a higher one. */
+  /** Moves to before the first element with an ID of at least `fromId`. */
   begin(fromId = 0): void {
     const { buffer, start, end } = this.#key.set(fromId);
     this.#walk.toKey(buffer, start, end);
     this.#isBefore = true;
   }
 
-  /** To the next element by age, or false behind the last one. */
+  /** Advances in insertion order. Returns false at the end. */
   next(): boolean {
     if (!this.#isBefore) this.#walk.next();
     this.#isBefore = false;
     return this.#walk.isAtElement && this.#stand(this.#walk.at);
   }
 
-  /** Visits names in the order of their bytes, from the first that is `from` or comes behind it, until `visit` says false. */
+  /** Visits the names at or after `from` in byte order, until `visit` returns false. */
   visitNames(
     from: ByteRange,
     visit: (buffer: Buffer, start: number, end: number) => boolean,
@@ -172,7 +171,7 @@ export class VectorSets implements VectorForm {
     }
   }
 
-  /** Gives an element a vector, and an attribute unless that is null: then it keeps what it has. True when it is new. */
+  /** Sets an element's vector and attribute, and returns true if it is new. A null attribute keeps the existing one. */
   put(name: ByteRange, vector: StoredVector, attribute: ByteRange | null): boolean {
     const head = this.#head;
     const { names, rows } = this.#trees;
@@ -189,13 +188,13 @@ export class VectorSets implements VectorForm {
     const key = this.#key.set(head.newestId);
     rows.put(head.rows, key, this.#row.set(vector, name, kept));
     names.put(head.names, name, key);
-    // Numbers of pages are given once.
+    // Page numbers are never reused, so the first root's number is a unique ID.
     if (head.uid === 0) head.uid = head.rows.id;
     head.write(this.#entries.live);
     return isNew;
   }
 
-  /** Gives the element that `find` has led to another attribute; an empty one takes it away. */
+  /** Replaces the attribute of the element last found. An empty range removes it. */
   setAttribute(attribute: ByteRange): void {
     const head = this.#head;
     const length = this.attributeEnd - this.attributeStart;
@@ -207,7 +206,7 @@ export class VectorSets implements VectorForm {
     head.write(this.#entries.live);
   }
 
-  /** Removes an element; true when it was there. With the last one goes the key. */
+  /** Returns whether the element existed. Removing the last element removes the key. */
   delete(name: Uint8Array, start: number, end: number): boolean {
     if (!this.find(name, start, end)) return false;
     const head = this.#head;
