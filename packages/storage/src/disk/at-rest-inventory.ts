@@ -1,6 +1,6 @@
 /**
- * Which files of a data directory are encrypted, and with which node keys: how far switching encryption on has come, and
- * which node keys may be dropped. Reads the first sector of each file, needs no keys, and may run at any time.
+ * Lists which files of a data directory are encrypted, and with which node keys. This shows the progress of enabling encryption, and
+ * which node keys can be dropped. It reads only the first sector of each file, needs no keys, and may run at any time.
  */
 import { namesIn } from "./files/directory-names.ts";
 import { keySlotsOf } from "./encryption/file-envelope.ts";
@@ -12,21 +12,20 @@ import { isSnapshotName } from "./formats/snapshot-format.ts";
 export interface AtRestFile {
   readonly path: string;
   readonly kind: "log" | "snapshot" | "sealed";
-  /** A log segment has its full size from the start. */
+  /** A log segment is preallocated, so this is its full size. */
   readonly sizeBytes: number;
   readonly encrypted: boolean;
-  /** Node keys that open it: usually one, two while it is wrapped anew. Empty when it is plain, or damaged. */
+  /** The node keys that can decrypt the file: usually one, two during a rewrap, and none if it is unencrypted or corrupt. */
   readonly nodeKeyIds: readonly number[];
 }
 
-/** Number and size of files. */
 export interface AtRestTotal {
   readonly files: number;
   readonly bytes: number;
 }
 
 export interface AtRestInventory {
-  /** Log segments, then snapshots (those being written, too), then sealed files; reserved space is left out. */
+  /** Log segments, then snapshots (including unfinished ones), then sealed files. Preallocated, unused segments are omitted. */
   readonly files: readonly AtRestFile[];
   readonly plain: AtRestTotal;
   readonly encrypted: AtRestTotal;
@@ -34,7 +33,7 @@ export interface AtRestInventory {
   readonly nodeKeyIds: readonly number[];
 }
 
-/** Where the files are. Directories and files that are not there count as empty. */
+/** The locations to scan. Missing directories and files count as empty. */
 export interface AtRestPlaces {
   readonly logDirectory: string;
   readonly snapshotDirectory: string;
@@ -42,7 +41,7 @@ export interface AtRestPlaces {
   readonly sealedFiles?: readonly string[];
 }
 
-/** Throws the system's errors. */
+/** Throws system errors. */
 export function atRestInventory(fileSystem: FileSystem, places: AtRestPlaces): AtRestInventory {
   const { logDirectory, snapshotDirectory } = places;
   const logs = namesIn(fileSystem, logDirectory).filter((name) => segmentNumberOf(name) !== null);
@@ -61,7 +60,7 @@ export function atRestInventory(fileSystem: FileSystem, places: AtRestPlaces): A
   };
 }
 
-/** Null when the file is gone or holds nothing yet. */
+/** Returns null if the file is missing or still empty. */
 function look(fileSystem: FileSystem, path: string, kind: AtRestFile["kind"]): AtRestFile | null {
   const handle = openIfThere(fileSystem, path, "read");
   if (handle === null) {

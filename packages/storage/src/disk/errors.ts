@@ -1,9 +1,9 @@
-/** Errors of the disk side. A code is stable: programs and alarms may rely on it, the message is for people. */
+/** Disk storage errors. Codes are stable, so programs and alerts may rely on them. Messages are not meant to be parsed. */
 
 export type StorageErrorCode =
-  /** Bytes that were made durable are not what was written. The message names file and offset; nothing is changed. */
+  /** Durable data is corrupt. The message names the file and offset, and nothing was modified. */
   | "damaged"
-  /** A log file that must be there is not. */
+  /** A required log segment is missing. */
   | "segmentMissing"
   /** The log does not continue where the snapshot (or the record before) ends. */
   | "logGap"
@@ -15,15 +15,15 @@ export type StorageErrorCode =
   | "unknownVersion"
   /** The file is encrypted, and this node was started without encryption at rest. */
   | "encrypted"
-  /** The file is not encrypted, and this node takes encrypted files only. */
+  /** The file is not encrypted, and this node accepts only encrypted files. */
   | "notEncrypted"
   /** The file is encrypted with a node key that this node does not have. */
   | "missingKey"
-  /** The node key of that number is not the one the file was encrypted with. */
+  /** The node key with that ID is not the one that the file was encrypted with. */
   | "wrongKey"
-  /** No room on the disk. Nothing is lost; free space and it goes on. */
+  /** The disk is full. Nothing is lost, and writing resumes when space is freed. */
   | "noSpace"
-  /** This process, or the machine, has no open file left. Nothing is lost; it goes on as soon as one is closed. */
+  /** The process or the machine is out of file descriptors. Nothing is lost, and writing resumes when one is closed. */
   | "noOpenFiles"
   /** A value is beyond a named limit. */
   | "limitExceeded"
@@ -34,13 +34,12 @@ export type StorageErrorCode =
   /** Used after close, or after a failure. */
   | "closed";
 
-/** Where in which file a problem was found. */
 export interface StorageErrorPlace {
   readonly file: string;
   readonly offsetBytes: number;
 }
 
-/** Something on the disk that is not what was written. */
+/** A corrupt location on disk. */
 export interface Damage extends StorageErrorPlace {
   readonly reason: string;
 }
@@ -71,12 +70,12 @@ const repairAdvice =
   "Nothing was changed. Do not edit or delete the file: restore this node's data directory from a copy, or remove " +
   "the node from the cluster and let it join again with an empty directory";
 
-/** An error for bytes that were durable and are now wrong: what is wrong, where, and what to do. */
+/** Creates the error for corrupt durable data, with its location and advice for the operator. */
 export function damaged(what: string, place: StorageErrorPlace): StorageError {
   return new StorageError("damaged", `${what}. ${repairAdvice}`, { place });
 }
 
-/** An error for a plain file where only encrypted ones are taken: somebody put it there, or the setting came too early. */
+/** Creates the error for an unencrypted file where encryption is required: it was planted, or the requirement was set too early. */
 export function notEncrypted(place: StorageErrorPlace): StorageError {
   return new StorageError(
     "notEncrypted",
@@ -88,8 +87,8 @@ export function notEncrypted(place: StorageErrorPlace): StorageError {
 }
 
 /**
- * An error for bytes with a right checksum that their tag does not prove: not a fault of the disk, which would have
- * broken the checksum.
+ * Creates the error for data whose checksum matches but whose authentication tag does not. This indicates tampering, because a disk
+ * fault would have broken the checksum.
  */
 export function notAuthentic(what: string, place: StorageErrorPlace): StorageError {
   return damaged(
@@ -108,23 +107,23 @@ export function systemErrorCode(error: unknown): string {
 }
 
 /**
- * What Linux says of a block that can not be read or is not what was written, and in which file system it does: EIO, ENODATA
- * (the medium), EBADMSG (a checksum of ext4), EUCLEAN (xfs, btrfs). Numbers, as Node.js has names for two of them only.
+ * Linux error numbers for an unreadable or corrupt block: EIO, ENODATA (medium error), EBADMSG (ext4 checksum) and EUCLEAN (xfs,
+ * btrfs). They are numeric because Node.js has names for only two of them.
  */
 const badBlockNumbers = new Set([5, 61, 74, 117]);
 
-/** Whether an error means that a file, or its place in the directory, is on a bad block: it is there and can not be read. */
+/** Whether the error means that a file or its directory entry exists but lies on a bad block. */
 export function isBadBlock(error: unknown): boolean {
   const number = error instanceof Error && "errno" in error ? Number(error.errno) : 0;
   return systemErrorCode(error) === "EIO" || badBlockNumbers.has(-number);
 }
 
-/** What a node can run out of and get back: writes wait for it, and nothing is lost. */
+/** A resource that is temporarily exhausted: disk space ("room") or file descriptors. Writes wait for it, and nothing is lost. */
 export type Shortage = "room" | "openFiles";
 
 /**
- * What an error says is missing; null: it says something else. The system says it of writes and also of syncs: file systems
- * that allocate late or copy on write notice only then, even where bytes are written over others.
+ * The shortage that an error reports, or null. A sync can report one too: file systems with delayed allocation or copy-on-write run out
+ * of space only then, even for overwrites.
  */
 export function shortageOf(error: unknown): Shortage | null {
   switch (systemErrorCode(error)) {
@@ -141,7 +140,7 @@ export function shortageOf(error: unknown): Shortage | null {
   }
 }
 
-/** For a system error of an operation that can be made again; what is missing has to be freed meanwhile. */
+/** Wraps a system error after which the operation can be retried once the resource is freed. */
 export function shortError(shortage: Shortage, where: string, cause: unknown): StorageError {
   return shortage === "room"
     ? new StorageError(
@@ -156,7 +155,7 @@ export function shortError(shortage: Shortage, where: string, cause: unknown): S
       );
 }
 
-/** For a system error after which nothing is known of what was written before it. */
+/** Wraps a fatal system error, after which the state of earlier writes is unknown. */
 export function finalError(what: string, cause: unknown): StorageError {
   const reason = cause instanceof Error ? cause.message : String(cause);
   return new StorageError(

@@ -1,26 +1,24 @@
-/**
- * What an encrypted file is bound to: a copy under another name, of another node or of another cluster does not open.
- */
+/** The identity that an encrypted file is bound to. A copy under another name, node or cluster cannot be decrypted. */
 import { createHash } from "node:crypto";
 
 export interface FileIdentity {
   /** What the file is for: `log`, `snapshot`, or the kind of a sealed file. */
   readonly kind: string;
-  /** Its name in its directory, which holds its number. */
+  /** The file name without its directory. It includes the segment number or snapshot position. */
   readonly name: string;
-  /** Null: bound to the node alone, made before there was a cluster. */
+  /** Null for a file that was created before the cluster existed, and is bound only to the node. */
   readonly clusterId: string | null;
   readonly groupId: number;
 }
 
-/** Of every kind of encrypted file at once; another number makes other keys. */
+/** Shared by all kinds of encrypted file. It is part of the context, so changing it makes existing files unreadable. */
 const envelopeVersion = 1;
 
 export const fileContextBytes = 32;
 
 /**
- * The identity as 32 bytes (SHA-256), for the AAD of everything in the file. Parts are preceded by their lengths, so
- * that no two identities give the same bytes.
+ * The SHA-256 hash of the identity, which is part of every AAD in the file. The parts are length-prefixed, so that no two identities
+ * have the same encoding.
  */
 export function fileContext(identity: FileIdentity, nodeId: string): Uint8Array {
   const parts = [
@@ -30,7 +28,7 @@ export function fileContext(identity: FileIdentity, nodeId: string): Uint8Array 
     identity.name,
     String(identity.groupId),
     nodeId,
-    // A cluster without a name is not the same as no cluster.
+    // An empty cluster ID must hash differently from no cluster.
     ...(identity.clusterId === null ? [] : [identity.clusterId]),
   ];
   const hash = createHash("sha256");

@@ -1,7 +1,6 @@
 /**
- * Little-endian numbers in byte arrays, without DataView or BigInt: the log writer calls these for every entry, on
- * ordinary and on shared memory. 64-bit values are safe integers (below 2^53); more on disk is damage and reads as
- * a number that no check accepts.
+ * Little-endian integers in byte arrays. They avoid DataView and BigInt, because the log writer calls them for every entry, on both
+ * ordinary and shared memory. 64-bit values are safe integers (below 2^53). A larger value on disk is corrupt and fails validation.
  */
 
 const twoTo32 = 4_294_967_296;

@@ -1,17 +1,14 @@
-/**
- * What the replica sees of the disk. Callbacks, not promises, so that the simulator decides when each one runs.
- */
+/** The replica's interface to the disk. It uses callbacks instead of promises, so that the simulator decides when each one runs. */
 import type { AtRestKeys } from "./encryption/at-rest-keys.ts";
 import type { Shortage } from "./errors.ts";
 import type { Entry, HardState, Index, LogPosition, SnapshotMeta, Term } from "@ferrite/raft";
 
-/** What a node has promised to other nodes about elections. */
 export type Vote = Pick<HardState, "term" | "vote">;
 
-/** Everything that one Ready wants durable. */
+/** Everything that one Ready needs to persist. */
 export interface LogWrite {
   readonly hardState: HardState | null;
-  /** Appended in order; when the first index is inside the log, the log is cut from there first. */
+  /** Appended in order. If they overlap the log, it is first truncated from their first index. */
   readonly entries: readonly Entry[];
 }
 
@@ -20,16 +17,16 @@ export interface LogWrite {
  * (group commit). After `onFailure` was called nothing more becomes durable: the node must stop.
  */
 export interface LogWriter {
-  /** `onDurable` is called once log and hard state are on disk; never before that of an earlier write. */
+  /** `onDurable` is called once the entries and the hard state are on disk, and never before the callback of an earlier write. */
   submit(write: LogWrite, onDurable: () => void): void;
   /**
-   * Makes term and vote of a write that was submitted durable beside the log, also while the log waits for room: a node
-   * with a full disk votes. `onKept` is never called when the log has no place for them, or fails.
+   * Persists the term and vote of a submitted write in the vote file, even while the log waits for disk space, so that a node with a
+   * full disk can vote. `onKept` is never called if there is no vote file or the log fails.
    */
   keepVote(vote: Vote, onKept: () => void): void;
-  /** Entries up to `index` are in a durable snapshot: segments that hold nothing else may go. */
+  /** Allows the removal of segments that hold only entries up to `index`, which a durable snapshot must cover. */
   compact(index: Index): void;
-  /** The log begins anew behind a snapshot that was received; what it held is void. FIFO with `submit`. */
+  /** Discards the log and restarts it after a received snapshot. Runs in order with `submit`. */
   reset(position: { readonly index: Index; readonly term: Term }, onDurable: () => void): void;
   /** Writes what was submitted, then closes. */
   close(onClosed: () => void): void;
@@ -38,41 +35,41 @@ export interface LogWriter {
 /** A log whose files may be encrypted. Once the log has failed both calls do nothing. */
 export interface KeyedLogWriter extends LogWriter {
   /**
-   * Segments that begin after what was submitted before are encrypted with these. The one being written goes on as it
-   * is until it is full or `roll` was called; one that is not encrypted is left with the next write. Throws `limitExceeded` when a key can not be used.
+   * Encrypts with `keys` every segment that starts after the writes submitted so far. The active segment keeps its key until it is full
+   * or `roll` is called; an unencrypted one is closed at the next write. Throws `limitExceeded` for an invalid key.
    */
   useKeys(keys: AtRestKeys): void;
   /**
-   * Begins a new segment, and so a new data key, as soon as its space is reserved; writes go on meanwhile. It is made
-   * with the keys of an earlier `useKeys`. `onRolled` is called when it has begun, and never when the log ends before.
+   * Starts a new segment, and with it a new data key, once its space is preallocated. Writes continue meanwhile. The segment uses the
+   * keys of the last `useKeys`. `onRolled` is called when it has started, and never if the log closes or fails first.
    */
   roll(onRolled: () => void): void;
 }
 
 export interface LogWriterEvents {
-  /** fdatasync or a write failed for another reason than space. Final. */
+  /** A write or fdatasync failed for a reason other than a shortage. The failure is permanent. */
   onFailure(error: Error): void;
   /**
-   * What is missing for the next segment, or null: there is enough of everything again. It comes early: the segment in use
-   * has room left for a few writes. Those that find none wait in order; nothing is lost.
+   * Reports the resource that the next segment lacks, or null once the shortage is over. The report comes early, while the active
+   * segment can still take a few writes. Later writes wait in order, and nothing is lost.
    */
   onSpace(lacks: Shortage | null): void;
 }
 
-/** The term that the entry at an index has to have; null: it is not wanted, or not yet. */
+/** Returns the term that the entry at `index` must have, or null if the entry is not wanted yet or at all. */
 export type TermLookup = (index: Index) => Term | null;
 
-/** No entries: they are not on the disk, or `error` says why they can not be read. The cursor is of no use then. */
+/** An empty result means that the entries are not on disk, or `error` says why they are unreadable. The cursor is then unusable. */
 export type EntriesRead = (error: Error | null, entries: readonly Entry[]) => void;
 
-/** Goes through entries that were written, one read at a time. It needs no closing. */
+/** Iterates over stored entries, one read at a time. It need not be closed. */
 export interface LogCursor {
   readonly nextIndex: Index;
-  /** The next ones with up to `bytesMax` of data, or a single larger one. `done` may be called before this returns. */
+  /** Reads the next entries with up to `bytesMax` of data, or a single larger one. `done` may be called before this returns. */
   read(bytesMax: number, done: EntriesRead): void;
 }
 
-/** Committed entries behind the snapshot that were checked and not kept in memory (`heldBytes`): a cursor reads them again. */
+/** Committed entries after the snapshot that recovery verified but left on disk (see `heldBytes`). A cursor can read them. */
 export interface LeftEntries {
   /** The last position of each of their terms, in order. */
   readonly ends: readonly LogPosition[];
@@ -83,35 +80,34 @@ export interface RecoveredLog {
   /** Null on a new disk. */
   readonly hardState: HardState | null;
   readonly left?: LeftEntries;
-  /** Entries behind those, or behind the newest snapshot (or from the first there is), oldest first, no gaps. */
+  /** The entries after `left`, the newest snapshot or the start of the log, oldest first and without gaps. */
   readonly entries: readonly Entry[];
-  /** Bytes of an unfinished last batch that were cut off (a torn tail, never acknowledged). */
+  /** The size of the torn tail that was discarded: an incomplete last write, which was never acknowledged. */
   readonly tornTailBytes: number;
 }
 
-/** Where a snapshot is written, by this node or from the leader's chunks. Calls are carried out in order. */
+/** Writes one snapshot, taken locally or received from the leader. Calls are carried out in order. */
 export interface SnapshotSink {
-  /** `onWritten` is called when the bytes are written (not yet durable). They are the sink's until then, and the caller's again after it. */
+  /** `onWritten` is called when the bytes are written but not yet durable. The caller must not modify them until then. */
   write(bytes: Uint8Array, onWritten: (error: Error | null) => void): void;
-  /** fsync, rename, directory fsync; then it is the newest snapshot. */
+  /** Publishes the snapshot with an fsync, a rename and a directory fsync. */
   commit(onDurable: (error: Error | null) => void): void;
   abort(): void;
   readonly writtenBytes: number;
 }
 
 /**
- * Snapshots: one file each, named by index, written beside and renamed; a checksum over the whole. `meta.sizeBytes`
- * counts the bytes given to `write`.
+ * Stores each snapshot in one checksummed file, named by its index, which is written under a temporary name and then renamed.
+ * `meta.sizeBytes` counts the bytes passed to `write`.
  */
 export interface SnapshotStore {
-  /** The newest whole snapshot, or null. */
+  /** The newest complete snapshot, or null. */
   latest(): SnapshotMeta | null;
   /** `meta.sizeBytes` is ignored here: it is known at commit. */
   create(meta: SnapshotMeta): SnapshotSink;
   /**
-   * Reads bytes of a committed snapshot, for sending and for restoring. Fewer than asked only at its end. Reads are answered in
-   * the order in which they were asked for: a follower drops a chunk that comes early, and it takes an election timeout until that
-   * is sent again.
+   * Reads from a committed snapshot. The result is short only at its end. Reads complete in request order, because a follower drops a
+   * chunk that arrives early, and resending it takes an election timeout.
    */
   read(
     meta: SnapshotMeta,
@@ -119,10 +115,10 @@ export interface SnapshotStore {
     onRead: (error: Error | null, bytes: Uint8Array) => void,
   ): void;
   /**
-   * Removes all but the newest `keep` snapshots. One that was read since the last `prune` is kept until the next: a
-   * follower is probably still being sent its parts.
+   * Removes all but the newest `keep` snapshots. One that was read since the last `prune` is kept until the next, because it is
+   * probably still being sent to a follower.
    */
   prune(keep: number): void;
-  /** Keeps a committed snapshot from `prune` until the function that is returned is called. */
+  /** Protects a committed snapshot from `prune` until the returned function is called. */
   hold(meta: SnapshotMeta): () => void;
 }

@@ -1,7 +1,6 @@
 /**
- * Wraps the data key of one file with the current node key, so that an older node key can be dropped although the file
- * stays. Nothing else of the file changes, and the file may be in use: a segment that is being written, too, because
- * its writer never touches the key slots again once the segment has begun.
+ * Rewraps a file's data key with the current node key, so that an older node key can be dropped. Nothing else in the file changes. The
+ * file may be in use, even as the active segment, because the writer never touches the key slots after the header is written.
  *
  *    before           slot 0: key 1      slot 1: zeros
  *    written, synced  slot 0: key 1      slot 1: key 2        a crash may leave slot 1 half written: slot 0 is in force
@@ -22,20 +21,20 @@ import { randomBytesOfThisMachine } from "./encryption/random-bytes.ts";
 import type { RandomBytes } from "./encryption/random-bytes.ts";
 
 export type RewrapOutcome =
-  /** Its data key is wrapped with the current node key now, and with no other. */
+  /** The data key is now wrapped with the current node key only. */
   | "rewrapped"
-  /** It was already. */
+  /** The data key was already wrapped with the current node key only. */
   | "current"
-  /** It is not encrypted. */
+  /** The file is not encrypted. */
   | "plain"
-  /** Nothing was written to it yet: look again once it is in use. */
+  /** The file is still empty. Check it again once it is in use. */
   | "unused"
-  /** It was removed meanwhile. */
+  /** The file no longer exists. */
   | "gone";
 
 /**
- * Throws `missingKey`, `wrongKey` or `damaged`, naming the file, which is unchanged then, and the system's errors. Calling
- * it again finishes what a crash or an error interrupted. One call at a time for a file.
+ * Throws system errors, or `missingKey`, `wrongKey` or `damaged` with the file unchanged. Calling it again completes an interrupted
+ * rewrap. Calls for one file must not overlap.
  */
 export function rewrapFile(
   fileSystem: FileSystem,
@@ -85,7 +84,7 @@ function rewrap(
   return "rewrapped";
 }
 
-/** Durably: the next step builds on it. */
+/** Syncs the slot, because the next step relies on it being durable. */
 function put(handle: FileHandle, place: number, slot: Uint8Array): void {
   handle.write(slot, keySlotAt(place));
   handle.sync();

@@ -1,6 +1,6 @@
 /**
- * AES-256-GCM, the one cipher of everything that is encrypted at rest. A pair of key and nonce must never be used
- * twice: who calls says in its own file why it is not.
+ * AES-256-GCM, the only cipher for encryption at rest. A nonce must never be reused under the same key. Each caller documents how it
+ * guarantees that.
  */
 import { createCipheriv, createDecipheriv } from "node:crypto";
 import type { CipherGCM, DecipherGCM, KeyObject } from "node:crypto";
@@ -10,11 +10,10 @@ export const tagBytes = 16;
 
 const cipherName = "aes-256-gcm";
 
-/** What a message is encrypted with, besides its bytes. */
 export interface AeadParameters {
   readonly key: Uint8Array | KeyObject;
   readonly nonce: Uint8Array;
-  /** Authenticated and not stored: it must be the same when the message is opened. */
+  /** Additional authenticated data. It is not stored in the message, and must be identical for decryption. */
   readonly aad: Uint8Array;
 }
 
@@ -35,18 +34,18 @@ export function beginDecryption(parameters: AeadParameters, tag: Uint8Array): De
   return decipher;
 }
 
-/** Whether the tag proves what `decipher` has decrypted. */
+/** Finishes decryption, and returns whether the tag authenticates the data. */
 export function isAuthentic(decipher: DecipherGCM): boolean {
   try {
     decipher.final();
     return true;
   } catch {
-    // `final` throws for one reason: the tag does not fit.
+    // `final` throws only if the tag does not match.
     return false;
   }
 }
 
-/** Ciphertext, as long as `plain`, and its tag behind it. */
+/** Returns the ciphertext, which is as long as `plain`, followed by its tag. */
 export function seal(parameters: AeadParameters, plain: Uint8Array): Uint8Array {
   const cipher = beginEncryption(parameters);
   const sealed = new Uint8Array(plain.length + tagBytes);
@@ -56,7 +55,7 @@ export function seal(parameters: AeadParameters, plain: Uint8Array): Uint8Array 
   return sealed;
 }
 
-/** What `seal` was given, or null when key, nonce, AAD or a byte is another one. */
+/** Returns the plaintext, or null if the key, nonce, AAD or any byte differs from what `seal` used. */
 export function unseal(parameters: AeadParameters, sealed: Uint8Array): Uint8Array | null {
   if (sealed.length < tagBytes) {
     return null;

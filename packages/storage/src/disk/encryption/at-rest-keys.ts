@@ -1,29 +1,29 @@
 /**
- * What the disk is given to encrypt with. The keys themselves are kept, wrapped by a key-encryption key, by the node
- * (packages/node/src/security/encryption-at-rest); the files below `disk/` see them unwrapped, in memory only, and can be handed to a worker.
+ * The keys for encryption at rest. The node stores them wrapped with a key-encryption key
+ * (packages/node/src/security/encryption-at-rest). This package sees them unwrapped and only in memory, and may pass them to a worker.
  *
- *   key-encryption key (file, environment, Vault)  wraps  node keys (this)  wrap  one data key a file  encrypts  the file
+ *   key-encryption key (file, environment, Vault)  -> node keys (this file) -> one data key per file -> file contents
  */
 
 /** AES-256. */
 export const atRestKeyBytes = 32;
 
-/** A key of this node that data keys of files are wrapped with. */
+/** A node key, which wraps the data keys of files. */
 export interface AtRestKey {
-  /** Names the key in a file's header. 1 is the first; never used again. */
+  /** Identifies the key in file headers. IDs start at 1 and are never reused. */
   readonly id: number;
   /** `atRestKeyBytes` long. */
   readonly bytes: Uint8Array;
 }
 
-/** Plain data: structured clone takes it to the log's thread. */
+/** Plain data, so that structured cloning can send it to the log's thread. */
 export interface AtRestKeys {
-  /** Part of what every file is bound to, with cluster, kind, number and position: a file of another node does not open. */
+  /** Part of every file's identity, so that another node's files cannot be decrypted. */
   readonly nodeId: string;
-  /** New files are made with it. */
+  /** The key for new files. */
   readonly current: AtRestKey;
-  /** Files of earlier times open with these. */
+  /** Earlier keys that existing files may still need. */
   readonly older: readonly AtRestKey[];
-  /** Whether files without encryption are read: only until a node that had none has rewritten all. */
+  /** Whether unencrypted files are accepted. This holds only until a node that enabled encryption has rewritten them all. */
   readonly acceptsPlainFiles: boolean;
 }

@@ -1,18 +1,17 @@
 /**
- * The envelope of an encrypted file: its own random data key, wrapped with a key of this node. It stands at the same
- * place in the first sector of log segments, snapshots and sealed files:
+ * The envelope of an encrypted file holds its random data key, wrapped with a node key. It is at the same offset in the first sector of
+ * log segments, snapshots and sealed files:
  *
  *    280           352           424
  *    +-------------+-------------+      a slot:  0  node key id u32 (0: empty)   4  check of the node key (4)
  *    | slot 0      | slot 1      |               8  nonce (12)   20 wrapped data key (32)   52 tag (16)
  *    +-------------+-------------+               68 CRC-32 of bytes 0..67
  *
- * Two slots, one in use: another node key goes into the free slot and is synced before the old one is filled with
- * zeros, so that at every moment one of them is whole (rewrap-file.ts). Checksum and seal of the rest of the sector
- * leave the slots out: they stay as they are when the data key is wrapped anew.
+ * Normally one slot is in use. A rewrap writes and syncs the free slot before it zeroes the old one, so one slot is always intact
+ * (rewrap-file.ts). The sector's checksum and tag exclude the slots, so a rewrap does not change them.
  *
- * A node key wraps one data key a file under a random nonce of 96 bits; it would take 2^32 files before that is
- * thought about. The check tells "another key" from "changed": 32 bits of an HMAC say nothing about a key of 256.
+ * A node key wraps one data key per file under a random 96-bit nonce, which is safe for up to 2^32 files. The check value distinguishes
+ * a wrong key from tampering. It is 32 bits of an HMAC, which reveal nothing useful about a 256-bit key.
  */
 import { createHmac } from "node:crypto";
 import { crc32 } from "node:zlib";
@@ -40,11 +39,11 @@ const wrappedAt = 20;
 const checksumAt = 68;
 const wrappedBytes: number = atRestKeyBytes + tagBytes;
 
-/** What encrypts one file. Plain data: it travels to the log's worker thread. */
+/** The key material of one file. It is plain data, because it is sent to the log's worker thread. */
 export interface FileKey {
   /** The data key. */
   readonly bytes: Uint8Array;
-  /** Who and where the file is, part of every AAD in it. */
+  /** The hash of the file's identity, which is part of every AAD in the file. */
   readonly context: Uint8Array;
 }
 
@@ -54,7 +53,7 @@ export interface FileEnvelope {
   readonly slot: Uint8Array;
 }
 
-/** A whole slot that was found in a file. */
+/** An intact key slot of a file. */
 export interface KeySlot {
   /** 0 or 1. */
   readonly place: number;
@@ -62,7 +61,7 @@ export interface KeySlot {
   readonly bytes: Uint8Array;
 }
 
-/** Throws `limitExceeded` when a node key can not be used: its length, or an id that can not be stored. */
+/** Throws `limitExceeded` if a node key has the wrong length or an ID out of range. */
 export function checkAtRestKeys(keys: AtRestKeys): void {
   for (const key of [keys.current, ...keys.older]) {
     const isRight =
@@ -106,12 +105,12 @@ export function wrapFileKey(
   return slot;
 }
 
-/** Where the slot at `place` (0 or 1) is. */
+/** The offset of slot `place` (0 or 1). */
 export function keySlotAt(place: number): number {
   return keySlotsAt + place * keySlotBytes;
 }
 
-/** The whole slots of a first sector. Half-written ones are left out: the other one is in force then. */
+/** The intact slots of a first sector. A torn slot is skipped, because the other one is then valid. */
 export function keySlotsOf(sector: Uint8Array): KeySlot[] {
   const slots: KeySlot[] = [];
   for (let place = 0; place < keySlotCount; place += 1) {
@@ -137,10 +136,10 @@ export function openEnvelope(
 }
 
 /**
- * The key of an encrypted file and the slot that gave it; the current node key's slot, if there is one.
+ * Returns a file's data key and the slot that it came from, preferring the current node key's slot. One usable slot is enough.
  *
- * Throws `encrypted` (there are no keys), `missingKey`, `wrongKey`, or `damaged` (the slots are broken, or were made
- * for another node or another file), naming the file. One slot that opens is enough.
+ * Throws `encrypted` (no keys were given), `missingKey`, `wrongKey`, or `damaged` (the slots are corrupt or belong to another node or
+ * file), naming the file.
  */
 export function openKeySlot(
   sector: Uint8Array,

@@ -1,7 +1,7 @@
-/** Where keys and salts come from. A port: the simulator gives its own, so that a run can be repeated. */
+/** The source of keys and salts. It is a port, so that the simulator can supply its own and make runs reproducible. */
 import { randomBytes } from "node:crypto";
 
-/** `count` bytes that nobody can guess. */
+/** Returns `count` cryptographically random bytes. */
 export type RandomBytes = (count: number) => Uint8Array;
 
 export const randomBytesOfThisMachine: RandomBytes = (count) => randomBytes(count);

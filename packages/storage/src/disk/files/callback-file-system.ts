@@ -1,6 +1,6 @@
 /**
- * Files for snapshots, with callbacks: a snapshot is long and must not hold up the main thread, and its latency does
- * not matter, so in production it goes through the thread pool. The simulator runs the same store on its virtual disk.
+ * Asynchronous file access for snapshots. They are large and must not block the main thread, but their latency does not matter, so
+ * production uses the thread pool. The simulator runs the same store on its virtual disk.
  */
 import { close, constants, fsync, open, read, readdir, rename, write } from "node:fs";
 import { callbackify } from "node:util";
@@ -80,7 +80,7 @@ class NodeCallbackFile implements CallbackFile {
   }
 }
 
-/** On the machine's disk. */
+/** The implementation on the real file system. */
 export class NodeCallbackFileSystem implements CallbackFileSystem {
   open(
     path: string,
@@ -121,7 +121,7 @@ export class NodeCallbackFileSystem implements CallbackFileSystem {
   }
 }
 
-/** On a synchronous file system: each step runs when `schedule` says, so that a crash can fall between any two. */
+/** Adapts a synchronous file system. `schedule` decides when each step runs, so that a crash can fall between any two. */
 export class ScheduledFileSystem implements CallbackFileSystem {
   readonly #fileSystem: FileSystem;
   readonly #schedule: (run: () => void) => void;

@@ -1,9 +1,9 @@
 /**
- * One process per data directory. The lock is a file that names its owner (lock-owner.ts). A lock whose owner is gone is
- * taken over; one that is just ending, as right after `kill -9`, is waited for.
+ * Ensures one process per data directory, with a lock file that names its owner (lock-owner.ts). A stale lock is taken over. If the
+ * owner is still exiting, as just after `kill -9`, the new process waits for it.
  *
- * It guards against starting a node twice on one machine. It can not see processes in another container or machine
- * that mount the same directory.
+ * The lock prevents starting a node twice on one machine. It cannot detect a process in another container or on another machine that
+ * mounts the same directory.
  */
 import { linkSync, readFileSync, renameSync, rmSync, unlinkSync, writeFileSync } from "node:fs";
 import { makeDirectoryDurably } from "./durable-directory.ts";
@@ -15,9 +15,9 @@ import { inSpareRoom } from "./spare-room.ts";
 const lockFileName = "lock";
 /** A lock file has one short line. */
 const lockBytesMax = 1024;
-/** How often a lock that changes hands is looked at again. */
+/** How many times to try for a lock whose owner keeps changing. */
 const attemptsMax = 10;
-/** How long an owner that is ending is waited for. */
+/** How long to wait for an owner that is exiting. */
 const endingWaitMsMax = 10_000;
 
 export interface DataDirectoryLock {
@@ -25,10 +25,10 @@ export interface DataDirectoryLock {
 }
 
 /**
- * Makes the directory (mode 0700) when it is not there, and takes its lock. The mode of one that is there is left alone:
- * it may be shared, and the files in it are 0600.
+ * Creates the directory (mode 0700) if it is missing, and locks it. An existing directory keeps its mode, because it may be shared and
+ * the files in it are 0600.
  *
- * Throws `directoryLocked`, naming the owner, when a living process holds it, or an ending one after `waitMsMax`.
+ * Throws `directoryLocked`, naming the owner, if the owner is running or has not finished exiting after `waitMsMax`.
  */
 export function lockDataDirectory(
   directory: string,
@@ -36,7 +36,7 @@ export function lockDataDirectory(
 ): DataDirectoryLock {
   makeDirectoryDurably(directory);
   const path = `${directory}/${lockFileName}`;
-  // Before anything is written: the spare room is that of the process that is there.
+  // Check before writing anything, because the reserved disk space belongs to the current owner.
   refuseLiving(path, readLock(path), waitMsMax);
   const mine = describeProcess(process.pid);
   const temporaryPath = `${path}.${process.pid}.tmp`;
@@ -50,7 +50,7 @@ export function lockDataDirectory(
   }
   return {
     release: () => {
-      // After a take-over by mistake the file may be another's.
+      // If another process took the lock over by mistake, the file is now that process's.
       if (readLock(path) === mine) {
         unlinkSync(path);
       }
@@ -58,7 +58,7 @@ export function lockDataDirectory(
   };
 }
 
-/** The id of the living process that uses the directory, or null. It reads only. @throws a system error but for "not there" */
+/** The ID of the live process that has locked the directory, or null. Modifies nothing. @throws system errors other than ENOENT */
 export function dataDirectoryOwner(directory: string): number | null {
   const owner = readLock(`${directory}/${lockFileName}`);
   if (owner === null || settledState(owner, endingWaitMsMax) === "gone") {
@@ -86,7 +86,7 @@ function refuseLiving(path: string, owner: string | null, waitMsMax: number): vo
   );
 }
 
-/** A hard link appears with its contents or not at all, and fails when the name is taken. */
+/** Uses a hard link, which appears atomically with its contents and fails if the name exists. */
 function takeLock(path: string, temporaryPath: string, waitMsMax: number): void {
   for (let attempt = 0; attempt < attemptsMax; attempt += 1) {
     try {
@@ -106,7 +106,7 @@ function takeLock(path: string, temporaryPath: string, waitMsMax: number): void 
   throw new StorageError("directoryLocked", `The lock file ${path} keeps changing its owner`);
 }
 
-/** Two processes may find the same stale lock: what was moved away is looked at again, and put back if it is new. */
+/** Two processes may find the same stale lock. The moved file is therefore checked again, and restored if it is a new lock. */
 function moveStaleLock(
   path: string,
   stale: { readonly owner: string; readonly aside: string },

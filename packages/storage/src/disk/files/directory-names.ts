@@ -1,8 +1,8 @@
-/** Names in a directory that may not be there. */
+/** Lists a directory that may not exist. */
 import { systemErrorCode } from "../errors.ts";
 import type { FileSystem } from "./file-system.ts";
 
-/** Empty when there is no such directory. Throws the system's other errors. */
+/** Returns an empty list for a missing directory. Throws other system errors. */
 export function namesIn(fileSystem: FileSystem, directory: string): string[] {
   try {
     return fileSystem.list(directory);

@@ -1,10 +1,10 @@
-/** Makes directories whose names a crash does not take back: with them would go all that was made durable inside. */
+/** Creates directories durably. If a crash lost a directory's entry, it would also lose every synced file inside. */
 import { closeSync, constants, fsyncSync, mkdirSync, openSync } from "node:fs";
 import { dirname, resolve } from "node:path";
 
 const directoryMode = 0o700;
 
-/** With its parents, mode 0700. One that is there is left as it is. Throws the system's error. */
+/** Creates the directory and its parents with mode 0700. An existing one is left unchanged. Throws system errors. */
 export function makeDirectoryDurably(directory: string): void {
   const first = mkdirSync(directory, { recursive: true, mode: directoryMode });
   for (const holder of holdersOfNew(directory, first)) {
@@ -13,8 +13,8 @@ export function makeDirectoryDurably(directory: string): void {
 }
 
 /**
- * The directories that hold a new name once `directory` was made with its parents, the lowest first. `first` is what mkdir
- * says that it made first; undefined: nothing.
+ * The directories that gained an entry when `directory` was created recursively, deepest first. `first` is the result of mkdir: the
+ * first directory that it created, or undefined if it created none.
  */
 export function holdersOfNew(directory: string, first: string | undefined): string[] {
   const holders: string[] = [];

@@ -1,10 +1,10 @@
-/** Small files that are there whole or not at all: identity, genesis. */
+/** Atomic, durable replacement of small files, such as the identity and genesis files. */
 import type { FileSystem } from "./file-system.ts";
 import { inSpareRoom } from "./spare-room.ts";
 
 /**
- * Replaces the file at `path`: a temporary file beside it, fsync, rename, directory fsync. After a crash the old or
- * the new contents are there. Throws the system's error; then the old contents are still there.
+ * Replaces the file at `path` by writing a temporary file, then fsync, rename and directory fsync. A crash leaves either the old or the
+ * new contents. Throws system errors; one before the rename leaves the old contents.
  */
 export function writeFileDurably(fileSystem: FileSystem, path: string, bytes: Uint8Array): void {
   const directoryEnd = path.lastIndexOf("/");

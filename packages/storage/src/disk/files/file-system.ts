@@ -1,24 +1,25 @@
 /**
- * The port between the log and the machine's files. All calls are synchronous: in production they run on the log's
- * worker thread, in the simulator on a virtual disk that can lose what was not synced and tear what was.
+ * The log's file system port. All calls are synchronous. Production runs them on the log's worker thread, and the simulator on a
+ * virtual disk that can lose or tear unsynced writes.
  *
- * What a crash may leave, and recovery copes with: what was synced is there. Of what was written and not synced, each
- * aligned sector of 512 bytes is old or new; or writes arrived in order up to some byte. A file's new length may be
- * there or not. Of changes to names that were not synced with `syncDirectory`, any may have happened.
+ * Recovery assumes this crash model. Synced data survives. For unsynced data, either each aligned 512-byte sector is old or new, or the
+ * writes arrived in order up to some byte. A file's new length may or may not survive, and so may any directory change that
+ * `syncDirectory` has not covered.
  *
- * Errors are Node.js system errors (`code` ENOSPC, EIO, ...). A failed `sync` means the data may be gone: the caller
- * stops the node and never tries again (what the kernel does with dirty pages after a failed fsync is not defined).
+ * Errors are Node.js system errors (`code` ENOSPC, EIO, ...). After a failed `sync` the data may be lost, because the kernel's handling
+ * of dirty pages is undefined. The caller must never just sync again: after a shortage it rewrites the data, and after any other error
+ * it stops the node.
  */
 export interface FileHandle {
   /** Writes all of `bytes` at `position` (no short writes). */
   write(bytes: Uint8Array, position: number): void;
-  /** Reads up to `into.length` bytes; returns how many were there. */
+  /** Reads up to `into.length` bytes, and returns the number read. */
   read(into: Uint8Array, position: number): number;
   /** Makes written bytes durable (fdatasync). */
   sync(): void;
   /**
-   * Makes the file at least `sizeBytes` long with space really reserved (zeros written behind its end), so that later
-   * writes can not fail with ENOSPC. After ENOSPC it may be called again and goes on where it stopped. Not yet durable.
+   * Extends the file to at least `sizeBytes` by writing zeros, so that the space is allocated for later writes. A retry after ENOSPC
+   * continues where it stopped. It does not sync.
    */
   reserve(sizeBytes: number): void;
   truncate(sizeBytes: number): void;
@@ -29,11 +30,11 @@ export interface FileHandle {
 export interface FileSystem {
   /** `create` fails when the file exists; files are made with mode 0600. */
   open(path: string, mode: "create" | "read" | "readWrite"): FileHandle;
-  /** False only for what is certainly not there. Throws when that can not be told: a bad block, a closed directory. */
+  /** Returns false only if the path certainly does not exist. Throws if that is unknown, as with a bad block or denied access. */
   exists(path: string): boolean;
   /** Names in a directory, sorted. */
   list(directory: string): string[];
-  /** Made with mode 0700, parents too, and their names durable. */
+  /** Durably creates the directory and its parents, with mode 0700. */
   makeDirectory(directory: string): void;
   rename(from: string, to: string): void;
   remove(path: string): void;

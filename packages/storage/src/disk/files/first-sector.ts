@@ -1,4 +1,4 @@
-/** What the first sector of a file in the data directory says of its encryption, whatever kind of file it is. */
+/** Reads the encryption status of any file in the data directory from its first sector. */
 import { encryptedSealIdentity } from "../formats/sealed-bytes.ts";
 import { encryptedSegmentIdentity, sectorBytes } from "../formats/segment-format.ts";
 import { encryptedSnapshotIdentity } from "../formats/snapshot-format.ts";
@@ -6,18 +6,18 @@ import { systemErrorCode } from "../errors.ts";
 import type { FileIdentity } from "../file-identity.ts";
 import type { FileHandle, FileSystem } from "./file-system.ts";
 
-/** Reads the first sector, or what there is of it. */
+/** Reads the first sector, or less if the file is shorter. */
 export function readFirstSector(handle: FileHandle): Uint8Array {
   const bytes = new Uint8Array(sectorBytes);
   return bytes.subarray(0, handle.read(bytes, 0));
 }
 
-/** Space that is reserved and not used yet, or a file that was just made. */
+/** Whether the file is only preallocated or was just created. */
 export function isUnused(sector: Uint8Array): boolean {
   return sector.every((byte) => byte === 0);
 }
 
-/** What an encrypted file at `path` is bound to; null when the file is not encrypted. */
+/** The identity that the encrypted file at `path` is bound to, or null if it is not encrypted. */
 export function encryptedIdentity(sector: Uint8Array, path: string): FileIdentity | null {
   if (sector.length < sectorBytes) {
     return null;
@@ -29,7 +29,7 @@ export function encryptedIdentity(sector: Uint8Array, path: string): FileIdentit
   );
 }
 
-/** Opens a file that may be removed at any time; null when it was. */
+/** Opens a file that may be removed at any time. Returns null if it is missing. */
 export function openIfThere(
   fileSystem: FileSystem,
   path: string,

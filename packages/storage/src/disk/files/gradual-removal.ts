@@ -1,29 +1,29 @@
 /**
- * Removes large files without holding up the log. A file system gives back all blocks of a file in the call that removes it, and
- * where it tells the device of each (`discard`), every sync on that device waits. So the file is kept open while its name goes, and
- * is then cut shorter in slices. For a crash nothing changes: the name goes in one step.
+ * Removes large files without stalling the log. Unlinking frees all of a file's blocks at once, and with the `discard` mount option
+ * every sync on the device waits for that. The file is therefore unlinked while open, and then truncated in slices. The unlink is still
+ * atomic, so crash behaviour is unchanged.
  *
- * A file that has another name still (a hard link) is not cut. One that can not be opened is removed at once.
+ * A file with another hard link is not truncated. A file that cannot be opened is removed at once.
  */
 import { closeSync, constants, fstatSync, ftruncateSync, openSync, unlinkSync } from "node:fs";
 import type { Stats } from "node:fs";
 import { open, unlink } from "node:fs/promises";
 import { sectorBytes } from "../formats/segment-format.ts";
 
-/** Bytes given back at a time. */
+/** The bytes freed per truncation. */
 export const removalSliceBytes: number = 4 * 1024 * 1024;
 
-/** Through no symbolic link, and without waiting for the other end of a pipe. */
+/** Does not follow symbolic links, and does not block on a FIFO. */
 const openFlags = constants.O_WRONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK;
 
-/** The first sector stays to the end: who has just opened the file to look at its keys must not take it for a plain one. */
+/** Keeps the first sector, so that a reader that has just opened the file to check its keys does not see it as unencrypted. */
 function bytesToFree({ nlink, size }: Stats): number {
   return nlink === 0 ? Math.max(0, size - sectorBytes) : 0;
 }
 
-/** Through the thread pool; done when all room is given back. */
+/** Uses the thread pool, and resolves when all space is freed. */
 export async function removeGradually(path: string): Promise<void> {
-  // One that can not be opened goes at once; what is wrong with it, the removal will say.
+  // A file that cannot be opened is unlinked directly, which reports any real problem.
   const file = await open(path, openFlags).catch(() => null);
   try {
     await unlink(path);
@@ -39,14 +39,14 @@ export async function removeGradually(path: string): Promise<void> {
   }
 }
 
-/** Room that files without a name still take. */
+/** Disk space that unlinked files still occupy. */
 export interface RemovedRoom {
   readonly leftBytes: number;
-  /** Gives back `bytesMax` of it at most; returns how much. Throws the system's errors; then all is given back. */
+  /** Frees at most `bytesMax` and returns the amount freed. On a system error, it frees everything and throws. */
   free(bytesMax: number): number;
 }
 
-/** For a thread without an event loop, which calls `free` between its writes. Holds one file: the one before goes at once. */
+/** For a thread without an event loop, which calls `free` between writes. Removing a second file frees the rest of the first at once. */
 export class GradualRemoval implements RemovedRoom {
   #descriptor: number | null = null;
   #leftBytes = 0;
@@ -84,7 +84,7 @@ export class GradualRemoval implements RemovedRoom {
     return bytesMax;
   }
 
-  /** Gives back all that is left. */
+  /** Frees all remaining space. */
   close(): void {
     const descriptor = this.#descriptor;
     this.#descriptor = null;
@@ -95,7 +95,7 @@ export class GradualRemoval implements RemovedRoom {
   }
 }
 
-/** What is wrong with the file, the removal will say. */
+/** Ignores errors, because the unlink reports any real problem. */
 function openOrNull(path: string): number | null {
   try {
     return openSync(path, openFlags);

@@ -1,6 +1,6 @@
 /**
- * Who holds a lock: the process id and, where the system tells (Linux), when that process started and in which boot, so
- * that a process id that was used again is not taken for the owner.
+ * Identifies a lock's owner by process ID and, on Linux, by start time and boot ID, so that a reused process ID is not mistaken for the
+ * owner.
  */
 import { readdirSync, readFileSync } from "node:fs";
 import { systemErrorCode } from "../errors.ts";
@@ -21,10 +21,10 @@ export function describeProcess(pid: number): string {
   return `${pid} ${fieldsBehindName(stat)[19]} ${bootId.trim()}`;
 }
 
-/** `ending`: it was killed or has left, and the system has not let go of all of its threads. They can still write. */
+/** `ending` means that the process was killed or is exiting, but some of its threads still exist and can still write. */
 export type OwnerState = "running" | "ending" | "gone";
 
-/** What became of the process that `owner` describes. One that is ending is waited for, on this thread, up to `waitMsMax`. */
+/** The state of the process that `owner` describes. Blocks this thread for up to `waitMsMax` while that process is exiting. */
 export function settledState(owner: string, waitMsMax: number): OwnerState {
   const deadlineMs = performance.now() + waitMsMax;
   const sleeper = new Int32Array(new SharedArrayBuffer(4));
@@ -41,7 +41,7 @@ function stateOf(owner: string): OwnerState {
   if (!Number.isSafeInteger(pid) || pid <= 0) {
     return "gone";
   }
-  // First: a process that goes while its threads are looked at is then found missing.
+  // Inspect the threads first, so that the check below catches a process that exits meanwhile.
   const state = stateOfThreads(pid);
   return isInUse(pid) && describeProcess(pid) === owner ? state : "gone";
 }
@@ -60,14 +60,14 @@ function isInUse(pid: number): boolean {
 }
 
 /**
- * A process that has ended keeps its id until its parent asks for its exit code, which in a container may be never. It is
- * over only when all of its threads are: one that a disk holds up in the middle of a write lives longer than the process.
+ * A zombie keeps its ID until its parent reaps it, which in a container may be never. A process counts as gone only when all its
+ * threads are, because a thread that is blocked in a disk write can outlive the main thread.
  */
 function stateOfThreads(pid: number): OwnerState {
   const tasks = `/proc/${pid}/task`;
   const ids = ifThere(() => readdirSync(tasks));
   if (ids === null) {
-    // Without /proc nothing more is known than that the id is in use.
+    // Without /proc, the only available fact is that the ID is in use.
     return "running";
   }
   const threads = ids.map((id) => readIfThere(`${tasks}/${id}/stat`));
@@ -77,7 +77,7 @@ function stateOfThreads(pid: number): OwnerState {
   return isLeaving(pid) ? "ending" : "running";
 }
 
-/** Whether the first thread is on its way out, or SIGKILL was sent: that stays pending for the process until it is gone. */
+/** Whether the main thread is exiting or SIGKILL was sent. That signal stays pending until the process is gone. */
 function isLeaving(pid: number): boolean {
   const stat = readIfThere(`/proc/${pid}/stat`);
   const status = readIfThere(`/proc/${pid}/status`);
@@ -90,7 +90,7 @@ function isLeaving(pid: number): boolean {
   return (flags & PF_EXITING) !== 0 || (Number.parseInt(pendingSignals, 16) & SIGKILL_BIT) !== 0;
 }
 
-/** The program's name, in brackets, may hold anything: fields are counted from behind it, the state first. */
+/** The command name, in parentheses, may contain any character, so fields are counted from its end. The first is the state. */
 function fieldsBehindName(stat: string): string[] {
   return stat.slice(stat.lastIndexOf(")") + 2).split(" ");
 }
@@ -99,7 +99,7 @@ function readIfThere(path: string): string | null {
   return ifThere(() => readFileSync(path, "utf8"));
 }
 
-/** Null for what is not there, or whose process has gone while it was read. */
+/** Returns null if the file is missing or its process exited during the read. */
 function ifThere<Value>(read: () => Value): Value | null {
   try {
     return read();

@@ -33,7 +33,7 @@ class NodeFileHandle implements FileHandle {
   }
 
   write(bytes: Uint8Array, position: number): void {
-    // The kernel may write less than asked (a signal, a nearly full disk): go on until all is written or it says why not.
+    // A signal or a nearly full disk can cause a short write, so continue until all is written or the kernel reports an error.
     let done = 0;
     while (done < bytes.length) {
       done += writeSync(this.#descriptor, bytes, done, bytes.length - done, position + done);
@@ -61,7 +61,7 @@ class NodeFileHandle implements FileHandle {
     let position = this.sizeBytes();
     while (position < sizeBytes) {
       const length = Math.min(zeroBlockBytes, sizeBytes - position);
-      // One call per step and no loop until complete: after a short write the next step starts at the new size.
+      // After a short write, the next iteration continues from the new size.
       position += writeSync(this.#descriptor, zeroBlock, 0, length, position);
     }
   }
@@ -83,7 +83,7 @@ export class NodeFileSystem implements FileSystem {
   readonly #spare: SpareDescriptors | null;
   readonly #removal: GradualRemoval | null;
 
-  /** `spare`: open files for the day on which there are no others. `removal`: takes over the room of removed files. */
+  /** `spare` supplies file descriptors when the process runs out. `removal` frees the space of removed files gradually. */
   constructor(spare: SpareDescriptors | null = null, removal: GradualRemoval | null = null) {
     this.#removal = removal;
     this.#spare = spare;
@@ -104,7 +104,7 @@ export class NodeFileSystem implements FileSystem {
 
   exists(path: string): boolean {
     try {
-      // A link to nothing is there, too: who takes it for absence would make anew what somebody keeps elsewhere.
+      // A dangling symbolic link counts as existing. Otherwise the caller would recreate data that the operator keeps elsewhere.
       lstatSync(path);
       return true;
     } catch (error) {

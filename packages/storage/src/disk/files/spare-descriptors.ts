@@ -1,6 +1,6 @@
 /**
- * Open files that are kept for the log: when connections have taken all the others, it gives one of these back to the
- * system and opens its own in the place. Somebody may be faster; then the log waits, as it does for room.
+ * File descriptors reserved for the log. When connections have used up all others, the log closes one of these and opens its file
+ * instead. If another thread takes the descriptor first, the log waits, as it does for disk space.
  */
 import { closeSync, openSync } from "node:fs";
 import { devNull } from "node:os";
@@ -16,7 +16,7 @@ export class SpareDescriptors {
     this.#refill();
   }
 
-  /** Carries out what opens a file. Throws the system's error when there is no spare one left either. */
+  /** Runs `open`, releasing spare descriptors as needed. Throws the system error if none is left. */
   use<T>(open: () => T): T {
     for (;;) {
       try {
@@ -39,7 +39,7 @@ export class SpareDescriptors {
     }
   }
 
-  /** As far as there are any. */
+  /** Reserves as many descriptors as are available, up to `spareCount`. */
   #refill(): void {
     try {
       while (this.#held.length < spareCount) {

@@ -1,19 +1,19 @@
 /**
- * Room that is kept for the day on which there is none: a node with a full disk has to be able to start, and a start writes
- * its lock and who it is. The small files that are replaced as a whole (durable-file.ts) need a block more for a moment.
- * When there is none the spare room is given up for them, and taken again at once, as far as there is any.
+ * Reserved disk space that lets a node start on a full disk. A start writes the lock and identity files, and replacing a small file
+ * (durable-file.ts) briefly needs an extra block. On a full disk the reserve is released for that write, and then reclaimed as far as
+ * possible.
  */
 import { shortageOf } from "../errors.ts";
 import type { FileSystem } from "./file-system.ts";
 
-/** More than these files have together. */
+/** More than the total size of those small files. */
 const spareRoomBytes: number = 64 * 1024;
 
 function pathIn(directory: string): string {
   return `${directory}/spare-room`;
 }
 
-/** Takes what is missing of the spare room, as far as there is any. Throws the system's errors but for a shortage. */
+/** Refills the reserve as far as free space allows. Throws system errors other than shortages. */
 export function keepSpareRoom(fileSystem: FileSystem, directory: string): void {
   const path = pathIn(directory);
   try {
@@ -31,7 +31,7 @@ export function keepSpareRoom(fileSystem: FileSystem, directory: string): void {
   }
 }
 
-/** Carries `write` out, which has to bear being begun again; on a full disk in the spare room of `directory`. */
+/** Runs `write`. If the disk is full, releases the reserve of `directory` and runs it again, so `write` must be safe to repeat. */
 export function inSpareRoom<T>(fileSystem: FileSystem, directory: string, write: () => T): T {
   try {
     return write();

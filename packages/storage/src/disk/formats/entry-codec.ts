@@ -1,5 +1,5 @@
 /**
- * Log entries as bytes, one behind the other. Data is copied raw: a state machine command costs one memory copy.
+ * The encoding of a sequence of log entries. Data is stored raw, so a state machine command costs one memory copy.
  *
  *    0               4         5          8          16
  *    +---------------+---------+----------+----------+---------------+
@@ -31,7 +31,7 @@ export function entriesSizeBytes(entries: readonly Entry[]): number {
   return sizeBytes;
 }
 
-/** Writes all entries at `at`; returns the position behind them. */
+/** Writes all entries at `at`, and returns the offset after them. */
 export function writeEntries(into: Uint8Array, at: number, entries: readonly Entry[]): number {
   let position = at;
   for (const entry of entries) {
@@ -43,7 +43,7 @@ export function writeEntries(into: Uint8Array, at: number, entries: readonly Ent
   return position;
 }
 
-/** The same bytes as header and data of each entry in turn; no data is copied. */
+/** The same encoding as `writeEntries`, as a header and a data part per entry. No data is copied. */
 export function entryParts(entries: readonly Entry[]): readonly Uint8Array[] {
   return entries.flatMap((entry) => {
     const header = new Uint8Array(entryHeaderBytes);
@@ -92,14 +92,14 @@ export function readEntries(
   }
 }
 
-/** Entries as they stand in a log, for keeping them elsewhere. */
+/** Encodes entries in the log's format, for storage outside the log. */
 export function encodeEntries(entries: readonly Entry[]): Uint8Array {
   const bytes = new Uint8Array(entriesSizeBytes(entries));
   writeEntries(bytes, 0, entries);
   return bytes;
 }
 
-/** The other way round; data are views of `bytes`. Null when these are no whole entries. */
+/** The inverse of `encodeEntries`. The data are views of `bytes`. Returns null unless the bytes are a sequence of complete entries. */
 export function decodeEntries(bytes: Uint8Array, firstIndex: Index): readonly Entry[] | null {
   let count = 0;
   for (let at = 0; at + entryHeaderBytes <= bytes.length; count += 1) {

@@ -1,6 +1,6 @@
 /**
- * The hard state as bytes. It stands at the end of every log record and in every segment header, so that the newest
- * record always tells it and no segment has to be kept for its sake.
+ * The encoding of the hard state. Every log record and segment header includes it, so the newest record always has the current value,
+ * and no segment must be kept just for it.
  *
  *    0          8            16             18
  *    +----------+------------+--------------+-----------------+
@@ -22,7 +22,7 @@ const noBytes: Uint8Array = new Uint8Array(0);
 const encoder = new TextEncoder();
 const decoder = new TextDecoder("utf-8", { fatal: true });
 
-/** Every record repeats the vote, which seldom changes. */
+/** Caches the encoded vote, which every record repeats and which seldom changes. */
 let lastVote = { text: "", bytes: noBytes };
 
 function voteBytes(text: string): Uint8Array {
@@ -52,7 +52,7 @@ export function encodeHardState(hardState: HardState | null): Uint8Array {
   return bytes;
 }
 
-/** Null bytes mean no hard state; undefined means that these bytes are not one. */
+/** Returns null for empty input (no hard state), and undefined for malformed input. */
 export function decodeHardState(bytes: Uint8Array): HardState | null | undefined {
   if (bytes.length === 0) {
     return null;

@@ -1,6 +1,6 @@
 /**
- * Encrypts and opens the bodies of log records. The tag stands behind the ciphertext, inside the body, so that the
- * body's checksum covers both and a torn write is judged without any key:
+ * Encrypts and decrypts the bodies of log records. The tag follows the ciphertext inside the body, so the body's checksum covers both,
+ * and a torn write can be detected without a key:
  *
  *    0        64                                       extent
  *    +--------+--------------------+----------+---- .. ----+----------+
@@ -12,12 +12,11 @@
  *    nonce (12): salt of this opening (8, first bit set) | low 32 bits of the record's sequence
  *    AAD:        the file's context (32) | header bytes 0..55, the body's checksum as zeros
  *
- * Why no nonce is used twice under one data key, which is one segment's. A record's sequence alone is not enough: a
- * write that a crash cut off is taken away, and its place and its sequence go to other bytes at the next start. So
- * each opening of a segment for writing draws a salt of 63 random bits. Within an opening sequences only grow (an
- * error of a write ends the log), and a segment has fewer than 2^32 records. Two openings would have to draw the same
- * salt and write the same sequence: one in 2^63 for each pair. A counter kept in the file would repeat when somebody
- * puts back an older copy of the disk; what is drawn does not. The header's nonce has its first bit clear
+ * Nonces are unique under a data key, which belongs to one segment. The sequence number alone is not enough, because a torn record is
+ * erased at the next start, and its sequence number is reused for other data. Each opening of a segment for writing therefore draws a
+ * salt of 63 random bits. Within an opening, sequence numbers only grow (a failed write is retried with identical bytes or stops the
+ * log), and a segment has fewer than 2^32 records. Two openings draw the same salt with probability 2^-63. A counter stored in the file
+ * would repeat if an older copy of the disk were restored; a random salt does not. The segment header's nonce has its first bit clear
  * (segment-format.ts).
  */
 import { createSecretKey } from "node:crypto";
@@ -35,10 +34,10 @@ const sequenceBytes = 4;
 const bodyChecksumAt = 40;
 const saltAt = 48;
 const saltBytes = 8;
-/** Long bodies are encrypted in pieces of this size: each is copied back while it is in the processor's cache. */
+/** Long bodies are encrypted in pieces of this size, so that each is copied back while it is still in the CPU cache. */
 const pieceBytes: number = 128 * 1024;
 
-/** Key, nonce and AAD of one record after another; the arrays are used again for each. */
+/** The key, nonce and AAD for a record. The arrays are reused for each record. */
 class RecordParameters {
   readonly key: KeyObject;
   readonly nonce: Uint8Array = new Uint8Array(nonceBytes);
@@ -49,7 +48,7 @@ class RecordParameters {
     this.aad.set(key.context, 0);
   }
 
-  /** Takes what a header says, which must be complete but for its checksums. */
+  /** Derives the nonce and AAD from a header that is complete except for its checksums. */
   take(header: Uint8Array): this {
     this.aad.set(header.subarray(0, coveredHeaderBytes), fileContextBytes);
     this.aad.fill(0, fileContextBytes + bodyChecksumAt, fileContextBytes + bodyChecksumAt + 4);
@@ -71,8 +70,8 @@ export class RecordSealer {
   }
 
   /**
-   * Encrypts the body of `bodyBytes` bytes in its place and puts the tag behind it. The header is complete but for the
-   * salt, which this puts there, and the checksums.
+   * Encrypts the body in place and appends the tag. The header must be complete except for the checksums and the salt, which this
+   * method writes.
    */
   seal(record: Uint8Array, bodyBytes: number): void {
     record.set(this.#salt, saltAt);
@@ -86,7 +85,7 @@ export class RecordSealer {
   }
 }
 
-/** Opens the records of one segment. */
+/** Decrypts the records of one segment. */
 export class RecordOpener {
   readonly #parameters: RecordParameters;
 
@@ -94,7 +93,7 @@ export class RecordOpener {
     this.#parameters = new RecordParameters(key);
   }
 
-  /** The body in the clear, a copy; null when the tag does not prove it. `body` has the tag at its end. */
+  /** Returns a plaintext copy of `body`, which ends with the tag, or null if authentication fails. */
   open(header: Uint8Array, body: Uint8Array): Uint8Array | null {
     return body.length < tagBytes ? null : unseal(this.#parameters.take(header), body);
   }

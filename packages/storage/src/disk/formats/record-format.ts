@@ -1,6 +1,6 @@
 /**
- * A log record: what one fdatasync made durable. The next record is not written before that is done, so a whole
- * record behind a broken one proves that the broken one had been durable: damage, not a cut-off write.
+ * A log record holds the data of one fdatasync. The next record is written only after that sync, so an intact record after an invalid
+ * one proves that the invalid one was durable, and is corrupt, not torn.
  *
  *    0        64                                             extent (a multiple of 64)
  *    +--------+------------------+------------+---- .. ----+----------+
@@ -21,9 +21,9 @@
  *    28  bodySize u32
  *    32  segment number, low 32 bits u32
  *
- * The checksum of the header covers that of the body, which covers everything else. Sequences grow by one from record
- * to record through all segments. A seal is a record without body: the log goes on in the next segment. It may be
- * missing (a crash came between), so the chain of checksums leaves it out.
+ * The header's checksum covers the body's checksum. Sequence numbers increase by one per record, across segments. A seal is a record
+ * without content, which marks that the log continues in the next segment. A crash can leave it missing, so it is not part of the
+ * checksum chain.
  *
  * In an encrypted segment every record, a seal too, has the flag and a body of ciphertext and tag (record-cipher.ts).
  */
@@ -55,7 +55,7 @@ export interface RecordHeader {
   readonly sequence: number;
   readonly firstIndex: Index;
   readonly entryCount: number;
-  /** As it is stored, with the tag. */
+  /** The stored size, including the tag. */
   readonly bodyBytes: number;
   readonly hardStateBytes: number;
   readonly segmentNumber: number;
@@ -65,13 +65,13 @@ export interface RecordHeader {
   readonly checksum: number;
 }
 
-/** What the writer of a record decides; the rest of the header follows from the bytes. */
+/** The header fields that the writer supplies. The others are computed from the bytes. */
 export interface RecordFields {
   readonly seal: boolean;
   readonly sequence: number;
   readonly firstIndex: Index;
   readonly entryCount: number;
-  /** Before encryption. */
+  /** The size before encryption. */
   readonly bodyBytes: number;
   readonly hardStateBytes: number;
   readonly segmentNumber: number;
@@ -85,24 +85,23 @@ export function storedBodyBytes(bodyBytes: number, isEncrypted: boolean): number
   return isEncrypted ? bodyBytes + tagBytes : bodyBytes;
 }
 
-/** Bytes that a record with such a body, as it is stored, takes in the file. */
+/** The space that a record takes in the file, given the stored size of its body. */
 export function recordExtentBytes(bodyBytes: number): number {
   const bytes = recordHeaderBytes + bodyBytes + endMarkBytes;
   return Math.ceil(bytes / recordAlignmentBytes) * recordAlignmentBytes;
 }
 
-/** Room that is kept free at the end of every segment for its seal, encrypted or not. */
+/** The space reserved at the end of every segment for its seal, encrypted or not. */
 export const sealExtentBytes: number = recordExtentBytes(tagBytes);
 
-/** Encrypts the body of `bodyBytes` bytes in its place and puts its tag behind it (record-cipher.ts). */
+/** Encrypts the body in place and appends its tag (record-cipher.ts). */
 export interface BodySealer {
   seal(record: Uint8Array, bodyBytes: number): void;
 }
 
 /**
- * Completes a record whose body is already at `recordHeaderBytes` of `bytes` (which has the length of the extent):
- * header, padding and end mark; with a `sealer` the body is encrypted in its place. Returns the header's checksum,
- * which the next record repeats.
+ * Adds the header, padding and end mark to a record. `bytes` must have the length of the extent, with the body at `recordHeaderBytes`.
+ * A `sealer` encrypts the body in place. Returns the header's checksum, which the next record repeats.
  */
 export function finishRecord(
   bytes: Uint8Array,
@@ -161,7 +160,7 @@ export function readRecordHeader(bytes: Uint8Array, at: number, salt: number): R
   };
 }
 
-/** Whether this program knows everything the header asks for. */
+/** Whether this release supports the record's version and flags. */
 export function isKnownRecord(header: RecordHeader): boolean {
   return header.version === recordVersion && (header.flags & ~knownFlags) === 0;
 }

@@ -1,6 +1,5 @@
 /**
- * Small encrypted files that are read and written whole: the ACL file, backups of settings, and what else the node
- * keeps beside log and snapshots.
+ * Sealed files are small encrypted files that are read and written in one piece, such as the ACL file and backups of settings.
  *
  *    0        512                   512 + sizeBytes
  *    +--------+---------------------+
@@ -15,9 +14,8 @@
  *    16  clusterIdSize u16            504  CRC-32 of the header to here without the key slots, and of the ciphertext
  *    24  sizeBytes u64                508  end mark (4)
  *
- * Flag 0: bound to a cluster; without it, made before there was one, and bound to the node alone. The AAD is the
- * file's context and bytes 0..279; the nonce is zero, because a data key encrypts one message: sealing again makes
- * another one.
+ * Flag 0 means that the file is bound to a cluster. Without it, the file predates the cluster and is bound only to the node. The AAD is
+ * the file's context and bytes 0..279. The nonce is zero, which is safe because each sealing creates a new data key.
  */
 import { crc32 } from "node:zlib";
 import { nonceBytes, seal, tagBytes, unseal } from "../encryption/aead.ts";
@@ -56,17 +54,17 @@ const tagAt: number = keySlotsEnd;
 const checksumAt = 504;
 const endMarkAt = 508;
 
-/** What a sealed file is; another kind, name or cluster does not open it. */
+/** The identity of a sealed file. It cannot be decrypted under another kind, name or cluster. */
 export interface SealedFile {
   /** `acl`, `backup`, ... */
   readonly kind: string;
-  /** Its name below the data directory. */
+  /** The path relative to the data directory. */
   readonly name: string;
   /** Null before the cluster is formed: then it is bound to the node alone. */
   readonly clusterId: string | null;
 }
 
-/** Whether these bytes begin as a sealed file does. */
+/** Whether the bytes start with the magic of a sealed file. */
 export function isSealed(bytes: Uint8Array): boolean {
   return bytes.length >= magic.length && magic.every((byte, i) => bytes[i] === byte);
 }
@@ -107,8 +105,8 @@ export function sealBytes(
 }
 
 /**
- * The contents of a sealed file. `path` is for errors. Bytes that are not sealed are given back as they are without
- * keys, and where the keys say that plain files are accepted.
+ * Decrypts a sealed file. `path` is used only in errors. Unsealed bytes are returned unchanged if `keys` is null or accepts unencrypted
+ * files.
  *
  * Throws `damaged`, `unknownVersion`, `foreignCluster`, `encrypted`, `notEncrypted`, `missingKey` or `wrongKey`.
  */
@@ -138,7 +136,7 @@ export function openSealedBytes(
   return contents;
 }
 
-/** What the sealed file with this first sector is bound to; null when it is none. */
+/** The identity that a sealed file is bound to, or null if this is not the first sector of one. */
 export function encryptedSealIdentity(sector: Uint8Array): FileIdentity | null {
   return isSealed(sector) ? sealedIdentity(sector) : null;
 }
@@ -153,7 +151,7 @@ function sealedIdentity(bytes: Uint8Array): FileIdentity {
   };
 }
 
-/** The prefix keeps kinds apart from those of log and snapshots, whatever they are called. */
+/** The prefix prevents any kind from colliding with those of log segments and snapshots. */
 function identityOf(file: SealedFile): FileIdentity {
   const { kind, name, clusterId } = file;
   return { kind: `sealed ${kind}`, name, clusterId, groupId: 0 };

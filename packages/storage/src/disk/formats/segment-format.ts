@@ -1,6 +1,6 @@
 /**
- * A segment is one file of the log. It is filled with zeros and made durable before its header is written: a write
- * that a crash cut off is later recognised by the zeros it left (record-scan.ts).
+ * A segment is one file of the log. It is durably zero-filled before its header is written, so that a torn write can be recognised by
+ * the zeros that it leaves (record-scan.ts).
  *
  *    0        512                                                  sizeBytes
  *    +--------+----------+----------+-- ... --+--------+---- ... ----+
@@ -22,11 +22,12 @@
  *    60  clusterIdSize u16
  *    62  hardStateSize u16
  *
- * The salt goes into the checksum of every record header of the segment: bytes a client put into a value can not pass
- * for a record. Flag 0: the log begins anew here, all earlier segments are void. Flag 1: the segment is encrypted, with
- * the data key in the key slots (file-envelope.ts). Then the hard state is encrypted, and the tag proves it together
- * with bytes 0..127; the nonce is twelve zeros, which no record has (record-cipher.ts), and is used once: a header is
- * written once in the life of a data key. A version that does not know a flag refuses the file.
+ * The salt seeds the checksum of every record header in the segment, so that a client cannot forge a record inside a value.
+ *
+ * Flag 0 means that the log was reset here, and all earlier segments are obsolete. Flag 1 means that the segment is encrypted with the
+ * data key in the key slots (file-envelope.ts). The hard state is then encrypted, and the tag authenticates it together with bytes
+ * 0..127. Its nonce is twelve zeros, which no record uses (record-cipher.ts), and a data key encrypts only one header. A release that
+ * does not know a flag rejects the file.
  */
 import { crc32 } from "node:zlib";
 import type { HardState, Index, Term } from "@ferrite/raft";
@@ -72,12 +73,12 @@ export interface SegmentHeader {
   readonly baseIndex: Index;
   readonly baseTerm: Term;
   readonly salt: number;
-  /** True when everything in earlier segments is void. */
+  /** Whether the log was reset here, which makes all earlier segments obsolete. */
   readonly beginsAnew: boolean;
   readonly hardState: HardState | null;
 }
 
-/** A header as it was read, with the key of the segment; null when it is not encrypted. */
+/** A decoded header with the segment's data key, which is null if the segment is not encrypted. */
 export interface OpenedSegmentHeader extends SegmentHeader {
   readonly key: FileKey | null;
 }
@@ -91,7 +92,7 @@ export interface ExpectedSegment {
   readonly encryption?: AtRestKeys | null;
 }
 
-/** What the segment of that number is bound to. */
+/** The identity that an encrypted segment is bound to. */
 export function segmentIdentity(
   segment: Pick<SegmentHeader, "number" | "clusterId" | "groupId">,
 ): FileIdentity {
@@ -99,7 +100,7 @@ export function segmentIdentity(
   return { kind: "log", name: segmentFileName(number), clusterId, groupId };
 }
 
-/** `00000000000000000007.log`: sorted by name is sorted by number. */
+/** Zero-padded, as in `00000000000000000007.log`, so that names sort in numeric order. */
 export function segmentFileName(number: number): string {
   return `${String(number).padStart(20, "0")}.log`;
 }
@@ -109,7 +110,7 @@ export function segmentNumberOf(name: string): number | null {
   return /^[0-9]{20}\.log$/.test(name) ? Number(name.slice(0, 20)) : null;
 }
 
-/** Encrypted with an `envelope`, which is the segment's own. Throws `limitExceeded` when an id is too long. */
+/** `envelope` encrypts the header and must belong to this segment only. Throws `limitExceeded` if an ID is too long. */
 export function encodeSegmentHeader(
   header: SegmentHeader,
   envelope: FileEnvelope | null = null,
@@ -164,7 +165,7 @@ function sealOf(
   return { key: key.bytes, nonce: new Uint8Array(nonceBytes), aad };
 }
 
-/** The key slots have checksums of their own: they are written anew while the rest stays. */
+/** Excludes the key slots, which have their own checksums because a rewrap changes them alone. */
 function headerChecksum(bytes: Uint8Array): number {
   if (!isEncryptedHeader(bytes)) {
     return crc32(bytes.subarray(0, checksumAt));
@@ -177,7 +178,7 @@ function isEncryptedHeader(bytes: Uint8Array): boolean {
   return (readU16(bytes, 10) & flagEncrypted) !== 0;
 }
 
-/** What the encrypted segment with this first sector is bound to; null when it is none. */
+/** The identity that an encrypted segment is bound to, or null if this is not the first sector of one. */
 export function encryptedSegmentIdentity(sector: Uint8Array): FileIdentity | null {
   if (!hasMagic(sector) || !isEncryptedHeader(sector)) {
     return null;
@@ -194,7 +195,7 @@ function clusterIdOf(bytes: Uint8Array): string {
   return new TextDecoder().decode(bytes.subarray(clusterIdAt, clusterIdAt + readU16(bytes, 60)));
 }
 
-/** Whether header bytes are wrong in the way a cut-off write leaves them: its first or its last bytes are still zero. */
+/** Whether the header looks torn, meaning that its first or last bytes are still zero. */
 export function isCutSegmentHeader(bytes: Uint8Array): boolean {
   return readU64(bytes, 0) === 0 || readU32(bytes, endMarkAt) === 0;
 }

@@ -1,7 +1,7 @@
 /**
- * Copies `source` to `target[at...]`, where either may be memory that threads share. `set` copies such memory a byte at a time
- * unless both lie at the same place within a word. Buffer's `copy` has the C library do it, but for a whole array, which it
- * leaves to `set`: so the first byte goes alone.
+ * Copies `source` to `target[at...]`, either of which may be shared memory. `set` copies shared memory byte by byte unless both have
+ * the same word alignment. Buffer's `copy` uses the C library, except that it falls back to `set` for a whole array. Copying the first
+ * byte separately avoids that fallback.
  */
 export function copyShared(source: Uint8Array, target: Uint8Array, at: number): void {
   if (at + source.length > target.length) throw new RangeError("The bytes do not fit there");

@@ -1,14 +1,13 @@
 /**
- * Encrypts and opens the parts of one snapshot under its data key. Each part has a nonce of its own, and a file is
- * written once, from its beginning to its end, under a key that no other file has (a snapshot that is tried again is
- * another file):
+ * Encrypts and decrypts the parts of one snapshot. Nonces never repeat, because each part has its own, and each file is written once
+ * under its own data key. A retried snapshot is a new file with a new key.
  *
- *    nonce (12):  what u32: 1 meta, 2 block, 3 end | number of the block u64
+ *    nonce (12):  part u32: 1 meta, 2 block, 3 end | number of the block u64
  *    AAD meta:    the file's context | the header in front of it
  *    AAD block:   the file's context | its number u64 | its position in the body u64
  *    AAD end:     the file's context | header checksum u32 | size of the body u64 | checksums and tags of all blocks
  *
- * The end has no bytes of its own, only the tag: it proves how many blocks there are and which.
+ * The end consists only of a tag, which authenticates the number and identity of the blocks.
  */
 import type { CipherGCM } from "node:crypto";
 import { beginEncryption, nonceBytes, seal, unseal } from "../encryption/aead.ts";
@@ -22,11 +21,11 @@ const endPart = 3;
 
 const noBytes: Uint8Array = new Uint8Array(0);
 
-/** What the end of a snapshot proves. */
+/** The data that the end tag authenticates. */
 export interface SnapshotEndProof {
   readonly headerChecksum: number;
   readonly bodyBytes: number;
-  /** Checksums and tags of all blocks, as they stand in the file. */
+  /** The checksums and tags of all blocks, as stored in the file. */
   readonly table: Uint8Array;
 }
 
@@ -37,22 +36,22 @@ export class SnapshotCipher {
     this.#key = key;
   }
 
-  /** Ciphertext and tag of the meta behind `header`. */
+  /** Returns the ciphertext and tag of the metadata that follows `header`. */
   sealMeta(header: Uint8Array, meta: Uint8Array): Uint8Array {
     return seal(this.#parameters(metaPart, 0, header), meta);
   }
 
-  /** Null when the tag does not prove it. */
+  /** Returns null if authentication fails. */
   openMeta(header: Uint8Array, sealed: Uint8Array): Uint8Array | null {
     return unseal(this.#parameters(metaPart, 0, header), sealed);
   }
 
-  /** Encrypts one block in pieces; its tag is known when it is complete. To be called once for a number. */
+  /** Starts encrypting one block incrementally. It must be called only once per block number, or a nonce would repeat. */
   beginBlock(number: number, position: number): CipherGCM {
     return beginEncryption(this.#block(number, position));
   }
 
-  /** `sealed` is ciphertext and tag. Null when the tag does not prove it. */
+  /** `sealed` is the ciphertext and tag. Returns null if authentication fails. */
   openBlock(number: number, position: number, sealed: Uint8Array): Uint8Array | null {
     return unseal(this.#block(number, position), sealed);
   }

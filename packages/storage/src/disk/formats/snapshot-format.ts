@@ -13,12 +13,12 @@
  *    trailer: 0 magic "FERRSNPE" (8)   8 bodySize u64   16 CRC-32 of the block checksums u32
  *             20 the header's CRC-32 u32   24 CRC-32 of bytes 0..23 u32   28 end mark (4)
  *
- * The trailer is written last: a file without one was never finished. Blocks have checksums of their own so that a
- * part that is read for a follower is checked too: rot on this disk must not travel under a fresh checksum to others.
- * A version that does not know a flag refuses the file.
+ * The trailer is written last, so a file without one is unfinished. Each block has its own checksum, so that reads for a follower are
+ * verified too, and local corruption cannot spread to other nodes under a fresh checksum. A release that does not know a flag rejects
+ * the file.
  *
- * Flag 0: the snapshot is encrypted (snapshot-cipher.ts). Then the header fills a sector, which holds the wrapped data
- * key, the meta has a tag behind it, which metaSize counts, and the end has the tags of the blocks and one of itself:
+ * Flag 0 means that the snapshot is encrypted (snapshot-cipher.ts). The header then fills a sector and holds the wrapped data key. The
+ * meta is followed by a tag, which metaSize includes, and the end has a tag for each block and one for itself:
  *
  *    0            512      512 + metaSize
  *    +------------+--------+----------------------+----------------+------------+----------+---------+
@@ -43,7 +43,7 @@ import { SnapshotCipher } from "./snapshot-cipher.ts";
 import { decodeSnapshotMeta, snapshotMetaBytesMax } from "./snapshot-meta.ts";
 
 export const snapshotHeaderBytes = 128;
-/** Bytes from which header and meta of every snapshot can be read. */
+/** Reading this many bytes always covers the header and the metadata. */
 export const snapshotStartBytesMax: number = sectorBytes + snapshotMetaBytesMax + tagBytes;
 export const snapshotTrailerBytes = 32;
 export const snapshotBlockBytes: number = 256 * 1024;
@@ -60,7 +60,6 @@ const flagEncrypted = 1;
 const knownFlags: number = flagEncrypted;
 const checksumBytes = 4;
 
-/** Whose snapshots these are. */
 export interface SnapshotOwner {
   readonly clusterId: string;
   readonly groupId: number;
@@ -79,10 +78,10 @@ export interface SnapshotStart {
   readonly cipher: SnapshotCipher | null;
 }
 
-/** What tells whether the blocks of a body are right. */
+/** The checksums and tags that verify the blocks of a body. */
 export interface BlockProofs {
   readonly checksums: readonly number[];
-  /** One behind the other; null when the snapshot is not encrypted. */
+  /** The concatenated tags, or null if the snapshot is not encrypted. */
   readonly tags: Uint8Array | null;
 }
 
@@ -104,7 +103,7 @@ export function snapshotPositionOf(
   return match === null ? null : { index: Number(match[1]), term: Number(match[2]) };
 }
 
-/** What the snapshot of that file name is bound to. */
+/** The identity that an encrypted snapshot with this file name is bound to. */
 export function snapshotIdentity(owner: SnapshotOwner, name: string): FileIdentity {
   return { kind: "snapshot", name, clusterId: owner.clusterId, groupId: owner.groupId };
 }
@@ -119,7 +118,7 @@ function finalNameOf(name: string): string | null {
   return /^(snapshot-[0-9]{20}-[0-9]{20})(?:\.[0-9]+\.tmp)?$/.exec(name)?.[1] ?? null;
 }
 
-/** What the encrypted snapshot with this first sector is bound to; null when it is none. */
+/** The identity that an encrypted snapshot is bound to, or null if this is not the first sector of one. */
 export function encryptedSnapshotIdentity(sector: Uint8Array, path: string): FileIdentity | null {
   const name = finalNameOf(baseNameOf(path));
   if (name === null || !hasMagic(sector) || !isEncryptedStart(sector)) {
@@ -140,7 +139,6 @@ function clusterIdOf(bytes: Uint8Array): string {
   return new TextDecoder().decode(bytes.subarray(clusterIdAt, clusterIdAt + readU16(bytes, 20)));
 }
 
-/** How many blocks a body has. */
 export function blockCount(bodyBytes: number): number {
   return Math.ceil(bodyBytes / snapshotBlockBytes);
 }
@@ -185,12 +183,12 @@ function isEncryptedStart(bytes: Uint8Array): boolean {
   return (readU16(bytes, 10) & flagEncrypted) !== 0;
 }
 
-/** Where the meta is. */
+/** The offset of the metadata. */
 function metaAtOf(bytes: Uint8Array): number {
   return isEncryptedStart(bytes) ? sectorBytes : snapshotHeaderBytes;
 }
 
-/** The key slots have checksums of their own: they are written anew while the rest stays. */
+/** Excludes the key slots, which have their own checksums because a rewrap changes them alone. */
 function startChecksum(bytes: Uint8Array, metaBytes: number): number {
   const metaAt = metaAtOf(bytes);
   const meta = bytes.subarray(metaAt, metaAt + metaBytes);
@@ -203,7 +201,7 @@ function startChecksum(bytes: Uint8Array, metaBytes: number): number {
 }
 
 /**
- * Checks header and meta; `bytes` begins with them (and may go on).
+ * Validates and decodes the header and metadata at the start of `bytes`.
  *
  * Throws `damaged`, `unknownVersion`, `foreignCluster` or `foreignGroup`, naming the file; and `encrypted`,
  * `notEncrypted`, `missingKey` or `wrongKey`.
@@ -301,7 +299,7 @@ export function snapshotTableBytes(bodyBytes: number, isEncrypted: boolean): num
   return blocks * checksumBytes + (isEncrypted ? (blocks + 1) * tagBytes : 0);
 }
 
-/** What stands behind the body: the blocks' proofs, and the trailer. */
+/** Encodes everything after the body: the block checksums, any tags, and the trailer. */
 export function encodeSnapshotEnd(
   blocks: BlockProofs,
   trailer: { readonly bodyBytes: number; readonly start: SnapshotStart },
@@ -329,7 +327,7 @@ export function encodeSnapshotEnd(
   return bytes;
 }
 
-/** The proofs of `table`, which is what stands between body and trailer; null when its tag does not prove it. */
+/** Decodes `table`, the bytes between the body and the trailer. Returns null if the end tag fails authentication. */
 export function decodeSnapshotTable(
   table: Uint8Array,
   end: {

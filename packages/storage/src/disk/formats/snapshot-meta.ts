@@ -1,10 +1,10 @@
-/** The description of a snapshot as msgpack, checked field by field when it is read: msgpack carries any shape. */
+/** Snapshot metadata as MessagePack. Decoding validates every field, because MessagePack has no schema. */
 import type { Configuration, SnapshotMeta } from "@ferrite/raft";
 import { StorageError } from "../errors.ts";
 import { nodeIdBytesMax } from "./hard-state-codec.ts";
 import { decodeMessagePack, encodeMessagePack } from "./message-pack.ts";
 
-/** Longest description: 64 KiB, room for about a thousand members. */
+/** Enough for about a thousand members. */
 export const snapshotMetaBytesMax: number = 64 * 1024;
 
 /** Throws `limitExceeded` when it is longer than `snapshotMetaBytesMax`. */
@@ -24,13 +24,13 @@ export function encodeSnapshotMeta(meta: SnapshotMeta): Uint8Array {
   return bytes;
 }
 
-/** The description (with size 0), or null when the bytes are not one. */
+/** Returns the metadata with `sizeBytes` set to 0, or null if it is malformed. */
 export function decodeSnapshotMeta(bytes: Uint8Array): SnapshotMeta | null {
   let value: unknown;
   try {
     value = decodeMessagePack(bytes);
   } catch {
-    // What the decoder throws says nothing more than that these bytes are not msgpack.
+    // The decoder's error only says that the bytes are not MessagePack.
     return null;
   }
   if (!isRecord(value) || !isCount(value["index"]) || !isCount(value["term"])) {

@@ -10,8 +10,8 @@
  *    26  hardStateSize u16
  *    64  cluster id, UTF-8
  *
- * The counter grows with every write. An encrypted slot has a data key of its own, drawn for this one
- * writing, in the layout of the first sector of a log segment; the tag proves bytes 0..127 as well.
+ * The counter increases with every write. An encrypted slot gets a new data key at each write, and has the same layout as a segment
+ * header. Its tag also authenticates bytes 0..127.
  */
 import { crc32 } from "node:zlib";
 import { nonceBytes, seal, tagBytes, unseal } from "../encryption/aead.ts";
@@ -32,7 +32,6 @@ import type { Vote } from "../ports.ts";
 import type { RandomBytes } from "../encryption/random-bytes.ts";
 import { clusterIdBytesMax, sectorBytes } from "./segment-format.ts";
 
-/** Whose votes they are, and how they are encrypted. */
 export interface VoteFileOptions {
   readonly path: string;
   readonly clusterId: string;
@@ -45,7 +44,7 @@ export interface VoteFileOptions {
 export interface VoteSlot {
   readonly counter: number;
   readonly vote: Vote;
-  /** The node key that opens it; 0 for a plain one. */
+  /** The ID of the node key that decrypts the slot, or 0 if it is not encrypted. */
   readonly nodeKeyId: number;
 }
 
@@ -105,10 +104,10 @@ export function encodeVoteSlot(
 }
 
 /**
- * The slot, or null when its bytes are not what was written.
+ * Decodes a slot, or returns null if it is corrupt.
  *
- * Throws `unknownVersion`, `foreignCluster`, `foreignGroup`, `encrypted`, `notEncrypted`, `missingKey` or `wrongKey`:
- * a slot that is whole and not for this node.
+ * Throws `unknownVersion`, `foreignCluster`, `foreignGroup`, `encrypted`, `notEncrypted`, `missingKey` or `wrongKey` for an intact slot
+ * that this node cannot use.
  */
 export function decodeVoteSlot(
   bytes: Uint8Array,
@@ -202,7 +201,7 @@ function hardStateBytesOf(slot: Uint8Array, key: FileKey | null, place: Place): 
   return plain;
 }
 
-/** A data key sees this one message: the nonce needs not be drawn. */
+/** A zero nonce is safe, because the data key encrypts only this message. */
 function sealOf(
   slot: Uint8Array,
   key: FileKey,

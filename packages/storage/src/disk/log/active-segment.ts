@@ -1,4 +1,4 @@
-/** The segment that is being written: appends records and keeps the chain of sequences and checksums. */
+/** The segment being written. It appends records and maintains the chain of sequence numbers and checksums. */
 import type { FileHandle } from "../files/file-system.ts";
 import type { RecordBuilder } from "./record-builder.ts";
 import { finishRecord, sealExtentBytes } from "../formats/record-format.ts";
@@ -8,15 +8,15 @@ import { RecordSealer } from "../formats/record-cipher.ts";
 import { encodeSegmentHeader, segmentHeaderBytes } from "../formats/segment-format.ts";
 import type { SegmentHeader } from "../formats/segment-format.ts";
 
-/** Where a segment's writing stands. */
+/** The write position of a segment. */
 export interface SegmentEnd {
   readonly number: number;
   readonly sizeBytes: number;
   readonly salt: number;
   readonly endBytes: number;
-  /** Of the last record, in this segment or before it. */
+  /** The sequence number of the last record, which may be in an earlier segment. */
   readonly sequence: number;
-  /** Header checksum of that record; 0 when there is none. */
+  /** The header checksum of the last record, or 0 if there is none. */
   readonly previousChecksum: number;
   /** Null: the segment is not encrypted. */
   readonly key: FileKey | null;
@@ -24,9 +24,9 @@ export interface SegmentEnd {
 
 /** What a new segment needs besides its header. */
 export interface Beginning {
-  /** Header checksum of the last record before it; 0 when there is none. */
+  /** The header checksum of the last record before the segment, or 0 if there is none. */
   readonly previousChecksum: number;
-  /** Null: it is not encrypted. */
+  /** Null if the segment is not encrypted. */
   readonly envelope: FileEnvelope | null;
   readonly randomBytes: RandomBytes;
 }
@@ -41,15 +41,15 @@ export class ActiveSegment {
   #endBytes: number;
   #sequence: number;
   #previousChecksum: number;
-  /** Its header, while that is not known to be on the disk. */
+  /** The encoded header, until it is known to be durable. */
   #header: Uint8Array | null = null;
   /**
-   * What was begun to be written and is not known to be on the disk. It is written again byte for byte: parts of it may
-   * be there, and another message under its nonce must not be.
+   * A record whose write has started but is not known to be durable. A retry must write identical bytes, because parts of it may be on
+   * disk, and its nonce must never be used for a different message.
    */
   #unfinished: { readonly bytes: Uint8Array; readonly checksum: number } | null = null;
 
-  /** `handle` is owned by the segment from now on. Each opening draws its own salt (record-cipher.ts). */
+  /** Takes ownership of `handle`. Each instance draws its own nonce salt (record-cipher.ts). */
   constructor(handle: FileHandle, end: SegmentEnd, randomBytes: RandomBytes) {
     this.#handle = handle;
     this.number = end.number;
@@ -62,14 +62,14 @@ export class ActiveSegment {
     this.#previousChecksum = end.previousChecksum;
   }
 
-  /** Writes the header of a reserved file, durably: from here on the segment is part of the log. */
+  /** Durably writes the header of a preallocated file, which makes the segment part of the log. */
   static begin(handle: FileHandle, header: SegmentHeader, beginning: Beginning): ActiveSegment {
     const segment = ActiveSegment.prepare(handle, header, beginning);
     segment.writeHeader();
     return segment;
   }
 
-  /** A segment that `writeHeader` will begin. */
+  /** Creates a segment that becomes part of the log when `writeHeader` is called. */
   static prepare(handle: FileHandle, header: SegmentHeader, beginning: Beginning): ActiveSegment {
     const { envelope, previousChecksum } = beginning;
     const end: SegmentEnd = {
@@ -86,7 +86,7 @@ export class ActiveSegment {
     return segment;
   }
 
-  /** After an error it may be called again. */
+  /** May be retried after an error. */
   writeHeader(): void {
     if (this.#header !== null) {
       this.#handle.write(this.#header, 0);
@@ -115,24 +115,19 @@ export class ActiveSegment {
     return this.#endBytes;
   }
 
-  /** Whether a record fits before the place of the seal. */
+  /** Whether the record fits and still leaves space for the seal. */
   fits(builder: RecordBuilder): boolean {
     const extentBytes = builder.extentBytes(this.isEncrypted);
     return this.#endBytes + extentBytes + sealExtentBytes <= this.sizeBytes;
   }
 
-  /**
-   * Writes one record and makes it durable. After a shortage it is to be called again with the same one, unchanged; any
-   * other error is final.
-   */
+  /** Writes and syncs one record. After a shortage, retry with the same, unchanged record. Any other error is fatal. */
   write(builder: RecordBuilder): void {
     this.#unfinished ??= this.#finished(builder);
     this.#append(this.#unfinished);
   }
 
-  /**
-   * Says that the log goes on in the next segment, whose header is durable by now. Errors as those of `write`.
-   */
+  /** Writes the seal, which marks that the log continues in the next segment. That segment's header must be durable. Fails like `write`. */
   seal(): void {
     this.#unfinished ??= this.#finishedSeal();
     this.#append(this.#unfinished);

@@ -1,6 +1,6 @@
 /**
- * Reads entries from the files of a log that is being written, for a follower that lags. It shares nothing with the writer and holds no
- * file open: segments may come and go meanwhile. They also hold entries that were replaced later, which are told apart by their terms.
+ * Reads entries from the files of a live log, for a lagging follower. It shares no state with the writer and keeps no file open, so
+ * segments may be added and removed meanwhile. Segments also contain overwritten entries, which it skips by checking their terms.
  */
 import type { Entry, Index } from "@ferrite/raft";
 import type { CallbackFileSystem } from "../files/callback-file-system.ts";
@@ -26,14 +26,14 @@ import {
   type OpenedSegmentHeader,
 } from "../formats/segment-format.ts";
 
-/** Read at once, unless a record is longer. */
+/** The size of one read, unless a record is longer. */
 export const cursorBlockBytes: number = 4 * 1024 * 1024;
 
 const nothing: Uint8Array = new Uint8Array(0);
 
 export interface LogFiles extends Pick<LogOptions, "directory" | "clusterId" | "groupId"> {
   readonly fileSystem: CallbackFileSystem;
-  /** As they are now. */
+  /** Returns the current keys, which may change while the cursor is in use. */
   keys(): LogOptions["encryption"];
 }
 
@@ -41,14 +41,14 @@ export class FileLogCursor implements LogCursor {
   nextIndex: Index;
   readonly #files: LogFiles;
   readonly #termAt: TermLookup;
-  /** Null: it is not found yet. */
+  /** Null until the starting segment is found. */
   #segment: OpenedSegmentHeader | null = null;
-  /** Of the next record; Infinity: there is none in this segment. */
+  /** The offset of the next record, or Infinity if this segment has no more. */
   #offsetBytes = 0;
   #blockBytes = cursorBlockBytes;
-  /** For one block after the other, of which entries are copied: blocks would live too long for the collector to be quick with them. */
+  /** One buffer is reused for all blocks, and entries are copied out. Separate blocks would live too long to be collected cheaply. */
   #memory = nothing;
-  /** Read and not looked at, the first last. */
+  /** Entries that are read but not yet consumed, in reverse order. */
   #entries: Entry[] = [];
   #asked: { readonly bytesMax: number; readonly done: EntriesRead } | null = null;
 
@@ -112,7 +112,7 @@ export class FileLogCursor implements LogCursor {
     });
   }
 
-  /** With the last of these segments that was begun before the log had come to `index`: all from there on was written later. */
+  /** Continues in the last listed segment whose base index is below `index`. All entries from `index` on are in it or later ones. */
   #begin(numbers: number[], index: Index): void {
     const number = numbers.pop();
     if (number === undefined) {
@@ -142,7 +142,7 @@ export class FileLogCursor implements LogCursor {
       { number: segment.number, offsetBytes, lengthBytes },
       (bytes, file) => (bytes.length < lengthBytes ? null : this.#entriesIn(bytes, file, segment)),
       (entries) => {
-        // Null: the segment was removed.
+        // The segment was removed.
         if (entries === null) {
           return this.#answer(null);
         }
@@ -152,14 +152,14 @@ export class FileLogCursor implements LogCursor {
     );
   }
 
-  /** Only the first record of a block is judged: any other may just have been written, and is read again. Throws `damaged`. */
+  /** Throws `damaged` only for a checksum error in the block's first record. A later one may still be being written, and is reread. */
   #entriesIn(block: Uint8Array, file: string, segment: OpenedSegmentHeader): readonly Entry[] {
     const opener = segment.key === null ? null : new RecordOpener(segment.key);
     const found: (readonly Entry[])[] = [];
     this.#blockBytes = cursorBlockBytes;
     for (let rest = block; rest.length >= recordHeaderBytes;) {
       const header = readRecordHeader(rest, 0, segment.salt);
-      // Recovery lets a broken seal pass: to call it damage here would keep a node from starting.
+      // Recovery tolerates a corrupt seal, so reporting it here would prevent the node from starting.
       if (header === null || header.seal) {
         break;
       }
@@ -192,7 +192,7 @@ export class FileLogCursor implements LogCursor {
     return found.flat();
   }
 
-  /** A file that is gone has no bytes. What else goes wrong, also in `decode`, is the answer. */
+  /** A missing file reads as empty. Any other error, including one from `decode`, fails the pending read. */
   #load<Decoded>(
     range: { readonly number: number; readonly offsetBytes: number; readonly lengthBytes: number },
     decode: (bytes: Uint8Array, file: string) => Decoded,

@@ -1,4 +1,4 @@
-/** Carries out what recovery found: makes a new log, cuts a torn tail, removes what is void. */
+/** Acts on the result of recovery: creates a new log, erases a torn tail, and removes obsolete segments. */
 import type { ActiveSegment } from "./active-segment.ts";
 import { StorageError, damaged, shortError, shortageOf } from "../errors.ts";
 import type { FileSystem } from "../files/file-system.ts";
@@ -17,10 +17,10 @@ export interface OpenedLog {
   readonly recovered: RecoveredLog;
 }
 
-/** Zeros are written in pieces of this size when a torn tail is cut. */
+/** The size of each write that erases a torn tail. */
 const zeroPieceBytes: number = 1024 * 1024;
 
-/** Throws `StorageError`; files are changed only after all of them were found right. */
+/** Throws `StorageError`. No file is modified until all have been validated. */
 export function openLogDirectory(
   fileSystem: FileSystem,
   options: LogOptions,
@@ -70,7 +70,7 @@ function openOrMake(fileSystem: FileSystem, options: LogOptions, random: LogRand
   };
 }
 
-/** The vote file may be newer than the log by one write that a crash kept from it. */
+/** After a crash, the vote file may be one write ahead of the log. */
 function withVote(
   fileSystem: FileSystem,
   options: LogOptions,
@@ -145,10 +145,9 @@ function makeFirstSegment(
 }
 
 /**
- * Makes durable what was found, and a torn tail zeros. What was found need not be durable: after a crash of the process
- * alone, a record that was written and not synced is read back from memory, and Raft will answer for it from now on.
- * The next record must find durable zeros under it, and nothing of a cut one may ever be read again. A crash on the way
- * leaves a torn tail as before.
+ * Syncs the recovered records and overwrites a torn tail with zeros. After a process crash, an unsynced record is read back from the
+ * page cache, and Raft will treat it as durable. The next record must be written over durable zeros, so that no part of a torn one is
+ * ever read again. A crash during this step leaves a torn tail as before.
  */
 function settleTail(
   fileSystem: FileSystem,
@@ -162,7 +161,7 @@ function settleTail(
   });
 }
 
-/** Syncs the file in any case. */
+/** Syncs the file even if the range is empty. */
 function overwriteWithZeros(
   fileSystem: FileSystem,
   path: string,
@@ -185,8 +184,8 @@ function overwriteWithZeros(
 }
 
 /**
- * Oldest first and each made durable, so that a crash never leaves a hole between segments. After a shortage it may be called
- * again: then the name may be gone already, and not durably.
+ * Removes a segment durably. Callers must remove the oldest first, so that a crash never leaves a gap between segments. On a retry
+ * after a shortage, the file may already be unlinked without the directory having been synced.
  */
 export function removeSegment(fileSystem: FileSystem, directory: string, number: number): void {
   const path = `${directory}/${segmentFileName(number)}`;

@@ -1,4 +1,4 @@
-/** How a log is opened, and the limits of its options. */
+/** The options for opening a log, and their limits. */
 import { randomInt } from "node:crypto";
 import type { Index, Term } from "@ferrite/raft";
 import type { AtRestKeys } from "../encryption/at-rest-keys.ts";
@@ -8,14 +8,14 @@ import type { RandomBytes } from "../encryption/random-bytes.ts";
 import type { VoteFileOptions } from "../formats/vote-slot-format.ts";
 
 export const segmentBytesDefault: number = 64 * 1024 * 1024;
-/** A new log begins with a segment no larger than this: a first start waits for it, and every other one reads it. */
+/** The maximum size of a new log's first segment. It is small because the first start waits for it and later starts read it. */
 export const firstSegmentBytes: number = 4 * 1024 * 1024;
 /** Legal range of `segmentBytes`: one page to 1 GiB. */
 export const segmentBytesMin = 4096;
 export const segmentBytesMax: number = 1024 * 1024 * 1024;
 
 export interface LogOptions {
-  /** Where the segments are; made when it is not there. Nothing else should be in it. */
+  /** The directory of the segments, created if missing. It should contain nothing else. */
   readonly directory: string;
   readonly clusterId: string;
   /** 32 bits. */
@@ -24,19 +24,18 @@ export interface LogOptions {
   readonly segmentBytes?: number;
   /** The newest snapshot: entries up to it are skipped. Default: none. */
   readonly after?: { readonly index: Index; readonly term: Term };
-  /** The newest entries with so much data are recovered into memory, and all that may not be committed. Default: all. */
+  /** How many bytes of the newest entries recovery keeps in memory, besides all that may be uncommitted. Default: all. */
   readonly heldBytes?: number;
-  /** Where term and vote are kept a second time (vote-file.ts), outside of `directory`; default: nowhere. */
+  /** The path of the second copy of term and vote (vote-file.ts), outside `directory`. Default: no second copy. */
   readonly voteFile?: string;
-  /** With these new segments are encrypted, and encrypted ones read. Default: null, none is. */
+  /** The keys for encrypting new segments and reading encrypted ones. Default: null, no encryption. */
   readonly encryption?: AtRestKeys | null;
-  /** Where data keys and nonces come from; by default the machine's source. The simulator passes its own. */
+  /** The source of data keys and nonces. Defaults to the system's; the simulator passes its own. */
   readonly randomBytes?: RandomBytes;
-  /** A random 32-bit number for each new segment; by default from the machine's source. The simulator passes its own. */
+  /** Returns a random 32-bit salt for each new segment. Defaults to the system's source; the simulator passes its own. */
   readonly randomSalt?: () => number;
 }
 
-/** Where the random numbers of a log come from. */
 export interface LogRandom {
   readonly salt: () => number;
   readonly bytes: RandomBytes;
@@ -58,7 +57,7 @@ export function segmentBytesOf(options: LogOptions): number {
   return segmentBytes;
 }
 
-/** The vote file of a log; null when it has none. */
+/** Returns null if the log has no vote file. */
 export function voteFileOptions(options: LogOptions): VoteFileOptions | null {
   const { voteFile, clusterId, groupId } = options;
   if (voteFile === undefined) {
@@ -74,7 +73,7 @@ export function voteFileOptions(options: LogOptions): VoteFileOptions | null {
   };
 }
 
-/** What the options say, else this machine's source. */
+/** The configured sources of randomness, or the system's by default. */
 export function logRandomOf(options: LogOptions): LogRandom {
   return {
     salt: options.randomSalt ?? (() => randomInt(2 ** 32)),

@@ -1,7 +1,6 @@
 /**
- * Reads a log directory at boot: checks every segment, assembles the entries behind the newest snapshot, finds where
- * writing goes on. It changes nothing; `SegmentedLog.open` carries out what it says (cut a torn tail, remove void
- * segments), after all was found right.
+ * Reads a log directory at startup: validates every segment, collects the entries after the newest snapshot, and finds the write
+ * position. It modifies nothing. Once everything is validated, `SegmentedLog.open` erases a torn tail and removes obsolete segments.
  */
 import type { HardState, Index, LogPosition as Position, Term } from "@ferrite/raft";
 import type { SegmentEnd } from "./active-segment.ts";
@@ -25,14 +24,14 @@ import {
 } from "../formats/segment-format.ts";
 import type { OpenedSegmentHeader } from "../formats/segment-format.ts";
 
-/** One segment that stays. */
+/** A segment that is part of the log. */
 export interface KnownSegment {
   readonly number: number;
-  /** The highest index that any of its records holds (or the index before it). */
+  /** The highest index in any of its records, or its base index if that is higher. */
   readonly lastIndex: Index;
 }
 
-/** Everything a `SegmentedLog` needs to go on writing. Plain data: it travels to the log's worker thread. */
+/** Everything that a `SegmentedLog` needs to resume writing. It is plain data, because it is sent to the log's worker thread. */
 export interface LogPosition {
   /** Oldest first; the last one is being written. */
   readonly segments: readonly KnownSegment[];
@@ -40,7 +39,7 @@ export interface LogPosition {
   readonly lastIndex: Index;
   readonly lastTerm: Term;
   readonly hardState: HardState | null;
-  /** The log ends before the snapshot, or holds another history: it has to begin anew behind this. Null: it goes on. */
+  /** The snapshot position to reset the log to, if the log ends before the snapshot or conflicts with it. Otherwise null. */
   readonly beginsAnewAt: Position | null;
 }
 
@@ -48,9 +47,9 @@ export interface Recovery extends Pick<RecoveredLog, "entries" | "left"> {
   /** Null when there is no segment with a header: a new log. */
   readonly position: LogPosition | null;
   readonly tornTailBytes: number;
-  /** Segments from before the log began anew. */
+  /** Obsolete segments from before the last reset. */
   readonly voidSegments: readonly number[];
-  /** The next segment, reserved but not begun. */
+  /** The next segment, if it is preallocated but has no valid header yet. */
   readonly spare: { readonly number: number; readonly headerTorn: boolean } | null;
 }
 
@@ -60,7 +59,7 @@ interface Loaded {
   readonly bytes: Uint8Array;
 }
 
-/** Throws `StorageError` when the log is damaged, foreign or of an unknown version. Reads only. */
+/** Throws `StorageError` if the log is corrupt, belongs to another cluster or group, or has an unknown version. */
 export function recoverLog(fileSystem: FileSystem, options: LogOptions): Recovery {
   const numbers = fileSystem
     .list(options.directory)
@@ -97,7 +96,7 @@ function load(fileSystem: FileSystem, options: LogOptions, number: number): Load
   }
 }
 
-/** The first sector of a file, or what there is of it. */
+/** Reads the first sector, or less if the file is shorter. */
 function readStart(fileSystem: FileSystem, file: string): Uint8Array {
   const handle = fileSystem.open(file, "read");
   try {
@@ -108,7 +107,7 @@ function readStart(fileSystem: FileSystem, file: string): Uint8Array {
   }
 }
 
-/** A log that has a snapshot can not be new: an empty directory has lost votes and acknowledged entries. */
+/** A log cannot be new if a snapshot exists. An empty directory then means that votes and acknowledged entries were lost. */
 function checkNewLog(options: LogOptions, spare: Recovery["spare"]): void {
   if (spare !== null && spare.number !== 1) {
     throw new StorageError(
@@ -128,7 +127,7 @@ function checkNewLog(options: LogOptions, spare: Recovery["spare"]): void {
   }
 }
 
-/** The last file is a spare when its header was never (completely) written and nothing stands behind it. */
+/** The last file is a spare if its header was never completely written and only zeros follow. */
 function findSpare(
   fileSystem: FileSystem,
   options: LogOptions,
@@ -163,10 +162,10 @@ class LogReader {
   readonly #options: LogOptions;
   readonly #spare: Recovery["spare"];
   readonly #afterIndex: Index;
-  /** Entries behind `#afterIndex`, without gaps. */
+  /** The entries after `#afterIndex`, without gaps. */
   readonly #entries: RecoveredEntries;
   readonly #segments: KnownSegment[] = [];
-  /** Entries may be left on the disk: a cursor finds a segment to begin with. */
+  /** Whether entries may be left on disk, which requires a segment in which a cursor can start. */
   #mayLeave = false;
   #hardState: HardState | null = null;
   #lastIndex = 0;
@@ -280,7 +279,7 @@ class LogReader {
       file,
       header,
       previousChecksum,
-      // Between the last record and the next segment's first is the seal, which has a sequence too.
+      // The seal between the last record and the next segment's first has a sequence number too.
       lastSequence: next === null ? null : next.firstSequence - 2,
     };
     const end = scanRecords(bytes, context, (record, body, bodyAt) => {
@@ -335,7 +334,7 @@ class LogReader {
     this.#lastTerm = lastTerm;
   }
 
-  /** Entries at or behind the record's first index that were read before were overwritten by it. */
+  /** A record overwrites all earlier entries at or after its first index. */
   #keepEntries(entries: Uint8Array, record: RecordHeader): void {
     const first = record.firstIndex;
     this.#firstIndex = Math.min(this.#firstIndex, first);
@@ -343,8 +342,8 @@ class LogReader {
     if (first <= this.#afterIndex) {
       this.#termAtAfter = null;
     }
-    // A copy per record: views of the whole segment would keep all of it in memory as long as one entry lives.
-    // What was decrypted is a copy already.
+    // Each record is copied, because a view would keep the whole segment in memory for as long as one entry lives. A decrypted body is
+    // already a copy.
     const copy = record.encrypted ? entries : entries.slice();
     readEntries(copy, { index: first, count: record.entryCount }, (entry) => {
       if (entry.index > this.#afterIndex) {
@@ -355,7 +354,7 @@ class LogReader {
     });
   }
 
-  /** R10: the log must continue the snapshot; entries between them that are on no disk were acknowledged once. */
+  /** R10: the log must continue the snapshot. A gap between them means that acknowledged entries were lost. */
   #checkGap(first: OpenedSegmentHeader): void {
     if (this.#firstIndex > this.#afterIndex + 1) {
       throw new StorageError(
@@ -368,9 +367,8 @@ class LogReader {
   }
 
   /**
-   * A snapshot may be ahead of the log: the node crashed between installing one and `reset`, or applied what a
-   * majority had durable before its own disk did. A log with another term at the snapshot's index holds what was
-   * never committed.
+   * A snapshot may be ahead of the log if the node crashed between installing it and `reset`, or applied entries that a quorum had
+   * stored before its own disk did. A log with a different term at the snapshot's index holds entries that were never committed.
    */
   #isBehindSnapshot(): boolean {
     if (this.#lastIndex < this.#afterIndex) {

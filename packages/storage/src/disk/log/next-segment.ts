@@ -1,4 +1,4 @@
-/** The next segment of a log, ready to be begun: its space is reserved, its header made and not written yet. */
+/** Prepares the next segment of a log: preallocates its space and builds its header, without writing the header yet. */
 import type { HardState } from "@ferrite/raft";
 import { ActiveSegment } from "./active-segment.ts";
 import type { SegmentEnd } from "./active-segment.ts";
@@ -13,7 +13,7 @@ import type { SegmentReserve } from "./segment-reserve.ts";
 
 export interface NextSegment {
   readonly sizeBytes: number;
-  /** Where the segment before it ends; null for the first one. */
+  /** The end of the previous segment, or null for the first one. */
   readonly end: SegmentEnd | null;
   readonly base: Pick<SegmentHeader, "baseIndex" | "baseTerm" | "beginsAnew">;
   readonly hardState: HardState | null;
@@ -21,7 +21,7 @@ export interface NextSegment {
   readonly random: LogRandom;
 }
 
-/** Throws the system's errors; after a shortage it may be called again, and nothing has changed. */
+/** Throws system errors. After a shortage, the log is unchanged and the call may be retried. */
 export function prepareSegment(
   options: LogOptions,
   reserve: SegmentReserve,
@@ -39,7 +39,7 @@ export function prepareSegment(
     sizeBytes: reserve.reservedBytes,
     clusterId: options.clusterId,
     groupId: options.groupId,
-    // The sequence between belongs to the seal of the segment before.
+    // The skipped sequence number belongs to the previous segment's seal.
     firstSequence: end === null ? 1 : end.sequence + 2,
     salt: random.salt(),
     hardState,
@@ -49,7 +49,7 @@ export function prepareSegment(
   return ActiveSegment.prepare(reserve.take(), header, { previousChecksum, envelope, randomBytes });
 }
 
-/** The key of a segment that is about to begin; null when nothing is encrypted. */
+/** Creates the data key of a new segment. Returns null without encryption. */
 export function segmentEnvelope(
   options: LogOptions,
   number: number,

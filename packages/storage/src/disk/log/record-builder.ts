@@ -1,6 +1,6 @@
 /**
- * Collects entries and a hard state that become durable together as one record: entries' bytes are copied once, behind
- * room for the header, and written from here.
+ * Collects entries and a hard state that become durable together as one record. Entry data is copied once, into a buffer that leaves
+ * space for the header, and is written from there.
  */
 import type { HardState, Index, Term } from "@ferrite/raft";
 import { encodeHardState, hardStateBytesMax } from "../formats/hard-state-codec.ts";
@@ -14,12 +14,12 @@ import {
 import type { RecordFields } from "../formats/record-format.ts";
 
 const bufferBytesInitial: number = 256 * 1024;
-/** A larger buffer is not kept once its record was written. */
+/** A larger buffer is released after its record is written. */
 const bufferBytesKept: number = 8 * 1024 * 1024;
-/** Behind the body: tag, padding, end mark. */
+/** Space after the body for the tag, the padding and the end mark. */
 const tailBytesMax = 128;
 
-/** What of a record's header only the log knows. */
+/** The header fields that depend on the record's position in the log. */
 export type RecordPlace = Pick<
   RecordFields,
   "sequence" | "segmentNumber" | "position" | "previousChecksum" | "salt"
@@ -35,7 +35,7 @@ export class RecordBuilder {
   #hardStateBytes: Uint8Array;
   #hardStateChanged = false;
 
-  /** `hardState`: the one in force, which every record repeats. */
+  /** `hardState` is the current hard state, which every record repeats. */
   constructor(hardState: HardState | null) {
     this.#hardState = hardState;
     this.#hardStateBytes = encodeHardState(hardState);
@@ -50,7 +50,7 @@ export class RecordBuilder {
     return this.#hardState;
   }
 
-  /** Throws `limitExceeded` when the vote's id is too long; then nothing was changed. */
+  /** Throws `limitExceeded`, without changing anything, if the vote's node ID is too long. */
   setHardState(hardState: HardState): void {
     this.#hardStateBytes = encodeHardState(hardState);
     this.#hardState = hardState;
@@ -74,17 +74,17 @@ export class RecordBuilder {
     return this.#entryBytes;
   }
 
-  /** Whether entries from `index` on continue what is here. */
+  /** Whether entries from `index` on would directly follow those in this record. */
   continuesAt(index: Index): boolean {
     return this.#entryCount === 0 || index === this.#firstIndex + this.#entryCount;
   }
 
-  /** Makes room for `sizeBytes` more bytes of entries; `entriesAt` says where they go in the returned buffer. */
+  /** Ensures space for `sizeBytes` more bytes of entries, which go at `entriesAt` in the returned buffer. */
   reserve(sizeBytes: number): Uint8Array {
     const needed =
       recordHeaderBytes + this.#entryBytes + sizeBytes + hardStateBytesMax + tailBytesMax;
     if (needed > this.#buffer.length) {
-      // Doubling beyond what is kept would make every later record of this size allocate again.
+      // Doubling beyond `bufferBytesKept` would make every later record of this size allocate again.
       const doubledMax = needed <= bufferBytesKept ? bufferBytesKept : Infinity;
       const larger = new Uint8Array(
         Math.max(needed, Math.min(this.#buffer.length * 2, doubledMax)),
@@ -99,7 +99,7 @@ export class RecordBuilder {
     return recordHeaderBytes + this.#entryBytes;
   }
 
-  /** Takes over `sizeBytes` bytes that were put at `entriesAt`. */
+  /** Adds the entries that the caller has written at `entriesAt`. */
   add(entries: {
     readonly firstIndex: Index;
     readonly count: number;
@@ -121,8 +121,8 @@ export class RecordBuilder {
   }
 
   /**
-   * The whole record, ready to be written, and its header checksum. Valid until `clear`. With a `sealer` what was
-   * collected is replaced by its ciphertext: only once, and whatever fails after it is final.
+   * Returns the complete record, valid until `clear`, and its header checksum. A `sealer` encrypts the contents in place, so the call
+   * must not be repeated for the same record.
    */
   finish(
     place: RecordPlace,

@@ -1,15 +1,14 @@
 /**
- * Reads the records of one segment and tells three ends apart:
+ * Reads the records of one segment and classifies how it ends:
  *
- *  - clean: zeros behind the last record;
- *  - torn: a crash cut off the last write. It was never acknowledged, its bytes may go;
- *  - damage: bytes that had been durable are wrong. Never cut: an acknowledged entry may be among them (R58).
+ *  - clean: only zeros follow the last record;
+ *  - torn: a crash interrupted the last write, which was never acknowledged and can be erased;
+ *  - corrupt: durable bytes have changed. They are never erased, because they may hold an acknowledged entry (R58).
  *
- * How a broken record is judged. Whatever the file's later parts say comes first: a whole record behind it (records are
- * written one at a time, each synced before the next), or a later segment, proves that it had been durable. Without
- * such proof it is the last one written. Then the disk tells: space is filled with durable zeros before it is used and
- * a crash leaves each sector old or new, so a cut-off write shows zeros where bytes should be. A last record that
- * shows none was written completely and changed later: damage.
+ * Each record is synced before the next is written, so an intact later record or a later segment proves that an invalid record was once
+ * durable. Without such proof, it is the last record written. Space is filled with durable zeros before use, and a crash leaves each
+ * sector either old or new, so a torn write shows zeros in place of data. An invalid last record without such zeros was written
+ * completely and corrupted later.
  */
 import { StorageError, damaged, notAuthentic } from "../errors.ts";
 import type { StorageErrorPlace } from "../errors.ts";
@@ -33,26 +32,26 @@ import type { OpenedSegmentHeader } from "../formats/segment-format.ts";
 export interface ScanContext {
   readonly file: string;
   readonly header: OpenedSegmentHeader;
-  /** Header checksum of the record before the first one here; null when that record is gone. */
+  /** The header checksum of the record before this segment, or null if that record was removed. */
   readonly previousChecksum: number | null;
-  /** The sequence of the last record that must be here because a later segment says so; null in the last segment. */
+  /** The sequence number of the last record, as implied by the next segment. Null for the last segment. */
   readonly lastSequence: number | null;
 }
 
 export interface ScanEnd {
-  /** Where the next record goes. */
+  /** The offset of the next record. */
   readonly endBytes: number;
   /** Sequence of the last record (the one before the segment's first when it is empty). */
   readonly sequence: number;
   readonly previousChecksum: number | null;
   readonly sealed: boolean;
-  /** Non-zero bytes of a cut-off write from `endBytes` on; 0 when the end is clean. */
+  /** The length of a torn write from `endBytes` to its last non-zero byte, or 0 if the end is clean. */
   readonly tornBytes: number;
 }
 
 /**
- * Calls `visit` with each whole record (its header, its body in the clear, where the body is) and returns how the
- * segment ends. The body is a copy in an encrypted segment, else a view of `bytes`.
+ * Calls `visit` with the header, plaintext body and body offset of each intact record, and returns how the segment ends. The body is a
+ * copy in an encrypted segment, and otherwise a view of `bytes`.
  *
  * Throws `damaged` or `unknownVersion`, naming file and offset.
  */
@@ -71,7 +70,7 @@ export function scanRecords(
   while (at + recordHeaderBytes <= bytes.length && !sealed) {
     const header = readWholeRecord(bytes, at, context);
     if (header === null) {
-      // Everything a later segment builds on is here; what follows can only be an unfinished seal.
+      // If all records that the next segment relies on were read, the invalid bytes can only be a torn seal.
       tornBytes =
         sequence === context.lastSequence ? 0 : judgeUnreadable(bytes, at, context, sequence);
       break;
@@ -100,7 +99,7 @@ function placeOf(context: ScanContext, offsetBytes: number): StorageErrorPlace {
   return { file: context.file, offsetBytes };
 }
 
-/** Whether the unreadable bytes at `at`, with nothing whole behind them, are what a crash leaves of a last write. */
+/** Whether the invalid bytes at `at`, which no intact record follows, look like a torn write. */
 export function isCutOffAt(bytes: Uint8Array, at: number, header: RecordHeader | null): boolean {
   const extentEnd =
     header === null ? at + recordAlignmentBytes : at + recordExtentBytes(header.bodyBytes);
@@ -112,7 +111,7 @@ export function isCutOffAt(bytes: Uint8Array, at: number, header: RecordHeader |
   });
 }
 
-/** The header of a record whose checksums fit; null when they do not. Throws when a right header can not be true here. */
+/** Returns the header if both checksums match, and otherwise null. Throws if a valid header has an unknown version or is misplaced. */
 function readWholeRecord(bytes: Uint8Array, at: number, context: ScanContext): RecordHeader | null {
   const header = readRecordHeader(bytes, at, context.header.salt);
   if (header === null) {
@@ -138,7 +137,7 @@ function readWholeRecord(bytes: Uint8Array, at: number, context: ScanContext): R
   return bodyChecksumFits(bytes, at, header) ? header : null;
 }
 
-/** The body in the clear. What a right checksum and a wrong tag say is never a cut-off write. */
+/** Returns the plaintext body. A matching checksum with a wrong tag is never a torn write, so it throws. */
 export function openBody(
   bytes: Uint8Array,
   record: {
@@ -196,7 +195,7 @@ function checkChain(
   }
 }
 
-/** Decides what the unreadable bytes at `at` are: their number when a crash cut them off (0 = none), else throws. */
+/** Returns the length of the torn write at `at`, or 0 for a clean end. Throws if the bytes are corrupt instead. */
 function judgeUnreadable(
   bytes: Uint8Array,
   at: number,
@@ -250,7 +249,7 @@ function isCutOff(
     );
   }
   if (record.end > record.extentEnd) {
-    // One record is written at a time: nothing may stand behind the last one.
+    // Records are written one at a time, so no data can follow a torn one.
     return false;
   }
   return (
@@ -258,7 +257,7 @@ function isCutOff(
   );
 }
 
-/** Whether a sector of the range, the first one aside (the header is in it), holds zeros only. */
+/** Whether any sector of the range is all zeros, apart from the first, which holds the header. */
 function hasEmptySector(bytes: Uint8Array, start: number, end: number): boolean {
   let at = (Math.floor(start / sectorBytes) + 1) * sectorBytes;
   for (; at < end; at += sectorBytes) {
@@ -269,7 +268,7 @@ function hasEmptySector(bytes: Uint8Array, start: number, end: number): boolean 
   return false;
 }
 
-/** The position of a record of this segment at or behind `from`, or -1. */
+/** The offset of the first valid record header at or after `from`, or -1. */
 function findRecord(bytes: Uint8Array, from: number, context: ScanContext): number {
   const salt = context.header.salt;
   for (let at = from; at + recordHeaderBytes <= bytes.length; at += recordAlignmentBytes) {
@@ -283,7 +282,7 @@ function findRecord(bytes: Uint8Array, from: number, context: ScanContext): numb
 
 const zeroBlock: Buffer = Buffer.alloc(64 * 1024);
 
-/** Whether all bytes of a range are zero; by blocks, because segments are long and mostly empty. */
+/** Whether the range is all zeros. It compares in blocks, because segments are long and mostly empty. */
 export function isZero(bytes: Uint8Array, start: number, end: number): boolean {
   for (let at = start; at < end; at += zeroBlock.length) {
     const length = Math.min(zeroBlock.length, end - at);
@@ -294,7 +293,7 @@ export function isZero(bytes: Uint8Array, start: number, end: number): boolean {
   return true;
 }
 
-/** The position behind the last non-zero byte at or behind `from`; `from` when there is none. */
+/** The offset after the last non-zero byte at or after `from`, or `from` if there is none. */
 export function endOfContent(bytes: Uint8Array, from: number): number {
   let end = bytes.length;
   while (end > from) {

@@ -1,11 +1,11 @@
 /**
- * The entries behind the snapshot while a log is read at boot. They may be as large as the state: so the oldest of those that are
- * committed are left on the disk, and only their terms are kept.
+ * Collects the entries after the snapshot during recovery. They can be as large as the state, so the oldest committed ones are left on
+ * disk and only their terms are kept.
  */
 import type { Entry, Index, LogPosition } from "@ferrite/raft";
 import type { RecoveredLog } from "../ports.ts";
 
-/** Entries are let go in portions: when there is so much of what is wanted. */
+/** Entries are dropped in batches, once the held bytes reach this multiple of the target. */
 const slack = 1.125;
 
 export class RecoveredEntries {
@@ -45,7 +45,7 @@ export class RecoveredEntries {
     }
   }
 
-  /** Lets go of what is too much, as far as it is committed. */
+  /** Drops the oldest entries beyond the memory target, but only committed ones. */
   leaveUpTo(commitIndex: Index): void {
     if (this.#heldBytes < this.#wantedBytes * slack) {
       return;

@@ -1,14 +1,14 @@
 /**
- * Reserves the next segment ahead of need, in slices between the log's writes: filling 64 MiB with zeros at once would
- * hold up every write behind it. The file has its final name from the start; without a header it holds nothing.
+ * Preallocates the next segment in slices between the log's writes, because zero-filling 64 MiB at once would delay them. The file has
+ * its final name from the start, and counts as empty until it has a header.
  *
- * Old segments are not reused: their bytes would have to be overwritten with durable zeros first (a torn write is
- * recognised by the zeros it left), which is all the work there is.
+ * Old segments are not recycled. Torn writes are detected by the zeros that they leave, so a recycled file would need the same
+ * zero-filling.
  */
 import type { FileHandle, FileSystem } from "../files/file-system.ts";
 import { segmentFileName } from "../formats/segment-format.ts";
 
-/** Bytes filled with zeros and synced at a time: between small writes, and where large ones need more. */
+/** The bounds on the bytes that are zero-filled and synced in one slice. Larger writes cause larger slices. */
 const reserveSliceBytesMin = 512 * 1024;
 export const reserveSliceBytesMax: number = 8 * 1024 * 1024;
 const zeros: Uint8Array = new Uint8Array(reserveSliceBytesMin);
@@ -19,9 +19,9 @@ export class SegmentReserve {
   readonly #number: number;
   #handle: FileHandle | null = null;
   /**
-   * So far the file is certainly on the disk. Its length says less: it may be that of a sync that failed, or that a process
-   * before this one did not make. The system tells of a failed sync once and lets the next one pass without the bytes, and
-   * ext4 loses also what is written over them later: what is not certain is cut off and made anew.
+   * The length that is known to be durable. The file may be longer after a failed sync, or if an earlier process never synced. The
+   * kernel reports a failed sync once and lets the next succeed without the data, and ext4 also loses later overwrites of those blocks.
+   * The uncertain part is therefore truncated and written again.
    */
   #reservedBytes = 0;
 
@@ -40,9 +40,9 @@ export class SegmentReserve {
   }
 
   /**
-   * Makes one slice more of the file zeros, durably: about `wantedBytes`, and up to `targetBytes` in all. True when it has that many.
+   * Durably zero-fills about `wantedBytes` more, up to `targetBytes` in total. Returns true once the target is reached.
    *
-   * Throws the system's errors; after a shortage it may be called again, and goes on behind what is certain.
+   * Throws system errors. A retry after a shortage continues from the durable length.
    */
   step(targetBytes: number, wantedBytes: number): boolean {
     const handle = this.#open();
@@ -60,7 +60,7 @@ export class SegmentReserve {
     return this.#reservedBytes >= targetBytes;
   }
 
-  /** Hands the completely reserved file over. */
+  /** Passes ownership of the fully preallocated file to the caller. */
   take(): FileHandle {
     const handle = this.#open();
     if (this.#cutUncertain(handle)) {
@@ -70,7 +70,7 @@ export class SegmentReserve {
     return handle;
   }
 
-  /** Whether there was anything to cut. */
+  /** Truncates the file to its durable length. Returns true if it was longer. */
   #cutUncertain(handle: FileHandle): boolean {
     const isLonger = handle.sizeBytes() > this.#reservedBytes;
     if (isLonger) {
@@ -91,7 +91,7 @@ export class SegmentReserve {
     const exists = this.#fileSystem.exists(this.path);
     const handle = this.#fileSystem.open(this.path, exists ? "readWrite" : "create");
     try {
-      // Its name must be durable before its header is: a segment that vanishes would be a loss, not a torn write.
+      // The directory entry must be durable before the header. A segment that vanished would be data loss, not a torn write.
       this.#fileSystem.syncDirectory(this.#directory);
     } catch (error) {
       handle.close();

@@ -1,12 +1,12 @@
 /**
- * The log on disk: segments behind each other, one record per sync. Synchronous, on the `FileSystem` port: in
- * production on the log's worker thread, in the simulator on a virtual disk.
+ * The write-ahead log: a sequence of segments with one record per sync. It is synchronous and uses the `FileSystem` port, on the log's
+ * worker thread in production and on a virtual disk in the simulator.
  *
- * `append` only collects; `sync` writes what was collected as one record and makes it durable. Two rules recovery
- * builds on: a record is written only after the one before it is durable, and only over durable zeros.
+ * `append` only buffers, and `sync` writes the buffered data as a durable record. Recovery relies on two rules: a record is written
+ * only after the previous one is durable, and only over durable zeros.
  *
- * Errors: after `noSpace` and `noOpenFiles` call again later. What was begun then is made to its end first, with the same
- * bytes in the same places: of what was written since the last good sync nothing is known. Any other error is final.
+ * After `noSpace` or `noOpenFiles`, retry later. The interrupted operation is then completed first, with the same bytes at the same
+ * offsets, because the state of everything written since the last successful sync is unknown. Any other error is fatal.
  */
 import type { HardState, Index, LogPosition as Position, Term } from "@ferrite/raft";
 import { ActiveSegment } from "./active-segment.ts";
@@ -34,9 +34,9 @@ import { WaitingRecords } from "./waiting-records.ts";
 
 /** Sizes of segments for a single large record are rounded up to this. */
 const pageBytes = 4096;
-/** How much faster than the second half of the active segment fills the next one is reserved. */
+/** Preallocation runs this much faster than is needed to finish by the time the active segment is full. */
 const reserveLead = 1.5;
-/** Longest body of entries in one write. */
+/** The most bytes of entries in one write. */
 const entryBytesMax: number = recordBodyBytesMax - hardStateBytesMax - tagBytes;
 
 export class SegmentedLog {
@@ -48,25 +48,25 @@ export class SegmentedLog {
   /** Oldest first; the last one is `#active`. */
   readonly #segments: KnownSegment[];
   #active: ActiveSegment;
-  /** Segments whose files are open: the active one, and one that begins or ends. */
+  /** Segments with open files: the active one and, during a roll, its successor or predecessor. */
   readonly #open: Set<ActiveSegment>;
   #reserve: SegmentReserve;
-  /** Since the last `prepare`. */
+  /** The bytes written since the last `prepare`. */
   #writtenBytes = 0;
-  /** Last index, collected entries included. */
+  /** The last index, including buffered entries. */
   #lastIndex: Index;
-  /** What the written records hold. */
+  /** The state of the log as of the last durable record. */
   #durable: { readonly index: Index; readonly term: Term; readonly hardState: HardState | null };
   readonly #waiting: WaitingRecords;
   readonly #votes: VoteFile | null;
   #rollWanted = false;
-  /** Behind what position the log has to begin anew, as soon as there is room for that; null: it goes on. */
+  /** The position of a pending reset, which may be waiting for disk space, or null. */
   #beginsAnewAt: Position | null;
-  /** What is under way, step by step: each may be made again after a shortage, and none before its turn. */
+  /** The remaining steps of the current operation. They run in order, and each can be retried after a shortage. */
   readonly #steps: (() => void)[] = [];
   #state: "open" | "failed" | "closed" = "open";
 
-  /** Opens the log of a directory, or makes a new one. Throws `StorageError`. */
+  /** Opens the log in a directory, or creates one. Throws `StorageError`. */
   static open(
     fileSystem: FileSystem,
     options: LogOptions,
@@ -79,7 +79,7 @@ export class SegmentedLog {
     try {
       log.sync();
     } catch (error) {
-      // A log that has to begin anew waits for room with that, as it does with writes.
+      // A pending reset waits for disk space like any write, so a shortage does not fail the open.
       if (shortageOf(error) === null) {
         throw error;
       }
@@ -87,7 +87,7 @@ export class SegmentedLog {
     return { log, recovered };
   }
 
-  /** Goes on where `position` (from `suspend`) says, without reading the log again. */
+  /** Resumes at a position from `suspend`, without reading the log again. */
   static resume(fileSystem: FileSystem, options: LogOptions, position: LogPosition): SegmentedLog {
     return new SegmentedLog(fileSystem, options, position);
   }
@@ -122,15 +122,15 @@ export class SegmentedLog {
     return this.#lastIndex;
   }
 
-  /** Segments that hold records or the place for the next one; the reserved one not counted. */
+  /** The number of segments, including the active one but not the preallocated one. */
   get segmentCount(): number {
     return this.#segments.length;
   }
 
   /**
-   * Takes a write; `sync` makes it durable. When its first index is inside the log, the log is cut from there.
+   * Buffers a write until `sync`. If its entries overlap the log, the log is truncated from their first index.
    *
-   * Throws `logGap` or `limitExceeded`; then nothing was taken.
+   * Throws `logGap` or `limitExceeded`, in which case nothing was buffered.
    */
   append(write: LogWrite): void {
     this.#checkOpen();
@@ -166,7 +166,7 @@ export class SegmentedLog {
     }
   }
 
-  /** Makes durable what was taken, usually with one write and one fdatasync. */
+  /** Makes the buffered writes durable, usually with one write and one fdatasync. */
   sync(): void {
     this.#guarded(() => {
       this.#finishSteps();
@@ -177,7 +177,7 @@ export class SegmentedLog {
     });
   }
 
-  /** Makes a vote durable ahead of writes that wait for room. False when the log has no place for it beside itself. */
+  /** Persists a vote ahead of writes that wait for disk space. Returns false if the log has no vote file. */
   keepVote(vote: Vote): boolean {
     return this.#guarded(() => {
       this.#votes?.note(vote);
@@ -186,8 +186,8 @@ export class SegmentedLog {
   }
 
   /**
-   * Segments that begin from now on are encrypted with these. The one being written goes on as it is, unless it is not
-   * encrypted: then the next record begins a new one. Throws `limitExceeded` when a key can not be used.
+   * Encrypts new segments with `keys`. The active segment keeps its key, but if it is unencrypted, the next record starts a new
+   * segment. Throws `limitExceeded` for an invalid key.
    */
   useKeys(keys: AtRestKeys): void {
     checkAtRestKeys(keys);
@@ -200,25 +200,25 @@ export class SegmentedLog {
     }
   }
 
-  /** Asks for a new segment, and so for a new data key: `prepare` begins it once it has reserved the space. */
+  /** Requests a new segment, and with it a new data key. `prepare` starts it once its space is preallocated. */
   roll(): void {
     this.#rollWanted = true;
   }
 
-  /** Whether a roll that was asked for is still to come: `prepare` has to be called until it is not. */
+  /** Whether a requested roll is pending. The caller must keep calling `prepare` until this is false. */
   get isRolling(): boolean {
     return this.#rollWanted;
   }
 
   /**
-   * Reserves a slice of the next segment when it is time for one. True when another slice is due. To be called after
-   * writes, so that the next segment is there when it is needed. Carries out a roll.
+   * Preallocates a slice of the next segment if one is due, and completes a pending roll. Returns true if another slice is due. Call it
+   * after writes, so that the next segment is ready in time.
    */
   prepare(): boolean {
     return this.#guarded(() => {
       this.#finishSteps();
       this.#beginAnew();
-      // The slice keeps up with what was written: what lacks at the end holds up one write.
+      // The slice is proportional to the bytes written, because any shortfall delays the write that needs the next segment.
       if (this.#reserve.reservedBytes < this.#reserveDueBytes()) {
         this.#reserve.step(this.#nextBytes(), this.#writtenBytes * this.#reservePace());
       }
@@ -251,7 +251,7 @@ export class SegmentedLog {
     });
   }
 
-  /** Begins anew behind `position`: durably, everything before is void. Writes taken before are made durable first. */
+  /** Durably discards the log and restarts it after `position`. Buffered writes are synced first. */
   reset(position: Position): void {
     const { index, term } = position;
     if (this.#beginsAnewAt?.index !== index || this.#beginsAnewAt.term !== term) {
@@ -262,7 +262,7 @@ export class SegmentedLog {
     this.sync();
   }
 
-  /** Closes the files. Writes that were taken and not synced are dropped. */
+  /** Closes the files and drops any unsynced writes. */
   close(): void {
     if (this.#state !== "closed") {
       this.#state = "closed";
@@ -274,7 +274,7 @@ export class SegmentedLog {
     }
   }
 
-  /** Closes the files and says where to go on. Nothing may be waiting for `sync` but a log's new beginning. */
+  /** Closes the files and returns the position for `resume`. No write may be waiting for `sync`, but a reset may be pending. */
   suspend(): LogPosition {
     const position: LogPosition = {
       segments: [...this.#segments],
@@ -288,7 +288,7 @@ export class SegmentedLog {
     return position;
   }
 
-  /** The record that takes `sizeBytes` of entries from `index` on. */
+  /** Returns the record that will hold `sizeBytes` of entries from `index` on. */
   #builderFor(index: Index, sizeBytes: number): RecordBuilder {
     if (index < 1 || index > this.#lastIndex + 1) {
       throw new StorageError(
@@ -360,7 +360,7 @@ export class SegmentedLog {
     this.#finishSteps();
   }
 
-  /** Carries out a new beginning that is due. */
+  /** Carries out a pending reset. */
   #beginAnew(): void {
     const position = this.#beginsAnewAt;
     if (position === null) {
@@ -395,7 +395,7 @@ export class SegmentedLog {
     }
   }
 
-  /** Reserves what is missing of the next segment; to begin it is the next step. */
+  /** Finishes preallocating the next segment, and queues the steps that make it the active one. */
   #beginSegment(sizeBytes: number, base: Position & { readonly beginsAnew: boolean }): void {
     const next = prepareSegment(this.#options, this.#reserve, {
       sizeBytes,
@@ -418,13 +418,13 @@ export class SegmentedLog {
     );
   }
 
-  /** The log goes on without it. */
+  /** Closes a segment that is no longer active. */
   #leave(segment: ActiveSegment): void {
     segment.close();
     this.#open.delete(segment);
   }
 
-  /** Size of the next segment: each is twice as large as the one before, up to what is set (`firstSegmentBytes`). */
+  /** Segment sizes double from `firstSegmentBytes` up to the configured size. */
   #nextBytes(): number {
     return Math.min(this.#segmentBytes, this.#active.sizeBytes * 2);
   }
@@ -438,7 +438,7 @@ export class SegmentedLog {
     return Math.min(this.#nextBytes(), beyondHalfBytes * this.#reservePace());
   }
 
-  /** Bytes that are reserved for each that is written. */
+  /** The bytes to preallocate per byte written. */
   #reservePace(): number {
     return (reserveLead * this.#nextBytes()) / (this.#active.sizeBytes / 2);
   }
@@ -449,7 +449,7 @@ export class SegmentedLog {
     }
   }
 
-  /** After any error but a shortage the log takes nothing more: what the kernel kept is not known. */
+  /** After any error other than a shortage, the log rejects all calls, because the state of the page cache is unknown. */
   #guarded<T>(action: () => T): T {
     this.#checkOpen();
     const { directory } = this.#options;

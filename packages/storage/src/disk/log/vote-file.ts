@@ -1,21 +1,19 @@
 /**
- * Term and vote a second time, beside the log, so that damage in the log does not take the one thing a node must never
- * forget (R58): whom it has promised its vote.
+ * A second copy of the term and vote, outside the log, so that log corruption cannot make a node forget its vote (R58).
  *
  *    0            512          1024
  *    +------------+------------+
  *    | slot 0     | slot 1     |     both the same, written in one write and one sync
  *    +------------+------------+
  *
- * The rule that makes it worth having: a new term or vote is durable here **before** the log record that holds it is
- * written, and nobody hears of it before that record is durable. So the file is never older than the log. It may be
- * newer by one write that a crash kept from the log; then a vote is kept that was promised to nobody, which is allowed.
+ * A new term or vote is durable here **before** its log record is written, so the file is never older than the log. After a crash it
+ * may be one write ahead. It then holds a vote that may never have been sent, which is harmless.
  *
- * Whatever was promised stood in both slots. A crash leaves at most one of them half written, with the other one old or
- * new, and either is right then. So one whole slot is enough to be certain, and one damaged slot takes nothing.
+ * Every vote that was sent is in both slots. A crash tears at most one slot and leaves the other old or new, either of which is
+ * correct. One intact slot is therefore enough.
  *
- * Votes are rare: an fdatasync more for each election and none for writes. A directory from before this file has none;
- * the log tells then, and the file is made at the next opening.
+ * The cost is one extra fdatasync per election and none for writes. If the file is missing, the log's hard state is used, and the file
+ * is created when the log is opened.
  */
 import type { AtRestKeys } from "../encryption/at-rest-keys.ts";
 import { isBadBlock } from "../errors.ts";
@@ -26,16 +24,15 @@ import type { VoteFileOptions, VoteSlot } from "../formats/vote-slot-format.ts";
 
 const slotCount = 2;
 
-/** What a vote file says. */
 export interface VotesFound {
   readonly exists: boolean;
-  /** The newest vote, for certain; null when there is no whole slot. */
+  /** The newest vote, or null if no slot is intact. */
   readonly vote: Vote | null;
-  /** Null for a slot that is not what was written. */
+  /** A corrupt slot is null. */
   readonly slots: readonly (VoteSlot | null)[];
 }
 
-/** Reads only. What a bad block has taken is a slot that is not whole. Throws what `decodeVoteSlot` throws. */
+/** Reads the file without modifying it. A slot on a bad block counts as corrupt. Throws the errors of `decodeVoteSlot`. */
 export function readVotes(fileSystem: FileSystem, options: VoteFileOptions): VotesFound {
   if (!fileSystem.exists(options.path)) {
     return { exists: false, vote: null, slots: [null, null] };
@@ -67,8 +64,8 @@ function readWhatCanBeRead(handle: FileHandle, bytes: Uint8Array): void {
 }
 
 /**
- * The vote of the higher term; within one term one that was given goes before none. Undefined when both name somebody
- * else in one term: one of them is not this node's.
+ * Returns the vote with the higher term. Within a term, a cast vote wins over none. Returns undefined if they name different candidates
+ * in the same term, which means that one of them is not this node's.
  */
 export function laterVote(a: Vote | null, b: Vote | null): Vote | null | undefined {
   if (a === null || b === null) {
@@ -83,7 +80,7 @@ export function laterVote(a: Vote | null, b: Vote | null): Vote | null | undefin
   return a.vote === null ? b : a;
 }
 
-/** The file while the log is written. */
+/** The open vote file of a running log. */
 export class VoteFile {
   readonly #handle: FileHandle;
   #options: VoteFileOptions;
@@ -93,8 +90,8 @@ export class VoteFile {
   #isDurable = true;
 
   /**
-   * Makes the file, or makes both its slots hold `vote`, durably, when they do not yet or are not encrypted with the
-   * current key. To be called once all that a start needs was found right.
+   * Creates the file if necessary, and ensures that both slots durably hold `vote` under the current key. Call it only after all
+   * startup validation has passed.
    */
   static settle(fileSystem: FileSystem, options: VoteFileOptions, vote: Vote): void {
     const found = readVotes(fileSystem, options);
@@ -116,7 +113,7 @@ export class VoteFile {
     try {
       file.#vote = vote;
       if (found.slots[0] === null || found.slots[1] === null) {
-        // The whole slot, if there is one, stays as it is until the other one is whole.
+        // Repair the corrupt slot first, so that a crash cannot destroy the only intact one.
         file.#write(found.slots[0] === null ? 0 : 1, 1);
       }
       file.#write(0, slotCount);
@@ -125,7 +122,7 @@ export class VoteFile {
     }
   }
 
-  /** Opens a file that was settled. */
+  /** Opens a file that `settle` has prepared. */
   static resume(fileSystem: FileSystem, options: VoteFileOptions): VoteFile {
     return new VoteFile(fileSystem, options, readVotes(fileSystem, options));
   }
@@ -138,8 +135,8 @@ export class VoteFile {
   }
 
   /**
-   * Makes a new term or vote durable. Costs nothing when it is not newer than the one of before: while the log waits for
-   * room, votes are kept here ahead of it. Throws the system's errors; after a shortage it may be called again.
+   * Persists a newer term or vote. An older one is ignored, because this file runs ahead of a log that waits for disk space. Throws
+   * system errors, and may be retried after a shortage.
    */
   note({ term, vote }: Vote): void {
     const isNewer =
@@ -152,13 +149,13 @@ export class VoteFile {
     this.sync();
   }
 
-  /** `sync` will encrypt the slots with another key: they must not need one that may be dropped soon. */
+  /** Makes the next `sync` re-encrypt the slots, because the old key may soon be dropped. */
   useKeys(keys: AtRestKeys): void {
     this.#options = { ...this.#options, encryption: keys };
     this.#isDurable = false;
   }
 
-  /** Writes what is not certainly in both slots. Errors as those of `note`. */
+  /** Writes both slots unless they are known to be up to date. Fails like `note`. */
   sync(): void {
     if (!this.#isDurable) {
       this.#write(0, slotCount);
@@ -182,7 +179,7 @@ export class VoteFile {
   }
 }
 
-/** Its length and its name are durable before anything is written into it. */
+/** Makes the file's length and directory entry durable before any slot is written. */
 function makeFile(fileSystem: FileSystem, path: string): void {
   const handle = fileSystem.open(path, "create");
   try {

@@ -2,14 +2,14 @@
 import type { HardState, Index } from "@ferrite/raft";
 import { RecordBuilder } from "./record-builder.ts";
 
-/** Writes are collected into records of at most this part of a segment, so that little of its end is wasted. */
+/** A batched record is limited to this fraction (1 / n) of a segment, so that little space is wasted at the segment's end. */
 const recordsPerSegmentMin = 4;
 
 export class WaitingRecords {
   readonly #recordBytesMax: number;
   /** Never empty. */
   readonly #builders: RecordBuilder[];
-  /** The first one is being written: it stays as it is, as parts of it may be on the disk. */
+  /** Whether the first record is being written. It must not change then, because parts of it may be on disk. */
   #isUnderWay = false;
 
   constructor(hardState: HardState | null, segmentBytes: number) {
@@ -17,7 +17,7 @@ export class WaitingRecords {
     this.#builders = [new RecordBuilder(hardState)];
   }
 
-  /** The record that takes `sizeBytes` of entries from `index` on. A record's entries follow each other. */
+  /** Returns the record that will hold `sizeBytes` of entries from `index` on. A record's entries must be consecutive. */
   builderFor(index: Index, sizeBytes: number): RecordBuilder {
     const current = this.#current();
     const fits =
@@ -30,14 +30,14 @@ export class WaitingRecords {
     this.#current().setHardState(hardState);
   }
 
-  /** The oldest one, from now on unchanged until it is `written`; null when nothing waits. */
+  /** Returns the oldest record and freezes it until `written` is called. Returns null if none is waiting. */
   take(): RecordBuilder | null {
     const [oldest] = this.#builders;
     this.#isUnderWay = oldest.hasContent;
     return oldest.hasContent ? oldest : null;
   }
 
-  /** The one that was taken is on the disk. */
+  /** Called when the record from `take` is durable. */
   written(): void {
     this.#isUnderWay = false;
     if (this.#builders.length > 1) {

@@ -1,15 +1,15 @@
 /**
- * Makes a damaged disk one that can be opened (R42, R58), without deleting anything. Each step is durable before the
- * next one, and a crash anywhere leaves a disk on which the repair is begun again or finished:
+ * Repairs a corrupt data directory so that it can be opened, without deleting anything (R42, R58). Each step is durable before the
+ * next, so that the repair can be restarted or completed after a crash at any point:
  *
- *   1. the note: where the log once ended (repair-note.ts)
- *   2. the vote file: whom this node has voted for
- *   3. damaged snapshots are renamed
- *   4. a new segment with all that is kept is written beside the log and renamed into it. Its header says that
- *      everything before it is void: this is the moment at which the log is another one
- *   5. the segments before it are renamed
+ *   1. write the repair note, which records the former end of the log (repair-note.ts)
+ *   2. write the term and vote to the vote file
+ *   3. quarantine corrupt snapshots
+ *   4. write the salvaged entries to a new segment and rename it into the log. Its header makes all earlier
+ *      segments obsolete, so this rename is the commit point
+ *   5. quarantine the earlier segments
  *
- * The note stays until the log is as far again as it was (`endRepair`); every start in between is told what it says.
+ * The note stays until the log has reached the floor again (`endRepair`). Every start until then passes the floor to Raft.
  */
 import type { LogPosition, Term } from "@ferrite/raft";
 import { namesIn } from "../files/directory-names.ts";
@@ -28,14 +28,14 @@ import { segmentFileName, segmentNumberOf } from "../formats/segment-format.ts";
 import { snapshotPositionOf } from "../formats/snapshot-format.ts";
 import { VoteFile } from "../log/vote-file.ts";
 
-/** What is open of an earlier repair. */
+/** The outstanding state of an earlier repair. */
 export interface OpenRepair {
   /**
-   * Where the log ended before the damage; the replica is to be told at every start. Null: nothing is missing. "lost": the
-   * note is damaged itself; then `renewNote` is to be called once the newest term is known.
+   * The end of the log before the corruption, which the replica needs at every start. Null if no entries are missing. "lost" if the
+   * note itself is corrupt; call `renewNote` once the newest term is known.
    */
   readonly floor: LogPosition | null | "lost";
-  /** What was damaged; empty when the note itself was. */
+  /** The corruption that was found. Empty if the note itself is corrupt. */
   readonly damages: RepairNote["damages"];
 }
 
@@ -48,7 +48,7 @@ function directoryOf(path: string): string {
   return end <= 0 ? "/" : path.slice(0, end);
 }
 
-/** Carries out a plan that keeps something. Throws `StorageError` or the system's errors; it may be called again. */
+/** Carries out a plan that keeps part of the log. Throws `StorageError` or system errors, and may be retried. */
 export function carryOutRepair(
   fileSystem: FileSystem,
   places: RepairPlaces,
@@ -71,8 +71,8 @@ export function carryOutRepair(
 }
 
 /**
- * To be called at every start before anything is opened: finishes a repair that a crash interrupted, and says what is
- * still owed. Null: nothing.
+ * Call this at every start, before opening anything. It completes a repair that a crash interrupted, and returns the outstanding state,
+ * or null if there is none.
  */
 export function openRepair(fileSystem: FileSystem, places: RepairPlaces): OpenRepair | null {
   const note = readRepairNote(fileSystem, places.notePath);
@@ -90,8 +90,8 @@ export function openRepair(fileSystem: FileSystem, places: RepairPlaces): OpenRe
 }
 
 /**
- * In place of a note that can not be read: the log may have ended anywhere up to the newest term, which is `term`.
- * Returns what is owed.
+ * Replaces an unreadable note, and returns the new floor. The log may have ended at any index of the newest term, `term`, so the floor
+ * is the highest such position.
  */
 export function renewNote(fileSystem: FileSystem, places: RepairPlaces, term: Term): LogPosition {
   const floor = { index: endlessIndex, term };
@@ -106,7 +106,7 @@ export function renewNote(fileSystem: FileSystem, places: RepairPlaces, term: Te
   return floor;
 }
 
-/** The log is as far again as it was: nothing is owed, and of the damaged files only the newest repairs' are kept. */
+/** Called when the log has reached the floor. Removes the note, and the quarantined files of all but the newest repairs. */
 export function endRepair(fileSystem: FileSystem, places: RepairPlaces): void {
   if (fileSystem.exists(places.notePath)) {
     fileSystem.remove(places.notePath);
@@ -115,10 +115,7 @@ export function endRepair(fileSystem: FileSystem, places: RepairPlaces): void {
   pruneQuarantines(fileSystem, directoriesOf(places));
 }
 
-/**
- * Takes log, snapshots and votes out of use, all of them, and `otherFiles`: the disk goes on as that of a node without
- * a past.
- */
+/** Quarantines the log, the snapshots, the votes and `otherFiles`, so that the directory is that of a new node. */
 export function quarantineAll(
   fileSystem: FileSystem,
   places: RepairPlaces,
@@ -151,7 +148,7 @@ function quarantineSegments(
   }
 }
 
-/** Whether an error of an opening says that the disk is damaged, and not that it is somebody else's. */
+/** Whether an error from opening storage means corruption, as opposed to files that belong to another node or release. */
 export function isDamage(error: StorageError): boolean {
   return error.code === "damaged" || error.code === "segmentMissing" || error.code === "logGap";
 }

@@ -1,15 +1,14 @@
 /**
- * Reads a log that recovery refuses, and tells what can still be known of it (R42, R58). Where recovery stops at the
- * first thing that is wrong, this goes on behind it: the whole records there say where the log ended and whom the node
- * has voted for, although the entries between can not be had from this disk any more. It changes nothing.
+ * Salvages what it can from a log that recovery rejects, without modifying it (R42, R58). Recovery stops at the first error, but this
+ * survey continues. Intact later records show where the log ended and how the node voted, even though the entries between are lost.
  *
  *      record 1   record 2   record 3   record 4   record 5
- *      |  whole  |  whole  | damaged  |  whole   |  whole  |
+ *      | intact  | intact  | corrupt  |  intact  | intact  |
  *      |<-- the run ------>|  gap                |<- where the log ended, and its newest vote
  *
- * A *run* is a stretch of entries behind the snapshot without a gap. After a gap a new one begins only with a record
- * that leaves nothing between itself and the snapshot, because a record that is lost may have cut the log and written
- * other entries: what comes after does not simply continue what came before.
+ * A *run* is a gap-free sequence of entries that follows the snapshot. After a gap, a new run starts only with a record that connects
+ * directly to the snapshot. A lost record may have truncated the log and written other entries, so later records need not continue
+ * earlier ones.
  */
 import type { Entry, HardState, Index, LogPosition, Term } from "@ferrite/raft";
 import { lastTermOf, readEntries } from "../formats/entry-codec.ts";
@@ -22,34 +21,34 @@ import { surveySegments } from "./segment-survey.ts";
 import type { SegmentFinding } from "./segment-survey.ts";
 import type { OpenedSegmentHeader } from "../formats/segment-format.ts";
 
-/** Entries behind the snapshot without a gap, as the log was at some time. */
+/** A gap-free sequence of entries after the snapshot, as the log held it at some time. */
 export interface Run {
   readonly entries: readonly Entry[];
   readonly last: LogPosition;
-  /** As the hard state said it then: entries up to here are never overwritten. */
+  /** The commit index as of the run's end. Entries up to it are never overwritten. */
   readonly commit: Index;
-  /** It knows the snapshot's last entry as another one: it is of a history that was never committed. */
+  /** Whether the run has a different term at the snapshot's index, and so belongs to a history that was never committed. */
   readonly contradictsSnapshot: boolean;
 }
 
 export interface LogSurvey {
   /** Numbers of all segments, oldest first. */
   readonly segments: readonly number[];
-  /** In the order they were met; empty when the log is whole. */
+  /** In the order found. Empty if the log is intact. */
   readonly damages: readonly Damage[];
-  /** The newest run there is. Null when none reaches back to the snapshot. */
+  /** The newest run, or null if none connects to the snapshot. */
   readonly run: Run | null;
-  /** The run is the whole log: what is damaged lies before the snapshot. */
+  /** Whether the run reaches the end of the log, so that any corruption precedes it. */
   readonly isWhole: boolean;
-  /** Where the log ended; null is what the lost records would have told. */
+  /** The end of the log. A field is null if only lost records could supply it. */
   readonly last: { readonly index: Index | null; readonly term: Term | null };
-  /** The newest hard state; undefined when the records that told it are lost. */
+  /** The newest hard state, or undefined if the records that held it are lost. */
   readonly hardState: HardState | null | undefined;
 }
 
 /**
- * Throws `StorageError` for what is no damage: `foreignCluster`, `foreignGroup`, `unknownVersion`, `encrypted`,
- * `notEncrypted`, `missingKey`, `wrongKey`.
+ * Throws `StorageError` for problems other than corruption: `foreignCluster`, `foreignGroup`, `unknownVersion`, `encrypted`,
+ * `notEncrypted`, `missingKey` and `wrongKey`.
  */
 export function surveyLog(fileSystem: FileSystem, options: LogOptions): LogSurvey {
   const surveyor = new Surveyor(options.after ?? { index: 0, term: 0 });
@@ -62,7 +61,7 @@ interface OpenRun {
   lastIndex: Index;
   lastTerm: Term;
   commit: Index;
-  /** Of the entry at the snapshot's index; null when the run does not have it. */
+  /** The term of the entry at the snapshot's index, or null if the run does not include it. */
   termAtAfter: Term | null;
 }
 
@@ -71,13 +70,13 @@ const unknownEnd: LogSurvey["last"] = { index: null, term: null };
 class Surveyor {
   readonly #after: LogPosition;
   readonly #damages: Damage[] = [];
-  /** What is being read, while it has no gap. */
+  /** The current run, or null after a gap. */
   #run: OpenRun | null = null;
   /** The newest run that a gap has ended. */
   #endedRun: Run | null = null;
   #last: LogSurvey["last"] = unknownEnd;
   #hardState: HardState | null | undefined = undefined;
-  /** Nothing at all was read yet. */
+  /** True until the first segment or gap is seen. */
   #isFirst = true;
 
   constructor(after: LogPosition) {
@@ -100,7 +99,7 @@ class Surveyor {
 
   result(segments: readonly number[]): LogSurvey {
     if (this.#isFirst && this.#damages.length === 0) {
-      // No log at all, where a snapshot says that there was one.
+      // There is no log, although a snapshot shows that one existed.
       this.#lose(null);
     }
     const open = this.#run === null ? null : this.#closed(this.#run);
@@ -123,7 +122,7 @@ class Surveyor {
     const continues = this.#run !== null && this.#run.lastIndex === baseIndex;
     if (!continues) {
       this.#endRun();
-      // Everything the log held then lies at or before its base.
+      // When this segment started, the snapshot covered the whole log, so a run can start here.
       if (baseIndex <= this.#after.index) {
         this.#run = newRun({ index: baseIndex, term: baseTerm }, this.#after);
       }
@@ -188,7 +187,7 @@ class Surveyor {
     this.#lose(header);
   }
 
-  /** Records are lost. Of a single one the header may tell which entries it held. */
+  /** Handles lost records. If only one is lost, its intact header shows which entries it held. */
   #lose(header: RecordHeader | null): void {
     this.#endRun();
     if (header === null) {
@@ -214,7 +213,7 @@ class Surveyor {
   }
 }
 
-/** `after`: the snapshot, when the run may begin at it. */
+/** `after` is the snapshot position if `base.term` is reliable, and otherwise null. */
 function newRun(base: LogPosition, after: LogPosition | null): OpenRun {
   const termAtAfter = after?.index === base.index ? base.term : null;
   return { entries: [], lastIndex: base.index, lastTerm: base.term, commit: 0, termAtAfter };

@@ -1,21 +1,21 @@
 /**
- * Where damaged files go (R42): they are renamed beside their place and never deleted as long as the node needs anything
- * from its peers. `<name>.damaged-<n>` has the number of the repair; no part of the program reads such a name.
+ * Quarantines corrupt files by renaming them to `<name>.damaged-<n>`, where n is the number of the repair (R42). They are never read
+ * again, and never deleted while the node still needs data from its peers.
  */
 import { namesIn } from "../files/directory-names.ts";
 import type { FileSystem } from "../files/file-system.ts";
 
-/** So many repairs are kept, the newest; older ones go when the node is whole again. */
+/** The number of newest repairs whose files are kept. Older files are removed when a repair ends. */
 export const quarantinesKeptMax = 3;
 
 const quarantined: RegExp = /\.damaged-([0-9]+)$/;
 
-/** The number of a repair that begins now: higher than any in these directories. */
+/** The number for a new repair, which is higher than any in these directories. */
 export function nextQuarantine(fileSystem: FileSystem, directories: readonly string[]): number {
   return 1 + Math.max(0, ...directories.flatMap((each) => numbersIn(fileSystem, each)));
 }
 
-/** Takes files of a directory out of use, durably. Files that are not there are left out. */
+/** Durably quarantines files in a directory. Missing files are skipped. */
 export function quarantineFiles(
   fileSystem: FileSystem,
   directory: string,
@@ -30,7 +30,7 @@ export function quarantineFiles(
   fileSystem.syncDirectory(directory);
 }
 
-/** Removes all but the newest repairs' files. To be called only when nothing is needed from them any more. */
+/** Removes the files of all but the newest repairs. Call it only when they are no longer needed. */
 export function pruneQuarantines(fileSystem: FileSystem, directories: readonly string[]): void {
   const newest = nextQuarantine(fileSystem, directories) - 1;
   for (const directory of directories) {

@@ -1,7 +1,7 @@
 /**
- * What a repair still owes, durably (R58): where the log ended before it was damaged. It is written before anything of
- * the log is changed and goes when the log is that far again, so that a crash in between can not leave a node that has
- * forgotten both the entries and that it once acknowledged them. JSON in one line and its CRC-32 in a second one.
+ * The repair note durably records the floor, the end of the log before it was corrupted (R58). It is written before the log is modified
+ * and removed when the log reaches the floor again, so that a crash cannot make the node forget both the entries and that it
+ * acknowledged them. The format is one line of JSON followed by a line with its CRC-32.
  */
 import { crc32 } from "node:zlib";
 import type { LogPosition } from "@ferrite/raft";
@@ -12,25 +12,24 @@ import { openIfThere } from "../files/first-sector.ts";
 import type { Damage } from "../errors.ts";
 
 export interface RepairNote {
-  /** Where the log ended; null when nothing of it was lost. */
+  /** The former end of the log, or null if no entries were lost. */
   readonly floor: LogPosition | null;
-  /** Segments of lower numbers are on their way into quarantine. */
+  /** Segments with lower numbers are to be quarantined. */
   readonly firstSegment: number;
-  /** The repair's number. */
+  /** The repair's number, used in the names of quarantined files. */
   readonly number: number;
-  /** What was found, for people; at most `notedDamagesMax` of them. */
+  /** The corruption that was found, for operators. At most `notedDamagesMax` items. */
   readonly damages: readonly Damage[];
 }
 
-/** How many damages a note holds. */
 export const notedDamagesMax = 16;
 
 const noteBytesMax: number = 256 * 1024;
 const formatVersion = 1;
 
 /**
- * The note; null when there is certainly none, "damaged" when it can not be read, be it for its bytes or for the disk under
- * them: then it is only known that something is owed. Throws `unknownVersion`, and the system's errors about who may read.
+ * Returns null if there certainly is no note. Returns "damaged" if it is corrupt or on a bad block, which shows only that a repair is
+ * outstanding. Throws `unknownVersion` and other system errors, such as denied access.
  */
 export function readRepairNote(
   fileSystem: FileSystem,
@@ -84,7 +83,7 @@ function parse(bytes: Uint8Array, path: string): RepairNote | "damaged" {
   if (end === 0 || sum !== sumOf(bytes.subarray(0, end))) {
     return "damaged";
   }
-  // The checksum fits: this program wrote it, or a later one did.
+  // The checksum matches, so this release or a later one wrote the note.
   const note = JSON.parse(new TextDecoder().decode(bytes.subarray(0, end))) as RepairNote & {
     readonly format: number;
   };

@@ -1,11 +1,11 @@
 /**
- * What is to become of a damaged disk (R42, R58): how much of it is kept, what the node still owes for the rest, or that
- * nobody can say what it owes. Changes nothing. DESIGN.md has the argument why this is safe; the two questions are:
+ * Plans the repair of a corrupt data directory, without modifying it (R42, R58). packages/raft/DESIGN.md has the safety argument. A
+ * repair needs two facts.
  *
- *  - *Whom has it voted for?* Known from the newest record of the log, or from the vote file. Not known: no repair.
- *  - *What has it acknowledged?* Nothing behind the end its log once had. That end is the *floor*: below it the node
- *    votes for nobody whose log is shorter. Not known: the end is taken as endless in the newest term, which is too high
- *    and therefore safe.
+ * The *vote* comes from the newest log record or from the vote file. If it is unknown, no repair is possible.
+ *
+ * The *floor* is the former end of the log, beyond which the node has acknowledged nothing. The node votes for no candidate whose log
+ * is behind it. If it is unknown, it is set to the highest index of the newest term, which is too high and therefore safe.
  */
 import type { Entry, Index, LogPosition } from "@ferrite/raft";
 import type { StorageError, Damage } from "../errors.ts";
@@ -23,29 +23,29 @@ import { surveySnapshots } from "./snapshot-survey.ts";
 import type { SnapshotSurvey } from "./snapshot-survey.ts";
 import { laterVote, readVotes } from "../log/vote-file.ts";
 
-/** Where the parts of one group's disk are. `log.after` is not looked at. */
+/** The locations of one Raft group's files. `log.after` is ignored. */
 export interface RepairPlaces {
   readonly log: LogOptions;
   readonly snapshots: SnapshotStoreOptions;
-  /** Path of the note about a repair (repair-note.ts). */
+  /** The path of the repair note (repair-note.ts). */
   readonly notePath: string;
 }
 
-/** Nothing is known of the index, so it is taken as higher than any. */
+/** Stands for an unknown index, which must be assumed higher than any real one. */
 export const endlessIndex: Index = Number.MAX_SAFE_INTEGER;
 
 export interface RepairPlan {
   readonly damages: readonly Damage[];
-  /** Segments there are now, oldest first. */
+  /** The numbers of the existing segments, oldest first. */
   readonly segments: readonly number[];
   readonly damagedSnapshots: readonly string[];
-  /** Null: nobody can say what this node has promised. It must not go on under its id. */
+  /** Null if the node's vote or acknowledgements cannot be determined. It must then not continue under its ID. */
   readonly kept: KeptLog | null;
-  /** Where the log ended before; null when nothing that was acknowledged is missing. */
+  /** The former end of the log, or null if no acknowledged entry is missing. */
   readonly floor: LogPosition | null;
 }
 
-/** `cause`: what the opening was refused with. Throws `StorageError` for what is no damage. */
+/** `cause` is the error from opening storage. Throws `StorageError` for problems other than corruption. */
 export function planRepair(
   fileSystem: FileSystem,
   places: RepairPlaces,
@@ -58,7 +58,7 @@ export function planRepair(
   const damages = found.length > 0 ? found : [damageOf(cause, places)];
   const plan = { damages, segments: log.segments, damagedSnapshots: snapshots.damagedNames };
   const vote = certainVote(fileSystem, places.log, log);
-  // What the survey does not see and the opening refuses is not understood: nothing is known for certain then.
+  // If opening failed for a reason that the survey cannot find, the survey's results cannot be trusted either.
   const isExplained = found.length > 0 || log.run === null;
   if (vote === null || !isExplained) {
     return { ...plan, kept: null, floor: null };
@@ -80,8 +80,8 @@ function positionOf({ index, term }: LogPosition): LogPosition {
 }
 
 /**
- * For a state that can not be trusted although every byte is as it was written (R32): nothing that was applied is kept,
- * what was voted for and acknowledged stays. `damage` says what is wrong.
+ * Plans for a state that cannot be trusted although the files are intact (R32). It discards the snapshots and entries, but keeps the
+ * vote and sets a floor. `damage` describes the problem.
  */
 export function planAnew(fileSystem: FileSystem, places: RepairPlaces, damage: Damage): RepairPlan {
   const snapshots = surveySnapshots(fileSystem, places.snapshots);
@@ -110,8 +110,8 @@ function damageOf(cause: StorageError, places: RepairPlaces): Damage {
 }
 
 /**
- * Null when it is not certain. The vote file is never older than the log and right by itself; the newest record of the
- * log is as long as it can be read.
+ * Returns null if the vote is uncertain. The vote file is never older than the log, so it suffices alone. So does the log's newest
+ * record, if it is readable.
  */
 function certainVote(fileSystem: FileSystem, options: LogOptions, log: LogSurvey): Vote | null {
   const votes = voteFileOptions(options);
@@ -121,7 +121,7 @@ function certainVote(fileSystem: FileSystem, options: LogOptions, log: LogSurvey
   return laterVote(logVote, file?.vote ?? null) ?? null;
 }
 
-/** Null when nothing is missing that was acknowledged. */
+/** Returns null if no acknowledged entry is missing. */
 function floorOf(found: {
   readonly log: LogSurvey;
   readonly snapshots: SnapshotSurvey;
@@ -131,7 +131,7 @@ function floorOf(found: {
   const { log, snapshots, after, term } = found;
   const lostSnapshot = isBehind(after, snapshots.furthest) ? snapshots.furthest : null;
   if (log.isWhole) {
-    // A log that reaches back to an older snapshot, or to the beginning, says all that the lost one said.
+    // An intact log that connects to an older snapshot, or to index 0, can replace the lost snapshot.
     const end = furthest(after, log.run?.last ?? null) ?? after;
     return isBehind(end, lostSnapshot) ? lostSnapshot : null;
   }
@@ -139,7 +139,7 @@ function floorOf(found: {
   return furthest(end, lostSnapshot);
 }
 
-/** Of an earlier repair that is not over. One whose note can not be read may have owed anything. */
+/** The floor of an unfinished earlier repair. If its note is unreadable, the highest possible floor is assumed. */
 function owedFloor(fileSystem: FileSystem, notePath: string, term: number): LogPosition | null {
   const note = readRepairNote(fileSystem, notePath);
   return note === "damaged" ? { index: endlessIndex, term } : (note?.floor ?? null);
@@ -162,7 +162,7 @@ function keep(
 ): KeptLog {
   const { after, vote, floor } = known;
   const entries = log.run === null ? [] : keptEntries(log.run, log, known);
-  // No vote was given in a term that is known from a snapshot only: its log record never became durable.
+  // No vote was cast in a term that is known only from a snapshot, because its log record never became durable.
   const term = Math.max(vote.term, after.term, floor?.term ?? 0);
   return {
     after,
@@ -170,16 +170,15 @@ function keep(
     hardState: {
       term,
       vote: term === vote.term ? vote.vote : null,
-      // It may be beyond what is kept: a floor that gets lost is noticed by it, as lost entries are.
+      // The commit index may be beyond the kept entries. If the floor is ever lost, Raft then detects the gap and refuses to start.
       commit: log.hardState?.commit ?? log.run?.commit ?? 0,
     },
   };
 }
 
 /**
- * Only entries that the log still had at its end: a lost record may have cut some of the run and written others. It can
- * have done so only with entries of a later term, so a run that ends in the last term there was is kept as it is; of
- * any other what was known to be committed.
+ * Keeps only entries that were certainly still in the log at its end. A lost record may have overwritten part of the run, but only with
+ * entries of a later term. A run that ends in the last term is therefore kept entirely, and any other up to its commit index.
  */
 function keptEntries(
   run: Run,

@@ -1,6 +1,6 @@
 /**
- * The segment with which a repaired log begins: all that is kept of the old one, behind the snapshot. One segment, so
- * that giving it its name is one step: before it the log is the old one, after it the new one.
+ * The first segment of a repaired log, which holds all salvaged entries after the snapshot. It is a single segment, so that one rename
+ * switches atomically from the old log to the new one.
  */
 import type { Entry, HardState, LogPosition } from "@ferrite/raft";
 import { ActiveSegment } from "../log/active-segment.ts";
@@ -14,18 +14,18 @@ import { RecordBuilder } from "../log/record-builder.ts";
 import { recordExtentBytes, sealExtentBytes, storedBodyBytes } from "../formats/record-format.ts";
 import { segmentFileName, segmentHeaderBytes } from "../formats/segment-format.ts";
 
-/** What is kept of a damaged log. */
+/** The salvaged part of a corrupt log. */
 export interface KeptLog {
   readonly after: LogPosition;
-  /** Behind `after`, without a gap. */
+  /** The entries that follow `after`, without gaps. */
   readonly entries: readonly Entry[];
   readonly hardState: HardState;
 }
 
-/** The segment has at most this size; entries beyond it come from the peers again. */
+/** Entries that do not fit into this size are fetched from the peers again. */
 export const repairedSegmentBytesMax: number = 1024 * 1024 * 1024;
 
-/** Ends the name of a segment that is not part of the log yet. */
+/** The file name suffix of a segment that is not part of the log yet. */
 const unfinishedSuffix = ".new";
 /** Kept entries go into records of about this size. */
 const recordBytesTarget: number = 4 * 1024 * 1024;
@@ -37,7 +37,7 @@ interface Chunk {
   readonly sizeBytes: number;
 }
 
-/** Entries in runs of about one record each. */
+/** Splits the entries into chunks of about one record each. */
 function chunksOf(kept: KeptLog): Chunk[] {
   const chunks: Chunk[] = [];
   let from = 0;
@@ -61,7 +61,7 @@ function extentBytesOf(chunk: Chunk): number {
   return recordExtentBytes(storedBodyBytes(chunk.sizeBytes + hardStateBytesMax, true));
 }
 
-/** As many of the entries as one segment takes. */
+/** Drops the entries that do not fit into one segment. */
 export function withinOneSegment(kept: KeptLog): KeptLog {
   let bytes = segmentHeaderBytes + sealExtentBytes;
   let count = 0;
@@ -75,7 +75,7 @@ export function withinOneSegment(kept: KeptLog): KeptLog {
   return { ...kept, entries: kept.entries.slice(0, count) };
 }
 
-/** Written and synced under another name first: a half-written one is never part of the log. */
+/** Writes and syncs the segment under a temporary name first, so that a partial one is never part of the log. */
 export function writeRepairedSegment(
   fileSystem: FileSystem,
   log: LogOptions,

@@ -1,7 +1,6 @@
 /**
- * Goes through all segments of a damaged log and tells what is whole in them, in the order it was written, and where
- * something is missing between. What it reports it has checked: header, body and tag of a record, its place, its
- * sequence. A gap stands for any number of records that are lost.
+ * Scans all segments of a corrupt log, and reports intact records and gaps in write order. For each reported record, it has verified
+ * the header, body, tag, position and sequence number. A gap stands for any number of lost records.
  */
 import { namesIn } from "../files/directory-names.ts";
 import { StorageError, damaged } from "../errors.ts";
@@ -30,24 +29,24 @@ import {
 import type { OpenedSegmentHeader } from "../formats/segment-format.ts";
 
 export type SegmentFinding =
-  /** A segment begins here, and its header is whole. */
+  /** The start of a segment with an intact header. */
   | { readonly kind: "segment"; readonly header: OpenedSegmentHeader }
-  /** A whole record that is no seal; its body in the clear. */
+  /** An intact record other than a seal, with its plaintext body. */
   | {
       readonly kind: "record";
       readonly header: RecordHeader;
       readonly body: Uint8Array;
       readonly place: StorageErrorPlace;
     }
-  /** Records are missing here: one whose header is whole, or any number. */
+  /** Lost records: exactly one if `header` is set, and otherwise any number. */
   | { readonly kind: "gap"; readonly damage: Damage; readonly header: RecordHeader | null };
 
 type Report = (finding: SegmentFinding) => void;
 
-/** What is wrong with a file's bytes, not with whose file it is. */
+/** The codes that mean corruption, as opposed to a file that belongs elsewhere. */
 const damageCodes: readonly StorageErrorCode[] = ["damaged"];
 
-/** The numbers of all segments. Throws `StorageError` for files that are whole and not this node's to read. */
+/** Returns the numbers of all segments. Throws `StorageError` for intact files that this node cannot use. */
 export function surveySegments(
   fileSystem: FileSystem,
   options: LogOptions,
@@ -75,7 +74,7 @@ interface SegmentFile {
   readonly number: number;
   readonly bytes: Uint8Array;
   readonly header: OpenedSegmentHeader | null;
-  /** What is wrong with the header, or with the file's size; null when nothing is. */
+  /** A problem with the header or the file size, or null. */
   readonly damage: Damage | null;
 }
 
@@ -115,13 +114,13 @@ function openFile(fileSystem: FileSystem, options: LogOptions, number: number): 
 
 class SurveyReader {
   readonly #report: Report;
-  /** Of all segments: a record that was written to the wrong place bears the salt of its own. */
+  /** The salts of all segments, because a misdirected record has the salt of the segment that it was meant for. */
   readonly #salts: readonly number[];
-  /** Sequence of the last record that was read; null when that is not known. */
+  /** The sequence number of the last record read, or null if it is unknown. */
   #sequence: number | null = null;
   /** The last segment ended with a seal. */
   #sealed = false;
-  /** The highest sequence of a record that was found where it does not belong. */
+  /** The highest sequence number of any misdirected record. */
   #straySequence = 0;
 
   constructor(files: readonly SegmentFile[], report: Report) {
@@ -160,7 +159,7 @@ class SurveyReader {
     }
   }
 
-  /** Reserved and never begun, or one whose header is lost. */
+  /** Handles a segment without a valid header, which is either only preallocated or corrupt. */
   #headless(file: SegmentFile, before: SegmentFile | null, isLast: boolean): void {
     const sector = file.bytes.subarray(0, segmentHeaderBytes);
     const wasNotBegun =
@@ -179,7 +178,7 @@ class SurveyReader {
     this.#sequence = null;
   }
 
-  /** A segment follows the seal of the one before, which may not have been written. */
+  /** Whether the next segment directly follows the records read so far, allowing for a missing seal. */
   #reaches(firstSequence: number): boolean {
     return (
       this.#sequence === firstSequence - 2 || (this.#sealed && this.#sequence === firstSequence - 1)
@@ -199,7 +198,7 @@ class SurveyReader {
       const body = header === null ? null : readBody(bytes, at, header, opener);
       if (header === null || body === null) {
         if (this.#sequence !== null && this.#sequence + 2 === nextFirstSequence) {
-          // All that the next segment builds on was read; what stands here can only be the seal.
+          // All records that the next segment relies on were read, so these bytes can only be the seal.
           return;
         }
         const next = this.#unreadable(file, segment, { at, header });
@@ -221,7 +220,7 @@ class SurveyReader {
     }
   }
 
-  /** A header whose checksum fits, in its place; the body may still be wrong. */
+  /** Returns the header at `at` if its checksum and position are valid. The body may still be corrupt. */
   #headerAt(file: SegmentFile, segment: OpenedSegmentHeader, at: number): RecordHeader | null {
     const header = readRecordHeader(file.bytes, at, segment.salt);
     if (header !== null && !isKnownRecord(header)) {
@@ -241,8 +240,8 @@ class SurveyReader {
   }
 
   /**
-   * What stands at `at` is no whole record. Where the next header stands, or -1 at the end of the content; a gap is told
-   * unless the end is clean or was cut off by a crash.
+   * Handles an invalid record at `at`. Returns the offset of the next valid header, or -1 if there is none. Reports a gap unless this
+   * is a clean end or a torn write.
    */
   #unreadable(
     file: SegmentFile,
@@ -289,7 +288,7 @@ class SurveyReader {
     }
   }
 
-  /** Behind the last segment nothing may be missing. */
+  /** Reports a gap if there is evidence that the log continued after the last segment. */
   #end(file: SegmentFile): void {
     if (this.#sealed) {
       this.#gap(placeOf(file, 0), `log segment ${segmentFileName(file.number + 1)} is missing`);
@@ -307,7 +306,7 @@ function placeOf(file: SegmentFile, offsetBytes: number): StorageErrorPlace {
   return { file: file.path, offsetBytes };
 }
 
-/** Null when the body is not what was written. */
+/** Returns null if the body is corrupt. */
 function readBody(
   bytes: Uint8Array,
   at: number,

@@ -1,4 +1,4 @@
-/** Tells the whole snapshots of a directory from the damaged ones. Changes nothing. */
+/** Classifies the snapshots in a directory as intact or corrupt, without modifying them. */
 import type { LogPosition } from "@ferrite/raft";
 import { namesIn } from "../files/directory-names.ts";
 import { StorageError } from "../errors.ts";
@@ -9,20 +9,20 @@ import type { SnapshotStoreOptions } from "../snapshots/snapshot-loading.ts";
 import { verifySnapshot } from "../snapshots/snapshot-verify.ts";
 
 export interface SnapshotSurvey {
-  /** The newest whole one; null when there is none. */
+  /** The newest intact snapshot, or null. */
   readonly newest: LogPosition | null;
-  /** File names of all of them. */
+  /** The file names of all finished snapshots. */
   readonly names: readonly string[];
-  /** File names of those that are damaged. */
+  /** The file names of the corrupt snapshots. */
   readonly damagedNames: readonly string[];
   readonly damages: readonly Damage[];
-  /** What the node once had, as the names say it: the furthest position of any snapshot. */
+  /** The highest position of any snapshot, intact or not, according to the file names. */
   readonly furthest: LogPosition | null;
 }
 
 /**
- * The newest whole snapshot is checked completely, of older ones beginning and end. Throws `StorageError` for what is no
- * damage: a foreign file, an unknown version, a wrong key.
+ * Verifies the newest intact snapshot completely, and older ones except for their bodies. Throws `StorageError` for problems other than
+ * corruption: a foreign file, an unknown version or a wrong key.
  */
 export function surveySnapshots(
   fileSystem: FileSystem,

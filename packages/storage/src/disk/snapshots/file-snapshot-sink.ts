@@ -1,4 +1,4 @@
-/** Writes one snapshot: a temporary file, in order; at commit its end, fsync, rename, directory fsync. */
+/** Writes one snapshot sequentially to a temporary file. A commit adds the trailer, then does fsync, rename and directory fsync. */
 import type { CallbackFile, CallbackFileSystem } from "../files/callback-file-system.ts";
 import { StorageError } from "../errors.ts";
 import type { SnapshotSink } from "../ports.ts";
@@ -8,14 +8,14 @@ import { encodeSnapshotEnd, snapshotBodyBytesMax } from "../formats/snapshot-for
 import type { SnapshotStart } from "../formats/snapshot-format.ts";
 
 /**
- * The file is synced whenever it has grown by this much. A sync of the log waits behind all that the device was given before it,
- * which at the end of a snapshot would be all of the snapshot.
+ * The file is synced each time it grows by this much. A log sync waits for all earlier writes to the device, so a single final sync
+ * would stall the log for the whole snapshot.
  */
 export const snapshotSyncBytes: number = 4 * 1024 * 1024;
 
 type Done = (error: Error | null) => void;
 
-/** Where the snapshot goes and how it begins. */
+/** The snapshot's paths and encoded header. */
 export interface SinkTarget {
   readonly directory: string;
   readonly temporaryPath: string;
@@ -23,16 +23,15 @@ export interface SinkTarget {
   readonly start: SnapshotStart;
 }
 
-/** What the store has to know of a finished snapshot. */
 export interface FinishedBody extends ReadableBody {
   readonly bodyBytes: number;
 }
 
-/** What the store follows of a snapshot that is being written. */
+/** Notifications from a sink to its store. */
 export interface SinkEvents {
-  /** Its file is about to take the name of the snapshot, from whatever has it. */
+  /** The file is about to be renamed to its final name, replacing any file with that name. */
   onReplacing(): void;
-  /** It has; `body` is null when that failed. */
+  /** The rename has finished. `body` is null if the commit failed. */
   onReplaced(body: FinishedBody | null): void;
 }
 
@@ -147,7 +146,7 @@ export class FileSnapshotSink implements SnapshotSink {
     this.#add((file, stepDone) => file.write(bytes, position, stepDone), done);
   }
 
-  /** After an error no further step is carried out; each tells that error. */
+  /** After an error, later steps are skipped and report that error. */
   #add(step: Step, done: Done = () => undefined): void {
     this.#steps.push({ step, done });
     if (!this.#running) {
@@ -174,7 +173,7 @@ export class FileSnapshotSink implements SnapshotSink {
     }
   }
 
-  /** Closes and removes the temporary file; that it can not be removed now is met at the next start. */
+  /** Closes and removes the temporary file. If the removal fails, the next start removes it. */
   #discard(done: () => void): void {
     const remove = (): void => {
       this.#files.remove(this.#target.temporaryPath, done);
@@ -188,7 +187,7 @@ export class FileSnapshotSink implements SnapshotSink {
   }
 }
 
-/** Stands for the file in steps that need none, after it was closed. */
+/** A placeholder for steps that run after the file is closed and do not use it. */
 const closedFile: CallbackFile = {
   write: (_bytes, _position, done) => done(new StorageError("closed", "The snapshot is closed")),
   read: (_into, _position, done) => done(new StorageError("closed", "The snapshot is closed"), 0),

@@ -1,4 +1,4 @@
-/** The two homes of snapshots: the machine's disk, and any `FileSystem` with steps that run when somebody says so. */
+/** The two snapshot stores: one on the real disk, and one on any `FileSystem` with externally scheduled steps. */
 import { NodeCallbackFileSystem, ScheduledFileSystem } from "../files/callback-file-system.ts";
 import type { FileSystem } from "../files/file-system.ts";
 import { NodeFileSystem } from "../files/node-file-system.ts";
@@ -6,9 +6,9 @@ import { SnapshotFiles } from "./snapshot-files.ts";
 import { loadSnapshots } from "./snapshot-loading.ts";
 import type { SnapshotStoreOptions } from "./snapshot-loading.ts";
 
-/** On the machine's disk, through the thread pool. */
+/** The production store, which uses the thread pool. */
 export class FileSnapshotStore extends SnapshotFiles {
-  /** Rejects with a `StorageError` naming the file when a snapshot is damaged or foreign. */
+  /** Rejects with a `StorageError` naming the file if a snapshot is corrupt or foreign. */
   static async open(options: SnapshotStoreOptions): Promise<FileSnapshotStore> {
     const snapshots = loadSnapshots(new NodeFileSystem(), options);
     return new FileSnapshotStore(new NodeCallbackFileSystem(), options, snapshots);
@@ -17,7 +17,7 @@ export class FileSnapshotStore extends SnapshotFiles {
 
 /** On a synchronous file system; every step of every operation is handed to `schedule`. For the simulator. */
 export class FileSystemSnapshotStore extends SnapshotFiles {
-  /** Throws a `StorageError` naming the file when a snapshot is damaged or foreign. */
+  /** Throws a `StorageError` naming the file if a snapshot is corrupt or foreign. */
   static open(
     fileSystem: FileSystem,
     options: SnapshotStoreOptions & { readonly schedule: (run: () => void) => void },

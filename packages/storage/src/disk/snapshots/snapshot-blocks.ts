@@ -1,6 +1,6 @@
 /**
- * The body of a snapshot by blocks of `snapshotBlockBytes`: on its way into the file, in pieces of any size, and back.
- * A block has a checksum of what is stored, and where the snapshot is encrypted a tag that proves it.
+ * Writes and reads a snapshot's body in blocks of `snapshotBlockBytes`. Each block has a checksum of its stored bytes and, in an
+ * encrypted snapshot, an authentication tag.
  */
 import type { CipherGCM } from "node:crypto";
 import { crc32 } from "node:zlib";
@@ -18,7 +18,7 @@ export interface ReadableBody {
   readonly cipher: SnapshotCipher | null;
 }
 
-/** Takes a body in pieces, gives what is to be stored, and collects the proofs. */
+/** Converts a body, in pieces of any size, to its stored form, and collects the checksums and tags. */
 export class BlockWriter {
   readonly #cipher: SnapshotCipher | null;
   readonly #checksums: number[] = [];
@@ -31,7 +31,7 @@ export class BlockWriter {
     this.#cipher = cipher;
   }
 
-  /** The bytes to store, as many as were given: these themselves without encryption. */
+  /** Returns the bytes to store, which have the same length. Without encryption, it returns `bytes` itself. */
   add(bytes: Uint8Array): Uint8Array {
     const stored = this.#cipher === null ? bytes : new Uint8Array(bytes.length);
     let at = 0;
@@ -48,7 +48,7 @@ export class BlockWriter {
     return stored;
   }
 
-  /** The proofs of all blocks, a last short one included. Nothing can be added afterwards. */
+  /** Returns the checksums and tags of all blocks, including a final short one. Nothing can be added afterwards. */
   finish(): BlockProofs {
     if (this.#blockBytes > 0) {
       this.#finishBlock();
@@ -77,7 +77,7 @@ export class BlockWriter {
   }
 }
 
-/** A block in the clear, from what is stored. Throws `damaged`, naming file and offset. */
+/** Verifies and decrypts a stored block. Throws `damaged`, naming the file and offset. */
 export function openBlock(body: ReadableBody, number: number, stored: Uint8Array): Uint8Array {
   const position = number * snapshotBlockBytes;
   const place = { file: body.path, offsetBytes: body.bodyAt + position };

@@ -1,4 +1,4 @@
-/** The snapshots of one node, a file each, on either kind of disk (file-snapshot-store.ts). */
+/** The snapshots of one node, one file each. Both stores in file-snapshot-store.ts extend this class. */
 import type { SnapshotMeta } from "@ferrite/raft";
 import type { AtRestKeys } from "../encryption/at-rest-keys.ts";
 import type { CallbackFile, CallbackFileSystem } from "../files/callback-file-system.ts";
@@ -24,7 +24,7 @@ import type { StoredSnapshot } from "./snapshot-verify.ts";
 /** A snapshot and how it is being used. */
 interface Held {
   readonly snapshot: StoredSnapshot;
-  /** Reads that are on their way. */
+  /** The number of reads in flight. */
   reads: number;
   /** Whether it was read since the last `prune`. */
   readSincePrune: boolean;
@@ -39,16 +39,16 @@ export class SnapshotFiles implements SnapshotStore {
   readonly #options: SnapshotStoreOptions;
   /** Oldest first. */
   #held: Held[];
-  /** Files that are changing hands, and the reads that wait until it is known which snapshot is there. */
+  /** Paths that are being replaced, each with the reads that wait to be retried afterwards. */
   readonly #replacing: Map<string, (() => void)[]> = new Map();
-  /** Who keeps which file from being removed. */
+  /** The holds that protect files from `prune`. */
   readonly #holds: Set<{ readonly path: string }> = new Set();
-  /** Reads that were not answered yet, oldest first; each with its answer once that is there. */
+  /** Undelivered reads, oldest first. `answer` is set when the result is ready. */
   readonly #unanswered: { answer: (() => void) | null }[] = [];
   #temporaryCount = 0;
   #keys: AtRestKeys | null;
 
-  /** `snapshots`: what `loadSnapshots` found. */
+  /** `snapshots` is the result of `loadSnapshots`. */
   constructor(
     files: CallbackFileSystem,
     options: SnapshotStoreOptions,
@@ -64,13 +64,13 @@ export class SnapshotFiles implements SnapshotStore {
     return this.#held.at(-1)?.snapshot.meta ?? null;
   }
 
-  /** Snapshots that begin from now on are encrypted with these. Throws `limitExceeded` when a key can not be used. */
+  /** Encrypts new snapshots with `keys`. Throws `limitExceeded` for an invalid key. */
   useKeys(keys: AtRestKeys): void {
     checkAtRestKeys(keys);
     this.#keys = keys;
   }
 
-  /** Throws `limitExceeded` when the description is too long. Errors of the disk are told by the sink. */
+  /** Throws `limitExceeded` if the metadata is too long. The sink reports disk errors. */
   create(meta: SnapshotMeta): SnapshotSink {
     const { directory } = this.#options;
     const path = `${directory}/${snapshotFileName(meta)}`;
@@ -78,12 +78,12 @@ export class SnapshotFiles implements SnapshotStore {
     const target = {
       directory,
       path,
-      // Numbered: one that was given up may still be on its way out while the next one begins.
+      // The name is numbered because an aborted snapshot's file may still exist when the next one starts.
       temporaryPath: `${path}.${this.#temporaryCount}${temporarySuffix}`,
       start: this.#startOf(meta),
     };
     return new FileSnapshotSink(this.#files, target, {
-      // Reads may wait for another writer of this name already. One that got lost would hold up all after it.
+      // Keep any reads that already wait for another writer of this path. A lost read would block all later ones.
       onReplacing: () => this.#replacing.set(path, this.#replacing.get(path) ?? []),
       onReplaced: (body) => {
         if (body !== null) {
@@ -111,7 +111,7 @@ export class SnapshotFiles implements SnapshotStore {
     });
   }
 
-  /** Reads run side by side in the thread pool, and end in any order. */
+  /** Reads run concurrently in the thread pool and finish in any order. */
   #read(
     meta: SnapshotMeta,
     range: { readonly offsetBytes: number; readonly lengthBytes: number },
@@ -141,8 +141,8 @@ export class SnapshotFiles implements SnapshotStore {
   }
 
   /**
-   * The same snapshot may be written anew, with another key, while it is read: what was read from the new file with
-   * the old one's key says nothing. Whether `read` is called (now or later) instead.
+   * A snapshot may be rewritten with a new key during a read, which then fails because it used the old key. Returns true if `read` is
+   * retried for that reason, now or later.
    */
   #readAgain(snapshot: StoredSnapshot, read: () => void): boolean {
     const waiting = this.#replacing.get(snapshot.path);
@@ -171,19 +171,19 @@ export class SnapshotFiles implements SnapshotStore {
       held.readSincePrune = false;
     }
     for (const { snapshot } of unused) {
-      // A file that can not be removed costs room only; it is found again, and removed, after the next start.
+      // A failed removal only wastes space. The file is found and pruned again after the next start.
       this.#files.remove(snapshot.path, () => undefined);
     }
   }
 
-  /** By name: the same snapshot may be written anew meanwhile. */
+  /** Holds by path, because the same snapshot may be rewritten meanwhile. */
   hold(meta: SnapshotMeta): () => void {
     const hold = { path: `${this.#options.directory}/${snapshotFileName(meta)}` };
     this.#holds.add(hold);
     return () => void this.#holds.delete(hold);
   }
 
-  /** Header and meta. Every file has a data key of its own, also one that is tried again. */
+  /** Encodes the header and metadata. Every file gets a new data key, even on a retry. */
   #startOf(meta: SnapshotMeta): SnapshotStart {
     const identity = snapshotIdentity(this.#options, snapshotFileName(meta));
     const randomBytes = this.#options.randomBytes ?? randomBytesOfThisMachine;
@@ -199,7 +199,7 @@ export class SnapshotFiles implements SnapshotStore {
     );
   }
 
-  /** Reads the whole blocks around the range, checks them, and cuts the range out. */
+  /** Reads and verifies the blocks that cover the range, and returns only the range. */
   #readBlocks(
     snapshot: StoredSnapshot,
     range: { readonly offsetBytes: number; readonly lengthBytes: number },
@@ -249,7 +249,7 @@ export class SnapshotFiles implements SnapshotStore {
   }
 }
 
-/** Replaces stored blocks by what they are in the clear; tells what is wrong with one of them. */
+/** Verifies and decrypts blocks in place. Returns the first error, or null. */
 function openBlocks(
   snapshot: StoredSnapshot,
   firstBlock: number,

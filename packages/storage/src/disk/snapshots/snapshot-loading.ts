@@ -1,6 +1,6 @@
 /**
- * What is in a snapshot directory at boot. The newest snapshot is whole, or the node does not start: taking an older
- * one silently would take back what was acknowledged. Files that were being written in a crash are removed.
+ * Loads a snapshot directory at startup. It fails if the newest snapshot is corrupt, because silently using an older one would lose
+ * acknowledged writes. It removes temporary files left by a crash.
  */
 import type { AtRestKeys } from "../encryption/at-rest-keys.ts";
 import { checkAtRestKeys } from "../encryption/file-envelope.ts";
@@ -12,21 +12,21 @@ import { verifySnapshot } from "./snapshot-verify.ts";
 import type { StoredSnapshot } from "./snapshot-verify.ts";
 
 export interface SnapshotStoreOptions extends SnapshotOwner {
-  /** With these new snapshots are encrypted, and encrypted ones read. Default: null, none is. */
+  /** The keys for encrypting new snapshots and reading encrypted ones. Default: null, no encryption. */
   readonly encryption?: AtRestKeys | null;
-  /** Where data keys come from; by default the machine's source. The simulator passes its own. */
+  /** The source of data keys. Defaults to the system's; the simulator passes its own. */
   readonly randomBytes?: RandomBytes;
-  /** Where the files are; made when it is not there. Nothing else should be in it. */
+  /** Created if missing. It should contain nothing else. */
   readonly directory: string;
 }
 
-/** Ends the name of a snapshot that is not finished. */
+/** The file name suffix of an unfinished snapshot. */
 export const temporarySuffix = ".tmp";
 
 /**
- * Oldest first. The newest is checked completely, of the others beginning and end.
+ * Returns the snapshots, oldest first. It verifies the newest completely, and the others except for their bodies.
  *
- * Throws `StorageError` naming the file when one is damaged or foreign; then nothing was removed.
+ * Throws a `StorageError` naming the file, and removes nothing, if one is corrupt or foreign.
  */
 export function loadSnapshots(
   fileSystem: FileSystem,
@@ -52,7 +52,7 @@ export function loadSnapshots(
       fileSystem.remove(`${options.directory}/${name}`);
     }
   }
-  // After a crash of the process alone the newest name may not be durable yet; the log will be cut on the strength of it.
+  // After a process crash, the newest rename may not be durable yet, and log compaction is about to rely on it.
   fileSystem.syncDirectory(options.directory);
   return snapshots;
 }

@@ -1,4 +1,4 @@
-/** Checks a snapshot file from its first to its last byte, at boot. Reads in pieces. */
+/** Verifies a snapshot file at startup, reading it in blocks. */
 import { crc32 } from "node:zlib";
 import type { SnapshotMeta } from "@ferrite/raft";
 import { StorageError, damaged, notAuthentic } from "../errors.ts";
@@ -18,13 +18,13 @@ import {
 } from "../formats/snapshot-format.ts";
 import type { ExpectedSnapshot } from "../formats/snapshot-format.ts";
 
-/** A whole snapshot on disk. */
+/** A complete snapshot on disk. */
 export interface StoredSnapshot extends ReadableBody {
   readonly meta: SnapshotMeta;
 }
 
 /**
- * What a file holds, after checking header, meta, trailer and block checksums, and with `body` every block too.
+ * Verifies the header, metadata, trailer and checksum table, and also every block if `body` is set.
  *
  * Throws `damaged`, `unknownVersion`, `foreignCluster`, `foreignGroup`, `limitExceeded`, `encrypted`, `notEncrypted`,
  * `missingKey` or `wrongKey`, naming file and offset.

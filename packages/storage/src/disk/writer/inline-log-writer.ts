@@ -1,7 +1,6 @@
 /**
- * The `LogWriter` port on the caller's own thread, with every step under the control of `schedule`: for the simulator,
- * which runs it on a virtual disk in virtual time. Group commit, order and space handling are those of the production
- * writer; one conformance suite runs against both.
+ * The simulator's `LogWriter`. It runs on the caller's thread, and `schedule` controls every step. Group commit, ordering and shortage
+ * handling match the production writer, and one conformance suite tests both.
  */
 import type { Index, Term } from "@ferrite/raft";
 import type { AtRestKeys } from "../encryption/at-rest-keys.ts";
@@ -12,7 +11,7 @@ import { spaceRetryMs } from "./log-worker-loop.ts";
 import type { KeyedLogWriter, LogWrite, LogWriterEvents, Vote } from "../ports.ts";
 import type { SegmentedLog } from "../log/segmented-log.ts";
 
-/** Runs `task` after `delayMs` (0: as soon as the caller sees fit), never at once. */
+/** Runs `task` after `delayMs`, and never synchronously, even if the delay is 0. */
 export type Schedule = (task: () => void, delayMs: number) => void;
 
 type Request =
@@ -26,7 +25,7 @@ type Request =
     }
   | { readonly kind: "close"; readonly onDone: () => void };
 
-/** Waits until everything before it is durable. */
+/** A request that waits until everything before it is durable. */
 type Barrier = Extract<Request, { readonly kind: "reset" | "close" }>;
 
 function isBarrier(request: Request): request is Barrier {
@@ -38,20 +37,20 @@ export class InlineLogWriter implements KeyedLogWriter {
   readonly #events: LogWriterEvents;
   readonly #schedule: Schedule;
   readonly #requests: Request[] = [];
-  /** Of writes that the log has taken and not made durable. */
+  /** The callbacks of writes that are buffered in the log but not yet durable. */
   #taken: (() => void)[] = [];
-  /** Of what is durable and not told yet. */
+  /** The callbacks of completed requests that have not been called yet. */
   #done: (() => void)[] = [];
-  /** Of rolls that the log has been asked for. */
+  /** The callbacks of pending rolls. */
   #rolls: (() => void)[] = [];
   #compactIndex = 0;
-  /** Whether a run at once, or a later one that looks for room, is on its way. */
+  /** Whether an immediate run is scheduled, and (below) whether a retry after a shortage is. */
   #runScheduled = false;
   #retryScheduled = false;
   #shortage: Shortage | null = null;
   #state: "open" | "closing" | "ended" = "open";
 
-  /** What is encrypted, and with which random numbers, was said when `log` was opened. */
+  /** Encryption and randomness are configured when `log` is opened. */
   constructor(log: SegmentedLog, events: LogWriterEvents, schedule: Schedule) {
     this.#log = log;
     this.#events = events;
@@ -159,7 +158,7 @@ export class InlineLogWriter implements KeyedLogWriter {
   }
 
   #prepare(): void {
-    // Closing ends it in `#carryOut`.
+    // `#carryOut` may have closed the log.
     if (this.#state === "ended") {
       return;
     }
@@ -172,7 +171,7 @@ export class InlineLogWriter implements KeyedLogWriter {
     }
   }
 
-  /** A shortage may end it in the middle; what is left is tried again. */
+  /** Processes the queued requests. If a shortage interrupts it, the rest is retried later. */
   #carryOut(): void {
     for (;;) {
       this.#takeWrites();
@@ -229,7 +228,7 @@ export class InlineLogWriter implements KeyedLogWriter {
     this.#done.push(onClosed);
   }
 
-  /** Told in a step of its own: a crash may fall between durable and told. */
+  /** Calls the callbacks in a separate step, so that a simulated crash can fall between the sync and the notification. */
   #tellDone(): void {
     if (this.#done.length === 0) {
       return;
@@ -250,7 +249,7 @@ export class InlineLogWriter implements KeyedLogWriter {
     }
     const last = this.#requests.at(-1);
     if (lacks !== null && this.#state === "closing" && last?.kind === "close") {
-      // There is no room for what was submitted last: it was never acknowledged, and nobody waits for it any more.
+      // Close despite the shortage. The pending writes were never acknowledged, so they can be dropped.
       this.#end(last.onDone);
       this.#tellDone();
     } else if (lacks !== null) {

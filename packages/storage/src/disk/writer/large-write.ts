@@ -1,6 +1,6 @@
 /**
- * A write that is too large for one message of the ring goes through it in pieces, and reaches the log whole or not at all. The main
- * thread needs no memory for that, and moves none: once it has, V8 checks its every access to a buffer.
+ * A write that is too large for one ring message is sent in pieces, and reaches the log atomically. The main thread allocates no buffer
+ * for this and transfers none, because after the first transfer V8 checks its every buffer access.
  *
  *    piece:   | size of the whole write u64 | the next bytes of it (write-codec.ts) |
  */
@@ -17,7 +17,7 @@ export interface WritePiece {
   readonly wholeBytes: number;
   /** Views of the write's own bytes. */
   readonly parts: Uint8Array[];
-  /** With its header. */
+  /** Includes the piece's header. */
   sizeBytes: number;
 }
 
@@ -39,7 +39,7 @@ export function piecesOf(write: PreparedWrite, pieceBytesMax: number): readonly 
   return pieces;
 }
 
-/** Puts the piece at `at`; takes `sizeBytes` bytes. */
+/** Writes the piece's `sizeBytes` bytes at `at`. */
 export function putPiece(piece: WritePiece, into: Uint8Array, at: number): void {
   writeU64(into, at, piece.wholeBytes);
   let position = at + headerBytes;
@@ -54,7 +54,7 @@ export class PieceJoiner {
   #joinedBytes = 0;
   #kept: Buffer = Buffer.alloc(0);
 
-  /** The bytes of the write when this was its last piece. They are valid until the next call. */
+  /** Returns the complete write after its last piece, and otherwise null. The bytes are valid until the next call. */
   take(piece: Uint8Array): Uint8Array | null {
     const whole = this.#whole ?? this.#memoryFor(readU64(piece, 0));
     copyShared(piece.subarray(headerBytes), whole, this.#joinedBytes);

@@ -1,6 +1,6 @@
 /**
- * The hand-over of writes to the log's worker thread: a ring of bytes in shared memory with one producer (the main
- * thread) and one consumer (the worker). Neither ever waits for the other in here; the worker sleeps on `wake`.
+ * A single-producer, single-consumer ring buffer in shared memory, which passes writes from the main thread to the log's worker.
+ * Neither side blocks on the other. An idle worker sleeps on the wake counter.
  *
  *        tail (worker)          head (main)
  *          v                      v
@@ -23,7 +23,7 @@ export const MessageKind = {
   /** index u64, term u64. */
   reset: 3,
   close: 4,
-  /** Other keys to encrypt with: they are the next message on the worker's port, never in shared memory. */
+  /** Switches to new keys, which are the next message on the worker's port. Keys never enter shared memory. */
   useKeys: 5,
   roll: 6,
 } as const;
@@ -45,10 +45,10 @@ const closeWord = 5;
 const urgentWord = 6;
 const controlWords = 8;
 const controlBytes = 64;
-/** 64-bit cell of the control area, behind the words: compact up to this index. */
+/** The 64-bit cell, after the control words, that holds the requested compaction index. */
 const compactCell = 4;
 
-/** Both ends make one over the same memory. */
+/** Each thread creates its own instance over the same memory. */
 export class LogRing {
   readonly memory: SharedArrayBuffer;
   readonly #control: Int32Array;
@@ -69,14 +69,14 @@ export class LogRing {
     return new LogRing(new SharedArrayBuffer(controlBytes + capacityBytes));
   }
 
-  /** The largest payload that goes through the ring; a quarter of it, so that large writes do not empty it. */
+  /** The largest payload of one message. It is a quarter of the capacity, so that a large write need not wait for an empty ring. */
   get payloadBytesMax(): number {
     return this.#capacityBytes / 4;
   }
 
   /**
-   * Main thread: room for a message, or -1 when the ring is full. Fill `bytes` at the returned position, then
-   * `publish`.
+   * Main thread: reserves space for a message and returns the offset of its payload, or -1 if the ring is full. Fill `bytes` at that
+   * offset, then call `publish`.
    */
   claim(kind: MessageKind, payloadBytes: number): number {
     const sizeBytes = alignedSize(payloadBytes);
@@ -120,13 +120,13 @@ export class LogRing {
     this.#wake();
   }
 
-  /** Main thread: a close message follows. Seen at once, also by a worker that takes no messages on a full disk. */
+  /** Main thread: signals that a close message follows. The worker sees this even while a full disk stops it from reading messages. */
   requestClose(): void {
     Atomics.store(this.#control, closeWord, 1);
     this.#wake();
   }
 
-  /** Main thread: an urgent request waits on the port for them. Seen at once, as a wish to close is. */
+  /** Main thread: signals that a request is waiting on the urgent port. Like `requestClose`, this bypasses the ring. */
   announceUrgent(): void {
     Atomics.add(this.#control, urgentWord, 1);
     this.#wake();
@@ -137,7 +137,7 @@ export class LogRing {
     return Atomics.load(this.#control, urgentWord);
   }
 
-  /** Worker: whether a close message is in the ring, or waits for room in it. */
+  /** Worker: whether a close message is in the ring or waiting to enter it. */
   closeRequested(): boolean {
     return Atomics.load(this.#control, closeWord) === 1;
   }
@@ -170,7 +170,7 @@ export class LogRing {
     return this.#control[tailWord] === Atomics.load(this.#control, headWord);
   }
 
-  /** Worker: gives the place of the peeked message back. */
+  /** Worker: frees the space of the message from `peek`. */
   release(payloadBytes: number): void {
     Atomics.store(
       this.#control,
@@ -184,13 +184,13 @@ export class LogRing {
     return Number(Atomics.load(this.#cells, compactCell));
   }
 
-  /** Worker: says how many messages are done. True when the main thread has to be told. */
+  /** Worker: publishes the number of completed messages. Returns true if the main thread must be notified. */
   announceDone(count: number): boolean {
     Atomics.store(this.#control, doneWord, count | 0);
     return Atomics.exchange(this.#control, announcedWord, 1) === 0;
   }
 
-  /** Worker: a number that changes with everything the main thread asks for; read it before looking for work. */
+  /** Worker: a counter that changes with every request from the main thread. Read it before checking for work. */
   wakeCount(): number {
     return Atomics.load(this.#control, wakeWord);
   }

@@ -1,7 +1,6 @@
 /**
- * What the log's worker thread does: take everything that waits in the ring, make it durable with one write and one
- * fdatasync (group commit), say so, again. It blocks in system calls and in `Atomics.wait` only: no event loop, no
- * thread pool, nobody to queue behind.
+ * The main loop of the log's worker thread. It drains the ring, persists the batch with one write and one fdatasync (group commit), and
+ * notifies the main thread. It blocks only in system calls and `Atomics.wait`, so it never queues behind an event loop or thread pool.
  */
 import type { AtRestKeys } from "../encryption/at-rest-keys.ts";
 import { shortageOf } from "../errors.ts";
@@ -16,10 +15,10 @@ import type { Vote } from "../ports.ts";
 import type { SegmentedLog } from "../log/segmented-log.ts";
 import { appendFromBytes } from "./write-codec.ts";
 
-/** How long it waits before it tries again what there was no room or no open file for. */
+/** The delay before a retry after running out of disk space or file descriptors. */
 export const spaceRetryMs = 200;
 
-/** What is not to wait behind writes that wait for room: a vote, or null to ask whether the worker answers. */
+/** A request that bypasses writes that wait for disk space: a vote, or a ping if `vote` is null. */
 export interface UrgentRequest {
   readonly id: number;
   readonly vote: Vote | null;
@@ -27,16 +26,16 @@ export interface UrgentRequest {
 
 /** How the loop talks to the main thread. */
 export interface LoopSignals {
-  /** Messages became done since the main thread looked last. */
+  /** Signals that more messages have completed since the main thread last checked. */
   done(): void;
   space(lacks: Shortage | null): void;
-  /** The oldest urgent request that was not taken yet. */
+  /** Dequeues the oldest urgent request. */
   takeUrgent(): UrgentRequest;
-  /** An urgent request is carried out. */
+  /** Signals that an urgent request has completed. */
   answered(id: number): void;
-  /** The keys that were sent first and not taken yet. */
+  /** Dequeues the oldest keys that the main thread has sent. */
   takeKeys(): AtRestKeys;
-  /** The first `count` rolls that were asked for are carried out. */
+  /** Signals that the first `count` requested rolls have completed. */
   rolled(count: number): void;
   nowMs(): number;
 }
@@ -52,14 +51,14 @@ export class LogWorkerLoop {
   readonly #removed: RemovedRoom;
   readonly #signals: LoopSignals;
   readonly #pieces = new PieceJoiner();
-  /** Messages taken from the ring, and those of them that are carried out durably. */
+  /** The number of messages taken from the ring, and (below) the number that are durable. */
   #taken = 0;
   #done = 0;
-  /** Bytes taken from the ring since the last slice of a compaction was due. */
+  /** The bytes taken from the ring since the last call of `#compact`. */
   #takenBytes = 0;
   #compactedIndex = 0;
   #reset: Position | null = null;
-  /** Rolls that were asked for, and those that were told to be done. */
+  /** The number of rolls requested, and (below) the number reported as complete. */
   #rollsAsked = 0;
   #rollsDone = 0;
   #closing = false;
@@ -67,12 +66,12 @@ export class LogWorkerLoop {
   /** Votes that are not durable yet, oldest first. */
   #votes: (UrgentRequest & { readonly vote: Vote })[] = [];
   #shortage: Shortage | null = null;
-  /** While something is short: not before this time is it asked for again. */
+  /** The earliest time for a retry during a shortage. */
   #retryAtMs = 0;
-  /** Writes that were taken wait for space. */
+  /** Whether buffered writes are waiting for a shortage to end. */
   #blocked = false;
 
-  /** `removed`: what the file system of `log` has not given back yet of the segments that it removed. */
+  /** `removed` tracks the space of removed segments that the file system of `log` has not freed yet. */
   constructor(log: SegmentedLog, ring: LogRing, removed: RemovedRoom, signals: LoopSignals) {
     this.#removed = removed;
     this.#log = log;
@@ -80,7 +79,7 @@ export class LogWorkerLoop {
     this.#signals = signals;
   }
 
-  /** Runs until it is told to close. Throws what stopped the log. */
+  /** Runs until it receives a close message. Throws any fatal error of the log. */
   run(): void {
     while (!this.#closing || this.#done < this.#taken) {
       const seen = this.#ring.wakeCount();
@@ -100,10 +99,10 @@ export class LogWorkerLoop {
       }
       this.#noteShortage(mayTry, lacks);
       if (lacks !== null && this.#ring.closeRequested()) {
-        // There is no room for what was submitted last: it was never acknowledged, and nobody waits for it any more.
+        // Close despite the shortage. The pending writes were never acknowledged, so they can be dropped.
         break;
       }
-      // A roll and a compaction go on without writes; on a full disk they wait as writes do.
+      // Rolls and compactions continue without new writes. During a shortage, they wait as writes do.
       const goesOn = (this.#log.isRolling || this.#isCompacting()) && this.#shortage === null;
       const isIdle = (this.#blocked || this.#ring.isEmpty()) && !goesOn;
       if (!this.#closing && isIdle && this.#ring.wakeCount() === seen) {
@@ -113,7 +112,7 @@ export class LogWorkerLoop {
     this.#log.close();
   }
 
-  /** Takes messages up to the first that has to wait for those before it. */
+  /** Takes messages until the ring is empty, or up to a reset or close, which must wait for earlier writes. */
   #take(): void {
     while (this.#reset === null && !this.#closing) {
       const message = this.#ring.peek();
@@ -160,7 +159,7 @@ export class LogWorkerLoop {
     }
   }
 
-  /** Answers at once what only asks. */
+  /** Responds to pings immediately, and queues votes. */
   #takeUrgent(): void {
     while (this.#urgentTaken !== this.#ring.urgentCount()) {
       this.#urgentTaken = (this.#urgentTaken + 1) | 0;
@@ -173,7 +172,7 @@ export class LogWorkerLoop {
     }
   }
 
-  /** The last vote is the one that counts. Returns what is missing for it. */
+  /** Persists the newest queued vote, which supersedes the others. Returns the shortage that prevented it, if any. */
   #keepVotes(): Shortage | null {
     const last = this.#votes.at(-1);
     if (last === undefined) {
@@ -193,7 +192,7 @@ export class LogWorkerLoop {
     return null;
   }
 
-  /** Makes what was taken durable. Returns what is missing for it. */
+  /** Makes the buffered messages durable. Returns the shortage that prevented it, if any. */
   #carryOut(): Shortage | null {
     if (this.#done === this.#taken) {
       return null;
@@ -221,8 +220,8 @@ export class LogWorkerLoop {
   }
 
   /**
-   * Gives back a slice more than was written since the last call, so that no write waits for all and the log can not outgrow it; on
-   * a full disk and at the end, all. Returns what is missing for it: some file systems need room for that, too.
+   * Frees one slice more than was written since the last call, so that no write waits for a whole compaction and the log cannot outgrow
+   * it. During a shortage or a close, it frees everything. Returns any shortage, because some file systems need space to delete.
    */
   #compact(): Shortage | null {
     const takenBytes = this.#takenBytes;
@@ -235,7 +234,7 @@ export class LogWorkerLoop {
       this.#free(isUrgent ? Infinity : removalSliceBytes + takenBytes),
     );
     if (lacks === null) {
-      // What was removed may be the room that was missing.
+      // The freed space may have ended the shortage, so retry immediately.
       this.#retryAtMs = 0;
     }
     return lacks;
@@ -253,7 +252,7 @@ export class LogWorkerLoop {
     }
   }
 
-  /** A roll is over when the next segment has begun, whatever made it begin. */
+  /** Any new segment completes the pending rolls, whatever caused it to start. */
   #noteRolls(): void {
     if (this.#rollsDone < this.#rollsAsked && !this.#log.isRolling) {
       this.#rollsDone = this.#rollsAsked;
@@ -261,7 +260,7 @@ export class LogWorkerLoop {
     }
   }
 
-  /** The disk is not full while a compaction still has room to give back. */
+  /** Runs `action`. On a shortage, it finishes any pending compaction and tries once more. */
   #lackAfterCompaction(action: () => void): Shortage | null {
     const lacks = this.#lackOf(action);
     if (lacks === null || !this.#isCompacting()) {
@@ -270,7 +269,7 @@ export class LogWorkerLoop {
     return this.#lackOf(() => this.#free(Infinity)) ?? this.#lackOf(action);
   }
 
-  /** Null when the action was carried out, else what is missing for it. */
+  /** Runs `action`, and returns the shortage that it hit, or null on success. */
   #lackOf(action: () => void): Shortage | null {
     try {
       action();

@@ -23,13 +23,13 @@ export interface LogWorkerData {
   readonly ringMemory: SharedArrayBuffer;
   /** Keys, in the order of their messages in the ring. */
   readonly transfers: MessagePort;
-  /** Urgent requests, which do not wait for their turn. */
+  /** Urgent requests, which bypass the ring. */
   readonly urgent: MessagePort;
 }
 
 export type LogWorkerMessage =
   | { readonly kind: "ready" }
-  /** Look at the ring: more is done. */
+  /** The ring's count of completed messages has advanced. */
   | { readonly kind: "done" }
   | { readonly kind: "space"; readonly lacks: Shortage | null }
   | { readonly kind: "answered"; readonly id: number }
@@ -42,7 +42,7 @@ function post(message: LogWorkerMessage): void {
   parentPort?.postMessage(message);
 }
 
-/** What was sent with the message of the ring that was taken last. */
+/** Receives the port message that the ring has just announced. */
 function takeTransfer(port: MessagePort): unknown {
   const received: { message: unknown } | undefined = receiveMessageOnPort(port);
   if (received === undefined) {

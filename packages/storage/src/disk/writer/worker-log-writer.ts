@@ -1,4 +1,4 @@
-/** The production `LogWriter`: hands writes to a worker thread of its own and learns from it what is durable. */
+/** The production `LogWriter`. It passes writes to a dedicated worker thread, which reports when they are durable. */
 import { MessageChannel, Worker } from "node:worker_threads";
 import type { MessagePort } from "node:worker_threads";
 import type { Index, Term } from "@ferrite/raft";
@@ -34,7 +34,7 @@ export interface OpenLogOptions extends Omit<LogOptions, "randomSalt" | "randomB
   readonly ringBytes?: number;
 }
 
-/** A message to the worker; `onDone` when it is carried out durably. */
+/** A message to the worker. `onDone` is called when its effect is durable. */
 type Request =
   | { readonly kind: "write"; readonly write: PreparedWrite; readonly onDone: () => void }
   | { readonly kind: "piece"; readonly piece: WritePiece; readonly onDone: () => void }
@@ -48,10 +48,9 @@ type Request =
   | { readonly kind: "close"; readonly onDone: () => void };
 
 /**
- * Opens the log of a directory, or makes a new one, and starts its worker. Recovery runs on the calling thread, before
- * there is anything to serve.
+ * Opens or creates the log in a directory, and starts its worker. Recovery runs on the calling thread, before the node serves requests.
  *
- * Rejects with a `StorageError` when the log is damaged, foreign or can not be made; then nothing was changed.
+ * Rejects with a `StorageError` if the log cannot be created, or is corrupt or foreign. A corrupt or foreign log is left unchanged.
  */
 export async function openLog(
   options: OpenLogOptions,
@@ -71,32 +70,32 @@ export async function openLog(
   return { writer, recovered };
 }
 
-/** The worker reads no old files: it is not given what only they need. */
+/** The worker reads no old files, so it does not get the older keys. */
 function keysForWriting<Keys extends AtRestKeys | null>(keys: Keys): Keys {
   return keys === null ? keys : { ...keys, older: [] };
 }
 
 export class WorkerLogWriter implements KeyedLogWriter {
-  /** With the keys that are in force. */
+  /** Updated by `useKeys`, so that cursors get the current keys. */
   #options: LogOptions;
   readonly #ring: LogRing;
   readonly #worker: Worker;
   readonly #transfers: MessagePort;
   readonly #urgent: MessagePort;
-  /** Urgent requests that wait for their answer, by number. */
+  /** The callbacks of pending urgent requests, by ID. */
   readonly #asked: Map<number, () => void> = new Map();
   #lastAsked = 0;
   readonly #events: LogWriterEvents;
   /** Settles when the worker has opened the log. */
   readonly ready: Promise<void>;
   #onReady: ((error: Error | null) => void) | null;
-  /** In the ring, oldest first; `#nextDone` is where the oldest one is. */
+  /** The callbacks of messages in the ring, oldest first. `#nextDone` is the position of the oldest pending one. */
   #inRing: (() => void)[] = [];
   #nextDone = 0;
   #doneCount = 0;
-  /** What did not fit into the ring, oldest first. */
+  /** Requests that did not fit into the ring, oldest first. */
   readonly #waiting: Request[] = [];
-  /** Of rolls that are not carried out yet, oldest first. */
+  /** The callbacks of pending rolls, oldest first. */
   #rolls: (() => void)[] = [];
   #rollsDone = 0;
   #state: "open" | "closing" | "ended" = "open";
@@ -127,7 +126,7 @@ export class WorkerLogWriter implements KeyedLogWriter {
       transfers: transfers.port2,
       urgent: urgent.port2,
     };
-    // The same file kind as this one: source when run from source, build when run from the build.
+    // The worker's file has the same extension as this one: .ts when run from source, .js when run from the build.
     const file = import.meta.url.endsWith(".ts") ? "./log-worker.ts" : "./log-worker.js";
     this.#worker = new Worker(new URL(file, import.meta.url), {
       workerData: data,
@@ -158,7 +157,7 @@ export class WorkerLogWriter implements KeyedLogWriter {
     this.#ask(vote, onKept);
   }
 
-  /** Answers when the worker takes notice, also while writes wait for room; not while the disk holds it up. */
+  /** Checks that the worker is responsive. It responds during a shortage, but not while it is blocked on the disk. */
   ping(onAnswer: () => void): void {
     this.#ask(null, onAnswer);
   }
@@ -175,7 +174,7 @@ export class WorkerLogWriter implements KeyedLogWriter {
     this.#ring.announceUrgent();
   }
 
-  /** It reads through the thread pool: the worker is not held up. */
+  /** The cursor reads through the thread pool, so it does not delay the worker. */
   cursor(index: Index, termAt: TermLookup): LogCursor {
     const fileSystem = new NodeCallbackFileSystem();
     const files = { ...this.#options, fileSystem, keys: () => this.#options.encryption };
@@ -214,18 +213,18 @@ export class WorkerLogWriter implements KeyedLogWriter {
     this.#onClosed = onClosed;
   }
 
-  /** Ends the worker wherever it is, as a crash of the thread would; for tests and for a stop that may not wait. */
+  /** Kills the worker immediately, like a crash. Used by tests and by a shutdown that cannot wait. */
   async terminate(): Promise<void> {
     await this.#worker.terminate();
   }
 
-  /** Puts a request into the ring, or behind those that wait for room in it. */
+  /** Puts a request into the ring, or queues it behind those that wait for space in the ring. */
   #send(request: Request): void {
     if (this.#state === "closing") {
       throw new StorageError("closed", "The log was used after close");
     }
     if (this.#state === "ended") {
-      // It has failed, which was told once: nothing becomes durable any more.
+      // The log has closed or failed, and a failure was already reported. The request is dropped.
       return;
     }
     if (this.#waiting.length > 0 || !this.#put(request)) {

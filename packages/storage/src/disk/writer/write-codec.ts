@@ -1,6 +1,6 @@
 /**
- * One `LogWrite` as bytes, for the way from the main thread to the log's worker. Entries are in the encoding of the
- * log itself (entry-codec.ts): the worker copies them without looking at them.
+ * The encoding of a `LogWrite` between the main thread and the log's worker. Entries use the log's own encoding (entry-codec.ts), so
+ * the worker copies them without parsing.
  *
  *    0                   4                8                16              24
  *    +-------------------+----------------+----------------+---------------+------------+---------+
@@ -32,14 +32,14 @@ export function prepareWrite(write: LogWrite): PreparedWrite {
   return { write, hardState, sizeBytes };
 }
 
-/** Puts the write at `at`; takes `sizeBytes` bytes. */
+/** Encodes the write as `prepared.sizeBytes` bytes at `at`. */
 export function putWrite(prepared: PreparedWrite, into: Uint8Array, at: number): void {
   writeHeader(prepared, into, at);
   into.set(prepared.hardState, at + headerBytes);
   writeEntries(into, at + headerBytes + prepared.hardState.length, prepared.write.entries);
 }
 
-/** The same bytes in parts; no data is copied. */
+/** The same encoding as `putWrite`, in parts. No entry data is copied. */
 export function writeParts(prepared: PreparedWrite): readonly Uint8Array[] {
   const header = new Uint8Array(headerBytes);
   writeHeader(prepared, header, 0);
@@ -60,7 +60,7 @@ export function appendFromBytes(log: SegmentedLog, bytes: Uint8Array): void {
   const count = readU32(bytes, 4);
   let hardState: HardState | null | undefined = null;
   if (entriesAt > headerBytes) {
-    // A copy, because text is not decoded from shared memory.
+    // Copy first, because text cannot be decoded from shared memory.
     hardState = decodeHardState(bytes.slice(headerBytes, entriesAt));
   }
   if (hardState === undefined) {
