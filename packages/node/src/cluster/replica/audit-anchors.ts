@@ -1,4 +1,4 @@
-/** Anchoring this node's audit trail, and what the cluster has witnessed of all of them. */
+/** Proposes anchors for this node's audit log, and exposes the committed anchors of all members. */
 import type { AuditAnchors } from "../../engine/commands/views/access-state.ts";
 import {
   encodeAnchor,
@@ -12,7 +12,7 @@ import type { WriteClient } from "../../engine/state-machine/write-client.ts";
 
 export interface ReplicatedAnchorsPorts {
   anchors(): Anchors;
-  /** Takes an internal write; an error text when it can not be taken. */
+  /** Submits an internal write. Returns an error reply if it is rejected. */
   submit(bytes: Buffer, userId: number, client: WriteClient): string | null;
 }
 
@@ -23,7 +23,7 @@ export class ReplicatedAnchors implements AuditAnchors {
     this.#ports = ports;
   }
 
-  /** @throws RangeError for what is no anchor: a sequence that is no whole number, a head that is no digest */
+  /** @throws RangeError if the sequence is not a non-negative integer or the head is not a digest */
   propose(anchor: Anchor, done: (applied: boolean) => void): void {
     if (!isAnchor(anchor)) throw new RangeError("this is not an audit log anchor");
     const client = new InternalClient((outcome) => done(outcome.ok));

@@ -1,12 +1,12 @@
 /**
- * Memory for the log's cache that goes round: what the log has forgotten takes its next entries. So a node under load asks the system
- * for none, and gives the collector no reason to look through its whole heap.
+ * Recycles the memory of the log cache: chunks of evicted entries hold new ones. A node under load therefore allocates nothing for the
+ * cache and triggers no full garbage collection.
  */
 import type { LogMemory } from "@ferrite/raft";
 import { CHUNK_BYTES, ChunkSupply, REGION_CHUNKS, type TouchMemory } from "@ferrite/storage";
 import { NO_POOL, type EntryPool } from "../../engine/state-machine/entry-pool.ts";
 
-/** The cache is cut back when it is over its limit: by then it has the entries of one more round. */
+/** The cache is trimmed only after it exceeds its limit, so it needs space for one more round of entries. */
 export const EXTRA_CHUNKS = 4;
 
 /** The entry pool keeps spare buffers of up to this share of the cache's size, plus the extra chunks. */
@@ -19,16 +19,16 @@ export class CacheMemory implements LogMemory {
   #supply: ChunkSupply;
   readonly #keptChunksMax: number;
   readonly #spare: Buffer[] = [];
-  /** In the log or spare. */
+  /** The chunks in use by the log, plus the spare ones. */
   #chunkCount = 0;
 
-  /** The cache may be larger than `cacheBytesMax` for a while; what it took for that goes back afterwards. */
+  /** The cache may exceed `cacheBytesMax` temporarily. The additional chunks are freed afterwards. */
   constructor(cacheBytesMax: number, touch: TouchMemory | undefined, pool: EntryPool = NO_POOL) {
     this.#pool = pool;
     // A full cache releases half of its entries at once.
     pool.spareBytesMax = cacheBytesMax * SPARE_SHARE + EXTRA_CHUNKS * CHUNK_BYTES;
     this.#keptChunksMax = Math.ceil(cacheBytesMax / CHUNK_BYTES) + EXTRA_CHUNKS;
-    // A small cache has all its chunks soon, and would leave most of a region unused.
+    // A small cache soon has all its chunks, and would leave most of a memory region unused.
     this.#touch = this.#keptChunksMax < REGION_CHUNKS ? undefined : touch;
     this.#supply = new ChunkSupply(this.#touch);
   }

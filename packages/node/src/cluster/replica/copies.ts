@@ -1,4 +1,4 @@
-/** Who waits for copies of an index, until there are enough or the time is up. The counting is copy-counts.ts. */
+/** Requests that wait until enough nodes have stored an index, or until they time out. copy-counts.ts does the counting. */
 import type { Index } from "@ferrite/raft";
 
 interface Waiter {
@@ -15,7 +15,7 @@ export class CopiesWaiters {
     return this.#waiters.length === 0;
   }
 
-  /** The returned function gives up without an answer. */
+  /** Returns a function that cancels the wait without calling `done`. */
   add(waiter: Waiter): () => void {
     this.#waiters.push(waiter);
     return () => {
@@ -23,7 +23,7 @@ export class CopiesWaiters {
     };
   }
 
-  /** Answers who has enough, and whose time is up. */
+  /** Completes the waiters that have enough copies or have timed out. */
   check(countCopies: (index: Index) => number, nowMs: number): void {
     if (this.#waiters.length === 0) return;
     const kept: Waiter[] = [];

@@ -1,15 +1,15 @@
 /**
- * WAIT: how many other nodes have the log up to an index. The leader knows from its followers' acknowledgements; a
- * follower asks it. "Other" means all that have it but one, as Redis counts replicas and not the master.
+ * Implements WAIT by counting the nodes that have stored the log up to an index. The leader counts acknowledgements, and a follower asks
+ * the leader. The result is one less than that count, because Redis counts replicas but not the master.
  */
 import type { Index, NodeId, RaftCoreApi } from "@ferrite/raft";
 import type { CopiesRequest } from "../../engine/commands/views/replica-view.ts";
 import { CopiesWaiters } from "./copies.ts";
 import type { PeerPayload } from "./transport.ts";
 
-/** A leader keeps a question of a follower no longer than this; the follower asks again. */
+/** The leader keeps a follower's query for at most this long. The follower then asks again. */
 const MAX_REMOTE_WAIT_MS = 60_000;
-/** Of the time that is left, how much the leader may take before it says how many there are so far. */
+/** The share of the remaining timeout after which the leader replies with the count so far. */
 const REMOTE_WAIT_SHARE = 0.5;
 
 type Query = Extract<PeerPayload, { readonly kind: "copiesQuery" }>;
@@ -19,14 +19,14 @@ export interface CopyCountsPorts {
   readonly core: RaftCoreApi;
   monotonicMs(): number;
   send(to: NodeId, payload: PeerPayload): void;
-  /** Every follower is to have all entries soon (the leader lets one wait for more that no majority needs). */
+  /** Sends all entries to every follower now. The leader normally delays appends that the quorum does not need. */
   hurry(): void;
 }
 
 export class CopyCounts {
   readonly #ports: CopyCountsPorts;
   readonly #waiters: CopiesWaiters = new CopiesWaiters();
-  /** For the disk of this node. */
+  /** Waiters for this node's own disk. */
   readonly #waitersHere: CopiesWaiters = new CopiesWaiters();
   readonly #questions: Map<
     number,
@@ -34,13 +34,13 @@ export class CopyCounts {
   > = new Map();
   #nextQuestion: number;
 
-  /** `firstQuestion`: another one at every start, as with reads (reads.ts). */
+  /** `firstQuestion` must differ at every start, so that replies to an earlier process are ignored. */
   constructor(ports: CopyCountsPorts, firstQuestion: number) {
     this.#nextQuestion = firstQuestion;
     this.#ports = ports;
   }
 
-  /** Calls `done` once, when there are enough copies or the time is up. The returned function gives up. */
+  /** Calls `done` once, when there are enough copies or on timeout. Returns a function that cancels the wait. */
   wait(request: CopiesRequest, done: (count: number) => void): () => void {
     const { core } = this.#ports;
     const deadlineMs =
@@ -52,7 +52,7 @@ export class CopyCounts {
     return giveUp;
   }
 
-  /** WAITAOF: calls `done` once, with 1 when the disk of this node has the log up to the index, or when the time is up. */
+  /** For WAITAOF. Calls `done` once: with 1 when the index is durable on this node, or with 0 on timeout. */
   waitHere(request: CopiesRequest, done: (count: number) => void): () => void {
     const deadlineMs =
       request.timeoutMs === 0 ? Infinity : this.#ports.monotonicMs() + request.timeoutMs;
@@ -61,12 +61,11 @@ export class CopyCounts {
     return giveUp;
   }
 
-  /** Nobody waits for copies. */
   get isIdle(): boolean {
     return this.#waiters.isEmpty && this.#waitersHere.isEmpty;
   }
 
-  /** Answers who has enough by now, and whose time is up. */
+  /** Completes the waiters that have enough copies or have timed out. */
   check(): void {
     if (!this.#waitersHere.isEmpty) {
       const { durableIndex } = this.#ports.core.status();
@@ -77,12 +76,12 @@ export class CopyCounts {
       this.#waiters.check((index) => this.count(index), this.#ports.monotonicMs());
   }
 
-  /** A follower asks this node. */
+  /** Handles a follower's query. */
   answer(from: NodeId, query: Query): void {
     this.#waiters.add({
       index: query.index,
       wanted: query.wanted,
-      // A lost answer must not keep a waiter here for ever: who still wants it asks again.
+      // The wait is bounded, so that abandoned queries do not accumulate. A follower that still waits asks again.
       deadlineMs: this.#ports.monotonicMs() + Math.min(query.timeoutMs, MAX_REMOTE_WAIT_MS),
       done: (count) =>
         this.#ports.send(from, { kind: "copiesAnswer", requestId: query.requestId, count }),
@@ -94,23 +93,23 @@ export class CopyCounts {
     if (this.count(index) < wanted) this.#ports.hurry();
   }
 
-  /** The leader answered a question of this node. */
+  /** Handles the leader's reply. */
   answered(answer: Answer): void {
     this.#questions.get(answer.requestId)?.answer(answer.count);
   }
 
-  /** Another leader: the one that was asked may never answer. */
+  /** Repeats the open queries, because the previous leader may never reply. */
   leaderChanged(): void {
     for (const question of this.#questions.values()) question.ask();
   }
 
-  /** A follower asks the leader, again when the answer is too low and there is time left. */
+  /** Queries the leader, and repeats the query while the count is too low and time remains. */
   #ask(request: CopiesRequest, deadlineMs: number, done: (count: number) => void): () => void {
     const requestId = this.#nextQuestion++;
     const { index } = request;
-    // A client may say any number; a frame with one that is no count would end the link.
+    // A client may pass any number, and a frame with an invalid count would close the link.
     const wanted = Math.min(Math.max(request.wanted, 0), Number.MAX_SAFE_INTEGER);
-    /** The most that a leader has answered so far. */
+    /** The highest count that a leader has reported. */
     let known = 0;
     const forget = (): void => void this.#questions.delete(requestId);
     const giveUp = this.#waiters.add({
@@ -131,7 +130,7 @@ export class CopyCounts {
         requestId,
         index,
         wanted,
-        // The answer has to be back before the time is up here.
+        // The reply must arrive before the local timeout.
         timeoutMs: Math.floor(leftMs * REMOTE_WAIT_SHARE),
       });
     };
@@ -150,7 +149,7 @@ export class CopyCounts {
     };
   }
 
-  /** How many nodes besides one have the log up to `index`, as far as this node knows. */
+  /** The number of nodes known to have the log up to `index`, minus one. */
   count(index: Index): number {
     const status = this.#ports.core.status();
     if (status.role !== "leader") {

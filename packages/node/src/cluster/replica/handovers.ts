@@ -1,11 +1,11 @@
 /**
- * Wishes about who leads (LeadershipControl), from any node to the leader.
+ * Routes requests for a leadership transfer or step-down (LeadershipControl) from any node to the leader.
  *
- *   asked here ── leadershipAsk ──▶ leader: takes or refuses it ── leadershipAnswer ──▶ asked here
- *                                     │ tries until its time is up                        │ waits until it sees another leader
+ *   requester ─── leadershipAsk ──▶ leader: accepts or rejects ─── leadershipAnswer ──▶ requester
+ *                                     │ retries until the timeout                         │ waits until it sees another leader
  *
- * A question is repeated until it is answered, as messages may be lost and leaders may change; the leader knows a question
- * that it has taken by its number.
+ * A request is repeated until it gets a reply, because messages may be lost and leaders may change. The leader recognizes a repeated
+ * request by its ID.
  */
 import type { NodeId, RaftCoreApi } from "@ferrite/raft";
 import type {
@@ -16,11 +16,10 @@ import type {
 } from "../../engine/commands/views/leadership-control.ts";
 import type { PeerPayload } from "./transport.ts";
 
-/** A question without an answer goes out again after this. */
 const ASK_AGAIN_MS = 500;
-/** Between two attempts of the leader: writes that were held have their turn. */
+/** The pause between two transfer attempts, which lets the writes that the transfer held back proceed. */
 const ATTEMPT_PAUSE_MS = 500;
-/** Questions that wait here at the same time; operators ask them one by one. */
+/** The limit on concurrent requests. Operators normally send one at a time. */
 export const QUESTIONS_MAX = 64;
 
 type Ask = Extract<PeerPayload, { readonly kind: "leadershipAsk" }>;
@@ -33,11 +32,11 @@ interface Question {
   readonly deadlineMs: number;
   readonly done: (outcome: LeadershipOutcome) => void;
   askedAtMs: number;
-  /** Who accepted it; null before that. */
+  /** The leader that accepted the request, or null. */
   acceptedBy: NodeId | null;
 }
 
-/** A transfer that this node, as the leader, has taken. */
+/** A transfer that this node has accepted as the leader. */
 interface Attempt {
   readonly from: NodeId;
   readonly requestId: number;
@@ -51,7 +50,7 @@ export interface HandoversPorts {
   readonly core: RaftCoreApi;
   monotonicMs(): number;
   send(to: NodeId, payload: PeerPayload): void;
-  /** Something is to be carried out. */
+  /** Schedules a round. */
   plan(): void;
 }
 
@@ -61,7 +60,7 @@ export class Handovers implements LeadershipControl {
   #nextRequestId: number;
   #attempt: Attempt | null = null;
 
-  /** `firstRequestId`: another one at every start, as with reads (reads.ts). */
+  /** `firstRequestId` must differ at every start, so that replies to an earlier process are ignored. */
   constructor(ports: HandoversPorts, firstRequestId: number) {
     this.#ports = ports;
     this.#nextRequestId = firstRequestId;
@@ -87,7 +86,6 @@ export class Handovers implements LeadershipControl {
     return this.#attempt !== null || core.status().transferTarget !== null;
   }
 
-  /** Nobody asks, and nothing is being handed over on this node's account. */
   get isIdle(): boolean {
     return this.#questions.size === 0 && this.#attempt === null;
   }
@@ -97,13 +95,12 @@ export class Handovers implements LeadershipControl {
     if (this.#questions.size > 0) this.#look();
   }
 
-  /** Another node leads, or nobody does. */
   leaderChanged(): void {
     this.#proceed();
     if (this.#questions.size > 0) this.#look();
   }
 
-  /** The node ends: whoever waits is told that nobody answered. */
+  /** Fails all open requests with a timeout. */
   stop(): void {
     for (const question of this.#questions.values()) this.#end(question, "timeout");
   }
@@ -119,7 +116,7 @@ export class Handovers implements LeadershipControl {
     this.#ports.send(from, { kind: "leadershipAnswer", requestId, answer });
   }
 
-  // ---- As the one who asks ----------------------------------------------------------------------------------
+  // ---- As the requester -------------------------------------------------------------------------------------
 
   #look(): void {
     const { core, nodeId } = this.#ports;
@@ -150,7 +147,7 @@ export class Handovers implements LeadershipControl {
   }
 
   #answered(question: Question, by: NodeId, answer: LeadershipAnswer): void {
-    // It may be the leader no more: whoever is gets the question next.
+    // After "notLeader", the request stays open and is sent to the next leader.
     if (answer === "notLeader" || question.acceptedBy !== null) return;
     question.acceptedBy = by;
     if (answer !== "accepted" || question.until === "accepted") this.#end(question, answer);
@@ -195,7 +192,7 @@ export class Handovers implements LeadershipControl {
     return wasUnderWay || wasBegun ? "accepted" : "nothing";
   }
 
-  /** The core gives a transfer up after an election timeout: while there is time it is begun again. */
+  /** The core aborts a transfer after an election timeout, so this restarts it until the deadline. */
   #proceed(): void {
     const attempt = this.#attempt;
     if (attempt === null) return;

@@ -1,13 +1,13 @@
 /**
- * When a replica is to be told next that time has passed, and how much its leader has to say meanwhile. What goes by the clock and
- * not by ticks (questions to the leader, snapshots) bears to be late by a rest (ticker.ts).
+ * Decides when a replica needs its next tick, and how long its leader may stay silent. Work that is scheduled by the clock rather than by
+ * ticks, such as requests to the leader and snapshots, tolerates the delay of an idle period (ticker.ts).
  */
 import { restingHeartbeatInterval } from "@ferrite/raft";
 import type { ReplicaLimits } from "./options.ts";
 import type { ReplicaParts } from "./replica-parts.ts";
 import { hasWork } from "./writes/expiry-cycle.ts";
 
-/** A heartbeat may be late by this part of the interval. */
+/** The leader counts as silent after this many heartbeat intervals. */
 const QUIET_HEARTBEATS = 1.25;
 
 /** The first tick from now, counted from 1, at which there may be something to do. */
@@ -25,8 +25,8 @@ export function ticksUntilDue(parts: ReplicaParts, tickMs: number): number {
 }
 
 /**
- * Silence of the leader beyond which somebody should look whether it is still there (probes/). It speaks less often at rest, but
- * while somebody here waits for it every heartbeat counts.
+ * How long the leader may be silent before the failure detector should probe it. An idle leader sends heartbeats less often, but the normal
+ * interval applies while any local request is waiting.
  */
 export function leaderQuietMs(parts: ReplicaParts, limits: ReplicaLimits): number {
   const { heartbeatIntervalMs, electionTimeoutMs } = limits;
@@ -36,7 +36,7 @@ export function leaderQuietMs(parts: ReplicaParts, limits: ReplicaLimits): numbe
   return QUIET_HEARTBEATS * intervalMs;
 }
 
-/** There is a leader, and nobody waits: no client, no other part of this node, and not this node for its disk. */
+/** Whether a leader is known and no client request, internal request or disk write is pending. */
 function isAtRest(parts: ReplicaParts): boolean {
   return (
     parts.core.leader() !== null &&

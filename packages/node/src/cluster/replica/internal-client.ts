@@ -1,4 +1,4 @@
-/** Who waits for an internal write: takes the answer of apply as a value instead of bytes. */
+/** The client of an internal write, which captures the reply as a value instead of RESP bytes. */
 import type { Index } from "@ferrite/raft";
 import { SilentReply } from "../../engine/resp/silent-reply.ts";
 import type { Reply } from "../../engine/resp/reply.ts";
@@ -13,7 +13,6 @@ export type InternalOutcome =
     }
   | { readonly ok: false; readonly errorText: string };
 
-/** What apply answers to an internal write: an error, a count or a text. */
 class CapturedReply extends SilentReply {
   errorText: string | null = null;
   count = 0;
@@ -32,7 +31,7 @@ class CapturedReply extends SilentReply {
   }
 }
 
-/** Waits for one write. */
+/** Each instance serves a single write. */
 export class InternalClient implements WriteClient {
   readonly #reply: CapturedReply = new CapturedReply();
   readonly #done: (outcome: InternalOutcome) => void;

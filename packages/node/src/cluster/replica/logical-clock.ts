@@ -1,33 +1,32 @@
 /**
  * The cluster's clock, seen from one node.
  *
- * Expiry must not depend on whose clock is asked. The leader stamps every entry with its own time; other nodes take
- * the leader's time from its frames and let it run on by their monotonic clock. So a key that expired for one node
- * has expired, within the network's delay, for all of them, whatever their own wall clocks say. The log's time never runs back:
- * a leader whose clock is behind goes on from where the cluster was, a little slower, until its clock has caught up.
+ * Key expiry must not depend on a node's own wall clock. The leader stamps every entry with its time. Other nodes read the leader's time
+ * from its frames and extrapolate it with their monotonic clocks, so a key expires on all nodes within the network delay. Log time never
+ * goes backwards: a leader whose clock is behind continues from the cluster's time, slightly slower, until its clock catches up.
  */
 export interface Clock {
   /** Unix ms. */
   nowMs(): number;
-  /** Ms since some fixed moment; never runs back. */
+  /** Milliseconds since an arbitrary origin. Never decreases. */
   monotonicMs(): number;
 }
 
-/** The clock by which this node believes what it was told once: a machine that sleeps does not keep it fresh. */
+/** A clock that counts machine suspension, so that information cannot appear fresh after the machine has slept. */
 export interface WatchedClock extends Clock {
   /**
-   * `monotonicMs`, after a look whether the machine was suspended: from then on that time is in both. Costs more than it;
-   * asked for at every tick, and before anybody is honoured.
+   * Like `monotonicMs`, but first checks for a suspension, which both methods include from then on. The check is more expensive. It runs at
+   * every tick and before credentials are accepted.
    */
   checkedMs(): number;
 }
 
-/** How fast time runs on a leader whose clock is behind it. If it stood still, no lock would end and no limit of rates. */
+/** The rate of cluster time on a leader whose clock is behind. If time stopped instead, locks and rate limits would never expire. */
 export const CATCH_UP_RATE = 0.9;
-/** A follower that is so far ahead of its leader, for so long, goes back to it. Less may be frames that are late. */
+/** A follower that is this far ahead of its leader, for this long, resets to the leader's time. Less may be due to late frames. */
 export const AHEAD_MS_MAX = 1000;
 
-/** A time, and this node's monotonic one then. */
+/** A cluster time, and this node's monotonic time at that moment. */
 interface Moment {
   readonly timeMs: number;
   readonly atMs: number;
@@ -36,11 +35,11 @@ interface Moment {
 export class LogicalClock {
   readonly #clock: Clock;
   #leading = false;
-  /** Of the leader, when it was last heard. Null before the first one. */
+  /** The leader's time in its latest frame. Null before the first frame. */
   #heard: Moment | null = null;
-  /** Where time was when this leader found its clock behind it; null: it is not. */
+  /** The moment at which this leader found its wall clock behind the cluster's time. Null if it is not behind. */
   #behind: Moment | null = null;
-  /** Monotonic ms since which all frames of the leader have been far behind this node; null: the last one was not. */
+  /** The monotonic time since which all the leader's frames have been far behind this node. Null if the last one was not. */
   #aheadSinceMs: number | null = null;
   #appliedMs = 0;
   #lastMs = 0;
@@ -62,12 +61,12 @@ export class LogicalClock {
     if (!Number.isFinite(leaderTimeMs)) return;
     const atMs = this.#clock.monotonicMs();
     this.#heard = { timeMs: leaderTimeMs, atMs };
-    // What it has had from a leader whose time came to no entry, or has counted by itself while it was cut off.
+    // A node can be ahead if it followed a leader whose time never reached the log, or kept counting while partitioned.
     if (this.#lastMs - leaderTimeMs <= AHEAD_MS_MAX) this.#aheadSinceMs = null;
     else if (atMs - (this.#aheadSinceMs ??= atMs) >= AHEAD_MS_MAX) this.#lastMs = this.#appliedMs;
   }
 
-  /** Time of an entry that was applied: nothing may be earlier from now on. */
+  /** The time of an applied entry becomes a lower bound for `nowMs`. */
   applied(timeMs: number): void {
     if (timeMs > this.#appliedMs) this.#appliedMs = timeMs;
     if (timeMs <= this.#lastMs) return;
@@ -75,11 +74,11 @@ export class LogicalClock {
     this.#behind = null;
   }
 
-  /** Whole Unix ms, never before an entry that was applied. */
+  /** Integer Unix ms, never earlier than an applied entry. */
   nowMs(): number {
     const heard = this.#heard;
     if (this.#leading) return this.#reach(this.#leadersMs());
-    // Nobody is served yet, and this node's clock may be far off: it is not held to it.
+    // Before a leader is heard, no client is served and the local clock may be far off, so its value is not retained.
     if (heard === null) return Math.max(Math.floor(this.#clock.nowMs()), this.#lastMs);
     return this.#reach(heard.timeMs + (this.#clock.monotonicMs() - heard.atMs));
   }

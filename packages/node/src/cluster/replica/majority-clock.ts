@@ -1,30 +1,29 @@
 /**
- * The wall clock by which this node leads: its own, unless that is far from what the voters' clocks say. The cluster's time never runs
- * back, so one leader whose clock is a year ahead would end every key that expires, and keep the time there.
+ * The wall clock that this node uses as leader: its own, unless that is far from the voters' median. Cluster time never goes backwards, so
+ * a leader whose clock was a year ahead would expire every key with a TTL and leave the time there.
  *
- * All nodes tell each other what their clocks show, and let that run on by their own monotonic ones. The middle one counts; of two in
- * the middle the earlier, since time can be made up for and not taken back.
+ * Nodes exchange their wall clocks and extrapolate them with their monotonic clocks. With an even count the lower median is used, because
+ * time can catch up but cannot be taken back.
  */
 import type { NodeId } from "@ferrite/raft";
 import type { Clock } from "./logical-clock.ts";
 
-/** So far from the middle one a clock is taken as it is. More than a message is late by, unless a node stands still. */
+/** A clock within this distance of the median is used unchanged. It exceeds any message delay, unless a node stalls. */
 export const CLOCK_OFFSET_MS_MAX = 10_000;
 const TELL_INTERVAL_MS = 10_000;
-/** What was compared holds for so long by the wall clock. Who finds it set by more tells the others at once. */
+/** A comparison stays valid for this much wall-clock time. A node whose clock steps by more notifies the others at once. */
 const COMPARED_MS = 1000;
 
 export interface MajorityClockPorts {
   readonly nodeId: NodeId;
   readonly clock: Clock;
-  /** All members, and those of them that vote. */
   members(): readonly NodeId[];
   voters(): readonly NodeId[];
-  /** Does nothing for who is not connected, or of a version that does not know of it. */
+  /** Does nothing if the peer is disconnected or its version lacks this message. */
   tell(to: NodeId, wallMs: number): void;
 }
 
-/** A wall clock less this node's monotonic one, as it was told last and before. A message that is late makes it smaller. */
+/** A peer's wall clock minus this node's monotonic clock, from its last two reports. A delayed report gives a smaller value. */
 interface Told {
   readonly lastMs: number;
   readonly beforeMs: number;
@@ -33,10 +32,10 @@ interface Told {
 export class MajorityClock implements Clock {
   readonly #ports: MajorityClockPorts;
   readonly #told = new Map<NodeId, Told>();
-  /** By the own wall clock. */
+  /** In local wall-clock time. */
   #comparedAtMs = -Infinity;
   #correctionMs = 0;
-  /** Both clocks when all were told last. */
+  /** Both clocks at the last broadcast. */
   #toldAll = { wallMs: 0, monotonicMs: -Infinity };
 
   constructor(ports: MajorityClockPorts) {
@@ -47,7 +46,7 @@ export class MajorityClock implements Clock {
     return this.#ports.clock.monotonicMs();
   }
 
-  /** A jump is noticed here and not at the next tick: one entry that is stamped with it would do. */
+  /** Checks for a clock step here rather than at the next tick, because a single entry with the wrong time would do the damage. */
   nowMs(): number {
     const wallMs = this.#ports.clock.nowMs();
     if (Math.abs(wallMs - this.#comparedAtMs) > COMPARED_MS) this.#compare(wallMs);
@@ -60,7 +59,7 @@ export class MajorityClock implements Clock {
     this.#comparedAtMs = -Infinity;
   }
 
-  /** To who asks for this node's vote: it may have just started, and is to know before it leads. */
+  /** Called for a candidate that requests a vote. It may have just started, and must know the voters' clocks before it leads. */
   tell(peer: NodeId): void {
     this.#ports.tell(peer, this.#ports.clock.nowMs());
   }

@@ -1,13 +1,10 @@
-/**
- * The way between the edges of the nodes that goes past the log: what clients publish, and who listens (pubsub/). Nothing of it
- * is agreed on, and none of it costs a round of the replica.
- */
+/** Carries Pub/Sub messages and subscription queries between nodes. They bypass the log and need no round of the replica. */
 import type { Index, NodeId } from "@ferrite/raft";
 import type { MessageWord, PeerPayload, Transport } from "./transport.ts";
 
 export interface MessageReceiver {
   received(from: NodeId, word: MessageWord): void;
-  /** The link to it broke: what it was asked may never be answered. */
+  /** The link to the peer broke, so open requests to it may never get a reply. */
   disconnected(peer: NodeId): void;
 }
 
@@ -24,7 +21,6 @@ export interface MessagePostPorts {
 }
 
 export class MessagePost {
-  /** Null: nobody here wants to know. */
   receiver: MessageReceiver | null = null;
   readonly #ports: MessagePostPorts;
 
@@ -32,12 +28,12 @@ export class MessagePost {
     this.#ports = ports;
   }
 
-  /** Grows at every start of this node. */
+  /** Increases at every start of this node. */
   get incarnation(): number {
     return this.#ports.incarnation;
   }
 
-  /** The other members that can be reached and know of messages. */
+  /** The other members that are connected and support Pub/Sub relaying. */
   peers(): readonly NodeId[] {
     const { nodeId, transport } = this.#ports;
     return this.#ports
@@ -45,13 +41,13 @@ export class MessagePost {
       .filter((id) => id !== nodeId && transport.connected(id) && transport.relaysMessages(id));
   }
 
-  /** How many other members there are, reached or not. */
+  /** The number of other members, connected or not. */
   othersCount(): number {
     const { nodeId } = this.#ports;
     return this.#ports.members().filter((id) => id !== nodeId).length;
   }
 
-  /** See Transport.send; `flush` sends it. */
+  /** Queues the message until `flush`. See Transport.send. */
   send(to: NodeId, word: MessageWord): boolean {
     return this.#ports.transport.send(to, word);
   }
@@ -60,27 +56,25 @@ export class MessagePost {
     this.#ports.transport.flush();
   }
 
-  /** Runs something once all that has come by now was taken in. */
+  /** Runs `run` after the I/O that is ready now. */
   soon(run: () => void): void {
     this.#ports.defer(run);
   }
 
-  /** This node has applied the log up to there. */
   appliedIndex(): Index {
     return this.#ports.appliedIndex();
   }
 
-  /** No client of this node has seen anything beyond that. */
+  /** No client of this node has seen a later index. */
   reachedIndex(): Index {
     return this.#ports.reachedIndex();
   }
 
-  /** Calls `done` once this node has applied all that is committed by now; with false when that can not be known. */
+  /** Calls `done(true)` once this node has applied everything committed so far, or `done(false)` if that cannot be confirmed. */
   catchUp(done: (isSure: boolean) => void): void {
     this.#ports.confirmRead((errorText) => done(errorText === null));
   }
 
-  /** From the links. */
   received(from: NodeId, word: MessageWord): void {
     this.receiver?.received(from, word);
   }

@@ -1,4 +1,4 @@
-/** What a replica is made of: who it is, its limits, and its ports to clock, disk and network. */
+/** The identity and limits of a replica, and its ports to the clock, disk and network. */
 import type {
   Configuration,
   Entry,
@@ -29,23 +29,22 @@ import type { SafeMode } from "./safe-mode/safe-mode.ts";
 import type { NodeMemory } from "../../engine/state-machine/budget/memory-ceiling.ts";
 
 export interface ProposalLimits {
-  /** Bytes of writes that are not answered yet; beyond it new ones are refused. The last one taken may pass it. */
+  /** New writes are rejected once pending writes reach this size. The last accepted write may exceed it. */
   readonly queueBytesMax: number;
-  /** A batch is closed when it holds this much, so that one entry stays a bounded piece of work. */
+  /** A batch is sealed at this size, which bounds the work of one entry. */
   readonly batchBytesMax: number;
-  /** One command's bytes. */
   readonly commandBytesMax: number;
-  /** Batches on their way at once: enough for a line on which they take a tenth of a second. */
+  /** The limit on batches in flight. The default suffices for a round trip of 100 ms. */
   readonly inflightBatchesMax: number;
-  /** With this much on its way no more are sent, if it is in four batches or more. */
+  /** The limit on bytes in flight. It applies only once four or more batches are in flight. */
   readonly inflightBatchBytesMax: number;
-  /** While others are on their way, a batch gathers until the last of them was sent so long ago, at most. */
+  /** While batches are in flight, the next one collects writes for at most this long after the last send. */
   readonly gatherMsMax: number;
-  /** A batch of this size gathers no more. */
+  /** A batch of this size is sent without waiting for more writes. */
   readonly gatherBytesMax: number;
-  /** A write without an outcome for this long is answered with an error. */
+  /** A write without an outcome for this long fails with an error. */
   readonly timeoutMs: number;
-  /** Batches without an outcome for this long, and the time that large ones take, are sent again. */
+  /** Batches without an outcome for this long, plus an allowance for their size, are resent. */
   readonly resendAfterMs: number;
 }
 
@@ -54,26 +53,25 @@ export interface ReplicaLimits extends ProposalLimits {
   readonly tickMs: number;
   readonly heartbeatIntervalMs: number;
   readonly electionTimeoutMs: number;
-  /** A write that the disk does not finish within this makes a leader give up its office; 0: the election timeout. */
+  /** A leader steps down if a disk write takes longer than this. 0 means the election timeout. */
   readonly diskStallTimeoutMs: number;
-  /** How often the leader has all members compare their states (cluster/replica/checks/state-checks.ts); 0: never. */
+  /** How often the leader starts a comparison of the members' states (checks/state-checks.ts). 0 disables it. */
   readonly stateCheckIntervalMs: number;
   /** Entry bytes in one message to a follower (at least one entry is sent). */
   readonly appendBytesMax: number;
-  /** Entries that may wait for more before a follower is sent them that no majority needs; 0: each goes at once. */
+  /** How many entries the leader may hold back from a follower that the quorum does not need. 0 sends each at once. */
   readonly waitingEntriesMax: number;
-  /** Messages with entries on their way to one follower, and their bytes. */
+  /** The limits on append messages in flight to one follower, and on their bytes. */
   readonly inflightMessagesMax: number;
   readonly inflightBytesMax: number;
-  /** Entries a leader holds that are not committed; beyond it writes wait at the nodes that have the clients. */
+  /** The limit on the leader's uncommitted entries. Beyond it, writes wait on the clients' nodes. */
   readonly uncommittedBytesMax: number;
-  /** A snapshot is sent in pieces of this size. */
   readonly snapshotChunkBytes: number;
   /** Log bytes since the last snapshot that start the next one. */
   readonly snapshotLogBytes: number;
   /** Log bytes kept in memory for followers that lag. */
   readonly logCacheBytesMax: number;
-  /** Records applied before the event loop gets its turn. */
+  /** The number of records applied before yielding to the event loop. */
   readonly applyRecordsPerRound: number;
   /** Reads are refused when no leader was heard for this long (with serveStaleData off). */
   readonly maxStalenessMs: number;
@@ -87,11 +85,11 @@ export interface ReplicaLimits extends ProposalLimits {
   readonly leaseDelayMsMax: number;
   /** The longest read lease of a follower, which bounds the write pause when a holder fails. 0 leaves leases to the leader. */
   readonly followerLeaseMsMax: number;
-  /** Memory for keys and values, 0 = no limit; and how many keys are looked at for each that is evicted. */
+  /** `maxmemory`; 0 means no limit. */
   readonly maxMemoryBytes: number;
   readonly memory: NodeMemory;
   readonly maxMemorySamples: number;
-  /** A node that can not know that its users are newer than this honours no credentials (acl-max-staleness-ms). */
+  /** A node rejects all credentials if its ACL state was last confirmed longer ago than this (acl-max-staleness-ms). */
   readonly aclMaxStalenessMs: number;
 }
 
@@ -130,7 +128,7 @@ export const DEFAULT_REPLICA_LIMITS: ReplicaLimits = {
   aclMaxStalenessMs: 10_000,
 };
 
-/** Told about what happens; the rim logs and counts it. */
+/** Events for the surrounding application, which logs and counts them. */
 export interface ReplicaEvents {
   roleChanged(change: {
     readonly role: string;
@@ -146,24 +144,24 @@ export interface ReplicaEvents {
   removing?(cause: "expire-cycle" | "eviction-cycle" | null): void;
   snapshotTaken(meta: SnapshotMeta): void;
   snapshotInstalled(meta: SnapshotMeta): void;
-  /** A snapshot could not be taken or received; the node goes on without it and tries again. */
+  /** A snapshot could not be taken or received. The node continues and retries later. */
   snapshotFailed(error: Error): void;
   /** Entries could not be read for a follower, which gets a snapshot instead. */
   logUnreadable?(error: Error): void;
   diskSpace(lacks: Shortage | null): void;
-  /** The wall clock has gained (or lost) so many ms within one tick, and the machine was not suspended. */
+  /** The wall clock jumped by `jumpMs` within one tick, and the machine was not suspended. */
   clockJumped?(jumpMs: number): void;
   /** The leader grants `holder` no lease for `durationMs`, because it keeps delaying commits. */
   leaseSuspended?(holder: NodeId, durationMs: number): void;
-  /** The disk does not answer (true), or it does again. */
+  /** The disk has stalled (true) or recovered (false). */
   diskStalled(stalled: boolean): void;
   /** The members' states were compared (R32). */
   stateJudged?(verdict: StateVerdict): void;
-  /** The replica can not go on (an unreadable entry, a failed log): the node must stop. */
+  /** The replica has failed, for example on an unreadable entry or a log error. The node must stop. */
   failed(error: Error): void;
-  /** A round of applying is over: answers may be flushed to their sockets. */
+  /** A round has finished, so replies may be flushed to their sockets. */
   roundDone(): void;
-  /** Those of an earlier round are still being sent: nothing more is applied meanwhile. */
+  /** True while replies of an earlier round are still being sent. Apply pauses meanwhile. */
   isSendingBehind?(): boolean;
 }
 
@@ -175,14 +173,14 @@ export interface ReplicaPorts {
   defer(run: () => void): void;
   /** A timer for delays shorter than a tick. */
   after(delayMs: number, run: () => void): void;
-  /** For the log's cache, as for the keyspace. */
+  /** Pre-touches new memory of the log cache, as for the keyspace. */
   readonly touchMemory?: TouchMemory;
   readonly log: LogWriter;
   /** Reads what `log` has written, from `index` on. */
   readonly logCursor: (index: Index, termAt: TermLookup) => LogCursor;
   readonly snapshots: SnapshotStore;
   readonly transport: Transport & { flush(): void };
-  /** The highest feature level that a node said it supports; null when there is no link to it. */
+  /** The highest feature level that a peer supports, or null if it is not connected. */
   featureLevelOf(peer: NodeId): number | null;
   readonly commands: WriteLookup;
   /** Without it, the replica skips no commands and takes no part in votes on them. */
@@ -196,20 +194,20 @@ export interface ReplicaOptions {
   /** Higher at every start of this data directory (see incarnation in app/startup/identity/identity.ts). */
   readonly incarnation: number;
   readonly limits: ReplicaLimits;
-  /** What the disk held, already restored. */
+  /** The state recovered from disk. */
   readonly recovered: {
     readonly hardState: HardState | null;
-    /** Between the snapshot and `entries`; `machine` has applied them. */
+    /** The entries between the snapshot and `entries`, which stay on disk. `machine` has applied them. */
     readonly left?: LeftEntries;
     readonly entries: readonly Entry[];
     /** The newest snapshot, or null when there is none yet. */
     readonly snapshot: SnapshotMeta | null;
-    /** Where the log ended before it was damaged (repair/); null or missing when it is whole. */
+    /** Where the log ended before corruption truncated it. Null or absent if the log is intact. */
     readonly floor?: LogPosition | null;
     /** The state at the snapshot, or an empty one. */
     readonly machine: StateMachine;
   };
-  /** Makes an empty state machine, for a snapshot that is received. */
+  /** Creates an empty state machine for a received snapshot. */
   newMachine(): StateMachine;
 }
 
@@ -243,7 +241,7 @@ export function promiseTicks(limits: ReplicaLimits): number {
   return Math.min(timeoutTicks, Math.max(Math.round(PROMISE_SHARE * timeoutTicks), ticksMin));
 }
 
-/** What the core is made from. Times become ticks; a new disk begins with the configuration of the genesis. */
+/** The options of the Raft core, with durations converted to ticks. */
 export function raftOptions(
   options: ReplicaOptions,
   start: { readonly hardState: HardState; readonly seed: number; readonly memory: LogMemory },
@@ -273,7 +271,7 @@ export function raftOptions(
   };
 }
 
-/** Behind which the entries in memory begin. */
+/** The position after which the in-memory log begins. A new node starts with the genesis configuration. */
 function startOfLog({ recovered, genesis }: ReplicaOptions): SnapshotMeta {
   const { left, snapshot, machine } = recovered;
   if (left !== undefined) {
@@ -284,5 +282,5 @@ function startOfLog({ recovered, genesis }: ReplicaOptions): SnapshotMeta {
   );
 }
 
-/** Ids of requests begin anywhere below it: it leaves as many above as a process could ever use, all exact numbers. */
+/** The upper bound of the random first request ID. It leaves more safe integers above it than a process can use. */
 export const REQUEST_ID_START_MAX: number = 2 ** 52;

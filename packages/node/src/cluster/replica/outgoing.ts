@@ -1,4 +1,4 @@
-/** What a replica sends: payloads over the transport, snapshots chunk by chunk, and what must wait for the disk. */
+/** Sends a replica's messages: plain payloads, snapshot chunks, and Raft messages that had to wait for the disk. */
 import type { Message, NodeId, RaftCoreApi } from "@ferrite/raft";
 import type { IntakePace } from "./backlog/intake-pace.ts";
 import type { SnapshotKeeper } from "./snapshots/snapshot-keeper.ts";
@@ -12,7 +12,7 @@ export interface OutgoingPorts {
   readonly pace: IntakePace;
   readonly safeMode: SafeMode | undefined;
   snapshots(): SnapshotKeeper;
-  /** A round is to follow: something has come up. */
+  /** Schedules a round. */
   plan(): void;
 }
 
@@ -23,12 +23,12 @@ export class Outgoing {
     this.#ports = ports;
   }
 
-  /** False when it can not go now: it is dropped. */
+  /** Returns false if the payload was dropped. */
   send(to: NodeId, payload: PeerPayload): boolean {
     return this.#ports.transport.send(to, payload);
   }
 
-  /** One of Raft's messages. A part of a snapshot is read from the disk first. */
+  /** Sends a Raft message. A snapshot chunk is first read from disk. */
   message(message: Message): void {
     if (message.kind === "append") {
       // The receiver may be a new member that knows nothing of a skip. Raft resends what is dropped during a vote.
@@ -46,13 +46,13 @@ export class Outgoing {
     });
   }
 
-  /** More is applied: see IntakePace. */
+  /** Sends the acknowledgement that IntakePace has held back, if apply has caught up. */
   releaseHeld(): void {
     const message = this.#ports.pace.takeDue();
     if (message !== null) this.message(message);
   }
 
-  /** Messages that promise something may go now; those to this node itself are taken in. */
+  /** Sends messages whose disk write is now durable. Messages to this node itself go straight to the core. */
   release(messages: readonly Message[]): void {
     const { core, nodeId, pace } = this.#ports;
     for (const message of messages) {

@@ -1,4 +1,4 @@
-/** Hands what arrives from the other nodes, but for Raft's own messages, to whom it concerns. */
+/** Routes peer messages, other than those of Raft and Pub/Sub, to their handlers. */
 import type { NodeId } from "@ferrite/raft";
 import type { CopyCounts } from "./copy-counts.ts";
 import type { Evictor } from "./eviction/evictor.ts";
@@ -13,7 +13,7 @@ import type { MessageWord, PeerPayload } from "./transport.ts";
 import type { UsersAccess } from "./users/users-access.ts";
 import type { SafeMode } from "./safe-mode/safe-mode.ts";
 
-/** After a refusal the leader is given this long before it is asked again. */
+/** The delay before a batch that the leader refused is forwarded again. */
 const REFUSED_PAUSE_MS = 20;
 
 export interface PeerMailReceivers {

@@ -1,11 +1,11 @@
 /**
- * Whether this node should get clients: a list of checks, each with its own reason when it fails. `/readyz` prints the list,
- * PING answers with what fails: both say the same at every moment.
+ * The checks that decide whether this node should receive clients. `/readyz` lists them and PING returns the first failure, so the two
+ * always agree.
  */
 import type { Shortage } from "@ferrite/storage";
 import type { ReplicaView } from "../../engine/commands/views/replica-view.ts";
 
-/** Entries agreed and not yet applied beyond which a node is too far behind to serve. */
+/** A node with more committed but unapplied entries is not ready. */
 export const READY_APPLY_LAG_ENTRIES_MAX = 10_000;
 
 const SHORTAGE_FAILURES: Readonly<Record<Shortage, string>> = {
@@ -18,32 +18,29 @@ export interface ReadinessSource {
     ReplicaView,
     "leaderId" | "writeRefusal" | "commitIndex" | "appliedIndex" | "isCatchingUp" | "disk"
   >;
-  /** The node is being stopped: it answers what it has and takes nothing new. */
+  /** The node is stopping: it finishes pending requests and accepts no new ones. */
   isDraining(): boolean;
-  /** An operator has taken it out of service for a while. Left out: nobody can. */
+  /** An operator has temporarily taken the node out of service. Defaults to false. */
   isDrained?(): boolean;
-  /**
-   * The cluster is new, and its members are about to agree on what they all know: until then it refuses commands of later
-   * versions. Left out: it has.
-   */
+  /** The cluster is new and has not yet raised its feature level, so it still rejects newer commands. Defaults to false. */
   isForming?(): boolean;
-  /** Its keys have made room for those of a received snapshot. Left out: they never do. */
+  /** The keys were dropped to free memory for a received snapshot. Defaults to false. */
   lacksKeys?(): boolean;
-  /** What the log lacks for its next segment. */
+  /** The resource that the log lacks for its next segment. */
   shortage(): Shortage | null;
-  /** What is wrong with certificates: those from before serve, and the node is ready. Sentences. */
+  /** Certificate problems, as sentences. The previous certificates stay in use, so the node remains ready. */
   certificateWarnings(): readonly string[];
-  /** Why nobody may do anything here, or null: the first users are not known yet, or they may have changed elsewhere. */
+  /** The error for all requests while the users are not loaded yet or may be stale, else null. */
   credentialsRefusal(): string | null;
-  /** Requests wait instead of getting that refusal (`AccessState.credentialsDelay`). Left out: they never do. */
+  /** Requests wait instead of getting that error (`AccessState.credentialsDelay`). Defaults to false. */
   delaysRequests?(): boolean;
 }
 
 export interface Check {
   readonly name: string;
-  /** Null when it passes, else why not. */
+  /** The reason for the failure, or null if the check passes. */
   readonly failure: string | null;
-  /** What somebody should look at, though the check passes. */
+  /** A problem that needs an operator's attention although the check passes. */
   readonly warning?: string;
 }
 
@@ -54,7 +51,7 @@ export class Readiness {
     this.#source = source;
   }
 
-  /** Every check; the node is ready when none fails. */
+  /** The node is ready if none of these checks fails. */
   checks(): readonly Check[] {
     return [
       { name: "leader", failure: this.#leaderFailure() },
@@ -67,7 +64,7 @@ export class Readiness {
     ];
   }
 
-  /** What a client is answered that asks whether the node serves, or null: it is ready. */
+  /** The error reply for a health check, or null if the node is ready. */
   refusal(): string | null {
     return (
       this.#usersFailure() ??
@@ -80,7 +77,7 @@ export class Readiness {
     );
   }
 
-  /** It has served, and honours nobody now: it can not know what the others have agreed on since. */
+  /** Whether the node has finished loading but rejects all requests because its ACL state may be stale. */
   isCutOff(): boolean {
     return this.#source.credentialsRefusal()?.startsWith("CLUSTERDOWN ") === true;
   }
@@ -89,7 +86,7 @@ export class Readiness {
     return this.#source.delaysRequests?.() === true ? null : this.#source.credentialsRefusal();
   }
 
-  /** An election is no reason: writes wait for the next leader, until that takes too long. */
+  /** An election alone is not a failure, because writes wait for the next leader until they time out. */
   #leaderFailure(): string | null {
     const { replica } = this.#source;
     const isLost = replica.leaderId() === null && replica.writeRefusal() !== null;

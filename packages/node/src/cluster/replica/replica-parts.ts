@@ -1,7 +1,4 @@
-/**
- * What a replica is made of, and what each part needs of the others. Here they are only put together: what happens when
- * is in replica.ts (from outside) and in round-work.ts (in a round).
- */
+/** Constructs and wires the components of a replica. Their control flow is in replica.ts (external events) and round-work.ts (rounds). */
 import { RaftCore, type HardState, type NodeId } from "@ferrite/raft";
 import { isAloneIn } from "../../engine/membership/configuration-roles.ts";
 import { uuidBytes, uuidText } from "../../engine/state-machine/batch.ts";
@@ -58,11 +55,11 @@ import { UsersAccess } from "./users/users-access.ts";
 import { readCeiling, writeCeiling } from "../../engine/state-machine/budget/memory-ceiling.ts";
 import { ReplicatedShards } from "./replicated-shards.ts";
 
-/** What parts ask of the replica as a whole. */
+/** Callbacks from the components to the replica. */
 export interface ReplicaCalls {
-  /** What one round does. */
+  /** Runs one round. */
   work(): void;
-  /** Takes a write of this node itself; an error text when it can not be taken. */
+  /** Submits an internal write. Returns an error reply if it is rejected. */
   readonly submit: (
     bytes: Buffer,
     userId: number,
@@ -71,7 +68,7 @@ export interface ReplicaCalls {
   ) => string | null;
   /** Calls `done(null)` when a read started now is linearizable here, or with an error text. */
   confirmRead(done: (errorText: string | null) => void): void;
-  /** The replica can not go on. */
+  /** Stops the replica with a fatal error. */
   fail(error: Error): void;
 }
 
@@ -88,7 +85,7 @@ export class ReplicaParts {
   // Writes, from the clients to the state.
   readonly pool: EntryPool;
   readonly proposals: Proposals;
-  /** From the first write of a batch to the answers of all in it. */
+  /** The latency from the first write of a batch until the batch is applied. */
   readonly writeDurations: DurationCounts = new DurationCounts();
   readonly entries: EntryWriter;
   readonly eviction: Evictor;
@@ -101,7 +98,7 @@ export class ReplicaParts {
   readonly slowHolders: SlowHolders;
   readonly followerLease: FollowerLease;
   readonly readRunner: ReadRunner;
-  // Clients that wait for keys.
+  // Blocked clients.
   readonly blockedWrites: BlockedWrites;
   readonly blockedReads: BlockedReads;
   readonly absentNodes: AbsentNodes;
@@ -109,7 +106,7 @@ export class ReplicaParts {
   readonly outgoing: Outgoing;
   readonly mail: PeerMail;
   readonly copies: CopyCounts;
-  /** Beside the log, for what clients publish. */
+  /** Pub/Sub traffic, which bypasses the log. */
   readonly messages: MessagePost;
   readonly leadership: Handovers;
   readonly snapshots: SnapshotKeeper;
@@ -126,7 +123,7 @@ export class ReplicaParts {
   readonly anchors: ReplicatedAnchors;
   readonly checks: StateChecks;
 
-  /** No function that is made here may name `recovered`: it would hold the first state and log for as long as the node runs. */
+  /** No closure created here may capture `recovered`, or the initial state and log would stay in memory for the node's lifetime. */
   constructor({ recovered, ...options }: ReplicaOptions, ports: ReplicaPorts, calls: ReplicaCalls) {
     const { limits } = options;
     this.rounds = new Rounds({
@@ -302,7 +299,7 @@ export class ReplicaParts {
         this.outgoing.release(messages);
         if (last !== undefined) this.core.persisted({ index: last.index, term: last.term });
         this.leaseGrants.progressed();
-        // Mostly this frees an acknowledgement, which the links send by themselves, and nothing else.
+        // Usually this only releases an acknowledgement, which the link sends without a round.
         if (this.core.hasReady() || !this.copies.isIdle) plan();
       },
     });
@@ -458,7 +455,7 @@ export class ReplicaParts {
     );
   }
 
-  /** The state that serves; another one once a snapshot was installed. */
+  /** The current state machine. Installing a snapshot replaces it. */
   get machine(): StateMachine {
     return this.applied.machine;
   }

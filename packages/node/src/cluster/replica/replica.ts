@@ -1,13 +1,13 @@
 /**
- * Drives one Raft group on one node: carries out what the core wants (Ready) over disk, network and state machine, and
- * is the door through which the RESP edge writes and reads.
+ * Drives one Raft group on one node. It carries out the core's Ready output on the disk, network and state machine, and is the entry point
+ * for the RESP server's reads and writes.
  *
  *   clients ─▶ proposals ─▶ core ─▶ log worker ─┐
  *      ▲                     │  └─▶ peers       │ durable
  *      └────── apply ◀── committed ◀────────────┘
  *
- * Everything happens in rounds: whatever arrives (bytes, messages, durable writes, ticks) is taken in, and one round
- * soon after does the work for all of it together. That is where batches, group commit and single socket writes come from.
+ * Work happens in rounds. Requests, messages, disk completions and ticks are recorded as they arrive, and one round soon afterwards
+ * processes them together. That yields batching, group commit and coalesced socket writes.
  */
 import type { Message, NodeId, Role } from "@ferrite/raft";
 import type { KeyspaceApi, Shortage } from "@ferrite/storage";
@@ -72,7 +72,7 @@ export class Replica implements WritePath, TransportEvents {
   readonly #parts: ReplicaParts;
   readonly #work: RoundWork;
   readonly #limits: ReplicaLimits;
-  // What every request goes through is at hand.
+  // Direct references for the hot path.
   readonly #rounds: Rounds;
   readonly #proposals: Proposals;
   readonly #applied: AppliedSide;
@@ -136,7 +136,7 @@ export class Replica implements WritePath, TransportEvents {
     client: WriteClient,
     userId: number,
   ): string | null {
-    // What a client says can never be what only a node may write.
+    // Clients must not be able to submit internal writes or marked records.
     if (buffer[start] !== COMMAND_START) return NOT_A_COMMAND;
     return this.#submit(buffer, { start, end }, client, { userId });
   }
@@ -206,7 +206,7 @@ export class Replica implements WritePath, TransportEvents {
 
   agreedTimeMs(): number | null {
     const { members, timeMs } = this.#applied.machine;
-    // Members of a version before can not read NO_CHANGE.
+    // Members below this feature level cannot apply NO_CHANGE.
     return members.level >= APPLICATIONS_LEVEL ? timeMs : null;
   }
 
@@ -214,7 +214,7 @@ export class Replica implements WritePath, TransportEvents {
     const client = new InternalClient(({ ok }) => done(ok ? null : TIME_UNCONFIRMED));
     const range = { start: 0, end: NO_CHANGE.length };
     const refusal = this.#submit(NO_CHANGE, range, client, { userId: NODE_ACTOR_ID });
-    // Not in the middle of what has asked.
+    // `confirmRead` defers the callback, so that it does not run inside the caller.
     if (refusal !== null) this.confirmRead(() => done(TIME_UNCONFIRMED));
   }
 
@@ -231,7 +231,7 @@ export class Replica implements WritePath, TransportEvents {
     reader: Reader = ANY_READER,
     atMs: number = this.#parts.clock.nowMs(),
   ): void {
-    // It was let in before, and has waited.
+    // The read was admitted before the keys were dropped, and has waited since.
     if (this.service.lacksKeys) return reply.error(LOADING);
     this.busy.commandBegins();
     this.#readRunner.run(command, argv, reply, reader, atMs);
@@ -242,7 +242,7 @@ export class Replica implements WritePath, TransportEvents {
     return this.#parts.blockedReads.run(...request);
   }
 
-  /** Where reads count what they find and do not find. */
+  /** Sets the counters for the keyspace hits and misses of reads. */
   countLookups(counters: LookupCounters): void {
     this.#readRunner.lookups = counters;
   }
@@ -256,12 +256,12 @@ export class Replica implements WritePath, TransportEvents {
     return this.service.readRefusal();
   }
 
-  /** Who is told of keys that change: the clients of this node that watch, cache or wait for them. */
+  /** Sets the listener for key changes. */
   hearKeys(hearer: KeyHearer): void {
     this.#applied.keyHearer = hearer;
   }
 
-  // ---- What others may know ---------------------------------------------------------------------------------
+  // ---- Accessors --------------------------------------------------------------------------------------------
 
   get keyspace(): KeyspaceApi {
     return this.#applied.machine.keyspace;
@@ -294,19 +294,19 @@ export class Replica implements WritePath, TransportEvents {
     return this.#parts.clock.nowMs();
   }
 
-  /** How long writes through this node took, from the first of a batch to the answers. */
+  /** The latency of writes through this node, from the first write of a batch until the batch is applied. */
   get writeDurations(): DurationCounts {
     return this.#parts.writeDurations;
   }
 
-  /** Whether the disk answers. */
+  /** The disk's stall status. */
   get disk(): DiskAnswers {
     return this.#parts.disk.answers;
   }
 
-  // ---- Time and life ----------------------------------------------------------------------------------------
+  // ---- Ticks and lifecycle ----------------------------------------------------------------------------------
 
-  /** So many ticks have passed (limits.tickMs each). More than one only as `ticksUntilDue` allows. */
+  /** Advances time by `count` ticks of `limits.tickMs`. `count` must not exceed `ticksUntilDue()`. */
   tick(count = 1): void {
     if (this.service.isStopped) return;
     const nowMs = this.#ports.clock.checkedMs();
@@ -346,7 +346,7 @@ export class Replica implements WritePath, TransportEvents {
     this.#postponedMs = totalMs;
   }
 
-  /** So many ticks have passed at rest. Nothing was due in them, so that only the core has to know. */
+  /** Advances time by idle ticks. Nothing was due in them, so only the core needs to count them. */
   rested(count: number): void {
     if (!this.service.isStopped) this.#count(count);
   }
@@ -364,19 +364,19 @@ export class Replica implements WritePath, TransportEvents {
     return ticksUntilDue(this.#parts, this.#limits.tickMs);
   }
 
-  /** So long the leader may say nothing before somebody should look whether it is still there. */
+  /** How long the leader may be silent before the failure detector should probe it. */
   get leaderQuietMs(): number {
     return leaderQuietMs(this.#parts, this.#limits);
   }
 
-  /** What a leader writes by itself. */
+  /** Appends the entries that a leader makes on its own initiative. */
   #lead(nowMs: number): void {
     this.#parts.entries.tick(nowMs);
     this.members.lead();
     this.#parts.absentNodes.tick();
   }
 
-  /** Leadership to another node, if this one has it. True when it was started. */
+  /** Starts a leadership transfer if this node leads. Returns whether it started. */
   handOver(): boolean {
     const started = this.core.transferLeadership();
     this.#plan();
@@ -388,11 +388,11 @@ export class Replica implements WritePath, TransportEvents {
     return this.#parts.blockedWrites.giveBacks.mayOwe;
   }
 
-  /** Nothing is taken any more; what waits is answered. The log is closed by its owner. */
+  /** Rejects new requests and completes the pending ones. The log's owner closes the log. */
   stop(): void {
     if (this.service.isStopped) return;
     try {
-      // Its clients are answered by nothing else.
+      // The clients of a partly applied entry get their replies only if the entry is finished.
       this.#applied.finishEntry();
     } catch (error) {
       return this.#fail(error as Error);
@@ -409,7 +409,7 @@ export class Replica implements WritePath, TransportEvents {
     this.#ports.events.roundDone();
   }
 
-  /** From the log: what it lacks for more, or null: it has all again. */
+  /** The log reports which resource it lacks for further writes, or null once it has recovered. */
   diskLacks(shortage: Shortage | null): void {
     this.service.shortage = shortage;
     this.#parts.disk.diskFull(shortage !== null);
@@ -423,7 +423,7 @@ export class Replica implements WritePath, TransportEvents {
   onPayload(from: NodeId, payload: PeerPayload, senderTimeMs: number): void {
     if (this.service.isStopped) return;
     this.busy.peerHeard(from);
-    // There is nothing in them for a round.
+    // Pub/Sub messages need no round.
     if (isMessageWord(payload)) return this.messages.received(from, payload);
     if (payload.kind === "raft") this.#receiveMessage(from, payload.message, senderTimeMs);
     else this.#parts.mail.receive(from, payload);
@@ -442,7 +442,7 @@ export class Replica implements WritePath, TransportEvents {
   }
 
   onConnected(peer: NodeId): void {
-    // What was sent over the old link may be lost; apply drops what is not.
+    // Batches sent over the old link may be lost. Apply drops any duplicates.
     if (peer === this.core.leader()) this.#proposals.sendAllAgain();
     this.#plan();
   }
@@ -455,8 +455,8 @@ export class Replica implements WritePath, TransportEvents {
   }
 
   /**
-   * Its pings find that nobody reaches the leader (probes/). This node is loyal to it no more and asks the others, who
-   * are or are not by what they have seen themselves: where they still hear the leader nothing comes of it.
+   * The failure detector has found that no member reaches the leader. This node stops rejecting votes on the leader's behalf and campaigns.
+   * Each other voter decides by its own observations, so no election results while they still hear the leader.
    */
   leaderSuspected(leader: NodeId): void {
     if (this.service.isStopped) return;
@@ -476,9 +476,9 @@ export class Replica implements WritePath, TransportEvents {
   }
 
   /**
-   * After a start the log is applied anew, as far as a leader says that it is committed. Only the index of a
-   * linearizable read tells when that reaches what this node had applied before, whose end need not be in its own log:
-   * until then reads would go back in time (R21).
+   * After a restart, the node applies its log again as far as a leader reports it committed. The previous process may have applied entries
+   * that are not even in the local log, so only a read index proves that this one has caught up. Until then, reads could go back in time
+   * (R21).
    */
   #catchUp(): void {
     const done = (errorText: string | null): void => {

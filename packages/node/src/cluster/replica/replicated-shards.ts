@@ -1,4 +1,4 @@
-/** How cluster/shards/ reaches this group's log: it proposes writes, and hears when the group's shard state has changed. */
+/** Connects cluster/shards/ to this group's log. It proposes shard writes and reports changes of the group's shard state. */
 import type { ShardActor } from "../../engine/commands/views/shards-view.ts";
 import type { ShardRecord } from "../../engine/shards/shard-state.ts";
 import { NODE_ACTOR_ID } from "../../engine/state-machine/batch.ts";
@@ -38,7 +38,7 @@ export class ReplicatedShards {
       actor?.aclRevision,
     );
     if (errorText !== null) done({ ok: false, errorText });
-    // Clients of every member may wait for it, so all should hear of its commit at once.
+    // Clients of every member may wait for this write, so all members should learn of its commit at once.
     else this.#ports.expectLongWrite();
   }
 

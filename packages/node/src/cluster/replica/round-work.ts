@@ -1,11 +1,11 @@
-/** What one round does, with all that has come up since the last one: see replica.ts. */
+/** One round of the replica, which processes everything that has arrived since the previous one. See replica.ts. */
 import type { Ready, RoleChange } from "@ferrite/raft";
 import type { ReplicaPorts } from "./options.ts";
 import type { ReplicaParts } from "./replica-parts.ts";
 import type { PeerPayload } from "./transport.ts";
 import type { ApplyBudget } from "./writes/apply-queue.ts";
 
-/** So long a round may apply before the event loop gets its turn. */
+/** How long a round may apply entries before it yields to the event loop. */
 const APPLY_MS_MAX = 2;
 
 export class RoundWork {
@@ -13,7 +13,7 @@ export class RoundWork {
   readonly #ports: ReplicaPorts;
   readonly #budget: ApplyBudget;
 
-  /** `recordsMax`: about how many records one round applies. */
+  /** `recordsMax` is the approximate limit on records applied per round. */
   constructor(parts: ReplicaParts, ports: ReplicaPorts, recordsMax: number) {
     this.#parts = parts;
     this.#ports = ports;
@@ -41,7 +41,7 @@ export class RoundWork {
     }
     entries.tellWaiting();
     while (core.hasReady()) this.#carryOut(core.ready());
-    // The others work on what is new while this node applies what they have: a batch may take as long as their disks.
+    // Flush first, so that peers store new entries while this node applies. Applying a batch can take as long as their disk writes.
     this.#ports.transport.flush();
     const isPaused = this.#apply(nowMs);
     this.#parts.retention.trimCache(applied.machine.appliedIndex);
@@ -56,7 +56,7 @@ export class RoundWork {
     }
     access.work();
     this.#parts.leaseGrants.revokeIfNeeded();
-    // Not sent at once: the clients that are answered now write again, and that goes along.
+    // The commit index is not pushed at once, because the clients that get replies now will write again and their append carries it.
     looksAgain = entries.tellCommit() || proposals.hasGathered(nowMs) || looksAgain;
     while (core.hasReady()) this.#carryOut(core.ready());
     this.#ports.transport.flush();
@@ -90,7 +90,7 @@ export class RoundWork {
     reads.serveAhead(awaitedConfirmation, (index) => applied.keepsUsersThrough(index));
   }
 
-  /** Answers a sign of life without a round. False when one is to come all the same. */
+  /** Replies to a heartbeat or acknowledgement without a round. Returns false if a round is needed anyway. */
   answer(): boolean {
     const { core, rounds } = this.#parts;
     if (rounds.isPlanned) return false;

@@ -1,6 +1,6 @@
 /**
- * Whatever arrives is taken in at once, and one round soon after does the work for all of it together. A round that throws
- * has met a broken invariant: it is the last one.
+ * Schedules rounds, each of which processes all input that has arrived since the previous one. An exception in a round indicates a violated
+ * invariant and stops the replica.
  */
 export interface RoundsPorts {
   /** Runs soon, after the I/O that is ready now. */
@@ -22,7 +22,7 @@ export class Rounds {
     return this.#isPlanned;
   }
 
-  /** A round is to come; one is enough for everybody who asks. */
+  /** Schedules a round, unless one is already scheduled. */
   plan(): void {
     if (this.#isPlanned || this.#ports.isStopped()) return;
     this.#isPlanned = true;

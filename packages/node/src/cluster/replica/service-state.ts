@@ -1,10 +1,10 @@
-/** Whether this node can serve at all: what keeps it from taking writes or answering reads, in the words a client gets. */
+/** Tracks whether this node can serve writes and reads, and supplies the error replies when it cannot. */
 import type { Shortage } from "@ferrite/storage";
 import { LOADING } from "../../engine/commands/error-texts.ts";
 
 /**
- * What one tick counts for at most. After a pause of the whole process (SIGSTOP, a machine that stood still) what the leader
- * said meanwhile is there and only not read yet: that is no silence of the leader.
+ * The most time that one tick can add to the wait for a leader. After a process pause (SIGSTOP, a frozen VM), the leader's messages have
+ * arrived but are still unread, so the pause must not count as silence.
  */
 const TICK_MS_MAX = 100;
 
@@ -30,13 +30,13 @@ export class ServiceState {
   /** How long this node has been running since it last heard a leader. */
   #waitedMs = 0;
   #lastTickMs: number;
-  /** The node ends: nothing is taken any more. */
+  /** The node is stopping and accepts no more requests. */
   isStopped = false;
-  /** What the log lacks for its next segment. */
+  /** The resource that the log lacks for its next segment. */
   shortage: Shortage | null = null;
-  /** False until the state is known to be as new as what this node has shown before its start. */
+  /** False until the state is known to be at least as new as any that this node served before its restart. */
   isCaughtUp = false;
-  /** Its keys have made room for those of a received snapshot, which are not there yet. */
+  /** The keys were dropped to free memory for a received snapshot that is still loading. */
   lacksKeys = false;
 
   constructor(
@@ -61,7 +61,7 @@ export class ServiceState {
   tick(nowMs: number): void {
     this.#waitedMs += Math.min(nowMs - this.#lastTickMs, TICK_MS_MAX);
     this.#lastTickMs = nowMs;
-    // While it leads nobody else is to be heard: the waiting begins when it no longer does.
+    // A leader hears no other leader, so its wait starts only when it steps down.
     if (this.#leads()) this.leaderHeard();
   }
 
@@ -75,7 +75,7 @@ export class ServiceState {
     return this.#leads() ? 0 : this.#monotonicMs() - this.#leaderHeardAtMs;
   }
 
-  /** Null when a write would be taken now, else the error it would get. */
+  /** The error reply that a write would get now, or null. */
   writeRefusal(): string | null {
     if (this.isStopped) return "CLUSTERDOWN this node is stopping; the write was not applied";
     if (this.shortage !== null) return SHORTAGE_REFUSALS[this.shortage];
@@ -85,7 +85,7 @@ export class ServiceState {
     return null;
   }
 
-  /** Null when a session read would be answered now, else the error it would get. */
+  /** The error reply that a session read would get now, or null. */
   readRefusal(): string | null {
     if (this.isLoading) return LOADING;
     const { serveStaleData, maxStalenessMs } = this.#limits;

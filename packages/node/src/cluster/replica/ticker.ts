@@ -1,46 +1,46 @@
 /**
- * Tells a replica that time passes: tick by tick while somebody waits for something, and after a rest for all its ticks at
- * once. Waking up a hundred times a second to find nothing to do is most of what an idle node would do.
+ * Delivers ticks to a replica: one at a time while any request is pending, and in bulk after an idle period (a "rest"). Waking a hundred
+ * times a second would otherwise be most of an idle node's work.
  *
  *   busy     │ │ │ │ │ │ │ │ │ │ │        one at a time
- *   at rest  │ · · · · 5 · · 3 · 2 · ·    the replica has said when something is due; what comes meanwhile finds it up to date
+ *   idle     │ · · · · 5 · · 3 · 2 · ·    the timer is set for the next due tick; a message first delivers the elapsed ticks
  *                      ↑     ↑   ↑
  *                   timer    message
  *
- * What was rested is told before anything else is, or it would count for what begins only then: a promise to elect nobody,
- * made after a rest of 100 ms, would end 100 ms early.
+ * Elapsed ticks are delivered before any other input, or they would count against timers that this input starts. For example, a promise not
+ * to vote, made after 100 idle ms, would expire 100 ms early.
  */
 import type { Replica } from "./replica.ts";
 import type { TransportEvents } from "./transport.ts";
 
 /**
- * A rest lasts no longer, for all that goes by the clock and not by ticks. Rounds in between do not prolong it: a node that only
- * answers reads would never ask its leader again whether its users are current.
+ * The longest idle period, which bounds the delay of work scheduled by the clock. Rounds do not extend it, or a node that only serves reads
+ * would never reconfirm its ACL state with the leader.
  */
 const REST_MS_MAX = 250;
 
 export interface TickerPorts {
   readonly tickMs: number;
-  /** Monotonic; as timers, it stands still while the machine is suspended. */
+  /** Monotonic time that, like timers, stops while the machine is suspended. */
   runningMs(): number;
-  /** Runs `run` once; the returned function calls it off. */
+  /** Starts a one-shot timer, and returns a function that cancels it. */
   after(delayMs: number, run: () => void): () => void;
-  /** The timer rings, so long after its tick was due. */
+  /** Called when the timer fires, with its lateness. */
   rang?(lateMs: number): void;
 }
 
 export interface Ticking {
-  /** So many ticks have passed. A round follows. */
+  /** Delivers elapsed ticks. A round follows. */
   tick(count: number): void;
-  /** So many have passed in which nothing was due; something else follows. */
+  /** Delivers elapsed ticks in which nothing was due, ahead of other input. */
   rested(count: number): void;
-  /** So many have passed that are never told, as the process had no time. */
+  /** Reports ticks that are never delivered, because the process was stalled. */
   missed(count: number): void;
   /** The first tick from now at which something is due, from 1. */
   ticksUntilDue(): number;
 }
 
-/** `tick` tells the replica, and whoever else goes by its time. */
+/** `tick` must advance the replica and any other component that follows its ticks. */
 export function tickingOf(replica: Replica, tick: Ticking["tick"]): Ticking {
   return {
     tick,
@@ -54,11 +54,11 @@ export class Ticker {
   readonly #ports: TickerPorts;
   readonly #restTicksMax: number;
   #ticking: Ticking | null = null;
-  /** The replica knows of all ticks until then. */
+  /** All ticks up to this time have been delivered. */
   #toldMs = 0;
-  /** So many ticks later it is told by the timer; 0 until the round behind the last time is over. */
+  /** The ticks from `#toldMs` until the timer is due. 0 until the round after the last delivery has finished. */
   #dueTicks = 0;
-  /** So many ticks of this rest are left. */
+  /** The ticks left in this idle period. */
   #restTicks = 0;
   #ringsAtMs = Infinity;
   #cancel: () => void = () => undefined;
@@ -68,7 +68,7 @@ export class Ticker {
     this.#restTicksMax = Math.max(1, Math.floor(REST_MS_MAX / ports.tickMs));
   }
 
-  /** The first tick is now. */
+  /** Delivers the first tick immediately. */
   start(ticking: Ticking): void {
     this.#ticking = ticking;
     this.#tell(1, this.#ports.runningMs());
@@ -79,7 +79,7 @@ export class Ticker {
     this.#ticking = null;
   }
 
-  /** What links tell, to somebody who knows what time it is. */
+  /** Wraps the transport's events so that elapsed ticks are delivered first. */
   events(replica: TransportEvents): TransportEvents {
     return {
       onPayload: (from, payload, senderTimeMs) => {
@@ -97,7 +97,7 @@ export class Ticker {
     };
   }
 
-  /** A round, or anything else that the replica has put off. */
+  /** Runs a round or other deferred work of the replica. */
   run(deferred: () => void): void {
     this.#wake();
     deferred();
@@ -105,8 +105,8 @@ export class Ticker {
   }
 
   /**
-   * Before the replica is given anything. Only the timer tells of the tick at which something is due, and time beyond it is
-   * lost: after a pause of the whole process, what has come meanwhile is to be heard first.
+   * Delivers elapsed idle ticks before any other input. Only the timer delivers the due tick, and time beyond it is dropped, so that after
+   * a process pause the queued messages are handled before any timeout fires.
    */
   #wake(): void {
     if (this.#dueTicks <= 1) return;
@@ -122,11 +122,11 @@ export class Ticker {
     if (passedTicks > count) this.#ticking?.missed(passedTicks - count);
   }
 
-  /** After a round: what has come up in it may be due sooner than what was known before, or later. */
+  /** Recomputes the due tick, which a round may have moved in either direction. */
   #plan(): void {
     if (this.#ticking === null || this.#dueTicks === 1) return;
     this.#dueTicks = Math.min(this.#ticking.ticksUntilDue(), this.#restTicks);
-    // One that rings too early is left alone, and set again when it does.
+    // A timer that would fire too early is left running, and is set again when it fires.
     if (this.#dueAtMs() < this.#ringsAtMs) this.#setTimer();
   }
 
@@ -152,7 +152,7 @@ export class Ticker {
     this.#tell(this.#dueTicks, nowMs);
   };
 
-  /** `nowMs` is the time by which the lateness was told: a pause before a second look at the clock would show nowhere. */
+  /** `nowMs` must be the time from which the lateness was computed. A pause before a second clock read would go unreported. */
   #tell(count: number, nowMs: number): void {
     this.#toldMs = nowMs;
     this.#dueTicks = 0;

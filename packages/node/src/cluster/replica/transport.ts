@@ -1,7 +1,7 @@
 /**
- * What the replica needs of the links to the other nodes. Everything is one-way and may be lost or late; Raft messages may
- * also be repeated. A forward and its refusal arrive at most once, or "refused" would not mean "not applied" (DESIGN.md).
- * In production: mutual TLS (peers/). In the simulator: a virtual network.
+ * The replica's interface to its peers: mutual TLS in production, and a virtual network in the simulator. Messages are one-way and may be
+ * lost or delayed, and Raft messages may also be duplicated. A forward and its refusal must arrive at most once, or a refusal would not
+ * prove that the batch was not appended (DESIGN.md).
  */
 import type {
   Index,
@@ -20,14 +20,14 @@ import type { SkipMessage } from "./safe-mode/skip-votes.ts";
 
 export type PeerPayload =
   | { readonly kind: "raft"; readonly message: Message }
-  /** A sealed batch of writes from the node that holds the clients, for the leader to append (engine/state-machine/batch.ts). */
+  /** A sealed batch from the clients' node, for the leader to append (engine/state-machine/batch.ts). */
   | { readonly kind: "forward"; readonly batch: Uint8Array }
-  /** The receiver of a forward does not lead, or can not take it now: it was not appended by this node. */
+  /** The receiver did not append the forwarded batch. */
   | {
       readonly kind: "forwardRefused";
       readonly incarnation: number;
       readonly sequence: number;
-      /** gap: a batch before it did not arrive, or was refused. */
+      /** "gap" means that an earlier batch was lost or refused. */
       readonly reason: "notLeader" | "busy" | "noSpace" | "gap";
     }
   /** WAIT on a follower: how many nodes have the log up to `index`? */
@@ -39,15 +39,14 @@ export type PeerPayload =
       readonly timeoutMs: number;
     }
   | { readonly kind: "copiesAnswer"; readonly requestId: number; readonly count: number }
-  /** To the leader: when has every member in contact with you applied `index`? The sender has. */
+  /** Asks the leader to reply once every member in contact with it has applied `index`. The sender has applied it. */
   | { readonly kind: "settleQuery"; readonly requestId: number; readonly index: number }
-  /** It has. */
   | { readonly kind: "settleAnswer"; readonly requestId: number }
-  /** From the leader: say so when you have applied `index`. */
+  /** The leader asks a member to report when it has applied `index`. */
   | { readonly kind: "appliedQuery"; readonly index: number }
-  /** The sender has applied the log up to `index`, or will honour no credentials before it has. */
+  /** The sender has applied the log up to `index`, or will accept no credentials until it has. */
   | { readonly kind: "appliedAnswer"; readonly index: number }
-  /** To the leader: a wish about who leads, to be tried for so long (handovers.ts). */
+  /** Asks the leader for a leadership change, to be attempted for `timeoutMs` (handovers.ts). */
   | {
       readonly kind: "leadershipAsk";
       readonly requestId: number;
@@ -59,7 +58,7 @@ export type PeerPayload =
       readonly requestId: number;
       readonly answer: LeadershipAnswer;
     }
-  /** What the sender's wall clock shows (majority-clock.ts). Only to those that say that they know it. */
+  /** The sender's wall clock (majority-clock.ts). Sent only to peers that support it. */
   | { readonly kind: "wallClock"; readonly wallMs: number }
   | LeaseRequest
   | LeaseGrant
@@ -87,60 +86,60 @@ export interface LeaseGrant {
   readonly durationMs: number;
 }
 
-/** About what clients publish (pubsub/): it does not go through the log. Only to those that say that they know it. */
+/** Pub/Sub traffic, which bypasses the log. Sent only to peers that support it. */
 export interface MessageWord {
   /**
-   * messages            published at the sender's, in order
-   * receivers           how many clients got each of them
-   * subscriptionsAsk    what is subscribed to at yours?
-   * subscriptionsTell   that is
+   * messages            messages published on the sender, in order
+   * receivers           the number of clients that received each message
+   * subscriptionsAsk    a query for the receiver's subscriptions
+   * subscriptionsTell   the reply to that query
    */
   readonly kind: "messages" | "receivers" | "subscriptionsAsk" | "subscriptionsTell";
-  /** Grows with each question of a process; an answer has that of its question. */
+  /** Increases with each request of a process. A reply repeats the ID of its request. */
   readonly requestId: number;
-  /** Written and read by pubsub/. */
+  /** Encoded and decoded by server/pubsub/. */
   readonly bytes: Uint8Array;
 }
 
-/** About evictions (eviction/). Only where the cluster has agreed on a policy, which all members then know. */
+/** Eviction messages (eviction/). Sent only once an eviction policy is committed, which implies that all members support them. */
 export type EvictionWord =
   /** To the leader: the sender's maxmemory, which it has nearly reached. */
   | { readonly kind: "memoryLimit"; readonly bytes: number }
-  /** From the leader: how are these keys used at yours (use-question.ts)? */
+  /** The leader asks how recently or often these keys were used on the receiver (use-question.ts). */
   | { readonly kind: "useQuestion"; readonly requestId: number; readonly question: Uint8Array }
-  /** Empty when it could not be answered. */
+  /** `answer` is empty if the query could not be evaluated. */
   | { readonly kind: "useAnswer"; readonly requestId: number; readonly answer: Uint8Array };
 
-/** A snapshot that a follower has lent (snapshot-sources.ts): the leader says what, the receiver gets the bytes there. */
+/** Messages of a snapshot transfer that the leader directs and a follower serves (snapshots/snapshot-sources.ts). */
 export type SnapshotLoan =
-  /** From the leader: have you a snapshot of `minimumIndex` or later, or can you take one, and have you a link to `to`? */
+  /** The leader asks whether the receiver can serve `to` a snapshot at `minimumIndex` or later. */
   | {
       readonly kind: "snapshotAsk";
       readonly requestId: number;
       readonly to: NodeId;
       readonly minimumIndex: Index;
-      /** There is none yet: one is to be taken. */
+      /** The receiver should take a snapshot if it has no suitable one. */
       readonly mayTake: boolean;
     }
   | { readonly kind: "snapshotOffer"; readonly requestId: number; readonly offer: SnapshotOffer }
-  /** From the leader: a chunk without its bytes. They are at its source. */
+  /** The leader announces a chunk, whose data the receiver fetches from the source. */
   | { readonly kind: "chunkNotice"; readonly chunk: LentChunk }
-  /** To the source: a range of its file. */
+  /** Requests a byte range of the source's snapshot file. */
   | {
       readonly kind: "chunkRead";
       readonly requestId: number;
-      /** The life of the source that offered it. */
+      /** The incarnation in which the source offered the snapshot. */
       readonly incarnation: number;
       readonly index: Index;
       readonly offsetBytes: number;
       readonly lengthBytes: number;
     }
-  /** The range; shorter than asked for when the file is not there any more. */
+  /** The requested range. It is shorter than requested if the file no longer exists. */
   | { readonly kind: "chunkBytes"; readonly requestId: number; readonly data: Uint8Array };
 
 export type SnapshotOffer =
   | { readonly state: "none" }
-  /** Ask again. */
+  /** The leader should ask again later. */
   | { readonly state: "beingTaken"; readonly index: Index }
   | { readonly state: "ready"; readonly meta: SnapshotMeta; readonly incarnation: number };
 
@@ -155,11 +154,11 @@ export interface Transport {
    */
   send(to: NodeId, payload: PeerPayload): boolean;
   connected(peer: NodeId): boolean;
-  /** Whether the peer knows what `SnapshotLoan` says: an older version is not sent it. False without a link. */
+  /** Whether the peer's version supports `SnapshotLoan` messages. False without a link. */
   lendsSnapshots(peer: NodeId): boolean;
-  /** The same of `MessageWord`. */
+  /** Whether the peer's version supports `MessageWord` messages. */
   relaysMessages(peer: NodeId): boolean;
-  /** The same of "wallClock". */
+  /** Whether the peer's version supports "wallClock" messages. */
   comparesClocks(peer: NodeId): boolean;
 }
 
@@ -169,6 +168,6 @@ export interface TransportEvents {
    */
   onPayload(from: NodeId, payload: PeerPayload, senderTimeMs: number): void;
   onConnected(peer: NodeId): void;
-  /** The link broke. `refused` when nobody listens at the other end (the process is gone). */
+  /** The link broke. `refused` means that the peer's port refused the connection, so its process is gone. */
   onDisconnected(peer: NodeId, reason: { readonly refused: boolean }): void;
 }

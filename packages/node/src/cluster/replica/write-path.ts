@@ -1,4 +1,4 @@
-/** The seam between the RESP edge and the replica: bytes in, replies out, in batches. */
+/** The interface through which the RESP server submits reads and writes to the replica. */
 import type { Argv } from "../../engine/resp/argv.ts";
 import type { Reply } from "../../engine/resp/reply.ts";
 import type { ReadCommand, ReadRun } from "../../engine/commands/command.ts";
@@ -7,45 +7,44 @@ import type { Unblock } from "../../engine/commands/views/client-view.ts";
 import type { Consistency } from "../../engine/commands/arguments/consistency-levels.ts";
 import type { WriteClient, QueuedRead } from "../../engine/state-machine/write-client.ts";
 
-/** For whom a read runs. */
+/** The client on whose behalf a read runs. */
 export interface Reader extends SearchReader {
-  /** It is no use of its keys (CLIENT NO-TOUCH). */
+  /** The read does not update the LRU or LFU data of its keys (CLIENT NO-TOUCH). */
   readonly noTouch: boolean;
-  /** In which these are. */
   readonly database: number;
   /** Absent outside a transaction. */
   readonly queuedRead?: QueuedRead | undefined;
 }
 
-/** Who says nothing else. */
+/** The default reader. */
 export const ANY_READER: Reader = { noTouch: false, database: 0 };
 
-/** Who waits in a request until its keys have something for it. */
+/** The client of a blocking read. */
 export interface BlockedClient extends WriteClient, Reader {
-  /** Why it may not be given what its read has waited for, or null. `request`: in RESP, about one key. */
+  /** Rechecks permissions before the read is served. Returns an error reply or null. `request` is a RESP command for one key. */
   readRefusal(command: ReadCommand, request: Buffer): string | null;
-  /** The answer of its read is in the reply. */
+  /** The reply of the read has been written. */
   readAnswered(): void;
 }
 
-/** A request that waits for keys, or is on its way there. */
+/** A request that is blocked or about to block. */
 export interface BlockedRequest {
-  /** The client has gone: it gets nothing more. */
+  /** The client has disconnected and gets no reply. */
   leave(): void;
   readonly unblock: Unblock;
 }
 
-/** Of a write, which the cluster may have served without this node knowing it yet. */
+/** A blocking write, which the cluster may have served before this node learns of it. */
 export interface BlockedWriteRequest extends BlockedRequest {
-  /** It waits no more. Either it is answered all the same, or `unanswered` is called. */
+  /** Cancels the wait. Either the request is still served, or `unanswered` is called. */
   withdraw(unanswered: () => void): void;
 }
 
 export interface WritePath {
   /**
-   * Takes a write into the current batch. An error text when it can not be taken (definite: not applied), else null.
-   * `userId` is the user under whom the caller has checked the write, in this same synchronous step, against the users as
-   * they are now: when they change before it is applied, it is checked again there, and may be answered NOPERM (S03).
+   * Adds a write to the current batch. Returns null, or an error reply, in which case the write is definitely not applied. The caller must
+   * have authorized the write for `userId` against the current users, in the same synchronous step. If the users change before the write is
+   * applied, apply checks it again and may reply NOPERM (S03).
    */
   submit(
     buffer: Buffer,
@@ -54,7 +53,7 @@ export interface WritePath {
     client: WriteClient,
     userId: number,
   ): string | null;
-  /** The same for a record that the edge has made of what its client said (engine/state-machine/transaction-record.ts). */
+  /** Like `submit`, for a record that the server has built, such as a transaction (engine/state-machine/transaction-record.ts). */
   submitRecord(
     buffer: Buffer,
     start: number,
@@ -62,29 +61,26 @@ export interface WritePath {
     client: WriteClient,
     userId: number,
   ): string | null;
-  /** The same for a record of the log that did not run. It was allowed under `aclRevision` of the users. */
+  /** Like `submit`, for a logged record that did not run. It was authorized under `aclRevision`. */
   resubmit(
     record: Buffer,
     client: WriteClient,
     from: { readonly userId: number; readonly aclRevision: number },
   ): string | null;
   /**
-   * The write that was just taken may take long. The other nodes then apply it while the leader does, and not behind it: else writes
-   * would wait twice, and those that are not held yet would elect another leader.
+   * Hints that the last submitted write may be slow, so that followers apply it concurrently with the leader rather than after it.
+   * Otherwise writes would wait for it twice, and followers that are not yet busy would elect another leader.
    */
   expectLongWrite(): void;
-  /** What one client may have on its way now, the less the more all have. One write is taken whatever this says, until the queue is full. */
+  /** The bytes that one client may have in flight, which shrink as the queue fills. One write is always allowed until it is full. */
   shareBytes(): number;
-  /**
-   * `submit` for a write that waits for keys when there is nothing for it (BLPOP). Its client is answered once, after `timeoutMs` with
-   * null.
-   */
+  /** Like `submit`, for a blocking write such as BLPOP. The client gets exactly one reply, which is null after `timeoutMs`. */
   submitBlocking(
     request: { readonly buffer: Buffer; readonly start: number; readonly end: number },
     client: WriteClient,
     from: { readonly userId: number; readonly timeoutMs: number; readonly database: number },
   ): BlockedWriteRequest | string;
-  /** `runRead` for a read that waits (XREAD BLOCK). Null when it was answered at once. */
+  /** Like `runRead`, for a blocking read (XREAD BLOCK). Returns null if it has replied at once. */
   runBlocking(
     command: ReadCommand,
     argv: Argv,
@@ -93,16 +89,16 @@ export interface WritePath {
   ): BlockedRequest | null;
   /** Calls `done(null)` when a read started now on this node is linearizable, or with an error text. Only `lease` relies on clocks. */
   confirmRead(done: (errorText: string | null) => void, level?: Consistency): void;
-  /** The time of the last entry that was applied: what has expired by then is gone for good. Null: `confirmTime` can not be had. */
+  /** The time of the last applied entry. Expiry up to this time is final. Null if the cluster does not support `confirmTime`. */
   agreedTimeMs(): number | null;
-  /** `confirmRead` by a write that changes nothing, so that `agreedTimeMs` is no older than the call either. */
+  /** Like `confirmRead`, but commits a no-op write, so that `agreedTimeMs` also advances to the time of the call. */
   confirmTime(done: (errorText: string | null) => void): void;
-  /** Is a read of this level right in this same synchronous step, without a confirmation? `boundMs` is for bounded ones. */
+  /** Whether a read of this level may run in this synchronous step without a confirmation. `boundMs` applies to bounded reads. */
   mayReadNow(level: Consistency, boundMs: number): boolean;
   /** Whether this node leads but has not applied an entry of its term, so that it may lack writes that its predecessor acknowledged. */
   isNewLeader(): boolean;
-  /** Runs a read against the local state. `atMs`: as at this time, in a transaction; now when it is absent. */
+  /** Runs a read against the local state. `atMs` defaults to now; a transaction passes the time of its entry. */
   runRead(command: ReadRun, argv: Argv, reply: Reply, reader?: Reader, atMs?: number): void;
-  /** Refuses reads by staleness (replica-serve-stale-data no): an error text or null. */
+  /** The error reply if the node is loading, or is stale with `replica-serve-stale-data no`. Otherwise null. */
   readRefusal(): string | null;
 }

@@ -1,6 +1,7 @@
 /**
- * A follower stores entries far faster than it applies them, and would hold a leader's whole backlog in memory. So it is late with its
- * acknowledgement while much waits to be applied: the leader sends no more than its window. To Raft that is a slow network.
+ * Backpressure for a follower, which stores entries much faster than it applies them and could end up with the leader's whole backlog in
+ * memory. It delays its acknowledgement while many bytes are unapplied, so the leader stops at its in-flight window. To Raft this looks
+ * like a slow network.
  */
 import type { AppendResponse, Index, Message } from "@ferrite/raft";
 
@@ -18,7 +19,7 @@ export class IntakePace {
     this.#ports = ports;
   }
 
-  /** Whether a message waits for `takeDue`. Never one by which something may be committed. */
+  /** Whether the message is held until `takeDue`. An acknowledgement that could advance the commit index is never held. */
   holds(message: Message): boolean {
     if (message.kind !== "appendResponse" || !message.success) return false;
     const isHeld = this.#isBehind() && message.matchIndex <= this.#ports.commitIndex();

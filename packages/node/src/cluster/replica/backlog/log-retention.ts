@@ -1,5 +1,5 @@
 /**
- * How much of the log is kept that this node needs no more: the newest in memory, and at a leader on disk what followers lack.
+ * Decides how much of the applied log is retained: the newest entries in memory and, on a leader, the entries that followers lack on disk.
  *
  *    removed | on disk alone ................ | in memory too |
  *            ^ removedIndex    ^ a snapshot
@@ -7,7 +7,7 @@
 import type { Index, RaftCoreApi } from "@ferrite/raft";
 import type { LogWriter } from "@ferrite/storage";
 
-/** For a follower that answers: so many times the log between two snapshots, as one may have to be taken, sent and read meanwhile. */
+/** For an active follower, the log is kept for this many snapshot intervals, since a snapshot may have to be taken, sent and loaded. */
 export const BACKLOG_SNAPSHOTS_MAX = 4;
 
 /** The cache is released when no entry has been applied for this long. */
@@ -22,13 +22,13 @@ export interface LogRetentionPorts {
   readonly log: Pick<LogWriter, "compact">;
   readonly cacheBytesMax: number;
   readonly memory: { release(): void };
-  /** Of log, after which the next snapshot is due. */
+  /** The log size after which the next snapshot is due. */
   snapshotLogBytes(): number;
   isDiskFull(): boolean;
 }
 
 export class LogRetention {
-  /** Up to here the disk may have nothing. */
+  /** Entries up to this index may have been deleted from the disk. */
   removedIndex: Index = 0;
   /** An archiver has read this node's log. It can catch up only from the cache, which is therefore kept. */
   isArchived = false;
@@ -36,7 +36,7 @@ export class LogRetention {
   #idleIndex: Index = 0;
   #idleSinceMs = 0;
   #snapshotIndex: Index = 0;
-  /** What has left memory and not the disk, oldest first. */
+  /** The ranges that were evicted from memory but are still on disk, oldest first. */
   #stretches: { readonly lastIndex: Index; readonly sizeBytes: number }[] = [];
 
   constructor(ports: LogRetentionPorts) {
@@ -76,7 +76,7 @@ export class LogRetention {
     if (sizeBytes > 0) this.#stretches.push({ lastIndex, sizeBytes });
   }
 
-  /** A snapshot is durable. */
+  /** A snapshot at `index` has become durable. */
   covered(index: Index): void {
     this.#snapshotIndex = index;
     this.trimDisk();
@@ -92,7 +92,7 @@ export class LogRetention {
     this.#ports.log.compact(index);
   }
 
-  /** For one that is silent no more is kept than the log has anyway before a snapshot. */
+  /** The last index that may be deleted. For an inactive follower, only one snapshot interval of log is retained. */
   #unwantedIndex(): Index {
     const ports = this.#ports;
     let index = Infinity;
@@ -104,7 +104,7 @@ export class LogRetention {
     return index;
   }
 
-  /** Behind which the log has no more than so many bytes that are not in memory. */
+  /** The index after which at most `bytesMax` of the log is on disk only. */
   #indexBefore(bytesMax: number): Index {
     let keptBytes = 0;
     return (

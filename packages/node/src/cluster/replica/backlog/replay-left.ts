@@ -1,6 +1,6 @@
 /**
- * Applies what recovery has left on the disk, piece by piece, before there is a replica. To that it is as if the snapshot had reached so
- * far: nobody hears of these entries.
+ * Replays the older part of the log from disk, in pieces, before the replica is created. No listener is notified, so to the replica these
+ * entries look like part of the snapshot.
  */
 import type { Entry } from "@ferrite/raft";
 import type { LeftEntries } from "@ferrite/storage";
@@ -10,7 +10,7 @@ import type { StateMachine } from "../../../engine/state-machine/state-machine.t
 import type { ReplicaEvents, ReplicaPorts } from "../options.ts";
 import type { SafeMode } from "../safe-mode/safe-mode.ts";
 
-/** Applied between two turns of the event loop, in which probes are answered. */
+/** The bytes applied between yields to the event loop, which let the node respond to probes. */
 const PIECE_BYTES = 256 * 1024;
 
 export interface ReplayPorts
@@ -21,7 +21,7 @@ export interface ReplayPorts
   onProgress?(appliedBytes: number): void;
 }
 
-/** `machine`: with the state of the snapshot. */
+/** `machine` must hold the state of the snapshot. */
 export function replayLeft(
   { ends }: LeftEntries,
   machine: StateMachine,

@@ -1,4 +1,4 @@
-/** Reads for followers what the leader has on its disk alone. Who finds nothing there gets a snapshot. */
+/** Reads entries for lagging followers from the leader's disk. A follower whose entries are gone gets a snapshot instead. */
 import type { EntriesWanted, NodeId, RaftCoreApi } from "@ferrite/raft";
 import type { LogCursor } from "@ferrite/storage";
 import type { ReplicaPorts } from "../options.ts";
@@ -7,15 +7,15 @@ export interface StoredEntriesPorts extends Pick<ReplicaPorts, "logCursor" | "ev
   readonly core: RaftCoreApi;
   readonly appendBytesMax: number;
   isStopped(): boolean;
-  /** There is work for a round. */
+  /** Schedules a round. */
   plan(): void;
 }
 
 export class StoredEntries {
-  /** Of data, since the start. */
+  /** The entry data read since the start. */
   readBytes = 0;
   readonly #ports: StoredEntriesPorts;
-  /** Those that are not reading now. Each holds some megabytes that it has read ahead. */
+  /** The cursors between reads, by follower. Each holds some megabytes of read-ahead. */
   readonly #cursors = new Map<NodeId, LogCursor>();
 
   constructor(ports: StoredEntriesPorts) {

@@ -1,6 +1,6 @@
 /**
- * Takes clients of nodes that are gone, or depart, out of the lines for keys, so that the next get what is there. Only a leader knows who is
- * there. A node that comes back puts its clients in again.
+ * Removes the clients of unreachable or departing nodes from the wait queues, so that later clients get the available elements. Only the
+ * leader knows which nodes are alive. A returning node queues its clients again.
  */
 import type { NodeId, RaftCoreApi } from "@ferrite/raft";
 import { departing } from "../../../engine/membership/member-record.ts";
@@ -19,12 +19,12 @@ export interface AbsentNodesPorts {
   submit(bytes: Buffer, userId: number, client: WriteClient): string | null;
 }
 
-/** How often the leader looks. */
+/** The interval between checks. */
 const LOOK_MS = 50;
 
 export class AbsentNodes {
   readonly #ports: AbsentNodesPorts;
-  /** Whose clients are being taken out. */
+  /** The nodes for which a drop is in flight. */
   readonly #dropped: Set<string> = new Set();
   #lookAtMs = 0;
 

@@ -1,6 +1,6 @@
 /**
- * Clients of this node that wait to read (XREAD BLOCK). They change nothing, so that no other node has to know: they are answered when
- * this one has applied what they wait for.
+ * This node's blocked readers (XREAD BLOCK). They change nothing, so they are not replicated. Each is served when this node applies the
+ * write that it waits for.
  */
 import { NameMap, NameSet } from "../../../engine/commands/registry/name-map.ts";
 import type { AwaitedRead, ReadCommand } from "../../../engine/commands/command.ts";
@@ -33,11 +33,11 @@ export class BlockedReads implements AwaitedReads {
   readonly #clock: BlockedReadsClock;
   readonly #reads = new ReleasingMap<number, BlockedRead>();
   #lastId = 0;
-  /** By the name of the key (`nameIn`), in the order in which they came. */
+  /** By key name (`nameIn`), in arrival order. */
   readonly #byKey = new NameMap<Map<BlockedRead, Buffer>>(new ReleasingMap());
   #ready = new NameSet();
   #serving: Generator<void> | null = null;
-  /** No client's time is up before. */
+  /** A lower bound of the earliest timeout. */
   dueAtMs: number = Infinity;
 
   constructor(runner: ReadRunner, clock: BlockedReadsClock) {
@@ -45,7 +45,7 @@ export class BlockedReads implements AwaitedReads {
     this.#clock = clock;
   }
 
-  /** Null: it was answered at once. */
+  /** Returns null if the read has replied at once. */
   run(
     command: ReadCommand,
     argv: Argv,
@@ -74,7 +74,7 @@ export class BlockedReads implements AwaitedReads {
 
   tick(): void {
     const nowMs = this.#clock.monotonicMs();
-    // Who has read behind `$` would miss for good what has come in time.
+    // No timeouts fire while serving is interrupted: a reader of `$` would permanently miss an entry that arrived in time.
     if (nowMs < this.dueAtMs || this.#serving !== null) return;
     this.dueAtMs = Infinity;
     for (const read of this.#reads.values()) {
@@ -83,7 +83,7 @@ export class BlockedReads implements AwaitedReads {
     }
   }
 
-  /** Nobody is served any more. */
+  /** Fails all blocked reads. */
   stop(): void {
     for (const read of this.#reads.values()) {
       this.#remove(read);
@@ -117,16 +117,16 @@ export class BlockedReads implements AwaitedReads {
       if (count >= SERVED_AT_ONCE_MIN && pace?.isOver() === true) return false;
     }
     this.#serving = null;
-    // The next tick may find others being served again.
+    // Fires the postponed timeouts now, because the next tick may find serving interrupted again.
     if (wasInterrupted) this.tick();
     return true;
   }
 
-  /** A client a step. */
+  /** Yields after each client. */
   *#serveReady(): Generator<void> {
     const keys = this.#ready;
     this.#ready = new NameSet();
-    // Who comes meanwhile has seen the change.
+    // Readers that block from now on have already seen the change.
     const lastId = this.#lastId;
     const nowMs = this.#clock.nowMs();
     for (const key of keys) {
@@ -138,7 +138,7 @@ export class BlockedReads implements AwaitedReads {
     }
   }
 
-  /** If there is something for it. */
+  /** Replies if the read now has a result or is no longer permitted. */
   #answer(read: BlockedRead, request: Buffer, nowMs: number): void {
     const { command, client } = read;
     const refusal = client.readRefusal(command, request);
@@ -157,13 +157,13 @@ export class BlockedReads implements AwaitedReads {
     for (const { key, request } of read.awaited) {
       const name = nameIn(read.client.database, key);
       const reads = this.#byKey.get(name) ?? new Map<BlockedRead, Buffer>();
-      // A key that is named twice is read as it was named first.
+      // A key that is named twice uses the request of its first occurrence.
       if (!reads.has(read)) reads.set(read, request);
       this.#byKey.set(name, reads);
     }
   }
 
-  /** False when it was answered already. */
+  /** Returns false if the read was already removed. */
   #remove(read: BlockedRead): boolean {
     if (!this.#reads.delete(read.id)) return false;
     for (const { key } of read.awaited) {

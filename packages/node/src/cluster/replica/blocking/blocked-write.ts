@@ -9,39 +9,39 @@ import type { BlockedWriteRequest } from "../write-path.ts";
 import type { GiveBacks } from "./give-backs.ts";
 import { TakenElements } from "./taken-elements.ts";
 
-/** Why a client waits no more although nothing has come for it. */
+/** The reason why a client stops waiting without being served. */
 type Ending = "left" | "withdrawn" | "timeout" | "error";
 type OnEnd = (hasEnded: boolean) => void;
 
-/** What becomes of a write that waits is decided by all of them together. */
+/** The manager of this node's blocked writes. */
 export interface BlockedWriteOwner {
   readonly giveBacks: GiveBacks;
   joined(write: BlockedWrite, waiterId: number): void;
-  /** It is to wait no more: `ending` says why. */
+  /** Removes the write from its wait queues, for the reason in `write.ending`. */
   end(write: BlockedWrite): void;
 }
 
-/** A write of a client of this node that waits for keys: on its way to the log, then in line, until it is answered. */
+/** A blocking write of a local client, from its proposal through the wait queue to its reply. */
 export class BlockedWrite implements WriteClient, BlockedWriteRequest {
   readonly client: WriteClient;
   readonly deadlineMs: number;
   readonly #database: number;
   readonly #owner: BlockedWriteOwner;
-  /** In line; null before, and when it waits no more. */
+  /** Its ID in the wait queues, or null while it is not queued. */
   waiterId: number | null = null;
   /** When it leaves the queue to run again; see `WaitingPlace.retryAfterMs`. */
   retryAtMs: number = Infinity;
-  /** A claim is on its way. */
+  /** A claim is in flight. */
   isClaiming = false;
-  /** What has something for it since that claim was made: the argument, or null. */
+  /** The argument index of a key that was offered while the claim was in flight, or null. */
   offeredIndex: number | null = null;
   ending: Ending | null = null;
   #onEnd: OnEnd | null = null;
   hasLeft = false;
-  /** What it was given after its client had left. */
+  /** The elements that were served after the client had disconnected. */
   taken: TakenElements | null = null;
   isOver = false;
-  /** It is over, and this node does not know what it was given: only others have its reply. */
+  /** The write has finished with an unknown outcome, so this node does not know what it was served. */
   isUnknown = false;
 
   constructor(
@@ -55,12 +55,12 @@ export class BlockedWrite implements WriteClient, BlockedWriteRequest {
     this.#database = from.database;
   }
 
-  /** It was given something that may be lost with this node. */
+  /** Whether it holds served elements that would be lost if this node died. */
   get holdsElements(): boolean {
     return this.taken !== null && this.taken.missingPortions > 0;
   }
 
-  // ---- Its command in the log ---------------------------------------------------------------------------------
+  // ---- Callbacks from apply -----------------------------------------------------------------------------------
 
   replyForWrite(): Reply {
     return this.hasLeft ? (this.taken ??= new TakenElements()) : this.client.replyForWrite();
@@ -99,7 +99,7 @@ export class BlockedWrite implements WriteClient, BlockedWriteRequest {
     this.#tellEnd(false);
   }
 
-  // ---- When nothing has come for it ---------------------------------------------------------------------------
+  // ---- Cancellation -------------------------------------------------------------------------------------------
 
   leave(): void {
     this.hasLeft = true;
@@ -125,14 +125,14 @@ export class BlockedWrite implements WriteClient, BlockedWriteRequest {
     this.#owner.end(this);
   }
 
-  /** It could not be taken out of line so far. Its client does not wait for that. */
+  /** The cancellation has failed so far. The client gets its reply now and does not wait for the retry. */
   endFailed(errorText: string): void {
     if (this.ending === "withdrawn") this.#tellEnd(true);
     else this.writeFailed(errorText);
     this.hasLeft = true;
   }
 
-  /** It is out of line, at log position `index`, and nobody has served it. */
+  /** The cancellation was applied at `index` before the write was served. */
   ended(index: number): void {
     const { client, ending } = this;
     if (ending === null || this.isOver) return;
@@ -146,7 +146,7 @@ export class BlockedWrite implements WriteClient, BlockedWriteRequest {
     this.#tellEnd(true);
   }
 
-  /** Once: it may be served after its end has failed. */
+  /** Calls back at most once, because the write may still be served after its cancellation has failed. */
   #tellEnd(hasEnded: boolean): void {
     const onEnd = this.#onEnd;
     this.#onEnd = null;

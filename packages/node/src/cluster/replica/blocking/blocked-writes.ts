@@ -1,9 +1,9 @@
 /**
- * Clients of this node that stand in line for keys. The line itself is agreed (engine/state-machine/waiting-service.ts); here is what only this node knows:
- * whether they are still there, and when their time is up.
+ * This node's clients in the replicated wait queues (engine/state-machine/waiting-service.ts). This class tracks what only this node knows:
+ * whether they are still connected, and when they time out.
  *
- *   submit ─▶ on its way ─▶ in line ──offered──▶ claim on its way ─▶ served
- *                 │            └──timeout, CLIENT UNBLOCK, withdrawn, gone──▶ cancel on its way ─▶ ended, unless it was served first
+ *   submit ─▶ in flight ──▶ queued ───offered──▶ claim in flight ─▶ served
+ *                 │            └──timeout, CLIENT UNBLOCK, withdrawn, disconnect──▶ cancel in flight ─▶ ended, unless served first
  *                 └──▶ served
  */
 import type { Entry } from "@ferrite/raft";
@@ -28,17 +28,17 @@ export interface BlockedWritesPorts extends GiveBackPorts {
   /** The node's UUID as 16 bytes, in a byte string. */
   ownKey(): string;
   machine(): StateMachine;
-  /** What this node knows of its clients is all there is to know: it has applied what it had before its start. */
+  /** Whether this node has applied everything from before its restart, so that it can recognize orphaned waiters. */
   isCaughtUp(): boolean;
-  /** This node is being removed, and would not hear what its clients are given: they wait outside of the lines. */
+  /** This node is being removed and might never learn what its clients are served, so they wait outside the queues. */
   isDeparting(): boolean;
-  /** Takes a write; an error text when it can not be taken. `aclRevision`: when it was checked; now when it is left out. */
+  /** Submits a write, and returns an error reply if it is rejected. `aclRevision` defaults to the current one. */
   submit(bytes: Buffer, userId: number, client: WriteClient, aclRevision?: number): string | null;
-  /** Something has been committed that clients of this other node wait for; it is named as by `ownKey`. */
+  /** Pushes the commit index to another node whose blocked clients are affected. `nodeKey` has the form of `ownKey`. */
   tellCommit(nodeKey: string): void;
 }
 
-/** How often it is looked whether the line has clients of this node that are not here. */
+/** The interval between scans for orphaned waiters of this node. */
 const REVIEW_MS = 1000;
 
 const STOPPING = "CLUSTERDOWN this node is stopping; the client was not served";
@@ -50,12 +50,12 @@ export class BlockedWrites implements WaitingListener, BlockedWriteOwner {
   readonly giveBacks: GiveBacks;
   readonly #ports: BlockedWritesPorts;
   readonly #coming: ComingKeys = new ComingKeys();
-  /** By their ids in line. */
+  /** The queued writes, by waiter ID. */
   readonly #inLine = new ReleasingMap<number, BlockedWrite>();
-  /** What could not be written, and is to be tried again. */
+  /** Failed submissions to retry at the next tick. */
   #again: (() => void)[] = [];
   #reviewAtMs = 0;
-  /** No client's time is up before. */
+  /** A lower bound of the earliest timeout. */
   dueAtMs: number = Infinity;
 
   constructor(ports: BlockedWritesPorts) {
@@ -63,7 +63,7 @@ export class BlockedWrites implements WaitingListener, BlockedWriteOwner {
     this.giveBacks = new GiveBacks(ports, (bytes, done) => this.#write(bytes, done));
   }
 
-  /** Nothing is left to be tried again. */
+  /** No retries or give-backs are pending. */
   get isIdle(): boolean {
     return this.#again.length === 0 && this.giveBacks.isIdle;
   }
@@ -94,14 +94,14 @@ export class BlockedWrites implements WaitingListener, BlockedWriteOwner {
     if (nowMs >= this.#reviewAtMs && this.#ports.isCaughtUp()) this.#review(nowMs);
   }
 
-  /** Nobody is served here any more. `isWriting`: writes of this node are on their way, which say that its clients are there. */
+  /** Fails all queued writes. `isWriting` means that this node has writes in flight, which apply counts as presence of its clients. */
   stop(isWriting: boolean): void {
     const writes = [...this.#inLine];
     this.#inLine.clear();
     this.#again = [];
     const { timeMs, waiting } = this.#ports.machine();
     for (const [id, write] of writes) {
-      // What is in the log and not applied here may still find it present.
+      // Entries that this node has not applied yet may still count the client as present, and serve it.
       const presentAtMs = waiting.clients.get(id)?.presentAtMs ?? timeMs;
       const mayBeServed = isWriting || timeMs - presentAtMs <= CLAIM_STANDS_MS;
       write.waiterId = null;
@@ -135,11 +135,11 @@ export class BlockedWrites implements WaitingListener, BlockedWriteOwner {
   offered(waiter: Waiter, index: number): void {
     const write = this.#writeOf(waiter);
     if (write !== undefined) this.#claim(write, waiter, index);
-    // A client of this node that is not here any more.
+    // The waiter belongs to this node but has no client any more.
     else if (waiter.node === this.#ports.ownKey()) this.#reviewAtMs = 0;
   }
 
-  /** The cluster had not heard of this node for a while, or it departs: its clients begin anew, at the end of the line. */
+  /** This node was unreachable or is departing. The client resubmits its command and joins the tail of the queue. */
   dropped(waiter: Waiter): void {
     const write = this.#takeOut(waiter);
     if (write === undefined) return;
@@ -147,7 +147,7 @@ export class BlockedWrites implements WaitingListener, BlockedWriteOwner {
     else write.ended(this.#ports.machine().appliedIndex);
   }
 
-  /** A snapshot has taken the place of the state. */
+  /** A snapshot has replaced the state. */
   stateReplaced(): void {
     const { clients } = this.#ports.machine().waiting;
     for (const [id, write] of this.#inLine) {
@@ -165,7 +165,7 @@ export class BlockedWrites implements WaitingListener, BlockedWriteOwner {
     this.#reviewAtMs = 0;
   }
 
-  /** Undefined: of another node, or not here any more. */
+  /** Undefined if the waiter belongs to another node or its client is gone. */
   #writeOf(waiter: Waiter): BlockedWrite | undefined {
     if (waiter.node === this.#ports.ownKey()) return this.#inLine.get(waiter.id);
     this.#ports.tellCommit(waiter.node);
@@ -196,7 +196,7 @@ export class BlockedWrites implements WaitingListener, BlockedWriteOwner {
     });
   }
 
-  /** Entries have come to this node's log: whoever is first in line for what they bring is there, and says so at once. */
+  /** Called when entries reach the local log. Claims early for local clients at the head of the queues that those entries feed. */
   foresee(entries: readonly Entry[]): void {
     if (this.#inLine.size === 0) return;
     const { clients } = this.#ports.machine().waiting;
@@ -209,7 +209,7 @@ export class BlockedWrites implements WaitingListener, BlockedWriteOwner {
     for (const [queue, count] of counts) this.#claimForNext(queue, count);
   }
 
-  /** For so many of the first ones, or of those behind the ones for whom it is done already. */
+  /** Claims for the first `count` waiters without a claim in flight, and stops at a waiter of another node. */
   #claimForNext(queue: WaitingQueue, count: number): void {
     let left = count;
     for (let place = queue.first; place !== null && left > 0; place = place.next) {
@@ -221,7 +221,7 @@ export class BlockedWrites implements WaitingListener, BlockedWriteOwner {
     }
   }
 
-  // ---- Claims and ends ----------------------------------------------------------------------------------------
+  // ---- Claims and cancellations -------------------------------------------------------------------------------
 
   #claim(write: BlockedWrite, waiter: Waiter, index: number): void {
     if (write.ending !== null) return;
@@ -242,12 +242,12 @@ export class BlockedWrites implements WaitingListener, BlockedWriteOwner {
 
   end(write: BlockedWrite): void {
     const id = write.waiterId;
-    // On its way: `joined` comes back to it.
+    // The command is still in flight, and `joined` will cancel it.
     if (id === null) return;
     this.#write(encodeCancel(id), (outcome) => {
       if (write.waiterId !== id) return;
       if (outcome.ok) {
-        // Nobody has served it, or it would have no id: this try has taken it out, or one whose outcome was not known.
+        // A served write has no ID, so this cancellation, or an earlier one with an unknown outcome, has removed it.
         this.#inLine.delete(id);
         write.waiterId = null;
         write.ended(outcome.index);
@@ -258,7 +258,7 @@ export class BlockedWrites implements WaitingListener, BlockedWriteOwner {
     });
   }
 
-  /** For a client that stays in line, and may be served there or have been: "not applied" is true only of what goes back. */
+  /** The error for a client that remains queued and may still be served. "Not applied" is true only if its elements are put back. */
   #unendedText(waiterId: number, errorText: string): string {
     const waiter = this.#ports.machine().waiting.clients.get(waiterId);
     const goesBack = waiter !== undefined && this.giveBacks.undoes(waiter.request);
@@ -298,7 +298,7 @@ export class BlockedWrites implements WaitingListener, BlockedWriteOwner {
     cancel();
   }
 
-  /** What an earlier process of this node has left in line, or a write whose outcome was not known. */
+  /** Cancels orphaned waiters, left by an earlier process of this node or by a write with an unknown outcome. */
   #review(nowMs: number): void {
     this.#reviewAtMs = nowMs + REVIEW_MS;
     const { clients } = this.#ports.machine().waiting;

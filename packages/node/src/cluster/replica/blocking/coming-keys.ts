@@ -1,7 +1,6 @@
 /**
- * Which keys get something by entries that are in this node's log and not committed yet. A client of this node that is first in line
- * for one is claimed for at once, and need not wait for the commit first: the claim stands behind the entry in the log, and finds
- * nothing should that not last.
+ * Finds the keys to which uncommitted entries in the local log add elements, so that a blocked client can claim without waiting for the
+ * commit. This is safe because the claim follows the entry in the log, and finds nothing if the entry is discarded.
  */
 import { EntryKind, type Entry } from "@ferrite/raft";
 import { nameIn } from "../../../engine/commands/arguments/database.ts";
@@ -13,16 +12,16 @@ import {
   readCommandRecord,
 } from "../../../engine/state-machine/command-record.ts";
 
-/** Others (a transaction, a script, LMOVE) are seen when they are applied. */
+/** Other writes, such as transactions, scripts and LMOVE, are noticed only when they are applied. */
 const GIVING: ReadonlySet<string> = new Set(["lpush", "rpush", "zadd", "zincrby", "xadd"]);
-/** To look through a long record takes longer than it saves. */
+/** Parsing a longer record costs more time than it saves. */
 const RECORD_BYTES_MAX = 4096;
 
 export class ComingKeys {
   readonly #reader: BatchReader = new BatchReader();
   readonly #argv: Argv = new Argv();
 
-  /** Tells `found` of each, by its name (`nameIn`). `ownKey`: what this node has brought is served without a claim. */
+  /** Calls `found` with each key name (`nameIn`). Skips batches from `ownKey`, which serve this node's clients without a claim. */
   visit(entries: readonly Entry[], ownKey: string, found: (key: string) => void): void {
     const reader = this.#reader;
     for (const { kind, data } of entries) {

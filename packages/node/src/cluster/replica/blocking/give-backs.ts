@@ -1,6 +1,6 @@
 /**
- * Puts back what was popped for clients that had left. What was taken last goes back first, so that a list has its order again; and
- * about a portion with each commit, so that other writes come between.
+ * Puts back elements that were popped for disconnected clients. They return in reverse order, which restores a list's order, and at about
+ * one portion per commit, so that other writes can interleave.
  */
 import { Argv } from "../../../engine/resp/argv.ts";
 import { readCommandRecord } from "../../../engine/state-machine/command-record.ts";
@@ -9,16 +9,16 @@ import type { WriteLookup } from "../../../engine/state-machine/write-client.ts"
 import type { InternalOutcome } from "../internal-client.ts";
 import { PORTION_BYTES_MAX, type TakenElements } from "./taken-elements.ts";
 
-/** Elements wait so long for the pops of other clients that have left, as all of one process do together. */
+/** How long elements wait for the pops of other disconnected clients. All connections of one process tend to close together. */
 export const GIVE_BACK_GATHER_MS = 100;
 
-/** A write that was refused for these reasons is nowhere. What may be there already is not put there twice. */
+/** These errors prove that the write is in no log. Other failures are not retried, as that could duplicate elements. */
 const NOT_NOW = /^(CLUSTERDOWN|NOSPACE) /;
 
 export interface GiveBackPorts {
   readonly commands: WriteLookup;
   monotonicMs(): number;
-  /** Something is not known to be back, and is not tried again. */
+  /** Reports elements that may not have been put back. They are not retried. */
   giveBackFailed(errorText: string): void;
 }
 
@@ -27,19 +27,19 @@ type Write = (bytes: Buffer, done: (outcome: InternalOutcome) => void) => void;
 interface Portion {
   readonly of: TakenElements;
   readonly sizeBytes: number;
-  /** The write that puts it back: made when it has its turn, and once, however often it is refused. */
+  /** Encodes the write that puts the portion back. The encoding is lazy and cached across retries. */
   encode(): Buffer;
 }
 
 export class GiveBacks {
   readonly #ports: GiveBackPorts;
   readonly #write: Write;
-  /** Blocking writes whose clients have left, until they are over. */
+  /** The unfinished blocking writes of disconnected clients. */
   readonly #abandoned = new Set<object>();
-  /** In the order in which they were taken. */
+  /** In pop order. */
   readonly #owed: Portion[] = [];
   #onTheirWay = 0;
-  /** In the order in which they were sent. They are tried again at a tick. */
+  /** In send order. They are retried at the next tick. */
   readonly #refused: Portion[] = [];
   #gatheredAtMs = 0;
 
@@ -52,7 +52,7 @@ export class GiveBacks {
     return this.#owed.length === 0 && this.#refused.length === 0;
   }
 
-  /** Elements may have been taken for clients that have left, and only this node would put them back. */
+  /** Whether elements may have been popped for disconnected clients. Only this node can put them back. */
   get mayOwe(): boolean {
     return this.#abandoned.size > 0 || this.#onTheirWay > 0 || !this.isIdle;
   }
@@ -61,18 +61,18 @@ export class GiveBacks {
     this.#abandoned.add(write);
   }
 
-  /** What it was given, if anything, has been added. */
+  /** The write has finished, and `add` has received any elements that it was served. */
   over(write: object): void {
     this.#abandoned.delete(write);
     this.#send();
   }
 
-  /** Whether what `request` takes would go back. */
+  /** Whether the elements that `request` pops can be put back. */
   undoes(request: Buffer): boolean {
     return this.#ports.commands.lookupWrite(argvOf(request))?.waits?.giveBack !== undefined;
   }
 
-  /** Its client had left when `request` was served. */
+  /** Queues the elements that `request` popped after its client had disconnected. */
   add(request: Buffer, taken: TakenElements, database: number): void {
     const { key } = taken;
     const argv = argvOf(request);

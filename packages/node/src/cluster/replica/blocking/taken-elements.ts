@@ -1,16 +1,16 @@
 import { encodeRequest } from "../../../engine/resp/multibulk.ts";
 import { SilentReply } from "../../../engine/resp/silent-reply.ts";
 
-/** A pop with COUNT may take more than a write may hold, or than is put back in a moment. A larger element is a portion alone. */
+/** A pop with COUNT may take more than one write can hold or put back quickly. A larger element forms its own portion. */
 export const PORTION_BYTES_MAX: number = 256 * 1024;
-/** About what stands around an element in a request: lengths, line ends, a score. */
+/** The approximate encoding overhead of an element: lengths, CRLFs and a score. */
 const ELEMENT_OVERHEAD_BYTES = 32;
 
-/** What a client was given who had left. */
+/** A reply that captures the elements served to a disconnected client. */
 export class TakenElements extends SilentReply {
-  /** How many portions are not known to be back. */
+  /** The number of portions that are not yet confirmed as put back. */
   missingPortions = 0;
-  /** A byte string; null: it was given nothing. */
+  /** The key as a byte string, or null if nothing was served. */
   key: string | null = null;
   readonly #portions: Buffer[] = [];
   #words: (Buffer | string)[] = [];
@@ -32,7 +32,7 @@ export class TakenElements extends SilentReply {
     this.#words.push(String(value).replace("Infinity", "inf"));
   }
 
-  /** Elements, or members with their scores, in the order in which they were taken. Each portion is in the form of a request. */
+  /** The elements, or members with their scores, in pop order. Each portion is encoded as a RESP request. */
   takePortions(): readonly Buffer[] {
     this.#endPortion();
     return this.#portions.splice(0);

@@ -1,4 +1,4 @@
-/** State checks of a replica. */
+/** Wires the state comparison to a replica. */
 import type { NodeId, RaftCoreApi } from "@ferrite/raft";
 import { ReplicaError } from "../../../engine/state-machine/errors.ts";
 import type { ReplicaLimits, ReplicaPorts } from "../options.ts";
@@ -9,10 +9,9 @@ import type { StateMachine } from "../../../engine/state-machine/state-machine.t
 import type { ServiceState } from "../service-state.ts";
 import type { ReplicatedMembers } from "../members/replicated-members.ts";
 
-/** What is compared, and who takes part in it. */
 export interface CheckedReplica {
   readonly nodeId: NodeId;
-  /** The state that serves. */
+  /** The current state machine. */
   readonly machine: StateMachine;
   readonly core: RaftCoreApi;
   readonly service: ServiceState;
@@ -24,7 +23,7 @@ export function newStateChecks(
   around: {
     readonly ports: ReplicaPorts;
     submit(bytes: Buffer, userId: number, client: WriteClient): string | null;
-    /** The replica stops with this error. */
+    /** Stops the replica with this error. */
     fail(error: Error): void;
   },
   limits: ReplicaLimits,
@@ -42,14 +41,14 @@ export function newStateChecks(
       submit: (bytes, userId, client) => around.submit(bytes, userId, client),
       alarm: (alarm) => replica.members.alarm(alarm),
       judged: (verdict) => ports.events.stateJudged?.(verdict),
-      // Not in the middle of apply.
+      // Deferred, because the replica must not stop in the middle of apply.
       diverged: (text) => ports.defer(() => around.fail(new ReplicaError("STATE_DIVERGED", text))),
     },
     limits.stateCheckIntervalMs,
   );
 }
 
-/** As of the applied index: the same on every node when it judges. */
+/** Uses the applied configuration, so that every node counts the same voters. */
 function votersOf({ machine }: CheckedReplica): StateVoters {
   const { voters, votersOutgoing, learners, learnersNext } = machine.configuration;
   return { voters, others: [...votersOutgoing, ...learners, ...learnersNext] };

@@ -1,12 +1,12 @@
 /**
  * Compares the states of all members at one log position (R32).
  *
- *   leader ── "check" ──▶ log ──▶ apply, on every node: from here on its state is hashed in slices
+ *   leader ── "check" ──▶ log ──▶ apply, on every node: hashes the state at that index, in slices
  *   every node ── "report", its hash ──▶ log ──▶ apply, on every node: the same reports, in the same order
  *
- * Check and reports are entries of the log: all nodes have the same reports, so each judges by itself, and none has to
- * believe the leader or a message that got lost. They change nothing of the replicated state. A node whose hash is not
- * the majority's tells it and stops; it comes back with the state of the others (cluster/disk-repair/distrust.ts).
+ * The check and the reports are log entries that do not change the replicated state. Every node sees the same reports and computes the
+ * verdict itself, without trusting the leader or depending on message delivery. A node whose hash differs from the majority's reports that
+ * and stops. After a restart it fetches the state from the others (cluster/disk-repair/distrust.ts).
  */
 import type { Index, NodeId } from "@ferrite/raft";
 import { createHash } from "node:crypto";
@@ -26,15 +26,15 @@ import type {
   StateChecksView,
 } from "../../../engine/commands/views/state-checks-view.ts";
 
-/** A member that has not reported by then has not answered. */
+/** A member that has not reported within this time counts as missing. */
 export const STATE_REPORT_TIMEOUT_MS = 60_000;
-/** A node that doubts its state asks for no more than one check in so long. */
+/** A node that suspects its own state requests at most one check per interval. */
 export const DOUBT_INTERVAL_MS = 60_000;
 /** One round spends about this much on hashing. */
 export const STATE_SLICE_MS = 1;
 const SLICE_SLOTS = 64;
 const SLICE_BYTES: number = 16 * 1024;
-/** The alarm of the replicated state about a member whose state differs. */
+/** The kind of the replicated alarm for a member whose state has diverged. */
 export const STATE_ALARM = "state";
 
 export interface StateChecksPorts {
@@ -43,19 +43,19 @@ export interface StateChecksPorts {
   random(): number;
   machine(): StateMachine;
   leads(): boolean;
-  /** False while this node applies what it had applied before its start. */
+  /** False until this node has applied everything from before its restart. */
   isCaughtUp(): boolean;
   members(): StateVoters;
   submit(bytes: Buffer, userId: number, client: WriteClient): string | null;
-  /** Leader only: false when it can not be written now. */
+  /** Leader only. Returns false if the alarm cannot be appended now. */
   alarm(alarm: {
     readonly kind: string;
     readonly nodeId: NodeId;
     readonly text: string | null;
   }): boolean;
-  /** A check is over, or has come to another verdict. */
+  /** A check has finished, or its verdict has changed. */
   judged(verdict: StateVerdict): void;
-  /** The state of this node is not the majority's. */
+  /** This node's state differs from the majority's. */
   diverged(text: string): void;
 }
 
@@ -73,17 +73,17 @@ export class StateChecks implements StateChecksView {
   #nextAtMs: number;
   #open: OpenCheck | null = null;
   #verdict: StateVerdict | null = null;
-  /** The keyspace of the open check, being hashed, and the hash of all the rest. */
+  /** The running hash of the keyspace, and the hash of the rest of the state. */
   #walk: { readonly hash: KeyspaceHashWalk; readonly rest: string } | null = null;
   readonly #waiting = new Map<string, ((verdict: StateVerdict | string) => void)[]>();
-  /** Alarms as the newest verdict has them, that are not written yet. */
+  /** Alarm changes from the newest verdict that are not written yet. Null clears an alarm. */
   readonly #alarms = new Map<NodeId, string | null>();
   #hasDiverged = false;
-  /** The last entry that may have been applied otherwise than elsewhere; null: there is none. */
+  /** The last entry that this node may have applied differently from the others, or null. */
   #doubtedIndex: Index | null = null;
   #doubtsAgainAtMs = -Infinity;
 
-  /** `intervalMs` 0: none is begun by itself. */
+  /** An `intervalMs` of 0 disables automatic checks. */
   constructor(ports: StateChecksPorts, intervalMs: number) {
     this.#ports = ports;
     this.#intervalMs = intervalMs;
@@ -113,7 +113,7 @@ export class StateChecks implements StateChecksView {
     if (refusal !== null) this.#refused(id, refusal);
   }
 
-  /** The state of this node may have become its own: it asks for checks, leader or not, until one finds it equal. */
+  /** This node's state may have diverged. It requests checks, even as a follower, until one finds its state equal. */
   doubt(): void {
     this.#doubtedIndex = this.#ports.machine().appliedIndex + 1;
   }
@@ -130,14 +130,14 @@ export class StateChecks implements StateChecksView {
     if (this.#ports.leads()) this.check(() => undefined);
   }
 
-  /** In apply: a check or a report of `origin` has its turn. */
+  /** Called from apply for a check, or for a report from `origin`. */
   applied(words: readonly string[], origin: NodeId, index: Index): void {
     const [name, id = "", report = ""] = words;
     if (name === InternalWrite.CheckState) this.#begin(id, index);
     else if (this.#open?.id === id) this.#reported(this.#open, origin, report);
   }
 
-  /** Some of the hashing, between other work. */
+  /** Hashes for about `STATE_SLICE_MS`. */
   work(): void {
     const walk = this.#walk;
     if (walk === null) return;
@@ -151,7 +151,7 @@ export class StateChecks implements StateChecksView {
     } while (this.#ports.monotonicMs() < endsAtMs);
   }
 
-  /** The state is replaced, or a snapshot needs the keyspace: a check can be made again, and is not worth waiting for. */
+  /** Aborts the hash because the state is being replaced or a snapshot needs the keyspace. A check can simply be repeated. */
   giveUp(): void {
     if (this.#walk === null) return;
     this.#walk.hash.cancel();
@@ -180,8 +180,7 @@ export class StateChecks implements StateChecksView {
     this.#nextAtMs = nowMs + this.#intervalMs;
     this.#open = null;
     if (!this.#ports.isCaughtUp()) {
-      // What was applied before the start comes up again: its checks are over, and what this node reported then was the
-      // state of another process.
+      // The log is being replayed. Its checks have finished, and this node's reports in it describe an earlier process.
       this.#refused(
         id,
         "LOADING this node has not yet applied all entries that were committed before it " +
@@ -199,7 +198,7 @@ export class StateChecks implements StateChecksView {
   #report(report: StateReport): void {
     const { id } = this.#open!;
     const bytes = encodeInternalWrite(InternalWrite.ReportState, [id, report]);
-    // One that can not be written is an answer that is missing, which is told.
+    // If the submission fails, the verdict shows this node's report as missing.
     this.#ports.submit(bytes, NODE_ACTOR_ID, new InternalClient(() => undefined));
   }
 
@@ -226,7 +225,7 @@ export class StateChecks implements StateChecksView {
     }
   }
 
-  /** Whoever leads writes them; if that is the node that is wrong, the next leader does. */
+  /** Only the leader writes alarms. If the leader itself has diverged, its successor does. */
   #writeAlarms(): void {
     if (this.#alarms.size === 0 || !this.#ports.leads()) return;
     const known = this.#ports.machine().members.alarms();

@@ -1,6 +1,6 @@
 /**
- * What the members' hashes of their states say about them (R32). The majority of the voters is right, the leader is not
- * more right than others, and a hash that did not come is never an equal one.
+ * Derives a verdict from the members' state hashes (R32). The hash of a majority of the voters is authoritative, the leader has no special
+ * weight, and a missing hash never counts as equal.
  */
 import type { NodeId } from "@ferrite/raft";
 import type {
@@ -14,11 +14,10 @@ export const BUSY: StateReport = "busy";
 
 export interface StateVoters {
   readonly voters: readonly NodeId[];
-  /** Compared, but not counted. */
+  /** Members that are compared but do not count towards the majority. */
   readonly others: readonly NodeId[];
 }
 
-/** Pure. `reports` by member. */
 export function judgeStates(
   check: { readonly checkId: string; readonly index: number },
   reports: ReadonlyMap<NodeId, StateReport>,
@@ -33,7 +32,7 @@ export function judgeStates(
   return { ...check, members, outcome: outcomeOf(members, right) };
 }
 
-/** The hash that more than half of all voters have, or null. Those that did not answer count as voters, for nothing. */
+/** The hash of more than half of all voters, including those that did not report, or null. */
 function majorityOf(reports: readonly (StateReport | null)[]): StateReport | null {
   const counts = new Map<StateReport, number>();
   for (const report of reports) {

@@ -1,10 +1,10 @@
 /**
- * A leader whose disk is full can append nothing, and so stops the writes of all nodes. One of the others may have room.
- * When none has, leadership goes around slowly until somebody makes room.
+ * A leader with a full disk cannot append and blocks the writes of all nodes, so it transfers leadership. If all disks are full, leadership
+ * rotates slowly until space is freed.
  */
 import type { RaftCoreApi } from "@ferrite/raft";
 
-/** Such a leader looks this often for another node to lead. */
+/** The interval between transfer attempts. */
 const RETRY_MS = 1000;
 
 export class DiskFullStepDown {
@@ -15,7 +15,7 @@ export class DiskFullStepDown {
     this.#core = core;
   }
 
-  /** Tries to hand over, if this node leads and has not tried just now. */
+  /** Starts a transfer if this node leads and the interval has passed. */
   leave(nowMs: number): void {
     if (nowMs < this.#notBeforeMs || this.#core.role() !== "leader") return;
     this.#notBeforeMs = nowMs + RETRY_MS;

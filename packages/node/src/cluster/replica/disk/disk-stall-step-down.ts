@@ -1,13 +1,12 @@
 /**
- * What a node does about its office while its disk hangs (R50): it gives leadership away and does not take it back.
+ * Gives up leadership while this node's disk is stalled, and prevents the node from regaining it (R50).
  *
- * It first asks the voter whose log is furthest to take over, which costs the clients least. When nobody takes over
- * within an election timeout it just steps down if another voter has more on its disk than this node: whoever can be elected
- * then is a better leader than one whose own log stands still. When nobody has, the other disks hang as well (nodes that
- * share one, a storage network that pauses): an election could not begin before they answer and would make the pause only
- * longer, so this node stays, and asks again. While the disk hangs this node does not begin an election. It could not win
- * one, as its own vote counts when it is on the disk; but it would enter a new term in memory and depose with it whoever
- * leads by then.
+ * The leader first tries a transfer to the most up-to-date voter, which disrupts clients least. If that does not succeed within an election
+ * timeout, it steps down, provided that another voter has stored more of the log. If none has, the other disks are stalled too, as with
+ * shared storage. An election could not proceed and would only prolong the pause, so the node stays leader and retries.
+ *
+ * A stalled node starts no election. It could not win, because its own vote must be durable, but its higher term would depose the current
+ * leader.
  */
 import type { Message, RaftCoreApi } from "@ferrite/raft";
 
@@ -15,20 +14,20 @@ export interface DiskStallStepDownOptions {
   readonly core: RaftCoreApi;
   /** How long a transfer may take before the node simply steps down. */
   readonly electionTimeoutMs: number;
-  /** Nobody else could lead: giving up the office would help nobody. */
+  /** No other node could lead, so stepping down would not help. */
   isAlone(): boolean;
 }
 
 export class DiskStallStepDown {
   readonly #options: DiskStallStepDownOptions;
-  /** When the node steps down without an heir; null while nothing is under way. */
+  /** When to step down if the transfer has not completed. Null while no transfer is pending. */
   #stepDownAtMs: number | null = null;
 
   constructor(options: DiskStallStepDownOptions) {
     this.#options = options;
   }
 
-  /** The disk has begun to hang, or does so still and nobody has taken over. */
+  /** Called when the stall begins, and again while it lasts and this node still leads. */
   leave(nowMs: number): void {
     const { core, electionTimeoutMs } = this.#options;
     if (core.role() !== "leader" || this.#options.isAlone()) return;
@@ -36,13 +35,13 @@ export class DiskStallStepDown {
     else this.#stepDownAtMs = nowMs + electionTimeoutMs;
   }
 
-  /** While the disk hangs, with each tick. */
+  /** Called at each tick during a stall. */
   tick(nowMs: number): void {
     const { core } = this.#options;
     if (core.role() !== "leader") {
       this.#stepDownAtMs = null;
     } else if (this.#stepDownAtMs === null) {
-      // It was elected with votes that were on their way when the disk stopped.
+      // The stall has just begun, or votes that were already in flight have elected this node.
       this.leave(nowMs);
     } else if (nowMs >= this.#stepDownAtMs) {
       this.#stepDownAtMs = null;
@@ -51,7 +50,7 @@ export class DiskStallStepDown {
     }
   }
 
-  /** Another voter has written what this node has not. */
+  /** Whether another voter has stored entries that are not durable here. */
   #isBehind(): boolean {
     const { durableIndex, progress } = this.#options.core.status();
     return [...progress.values()].some(
@@ -59,17 +58,17 @@ export class DiskStallStepDown {
     );
   }
 
-  /** The disk answers again. */
+  /** The stall has ended. */
   ended(): void {
     this.#stepDownAtMs = null;
   }
 
-  /** Whether the core may take note that time passes: a follower whose clock stands still begins no election. */
+  /** Whether the core may tick. A follower that does not tick starts no election. */
   mayTick(): boolean {
     return this.#options.core.role() === "leader" || this.#options.isAlone();
   }
 
-  /** A wish of the leader that this node takes over. */
+  /** A stalled node does not accept a leadership transfer. */
   isRefused(message: Message): boolean {
     return message.kind === "timeoutNow";
   }

@@ -1,4 +1,4 @@
-/** What the state of its disk means for a node's office: one whose disk is full or hangs leads as little as possible. */
+/** Keeps a node whose disk is full or stalled from leading, as far as possible. */
 import type { Message, RaftCoreApi } from "@ferrite/raft";
 import type { DiskWatch } from "./disk-watch.ts";
 import { DiskFullStepDown } from "./disk-full-step-down.ts";
@@ -16,7 +16,7 @@ export class DiskStepDowns {
     this.#stalled = new DiskStallStepDown(options);
   }
 
-  /** Looks at the disk, before each tick, and tells when it has begun to hang or has answered again. */
+  /** Checks the disk before each tick, and reports the start and end of a stall. */
   watch(nowMs: number, events: Pick<ReplicaEvents, "diskStalled">): void {
     const change = this.#disk.tick();
     if (change === "ended") this.#stalled.ended();
@@ -24,17 +24,16 @@ export class DiskStepDowns {
     if (this.#disk.isStalled) this.#stalled.tick(nowMs);
   }
 
-  /** May the core take note that time passes? */
   mayTick(): boolean {
     return !this.#disk.isStalled || this.#stalled.mayTick();
   }
 
-  /** A message that would have this node take an office it can not fill. */
+  /** Whether the message would make this node lead while its disk is stalled. */
   isRefused(message: Message): boolean {
     return this.#disk.isStalled && this.#stalled.isRefused(message);
   }
 
-  /** The disk is full: the office goes to another node, if this one has it. */
+  /** Transfers leadership, if this node leads, because its disk is full. */
   leaveFull(nowMs: number): void {
     this.#full.leave(nowMs);
   }

@@ -1,13 +1,12 @@
 /**
- * Whether the disk still answers (R50). A disk that hangs does not fail: heartbeats go on, and a leader would keep an
- * office in which it can promise nothing any more. The watch stands between the replica and its log, knows how long the
- * oldest write has been waiting, and says when that is too long and when it is over.
+ * Detects disk stalls (R50). A hung disk returns no error, so a leader would keep sending heartbeats without being able to persist
+ * anything. This class wraps the log writer and times the oldest pending write.
  *
- * Time is counted by ticks, each of them worth no more than `tickMsMax`: after a pause of the whole process (SIGSTOP, a
- * machine that sleeps) the answers of the disk are there and only not looked at yet; that must not look like a stall.
+ * Each tick counts for at most `tickMsMax`. After a process pause (SIGSTOP, suspension), disk completions are merely unread and must not
+ * look like a stall.
  *
- * A large value takes a slow disk longer than the timeout, and every leader would give up its office over it. So a write
- * has the time besides in which such a disk takes its bytes and those before it.
+ * A large value can take a slow disk longer than the timeout, which would depose every leader in turn. Each write therefore gets extra time
+ * for its own bytes and those queued before it.
  */
 import type { Index, Term } from "@ferrite/raft";
 import type { LogWrite, LogWriter, Vote } from "@ferrite/storage";
@@ -17,28 +16,24 @@ import type { ReplicaLimits } from "../options.ts";
 export interface DiskWatchOptions {
   /** A write that waits longer than this is a stall. */
   readonly stallTimeoutMs: number;
-  /** What one tick counts for at most. */
   readonly tickMsMax: number;
-  /** The time now. Its steps may be long or short, but never negative. */
   monotonicMs(): number;
 }
 
-/** How many parts of the stall timeout one tick may count for, however long the process was held up. */
+/** A stall takes at least this many ticks, however long the process was paused. */
 const STALL_TICKS_MIN = 4;
 
-/** A disk that takes this much is slow, and does not hang: 20 MB a second. */
+/** A disk that writes 20 MB/s counts as slow, not stalled. */
 const SLOW_DISK_BYTES_PER_MS = 20_000;
 
-/** A write on its way. */
 interface PendingWrite {
-  /** By the watch's own time. */
+  /** In the watch's own time, `#ownMs`. */
   handedOverMs: number;
   readonly sizeBytes: number;
-  /** What a slow disk takes for it and for what was on its way before it. */
+  /** The time that a slow disk needs for this write and those queued before it. */
   readonly writingMs: number;
 }
 
-/** When the disk counts as one that hangs. */
 export function diskWatchOptions(
   limits: ReplicaLimits,
   monotonicMs: () => number,
@@ -93,7 +88,7 @@ export class DiskWatch implements LogWriter {
     this.#log.close(onClosed);
   }
 
-  /** A full disk answers: writes wait for room, not for the device (disk-full-step-down.ts). */
+  /** A full disk is not a stall: its writes wait for free space, not for the device (disk-full-step-down.ts). */
   diskFull(full: boolean): void {
     this.#isFull = full;
     if (!full) for (const write of this.#pending) write.handedOverMs = this.#ownMs;
@@ -103,7 +98,7 @@ export class DiskWatch implements LogWriter {
     return this.#isFull;
   }
 
-  /** Time has passed. Says what has changed: a stall has begun or ended. */
+  /** Returns whether a stall has begun or ended since the last tick. */
   tick(): "begun" | "ended" | null {
     const nowMs = this.#options.monotonicMs();
     this.#ownMs += Math.min(nowMs - this.#lastTickMs, this.#options.tickMsMax);
@@ -117,7 +112,6 @@ export class DiskWatch implements LogWriter {
     return "begun";
   }
 
-  /** Nothing is on its way to the disk. */
   get isIdle(): boolean {
     return this.#pending.length === 0;
   }
@@ -131,19 +125,19 @@ export class DiskWatch implements LogWriter {
   }
 
   #handOver(sizeBytes: number): void {
-    // The time since the last tick, which may be long when there was nothing to do, is not this write's.
+    // The time since the last tick, which can be long on an idle node, must not count against this write.
     if (this.isIdle) this.#lastTickMs = this.#options.monotonicMs();
     this.#pendingBytes += sizeBytes;
     const writingMs = Math.floor(this.#pendingBytes / SLOW_DISK_BYTES_PER_MS);
     this.#pending.push({ handedOverMs: this.#ownMs, sizeBytes, writingMs });
   }
 
-  /** The oldest write is on the disk. */
+  /** The oldest write is durable. */
   #taken(): void {
     this.#pendingBytes -= this.#pending.shift()?.sizeBytes ?? 0;
   }
 
-  /** Of the oldest unfinished write; 0 when nothing waits. */
+  /** How long the oldest pending write has waited, or 0. */
   #waitedMs(): number {
     const oldest = this.#pending[0];
     return oldest === undefined || this.#isFull ? 0 : this.#ownMs - oldest.handedOverMs;

@@ -1,18 +1,18 @@
 /**
- * Keys that could be evicted, and which of them go. As Redis does it: some keys are drawn for each that has to go, and of those the
- * ones that the policy likes least are taken. What goes together is chosen together, from one larger draw.
+ * Samples and ranks eviction candidates. As in Redis, several keys are sampled per victim and the policy picks the worst. All victims of a
+ * round are chosen from one larger sample.
  */
 import type { EntryRef, KeyspaceApi } from "@ferrite/storage";
 import type { EvictionPolicy } from "../../../engine/commands/agreed-settings.ts";
 import { isVolatileOnly } from "../../../engine/commands/memory-refusals.ts";
 
 export interface Candidate {
-  /** A copy. */
+  /** A copy of the key's bytes. */
   readonly key: Buffer;
   readonly database: number;
-  /** What is gained when it goes. */
+  /** The memory that evicting the key frees. */
   readonly bytes: number;
-  /** The higher the sooner it goes; another node may know of a later use. */
+  /** Higher ranks are evicted first. Another node's report of a later use lowers the rank. */
   rank: number;
 }
 
@@ -27,10 +27,10 @@ export interface Draw {
 type RankOf = (ref: EntryRef) => number;
 
 export class Candidates {
-  /** Goes round through all keys, which lie in the order of their hashes: as good as drawing them, and cheaper. */
+  /** A scan cursor that wraps around. Keys are in hash order, so scanning is as good as random sampling, and cheaper. */
   #cursor = 0n;
 
-  /** About `count` keys; all when there are no more than that. */
+  /** Samples about `count` keys, or all keys if there are fewer. */
   draw(keyspace: KeyspaceApi, { policy, count, nowMs, random }: Draw): Candidate[] {
     const found: Candidate[] = [];
     const rankOf = rankBy(policy, keyspace, nowMs);
@@ -56,12 +56,12 @@ function rankBy(policy: EvictionPolicy, keyspace: KeyspaceApi, nowMs: number): R
   return policy === "volatile-ttl" ? (ref) => -keyspace.expireAtMs(ref) : () => 0;
 }
 
-/** Whether the use of keys counts, which each node knows for itself. */
+/** Whether the policy ranks by key usage, which each node tracks locally. */
 export function goesByUse(policy: EvictionPolicy): boolean {
   return policy.endsWith("-lru") || policy.endsWith("-lfu");
 }
 
-/** Those that the policy likes least, until together they give `bytes` or are `countMax`. */
+/** The highest-ranked candidates, until they free `bytes` or number `countMax`. */
 export function chooseVictims(
   candidates: readonly Candidate[],
   { bytes, countMax }: { readonly bytes: number; readonly countMax: number },

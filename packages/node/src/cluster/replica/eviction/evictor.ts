@@ -1,10 +1,9 @@
 /**
- * Evicts keys when memory runs short. The leader chooses them and names them in an entry of the log; every node removes them there,
- * so that all hold the same keys.
+ * Evicts keys when memory runs short. The leader chooses them and names them in a log entry, so that all nodes remove the same keys.
  *
- *   memory is short ─▶ keys are drawn ─▶ the others say what they know of their use ─▶ the worst are named in an entry ─▶ applied
+ *   memory is short ─▶ sample keys ─▶ ask the peers about their usage ─▶ append an entry with the victims ─▶ apply
  *
- * It begins before the limit is reached, as all of this takes a while. When writes are faster they wait (`holds`).
+ * This takes time, so eviction starts below the limit. Writes that outpace it wait (`holds`).
  */
 import type { Index, NodeId } from "@ferrite/raft";
 import type { EvictionPolicy } from "../../../engine/commands/agreed-settings.ts";
@@ -22,19 +21,19 @@ import { IndexRatio } from "./index-ratio.ts";
 import { MemoryLimits } from "./memory-limits.ts";
 import { answerQuestion, isAskedAbout, takeAnswer, writeQuestion } from "./use-question.ts";
 
-/** So much of the limit is kept free, up to the bytes below it. */
+/** This share of the limit is kept free, up to `FREE_BYTES_MAX`. */
 const FREE_PART = 1 / 32;
 const FREE_BYTES_MAX = 16 * 1024 * 1024;
-/** And for one batch of writes at most this part. */
+/** At most this share of the limit is freed for one batch of writes. */
 const BATCH_PART_MAX = 1 / 2;
-/** Keys that one entry names, and that are drawn for it: about a millisecond of work. */
+/** The limits on keys named in one entry and sampled for it, which amount to about a millisecond of work. */
 const VICTIMS_MAX = 256;
 const DRAWN_MAX = 1280;
-/** Of the keys' own bytes in one entry. */
+/** The limit on the key names in one entry. */
 const ENTRY_BYTES_MAX = 256 * 1024;
-/** Entries on their way at once. */
+/** The limit on eviction entries in flight. */
 const ENTRIES_MAX = 8;
-/** Who does not answer by then is not waited for. */
+/** How long the leader waits for usage replies. */
 const ANSWER_WITHIN_MS = 20;
 
 export interface EvictorPorts {
@@ -42,19 +41,19 @@ export interface EvictorPorts {
   machine(): StateMachine;
   leader(): NodeId | null;
   monotonicMs(): number;
-  /** The leader's clock, as expiry and access go by it. */
+  /** The cluster's time, on which expiry and access times are based. */
   nowMs(): number;
   random(): number;
   connected(peer: NodeId): boolean;
   send(to: NodeId, payload: EvictionWord): void;
-  /** Leader only: appends an entry of its own. Its index, or null when it can not be appended now. */
+  /** Leader only. Returns the index of the new entry, or null if it cannot be appended now. */
   append(batch: Buffer): Index | null;
 }
 
 interface Asked {
   readonly requestId: number;
   readonly candidates: readonly Candidate[];
-  /** Of those, the ones that the others were asked about. */
+  /** The candidates that were included in the usage query. */
   readonly inQuestion: readonly Candidate[];
   readonly awaited: Set<NodeId>;
   readonly deadlineMs: number;
@@ -70,12 +69,12 @@ export class Evictor {
   readonly #indexRatio: IndexRatio = new IndexRatio();
   readonly #candidates: Candidates = new Candidates();
   readonly #builder: BatchBuilder = new BatchBuilder(BatchKind.Eviction);
-  /** Entries that are not applied yet, and what they will give. */
+  /** The unapplied eviction entries, and the memory that each will free. */
   #appended: { readonly index: Index; readonly bytes: number }[] = [];
   #asked: Asked | null = null;
-  /** Of the batch that waits for room. */
+  /** The size of the batch that waits for free memory. */
   #heldBytes = 0;
-  /** The last question was not answered by all in time. */
+  /** Some peer did not reply to the last usage query in time. */
   #wasLate = false;
   #nextRequest: number;
 
@@ -93,7 +92,6 @@ export class Evictor {
     this.#nextRequest = options.firstRequestId;
   }
 
-  /** There is nothing to be done. */
   get isIdle(): boolean {
     if (this.#asked !== null) return false;
     const { keyspace } = this.#ports.machine();
@@ -101,7 +99,7 @@ export class Evictor {
     return !canEvict || this.#neededBytes() <= 0;
   }
 
-  /** Another term or leader: what was appended may be gone. */
+  /** Forgets the appended entries, which a change of term or leader may have discarded. */
   leaderChanged(): void {
     this.#appended = [];
     this.#asked = null;
@@ -109,8 +107,8 @@ export class Evictor {
   }
 
   /**
-   * Leader only: whether a batch of clients has to wait for evictions. `appendedBytes` are those of batches that are not applied
-   * yet. Never when there is nothing to be evicted: then the edge refuses what needs memory.
+   * Leader only. Whether a client batch must wait for evictions. `appendedBytes` is the size of the unapplied batches. Never true if
+   * nothing is evictable, because the clients' nodes then reject commands that need memory.
    */
   holds(sizeBytes: number, appendedBytes: number): boolean {
     const limit = this.#limit();
@@ -118,7 +116,7 @@ export class Evictor {
       return false;
     }
     const { dataBytes } = this.#ports.machine().keyspace;
-    // Behind others it waits until it is known what those have taken; alone until there is room for it.
+    // Behind unapplied batches, it waits until their memory use is known. Alone, it waits until enough memory is free.
     const wanted = appendedBytes + Math.min(sizeBytes, limit * BATCH_PART_MAX);
     const isHeld = dataBytes + wanted > limit;
     this.#heldBytes = isHeld && appendedBytes === 0 ? wanted : 0;
@@ -136,14 +134,14 @@ export class Evictor {
     const needed = this.#neededBytes();
     if (needed <= 0 || this.#appended.length >= ENTRIES_MAX) return;
     const { keyspace } = this.#ports.machine();
-    // What is left of large collections is freed by entries that name nothing.
+    // Entries without keys free the remaining memory of deleted large collections.
     if (keyspace.hasWaste) return this.#append([]);
     const candidates = this.#draw(needed);
     if (candidates.length === 0) return;
     if (!this.#ask(candidates)) this.#decide(candidates);
   }
 
-  /** Any node but the leader, once a tick. */
+  /** Called at every tick. A follower that is near its limit reports the limit to the leader. */
   tell(): void {
     const leader = this.#ports.leader();
     if (leader === null || leader === this.#ports.nodeId || this.#policy() === "noeviction") return;
@@ -182,7 +180,7 @@ export class Evictor {
     return limit / (1 + this.#indexRatio.update(this.indexBytes(), dataBytes, nowMs));
   }
 
-  /** How much more has to go than is on its way. */
+  /** The memory to free beyond what the entries in flight will free. */
   #neededBytes(): number {
     const limit = this.#limit();
     if (limit === Infinity) return 0;
@@ -200,14 +198,14 @@ export class Evictor {
     const policy = this.#policy();
     if (!hasEvictable(policy, keyspace)) return [];
     const victims = Math.ceil((needed * keyspace.size) / keyspace.dataBytes);
-    // Where any key will do none is compared with others.
+    // Random policies rank nothing, so one sample per victim suffices.
     const samples = policy.endsWith("-random") ? 1 : this.samples;
     const count = Math.min(DRAWN_MAX, Math.min(victims, VICTIMS_MAX) * samples);
     const random = (): number => this.#ports.random();
     return this.#candidates.draw(keyspace, { policy, count, nowMs: this.#ports.nowMs(), random });
   }
 
-  /** False when nobody is asked: what this node knows has to do, or writes wait already and others are slow to answer. */
+  /** Returns false if no query is sent, because it is not needed or possible, or because writes are waiting and peers are slow. */
   #ask(candidates: readonly Candidate[]): boolean {
     const ports = this.#ports;
     const { keyspace, members } = this.#ports.machine();

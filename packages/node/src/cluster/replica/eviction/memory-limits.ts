@@ -1,13 +1,13 @@
 /**
- * maxmemory is each node's own, and all hold the same keys: the lowest counts. A member that comes near to its limit tells the
- * leader what it is.
+ * Each node has its own `maxmemory` but all hold the same keys, so the lowest limit applies. A member that nears its limit reports it to
+ * the leader.
  */
 import type { NodeId } from "@ferrite/raft";
 
 const TELL_INTERVAL_MS = 500;
-/** What a leader was told holds for so long. */
+/** How long a reported limit stays valid. */
 const HEARD_MS = 2000;
-/** Of its limit, from where on a member tells it. */
+/** A member reports its limit once it uses this share of it. */
 const NEAR = 0.9;
 
 export class MemoryLimits {
@@ -20,7 +20,7 @@ export class MemoryLimits {
     this.own = own;
   }
 
-  /** Infinity: there is none. */
+  /** Infinity if no member has a limit. */
   lowest(nowMs: number): number {
     let lowest = this.own === 0 ? Infinity : this.own;
     for (const [id, { bytes, untilMs }] of this.#told) {
@@ -34,7 +34,7 @@ export class MemoryLimits {
     this.#told.set(from, { bytes, untilMs: nowMs + HEARD_MS });
   }
 
-  /** Whether the leader is to be told now. */
+  /** Whether to report the limit now. */
   isDue(usedBytes: number, nowMs: number): boolean {
     if (this.own === 0 || usedBytes < this.own * NEAR || nowMs < this.#nextTellMs) return false;
     this.#nextTellMs = nowMs + TELL_INTERVAL_MS;

@@ -1,6 +1,6 @@
 /**
- * Reads happen on all nodes, and each knows only its own. Before a leader evicts by use it asks the others about the keys that it
- * has drawn, and takes the latest use that anybody knows of.
+ * Each node knows only its own reads. Before an LRU or LFU eviction, the leader asks the other members about its candidates and uses the
+ * lowest staleness that any node reports.
  *
  *   question  by frequency u8 | length u24, database u8, key ...
  *   answer    staleness u32 ...                       (KeyspaceApi.staleness), in the same order
@@ -9,10 +9,10 @@ import { DATABASES, type KeyspaceApi } from "@ferrite/storage";
 import { withDatabase } from "../../../engine/commands/arguments/database.ts";
 import type { Candidate } from "./candidates.ts";
 
-/** Longer keys are few, and judged by what the leader knows. */
+/** Longer keys are rare, and are ranked by the leader's own data. */
 const KEY_BYTES_MAX = 1024;
 const RANK_BYTES = 4;
-/** Of a key that another node does not know to have been used: says nothing. */
+/** The staleness reported for a missing key. It never lowers a rank. */
 const UNKNOWN = 0xffffffff;
 
 export function isAskedAbout({ key }: Candidate): boolean {
@@ -29,7 +29,7 @@ export function writeQuestion(candidates: readonly Candidate[], byFrequency: boo
   return Buffer.concat(parts);
 }
 
-/** Null when the question can not be answered here: cut short, or under another policy. */
+/** Returns null if the query is truncated or assumes another policy. */
 export function answerQuestion(
   question: Uint8Array,
   keyspace: KeyspaceApi,
@@ -53,7 +53,7 @@ export function answerQuestion(
   return answer;
 }
 
-/** The candidates that were asked about take what another node knows of later uses. */
+/** Lowers the candidates' ranks to those in a peer's reply. */
 export function takeAnswer(candidates: readonly Candidate[], answer: Uint8Array): void {
   if (answer.length !== candidates.length * RANK_BYTES) return;
   const ranks = new DataView(answer.buffer, answer.byteOffset, answer.length);

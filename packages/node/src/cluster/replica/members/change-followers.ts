@@ -1,7 +1,7 @@
-/** Who waits for a change of the membership to be accepted, or to be over. */
+/** Requests that wait for a membership change to be accepted or to finish. */
 import { underWay, type MemberChange } from "../../../engine/membership/member-record.ts";
 
-/** Changes that are over and still known here, for who asks late. */
+/** The number of past changes that are remembered for late requests. */
 const REMEMBERED_MAX = 16;
 
 interface Follower {
@@ -13,21 +13,21 @@ interface Follower {
 
 export class ChangeFollowers {
   readonly #followers: Set<Follower> = new Set();
-  /** By id, as last seen. */
+  /** The last seen state of each change, by ID. */
   readonly #known: Map<number, MemberChange> = new Map();
 
   get isEmpty(): boolean {
     return this.#followers.size === 0;
   }
 
-  /** The returned function gives up without an answer. */
+  /** Returns a function that cancels the wait without calling `done`. */
   add(follower: Follower): () => void {
     this.#followers.add(follower);
     this.#look(follower);
     return () => void this.#followers.delete(follower);
   }
 
-  /** The change has moved on, or is another one. */
+  /** Records the current state of the newest change. */
   saw(change: MemberChange | null): void {
     if (change === null) return;
     this.#known.delete(change.id);
@@ -45,7 +45,7 @@ export class ChangeFollowers {
     }
   }
 
-  /** The node ends: whoever waits is told what is known. */
+  /** Completes all waiting requests with the last known state. */
   stop(): void {
     for (const follower of this.#followers) this.#answer(follower);
   }
@@ -55,7 +55,7 @@ export class ChangeFollowers {
     const isReached =
       change !== undefined &&
       (follower.until === "over" ? underWay(change) === null : change.phase !== "asked");
-    // A change that was jumped over by a snapshot is over, as there is never more than one.
+    // Only one change runs at a time, so a change that a snapshot has skipped must have finished.
     if (isReached || this.#isPast(follower.changeId)) this.#answer(follower);
   }
 

@@ -1,4 +1,4 @@
-/** Carries out what the driver of a change says, on the leader: one step, and the next when that one is applied here. */
+/** Executes the membership driver's steps on the leader. Each step starts only after the previous one is applied. */
 import {
   encodeConfiguration,
   EntryKind,
@@ -20,7 +20,7 @@ import {
 } from "../../../engine/membership/member-writes.ts";
 import type { MembersTable } from "../../../engine/membership/members-table.ts";
 
-/** How often the leader looks whether there is something to do. */
+/** The interval at which the leader polls the driver. */
 const LOOK_MS = 50;
 
 export interface LeaderHandlerPorts {
@@ -36,7 +36,7 @@ export interface LeaderHandlerPorts {
   timeMs(): number;
   connected(peer: NodeId): boolean;
   featureLevelOf(peer: NodeId): number | null;
-  /** Appends an entry of the leader's own; its index, or null when it can not be appended now. */
+  /** Appends a leader entry. Returns its index, or null if it cannot be appended now. */
   append(kind: typeof BatchKind.Raise | typeof BatchKind.Leader, record: Buffer): Index | null;
 }
 
@@ -44,7 +44,7 @@ export class LeaderHandler {
   readonly #ports: LeaderHandlerPorts;
   readonly #driver: MemberDriver = new MemberDriver();
   #term: Term = 0;
-  /** Nothing is done before this is applied: it decides what is to be done. */
+  /** The next step depends on this entry, and waits until it is applied. */
   #awaited: Index = 0;
   #nextLookMs = 0;
 
@@ -72,14 +72,14 @@ export class LeaderHandler {
     if (step !== null) this.#take(step);
   }
 
-  /** Besides the driver's steps. False when it can not be appended now. */
+  /** Appends a write that is not one of the driver's steps. Returns false if it cannot be appended now. */
   write(write: LeaderMemberWrite): boolean {
     if (this.#ports.core.role() !== "leader") return false;
     const record = encodeInternalWrite(InternalWrite.LeadMembers, [memberWriteText(write)]);
     return this.#ports.append(BatchKind.Leader, record) !== null;
   }
 
-  /** What earlier leaders have begun comes first, and all of it: its own first entry ends it. */
+  /** A new leader first applies its whole log, up to the first entry of its term, to see all steps of earlier leaders. */
   #beginTerm(): void {
     this.#term = this.#ports.core.term();
     this.#awaited = this.#ports.core.lastIndex();
@@ -93,7 +93,7 @@ export class LeaderHandler {
         core.transferLeadership();
         return;
       case "configure": {
-        // Refused while another one is not committed yet: the driver says it again.
+        // The core refuses this while another configuration is uncommitted. The driver then repeats the step.
         const bytes = encodeConfiguration(step.configuration);
         const result = core.propose(bytes, EntryKind.Configuration);
         this.#await(result.accepted ? result.index : null);

@@ -1,6 +1,6 @@
 /**
- * The membership as one node sees it, and how it is changed from here: writes go into the log like any others, and on the
- * leader the driver takes its next step whenever the last one has come through.
+ * This node's view of the membership, and its interface for changing it. Requests go through the log like other writes, and the leader's
+ * driver carries them out step by step.
  */
 import type { Configuration, Index, NodeId } from "@ferrite/raft";
 import { NODE_ACTOR_ID } from "../../../engine/state-machine/batch.ts";
@@ -31,7 +31,6 @@ import type {
   MemberStatus,
 } from "../../../engine/commands/views/membership-view.ts";
 
-/** The part of the state machine that is about members. */
 export interface MembersState {
   readonly members: MembersTable;
   readonly configuration: Configuration;
@@ -50,9 +49,9 @@ export interface ReplicatedMembersPorts extends Pick<
   | "append"
 > {
   readonly nodeId: NodeId;
-  /** As of what this node has applied. Another one once a snapshot was installed. */
+  /** The applied state. Installing a snapshot replaces it. */
   machine(): MembersState;
-  /** Takes an internal write; an error text when it can not be taken. */
+  /** Submits an internal write. Returns an error reply if it is rejected. */
   submit(bytes: Buffer, userId: number, client: WriteClient): string | null;
 }
 
@@ -79,7 +78,7 @@ export class ReplicatedMembers implements MembershipControl {
     return this.#ports.machine().members;
   }
 
-  // ---- What there is ----------------------------------------------------------------------------------------
+  // ---- Queries ----------------------------------------------------------------------------------------------
 
   all(): readonly MemberStatus[] {
     const { core, nodeId } = this.#ports;
@@ -145,8 +144,8 @@ export class ReplicatedMembers implements MembershipControl {
   }
 
   /**
-   * Told when an entry or a snapshot has changed members, configuration, change or level; also while the log is applied anew
-   * after a start. Returns the function that ends it.
+   * Calls `listener` when an entry or snapshot changes the members, configuration, pending change or feature level, including during replay
+   * after a restart. Returns a function that unsubscribes.
    */
   onChanged(listener: () => void): () => void {
     this.#listeners.add(listener);
@@ -161,28 +160,24 @@ export class ReplicatedMembers implements MembershipControl {
     for (const listener of this.#listeners) listener();
   }
 
-  /** The core hands over and campaigns by them. */
+  /** The core uses the priorities for leadership transfers and elections. */
   #tellPriorities(): void {
     const priorities = this.table.all().map(({ record }) => [record.id, record.priority] as const);
     this.#ports.core.setPriorities(new Map(priorities));
   }
 
-  /** Leader only, once a tick, as long as it may append. */
+  /** Leader only. Called at every tick while the node can append. */
   lead(): void {
     this.#leader.tick();
   }
 
-  /**
-   * Leader only: raises an alarm about a member, or ends it (`text` null). False when it can not be written now: to be said
-   * again.
-   */
+  /** Leader only. Raises an alarm about a member, or clears it if `text` is null. Returns false if the caller must retry later. */
   alarm(alarm: Omit<AlarmWrite, "write">): boolean {
     return (
       this.table.level >= MEMBER_WRITES_LEVEL && this.#leader.write({ write: "alarm", ...alarm })
     );
   }
 
-  /** No change is under way, and nobody waits for one. */
   get isIdle(): boolean {
     return underWay(this.table.change) === null && this.#followers.isEmpty;
   }

@@ -1,23 +1,23 @@
 /**
- * Whether this node may read right now, without asking anybody, because it holds a lease (lease.ts in the core).
+ * Decides whether the leader's lease (lease.ts in the Raft core) allows a read without contacting a quorum.
  *
- * The core counts in ticks, and ticks are no time: a process that stood still has not ticked, and its lease would look as fresh
- * as before. So the clocks are noted at every tick, and the lease is looked for at the tick in which it was asked for:
+ * The core counts the lease in ticks, but a paused process does not tick, so its lease would still look valid. This class records both
+ * clocks at every tick, and measures the lease from the tick at which it was requested:
  *
  *      tick at which the promise was asked for              now, in the step that reads
  *   ─────────┼───────────────────────────────────────────────────┼──────────▶
  *            ├─ by the monotonic clock: less than the lease ─────┤
  *            └─ by the wall clock: the same, but for a tolerance ┘
  *
- * The wall clock is the witness for what the monotonic one can miss: a suspension that nobody has looked for yet. What is left of
- * the promise beyond the lease pays for the tolerance and for clocks that do not run equally fast.
+ * The wall clock reveals a machine suspension that the monotonic clock has not counted yet. The promise outlasts the lease by a margin,
+ * which covers that tolerance and clock drift.
  */
 import { leaseLengthTicks } from "@ferrite/raft";
 import type { Index, RaftCoreApi } from "@ferrite/raft";
 import type { Clock } from "../logical-clock.ts";
 import { promiseTicks, type ReplicaEvents, type ReplicaLimits } from "../options.ts";
 
-/** Wall and monotonic clock may part by this share of the promise while a lease is held: half of its margin. */
+/** While a lease is held, the two clocks may diverge by this share of the promise, which is half of the margin. */
 const JUMP_SHARE = 0.1;
 
 export interface LeaseReadsPorts {
@@ -34,7 +34,7 @@ export class LeaseReads {
   readonly #lengthTicks: number;
   readonly #lengthMs: number;
   readonly #jumpMsMax: number;
-  /** Both clocks at each of the last ticks, by tick modulo their length. */
+  /** Ring buffers of both clocks at the most recent ticks. */
   readonly #monotonicMs: Float64Array;
   readonly #wallMs: Float64Array;
   #ticks = 0;
@@ -53,18 +53,18 @@ export class LeaseReads {
     return this.#lengthMs;
   }
 
-  /** To be called right before each tick of the core: what that sends is sent later than the clocks say here. */
+  /** Must be called right before each tick of the core, so that the recorded times precede any message that the tick sends. */
   ticks(): void {
     const before = this.#ticks % this.#monotonicMs.length;
     const aheadMs = this.#wallMs[before] - this.#monotonicMs[before];
     this.#ticks++;
     if (Math.abs(this.#noteClocks() - aheadMs) <= this.#jumpMsMax || this.#ticks === 1) return;
-    // A pause between the looks at the two clocks seems a jump, too, but not at a second try.
+    // A pause between the two clock reads also looks like a jump, so the measurement is repeated.
     const jumpMs = this.#noteClocks() - aheadMs;
     if (Math.abs(jumpMs) > this.#jumpMsMax) this.#ports.events.clockJumped?.(jumpMs);
   }
 
-  /** For this tick. Returns by how much the wall clock is ahead of the monotonic one. */
+  /** Records both clocks for this tick, and returns the wall clock minus the monotonic one. */
   #noteClocks(): number {
     const { clock } = this.#ports;
     const at = this.#ticks % this.#monotonicMs.length;
@@ -79,11 +79,11 @@ export class LeaseReads {
   }
 
   /**
-   * May the state be read in this same synchronous step as if a majority had just been asked (R29)? Asks for a lease
-   * when there is none: the next reads may find one.
+   * Whether a read in this synchronous step is as fresh as one just confirmed by a quorum (R29). Requests a lease if there is none, for the
+   * benefit of later reads.
    */
   holds(): boolean {
-    // Another node may have answered a write that is committed and not applied here yet.
+    // Another node may have acknowledged a write that is committed but not yet applied here.
     return this.remainingMs() > 0 && this.#ports.appliedIndex() >= this.#ports.core.commitIndex();
   }
 
@@ -98,7 +98,7 @@ export class LeaseReads {
     return askedAt > 0 ? this.#remainingMsSince(askedAt % this.#monotonicMs.length) : 0;
   }
 
-  /** What the clocks leave of a lease that was requested at that tick. */
+  /** The time left of a lease that was requested at the tick in ring position `at`. */
   #remainingMsSince(at: number): number {
     const { clock } = this.#ports;
     const elapsedMs = clock.monotonicMs() - this.#monotonicMs[at];

@@ -52,7 +52,7 @@ class ReadContext implements KeyContext {
   }
 }
 
-/** Who reads takes nothing away: there is no order in which they are served. */
+/** Blocked reads consume nothing, so they need no queue order. */
 class ReadLine implements WaitingLine {
   hasJoined = false;
 
@@ -85,7 +85,7 @@ export class ReadRunner {
     this.#context.documents = documents;
   }
 
-  /** A received snapshot brought another keyspace. */
+  /** Switches to the state of a received snapshot. */
   set machine(machine: StateMachine) {
     this.#context.keyspace = machine.keyspace;
     this.#context.searchIndexes = machine.searchIndexes;
@@ -93,7 +93,7 @@ export class ReadRunner {
     this.#context.budget = machine.budget.withCeiling(this.#ceilingBytes);
   }
 
-  /** Also within a transaction that is being applied, and may be in another database. */
+  /** Restores the selected database afterwards, because the read may be part of a transaction that is being applied. */
   run(command: ReadRun, argv: Argv, reply: Reply, reader: Reader, nowMs: number): void {
     const context = this.#context;
     const { keyspace, budget } = context;
@@ -125,7 +125,7 @@ export class ReadRunner {
     }
   }
 
-  /** The same for a read that waits when there is nothing for it: what it waits for, or null when it was answered. */
+  /** Runs a blocking read. Returns the keys that it waits for, or null if it has replied. */
   runOrWait(
     command: ReadCommand,
     argv: Argv,
@@ -142,7 +142,7 @@ export class ReadRunner {
     return withDatabase(context.keyspace, reader.database, () => command.waits!.awaited(context));
   }
 
-  /** Answers one who has waited; false when there is still nothing. */
+  /** Serves a blocked read. Returns false if it still has no result. */
   serve(
     command: ReadCommand,
     request: Buffer,

@@ -1,7 +1,6 @@
 /**
- * Linearizable reads (thesis, section 6.4). All that ask between two rounds share one read index; the answer is
- * given in the same synchronous step in which the state machine is seen to have reached it, so that nothing can
- * change between "confirmed" and "read" (R29).
+ * Linearizable reads with ReadIndex (Raft thesis, section 6.4). All reads that arrive between two rounds share one read index. They run in
+ * the same synchronous step that sees the index applied, so nothing can change between confirmation and read (R29).
  */
 import type { ReadState } from "@ferrite/raft";
 
@@ -9,7 +8,7 @@ type Done = (errorText: string | null) => void;
 
 interface Round {
   readonly requestId: number;
-  /** When the oldest of those who wait came, plus the busy time since. */
+  /** The arrival time of its oldest read, plus the busy time since. */
   sinceMs: number;
   readonly askedAtMs: number;
   /** The busy time since it was asked for. */
@@ -29,12 +28,12 @@ export class LinearizableReads {
   #rounds: Round[] = [];
   #nextRequestId: number;
   #freshAsOfMs = -Infinity;
-  /** What was asked for earlier says nothing of how fresh the state is. */
+  /** Read indexes requested before this time do not count towards freshness. */
   #distrustedUntilMs = -Infinity;
 
   /**
-   * `askAgainAfterMs`: a request or its answer may be lost on the way. `firstRequestId`: another one at every start. The
-   * leader may still owe an answer to a process of this node that is gone: it must not confirm a read of this one.
+   * `askAgainAfterMs` covers lost requests and replies. `firstRequestId` must differ at every start, so that the leader's reply to an
+   * earlier process cannot confirm a read of this one.
    */
   constructor(options: {
     readonly timeoutMs: number;
@@ -66,7 +65,7 @@ export class LinearizableReads {
     });
   }
 
-  /** Asks for one read index for all that came since the last call. */
+  /** Requests one read index for all reads that have arrived since the last call. */
   pump(readIndex: (requestId: number) => void, nowMs: number): void {
     if (this.#gathering.length === 0) return;
     const round: Round = {
@@ -88,7 +87,7 @@ export class LinearizableReads {
     if (round !== undefined) round.index = Math.max(read.index, 1);
   }
 
-  /** The index can not come any more: those who wait ask again with the next round, until their time is up. */
+  /** The request has failed. Its reads join the next request, until they time out. */
   failed(requestId: number): void {
     const at = this.#rounds.findIndex((candidate) => candidate.requestId === requestId);
     if (at < 0) return;
@@ -99,14 +98,14 @@ export class LinearizableReads {
   }
 
   /**
-   * Monotonic ms: everything that was committed anywhere by then is in this node's state. A round that was confirmed by
-   * a majority after it was asked for, and is applied here, says so; the heartbeats of a leader do not (freshness.ts).
+   * A monotonic time up to which all commits in the cluster are applied here. It is the request time of the newest confirmed and applied
+   * read index. Heartbeats cannot provide this guarantee (users/freshness.ts).
    */
   get freshAsOfMs(): number {
     return this.#freshAsOfMs;
   }
 
-  /** What was confirmed, or is asked for now, may be older than the clock says: bounded reads wait for a new round. */
+  /** After a clock jump, earlier confirmations may be older than they appear, so bounded reads must wait for a new one. */
   distrustClock(nowMs: number): void {
     this.#freshAsOfMs = -Infinity;
     this.#distrustedUntilMs = nowMs;
@@ -145,12 +144,11 @@ export class LinearizableReads {
     }
   }
 
-  /** Whether reads wait for a leader to be asked again. */
+  /** Whether any reads wait for a read index request to be sent. */
   get isGathering(): boolean {
     return this.#gathering.length > 0;
   }
 
-  /** Nobody waits for anything. */
   get isIdle(): boolean {
     return this.#gathering.length === 0 && this.#rounds.length === 0;
   }

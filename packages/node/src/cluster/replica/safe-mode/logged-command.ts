@@ -19,19 +19,19 @@ import type { LogPlace } from "./log-place.ts";
 
 const SKIPPED = encodeInternalWrite(InternalWrite.Skipped, []);
 
-/** Has no argument of any command: they may be secret. */
+/** Describes a logged command and the writes after it. It omits the arguments, which may be secret. */
 export interface LogRest {
   readonly place: LogPlace;
-  /** Of the command at that place; null for a change of users, members or settings. */
+  /** The command's name, or null for an internal write. */
   readonly name: string | null;
-  /** Who gave it, a byte for each character; null for a node itself, and for a user that is gone. */
+  /** The user's name as a byte string. Null for a node's own write or a deleted user. */
   readonly user: string | null;
   readonly sizeBytes: number;
   /** Unix ms. */
   readonly timeMs: number;
-  /** Of clients. One that a node has sent twice counts twice. */
+  /** The number of later client writes. A write that was resent counts twice. */
   readonly writesBehind: number;
-  /** Unix ms of the last of all these. */
+  /** The time of the last of those writes, in Unix ms. */
   readonly lastTimeMs: number;
 }
 
@@ -90,7 +90,7 @@ export function openCommands(reader: BatchReader, { kind, data }: Entry): boolea
   return kind === EntryKind.Normal && reader.open(data) && reader.kind === BatchKind.Commands;
 }
 
-/** Of the records that are still to be read. */
+/** Counts the client writes among the reader's remaining records. */
 function countWrites(reader: BatchReader): number {
   let writes = 0;
   while (reader.next()) if (reader.recordUserId !== NODE_ACTOR_ID) writes += 1;

@@ -1,4 +1,4 @@
-/** The settings of the cluster as one node sees them, and how they are changed from here: by writes like any others. */
+/** This node's view of the cluster-wide settings, which it changes through internal writes. */
 import {
   agreedName,
   defaultAgreedSettings,
@@ -24,9 +24,9 @@ import { InternalClient } from "../internal-client.ts";
 const NEW_CLUSTER: AgreedSettings = defaultAgreedSettings();
 
 export interface ReplicatedSettingsPorts {
-  /** As of what this node has applied. Another one once a snapshot was installed. */
+  /** The applied state. Installing a snapshot replaces it. */
   machine(): { readonly settings: ClusterSettings; readonly members: MembersTable };
-  /** Takes an internal write; an error text when it can not be taken. */
+  /** Submits an internal write. Returns an error reply if it is rejected. */
   submit(bytes: Buffer, userId: number, client: WriteClient): string | null;
 }
 
@@ -48,7 +48,7 @@ export class ReplicatedSettings implements ClusterSettingsView {
     return (isForming ? NEW_CLUSTER : settings.current).defaultReadConsistency;
   }
 
-  /** Whether the cluster can agree on settings, and has not yet. */
+  /** Whether the cluster supports cluster-wide settings but has not committed any yet. */
   get isOpen(): boolean {
     const { settings, members } = this.#ports.machine();
     return members.level >= COLLECTIONS_LEVEL && settings.revision === 0;
@@ -71,7 +71,7 @@ export class ReplicatedSettings implements ClusterSettingsView {
     this.#write(InternalWrite.ChangeSettings, changes, actorId, done);
   }
 
-  /** What this node's configuration says: a new cluster begins with it. */
+  /** Proposes this node's configured values as the initial settings of a new cluster. */
   begin(changes: readonly AgreedChange[], done: (errorText: string | null) => void): void {
     const { level } = this.#ports.machine().members;
     const known = changes.filter(([field]) => levelOfField(field) <= level);

@@ -1,13 +1,12 @@
-/** Who asked for a snapshot and waits for it: whatever was applied when they asked is in the one that they are told of. */
+/** Requests that wait for a snapshot. Each gets one that contains everything applied when it was made. */
 import type { Index, SnapshotMeta } from "@ferrite/raft";
 
 export interface TakenSnapshot {
   readonly meta: SnapshotMeta;
-  /** Keys in it. */
+  /** The number of keys in the snapshot. */
   readonly keys: number;
 }
 
-/** What became of it, or why there is none. */
 export type SnapshotAnswer =
   | { readonly ok: true; readonly snapshot: TakenSnapshot }
   | { readonly ok: false; readonly errorText: string };
@@ -28,7 +27,7 @@ export class AskedSnapshots {
     this.#waiting = [...this.#waiting, { minimumIndex, done }];
   }
 
-  /** One is durable. It may have been on its way already when some of them asked: those wait for the next. */
+  /** A snapshot has become durable. Requests that need a later index keep waiting for the next one. */
   taken(snapshot: TakenSnapshot): void {
     const asked = this.#waiting;
     this.#waiting = asked.filter(({ minimumIndex }) => minimumIndex > snapshot.meta.index);

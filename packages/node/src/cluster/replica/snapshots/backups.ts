@@ -1,19 +1,19 @@
 /**
- * Backups that are being read from this node. Each is a snapshot that is kept from being removed until it was read, whatever
- * is written meanwhile; one that nobody reads on is let go, as its reader may be gone.
+ * Backups that clients are reading from this node. Each pins a snapshot file until it has been read. An idle backup is released, because
+ * its client may be gone.
  */
 import type { Entry, Index, SnapshotMeta } from "@ferrite/raft";
 import { encodeEntries, type SnapshotStore } from "@ferrite/storage";
 import type { BackupReader, BackupsView } from "../../../engine/commands/views/backups-view.ts";
 import type { SnapshotAnswer } from "./asked-snapshots.ts";
 
-/** Each may keep another file of the size of all data. */
+/** Each backup may pin a separate file as large as the whole data set. */
 export const BACKUPS_MAX = 4;
-/** Since the last read. A slow disk or store on the other side takes seconds, not minutes. */
+/** The limit on the time between reads. Even a slow destination takes seconds, not minutes. */
 export const BACKUP_IDLE_MS = 600_000;
-/** Of the log, in one answer, but for an entry that is larger by itself. */
+/** The limit on log data in one reply, unless a single entry is larger. */
 export const LOG_PART_BYTES: number = 2 * 1024 * 1024;
-/** Who follows the log. */
+/** The limit on clients that tail the log. */
 export const FOLLOWERS_MAX = 16;
 
 const GONE =
@@ -44,7 +44,7 @@ export class Backups implements BackupsView {
   readonly #ports: BackupsPorts;
   readonly #held: Map<string, Held> = new Map();
   readonly #followers: Map<string, Place> = new Map();
-  /** Those whose snapshot is still being written. */
+  /** The number of backups whose snapshot is still being written. */
   #beginning = 0;
   #lastStoredMs = 0;
 
@@ -132,7 +132,7 @@ export class Backups implements BackupsView {
     return entries === null ? null : encodeEntries(entries);
   }
 
-  /** Lets go what nobody reads any more. */
+  /** Releases idle backups and log readers. */
   tick(): void {
     if (this.#held.size === 0 && this.#followers.size === 0) return;
     const oldestMs = this.#ports.monotonicMs() - BACKUP_IDLE_MS;
@@ -141,7 +141,7 @@ export class Backups implements BackupsView {
     }
   }
 
-  /** Of those whose reader has gone it ends the one that was read longest ago. False: there is none. */
+  /** Releases the least recently read item whose client has disconnected. Returns false if there is none. */
   #displace(places: ReadonlyMap<string, Place>): boolean {
     const [oldest] = [...places]
       .filter(([, { reader }]) => reader.hasGone())

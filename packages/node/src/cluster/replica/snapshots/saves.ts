@@ -1,4 +1,4 @@
-/** Snapshots as commands see them: asked for, waited for, and remembered for INFO. */
+/** Snapshot requests from commands such as SAVE, and the statistics for INFO. */
 import type { SaveFacts, SavesView } from "../../../engine/commands/views/saves-view.ts";
 import type { SnapshotAnswer } from "./asked-snapshots.ts";
 
@@ -29,7 +29,7 @@ export class Saves implements SavesView {
     this.#asked++;
     this.#ports.ask((answer) => {
       this.#asked--;
-      // Also when nothing had to be written: the last one has everything.
+      // This also counts as a save if the latest snapshot was already current.
       if (answer.ok) this.#savedAtMs = this.#ports.monotonicMs();
       done(answer.ok ? null : answer.errorText);
     });

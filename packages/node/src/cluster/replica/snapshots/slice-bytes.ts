@@ -1,6 +1,6 @@
 /**
- * The records of a snapshot on their way to the disk, in a few buffers that go round. A new one for each slice would be memory that the
- * process has never touched, until the collector comes: as much as the snapshot is large, and a wait for the kernel at every page.
+ * Buffers a snapshot's records for the disk in a few recycled buffers. A new buffer per slice would use untouched memory, up to the
+ * snapshot's size before the next garbage collection, and cause a page fault for every page.
  */
 import type { SnapshotBytes } from "@ferrite/storage";
 import { asBuffer } from "../../../engine/state-machine/batch.ts";
@@ -11,7 +11,7 @@ export class SliceBytes implements SnapshotBytes {
   #buffer: Buffer;
   length = 0;
 
-  /** A buffer grows beyond `usualBytes` for what does not fit, and is then used once. */
+  /** A buffer that has to grow beyond `usualBytes` is not recycled. */
   constructor(usualBytes: number) {
     this.#usualBytes = usualBytes;
     this.#buffer = Buffer.allocUnsafeSlow(usualBytes);
@@ -29,7 +29,7 @@ export class SliceBytes implements SnapshotBytes {
     this.length = needed;
   }
 
-  /** What was appended since the last call. It stays as it is until it is given back. */
+  /** Returns the bytes appended since the last call. They stay valid until `giveBack`. */
   take(): Buffer {
     const bytes = this.#buffer.subarray(0, this.length);
     this.#buffer = this.#spare.pop() ?? Buffer.allocUnsafeSlow(this.#usualBytes);
@@ -37,7 +37,7 @@ export class SliceBytes implements SnapshotBytes {
     return bytes;
   }
 
-  /** Once for what `take` gave, when nobody reads it any more. */
+  /** Call this once per result of `take`, when it is no longer in use. */
   giveBack({ buffer }: Buffer): void {
     if (buffer.byteLength === this.#usualBytes) this.#spare.push(Buffer.from(buffer));
   }

@@ -1,10 +1,10 @@
-/** Gets the bytes of chunks that the leader announces at the node that has them (snapshot-sources.ts). */
+/** Fetches the chunks that the leader announces from the follower that serves the snapshot (snapshot-sources.ts). */
 import type { NodeId, SnapshotChunk } from "@ferrite/raft";
 import type { LentChunk, PeerPayload } from "../transport.ts";
 
-/** Announced chunks that are remembered; beyond it the oldest is forgotten, and is announced again. */
+/** The limit on outstanding chunk requests. Beyond it the oldest is dropped, and the leader announces it again. */
 export const WANTED_MAX = 16;
-/** In election timeouts: a chunk that is announced again within it was announced twice, not missed. */
+/** In election timeouts. A chunk that is announced again within this time is not requested again. */
 const ASK_AGAIN_TIMEOUTS = 0.5;
 
 type Bytes = Extract<PeerPayload, { readonly kind: "chunkBytes" }>;
@@ -13,13 +13,13 @@ export interface SnapshotBorrowerPorts {
   readonly electionTimeoutMs: number;
   monotonicMs(): number;
   send(to: NodeId, payload: PeerPayload): boolean;
-  /** The chunk is whole, as if the leader had sent it. */
+  /** Delivers the fetched chunk as if the leader had sent it. */
   received(chunk: SnapshotChunk): void;
 }
 
 export class SnapshotBorrower {
   readonly #ports: SnapshotBorrowerPorts;
-  /** By number of request, oldest first. */
+  /** By request ID, oldest first. */
   readonly #wanted: Map<number, { readonly chunk: LentChunk; readonly askedAtMs: number }> =
     new Map();
   #nextRequestId: number;
@@ -29,18 +29,18 @@ export class SnapshotBorrower {
     this.#nextRequestId = firstRequestId;
   }
 
-  /** From the leader: a chunk without its bytes. */
+  /** Handles the leader's announcement of a chunk. */
   announced(chunk: LentChunk): void {
     const nowMs = this.#ports.monotonicMs();
     const known = [...this.#wanted].find(([, wanted]) => isSame(wanted.chunk, chunk));
     const askedAgoMs = nowMs - (known?.[1].askedAtMs ?? -Infinity);
     if (askedAgoMs < ASK_AGAIN_TIMEOUTS * this.#ports.electionTimeoutMs) return;
     const { source, meta, offsetBytes, lengthBytes } = chunk;
-    // The same number again: an answer that is on its way still is one.
+    // A retry reuses the request ID, so that a reply still in flight is accepted.
     const requestId = known?.[0] ?? this.#nextRequestId++;
     const { incarnation } = source;
     const range = { index: meta.index, offsetBytes, lengthBytes };
-    // What can not be asked for is announced again, or the leader finds another way.
+    // If the request cannot be sent, the leader announces the chunk again or switches to another source.
     if (!this.#ports.send(source.node, { kind: "chunkRead", requestId, incarnation, ...range }))
       return;
     this.#wanted.set(requestId, { chunk, askedAtMs: nowMs });
@@ -51,7 +51,7 @@ export class SnapshotBorrower {
     }
   }
 
-  /** From a source. An empty answer is none: the leader will see that nothing moves. */
+  /** Handles a source's reply. An incomplete reply is ignored, and the leader notices the lack of progress. */
   answered(from: NodeId, { requestId, data }: Bytes): void {
     const chunk = this.#wanted.get(requestId)?.chunk;
     if (chunk === undefined || chunk.source.node !== from) return;
@@ -59,7 +59,7 @@ export class SnapshotBorrower {
     if (data.length === chunk.lengthBytes) this.#ports.received({ ...chunk, data });
   }
 
-  /** What was asked for over that link may be lost. */
+  /** Forgets the requests to this peer, which may have been lost. */
   disconnected(peer: NodeId): void {
     for (const [requestId, { chunk }] of this.#wanted) {
       if (chunk.source.node === peer) this.#wanted.delete(requestId);

@@ -1,4 +1,4 @@
-/** Takes a snapshot from the leader's chunks to a new state machine, beside the one that serves. */
+/** Stores a snapshot from the leader's chunks and restores it into a new state machine, while the current one keeps serving. */
 import type { Index, SnapshotChunk, SnapshotMeta } from "@ferrite/raft";
 import type { SnapshotSink, SnapshotStore } from "@ferrite/storage";
 import { ReplicaError } from "../../../engine/state-machine/errors.ts";
@@ -10,15 +10,15 @@ const READ_BYTES = 1024 * 1024;
 export interface SnapshotInstallerEvents {
   /** The chunk is written; the next one may begin at `nextOffsetBytes`. */
   onStored(meta: SnapshotMeta, nextOffsetBytes: number): void;
-  /** The whole is durable in the store, and is read into memory next. */
+  /** The complete snapshot is durable, and is loaded into memory next. */
   onDurable(meta: SnapshotMeta): void;
-  /** `machine` holds its state. */
+  /** `machine` holds the snapshot's state. */
   onRestored(meta: SnapshotMeta, machine: StateMachine): void;
-  /** It has to be received again, from its beginning. */
+  /** The transfer must restart from the beginning. */
   onFailed(meta: SnapshotMeta, error: Error): void;
 }
 
-/** Reads a committed snapshot into a fresh state machine. Used at start, too. */
+/** Restores a stored snapshot into a fresh state machine. Startup uses this too. */
 export function restoreSnapshot(
   store: SnapshotStore,
   meta: SnapshotMeta,
@@ -62,10 +62,10 @@ export class SnapshotInstaller {
     readonly meta: SnapshotMeta;
     readonly sink: SnapshotSink;
     nextOffsetBytes: number;
-    /** Its last chunk came: it is on its way to the disk and into a state machine. */
+    /** The last chunk has arrived. */
     isWhole: boolean;
   } | null = null;
-  /** Whole and durable, on its way into a state machine. */
+  /** The durable snapshot that is being loaded. */
   #restoring: SnapshotMeta | null = null;
 
   constructor(
@@ -82,7 +82,7 @@ export class SnapshotInstaller {
     return this.#incoming !== null;
   }
 
-  /** Chunks come in order (the core sees to it); one of another snapshot begins anew. */
+  /** The core delivers chunks in order. A chunk of another snapshot restarts the transfer. */
   chunk(chunk: SnapshotChunk): void {
     let incoming = this.#incoming;
     if (
@@ -93,7 +93,7 @@ export class SnapshotInstaller {
     ) {
       incoming?.sink.abort();
       if (chunk.offsetBytes !== 0) {
-        // The rest of one that was given up here: ask for its beginning.
+        // The chunk belongs to a transfer that this node has abandoned, so ask for the beginning.
         this.#incoming = null;
         this.#events.onStored(chunk.meta, 0);
         return;
@@ -123,8 +123,8 @@ export class SnapshotInstaller {
   }
 
   /**
-   * Gives up what is half received once the log has brought this node as far: its leader is gone, or has no need to send
-   * the rest. As long as something is being received no snapshot is taken.
+   * Abandons a partial transfer once the log has brought this node to its index. The rest may never arrive, and an open transfer prevents
+   * this node from taking snapshots.
    */
   caughtUp(appliedIndex: Index): void {
     const incoming = this.#incoming;
@@ -133,7 +133,7 @@ export class SnapshotInstaller {
     this.#incoming = null;
   }
 
-  /** Gives up what is half there, received or restored. */
+  /** Abandons any transfer or restore in progress. */
   cancel(): void {
     this.#incoming?.sink.abort();
     this.#incoming = null;
@@ -154,7 +154,7 @@ export class SnapshotInstaller {
     this.#events.onDurable(meta);
     const machine = this.#newMachine();
     restoreSnapshot(this.#store, meta, machine, (failure) => {
-      // The node stops: nothing may be put in the place of anything any more.
+      // The restore was cancelled, so the state must not be replaced.
       if (this.#restoring !== meta) return;
       this.#restoring = null;
       if (failure === null) this.#events.onRestored(meta, machine);

@@ -1,7 +1,4 @@
-/**
- * All that concerns snapshots in one group: when to take one, which one
- * a follower gets and from whom, and what becomes of one that the leader sends.
- */
+/** Coordinates a group's snapshots: when to take one, which node serves one to a follower, and how a received one is installed. */
 import type {
   Configuration,
   Index,
@@ -26,7 +23,7 @@ import type { SnapshotLoan } from "../transport.ts";
 
 /** After a failure the next attempt waits this long. */
 const RETRY_MS = 5000;
-/** After a received snapshot could not be written. */
+/** The delay before a snapshot that could not be stored is requested again. */
 const RECEIVE_AGAIN_MS = 1000;
 
 export interface SnapshotKeeperOptions {
@@ -34,13 +31,13 @@ export interface SnapshotKeeperOptions {
   readonly ports: ReplicaPorts;
   readonly retention: LogRetention;
   readonly replica: Pick<ReplicaOptions, "incarnation" | "limits" | "newMachine">;
-  /** On disk at the start. */
+  /** The newest snapshot on disk at startup. */
   readonly latest: SnapshotMeta | null;
   readonly firstRequestId: number;
-  /** The one that serves. */
+  /** The current state machine. */
   machine(): StateMachine;
   onRestored(meta: SnapshotMeta, machine: StateMachine): void;
-  /** A chunk that the leader announced is whole: it is to be taken in as if it had come from the leader. */
+  /** Delivers a chunk fetched from a follower as if the leader had sent it. */
   onChunk(chunk: SnapshotChunk): void;
   /** See AppliedSide. */
   readonly entries: {
@@ -50,15 +47,15 @@ export interface SnapshotKeeperOptions {
     finishEntry(): void;
     dropKeys(): void;
   };
-  /** Of this node; 0: there is no limit. */
+  /** This node's `maxmemory`; 0 means no limit. */
   maxMemoryBytes(): number;
-  /** The replica can not go on. */
+  /** Stops the replica with a fatal error. */
   fail(error: Error): void;
-  /** Something else may be walking the keyspace, and has to give way. */
+  /** Aborts any other traversal of the keyspace, such as a state hash. */
   endOtherWalks(): void;
   /** See WritePath. */
   confirmRead(done: (errorText: string | null) => void): void;
-  /** There is work for a round. */
+  /** Schedules a round. */
   schedule(): void;
 }
 
@@ -76,20 +73,20 @@ export class SnapshotKeeper {
   readonly #installer: SnapshotInstaller;
   readonly #loans: SnapshotLoans;
   #latest: SnapshotMeta | null;
-  /** In the latest one; null: this process has not taken it. */
+  /** The number of keys in the latest snapshot. Null if an earlier process took it. */
   #latestKeys: number | null = null;
   readonly #asked = new AskedSnapshots();
   #taker: SnapshotTaker | null = null;
-  /** One was to be taken in the middle of an entry. */
+  /** A snapshot was requested in the middle of an entry, and starts in the next round. */
   #takesSoon = false;
   #logBytesSince = 0;
-  /** Of this node in the configuration that was last looked at. */
+  /** This node's position in the snapshot rotation, cached per configuration. */
   #turn: (SnapshotTurn & { readonly configuration: Configuration }) | null = null;
   #waiting: Map<NodeId, number> = new Map();
   #sentBytes = 0;
   #takenCount = 0;
   #retryAtMs = 0;
-  /** A snapshot that could not be received, and when the leader is asked for it again. */
+  /** A snapshot whose transfer failed, and when to request it again. */
   #askAgain: { readonly meta: SnapshotMeta; readonly atMs: number } | null = null;
 
   constructor(options: SnapshotKeeperOptions) {
@@ -167,17 +164,17 @@ export class SnapshotKeeper {
     return this.#latest?.index ?? 0;
   }
 
-  /** Of log between two snapshots. A large state is written no more often than the log grows by its size: at most half of all writing is snapshots. */
+  /** The log size between two snapshots. It is at least the size of the last one, so snapshots are at most half of all disk writes. */
   get thresholdBytes(): number {
     return Math.max(this.#limits.snapshotLogBytes, this.#latest?.sizeBytes ?? 0);
   }
 
-  /** Bytes of snapshots that other nodes got from this one. */
+  /** The snapshot bytes that this node has served to others. */
   get sentBytes(): number {
     return this.#sentBytes + this.#loans.lentBytes;
   }
 
-  /** Since the start. */
+  /** The number of snapshots taken since startup. */
   get takenCount(): number {
     return this.#takenCount;
   }
@@ -203,7 +200,7 @@ export class SnapshotKeeper {
       this.#askAgain = null;
     }
     this.#installer.caughtUp(machine.appliedIndex);
-    // To begin one is work enough for a round.
+    // Starting a snapshot is enough work for one round.
     if (this.#taker !== null) this.#taker.step();
     else if (this.#isDue(machine)) this.#take();
   }
@@ -213,7 +210,7 @@ export class SnapshotKeeper {
     this.backups.tick();
   }
 
-  /** A snapshot of now, however little was written since the last one; nothing when one is on its way. */
+  /** Starts a snapshot regardless of the log size, unless one is being taken or received. */
   takeNow(): void {
     if (this.#taker !== null || this.#installer.isReceiving) return;
     if (this.#entries.isWithinEntry) this.#takesSoon = true;
@@ -221,7 +218,7 @@ export class SnapshotKeeper {
     this.#schedule();
   }
 
-  /** `done` is called once: when a snapshot with all that is applied now is durable, or with why there will be none. */
+  /** Calls `done` once: when a snapshot with everything applied so far is durable, or with an error. */
   ask(done: (answer: SnapshotAnswer) => void): void {
     const index = this.#entries.reachedIndex;
     const latest = this.#latest;
@@ -233,10 +230,10 @@ export class SnapshotKeeper {
     this.takeNow();
   }
 
-  /** A follower is behind the log: another one lends a snapshot, or it gets this node's. */
+  /** Finds a snapshot for a follower that is behind the log, preferably from another follower. */
   provide(wanted: SnapshotWanted): void {
     const { to } = wanted;
-    // What is in memory alone may be gone before the follower has its snapshot.
+    // The following entries must be on disk, because those only in memory may be evicted before the transfer finishes.
     const minimumIndex = Math.max(wanted.minimumIndex, this.#retention.removedIndex);
     const mayTake = this.latestIndex < minimumIndex;
     this.#loans.find({ to, minimumIndex, mayTake }, (lent) => {
@@ -246,7 +243,7 @@ export class SnapshotKeeper {
     });
   }
 
-  /** Sends a chunk with its bytes, or says where they are. */
+  /** Sends a chunk of this node's snapshot, or announces a chunk that a follower serves. */
   sendChunk(chunk: SnapshotChunk, send: (filled: SnapshotChunk) => void): void {
     const source = chunk.source ?? null;
     if (source !== null) return this.#loans.announce({ ...chunk, source });
@@ -257,14 +254,14 @@ export class SnapshotKeeper {
         send({ ...chunk, data });
         return;
       }
-      // The core asks for another one.
+      // The core then requests another snapshot.
       this.#core.snapshotUnavailable(chunk.to);
       if (error !== null) this.#readFailed(chunk.meta, error);
       this.#schedule();
     });
   }
 
-  /** About a snapshot that a follower lends. */
+  /** Handles a message of a follower-served transfer. */
   receiveLoan(from: NodeId, payload: SnapshotLoan): void {
     this.#loans.receive(from, payload);
   }
@@ -278,7 +275,7 @@ export class SnapshotKeeper {
   }
 
   receive(chunk: SnapshotChunk): void {
-    // It comes again by itself. Asked for in the middle of it, the core would begin anew under the installer's feet.
+    // The transfer has restarted anyway. Requesting it again midway would reset the core's offset but not the installer's.
     if (chunk.offsetBytes === 0) this.#askAgain = null;
     this.#installer.chunk(chunk);
   }
@@ -289,10 +286,10 @@ export class SnapshotKeeper {
     this.#asked.failed("the node is being stopped");
   }
 
-  /** The old keys serve until the new ones are there, unless both together would pass maxmemory. */
+  /** Drops the old keys before a snapshot is loaded, if both states together would exceed `maxmemory`. */
   #makeRoom(received: SnapshotMeta, maxMemoryBytes: number): void {
     const { keyspace } = this.#machine();
-    // Short keys take much more in memory than in a file.
+    // Short keys take much more space in memory than in a file.
     const comingBytes = Math.max(received.sizeBytes, keyspace.dataBytes);
     if (maxMemoryBytes === 0 || keyspace.dataBytes + comingBytes <= maxMemoryBytes) return;
     this.#entries.finishEntry();
@@ -303,7 +300,7 @@ export class SnapshotKeeper {
   }
 
   #isDue(machine: StateMachine): boolean {
-    // One that was received is ahead until it has taken the place of the state.
+    // A received snapshot is ahead of the applied index until it has replaced the state.
     if (machine.appliedIndex <= this.latestIndex) return false;
     if (this.#installer.isReceiving) return false;
     if (this.#asked.isWaiting || this.#takesSoon) return true;
@@ -329,7 +326,7 @@ export class SnapshotKeeper {
     if (latest !== null && latest.index >= minimumIndex) {
       this.#core.snapshotAvailable(to, latest);
     } else if (this.#machine().appliedIndex < minimumIndex) {
-      // It had begun with a lent one that is ahead of this node's state, which will be there when the core asks again.
+      // The follower had started on another follower's snapshot, which is ahead of this node's state. The core retries later.
       this.#core.snapshotUnavailable(to);
     } else {
       this.#waiting.set(to, minimumIndex);
@@ -347,13 +344,13 @@ export class SnapshotKeeper {
     return this.#taker?.index ?? null;
   }
 
-  /** That one was pruned meanwhile is nothing to report. */
+  /** A read error is not reported if the snapshot has been pruned meanwhile. */
   #readFailed(meta: SnapshotMeta, error: Error): void {
     if (meta.index >= this.latestIndex) this.#ports.events.snapshotFailed(error);
   }
 
   #take(): void {
-    // Who has asked for one is answered with the one that is being read.
+    // Pending requests are completed with the snapshot that is being loaded.
     if (this.#entries.lacksKeys) return;
     this.#entries.finishEntry();
     this.#takesSoon = false;
@@ -362,7 +359,7 @@ export class SnapshotKeeper {
     const loggedBefore = this.#logBytesSince;
     const keys = this.#machine().keyspace.size;
     this.#taker = new SnapshotTaker(this.#machine(), this.#ports.snapshots, {
-      // Or it would stand until something else happens: on a node at rest up to a quarter of a second, for every 8 MiB.
+      // Without a round, an idle node would pause for up to 250 ms after every 8 MiB.
       onRunnable: () => this.#schedule(),
       onTaken: (meta) => {
         this.#taker = null;

@@ -1,16 +1,16 @@
 /**
- * Lends this node's snapshot to others, for the leader (snapshot-sources.ts). Only what was offered in this life is read: a file
- * of another life at the same position need not have the same bytes.
+ * Serves this node's snapshot to other followers at the leader's request (snapshot-sources.ts). Only snapshots offered in this incarnation
+ * are served, because an earlier file for the same index may have different bytes.
  */
 import type { Index, NodeId, SnapshotMeta } from "@ferrite/raft";
 import type { SnapshotStore } from "@ferrite/storage";
 import type { PeerPayload, SnapshotOffer } from "../transport.ts";
 
-/** Ranges that are being read at the same time; what is asked for beyond it comes back empty. */
+/** The limit on concurrent reads. Further requests get an empty reply. */
 export const READS_MAX = 32;
 /** The longest range that is read at once. */
 export const READ_BYTES_MAX: number = 4 * 1024 * 1024;
-/** Offers that are remembered: older files are gone by then. */
+/** The number of offers that are remembered. The files of older ones are gone by then. */
 export const OFFERS_MAX = 4;
 
 const NOTHING: Uint8Array = new Uint8Array(0);
@@ -23,7 +23,7 @@ export interface SnapshotLenderPorts {
   readonly store: Pick<SnapshotStore, "read">;
   /** The newest snapshot of this node. */
   latest(): SnapshotMeta | null;
-  /** For the leader: the position of one that is being taken, begun now if need be; null when that can not be. */
+  /** Starts a snapshot for the leader unless one is running. Returns its index, or null if none can be taken. */
   take(asker: NodeId, minimumIndex: Index): Index | null;
   connected(peer: NodeId): boolean;
   readFailed(meta: SnapshotMeta, error: Error): void;
@@ -40,18 +40,18 @@ export class SnapshotLender {
     this.#ports = ports;
   }
 
-  /** Bytes that others got here. */
+  /** The bytes served to other nodes. */
   get lentBytes(): number {
     return this.#lentBytes;
   }
 
-  /** The leader asks. */
+  /** Replies to the leader's request for a snapshot. */
   asked(from: NodeId, ask: Ask): void {
     const { requestId } = ask;
     this.#ports.send(from, { kind: "snapshotOffer", requestId, offer: this.#offer(from, ask) });
   }
 
-  /** A receiver wants a range. It gets nothing of a file that is gone. */
+  /** Replies with the requested range, or with no data if the file is gone. */
   read(from: NodeId, wanted: Read): void {
     const meta = this.#offered.get(wanted.index);
     const isOffered = meta !== undefined && wanted.incarnation === this.#ports.incarnation;

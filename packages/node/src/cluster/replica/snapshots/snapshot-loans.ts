@@ -1,4 +1,7 @@
-/** The three parts a node has in lent snapshots: leader (snapshot-sources.ts), source (-lender.ts), receiver (-borrower.ts). */
+/**
+ * Combines the three roles in a follower-served snapshot transfer: leader (snapshot-sources.ts), source (snapshot-lender.ts) and receiver
+ * (snapshot-borrower.ts).
+ */
 import type { Index, NodeId, RaftCoreApi, SnapshotChunk, SnapshotMeta } from "@ferrite/raft";
 import type { SnapshotStore } from "@ferrite/storage";
 import { SnapshotBorrower } from "./snapshot-borrower.ts";
@@ -11,7 +14,7 @@ export interface SnapshotLoansPorts {
   readonly store: Pick<SnapshotStore, "read">;
   readonly incarnation: number;
   readonly electionTimeoutMs: number;
-  /** Of requests, another one at every start: what was asked before it is none of this life's. */
+  /** Must differ at every start, so that replies to an earlier process are ignored. */
   readonly firstRequestId: number;
   monotonicMs(): number;
   connected(peer: NodeId): boolean;
@@ -19,11 +22,11 @@ export interface SnapshotLoansPorts {
   send(to: NodeId, payload: PeerPayload): boolean;
   /** The newest snapshot of this node. */
   latest(): SnapshotMeta | null;
-  /** For the leader: the position of one that is being taken, begun now if need be; null when that can not be. */
+  /** Starts a snapshot for the leader unless one is running. Returns its index, or null if none can be taken. */
   take(asker: NodeId, minimumIndex: Index): Index | null;
   /** A snapshot of this node could not be read. */
   readFailed(meta: SnapshotMeta, error: Error): void;
-  /** A chunk came together that the leader had announced. */
+  /** Delivers a fetched chunk as if the leader had sent it. */
   received(chunk: SnapshotChunk): void;
 }
 
@@ -44,12 +47,12 @@ export class SnapshotLoans {
     return this.#lender.lentBytes;
   }
 
-  /** As the leader: looks for a follower that lends one. */
+  /** Leader only. Finds a follower that can serve a snapshot. */
   find(wanted: WantedLoan, done: (lent: LentSnapshot | null) => void): void {
     this.#sources.find(wanted, done);
   }
 
-  /** As the leader: a chunk of a lent snapshot is to go. */
+  /** Leader only. Announces a chunk of a follower's snapshot to its receiver. */
   announce(chunk: LentChunk): void {
     if (!this.#sources.announce(chunk)) this.#core.snapshotUnavailable(chunk.to);
   }

@@ -1,30 +1,30 @@
 /**
- * Spares a leader the work of sending snapshots: a follower that has one as new as is needed lends it.
+ * Offloads snapshot transfers from the leader to a follower that has a recent enough snapshot.
  *
- *    leader ── snapshotAsk ──▶ source      "have you one of index 900 or later, and a link to c? If not, take one"
- *           ◀─ snapshotOffer ─             "being taken, of 940"; asked again: "940, 3 MiB"
- *    leader ── chunkNotice ──▶ receiver    every chunk, without its bytes, which the receiver gets at the source
- *           ◀─ snapshotResponse            (snapshot-borrower.ts, snapshot-lender.ts) and answers as ever
+ *    leader ── snapshotAsk ──▶ source      "can you serve node c a snapshot at index 900 or later? Take one if needed"
+ *           ◀─ snapshotOffer ─             "being taken, at 940"; when asked again: "940, 3 MiB"
+ *    leader ── chunkNotice ──▶ receiver    each chunk without its data, which the receiver fetches from the source
+ *           ◀─ snapshotResponse            (snapshot-borrower.ts, snapshot-lender.ts) and acknowledges as usual
  *
- * From the offer on the transfer is the core's, as with a snapshot of its own. The leader keeps the word: what a receiver
- * takes in is what its leader announced to it. When no follower has one, or nothing comes of it, the leader sends its own.
+ * After the offer, the Raft core runs the transfer as it would for the leader's own snapshot. A receiver accepts only chunks that its
+ * leader has announced. If no follower can serve one, or the transfer stalls, the leader sends its own.
  */
 import type { Index, NodeId, RaftCoreApi, SnapshotMeta, SnapshotSource } from "@ferrite/raft";
 import type { LentChunk, PeerPayload, SnapshotOffer } from "../transport.ts";
 
-/** In election timeouts: a follower that has not answered by then has none. */
+/** The `_TIMEOUTS` constants are in election timeouts. A follower that does not reply within this time counts as having no snapshot. */
 const ANSWER_TIMEOUTS = 2;
-/** One that is taking a snapshot is asked so often whether it is there, */
+/** The interval for polling a follower that is taking a snapshot. */
 const ASK_AGAIN_TIMEOUTS = 0.2;
-/** and no longer than this. */
+/** How long a follower may take to write a snapshot. */
 const TAKING_TIMEOUTS = 60;
-/** A transfer that gets nowhere for so long goes on with another source. */
+/** A transfer without progress for this long switches to another source. */
 const PATIENCE_TIMEOUTS = 8;
-/** A receiver that has the whole says nothing while it reads that: it has time for 20 MB/s. */
+/** A receiver is silent while it loads the complete snapshot, so it gets extra time at 20 MB/s. */
 const RESTORED_BYTES_PER_MS_MIN = 20_000;
-/** A receiver that was announced nothing for so long was not there; its source is not to blame. */
+/** A gap this long between announcements means that the receiver was unreachable, which does not count against the source. */
 const ABSENT_TIMEOUTS = 3;
-/** For so long that source is not asked again for the same receiver. */
+/** How long a failed source is not used again for the same receiver. */
 const AVOIDED_TIMEOUTS = 60;
 
 type Offer = Extract<PeerPayload, { readonly kind: "snapshotOffer" }>;
@@ -34,12 +34,12 @@ export interface SnapshotSourcesPorts {
   readonly electionTimeoutMs: number;
   monotonicMs(): number;
   connected(peer: NodeId): boolean;
-  /** Whether its version lends snapshots, and takes lent ones. */
+  /** Whether the peer's version supports follower-served snapshots. */
   lendsSnapshots(peer: NodeId): boolean;
   send(to: NodeId, payload: PeerPayload): boolean;
 }
 
-/** Whom it is for, how new it must be, and whether one is to be taken when there is none. */
+/** The receiver, the minimum index, and whether the source may take a new snapshot. */
 export type WantedLoan = Pick<Ask, "to" | "minimumIndex" | "mayTake">;
 
 export interface LentSnapshot {
@@ -53,19 +53,19 @@ interface Question {
   readonly ask: Ask;
   readonly asked: NodeId;
   readonly done: (lent: LentSnapshot | null) => void;
-  /** It may take one until then. */
+  /** The deadline for taking the snapshot. */
   readonly endMs: number;
   deadlineMs: number;
-  /** Infinity while an answer is missing. */
+  /** Infinity while a reply is outstanding. */
   askAgainAtMs: number;
 }
 
 interface Loan {
   readonly source: SnapshotSource;
   readonly index: Index;
-  /** Everything before it was announced at least once. */
+  /** All bytes before this offset have been announced at least once. */
   announcedBytes: number;
-  /** When that last became more: the receiver takes what is announced, or it would not. */
+  /** When `announcedBytes` last grew. It grows only if the receiver acknowledges chunks. */
   movedAtMs: number;
   announcedAtMs: number;
 }
@@ -75,7 +75,7 @@ export class SnapshotSources {
   /** By receiver. */
   readonly #questions: Map<NodeId, Question> = new Map();
   readonly #loans: Map<NodeId, Loan> = new Map();
-  /** Receiver and source that got nowhere with each other, and until when that is remembered. */
+  /** The receiver and source pairs that have failed, and until when they are avoided. */
   readonly #avoided: Map<string, number> = new Map();
   #nextRequestId: number;
 
@@ -85,8 +85,8 @@ export class SnapshotSources {
   }
 
   /**
-   * Looks for a follower that lends a snapshot, and may have it take one. `done` is called once, at the latest when another
-   * one is looked for, but not when the office is lost meanwhile.
+   * Finds a follower to serve a snapshot. `done` is called once, at the latest on the next `find` for the same receiver, unless this node
+   * loses leadership first.
    */
   find(wanted: WantedLoan, done: (lent: LentSnapshot | null) => void): void {
     const { to } = wanted;
@@ -100,7 +100,7 @@ export class SnapshotSources {
     this.#questions.set(to, { ask, asked, done, endMs, deadlineMs, askAgainAtMs: Infinity });
   }
 
-  /** A follower answered. */
+  /** Handles a follower's offer. */
   answered(from: NodeId, { requestId, offer }: Offer): void {
     for (const [to, question] of this.#questions) {
       if (question.ask.requestId !== requestId || question.asked !== from) continue;
@@ -128,14 +128,14 @@ export class SnapshotSources {
   }
 
   /**
-   * Whether the leader can send its own when nothing comes of this one. A receiver takes an older one than it was offered
-   * for a late one, and a new leader may not know yet that so much is committed: it may need the receiver to find out.
+   * Whether the leader could fall back to its own snapshot if this transfer fails. The receiver ignores a snapshot older than one already
+   * offered, so the offered index must be known to be committed. A new leader may need that very receiver to commit it.
    */
   #canBeFollowed(index: Index, { minimumIndex }: Ask): boolean {
     return index >= minimumIndex && index <= this.#ports.core.commitIndex();
   }
 
-  /** Tells the receiver of a chunk. False when the source should not be relied on any longer. */
+  /** Announces a chunk to the receiver. Returns false if the transfer has stalled and the source must be dropped. */
   announce(chunk: LentChunk): boolean {
     const loan = this.#loans.get(chunk.to);
     if (loan !== undefined && isOf(loan, chunk) && !this.#isMoving(loan, chunk)) {
@@ -143,12 +143,12 @@ export class SnapshotSources {
       this.#loans.delete(chunk.to);
       return false;
     }
-    // Lost, it is announced again by and by.
+    // A lost notice is repeated later.
     this.#ports.send(chunk.to, { kind: "chunkNotice", chunk });
     return true;
   }
 
-  /** Once a tick: who has not answered has nothing to lend, who is taking a snapshot is asked again. */
+  /** Times out unanswered requests, and polls followers that are taking a snapshot. */
   tick(): void {
     if (this.#questions.size === 0) return;
     const nowMs = this.#ports.monotonicMs();
@@ -163,7 +163,7 @@ export class SnapshotSources {
     }
   }
 
-  /** The link to a source broke. Returns who needs another one. */
+  /** The link to `peer` broke. Returns the receivers that need another source. */
   disconnected(peer: NodeId): readonly NodeId[] {
     for (const [to, question] of this.#questions) {
       if (question.asked === peer) this.#end(to, null);
@@ -173,14 +173,13 @@ export class SnapshotSources {
     return left.map(([to]) => to);
   }
 
-  /** This node does not lead any more, or leads anew. */
   leaderChanged(): void {
     this.#questions.clear();
     this.#loans.clear();
     this.#avoided.clear();
   }
 
-  /** Who could have one: the follower with the fewest receivers, and of these the one that has most of the log. */
+  /** Chooses the follower with the fewest receivers, and among those the one with the longest log. */
   #choose(to: NodeId): NodeId | null {
     const ports = this.#ports;
     if (!ports.lendsSnapshots(to)) return null;

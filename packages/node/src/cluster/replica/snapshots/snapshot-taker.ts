@@ -1,6 +1,6 @@
 /**
- * Takes a snapshot beside the traffic: a slice of the keyspace at a time, between other work. What is written
- * meanwhile is kept in its old form by the keyspace (design decision 6), so that the file holds the state at exactly one index.
+ * Writes a snapshot in slices of the keyspace, interleaved with other work. The keyspace preserves the old value of any key that changes
+ * meanwhile, so the file holds the state at exactly one index.
  */
 import type { SnapshotMeta } from "@ferrite/raft";
 import type { KeyspaceSnapshot, SnapshotSink, SnapshotStore } from "@ferrite/storage";
@@ -11,21 +11,20 @@ import { SliceBytes } from "./slice-bytes.ts";
 /** Index slots visited in one slice: well below 1 ms of work. */
 export const SLICE_SLOTS = 1024;
 export const SLICE_BYTES: number = 256 * 1024;
-/** Room for the record that fills a slice: entries of up to 16 KiB come whole, longer ones in parts. */
+/** Space for the record that fills a slice. Entries of up to 16 KiB are written in one piece, and longer ones in parts. */
 const SLICE_EXCESS_BYTES = 17 * 1024;
-/** Bytes handed to the disk and not written yet; the walk waits beyond it. */
+/** The traversal pauses while this many bytes wait for the disk. */
 export const UNWRITTEN_BYTES_MAX: number = 8 * 1024 * 1024;
 
-/** What a snapshot is taken of. */
 export type SnapshotState = Pick<
   StateMachine,
   "appliedIndex" | "appliedTerm" | "configuration" | "header" | "keyspace"
 >;
 
 export interface SnapshotTakerEvents {
-  /** It has waited for the disk, and can go on. */
+  /** The disk has caught up, so the traversal can continue. */
   onRunnable(): void;
-  /** It is durable and the newest. */
+  /** The snapshot is durable and is now the newest. */
   onTaken(meta: SnapshotMeta): void;
   onFailed(error: Error): void;
 }
@@ -81,7 +80,7 @@ export class SnapshotTaker {
     });
   }
 
-  /** Gives up: another state took this one's place, or the node stops. */
+  /** Aborts the snapshot, because the state was replaced or the node is stopping. */
   cancel(): void {
     if (this.#state === "walking") this.#walk.cancel();
     if (this.#state !== "ended") this.#sink.abort();

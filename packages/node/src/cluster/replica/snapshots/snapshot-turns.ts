@@ -1,26 +1,26 @@
 /**
- * When a member takes its next snapshot: after so much log as is allowed, and not while the others take theirs.
+ * Staggers the members' snapshots, so that they do not take them at the same time.
  *
  *   log            0 . . . . . . . P . . . . . . . 2P . . .      three members, P bytes between two snapshots of one
  *   place 0        |               *               *
  *   place 1        |          *               *
  *   place 2        |     *               *
  *
- * Each member takes its snapshots at indexes that leave its place as the remainder, so the index of the last one tells
- * whose turn that was: its own, or that of the member it was received from, or nobody's when all took theirs at once. The
- * way from there to the own turn is what the next one comes earlier. Nothing has to be remembered for this over a restart.
+ * Each member takes its snapshots at indexes that equal its place modulo the number of members. The index of the latest snapshot thus shows
+ * whose turn it was: this member's, that of the member that sent it, or an arbitrary one if all took theirs at once. The next snapshot
+ * comes earlier by the distance from that turn to this member's. The scheme needs no persistent state.
  */
 import type { Configuration, Index, NodeId } from "@ferrite/raft";
 import { namedIn } from "../../../engine/membership/configuration-roles.ts";
 
 /**
- * An index with the right remainder is looked for from so many entries per member before it is time, and over this part of the
- * threshold at least: entries may be small, and many of them applied between two looks.
+ * The search for an index with the right remainder starts this many entries per member early, and covers at least `LOOK_SHARE` of the
+ * threshold, because many small entries may be applied between two checks.
  */
 const LOOK_ENTRIES = 8;
 const LOOK_SHARE = 1 / 64;
 
-/** The turn of one member among all. */
+/** A member's position in the rotation. */
 export interface SnapshotTurn {
   readonly place: number;
   readonly members: number;
@@ -34,7 +34,7 @@ export interface LogSinceSnapshot {
   readonly thresholdBytes: number;
 }
 
-/** By the order of ids. A node that is no member takes snapshots as if it were alone. */
+/** Members are ordered by ID. A node that is not a member takes snapshots as if it were alone. */
 export function snapshotTurn(configuration: Configuration, id: NodeId): SnapshotTurn {
   const ids = [...namedIn(configuration)].toSorted();
   const place = ids.indexOf(id);

@@ -1,8 +1,8 @@
-/** A member's side of settling: tells the leader as soon as it has applied what it was asked for. */
+/** A member's part in settling an ACL change: it notifies the leader once it has applied the requested index. */
 import type { Index, NodeId } from "@ferrite/raft";
 
 export class AppliedReports {
-  /** One question a node: the newest is what it wants to know. */
+  /** The newest requested index, by requesting node. */
   readonly #wanted: Map<NodeId, Index> = new Map();
   readonly #answer: (to: NodeId, appliedIndex: Index) => void;
 

@@ -1,5 +1,5 @@
 /**
- * Whether this node's users are new enough to honour credentials by them.
+ * Decides whether this node's ACL state is fresh enough to accept credentials.
  *
  *   asked the leader      confirmed, and          asked again        the bound after
  *   for a read index      applied that far                           the first question
@@ -7,23 +7,22 @@
  *         └─ fresh as of here    └─ known              └─ ...               └─ refused from here, unless
  *                                                                              a later one was confirmed
  *
- * A read index is what a linearizable read waits for (reads.ts): once it is applied here, everything that was committed
- * before the question is. So a change that this node has not applied was committed after the moment up to which the node is
- * fresh, and no credential is honoured here later than the bound after that commit. The leader's own questions go to a
- * majority: one that was deposed, or that hears nobody, gets no answer. Heartbeats would not do: they name a commit index that is
- * cut to what the receiver is known to have, so that a node whose answers are lost would take itself for fresh for ever.
+ * Once a read index (reads/reads.ts) is applied here, so is everything committed before it was requested. Any change that this node lacks
+ * was therefore committed after that request, and the node stops accepting credentials within the bound after that commit. A leader's own
+ * requests need a quorum too, so a deposed or partitioned leader gets no confirmation. Heartbeats would not suffice: their commit index is
+ * capped at the follower's match index, so a node whose replies are lost would consider itself fresh forever.
  */
 
 export interface FreshnessPorts {
-  /** Goes on while the machine is suspended. */
+  /** Keeps counting while the machine is suspended. */
   monotonicMs(): number;
   /** See `BusyTime.totalMs`. */
   busyMs(): number;
   /** Calls done(null) when a read that began now is linearizable here. */
   confirm(done: (errorText: string | null) => void): void;
-  /** This node is the only member: nobody else can change the users. */
+  /** This node is the only member, so no other node can change the users. */
   isAlone(): boolean;
-  /** A leader is heard: what is missing is its answer, or this node's own progress (its disk is full, say). */
+  /** A leader is known, so any staleness is due to a missing confirmation or to this node's own lag, such as a full disk. */
   hearsLeader(): boolean;
   /** The first shard must confirm the users too. */
   needsFirstShard?(): boolean;
@@ -33,27 +32,27 @@ export interface FreshnessPorts {
 
 export type Confirmation = (errorText: string | null) => void;
 
-/** Of the bound, how often is asked: a lost answer or an election must not use it up. */
+/** The number of requests per staleness bound, so that one lost reply or an election does not exhaust it. */
 const QUESTIONS_PER_BOUND = 8;
-/** With long bounds: how long it may take to be fresh again, and at most this many questions go to the leader. */
+/** Caps the request interval for long bounds, which limits how long it takes to become fresh again. */
 const QUESTION_INTERVAL_MS_MAX = 1000;
-/** What is honoured after the clocks have come apart may be confirmed anew for so long: clients notice nothing of it. */
+/** After a clock jump, credentials are accepted for this long while they are reconfirmed, so that clients notice nothing. */
 export const RENEWAL_MS_MAX = 1000;
-/** Reading the clock costs as much as a small command: within one turn of the event loop it is done once in so many asks. */
+/** Reading the clock costs as much as a small command, so this many checks in one event loop turn share a read. */
 export const ASKS_PER_CLOCK_READ = 64;
 
 export class Freshness {
   readonly #ports: FreshnessPorts;
   #maxStalenessMs: number;
-  /** Monotonic ms; what was committed by then is applied here. */
+  /** A monotonic time up to which all commits are applied here. */
   #freshAsOfMs = -Infinity;
   #isAlone = false;
-  /** So many times more the clock need not be read in this turn. */
+  /** The checks left in this event loop turn before the clock must be read again. */
   #asksLeft = 0;
   #turnEndPlanned = false;
-  /** Of the open question; null when there is none. */
+  /** The outstanding read index request, or null. */
   #question: { readonly askedAtMs: number; readonly done: Confirmation } | null = null;
-  /** Both clocks at the last question that was confirmed. */
+  /** The monotonic and busy time of the last confirmed request. */
   #confirmed = { askedAtMs: -Infinity, busyMs: 0 };
   #delay: PromiseWithResolvers<void> | null = null;
 
@@ -66,20 +65,20 @@ export class Freshness {
     return this.#maxStalenessMs;
   }
 
-  /** Counts at once. All nodes should have the same bound, or the longest is the cluster's. */
+  /** Takes effect at once. If the nodes have different bounds, the cluster guarantees only the longest. */
   set maxStalenessMs(value: number) {
     this.#maxStalenessMs = value;
     this.#asksLeft = 0;
   }
 
-  /** Up to so many ms ago this node knows the users; Infinity: since its start it has not. */
+  /** The age of the last confirmation, or Infinity if there is none. */
   get stalenessMs(): number {
     return this.#isAlone ? 0 : this.#ports.monotonicMs() - this.#freshAsOfMs;
   }
 
   /**
-   * Null while credentials may be honoured, else the error. Reads the clock anew in every turn of the event loop: a process
-   * that stood still must not honour anything before its timers have run.
+   * Returns null while credentials may be accepted, else the error reply. It reads the clock in every event loop turn, because after a
+   * process pause, requests run before timers do.
    */
   refusal(): string | null {
     if (this.#isAlone) return null;
@@ -99,7 +98,7 @@ export class Freshness {
     return null;
   }
 
-  /** The callback of the open question. */
+  /** The callback of the outstanding request. */
   get awaitedConfirmation(): Confirmation | null {
     return this.#question?.done ?? null;
   }
@@ -128,7 +127,7 @@ export class Freshness {
     this.#asksLeft = 0;
   };
 
-  /** Nothing is honoured from now on until a question that is yet to be asked has been answered. */
+  /** Rejects all credentials until a request made after this call is confirmed. */
   forget(): void {
     this.#freshAsOfMs = -Infinity;
     this.#isAlone = this.#isAlone && this.#ports.isAlone();
@@ -137,9 +136,8 @@ export class Freshness {
   }
 
   /**
-   * The wall clock has jumped ahead. Somebody has set it, or all clocks of this machine stood still, as those of a virtual one
-   * that is stopped by its host, until somebody put this one right. What was confirmed may be older than it looks, so it is
-   * asked for anew.
+   * Called when the wall clock has jumped ahead. Either it was set, or all clocks were frozen, as in a paused VM, and the wall clock was
+   * then corrected. The last confirmation may be older than it appears, so a new one is requested.
    */
   renew(): void {
     const asOfMs = this.#ports.monotonicMs() - this.#maxStalenessMs + RENEWAL_MS_MAX;
@@ -148,7 +146,7 @@ export class Freshness {
     this.#question = null;
   }
 
-  /** Asks again when it is time. */
+  /** Requests a new confirmation when one is due. */
   tick(): void {
     this.#isAlone = this.#ports.isAlone();
     this.#asksLeft = 0;
@@ -164,7 +162,7 @@ export class Freshness {
       if (this.#question !== question) return;
       this.#question = null;
       if (errorText !== null) return;
-      // The entries that this question waited for may have made the first shard's confirmation necessary.
+      // The entries that this request waited for may have made the first shard's confirmation necessary.
       if (!asksFirstShard && this.#ports.needsFirstShard?.() === true) return;
       this.#freshAsOfMs = question.askedAtMs;
       this.#confirmed = question;

@@ -1,10 +1,10 @@
 /**
- * The origin's side of settling: who waits until a change that was applied here is applied by every member in contact with
- * the leader. The leader finds that out (settlements.ts); it is asked again until it answers, whoever it is by then.
+ * The origin's part in settling an ACL change: it waits until every member in contact with the leader has applied the change. The leader
+ * determines that (settlements.ts). The query is repeated to the current leader until one replies.
  */
 import type { Index, NodeId } from "@ferrite/raft";
 
-/** Without an answer the leader is asked again: messages get lost, leaders change. */
+/** The retry interval, which covers lost messages and leader changes. */
 export const ASK_AGAIN_MS = 200;
 
 interface Waiter {
@@ -19,7 +19,7 @@ interface Waiter {
 export interface SettleWaitersPorts {
   monotonicMs(): number;
   leader(): NodeId | null;
-  /** May be this node. */
+  /** `leader` may be this node. */
   ask(leader: NodeId, query: { readonly requestId: number; readonly index: Index }): void;
 }
 
@@ -28,13 +28,13 @@ export class SettleWaiters {
   readonly #waiters: Map<number, Waiter> = new Map();
   #nextRequestId: number;
 
-  /** `firstRequestId`: another one at every start, so that no answer to a process before is taken for one to this. */
+  /** `firstRequestId` must differ at every start, so that replies to an earlier process are ignored. */
   constructor(ports: SettleWaitersPorts, firstRequestId: number) {
     this.#ports = ports;
     this.#nextRequestId = firstRequestId;
   }
 
-  /** Calls `done` once: when the leader says so, or at `deadlineMs`; or `stopped` when the node stops first. */
+  /** Calls `done` once, on the leader's reply or at `deadlineMs`. Calls `stopped` instead if the node stops first. */
   add(waiting: Pick<Waiter, "index" | "deadlineMs" | "done" | "stopped">): void {
     const waiter: Waiter = {
       ...waiting,
@@ -52,7 +52,7 @@ export class SettleWaiters {
     waiter.done();
   }
 
-  /** The one that was asked may never answer. */
+  /** Repeats the open queries, because the previous leader may never reply. */
   leaderChanged(): void {
     for (const waiter of this.#waiters.values()) this.#ask(waiter);
   }

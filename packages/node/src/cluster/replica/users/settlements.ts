@@ -1,20 +1,20 @@
 /**
- * The leader's side of settling: has every member that it is in contact with applied an index? See DESIGN.md for why its
- * answer can be believed.
+ * The leader's part in settling an ACL change: it determines whether every member in contact with it has applied an index. "The users" in
+ * ../DESIGN.md has the safety argument.
  *
- *   for every member but the origin:  said that it applied the index?  ─ yes ─▶ has it
- *                                      └ no ▶ heard of within the election timeout? ─ yes ─▶ asked again, waited for
- *                                                                                   └ no ──▶ missing
- *   nobody waited for, nobody missing ─▶ settled
- *   nobody waited for, somebody missing ─▶ a majority confirms that this node leads; still nobody to wait for ─▶ settled
+ *   for every member but the origin:  reported the index as applied?  ─ yes ─▶ done
+ *                                      └ no ▶ active within the election timeout? ─ yes ─▶ pending: asked again
+ *                                                                                 └ no ──▶ missing
+ *   none pending, none missing ─▶ settled
+ *   none pending, some missing ─▶ a quorum confirms that this node leads; still none pending ─▶ settled
  */
 import type { Index, NodeId, RaftCoreApi } from "@ferrite/raft";
 import type { PeerPayload } from "../transport.ts";
 import { ASK_AGAIN_MS } from "./settle-waiters.ts";
 
-/** Questions kept at once; those beyond are dropped and come again. */
+/** The limit on open queries. Further ones are dropped, and their origins retry. */
 export const SETTLEMENTS_MAX = 1000;
-/** Who asked has long given up, or asks again. */
+/** Older queries are dropped. Their origins have given up or will retry. */
 const KEPT_MS = 60_000;
 
 interface Settlement {
@@ -22,7 +22,7 @@ interface Settlement {
   readonly requestId: number;
   readonly index: Index;
   readonly sinceMs: number;
-  /** A majority is being asked whether this node leads. */
+  /** A quorum is being asked to confirm this node's leadership. */
   confirming: boolean;
 }
 
@@ -34,7 +34,7 @@ export interface SettlementsPorts {
   /** Calls done(null) when this node, having led when it was asked, has applied all that was committed then. */
   confirmLeading(done: (errorText: string | null) => void): void;
   send(to: NodeId, payload: PeerPayload): void;
-  /** To who asked; may be this node. */
+  /** Replies to the query's origin, which may be this node. */
   answer(to: NodeId, requestId: number): void;
 }
 
@@ -42,8 +42,8 @@ export class Settlements {
   readonly #ports: SettlementsPorts;
   readonly #settlements: Map<string, Settlement> = new Map();
   /**
-   * How far each member has said that it has applied the log, or that it will not honour credentials without. It stays true:
-   * what a member has applied once it never serves without.
+   * For each member, the index that it has applied or has promised to apply before it accepts credentials. This stays true even across
+   * restarts, because a member never serves with less than it has applied before.
    */
   readonly #applied: Map<NodeId, Index> = new Map();
   readonly #asked: Map<NodeId, { readonly index: Index; readonly atMs: number }> = new Map();
@@ -52,7 +52,7 @@ export class Settlements {
     this.#ports = ports;
   }
 
-  /** A node (this one, too) wants to know when `index`, which it has applied itself, is settled: `work` finds out. */
+  /** Registers a query from a node, possibly this one, that has applied `index`. `work` replies once the index is settled. */
   add(from: NodeId, query: { readonly requestId: number; readonly index: Index }): void {
     if (this.#ports.core.role() !== "leader") return;
     const key = `${from} ${query.requestId}`;
@@ -71,20 +71,20 @@ export class Settlements {
     return this.#settlements.size === 0;
   }
 
-  /** A member has said how far it is. */
+  /** Records a member's report. */
   applied(from: NodeId, index: Index): void {
     this.#applied.set(from, Math.max(this.#applied.get(from) ?? 0, index));
     this.#asked.delete(from);
   }
 
-  /** Another leader, or none: its questions are no longer this node's to answer. */
+  /** Drops all queries. Their origins ask the next leader. */
   leaderChanged(): void {
     this.#settlements.clear();
     this.#asked.clear();
     this.#applied.clear();
   }
 
-  /** Once a round: asks who is to be asked, and answers what is settled. */
+  /** Called in every round. Queries the members and replies for settled indexes. */
   work(): void {
     if (this.#settlements.size === 0) return;
     const nowMs = this.#ports.monotonicMs();
@@ -106,7 +106,7 @@ export class Settlements {
     }
   }
 
-  /** Members are missing: that counts only for a leader, and only while it does not hear of them. */
+  /** Missing members may be ignored only by a confirmed leader, and only if they are still inactive after the confirmation. */
   #confirm(key: string, settlement: Settlement): void {
     if (settlement.confirming) return;
     settlement.confirming = true;
@@ -127,7 +127,7 @@ export class Settlements {
     this.#ports.answer(settlement.from, settlement.requestId);
   }
 
-  /** A member is asked for the lowest index that somebody waits for: one question at a time. */
+  /** Asks a member for the lowest awaited index, with one request at a time. */
   #ask(member: NodeId, nowMs: number): void {
     let wanted = Infinity;
     for (const { from, index } of this.#settlements.values()) {

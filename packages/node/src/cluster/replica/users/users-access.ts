@@ -1,6 +1,6 @@
 /**
- * The users of the replicated state, as the edge sees and changes them: a proposal goes into the log as an internal write
- * and is answered when it is settled; credentials are refused while this node can not know whether they are still good.
+ * The server's interface to the replicated users. A change is proposed as an internal write and acknowledged once it is settled.
+ * Credentials are rejected while this node's ACL state may be stale.
  */
 import type { UsersChange, UserTable } from "@ferrite/acl";
 import type { Index, NodeId, RaftCoreApi } from "@ferrite/raft";
@@ -21,7 +21,7 @@ import { encodeUsersWrite } from "../../../engine/state-machine/users-writes.ts"
 import type { WriteClient } from "../../../engine/state-machine/write-client.ts";
 import type { ShardActor } from "../../../engine/commands/views/shards-view.ts";
 
-/** Clocks of nodes may run apart by this part of what they count. */
+/** The assumed maximum relative drift between the nodes' clocks. */
 const CLOCK_DRIFT = 0.01;
 
 export const STOPPED_BEFORE_SETTLED =
@@ -50,14 +50,14 @@ export interface UsersAccessPorts {
   defer(run: () => void): void;
   /** Calls done(null) when a read that began now is linearizable here. */
   confirm(done: (errorText: string | null) => void): void;
-  /** Takes an internal write; an error text when it can not be taken. */
+  /** Submits an internal write. Returns an error reply if it is rejected. */
   submit(bytes: Buffer, userId: number, client: WriteClient, aclRevision: number): string | null;
   send(to: NodeId, payload: PeerPayload): void;
-  /** Asks for a round. */
+  /** Schedules a round. */
   plan(): void;
 }
 
-/** The other shards of a sharded cluster, which all have the first one's users. */
+/** The interface to the other shards, all of which use the first shard's users. */
 export interface SharedUsers {
   /** This group's users are a copy, or will be once it has joined. */
   readonly isSecondary: boolean;
@@ -78,7 +78,7 @@ export class UsersAccess implements AccessState {
   readonly #settlements: Settlements;
   readonly #reports: AppliedReports;
   readonly #listeners: Set<(change: UsersChange | null, index: Index) => void> = new Set();
-  /** What was applied last, until its proposer, if that is here, is answered in the same step. */
+  /** The last applied change. It is kept for its proposer, which is notified in the same step if it is local. */
   #last: { readonly change: UsersChange | null; readonly index: Index } | null = null;
   #isStopped = false;
   /** Set before the first tick, on a node that can be part of a sharded cluster. */
@@ -138,7 +138,7 @@ export class UsersAccess implements AccessState {
     );
   }
 
-  /** acl-max-staleness-ms, in force at once. */
+  /** `acl-max-staleness-ms`, which takes effect at once. */
   set maxStalenessMs(value: number) {
     this.#freshness.maxStalenessMs = value;
   }
@@ -188,7 +188,7 @@ export class UsersAccess implements AccessState {
     if (errorText !== null) done({ ok: false, errorText });
   }
 
-  /** After so long, a node that has not applied a change honours no credentials (freshness.ts). */
+  /** After this long, a node that has not applied a change accepts no credentials (freshness.ts). */
   get staleAfterMs(): number {
     return this.#freshness.maxStalenessMs * (1 + CLOCK_DRIFT);
   }
@@ -200,7 +200,7 @@ export class UsersAccess implements AccessState {
     return this.#ports.plan();
   }
 
-  /** Within a round. */
+  /** Must be called within a round, because it schedules none. */
   #settle(index: Index, done: Confirmation): void {
     this.#waiters.add({
       index,
@@ -222,7 +222,7 @@ export class UsersAccess implements AccessState {
 
   // ---- From the replica -------------------------------------------------------------------------------------
 
-  /** An entry has just changed the users; null when a snapshot took the place of the state. */
+  /** An entry has just changed the users. `change` is null if a snapshot has replaced the state. */
   changed(change: UsersChange | null, index: Index): void {
     this.#last = { change, index };
     for (const listener of this.#listeners) listener(change, index);
@@ -242,8 +242,8 @@ export class UsersAccess implements AccessState {
   }
 
   /**
-   * A member that is far behind (it receives a snapshot, say) must not hold up the changes of all: while it refuses
-   * credentials it promises to go on with that until it has applied what it was asked for, which is as good.
+   * A lagging member, such as one that is receiving a snapshot, must not delay ACL changes. If it is already rejecting credentials, it
+   * replies at once and keeps rejecting them until it has applied `index`, which is equally safe.
    */
   #asked(from: NodeId, index: Index): void {
     if (index <= this.#ports.appliedIndex() || this.credentialsRefusal() === null) {
@@ -253,7 +253,7 @@ export class UsersAccess implements AccessState {
     return this.#ports.send(from, { kind: "appliedAnswer", index });
   }
 
-  /** Nobody waits until all have a change of the users. */
+  /** No ACL change is being settled. */
   get isIdle(): boolean {
     return this.#waiters.isIdle && this.#settlements.isIdle;
   }
@@ -263,7 +263,7 @@ export class UsersAccess implements AccessState {
     this.#waiters.tick();
   }
 
-  /** Once a round, when what is committed has been applied. */
+  /** Called in every round, after apply. */
   work(): void {
     this.#reports.check(this.#ports.appliedIndex());
     this.#settlements.work();
@@ -293,7 +293,7 @@ export class UsersAccess implements AccessState {
     if (!outcome.ok) return done(outcome);
     const last = this.#last;
     this.#last = null;
-    // The same entry may have let users expire.
+    // The same entry may also have expired users.
     const change = last?.index === outcome.index && last.change?.kind === kind ? last.change : null;
     return this.#settle(outcome.index, (errorText) =>
       done(errorText === null ? { ...outcome, change } : { ok: false, errorText }),

@@ -1,7 +1,4 @@
-/**
- * The applied side of a replica: the state machine that serves, what waits to be applied to it, and how a received snapshot takes
- * its place.
- */
+/** Owns the current state machine and the queue of committed entries, and replaces the state when a snapshot is installed. */
 import type { Entry, Index, NodeId, RaftCoreApi, SnapshotMeta } from "@ferrite/raft";
 import type { LogWriter } from "@ferrite/storage";
 import type { UsersChange } from "@ferrite/acl";
@@ -27,23 +24,23 @@ export interface AppliedSidePorts {
   readonly safeMode: SafeMode | undefined;
   readonly log: LogWriter;
   readonly events: ReplicaEvents;
-  /** This node's batches bear it as their origin. */
+  /** The origin key of this node's batches. */
   ownKey(): string;
-  /** The users have changed; null: by a snapshot that took the place of the state. */
+  /** The users have changed. `change` is null if a snapshot has replaced the state. */
   usersChanged(change: UsersChange | null, index: number): void;
   /** The members have changed, or were replaced by a snapshot's. */
   membersChanged(): void;
   /** Entries were applied, or a snapshot was installed. Apply is not running. */
   stateAdvanced(): void;
-  /** A comparison of states begins, or a node says what its state was. */
+  /** A state comparison starts, or a node reports its hash. */
   stateWrite(words: readonly string[], origin: NodeId, index: Index): void;
-  /** Something went wrong in apply, perhaps on this node alone. */
+  /** A command has thrown in apply, possibly on this node only. */
   doubtState(): void;
-  /** Who of this node waits for keys. */
+  /** This node's blocked clients. */
   readonly waiting: WaitingListener & { stateReplaced(): void };
-  /** Another state machine serves from now on. */
+  /** A new state machine has replaced the old one. */
   keyspaceReplaced(): void;
-  /** A round is to follow: something has come up. */
+  /** Schedules a round. */
   plan(): void;
 }
 
@@ -52,7 +49,7 @@ export class AppliedSide {
   readonly #queue: ApplyQueue;
   readonly #listener: ApplyListener;
   #machine: StateMachine;
-  /** Where the newest write of this process stands that came up in this round; 0 without one. */
+  /** The index of this process's newest write applied in this round, or 0. */
   #ownIndex = 0;
 
   constructor(machine: StateMachine, ports: AppliedSidePorts) {
@@ -79,22 +76,21 @@ export class AppliedSide {
     return this.#machine;
   }
 
-  /** Is told of keys that change from now on, whatever state serves. */
+  /** The listener carries over to later state machines. */
   set keyHearer(hearer: KeyHearer) {
     this.#machine.changes.hearer = hearer;
   }
 
-  /** Answers those who wait to read, whatever state serves. */
+  /** The blocked reads carry over to later state machines. */
   set awaitedReads(reads: AwaitedReads) {
     this.#machine.changes.reads = reads;
   }
 
-  /** Something waits to be applied. */
   get hasWork(): boolean {
     return !this.#queue.isEmpty && !this.#queue.isHeld;
   }
 
-  /** Of its data. */
+  /** The data size of the unapplied entries. */
   get waitingBytes(): number {
     return this.#queue.waitingBytes;
   }
@@ -105,36 +101,36 @@ export class AppliedSide {
   }
 
   push(committed: readonly Entry[]): void {
-    // The snapshot has them.
+    // If the keys were dropped, the snapshot that is loading contains these entries.
     if (!this.lacksKeys) this.#queue.push(committed);
   }
 
-  /** Applies what is committed, as far as the budget goes; the rest comes in the next round. */
+  /** Applies committed entries within the budget. The rest waits for the next round. */
   apply(budget: ApplyBudget): void {
     this.#queue.apply(this.#machine, this.#listener, budget);
     this.#tell();
   }
 
-  /** An entry has begun and is not over: the state belongs to no index. */
+  /** True while an entry is partly applied, so that the state corresponds to no index. */
   get isWithinEntry(): boolean {
     return this.#queue.isApplying || this.#machine.isWithinEntry;
   }
 
-  /** The latest entry by which somebody may have been answered. */
+  /** The highest index whose effects a client may have seen. */
   get reachedIndex(): Index {
     return this.#machine.appliedIndex + (this.isWithinEntry ? 1 : 0);
   }
 
   /**
-   * Applies the rest of an entry that has begun, so that the state is that of an index. Never while a client's command runs: others are
-   * answered, and go on with what they have sent.
+   * Finishes a partly applied entry, so that the state corresponds to an index. Never call this while a client's command runs, because it
+   * replies to other clients, whose next commands then run.
    */
   finishEntry(): void {
     if (!this.isWithinEntry) return;
     this.#queue.finish(this.#machine, this.#listener);
     if (this.isWithinEntry) return;
     this.#tell();
-    // Who was answered gets it at the end of a round.
+    // Replies are flushed only at the end of a round.
     this.#ports.plan();
   }
 
@@ -152,7 +148,7 @@ export class AppliedSide {
     return this.#ports.service.lacksKeys;
   }
 
-  /** Between two entries, for a received snapshot that is durable. Nothing is read or applied until that one is adopted. */
+  /** Frees the keys, between two entries, for a durable received snapshot. Nothing is read or applied until it is adopted. */
   dropKeys(): void {
     const { keyspace, changes } = this.#machine;
     this.#ports.service.lacksKeys = true;
@@ -161,7 +157,7 @@ export class AppliedSide {
     changes.hearer?.stateReplaced();
   }
 
-  /** A received snapshot is durable and restored: it takes the place of the state and of the log. */
+  /** Replaces the state and the log with a received snapshot that is durable and restored. */
   adopt(meta: SnapshotMeta, machine: StateMachine): void {
     if (meta.index <= this.#machine.appliedIndex) return;
     const { log, service } = this.#ports;
@@ -172,7 +168,7 @@ export class AppliedSide {
 
   #replace(meta: SnapshotMeta, machine: StateMachine): void {
     const { clock, core, events, proposals } = this.#ports;
-    // Its clients are answered by this state only.
+    // Only the old state can reply to the clients of a partly applied entry.
     this.finishEntry();
     const { changes } = this.#machine;
     this.#machine = machine;
@@ -184,7 +180,7 @@ export class AppliedSide {
     this.#ports.membersChanged();
     clock.applied(machine.timeMs);
     core.snapshotInstalled(meta);
-    // Own writes that ran before the snapshot was taken do not come up in apply any more.
+    // This node's writes that the snapshot covers will never reach apply.
     const { incarnation } = proposals;
     proposals.jumpTo(machine.sessions.sequenceOf(this.#ports.ownKey(), incarnation));
     this.#ports.waiting.stateReplaced();
@@ -199,10 +195,9 @@ export class AppliedSide {
     if (reader.originKey !== this.#ports.ownKey()) return null;
     if (verdict === "next") {
       const clients = proposals.take(reader.incarnation, reader.sequence);
-      // A write of this process comes behind everything that was acknowledged before it.
+      // A write of this process follows everything acknowledged before it, so applying one proves that the node has caught up.
       if (clients !== null) {
         service.isCaughtUp = true;
-        // Of the entry that is being applied.
         this.#ownIndex = this.#machine.appliedIndex + 1;
       }
       return clients;

@@ -1,4 +1,4 @@
-/** What is committed and not applied yet. A round applies a bounded part of it, so that nothing else waits for long. */
+/** Committed entries that wait to be applied. Each round applies a bounded amount, so that the event loop stays responsive. */
 import type { Entry, Index } from "@ferrite/raft";
 import type { ApplyListener } from "../../../engine/state-machine/apply-listener.ts";
 import type { ApplyPace } from "../../../engine/state-machine/apply-pace.ts";
@@ -6,38 +6,36 @@ import type { StateMachine } from "../../../engine/state-machine/state-machine.t
 import type { SafeMode } from "../safe-mode/safe-mode.ts";
 import { mayChangeUsers } from "../users/pending-changes.ts";
 
-/** Applied entries that may stand before the next one: they are let go in portions. */
+/** Applied entries are removed from the array in bulk, once they reach either limit. */
 const APPLIED_KEPT_MAX = 1024;
 const APPLIED_KEPT_BYTES_MAX = 8 * 1024 * 1024;
 
-/** How much is applied in one round. */
+/** The limits of apply in one round. */
 export interface ApplyBudget {
-  /** About so many records... */
   readonly recordsMax: number;
-  /** ...and not for much longer than this: commands differ by a factor of a hundred. */
+  /** A time limit is needed too, because the cost of commands differs by a factor of a hundred. */
   readonly msMax: number;
   monotonicMs(): number;
 }
 
-/** Commands that run without a look at the clock. */
+/** The clock is checked once per this many commands. */
 const RECORDS_UNWATCHED = 4;
 /** The clock is checked after each of the first commands of a round, so that pipelined slow ones run one per round. */
 const FIRST_RECORDS_WATCHED = 16;
 
 export class ApplyQueue implements ApplyPace {
-  /** Of the data of entries that are not applied, and of those that are and were not let go. */
+  /** The data size of the unapplied entries. */
   waitingBytes = 0;
   #passedBytes = 0;
   #entries: Entry[] = [];
-  /** Where the next round goes on. */
+  /** The array position of the next entry to apply. */
   #at = 0;
   #budget: ApplyBudget | null = null;
-  /** Of the budget. */
   #recordsLeft = 0;
   #endMs = 0;
-  /** What is answered in an entry may lead to anything. Stays true when apply throws: nothing is applied behind that. */
+  /** Guards against re-entry from client callbacks during apply. It stays true if apply throws, so that nothing more is applied. */
   #isApplying = false;
-  /** A command of the entry that is being applied wants its end. */
+  /** `finish` was called during apply, so the current entry must run to its end without a pause. */
   #isAwaited = false;
   /** No waiting entry up to this index can change the users. */
   #usersKeptIndex: Index = 0;
@@ -94,13 +92,13 @@ export class ApplyQueue implements ApplyPace {
     );
   }
 
-  /** Applies what is left of an entry that has begun. Asked for by a command of the entry, this is done as soon as that is over. */
+  /** Finishes a partly applied entry. If called during apply, it only keeps the current entry from pausing. */
   finish(machine: StateMachine, listener: ApplyListener): void {
     if (this.#isApplying) this.#isAwaited = true;
     else if (machine.isWithinEntry) this.#applyNext(machine, listener, null);
   }
 
-  /** A command has run. */
+  /** Called after each command. */
   isOver(): boolean {
     const left = --this.#recordsLeft;
     if (this.#isAwaited) return false;
@@ -111,7 +109,7 @@ export class ApplyQueue implements ApplyPace {
     return isWatched && budget.monotonicMs() >= this.#endMs;
   }
 
-  /** Another state took this one's place: what was to come is in it. */
+  /** Discards the queue, because a snapshot that contains its entries replaces the state. */
   clear(): void {
     this.#entries = [];
     this.waitingBytes = this.#passedBytes = 0;

@@ -1,24 +1,23 @@
 /**
- * Whether the keyspace has room for what a leader is about to append. Members apply what is committed, whatever it takes, so it has
- * to fit before it is in the log. What counts is equal on all of them (`blockBytes`); and what is in the log and not applied yet
- * counts as much as it could take at most. A batch that has no room waits until it is known what that took. Where all members
- * refuse writes to a full keyspace in apply (`refusesWhenFull`) that is for the few that are not refused.
+ * Checks that the keyspace has capacity for a batch before the leader appends it, because members must apply whatever is committed. The
+ * measure, `blockBytes`, is equal on all members, and unapplied entries count with their worst-case growth. A batch that might not fit
+ * waits until those are applied. With `refusesWhenFull`, only the few writes that apply does not reject need this headroom.
  */
 import type { Index } from "@ferrite/raft";
 import type { StateMachine } from "../../../engine/state-machine/state-machine.ts";
 
-/** One write adds a block or makes one longer (COPY and SETRANGE from a few bytes), unless it brings the bytes itself (MSET). */
+/** The most that one write can add beyond its own size: a new or longer block, as COPY or SETRANGE makes from a few bytes. */
 const BYTES_PER_WRITE_MAX = 16 * 1024;
-/** Where writes are refused in apply once the keyspace is full, those that are not make little longer (EXPIRE). */
+/** With `refusesWhenFull`, the writes that still run in a full keyspace, such as EXPIRE, add only a little. */
 const BYTES_PER_SMALL_WRITE_MAX = 64;
-/** Blocks for such bytes, with headers and what is left unused of them. */
+/** The block bytes per byte of a request, including headers and unused space. */
 const BYTES_PER_BYTE_MAX = 2;
-/** What earlier leaders have appended is of unknown size: beyond this part of the room a new one applies that first. */
+/** The growth from earlier leaders' entries is unknown. Above this fill level, a new leader applies them before it appends. */
 const FILL_WITH_UNKNOWN_MAX = 0.5;
 
 interface Appended {
   readonly index: Index;
-  /** In the log. */
+  /** The size of the entry. `bytes` is its worst-case growth of the keyspace. */
   readonly sizeBytes: number;
   readonly bytes: number;
 }
@@ -28,7 +27,7 @@ type Machine = Pick<StateMachine, "keyspace" | "appliedIndex" | "refusesWhenFull
 export class EntryRoom {
   readonly #machine: () => Machine;
   #unknownUpTo = 0;
-  /** By this leader and not applied yet, oldest first. */
+  /** The unapplied entries that this leader has appended, oldest first. */
   #appended: Appended[] = [];
   #appendedBytes = 0;
   #appendedSizeBytes = 0;
@@ -37,7 +36,7 @@ export class EntryRoom {
     this.#machine = machine;
   }
 
-  /** Another term or leader; `lastIndex` is the end of this node's log. */
+  /** `lastIndex` is the end of this node's log. */
   leaderChanged(lastIndex: Index): void {
     this.#unknownUpTo = lastIndex;
     this.#appended = [];
@@ -45,7 +44,7 @@ export class EntryRoom {
     this.#appendedSizeBytes = 0;
   }
 
-  /** Whether a batch of so many writes and bytes fits for certain. */
+  /** Whether a batch with this many writes and bytes is certain to fit. */
   isFor(writes: number, sizeBytes: number): boolean {
     const { keyspace, appliedIndex, refusesWhenFull } = this.#machine();
     const { blockBytes, blockBytesMax } = keyspace;
@@ -72,7 +71,7 @@ export class EntryRoom {
     if (applied > 0) this.#appended.splice(0, applied);
   }
 
-  /** Of batches that are not applied yet. */
+  /** The total size of the unapplied batches. */
   get appendedSizeBytes(): number {
     this.#letGo(this.#machine().appliedIndex);
     return this.#appendedSizeBytes;

@@ -1,6 +1,6 @@
 /**
- * How entries of the state machine get into the log: this node's batches through the leader, those of other nodes when this
- * one leads, and what a leader writes by itself (keys and users whose time is up, what it decides about members). Time and seed are stamped here.
+ * Gets entries into the log. It sends this node's batches to the leader. On the leader, it stamps the time and random seed, and appends
+ * local and forwarded batches and the leader's own entries, such as expiry and membership steps.
  */
 import type { Index, NodeId, ProposeResult, RaftCoreApi } from "@ferrite/raft";
 import {
@@ -30,7 +30,7 @@ export interface EntryWriterPorts extends Omit<CommitPushPorts, "push"> {
   readonly clock: LogicalClock;
   readonly pool: EntryPool;
   machine(): StateMachine;
-  /** Whose writes are taken. */
+  /** Only members' batches are accepted. */
   isMember(id: NodeId): boolean;
   hasSpace(): boolean;
   memoryCeilingBytes(): number;
@@ -38,23 +38,23 @@ export interface EntryWriterPorts extends Omit<CommitPushPorts, "push"> {
   random(): number;
   /** Whether a batch of clients has to wait until memory is free (eviction/). */
   holds(sizeBytes: number, appendedBytes: number): boolean;
-  /** False when it can not go now. */
+  /** Returns false if the payload was dropped. */
   send(to: NodeId, payload: PeerPayload): boolean;
 }
 
 export class EntryWriter {
   readonly #ports: EntryWriterPorts;
-  /** This node's batches bear it as their origin. */
+  /** The origin key of this node's batches. */
   readonly ownKey: string;
-  /** Of those that have written: made once, as every batch is compared with it. */
+  /** Caches the origin keys of peers, because every forwarded batch is compared with one. */
   readonly #nodeKeys: Map<NodeId, string> = new Map();
   readonly #forwarded: ForwardedWrites;
   readonly #commitPush: CommitPush;
   readonly #room: EntryRoom;
   readonly #waiting: WaitingWrites;
-  /** Leader only: whether keys whose time is up are looked for. */
+  /** Whether the leader scans for expired keys. */
   expiresActively = true;
-  /** Leader only: the newest entry of its own that may take long to apply, until the others are told that it is committed; else 0. */
+  /** The leader's newest local entry that may be slow to apply, until its commit has been pushed to the followers. Otherwise 0. */
   #longIndex: Index = 0;
   readonly #keyExpiry: ExpiryCycle = new ExpiryCycle();
   readonly #userExpiry: UserExpiryCycle = new UserExpiryCycle();
@@ -80,12 +80,12 @@ export class EntryWriter {
     });
   }
 
-  /** Short while there is much to remove. */
+  /** The interval between expiry scans, which is short while many keys are expiring. */
   get expiryPauseMs(): number {
     return this.#keyExpiry.pauseMs;
   }
 
-  /** Another term or leader: what was appended before may be gone. */
+  /** Forgets the appended entries, which a change of term or leader may have discarded. */
   leaderChanged(): void {
     this.#longIndex = 0;
     this.#forwarded.forget();
@@ -95,7 +95,7 @@ export class EntryWriter {
     this.#userExpiry.reset();
   }
 
-  /** Leader only: nodes whose clients wait hear of a new commit index at once, and all do of what may take long. */
+  /** Leader only. Pushes the commit index to nodes whose clients wait for it, and to all nodes for a potentially slow entry. */
   tellWaiting(): void {
     const { core } = this.#ports;
     this.#forwarded.tellWaiting(core.commitIndex());
@@ -104,22 +104,22 @@ export class EntryWriter {
     if (core.commitIndex() >= this.#longIndex) this.#longIndex = 0;
   }
 
-  /** Leader only: the others hear of it when no append follows. True when a round is to follow. */
+  /** Leader only. Pushes the commit index if no append will carry it. Returns true if another round is needed. */
   tellCommit(): boolean {
     const { core } = this.#ports;
     return core.role() === "leader" && this.#commitPush.check(core.commitIndex(), core.lastIndex());
   }
 
-  /** Hands one of this node's batches to the leader. False when it can not be taken now. */
+  /** Sends one of this node's batches to the leader. Returns false if that is not possible now. */
   readonly sendOwn = (batch: OwnBatch): boolean => {
     const { core, nodeId, clock } = this.#ports;
     const leader = core.leader();
     if (leader === null) return false;
     if (leader !== nodeId) return this.#ports.send(leader, { kind: "forward", batch: batch.bytes });
-    // A leader takes nothing out of its log while its term lasts: a second copy would be passed over in apply.
+    // A leader never truncates its log during its term, so appending again would only add a duplicate.
     if (batch.placedInTerm === core.term()) return true;
     if (!this.#ports.hasSpace() || !this.#waiting.mayTakeOwn(batch.bytes.length)) return false;
-    // Bytes that went to a log or to another node once must not change: the new stamp goes on a copy.
+    // Bytes that a log or another node has received must not change, so a retry stamps a copy.
     const bytes = batch.attempts > 0 || batch.logged ? Buffer.from(batch.bytes) : batch.bytes;
     stamp(bytes, { timeMs: clock.nowMs(), seed: this.#seed() });
     const { accepted } = this.#append(bytes, batch.clients.length, nodeId);
@@ -133,19 +133,19 @@ export class EntryWriter {
     return accepted;
   };
 
-  /** Takes in what has waited for memory. True when a round is to follow. */
+  /** Appends the batches that have waited for memory. Returns true if another round is needed. */
   work(): boolean {
     return this.#waiting.work();
   }
 
-  /** A batch of another node. Its bytes belong to this node from now on. */
+  /** Handles a forwarded batch, and takes ownership of its bytes. */
   receive(from: NodeId, batch: Uint8Array): void {
     if (this.#ports.core.role() === "leader") this.#waiting.receive(from, asBuffer(batch));
     else this.#take(from, asBuffer(batch));
   }
 
   #take(from: NodeId, batch: Buffer): void {
-    // Not a member, or none any more: it gets no answer, as it has no promise of one (engine/state-machine/members-in-apply.ts).
+    // A batch from a non-member is dropped without a reply (see engine/state-machine/members-in-apply.ts).
     if (!this.#ports.isMember(from)) return void this.#nodeKeys.delete(from);
     let key = this.#nodeKeys.get(from);
     if (key === undefined) {
@@ -156,7 +156,7 @@ export class EntryWriter {
     if (refusal !== null) this.#ports.send(from, refusal);
   }
 
-  /** Leader only: names what has expired. */
+  /** Leader only. Appends entries for expired keys and users. */
   tick(monotonicMs: number): void {
     const { clock } = this.#ports;
     const { keyspace, users, changes } = this.#ports.machine();
@@ -170,20 +170,20 @@ export class EntryWriter {
     if (expired !== null) this.#propose(expired);
   }
 
-  /** Leader only: appends an entry of its own with one record. Its index, or null when it can not be appended now. */
+  /** Leader only. Appends an entry with one record. Returns its index, or null if it cannot be appended now. */
   lead(kind: typeof BatchKind.Raise | typeof BatchKind.Leader, record: Buffer): Index | null {
     const builder = new BatchBuilder(kind);
     builder.add(record, 0, record.length, NODE_ACTOR_ID);
     return this.append(builder.seal(NO_ORIGIN));
   }
 
-  /** Leader only: the same for a batch without origin that is made already. */
+  /** Like `lead`, for a sealed batch without an origin. */
   append(batch: Buffer): Index | null {
     const result = this.#propose(batch);
     return result.accepted ? result.index : null;
   }
 
-  /** Appends what clients write. */
+  /** Appends a batch of client writes. */
   #append(batch: Buffer, writes: number, origin: NodeId): ProposeResult {
     const { core } = this.#ports;
     const { length } = batch;
@@ -200,7 +200,7 @@ export class EntryWriter {
 
   #propose(bytes: Buffer): ProposeResult {
     stamp(bytes, { timeMs: this.#ports.clock.nowMs(), seed: 0 });
-    // Nobody waits for it: what is refused is found again by the next cycle.
+    // No client waits for this entry. If it is refused, the next cycle proposes it again.
     return this.#ports.core.propose(bytes);
   }
 

@@ -1,6 +1,6 @@
 /**
- * The leader looks for keys that have expired, and hashes of which fields have, and names them in a log entry; every node removes
- * what has still expired at the entry's time. Reads do not wait for that: they see an expired key as gone.
+ * Active expiry. The leader finds expired keys and hashes with expired fields, and names them in a log entry. Every node removes those that
+ * are still expired at the entry's time. Reads treat an expired key as absent even before that.
  */
 import { SWEPT_FIELDS_MAX, type EntryRef, type KeyspaceApi } from "@ferrite/storage";
 import {
@@ -10,15 +10,15 @@ import {
   NO_ORIGIN,
 } from "../../../engine/state-machine/batch.ts";
 
-/** Redis looks ten times a second; so do we, and at once again while there is much to remove. */
+/** Ten scans per second, as in Redis, and more while many keys are expiring. */
 const EXPIRY_CYCLE_MS = 100;
 const BUSY_CYCLE_MS = 10;
-/** Keys named in one entry, and entries looked at to find them: well below 1 ms of work. */
+/** The limits on keys named in one entry and examined for it, which amount to well below 1 ms of work. */
 export const EXPIRY_KEYS_PER_CYCLE = 512;
 export const EXPIRY_EXAMINED_PER_CYCLE = 4096;
 /**
- * Clients can write keys that expire faster than one such entry a cycle removes them. So for every so many changes since the last cycle
- * there is that work once more, up to a multiple of it.
+ * Clients can create expiring keys faster than one entry per cycle removes them. Each this many changes since the last cycle therefore add
+ * one more share of work, up to `EXPIRY_SHARES_MAX`.
  */
 const CHANGES_PER_SHARE = EXPIRY_KEYS_PER_CYCLE / 2;
 export const EXPIRY_SHARES_MAX = 32;
@@ -30,7 +30,7 @@ export class ExpiryCycle {
   #pauseMs = EXPIRY_CYCLE_MS;
   #changesBefore = 0;
 
-  /** Between the last look and the next. */
+  /** The interval until the next scan. */
   get pauseMs(): number {
     return this.#pauseMs;
   }
@@ -40,8 +40,8 @@ export class ExpiryCycle {
   }
 
   /**
-   * Unstamped entries that remove what has expired at `logicalNowMs`, each of one database. One without keys lets all nodes free more
-   * of a large collection that is gone. `changes`: how often keys have been changed so far, other than by expiring.
+   * Returns unstamped entries, each for one database, that remove the keys expired at `logicalNowMs`. An entry without keys frees more
+   * memory of deleted large collections. `changes` counts all key changes so far, other than expiry.
    */
   tick(
     keyspace: KeyspaceApi,
@@ -55,7 +55,7 @@ export class ExpiryCycle {
     this.#changesBefore = changes;
     const entries: Buffer[] = [];
     let found = 0;
-    /** Named and in no entry yet. An entry is applied in one go: it has to stay small. */
+    /** The keys and fields not yet sealed into an entry. An expiry entry is applied without a pause, so it must stay small. */
     const open = { keys: 0, fields: 0 };
     const seal = (): void => {
       for (const [database, builder] of this.#builders) {
@@ -103,7 +103,7 @@ export function hasWork(keyspace: KeyspaceApi): boolean {
   return keyspace.volatileSize > 0 || keyspace.hasWaste || keyspace.hashes.haveDeadlines;
 }
 
-/** The same for users: an entry without records removes all whose time is up at its own time. */
+/** Active expiry of users. An entry without records removes all users that have expired at its time. */
 export class UserExpiryCycle {
   readonly #builder: BatchBuilder = new BatchBuilder(BatchKind.UserExpiry);
   #nextAtMs = 0;
@@ -112,7 +112,7 @@ export class UserExpiryCycle {
     this.#nextAtMs = 0;
   }
 
-  /** An unstamped entry, or null when no user's time is up. Again after a cycle when it did not come through. */
+  /** Returns an unstamped entry, or null if no user has expired. It retries after a cycle if the entry has not taken effect. */
   tick(nextExpiryMs: number, logicalNowMs: number, monotonicNowMs: number): Buffer | null {
     if (nextExpiryMs > logicalNowMs || monotonicNowMs < this.#nextAtMs) return null;
     this.#nextAtMs = monotonicNowMs + EXPIRY_CYCLE_MS;

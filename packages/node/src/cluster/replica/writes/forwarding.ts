@@ -1,6 +1,4 @@
-/**
- * The leader's side of writes that other nodes gathered: takes their batches into the log in the order of each node's stream.
- */
+/** Appends forwarded batches on the leader, in the sequence order of each node's session. */
 import type { NodeId, ProposeResult } from "@ferrite/raft";
 import { BatchReader, isWholeBatch, stamp } from "../../../engine/state-machine/batch.ts";
 import type { PeerPayload } from "../transport.ts";
@@ -10,13 +8,13 @@ type Refusal = Extract<PeerPayload, { readonly kind: "forwardRefused" }>;
 export interface ForwardTarget {
   isLeader(): boolean;
   hasSpace(): boolean;
-  /** The newest batch of this stream that this node has applied; 0 when none of this incarnation was. */
+  /** The last applied sequence number of this incarnation, or 0. */
   appliedSequence(originKey: string, incarnation: number): number;
-  /** Appends stamped bytes that hold so many writes. */
+  /** Appends a stamped batch with `writes` records. */
   propose(batch: Buffer, writes: number, origin: NodeId): ProposeResult;
   timeMs(): number;
   seed(): number;
-  /** The node is to have what was appended, and the commit index, at once: clients of it wait. */
+  /** Sends the new entries and the commit index to the node at once, because its clients are waiting. */
   hurry(node: NodeId): void;
 }
 
@@ -31,25 +29,25 @@ export class ForwardedWrites {
   readonly #target: ForwardTarget;
   readonly #reader: BatchReader = new BatchReader();
   /**
-   * Per node, the newest run of its stream that this leader has appended without a gap. It never goes back to what
-   * is in the run: a batch that was sent again, late, would make everything behind the run look like a gap.
+   * For each node, the newest gapless run of batches that this leader has appended. A late duplicate must not move the run back, or all
+   * later batches would look like gaps.
    */
   readonly #appended: Map<NodeId, AppendedRun> = new Map();
 
-  /** Per node, the newest index that clients of it wait for. */
+  /** For each node, the highest index that its clients wait for. */
   readonly #awaited: Map<NodeId, number> = new Map();
 
   constructor(target: ForwardTarget) {
     this.#target = target;
   }
 
-  /** A new term: what was appended before may be gone. */
+  /** Forgets the appended batches, which a change of term may have discarded. */
   forget(): void {
     this.#appended.clear();
     this.#awaited.clear();
   }
 
-  /** Nodes whose clients wait hear of a new commit index at once. */
+  /** Pushes the commit index to the nodes whose clients are waiting. */
   tellWaiting(commitIndex: number): void {
     for (const [node, index] of this.#awaited) {
       this.#target.hurry(node);
@@ -58,8 +56,8 @@ export class ForwardedWrites {
   }
 
   /**
-   * Appends a batch from another node, or says why not. Null when it is in the log, now or since before (or is none
-   * and was dropped). `bytes` belongs to this node from now on: time and seed are written into it.
+   * Appends a forwarded batch, or returns a refusal. Returns null if the batch is appended, is a duplicate, or is malformed and dropped.
+   * Takes ownership of `bytes`, and stamps the time and seed into them.
    */
   receive(from: NodeId, originKey: string, bytes: Buffer): Refusal | null {
     if (!isWholeBatch(bytes) || !this.#reader.open(bytes) || this.#reader.originKey !== originKey)
@@ -74,13 +72,13 @@ export class ForwardedWrites {
     if (!this.#target.isLeader()) return refusal("notLeader");
     const applied = this.#target.appliedSequence(originKey, incarnation);
     let run = this.#appended.get(from);
-    // A new incarnation begins a run of its own; so does what follows batches that another leader appended.
+    // A new run starts with a new incarnation, or after batches that another leader has appended.
     if (run?.incarnation !== incarnation || run.next <= applied) run = undefined;
-    // Sent again, while the first is on its way to its commit or after it.
+    // A duplicate of a batch that is already appended or applied.
     const known = run !== undefined && sequence >= run.first && sequence < run.next;
     if (known || sequence <= applied) return null;
     if (!this.#target.hasSpace()) return refusal("noSpace");
-    // Its predecessor was refused or lost: apply would only drop this one.
+    // An earlier batch was refused or lost, so apply would drop this one.
     if (run !== undefined && sequence > run.next) return refusal("gap");
     stamp(bytes, { timeMs: this.#target.timeMs(), seed: this.#target.seed() });
     const result = this.#target.propose(bytes, this.#reader.count, from);

@@ -1,20 +1,19 @@
 /**
- * This node's stream of writes, from the client's bytes to the moment its batch comes up in apply.
+ * This node's pending writes, from submission until their batch reaches apply.
  *
- *   submit ─▶ filling ──seal──▶ waiting ──send──▶ on its way ──apply──▶ answered
+ *   submit ─▶ filling ──seal──▶ waiting ──send──▶ in flight ───apply──▶ replied
  *                                  ▲                  │
  *                                  └── new leader, ───┘
  *                                      gap, refusal
  *
- * Every batch costs all nodes the same, however few writes are in it: while some are on their way, the next gathers until it
- * has as many writes as they have together. So a lone client never waits for others, and with many clients about half of
- * them are in one batch. It does not wait long: where nodes are far apart, batches follow each other every few milliseconds.
+ * Every batch has a fixed cost on all nodes. While batches are in flight, the next one therefore collects writes until it has as many as
+ * they have together. A single client never waits, and with many clients about half of them share a batch. The wait is bounded, so on
+ * high-latency links a batch still leaves every few milliseconds.
  *
- * Batches are numbered in order and sent in order. When the leader changes or a batch got lost, everything that is not applied yet
- * is sent again under the same numbers: apply drops what it has seen (engine/state-machine/sessions.ts). A write whose time is up is
- * answered by what is known of it: never sent means CLUSTERDOWN (not applied), sent means UNKNOWNOUTCOME. What was
- * sent and given up is not sent again: the stream goes on in a new incarnation, which ends the old one. A batch that
- * this node got applied inside a snapshot never comes up in apply: `jumpTo` answers it.
+ * Batches are numbered and sent in order. After a leader change or a loss, all unapplied batches are resent with the same numbers, and
+ * apply drops duplicates (engine/state-machine/sessions.ts). A write that times out fails with CLUSTERDOWN if it is certainly in no log,
+ * and with UNKNOWNOUTCOME otherwise. After sent batches are abandoned, the session continues in a new incarnation, which fences off the old
+ * one. A batch that a received snapshot covers never reaches apply, so `jumpTo` completes it.
  */
 import { BatchBuilder, BatchKind, renumber } from "../../../engine/state-machine/batch.ts";
 import {
@@ -28,18 +27,17 @@ import type { ProposalLimits } from "../options.ts";
 
 type Refusal = Extract<PeerPayload, { readonly kind: "forwardRefused" }>;
 
-/** Where a write comes from. */
 export interface ProposalSource {
   readonly client: WriteClient;
-  /** Asked for the first write of a batch only. */
+  /** Read only for the first write of a batch. */
   readonly clock: { monotonicMs(): number };
   readonly userId: number;
-  /** Of the users against whom the write was checked. */
+  /** The ACL revision under which the write was authorized. */
   readonly aclRevision: number;
 }
 
 export interface OwnBatch {
-  /** They never change once `attempts` is above 0. */
+  /** Immutable once `attempts` is above 0. */
   bytes: Buffer;
   readonly clients: WriteClient[];
   readonly sinceMs: number;
@@ -49,15 +47,15 @@ export interface OwnBatch {
   mayTakeLong: boolean;
   incarnation: number;
   sequence: number;
-  /** How often it was handed to a leader and not refused by it. 0 = certainly in nobody's log. */
+  /** How often it was sent to a leader without a refusal. 0 means that it is certainly in no log. */
   attempts: number;
-  /** Its bytes are in this node's log: they must not change any more. */
+  /** The bytes are in this node's log and must not change. */
   logged: boolean;
-  /** The term in which this node, leading, put it into its log, in its place as far as is known; 0: it did not. */
+  /** The term in which this node, as leader, appended it in what is believed to be the right order. Otherwise 0. */
   placedInTerm: number;
 }
 
-/** Hands a batch to the leader (another node or this one). False when it can not be taken now. */
+/** Sends a batch to the leader, which may be this node. Returns false if that is not possible now. */
 export type SendBatch = (batch: OwnBatch) => boolean;
 
 export class Proposals {
@@ -73,13 +71,13 @@ export class Proposals {
   #fillingMayTakeLong = false;
   /** Sealed and not applied, oldest first. */
   #batches: OwnBatch[] = [];
-  /** Of `#batches`, how many the present leader was sent. */
+  /** How many of `#batches` have been sent to the current leader. */
   #sent = 0;
   #lastSentAtMs = 0;
   #holdUntilMs = 0;
   #incarnation: number;
   #nextSequence = 1;
-  /** Of this incarnation, the newest batch that was applied; 0 at its start. */
+  /** The last applied sequence number of this incarnation, or 0. */
   #appliedSequence = 0;
   #queuedBytes = 0;
 
@@ -89,7 +87,7 @@ export class Proposals {
     readonly incarnation: number;
     readonly limits: ProposalLimits;
     readonly pool?: EntryPool;
-    /** Told of each batch that is about to be answered: when its first write came, and how many are in it. */
+    /** Called when a batch reaches apply, with the arrival time of its first write and its number of writes. */
     readonly onTaken?: (sinceMs: number, writes: number) => void;
   }) {
     this.#nodeBytes = options.nodeBytes;
@@ -100,17 +98,16 @@ export class Proposals {
     this.#builder = new BatchBuilder(BatchKind.Commands, this.#pool);
   }
 
-  /** Under which batches are numbered now. */
   get incarnation(): number {
     return this.#incarnation;
   }
 
-  /** Writes that are not answered yet, in bytes. */
+  /** The size of all pending writes. */
   get queuedBytes(): number {
     return this.#queuedBytes + this.#builder.sizeBytes;
   }
 
-  /** See WritePath. What is free of one half, so that pipelines come to equal parts of it; the other half is for first writes. */
+  /** See WritePath. Pipelines share the free part of one half of the queue. The other half is for each client's first write. */
   get shareBytes(): number {
     return Math.max(this.#limits.queueBytesMax / 2 - this.queuedBytes, SHARE_BYTES_MIN);
   }
@@ -119,7 +116,7 @@ export class Proposals {
     return this.#batches.length === 0 && this.#builder.count === 0;
   }
 
-  /** Takes a write; an error text when it can not be taken. */
+  /** Queues a write. Returns an error reply if it is rejected. */
   submit(buffer: Buffer, start: number, end: number, from: ProposalSource): string | null {
     const sizeBytes = end - start;
     if (sizeBytes > this.#limits.commandBytesMax) {
@@ -128,7 +125,7 @@ export class Proposals {
         `${this.#limits.commandBytesMax}`
       );
     }
-    // Not what it would become: a write as large as the queue has to get through it, too.
+    // The new write's size is not counted, so that a write as large as the queue can still pass.
     if (this.queuedBytes >= this.#limits.queueBytesMax) {
       return "CLUSTERDOWN too many writes wait for the cluster (proposal-queue-bytes); this one was not applied";
     }
@@ -136,7 +133,7 @@ export class Proposals {
       this.#builder.count > 0 &&
       (this.#builder.sizeBytes + sizeBytes > this.#limits.batchBytesMax ||
         sizeBytes >= POOLED_BYTES_MIN ||
-        // One batch names one revision of the users: under which all in it were checked.
+        // All writes of a batch must have been authorized under the same ACL revision.
         from.aclRevision !== this.#fillingAclRevision)
     ) {
       this.#seal();
@@ -152,7 +149,7 @@ export class Proposals {
     return null;
   }
 
-  /** Of the write that was taken last. */
+  /** Marks the most recently submitted write as potentially slow. */
   expectLongWrite(): void {
     if (this.#builder.count > 0) this.#fillingMayTakeLong = true;
     else if (this.#batches.length > 0) this.#batches.at(-1)!.mayTakeLong = true;
@@ -170,7 +167,7 @@ export class Proposals {
     }
   }
 
-  /** Since the last `pump` others came to their end, and what has gathered need not wait for more. */
+  /** Whether the filling batch has become ready to send since the last `pump`, because earlier batches have completed. */
   hasGathered(nowMs: number): boolean {
     return this.#sent === this.#batches.length && this.#maySend(nowMs);
   }
@@ -205,33 +202,33 @@ export class Proposals {
     return count >= onTheirWay;
   }
 
-  /** Another leader, or a lost link: it has none of what is still open, as far as we know. */
+  /** Resends all pending batches, after a leader change or a lost link. */
   sendAllAgain(): void {
     this.#sent = 0;
     this.#holdUntilMs = 0;
   }
 
-  /** One came up in apply before its predecessor, and was passed over: it has to come into the log once more. */
+  /** A batch reached apply before its predecessor and was skipped, so the pending batches must be appended again. */
   misplaced(): void {
     for (const batch of this.#batches) batch.placedInTerm = 0;
     this.sendAllAgain();
   }
 
-  /** The leader said that it did not append this batch: not before `retryAtMs` it is asked again. */
+  /** Handles the leader's refusal of a batch, which is resent no earlier than `retryAtMs`. */
   refused(refusal: Refusal, retryAtMs: number): void {
     const at = this.#batches.findIndex(
       (batch) => batch.incarnation === refusal.incarnation && batch.sequence === refusal.sequence,
     );
     if (at < 0) return;
     const batch = this.#batches[at];
-    // Only the sole attempt's refusal proves that the batch is nowhere.
+    // A refusal proves that the batch is in no log only if it was the sole attempt.
     if (batch.attempts === 1 && !batch.logged) batch.attempts = 0;
-    // What is missing before it may be any of those that were sent before it.
+    // After a gap, any earlier batch may be the missing one.
     this.#sent = refusal.reason === "gap" ? 0 : Math.min(this.#sent, at);
     this.#holdUntilMs = retryAtMs;
   }
 
-  /** The batch comes up in apply as the next of its stream: its clients, or null when it is not the oldest open one. */
+  /** Removes a batch that has reached apply in sequence. Returns its clients, or null if it is not the oldest pending batch. */
   take(incarnation: number, sequence: number): readonly WriteClient[] | null {
     const batch = this.#batches[0];
     if (batch === undefined || batch.incarnation !== incarnation || batch.sequence !== sequence)
@@ -244,8 +241,8 @@ export class Proposals {
   }
 
   /**
-   * The state was replaced by one in which this incarnation of the stream has come to `sequence`: what is open up to there ran, and its
-   * replies were made on other nodes only.
+   * A snapshot has advanced this incarnation to `sequence`. The pending batches up to there were applied, but their replies are not
+   * available on this node.
    */
   jumpTo(sequence: number): void {
     while (this.#batches.length > 0 && this.#batches[0].sequence <= sequence) {
@@ -258,8 +255,8 @@ export class Proposals {
   }
 
   /**
-   * Gives up what waits too long, and sends again what may be lost. `refusal`: what a new write would be answered now. It says why
-   * those were not taken that came just before there was a reason.
+   * Fails writes that have timed out, and resends batches that may be lost. `refusal` is the error that a new write would get now. It also
+   * explains the timeout of writes that were queued just before that condition arose.
    */
   tick(nowMs: number, refusal: string | null = null): void {
     const oldest = this.#batches[0];
@@ -286,12 +283,12 @@ export class Proposals {
     }
   }
 
-  /** What is large is long on its way to the leader, to the followers and to their disks: a copy of it would not help. */
+  /** The delay before a resend. Large batches take longer to replicate and store, and a duplicate would not help. */
   #patienceMs(): number {
     return this.#limits.resendAfterMs + Math.floor(this.#sentBytes() / OUTCOME_BYTES_PER_MS);
   }
 
-  /** The node stops: everything open is answered. */
+  /** Fails all pending writes, because the node is stopping. */
   failAll(): void {
     if (this.#builder.count > 0) this.#seal();
     while (this.#batches.length > 0) {
@@ -337,8 +334,8 @@ export class Proposals {
   }
 
   /**
-   * Answers what may be in a log as unknown: the oldest batches up to the first that is certainly in none. What
-   * follows that one can not be applied any more, sent or not: with the incarnation its predecessor's number ends.
+   * Fails the oldest batches with UNKNOWNOUTCOME, up to the first that is certainly in no log. Later batches, sent or not, can no longer be
+   * applied, because that predecessor never appears in the old incarnation.
    */
   #giveUpSent(): void {
     let open = this.#batches.findIndex((batch) => batch.attempts === 0);
@@ -366,18 +363,18 @@ export class Proposals {
       fail(this.#removeOldest(), errorText);
     }
     if (!removed) return;
-    // A number that is free may be used again only when nobody has seen one behind it.
+    // A freed sequence number may be reused only if no later batch has been sent.
     if (this.#batches.some((batch) => batch.attempts > 0)) this.#beginIncarnation();
     else this.#renumber();
   }
 
-  /** Nothing that is still open can be applied under its old number. */
+  /** Precondition: no pending batch can still be applied under its old number. */
   #beginIncarnation(): void {
     this.#incarnation++;
     this.#appliedSequence = 0;
     for (const batch of this.#batches) {
       if (batch.attempts === 0) continue;
-      // Others hold the bytes under their old number.
+      // Other holders may reference the bytes with the old number.
       batch.bytes = Buffer.from(batch.bytes);
       batch.attempts = 0;
       batch.logged = false;
@@ -386,7 +383,7 @@ export class Proposals {
     this.#renumber();
   }
 
-  /** Closes the numbering: all that is open is in nobody's log, and goes on behind the newest batch that was applied. */
+  /** Renumbers the pending batches to follow the last applied one. None of them may be in any log. */
   #renumber(): void {
     let sequence = this.#appliedSequence;
     for (const batch of this.#batches) {
@@ -400,14 +397,13 @@ export class Proposals {
   }
 }
 
-/** Small writes do not go one by one where large ones fill the queue. */
+/** The minimum share, so that small writes are still pipelined while large ones fill the queue. */
 export const SHARE_BYTES_MIN: number = 64 * 1024;
-/** So many may be on their way however large they are: links, disks and apply each have one to work on. */
+/** This many batches may be in flight regardless of size, which keeps the links, the disks and apply busy at the same time. */
 const INFLIGHT_BATCHES_MIN = 4;
-/** A cluster that is slower than this (16 MiB/s) is sent large batches a second time. */
+/** Large batches are resent if the cluster is slower than this (16 MiB/s). */
 const OUTCOME_BYTES_PER_MS = 16 * 1024;
 
-/** Answers every client of a batch in order. */
 function fail(batch: OwnBatch, errorText: string): void {
   for (const client of batch.clients) client.writeFailed(errorText);
 }

@@ -1,9 +1,9 @@
 /**
- * What Readys want on disk, handed to the log in their order, and what each of them releases when it is there: a
- * vote or an acknowledgement is a promise, and leaves only after the write that it promises (ready.ts, rule 3).
+ * Persists each Ready in order, and releases its messages once it is durable. A vote or an acknowledgement may leave only after the write
+ * that it promises (ready.ts in the Raft core, rule 3).
  *
- * On a full disk votes do not wait for the entries before them: the log keeps them beside itself. They are judged by the log
- * in memory, entries without room included, so they promise no less.
+ * On a full disk, votes do not wait for earlier entries, because the log stores them separately. A vote is decided against the in-memory
+ * log, including unwritten entries, so it is no less safe.
  */
 import type { Entry, HardState, Message, NodeId, Ready, Term } from "@ferrite/raft";
 import type { LogWriter } from "@ferrite/storage";
@@ -11,11 +11,11 @@ import type { LogWriter } from "@ferrite/storage";
 export interface ReadyWritesEvents {
   /** Entries were handed to the log. */
   written(entries: readonly Entry[]): void;
-  /** A Ready is durable: its messages may go, and its last entry counts. */
+  /** A Ready is durable, so its messages may be sent and its last entry counts as persisted. */
   durable(messages: readonly Message[], last: Entry | undefined): void;
 }
 
-/** A log that knows whether writes wait for room. */
+/** A log that reports whether its writes are waiting for disk space. */
 export interface FillingLog extends LogWriter {
   readonly isFull: boolean;
 }
@@ -23,9 +23,9 @@ export interface FillingLog extends LogWriter {
 export class ReadyWrites {
   readonly #log: FillingLog;
   readonly #events: ReadyWritesEvents;
-  /** Readys on their way to the disk, oldest first: the messages that each releases. */
+  /** The messages that each pending disk write will release, oldest first. */
   readonly #onTheirWay: Message[][] = [];
-  /** As handed to the log last. */
+  /** The term and vote last submitted to the log. */
   #term: Term;
   #vote: NodeId | null;
 
@@ -70,14 +70,14 @@ export class ReadyWrites {
     });
   }
 
-  /** The commit index alone is a hint: it travels with the next write and costs no fsync of its own. */
+  /** Whether the term or vote has changed. The commit index is only a hint, and is stored with the next write. */
   #promises(hardState: HardState | null): boolean {
     return hardState !== null && (hardState.term !== this.#term || hardState.vote !== this.#vote);
   }
 
-  /** Nothing to write; but what was handed out before must be durable before these messages go. */
+  /** Releases messages that need no write of their own, once all earlier writes are durable. */
   #behindTheLast(messages: readonly Message[]): void {
-    // A Ready that only brings news must not call for another round: news of failed reads would ask again for ever.
+    // A Ready without messages must not trigger another round, or failed reads would be retried in an endless loop.
     if (messages.length === 0) return;
     const last = this.#onTheirWay.at(-1);
     if (last === undefined) this.#events.durable(messages, undefined);

@@ -1,6 +1,6 @@
 /**
- * Writes that clients call by other names (`rename-command`) on their way into the log, where every node has to know them:
- * there they have their own. All else goes past.
+ * Restores the original names of renamed commands (`rename-command`) before they enter the log, because every node must recognize them. All
+ * other calls pass through.
  */
 import { Argv } from "../../../engine/resp/argv.ts";
 import { encodeRequest } from "../../../engine/resp/multibulk.ts";
@@ -16,7 +16,7 @@ export class RenamedWrites implements WritePath {
   readonly #ownNames: ReadonlyMap<string, string>;
   readonly #argv: Argv = new Argv();
 
-  /** `ownNames`: by what clients call them, in lower case. */
+  /** `ownNames` maps each lower-case new name to the original one. */
   constructor(path: WritePath, ownNames: ReadonlyMap<string, string>) {
     this.#path = path;
     this.#ownNames = ownNames;
@@ -29,7 +29,7 @@ export class RenamedWrites implements WritePath {
     return this.#path.submit(renamed, 0, renamed.length, client, userId);
   }
 
-  /** The record has its own names already. */
+  /** The record already has the original names. */
   resubmit(...request: Parameters<WritePath["resubmit"]>): string | null {
     return this.#path.resubmit(...request);
   }
@@ -49,7 +49,7 @@ export class RenamedWrites implements WritePath {
     return this.#path.submitBlocking({ buffer, start: 0, end: buffer.length }, ...details);
   }
 
-  /** The request by its own name; null when it has that already. */
+  /** Returns the request with its original command name, or null if the command is not renamed. */
   #renamed(buffer: Buffer, start: number, end: number): Buffer | null {
     const argv = this.#argv;
     return readCommandRecord(buffer, start, end, argv) ? this.#renamedFrom(argv) : null;
@@ -61,7 +61,7 @@ export class RenamedWrites implements WritePath {
     return this.#path.submitRecord(renamed, 0, renamed.length, client, userId);
   }
 
-  /** A transaction, or a command that says more than its client did. */
+  /** Handles a transaction, or a command with marks before it. */
   #renamedRecord(record: Buffer): Buffer {
     const { length } = record;
     if (isTransaction(record, 0, length)) {

@@ -1,16 +1,16 @@
 /**
- * Batches of clients that wait on the leader until memory is free (eviction/). They go in the order in which they came: were they
- * sent back to be tried again, who is quicker would take the room each time, and the others would never get any.
+ * Client batches that wait on the leader until eviction has freed memory. The queue is FIFO. If batches were refused and retried instead,
+ * the fastest node would always take the freed memory and starve the others.
  */
 import type { NodeId } from "@ferrite/raft";
 
-/** The place of this node's own next batch, which `Proposals` keeps and hands over when asked. */
+/** A placeholder for this node's own next batch, which stays in `Proposals`. */
 const OWN = null;
 
 export interface WaitingWritesPorts {
-  /** Whether a batch of so many bytes has to wait. */
+  /** Whether a batch of this size must wait. */
   holds(sizeBytes: number): boolean;
-  /** Takes a batch of another node into the log, or refuses it. */
+  /** Appends or refuses a forwarded batch. */
   take(from: NodeId, batch: Buffer): void;
 }
 
@@ -22,20 +22,20 @@ interface Waiting {
 export class WaitingWrites {
   readonly #ports: WaitingWritesPorts;
   #queue: (Waiting | typeof OWN)[] = [];
-  /** Bytes of the own batch that was asked about since the last `work`; 0: none was. */
+  /** The size passed to `mayTakeOwn` since the last `work`, or 0. */
   #ownBytes = 0;
 
   constructor(ports: WaitingWritesPorts) {
     this.#ports = ports;
   }
 
-  /** Another leader: whoever sent these sends them again. */
+  /** Called on a leader change. The origins resend their batches. */
   clear(): void {
     this.#queue = [];
     this.#ownBytes = 0;
   }
 
-  /** Whether it is the turn of an own batch of so many bytes, and there is room for it. */
+  /** Whether this node's own batch is at the head of the queue and fits. */
   mayTakeOwn(sizeBytes: number): boolean {
     this.#ownBytes = sizeBytes;
     if (this.#queue.length > 0 && this.#queue[0] !== OWN) {
@@ -57,11 +57,11 @@ export class WaitingWrites {
     }
   }
 
-  /** In every round. True when this node's own batch is to be handed over in another one. */
+  /** Called in every round. Returns true if another round is needed to append this node's own batch. */
   work(): boolean {
     const ownBytes = this.#ownBytes;
     this.#ownBytes = 0;
-    // Nobody has asked for its place: its clients have been answered.
+    // The placeholder is unused, because the batch's clients have already had their replies.
     if (this.#queue[0] === OWN && ownBytes === 0) this.#queue.shift();
     for (let first = this.#queue[0]; first; first = this.#queue[0]) {
       if (this.#ports.holds(first.batch.length)) return false;
@@ -72,7 +72,7 @@ export class WaitingWrites {
   }
 }
 
-/** Its sender heard nothing of it for a while, and sends it once more. */
+/** Whether the batch is a resent copy of one that is already queued. */
 function isRepeated(waiting: Waiting | typeof OWN, from: NodeId, batch: Buffer): boolean {
   return waiting !== OWN && waiting.from === from && waiting.batch.equals(batch);
 }
