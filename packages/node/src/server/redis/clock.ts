@@ -1,4 +1,4 @@
-/** Time for the server's rim. Tests and the simulator bring their own. */
+/** The server's wall clock. Tests and the simulator supply their own. */
 export interface ServerClock {
   /** Unix time in milliseconds. */
   nowMs(): number;

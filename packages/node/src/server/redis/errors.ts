@@ -1,4 +1,4 @@
-/** What can go wrong with the RESP server as a whole. Errors of single clients are replies, not exceptions. */
+/** Failures of the RESP server as a whole. Errors of single clients are replies, not exceptions. */
 export type ServerErrorCode =
   /** Another program listens there, or the address can not be used. */
   | "LISTEN_FAILED"

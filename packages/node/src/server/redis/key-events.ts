@@ -1,27 +1,24 @@
 /**
- * Who on this node wants to know which keys change: clients that watch or cache keys, that wait for them, or are told of events.
- * Each part of the server that has such clients listens for as long as it has some. When nobody does, a write costs one look.
+ * Distributes key changes to WATCH, tracking and keyspace notifications. Each listener is registered only while it has clients, so without
+ * any, a write costs one check.
  */
 import type { KeyEvent } from "../../engine/commands/key-event.ts";
 import type { KeyHearer } from "../../engine/state-machine/key-changes.ts";
 
-/** What is heard of keys; see KeyHearer. */
 export type KeyListener = Omit<KeyHearer, "listens">;
 
 export class KeyEvents implements KeyHearer {
-  /** Never changed in place: who stops listening while it is told does not keep the others from being told. */
+  /** Copied on write, so a listener that unregisters during a notification does not make others miss it. */
   #listeners: readonly KeyListener[] = [];
 
   get listens(): boolean {
     return this.#listeners.length > 0;
   }
 
-  /** `listener` is told from now on. */
   listen(listener: KeyListener): void {
     if (!this.#listeners.includes(listener)) this.#listeners = [...this.#listeners, listener];
   }
 
-  /** `listener` has nobody left who wants to know. */
   leave(listener: KeyListener): void {
     this.#listeners = this.#listeners.filter((other) => other !== listener);
   }

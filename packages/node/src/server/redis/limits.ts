@@ -1,71 +1,68 @@
-/**
- * What one connection may take of the server. Limits that users set are in NodeConfig; these are internal, with a
- * name, a unit and a reason each, and tests pass smaller ones.
- */
+/** Internal per-connection limits. Limits that users can set are in NodeConfig. Tests pass smaller values. */
 export interface ConnectionLimits {
   /** Reads and edge commands that wait behind writes of their own connection; then decoding pauses. */
   readonly deferredCommandsMax: number;
-  /** Bytes of those commands. */
+  /** The total bytes of deferred commands. */
   readonly deferredBytesMax: number;
-  /** Of those, reads that may take long behind one and the same write; then decoding pauses. */
+  /** Potentially slow reads that are deferred behind a single write; then decoding pauses. */
   readonly deferredLongReadsMax: number;
-  /** Writes of one connection on their way through the log; then decoding pauses. */
+  /** Writes in flight per connection; then decoding pauses. */
   readonly writesInFlightMax: number;
-  /** Bytes of those writes: by so much one connection can pass `maxmemory`. Fewer where others write, too (`WritePath.shareBytes`). */
+  /** Bytes in flight, by which one connection can overshoot `maxmemory`. It is lower if others write too (`WritePath.shareBytes`). */
   readonly writeBytesInFlightMax: number;
-  /** What the writes of all connections on their way may take in apply; beyond it each has `PASSING_WRITE_BYTES`. */
+  /** The expected apply time of all connections' writes in flight. Beyond it, each connection gets only `PASSING_WRITE_BYTES`. */
   readonly queuedWorkMsMax: number;
-  /** Answers of one connection that come later than those behind them (PUBLISH); then decoding pauses. */
+  /** Replies per connection that complete out of order (PUBLISH); then decoding pauses. */
   readonly heldAnswersMax: number;
-  /** Bytes of their requests, which wait for other nodes. */
+  /** The total bytes of the requests whose replies are held. */
   readonly heldRequestBytesMax: number;
-  /** Requests that one client has queued in a transaction, with the keys it watches. All of it becomes one write. */
+  /** The bytes of a transaction's queued requests and watched keys, which together become one write. */
   readonly transactionBytesMax: number;
-  /** Keys that one client watches: each is looked at when the transaction runs, on every node. */
+  /** Watched keys per client. Every node checks each of them when the transaction runs. */
   readonly watchedKeysMax: number;
-  /** Time that requests of all clients together get of a turn of the event loop; then decoding pauses (client-turns.ts). */
+  /** The time for all clients' requests per event loop iteration; then decoding pauses (client-turns.ts). */
   readonly requestsPerTurnMs: number;
-  /** Time for which clients are written to at once; the others are in the next turns (flush-round.ts). */
+  /** The time for writing to sockets per event loop iteration (flush-round.ts). */
   readonly sendingSliceMs: number;
-  /** Sockets that are closed in a turn; their clients are gone at once. */
+  /** Sockets closed per event loop iteration. Their clients count as disconnected immediately. */
   readonly closingsPerTurnMax: number;
   /** Undecoded bytes held while decoding is paused; then the socket is not read, and TCP slows the client down. */
   readonly pausedInputBytesMax: number;
   /** Replies collected before they are handed to the socket in the middle of a read event. */
   readonly outputChunkBytes: number;
-  /** Replies that a client has not taken; then decoding pauses until it has (reply-uptake.ts). */
+  /** Reply bytes that a client has not read; then decoding pauses until it has (reply-uptake.ts). */
   readonly unreadBytesMax: number;
-  /** It goes on when the client has taken nothing for so long. */
+  /** That pause ends if the client has read nothing for this long. */
   readonly unreadPatienceMs: number;
-  /** And while more undecoded bytes than these wait, or than `client-query-buffer-limit`. */
+  /** That pause also ends if the undecoded input exceeds this or `client-query-buffer-limit`. */
   readonly unreadInputBytesMax: number;
   /** Replies that may wait for a client that has never authenticated (a flood of NOAUTH must not fill memory). */
   readonly unauthenticatedOutputBytesMax: number;
   /** Query buffer of a client that has not authenticated; Redis' value. */
   readonly unauthenticatedInputBytesMax: number;
-  /** A client that was told to go gets this long to read its last replies. */
+  /** The time that a closing client gets to read its last replies. */
   readonly closeGraceMs: number;
-  /** When the server ends, clients that say something within this are closed right behind the reply; then the silent ones. */
+  /** At shutdown, clients that send a request within this time are closed right after the reply. Silent ones are closed afterwards. */
   readonly lastCallMs: number;
-  /** From then on, what they have asked for is answered within this, or they are cut off. */
+  /** The time for pending replies in the next phase of a shutdown. */
   readonly lastAnswersMs: number;
-  /** And they get this long to close their side, so that the last replies are not lost with the connection. */
+  /** The time that clients finally get to close their side, so that a reset does not destroy their last replies. */
   readonly partingMs: number;
 }
 
 /**
- * What a client hears is compared with its output buffer limit each time that so many bytes more of it wait, and when they are sent.
- * Redis does not count the first 16 KiB at all.
+ * Push messages are checked against the output buffer limit at intervals of this many bytes, and when they are sent. Redis does not count
+ * the first 16 KiB at all.
  */
 export const PUSHED_STEP_BYTES: number = 16 * 1024;
 
-/** TLS handshakes in progress: each costs this node a signature and some 50 KB, and the other side next to nothing. */
+/** TLS handshakes in progress. Each costs this node a signature and about 50 KB, and the peer almost nothing. */
 export const TLS_HANDSHAKES_MAX = 1000;
-/** Of those from one address (of IPv6 its /64), so that one can not keep all others out. Not for this machine itself. */
+/** Handshakes per address (per /64 for IPv6), so that one peer cannot lock out the others. Local clients are exempt. */
 export const TLS_HANDSHAKES_PER_ADDRESS_MAX = 500;
-/** Open connections are looked at again in slices of this length after a change of authorities or revocations. */
+/** The time slice for rechecking open connections after a change of CAs or revocation lists. */
 export const REVIEW_SLICE_MS = 5;
-/** Of failed handshakes of one reason, one is logged in this time; the others are counted. */
+/** One failed handshake per reason is logged in this interval. The others are only counted. */
 export const HANDSHAKE_LOG_INTERVAL_MS = 10_000;
 
 export const DEFAULT_CONNECTION_LIMITS: ConnectionLimits = {
@@ -95,5 +92,5 @@ export const DEFAULT_CONNECTION_LIMITS: ConnectionLimits = {
   partingMs: 250,
 };
 
-/** Pieces that wait in a line of answers while the kernel is behind; then they are joined. Each holds far more memory than its few bytes. */
+/** Queued reply pieces are concatenated beyond this number, because each retains far more memory than its length. */
 export const LINE_PLACES_MAX = 256;

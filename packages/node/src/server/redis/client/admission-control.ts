@@ -1,7 +1,6 @@
 /**
- * Who is let in at the door, and for how long without a name: maxclients and the places beyond it for administrators,
- * protected mode (S24), and the limits for connections that have not logged in (S23). Every refusal says why, is counted,
- * and is in the audit trail.
+ * Decides which connections are accepted: maxclients and the slots reserved for administrators, protected mode (S24), and the limits on
+ * unauthenticated connections (S23). Every rejection gives a reason, is counted and is written to the audit log.
  */
 import type { UserTable } from "@ferrite/acl";
 import { auditClient, auditEnds } from "../../../security/audit/audit-client.ts";
@@ -22,31 +21,31 @@ import type { ClientTls } from "../../../platform/tls/client-tls.ts";
 import type { ClientOrigin, ClientView } from "../../../engine/commands/views/client-view.ts";
 import type { ServerCounters } from "../../../engine/commands/views/server-view.ts";
 
-/** What is known of a client at the door. */
+/** A connection that has not been accepted yet. */
 export interface Newcomer {
   readonly ends: ClientEnds;
-  /** Null: it came without TLS. */
+  /** Null for a connection without TLS. */
   readonly tls: ClientTls | null;
-  /** Its certificate says who it is: it never is a stranger, wherever it comes from. */
+  /** Whether the client has already authenticated, as by a certificate. Protected mode and unauthenticated limits then do not apply. */
   readonly hasNamedItself: boolean;
 }
 
-/** Somebody who is in. */
+/** An accepted client. */
 export interface Guest extends ClientView {
-  /** It came when maxclients were there, and is served as far as it administers the node (ReservedPlaces). */
+  /** Whether the client connected beyond maxclients, and may therefore only administer the node (ReservedPlaces). */
   hasReservedPlace: boolean;
-  /** A command of it takes time (AUTH, SAVE), and it is not blocked. */
+  /** Whether the client waits for a slow command (AUTH, SAVE), as opposed to a blocking one. */
   readonly waitsInCommand: boolean;
-  /** Says why it is not served, and ends the connection behind that. */
+  /** Sends the error and then closes the connection. */
   turnAway(errorText: string): void;
-  /** The same at once, whether the client takes the answer or not. */
+  /** Like `turnAway`, but closes immediately, even if the client has not read the error. */
   sendAway(errorText: string): void;
 }
 
 export interface AdmissionControlParts {
-  /** Everybody who is in. */
+  /** All connected clients, by ID. */
   readonly guests: () => ReadonlyMap<number, Guest>;
-  /** In force now. */
+  /** Returns the current configuration. */
   readonly config: () => NodeConfig;
   readonly users: () => UserTable;
   /** See AccessState. */
@@ -58,9 +57,9 @@ export interface AdmissionControlParts {
 
 interface Refusal {
   readonly kind: ConnectionRefusal;
-  /** For the client. */
+  /** The error that the client receives. */
   readonly text: string;
-  /** For the trail. */
+  /** The reason in the audit log. */
   readonly reason: string;
 }
 
@@ -74,7 +73,7 @@ const PROTECTED_MODE: Refusal = {
   text: PROTECTED_MODE_REFUSAL,
   reason: "no user has a password",
 };
-/** The advice of the other one, to turn protection off, would be wrong and harmful. */
+/** Used while the users are still loading, when the usual advice to disable protected mode would be wrong and harmful. */
 const PROTECTED_SO_FAR: Refusal = {
   kind: "protected-mode",
   text: LOADING,
@@ -106,17 +105,17 @@ export class AdmissionControl {
     });
   }
 
-  /** Connections that have to log in and have not. */
+  /** The number of unauthenticated connections. */
   get strangers(): number {
     return this.#strangers.count;
   }
 
-  /** Clients on places beyond maxclients. */
+  /** The number of clients in reserved slots. */
   get onReservedPlaces(): number {
     return this.#reserved.count;
   }
 
-  /** What a new client is told before it is closed, or null: it may come in. */
+  /** Returns the error to send to a rejected client, or null to accept it. */
   refuse(newcomer: Newcomer): Buffer | null {
     this.#makeRoom(newcomer.ends, 0);
     const refusal = this.#refusalOf(newcomer);
@@ -125,7 +124,7 @@ export class AdmissionControl {
     return Buffer.from(`-${refusal.text}\r\n`, "latin1");
   }
 
-  /** Whether a client is turned away before its handshake, which can tell it nothing. `handshakes`: those in progress. */
+  /** Whether to reject a TLS client before its handshake, when it cannot receive an error. `handshakes` counts those in progress. */
   isFull(ends: ClientEnds, handshakes: number): boolean {
     this.#makeRoom(ends, handshakes);
     if (this.#ordinary() + handshakes < this.#parts.config().maxClients) return false;
@@ -134,7 +133,7 @@ export class AdmissionControl {
     return true;
   }
 
-  /** How a connection from there begins, the users being as they are now. */
+  /** The initial authentication state of a connection from this origin, given the current users. */
   admission(origin: ClientOrigin): Admission {
     const { config, users } = this.#parts;
     const awaitsPassword =
@@ -143,7 +142,7 @@ export class AdmissionControl {
     return admission(origin, users(), config().protectedMode);
   }
 
-  /** A client that was not refused is among the guests now. */
+  /** Called after an accepted client has been added to `guests`. */
   entered(client: Guest): void {
     if (
       this.#ordinary() > this.#parts.config().maxClients &&
@@ -151,13 +150,13 @@ export class AdmissionControl {
     ) {
       client.hasReservedPlace = true;
       const leaving = this.#reserved.take(client.id, client.origin);
-      // At once: a flood of clients that take their time to go would else fill the node's table of files.
+      // Close immediately, or a flood of clients that close slowly would exhaust the file descriptors.
       if (leaving !== null) this.#noteFull(leaving)?.sendAway(MAX_CLIENTS.text);
     }
     this.review(client);
   }
 
-  /** Whether a client on a reserved place may go on with this command; if not, it has been told and is closed. */
+  /** Whether a client in a reserved slot may run this command. If not, it gets an error and is closed. */
   serves(client: Guest, command: RunnableCommand): boolean {
     this.#fillOrdinaryPlaces();
     if (!client.hasReservedPlace) return true;
@@ -169,15 +168,15 @@ export class AdmissionControl {
     return false;
   }
 
-  /** A client came in, logged in or out, or the users have changed. */
+  /** Updates the unauthenticated count after a connect, login, logout or change of users. */
   review(client: ClientView): void {
     if (client.user === null) this.#strangers.add(client.id, placeOf(client), this.#parts.nowMs());
     else this.#strangers.remove(client.id);
   }
 
   /**
-   * It has closed its side while it waits in a command, and keeps its place only until a limit is reached: programs that give up on a
-   * slow login and come again would else shut out everybody at their address.
+   * Marks a client that half-closed its connection during a slow command. It loses its slot when a limit is reached. Otherwise programs
+   * that time out on a slow login and reconnect would lock out every client at their address.
    */
   mayBeGone(client: Guest): void {
     this.#maybeGone.set(client.id, client);
@@ -190,7 +189,7 @@ export class AdmissionControl {
     this.#fillOrdinaryPlaces();
   }
 
-  /** While a password is checked the client's time stands still. */
+  /** Suspends the client's login deadline while its password is being checked. */
   checking(clientId: number, begins: boolean): void {
     const nowMs = this.#parts.nowMs();
     this.#reserved.checking(clientId, begins);
@@ -220,7 +219,7 @@ export class AdmissionControl {
     return this.#parts.guests().size - this.#reserved.count;
   }
 
-  /** Closes who may be gone and counts towards a limit that a newcomer has reached. */
+  /** If the new connection has reached a limit, closes the half-closed clients that count towards it. */
   #makeRoom(ends: ClientEnds, handshakes: number): void {
     if (this.#maybeGone.size === 0) return;
     const isFull = this.#ordinary() + handshakes >= this.#parts.config().maxClients;
@@ -231,7 +230,7 @@ export class AdmissionControl {
     }
   }
 
-  /** Who has a reserved place is a client like any other as soon as there is room. */
+  /** Moves clients from reserved slots to ordinary ones as those become free. */
   #fillOrdinaryPlaces(): void {
     const { maxClients } = this.#parts.config();
     while (this.#reserved.count > 0 && this.#ordinary() < maxClients) {
@@ -243,7 +242,7 @@ export class AdmissionControl {
     }
   }
 
-  /** A client loses its reserved place: others need it, or it did not come to administer. */
+  /** Records that a client loses its reserved slot, because another needs it or it ran a non-administrative command. */
   #noteFull(clientId: number): Guest | undefined {
     const client = this.#parts.guests().get(clientId);
     if (client === undefined) return undefined;

@@ -1,4 +1,4 @@
-/** What a client has said about itself and how it is to be treated: the part of a connection that commands change. */
+/** The per-connection state that commands change, such as the name, user, database and reply mode. */
 import type { User, UserTable } from "@ferrite/acl";
 import { ClientAccess } from "../../../security/authorization/client-access.ts";
 import type { ImplicitDefault } from "../../../security/authorization/client-access.ts";
@@ -64,24 +64,24 @@ export abstract class ClientState implements ClientView {
   lastWriteIndex = 0;
   receivedBytes = 0;
   commandCount = 0;
-  /** The last command it asked for, allowed or not. */
+  /** The last command that the client sent, even if it was denied. */
   lastCommand: RunnableCommand | null = null;
-  /** Of a client within the process: what its writes go by, by the name of their first key. */
+  /** For an in-process client: the conditions of its writes, by their first key. */
   conditions: WriteConditions | null = null;
   subscriptions: ClientSubscriptions | null = null;
   tracking: ClientTracking | null = null;
   toldOf: ClientView["toldOf"] = "nothing";
-  /** Where the command that runs answers. */
+  /** The reply to which the running command writes. */
   currentReply: Reply = SILENT;
   /** While a request runs whose reply has an earlier place in the output (dispatch/paused-requests.ts). */
   diversion: { readonly reply: RespReply; answerLater(): LateAnswer } | null = null;
 
   protected readonly decoder: Decoder;
   protected readonly output: Output;
-  /** As whom it acts. */
+  /** The user as which the client acts. */
   readonly access: ClientAccess;
   #replyMode: "on" | "off" | "skipNext" = "on";
-  /** Where it answers while its replies are off; made when that is first wanted. */
+  /** The reply that is used while replies are off. It is created lazily. */
   #muted: Reply | null = null;
 
   constructor(
@@ -115,7 +115,7 @@ export abstract class ClientState implements ClientView {
     this.decoder.authenticated = this.access.user !== null;
   }
 
-  /** As `logIn`, by the connection's certificate: RESET comes back to it. */
+  /** Like `logIn`, by the connection's certificate. RESET returns to this user. */
   logInByCertificate(user: User, users: UserTable): void {
     this.access.logInByCertificate(user, users);
     this.decoder.authenticated = this.access.user !== null;
@@ -132,7 +132,7 @@ export abstract class ClientState implements ClientView {
     this.decoder.authenticated = this.access.user !== null;
   }
 
-  /** The users are different ones now, or what makes a client the default user is. */
+  /** Called when the users, or the rules for the implicit default user, have changed. */
   usersChanged(users: UserTable): void {
     this.access.refresh(users);
     this.decoder.authenticated = this.access.user !== null;
@@ -160,16 +160,16 @@ export abstract class ClientState implements ClientView {
 
   set replyMode(mode: "on" | "off" | "skipNext") {
     this.#replyMode = mode;
-    // CLIENT REPLY ON and RESET are answered themselves.
+    // CLIENT REPLY ON and RESET get a reply themselves.
     if (mode === "on") this.currentReply = this.output.reply;
   }
 
-  /** Errors answered so far. */
+  /** The number of error replies so far. */
   get errorCount(): number {
     return this.output.reply.errorCount;
   }
 
-  /** The code word of the last of them. */
+  /** The code of the last error reply. */
   get lastErrorCode(): string {
     return this.output.reply.lastErrorCode;
   }
@@ -183,8 +183,8 @@ export abstract class ClientState implements ClientView {
   }
 
   /**
-   * Where the next command answers. CLIENT REPLY OFF and SKIP: it runs, its reply goes nowhere. Not within an answer: what
-   * was pushed since the last one comes before it.
+   * Returns the reply for the next command, which is muted under CLIENT REPLY OFF and SKIP. Do not call it in the middle of a reply,
+   * because it first writes pending push messages.
    */
   nextReply(): Reply {
     this.beforeAnswer();
@@ -194,7 +194,7 @@ export abstract class ClientState implements ClientView {
     return (this.currentReply = this.#muted ??= new MutedReply(this.output.reply));
   }
 
-  /** Nobody listens any more. */
+  /** Discards all further replies. */
   protected silence(): void {
     this.#replyMode = "off";
     this.#muted = SILENT;
@@ -205,7 +205,7 @@ export abstract class ClientState implements ClientView {
   abstract readonly isBlocked: boolean;
   abstract readonly transaction: TransactionView;
   abstract readonly unblock: Unblock;
-  /** Puts what was pushed before an answer that nothing has been written of. */
+  /** Writes pending push messages. The next reply must not have begun. */
   abstract beforeAnswer(): void;
   abstract queryBufferBytes(): number;
   abstract push(message: Uint8Array, isFirst?: boolean): void;

@@ -1,6 +1,5 @@
 /**
- * The socket of one client: when it is read, what it may hold, how it ends. What the bytes mean is the concern of
- * `Connection`, which builds on this.
+ * Manages one client's socket: backpressure, buffer limits and closing. The subclass `Connection` interprets the bytes.
  *
  *   open --> closing (told to go: replies are sent, nothing more is taken) --> finished (our side closed) --> gone
  *      '---> ended (the client closed its side: what it sent is still answered) --^
@@ -28,13 +27,13 @@ import { ScriptGrowth } from "./script-growth.ts";
 import { outputBytesMax } from "../output/soft-output-limit.ts";
 import type { ToldClient } from "../output/invalidation-order.ts";
 
-/** Takes a blocking write out of line. Its client is answered if it was served first, and else closed. It may be called again. */
+/** Cancels a blocking write. The client gets its reply if it was served first, and is closed otherwise. It may be called repeatedly. */
 export type Withdraw = (mayBeGone: boolean) => void;
 
 export abstract class ClientStream extends ClientState implements Guest, ToldClient {
   readonly host: ConnectionHost;
   readonly sentinel: SentinelPort | null;
-  /** The commands of its port. */
+  /** The commands available on the client's port. */
   readonly table: CommandTable;
   readonly scriptGrowth: ScriptGrowth;
   /** Bytes that are not decoded yet. */
@@ -43,16 +42,16 @@ export abstract class ClientStream extends ClientState implements Guest, ToldCli
   protected isClosing = false;
   protected isGone = false;
   readonly #stream: ByteStream;
-  /** The socket is not read: too much waits already. */
+  /** Whether reading is paused because too much input is waiting. */
   #paused = false;
   #ended = false;
   #finished = false;
-  /** The server ends, or is cut off. */
+  /** When to close the connection because the server is stopping or partitioned. */
   #leaves: "notYet" | "afterNextReply" | "whenAnswered" = "notYet";
-  /** In the server's list of connections to flush. */
+  /** Whether the connection is in the server's flush list. */
   isDirty = false;
   isListed = false;
-  /** Nothing but what health checks ask is answered: it came without TLS, which is required. */
+  /** Set for a plaintext connection when TLS is required. Only health check commands are then served. */
   mustUseTls = false;
   hasReservedPlace = false;
   consistency: Consistency = "session";
@@ -61,11 +60,11 @@ export abstract class ClientStream extends ClientState implements Guest, ToldCli
   confirmsReads = true;
   #consistencyChoice: ConsistencyChoice | null = null;
   #hasConfirmedRead = false;
-  /** When the read runs that was taken last; undefined: by the clock, once it has its turn. */
+  /** The time at which the current read runs. If undefined, the read uses the clock when it runs. */
   readsAtMs: number | undefined = undefined;
-  /** It stands for a session or a token of HTTP, and has no socket that could be made anew elsewhere. */
+  /** Whether this represents an HTTP session or token, which has no socket that could reconnect to another node. */
   isOverHttp = false;
-  /** When a closing connection is cut off, Unix ms; 0 while it is not closing. */
+  /** When a closing connection is destroyed, in Unix ms. It is 0 until closing begins. */
   closeDeadlineMs = 0;
 
   constructor(
@@ -83,7 +82,7 @@ export abstract class ClientStream extends ClientState implements Guest, ToldCli
       bytesMax: () => this.#outputBytesMax(),
       maySend: () => this.#maySend(),
       taken: () => this.#onTaken(),
-      // An invalidation may not wait: others are about to be shown the new value.
+      // An invalidation must not be delayed, because other clients are about to see the new value.
       joinsEnd: () => this.#mayLeave() && this.toldOf === "nothing",
     });
     super(
@@ -144,23 +143,22 @@ export abstract class ClientStream extends ClientState implements Guest, ToldCli
   abstract readonly waitsInCommand: boolean;
   /** No request is waiting for an earlier one. */
   protected abstract readonly nothingPending: boolean;
-  /** Decoding stands still for some reason. */
+  /** Whether decoding is stalled. */
   protected abstract readonly standsStill: boolean;
-  /** Beyond so many undecoded bytes the socket is not read meanwhile. */
+  /** During a stall, the socket is not read beyond this many undecoded bytes. */
   protected abstract readonly waitingBytesMax: number;
-  /** Writes are on their way. */
   protected abstract readonly hasWritesInFlight: boolean;
-  /** The answer that begins is that of a write which is neither a transaction nor a script. */
+  /** Whether the reply that is starting belongs to a write other than a transaction or script. */
   protected abstract readonly answersPlainWrite: boolean;
-  /** It changes users, and has not heard yet what became of that. */
+  /** Whether the client waits for the result of a change of users. */
   protected abstract readonly awaitsChange: boolean;
-  /** Asks for what a stalled request waits for, once all bytes of an event are in. */
+  /** Requests what a stalled request waits for. Called after all bytes of an event have been received. */
   protected abstract askForConfirmation(): void;
-  /** Nothing more is taken from this client. */
+  /** Stops accepting requests from this client. */
   protected abstract stopTaking(): void;
-  /** A client that is blocked is closed, unless it was served first. `mayBeGone`: nobody may be there to read an answer. */
+  /** Closes a blocked client unless it was served first. `mayBeGone` means that the client may no longer read a reply. */
   protected abstract endBlocking(mayBeGone: boolean): void;
-  /** The socket is closed. */
+  /** Called when the socket has closed. */
   protected abstract onGone(): void;
   /** See EdgeContext.defer. */
   abstract deferCommand(
@@ -168,7 +166,7 @@ export abstract class ClientStream extends ClientState implements Guest, ToldCli
     unblock?: Unblock,
     withdraw?: Withdraw,
   ): { resume(): void };
-  /** The request that is being dispatched is taken anew when the result is called, also when the client has ended its side: the wait is short. */
+  /** Holds the current request until the returned function is called. The wait is short, so it also survives a half-close. */
   abstract holdRequest(): () => void;
   /** See EdgeContext.answerLater. */
   abstract answerLater(requestBytes?: number): LateAnswer;
@@ -193,7 +191,7 @@ export abstract class ClientStream extends ClientState implements Guest, ToldCli
     this.host.admissionControl.review(this);
   }
 
-  /** Sends replies, asks for confirmations, applies limits, closes what is to be closed. After each event. */
+  /** Runs after each event: requests read confirmations, sends replies, enforces limits and closes the connection if it is due. */
   protected settle(): void {
     if (this.isGone) return;
     this.askForConfirmation();
@@ -211,7 +209,7 @@ export abstract class ClientStream extends ClientState implements Guest, ToldCli
     else if (this.#leaves !== "notYet") this.#leave();
   }
 
-  /** False: others are to be told something first, and it is flushed behind them. */
+  /** Returns false if invalidations for other clients must be sent first. This client is then flushed after them. */
   #maySend(): boolean {
     if (this.host.flushFirst()) return true;
     this.host.markDirty(this);
@@ -224,13 +222,13 @@ export abstract class ClientStream extends ClientState implements Guest, ToldCli
     this.uptake.taken();
   }
 
-  /** To be called a few times a second: nothing tells that a client takes a large reply bit by bit, or has stopped to. */
+  /** Must be called a few times per second, because no event reports that a client reads a large reply slowly or has stopped. */
   lookAtReplies(nowMs: number): void {
     if (this.uptake.isBehind) this.host.markDirty(this);
     if (this.uptake.look(nowMs)) this.lastInteractionAtMs = nowMs;
   }
 
-  /** It is sent what others do, and need not say anything. */
+  /** Whether the client is a subscriber or monitor, which receives data without sending requests. */
   get listens(): boolean {
     return this.subscriptions !== null || this.isMonitor;
   }
@@ -264,7 +262,10 @@ export abstract class ClientStream extends ClientState implements Guest, ToldCli
     host.markGated(this);
   }
 
-  /** In RESP2 only subscribers are told, who read nothing. Plain writes leave changes for prefixes gathered: a message for each commit. */
+  /**
+   * In RESP2 only subscribers get invalidations, and they run no reads. A plain write needs no gate for prefix invalidations, which stay
+   * batched into one message per commit.
+   */
   #needsGate(): boolean {
     if (this.toldOf === "nothing" || this.protocol === 2) return false;
     return this.toldOf === "keys" || !this.answersPlainWrite;
@@ -298,7 +299,7 @@ export abstract class ClientStream extends ClientState implements Guest, ToldCli
     if (!this.isListed) this.host.markListener(this);
   }
 
-  /** Large replies do not wait for the end of an event, and a client that does not take them is noticed. */
+  /** Sends large replies before the event ends, and detects a client that does not read them. */
   flushWhenLarge(): void {
     const { pendingBytes, hasOverflowed } = this.output.reply;
     if (pendingBytes < this.host.limits.outputChunkBytes && !hasOverflowed) return;
@@ -307,7 +308,7 @@ export abstract class ClientStream extends ClientState implements Guest, ToldCli
     this.#checkOutputLimit();
   }
 
-  /** Whether more of a limit for answers that come later is used than this part. */
+  /** Whether the held replies use at least this fraction of one of their limits. */
   holdsMany(part: number): boolean {
     const { heldAnswers, heldRequestBytes } = this.output;
     const { heldAnswersMax, heldRequestBytesMax } = this.host.limits;
@@ -355,7 +356,7 @@ export abstract class ClientStream extends ClientState implements Guest, ToldCli
     this.close(false);
   }
 
-  /** The client sends nothing more; it may still be waiting for answers. Or it is gone, so it is not left blocked. */
+  /** Handles EOF. The client may still expect replies, but it may also be gone, so it is not left blocked. */
   #closeWhenAnswered(maySend: boolean): void {
     this.endBlocking(true);
     if (this.waitsInCommand) this.host.admissionControl.mayBeGone(this);
@@ -363,17 +364,17 @@ export abstract class ClientStream extends ClientState implements Guest, ToldCli
   }
 
   /**
-   * The server ends. The connection is closed right behind the reply to the next request, or to those that are under way:
-   * that is where clients look whether it is still good before they send more.
+   * For shutdown: closes the connection right after the pending replies, or after the next one if none is pending. That is when clients
+   * check the connection before they send more.
    */
   leaveAfterReply(): void {
     if (this.#leaves === "notYet") this.#leaves = "afterNextReply";
   }
 
-  /** No more is read: the connection is closed when what has come is answered. */
+  /** Stops reading, and closes the connection once all received requests have replies. */
   leaveWhenAnswered(): void {
     this.#leaves = "whenAnswered";
-    // At once: the server looks next who has answers coming.
+    // This cannot wait, because the server checks next which clients still expect replies.
     this.endBlocking(false);
     this.host.markDirty(this);
   }
@@ -387,7 +388,7 @@ export abstract class ClientStream extends ClientState implements Guest, ToldCli
     if (this.#mayLeave() && !this.#leavesBehindWrite()) this.close(true);
   }
 
-  /** Its last reply waits. In the queue of the socket it would be merged with its last byte (last-write.ts). */
+  /** Whether the last reply waits for an earlier socket write. If queued, it would be merged with its final byte (last-write.ts). */
   #leavesBehindWrite(): boolean {
     return this.#leaves === "afterNextReply" && this.output.waitsForWrite;
   }
@@ -418,12 +419,12 @@ export abstract class ClientStream extends ClientState implements Guest, ToldCli
     this.host.markDirty(this);
   }
 
-  /** Nothing more is sent, and it is closed behind the request that runs: also where that one is not answered (CLIENT REPLY). */
+  /** Stops all output and closes the connection after the running request, even if that has no reply (CLIENT REPLY). */
   breakOff(): void {
     this.output.reply.breakOff();
   }
 
-  /** Says why this client is not served, and ends the connection behind that. */
+  /** Sends the error and then closes the connection. */
   turnAway(errorText: string): void {
     if (this.isGone || this.isClosing) return;
     this.output.reply.error(errorText);
@@ -438,7 +439,7 @@ export abstract class ClientStream extends ClientState implements Guest, ToldCli
     this.close(false);
   }
 
-  /** It has its last answer. The socket is there until the client closes its side, too, or its time is up. */
+  /** Whether the last reply was sent. The socket remains until the client closes its side or the deadline passes. */
   get hasParted(): boolean {
     return this.#finished;
   }
@@ -450,7 +451,7 @@ export abstract class ClientStream extends ClientState implements Guest, ToldCli
     this.output.finish();
     this.host.closings.run(() => this.#stream.end());
     this.host.parted(this);
-    // Nobody reads what the client may still send; unread bytes would keep the socket from closing.
+    // Drain any further input, because unread bytes would keep the socket from closing.
     if (!this.#ended) this.#stream.resume();
   }
 
@@ -459,7 +460,7 @@ export abstract class ClientStream extends ClientState implements Guest, ToldCli
     this.closeDeadlineMs = this.host.clock.nowMs() + this.host.limits.closeGraceMs;
   }
 
-  /** Writes on their way go on; nobody hears their answers. */
+  /** Writes in flight are still applied, but their replies are discarded. */
   #dispose(): void {
     if (this.isGone) return;
     this.isGone = true;

@@ -1,47 +1,47 @@
 /**
- * Requests of all clients get so much of a turn of the event loop; then they stay where they are until a later one. A pipeline of
- * ten thousand ranges, or as many clients with one each, would else keep heartbeats waiting until another node is elected.
+ * Limits the time that all clients' requests get per event loop iteration (a turn). Otherwise a long pipeline, or thousands of clients with
+ * one request each, could delay heartbeats until another node is elected.
  */
 import type { RunnableCommand } from "../../../engine/commands/command.ts";
 import type { CommandCounts } from "../monitoring/command-counts.ts";
 
 export interface TurnTaker {
-  /** It may go on. It waits again by itself, behind the others. */
+  /** Resumes the client. If it runs out of time again, it re-queues itself at the back. */
   takeTurn(): void;
 }
 
-/** The end of a turn is waited for once requests have taken so much of their time: most turns need not hear of it. */
+/** A callback for the end of the turn is scheduled only after this fraction of the budget is used, so most turns need none. */
 const WATCHED_SHARE = 0.25;
 
-/** A turn is made so many times longer at most (`stretch`). */
+/** The largest factor by which `stretch` extends a turn. */
 const STRETCH_MAX = 10;
 
-/** Of what a client has sent at once, brief commands pass within so many bytes: who asks little does not wait for who asks much. */
+/** Brief commands in the first this many bytes of a batch run even over budget, so light clients do not wait for heavy ones. */
 export const PASSING_BRIEF_BYTES = 512;
-/** While their answers have less than this. */
+/** That exemption ends when the batch's replies reach this size. */
 const PASSING_ANSWER_BYTES = 16 * 1024;
-/** And writes of who is logged in within as many as Redis reads at once: a client may send them and hang up. */
+/** Authenticated writes are exempt within the size of one Redis read, because a client may send them and disconnect. */
 export const PASSING_WRITE_BYTES: number = 16 * 1024;
-/** Of a client that waits for its turn, or for its login, no more is read than this. */
+/** The most input that is buffered for a client that waits for its turn or its login. */
 export const WAITING_INPUT_BYTES_MAX: number = 32 * 1024;
 
 export class ClientTurns {
-  /** Of this turn. */
+  /** Whether the budget of this turn is used up. */
   isSpent = false;
-  /** Nobody has a turn, and only writes pass: what was answered before is still being sent. */
+  /** Set while earlier replies are still being sent. No client gets a turn, and only writes pass. */
   isHeld = false;
   readonly #usualTurnMs: number;
   #turnMsMax: number;
   #nextTurnMs: number;
   readonly #defer: (run: () => void) => void;
-  /** The one that came first, first. */
+  /** In arrival order. */
   readonly #waiting = new Set<TurnTaker>();
   #spentMs = 0;
-  /** Up to when time is counted; -1: no requests are being taken. */
+  /** The time up to which usage is counted, or -1 while no requests are being processed. */
   #countedMs = -1;
   #isWatched = false;
 
-  /** `defer`: runs something when this turn is over. */
+  /** `defer` runs a callback after the current turn. */
   constructor(turnMsMax: number, defer: (run: () => void) => void) {
     this.#usualTurnMs = turnMsMax;
     this.#turnMsMax = turnMsMax;
@@ -49,12 +49,12 @@ export class ClientTurns {
     this.#defer = defer;
   }
 
-  /** Requests of a client are taken from now on. All times are of the monotonic clock. */
+  /** Starts counting time for a client's requests. All times are monotonic. */
   begin(nowMs: number): void {
     this.#countedMs = nowMs;
   }
 
-  /** Told by whoever has looked at the clock meanwhile. */
+  /** Counts the time up to `nowMs`. Code that has read the clock anyway calls this. */
   reach(nowMs: number): void {
     if (this.#countedMs < 0) return;
     this.#spentMs += nowMs - this.#countedMs;
@@ -75,8 +75,8 @@ export class ClientTurns {
   }
 
   /**
-   * It has taken so long to write to those who listen, for few messages as for many. The next turn is as long: else thousands of
-   * listeners would be written to for each handful of messages, and a pipeline of them take five times its time.
+   * Makes the next turn as long as the last flush to subscribers, whose cost hardly depends on the number of messages. Otherwise thousands
+   * of subscribers would be flushed for every few messages, and a pipeline of them would take five times as long.
    */
   stretch(tookMs: number): void {
     const usualMs = this.#usualTurnMs;
@@ -93,7 +93,7 @@ export class ClientTurns {
     this.isSpent = true;
   }
 
-  /** The next turn begins at once: a later one might find them held again. */
+  /** Starts the next turn immediately, because a later one might find the clients held again. */
   release(): void {
     this.isHeld = false;
     this.#nextTurn();
@@ -113,7 +113,7 @@ export class ClientTurns {
   }
 }
 
-/** Whether a request is taken although the turn is spent. `before`: of what came with it. */
+/** Whether a request runs although the budget is used up. `before` describes the earlier requests of its batch. */
 export function passes(
   command: RunnableCommand,
   { isBrief }: CommandCounts,
@@ -124,7 +124,7 @@ export function passes(
     readonly isHeld: boolean;
   },
 ): boolean {
-  // Scripts and transactions may be made of reads. Other writes have their turns where they are applied.
+  // Scripts and transactions may consist of reads. Other writes are time-sliced in apply instead.
   if (command.kind === "write" && before.isLoggedIn)
     return command.asRead === undefined && before.takenBytes < PASSING_WRITE_BYTES;
   const isLittle =

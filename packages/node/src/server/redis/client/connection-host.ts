@@ -36,16 +36,16 @@ export interface ConnectionHost {
   readonly guard: AccessControl;
   readonly admissionControl: AdmissionControl;
   readonly levels: LevelGate;
-  /** Which keys change, as this node applies it. */
+  /** Reports key changes as this node applies them. */
   readonly keyEvents: KeyEvents;
   readonly lookups: LookupCounters;
   readonly watchedKeys: WatchedKeys;
-  /** Commands that are in the audit trail whenever they run. */
+  /** The commands that are always written to the audit log. */
   readonly audited: ReadonlySet<RunnableCommand>;
   readonly table: CommandTable;
   readonly sentinel: Sentinel;
   readonly writePath: WritePath;
-  /** Null: reads look at every element. */
+  /** The vector index. Without it, searches scan every element. */
   readonly elements: ElementIndex | null;
   readonly documents: DocumentIndexes | null;
   readonly statistics: Statistics;
@@ -62,26 +62,26 @@ export interface ConnectionHost {
   /** One object, changed in place when proto-max-bulk-len changes. */
   readonly decoderLimits: DecoderLimits;
   readonly pool: ChunkPool;
-  /** The configuration in force now. */
+  /** Returns the current configuration. */
   config(): NodeConfig;
-  /** The connection has replies that were not made by a read event of its own: flush it soon. */
+  /** Schedules a flush, for replies that were produced outside the connection's own read event. */
   markDirty(client: FlushedClient): void;
-  /** The same, before all others. */
+  /** Like `markDirty`, but the client is flushed before all others. */
   markFirst(client: ToldClient): void;
-  /** The same, but others may come first: the client hears what many others hear, and there may be more of it soon. */
+  /** Like `markDirty`, but with low priority, because more broadcast messages may follow soon. */
   markListener(client: FlushedClient): void;
-  /** What it is answered next leaves behind what anybody has been told by the end of that answer. */
+  /** Holds the client's next reply until all invalidations queued by the end of that reply have been sent. */
   markGated(client: ToldClient): void;
-  /** Sends what was marked so far to be sent first. False: not all of it yet, and nothing else may be sent. */
+  /** Flushes the clients marked by `markFirst`. Returns false if some remain, in which case nothing else may be sent. */
   flushFirst(): boolean;
   /** See FlushRound.isBehind. */
   readonly isSendingBehind: boolean;
-  /** Whose write is being applied; null: that of no client of this node. */
+  /** The client whose write is being applied, or null if it is not a client of this node. */
   writer: ClientView | null;
-  /** A client spoke TLS where it is not spoken. */
+  /** Reports a TLS handshake on a plaintext port. */
   saidTlsHere(): void;
-  /** The connection's socket is closed. */
+  /** Called when the connection's socket has closed. */
   removed(client: ClientView): void;
-  /** It has its last answer and hears nothing more: for others it is gone, though not its socket. */
+  /** Called after the client's last reply. It then counts as disconnected, although its socket is still open. */
   parted(client: ClientView): void;
 }

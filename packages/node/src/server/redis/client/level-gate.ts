@@ -4,15 +4,15 @@ import { FEATURE_LEVEL_MAX } from "../../../engine/feature-level.ts";
 
 export class LevelGate {
   readonly #level: () => number;
-  /** A level never falls: from then on there is nothing to ask. */
+  /** Caches that the highest level was reached, because the feature level never decreases. */
   #isOpen = false;
 
-  /** `level`: that the cluster has reached, as far as this node has applied. */
+  /** `level` returns the cluster's feature level as applied on this node. */
   constructor(level: () => number) {
     this.#level = level;
   }
 
-  /** The error of who asks for it, or null. */
+  /** Returns the error for a command that is not available yet, or null. */
   refusal(command: RunnableCommand): string | null {
     if (this.#isOpen) return null;
     const level = this.#level();

@@ -1,4 +1,4 @@
-/** What clients are told without asking: messages, events of keys, changes of what they cache. Each listens only while it has somebody. */
+/** The sources of push messages: pub/sub, keyspace notifications and tracking. They observe keys only while they have clients. */
 import { PEER_FRAME_OVERHEAD_BYTES } from "../../../config/table/cluster-settings.ts";
 import { ALL_SLOTS, withoutSlots } from "../../../engine/shards/slots.ts";
 import { KeyspaceEvents } from "../../pubsub/keyspace-events.ts";
@@ -23,7 +23,7 @@ export function listeningOf(
   const classes = (): number =>
     host.view.replica.settings.current.keyspaceEvents ?? host.config().notifyKeyspaceEvents;
   const keyspaceEvents = new KeyspaceEvents(classes, shards, (publication) => {
-    // What a node applies anew after its start has happened long ago.
+    // Entries that are replayed after a start describe old events.
     if (!host.view.replica.isCatchingUp()) pubsub.deliver(publication);
   });
   const pubsub: PubSub = new PubSub({

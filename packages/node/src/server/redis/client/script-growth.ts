@@ -1,11 +1,11 @@
 /**
- * About how much the next script of a connection adds to the keys. Nothing tells that before it runs, so it is taken from those
- * before it: much at first, and less and less while they add less.
+ * Estimates how much memory a connection's next script will add. That is unknown before it runs, so the estimate starts high and decays
+ * while scripts add less.
  */
 
-/** On their way together before anything is known. With fewer, the first pipeline of a connection takes a dozen round trips. */
+/** The number of scripts allowed in flight initially. With fewer, a connection's first pipeline takes a dozen round trips. */
 const FIRST_SCRIPTS = 8;
-/** So much of what was expected is left after a script that adds less: a thousandth after fifty. */
+/** The decay factor per script, which leaves a thousandth after fifty scripts. */
 const SHARE_KEPT = 7 / 8;
 
 export class ScriptGrowth {

@@ -1,10 +1,10 @@
-/** Who speaks something else than RESP here, or RESP where it may be read by others: what is noted of it before it goes. */
+/** Records connections that are rejected for speaking HTTP, or plaintext where TLS is required. */
 import { auditClient } from "../../../security/audit/audit-client.ts";
 import { connectionRefused } from "../../../security/audit/events.ts";
 import type { ConnectionHost } from "./connection-host.ts";
 import type { ClientView } from "../../../engine/commands/views/client-view.ts";
 
-/** require-tls: what came in the clear has been read by others already; nothing more shall. */
+/** With require-tls, the connection is closed so that nothing more is exposed in plaintext. */
 export function notePlaintext(host: ConnectionHost, client: ClientView): void {
   host.tls.plaintextRefusals++;
   const refusal = { kind: "tls", reason: "TLS is required (require-tls)" } as const;

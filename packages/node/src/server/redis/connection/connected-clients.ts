@@ -1,4 +1,4 @@
-/** Everybody who is connected, and what is done about all of them at once. */
+/** The registry of connected clients, and the operations that affect all of them. */
 import { auditClient } from "../../../security/audit/audit-client.ts";
 import { connectionRevoked } from "../../../security/audit/events.ts";
 import type { Connection } from "./connection.ts";
@@ -12,7 +12,7 @@ import {
 
 export type PartingLimits = Pick<ConnectionLimits, "lastCallMs" | "lastAnswersMs" | "partingMs">;
 
-/** How often `end` looks whether clients have their answers. */
+/** How often `end` checks whether clients have their replies. */
 const END_POLL_INTERVAL_MS = 10;
 const USER_ENDED = "its user was deleted, disabled or has expired";
 
@@ -29,7 +29,7 @@ export class ConnectedClients {
     return this.#byId;
   }
 
-  /** Without those who have had their last answer. */
+  /** Excludes clients that have received their last reply. */
   *present(): Iterable<Connection> {
     for (const connection of this.#byId.values()) if (!connection.hasParted) yield connection;
   }
@@ -55,8 +55,8 @@ export class ConnectedClients {
   }
 
   /**
-   * The users have changed: every client is looked at anew. Who is not there any more, or may not be used, is closed,
-   * with what was already answered sent first (S09).
+   * Rechecks every client after a change of users. A client whose user was deleted or lost its rights is closed, after its pending replies
+   * are sent (S09).
    */
   review(): void {
     const users = this.#host.guard.users();
@@ -85,7 +85,7 @@ export class ConnectedClients {
     }
   }
 
-  /** Closes who is idle, leaves too many replies waiting, or takes too long to log in or to go. */
+  /** Closes clients that are idle, exceed the soft output limit, or take too long to log in or to disconnect. */
   closeOverdue(): void {
     this.#host.admissionControl.runMaintenance();
     this.#closeExpired();
@@ -107,7 +107,7 @@ export class ConnectedClients {
     }
   }
 
-  /** This node serves nobody. Who waits for the outcome of a write hears it first. */
+  /** Closes clients so that they fail over from this partitioned node. Pending writes get their replies first. */
   sendElsewhere(): void {
     const leaving = [...this.present()].filter(({ isOverHttp }) => !isOverHttp);
     if (leaving.length === 0) return;
@@ -117,21 +117,21 @@ export class ConnectedClients {
         "(cut-off-client-timeout-ms)",
     );
     for (const connection of leaving) {
-      // There is no majority that could withdraw it.
+      // Without a quorum, the blocking command cannot be withdrawn.
       if (connection.isBlocked) connection.close(false);
       else connection.leaveWhenAnswered();
     }
   }
 
   /**
-   * The server ends. Everybody is sent away between two replies, at a moment when a client notices before it asks for more;
-   * then whoever is left (see ConnectionLimits).
+   * For shutdown: closes each client between two replies, so that it notices before sending more, and finally closes the rest.
+   * ConnectionLimits describes the phases.
    */
   async end(limits: PartingLimits): Promise<void> {
     const connections = this.#byId;
     for (const connection of connections.values()) connection.leaveAfterReply();
     await this.#until(() => connections.size === 0, limits.lastCallMs);
-    // A node that stood still meanwhile has not read what came in time.
+    // If the event loop stalled, requests that arrived in time may still be unread.
     await nextReads();
     for (const connection of connections.values()) connection.leaveWhenAnswered();
     await this.#until(() => !this.#anyWaitsForAnswers(), limits.lastAnswersMs);
@@ -154,12 +154,12 @@ export class ConnectedClients {
   }
 }
 
-/** Fulfilled when the event loop has read what is there now. The first immediate may belong to the turn that reads already. */
+/** Resolves after the event loop has polled for I/O. The first immediate may belong to an iteration that has already polled. */
 async function nextReads(): Promise<void> {
   for (let turn = 0; turn < 2; turn++) await new Promise((resolve) => setImmediate(resolve));
 }
 
-/** After a change of users; null: it may stay. */
+/** Returns the reason to close a connection after a change of users, or null. */
 function whyClosed(connection: Connection): string | null {
   const { access, subscriptions, host } = connection;
   if (access.isRevoked) return USER_ENDED;

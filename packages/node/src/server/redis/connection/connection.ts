@@ -1,7 +1,6 @@
 /**
- * One client. Bytes come in, requests are decoded where they lie, replies go out in the order of the requests. A request
- * that can not be taken yet stops decoding until it can: the bytes wait in the InputBuffer, and when too many wait the
- * socket is not read.
+ * One client connection. Requests are decoded in place, and replies are sent in request order. A request that cannot run yet stalls
+ * decoding. The remaining bytes wait in the InputBuffer, and the socket is paused when there are too many.
  *
  *   bytes -> Decoder -> Dispatcher -> command ------------------------------> Output -> socket
  *                            '------> Pipeline -> WritePath -> here again ------^
@@ -44,10 +43,10 @@ import { PASSING_STALLS, Stall } from "./stall.ts";
 import { Transaction } from "../transactions/transaction.ts";
 import { ANNOUNCED_VERSIONS } from "../../../engine/commands/redis-version.ts";
 
-/** Shared by all connections: arguments are used up before another request is decoded. */
+/** Shared by all connections, because the arguments are consumed before another request is decoded. */
 const sharedArgv = new Argv();
 
-/** The command that answers later, until it has or its client is gone. */
+/** A command whose reply is pending, until it replies or its client disconnects. */
 interface LateCommand {
   readonly onGone: () => void;
   readonly unblock: Unblock | undefined;
@@ -61,11 +60,11 @@ export class Connection extends ClientStream implements WriteClient, TurnTaker {
   readonly #dispatcher: Dispatcher;
 
   #stall: Stall = Stall.None;
-  /** Decoding goes on when this many writes and deferred commands are left. */
+  /** Decoding resumes when at most this many writes and deferred commands remain. */
   #resumeAt = 0;
   #decoding = false;
   #protocolErrorText: string | null = null;
-  /** Bytes that are decoded where they were received, without being kept. */
+  /** The number of bytes being decoded directly from the shared read buffer. */
   #lentBytes = 0;
   #late: LateCommand | null = null;
   #scriptOutput: ScriptOutput | null = null;
@@ -108,7 +107,7 @@ export class Connection extends ClientStream implements WriteClient, TurnTaker {
     return this.#stall === Stall.Command;
   }
 
-  /** Data or names of keys may reach it without another request, which could be refused. */
+  /** Whether data or key names may reach the client without another request, which could be denied. */
   get isSentUnasked(): boolean {
     return this.listens || this.#waitsForData() || this.tracking?.isBroadcast === true;
   }
@@ -121,19 +120,19 @@ export class Connection extends ClientStream implements WriteClient, TurnTaker {
     return this.#stall === Stall.Blocked || this.#stall === Stall.Command;
   }
 
-  /** Requests that have come are not answered, or replies were not sent yet. */
+  /** Whether some received request has no reply yet, or some reply is unsent. */
   get waitsForAnswers(): boolean {
     const hasOutput = this.output.waitingBytes > 0 || this.output.heldAnswers > 0;
     return PASSING_STALLS.has(this.#stall) || !this.nothingPending || hasOutput;
   }
 
-  /** It has neither sent nor taken anything since before `timeMs`, and waits for nothing. */
+  /** Whether the client has neither sent nor read anything since `timeMs`, and waits for nothing. */
   isIdleSince(timeMs: number): boolean {
     if (this.lastInteractionAtMs >= timeMs || this.listens || this.isDirty) return false;
     return this.isAnswered;
   }
 
-  /** What has come and was not taken yet, with the request that runs now. */
+  /** The received bytes that are not yet processed, including the running request. */
   queryBufferBytes(): number {
     return this.#lentBytes + this.input.length + this.#pipeline.deferredBytes;
   }
@@ -147,7 +146,7 @@ export class Connection extends ClientStream implements WriteClient, TurnTaker {
   }
 
   protected get waitingBytesMax(): number {
-    // It may read only when it has sent all. Beyond `unreadInputBytesMax` decoding goes on.
+    // The client may read only after it has sent everything. Decoding resumes beyond `unreadInputBytesMax`.
     if (this.#stall === Stall.Unread) return Infinity;
     const holdsLittle = this.#stall === Stall.Turn || this.user === null;
     return holdsLittle ? WAITING_INPUT_BYTES_MAX : this.host.limits.pausedInputBytesMax;
@@ -166,7 +165,7 @@ export class Connection extends ClientStream implements WriteClient, TurnTaker {
   }
 
   protected stopTaking(): void {
-    // Its socket may be there for a while yet: an element that it was given would be lost.
+    // The socket may stay open for a while, and an element popped for this client would be lost.
     if (!this.isGone && this.#waitsForData()) this.#leaveWaiting();
     this.#stall = Stall.Closing;
   }
@@ -214,7 +213,7 @@ export class Connection extends ClientStream implements WriteClient, TurnTaker {
       this.input.append(bytes, { from: 0, to: length }, this.decoder.requiredBytes);
       if (this.#stall === Stall.None) this.#decodeInput();
     }
-    // Replies of all clients that are read in this turn leave together: it takes less to wake the other side once.
+    // Flush all clients of this event loop iteration together, because waking the peer once is cheaper.
     const isOver = this.input.length === 0 && this.#stall === Stall.None;
     if (isOver && !this.isClosing) this.host.markDirty(this);
     else this.settle();
@@ -228,7 +227,7 @@ export class Connection extends ClientStream implements WriteClient, TurnTaker {
     else input.consumeTo(position);
   }
 
-  /** Takes requests of `buffer[from, to)` until one has to wait; returns where the first one not taken starts. */
+  /** Dispatches requests from `buffer[from, to)` until one has to wait. Returns the offset of the first one not consumed. */
   #decode(buffer: Buffer, from: number, to: number): number {
     const decoder = this.decoder;
     let at = from;
@@ -282,9 +281,9 @@ export class Connection extends ClientStream implements WriteClient, TurnTaker {
     return this.#stall === Stall.Closing ? to : at;
   }
 
-  // ---- standing still -------------------------------------------------------------------------------------------
+  // ---- stalls ---------------------------------------------------------------------------------------------------
 
-  /** A request has to stay where it is for now; `outcome` is the dispatcher's. */
+  /** Stalls decoding for the reason that the dispatcher returned (outcomes.ts). */
   #standStill(outcome: number): void {
     if (outcome === UNCONFIRMED) {
       this.#stall = Stall.Confirm;
@@ -299,14 +298,14 @@ export class Connection extends ClientStream implements WriteClient, TurnTaker {
     }
   }
 
-  /** The reason to stand still is gone. Inside `#decode` the loop goes on by itself. */
+  /** Ends a stall. Inside `#decode`, the running loop continues by itself. */
   #resumeDecoding(): void {
     this.#stall = Stall.None;
     if (!this.#decoding) this.#decodeInput();
     this.host.markDirty(this);
   }
 
-  /** With the request that was decoded, behind `takenBytes` of what came with it, for which `sentBytes` have left. */
+  /** Stalls the request until the next turn unless it is exempt. The byte counts cover the earlier requests of its batch. */
   #waitsForTurn(argv: Argv, takenBytes: number, sentBytes: number): boolean {
     const { statistics, turns } = this.host;
     const command = this.table.lookup(argv);
@@ -322,7 +321,7 @@ export class Connection extends ClientStream implements WriteClient, TurnTaker {
     return true;
   }
 
-  /** With the request that was decoded, the first of `inputBytes`. Plain writes do not: a client may send them and hang up. */
+  /** Stalls the request until the client reads its replies. Plain writes are exempt, because a client may send them and disconnect. */
   #waitsForClient(argv: Argv, inputBytes: number): boolean {
     const command = this.table.lookup(argv);
     if (command?.kind === "write" && command.asRead === undefined) return false;
@@ -331,7 +330,7 @@ export class Connection extends ClientStream implements WriteClient, TurnTaker {
     return true;
   }
 
-  /** Who listens may never have taken all. */
+  /** Subscribers and monitors are never waited for, because their output may never drain completely. */
   #isWaitedFor(inputBytes: number): boolean {
     if (!this.uptake.isBehind || this.listens) return false;
     const { clientQueryBufferBytesMax } = this.host.config();
@@ -396,7 +395,7 @@ export class Connection extends ClientStream implements WriteClient, TurnTaker {
   answerLater(requestBytes = 0): LateAnswer {
     const { currentReply, output, diversion } = this;
     if (diversion !== null) return diversion.answerLater();
-    // Nobody hears it (CLIENT REPLY).
+    // The reply is muted (CLIENT REPLY).
     if (currentReply !== output.reply) return (answer) => answer(currentReply);
     const place = output.hold(requestBytes);
     return (answer) => {
@@ -407,7 +406,7 @@ export class Connection extends ClientStream implements WriteClient, TurnTaker {
     };
   }
 
-  // ---- answers from the log -------------------------------------------------------------------------------------
+  // ---- replies to writes ----------------------------------------------------------------------------------------
 
   replyForWrite(): Reply {
     this.host.writer = this;
@@ -467,9 +466,9 @@ export class Connection extends ClientStream implements WriteClient, TurnTaker {
     else this.#answerProtocolError(this.#protocolErrorText);
   }
 
-  // ---- bytes that are no request --------------------------------------------------------------------------------
+  // ---- protocol errors ------------------------------------------------------------------------------------------
 
-  /** Answered behind what came before it; then the connection ends. */
+  /** Sends the error after the replies to earlier requests, and then closes the connection. */
   #onProtocolError(text: string): void {
     this.host.view.counters.protocolErrors++;
     this.host.logger.debug({ client: this.id, address: this.address, text }, "protocol error");
@@ -487,7 +486,7 @@ export class Connection extends ClientStream implements WriteClient, TurnTaker {
     this.close(true);
   }
 
-  /** A client began a TLS handshake here. What OpenSSL makes of the answer is "wrong version number", as of any plain port. */
+  /** Handles a TLS handshake on a plaintext port. OpenSSL reports the reply as "wrong version number", as for any such port. */
   #onTlsClient(): void {
     this.#onProtocolError(NOT_TLS_HERE);
     this.host.saidTlsHere();

@@ -1,15 +1,15 @@
 /**
- * The clients of a node that has lost its cluster. Who asks it something is told so. Who does not ask would never know: it goes on with
- * what it has cached, or waits for messages and elements that go elsewhere.
+ * Handles the clients of a partitioned node. A client that sends a request gets an error. A silent one would never notice: it would keep
+ * using its cache, or wait for messages and elements that go to other nodes.
  */
 
 export interface CutOffPorts {
   nowMs(): number;
-  /** It honours nobody: nothing is lost by leaving it. */
+  /** Whether the node rejects all requests, so that clients lose nothing by being disconnected. */
   isCutOff(): boolean;
-  /** It refuses reads though it honours credentials (replica-serve-stale-data). */
+  /** Whether the node rejects reads although it still accepts credentials (replica-serve-stale-data). */
   refusesReads(): boolean;
-  /** cut-off-client-timeout-ms; 0: they stay. */
+  /** cut-off-client-timeout-ms. With 0, clients are not closed. */
   timeoutMs(): number;
   invalidateCaches(): void;
   closeConnections(): void;
@@ -18,7 +18,7 @@ export interface CutOffPorts {
 export class CutOffClients {
   readonly #ports: CutOffPorts;
   #servesReads = true;
-  /** Since when it is seen to be cut off, or when connections were last closed for that; null: it is not. */
+  /** When the partition was detected or clients were last closed for it. Null if the node is not partitioned. */
   #sinceMs: number | null = null;
 
   constructor(ports: CutOffPorts) {
@@ -29,14 +29,14 @@ export class CutOffClients {
   look(): void {
     const isCutOff = this.#ports.isCutOff();
     const servesReads = !isCutOff && !this.#ports.refusesReads();
-    // What is too old to be read here is too old to be kept there.
+    // Data that is too stale to be read here is also too stale for client caches.
     if (this.#servesReads && !servesReads) this.#ports.invalidateCaches();
     this.#servesReads = servesReads;
     if (isCutOff) this.#closeWhenDue();
     else this.#sinceMs = null;
   }
 
-  /** Again and again: who has come back to this node gets another chance at the others. */
+  /** Repeats after every timeout, so that clients that reconnected to this node get another chance to reach a different one. */
   #closeWhenDue(): void {
     const nowMs = this.#ports.nowMs();
     const timeoutMs = this.#ports.timeoutMs();

@@ -5,7 +5,7 @@ import type { ClientStream } from "../client/client-stream.ts";
 
 export const lookahead: Lookahead = new Lookahead();
 
-/** A read is mostly followed by reads. Returns the position up to which it need not be called again. */
+/** Prefetches for the next requests, because a read is usually followed by reads. Returns the offset up to which it has looked. */
 export function readAhead(
   client: ClientStream,
   { isInline, isSkipping, refusalText, limits }: Decoder,

@@ -1,7 +1,6 @@
 /**
- * What becomes of a large request by its first arguments alone (S20, S23): only who may run the command gets the room
- * for the rest of it. The order of refusals is that of requests that are here: no such command, wrong number of
- * arguments, not allowed.
+ * Checks a large request by its first arguments (S20, S23), so that memory for the rest is used only if the client may run the command.
+ * Errors have the same precedence as for complete requests: unknown command, wrong arity, permission denied.
  */
 import { acceptsCount } from "../../../engine/commands/registry/arity.ts";
 import type { CommandSpec } from "../../../engine/commands/command.ts";
@@ -14,7 +13,7 @@ export class UnreadRequestGate implements RequestGate {
   readonly #table: CommandTable;
   readonly #nameRefusal: (command: CommandSpec) => string | null;
 
-  /** `nameRefusal`: the error of a client that may not run this command with any arguments, or null. */
+  /** `nameRefusal` returns an error if the client may not run the command with any arguments, and null otherwise. */
   constructor(table: CommandTable, nameRefusal: (command: CommandSpec) => string | null) {
     this.#table = table;
     this.#nameRefusal = nameRefusal;
@@ -23,7 +22,7 @@ export class UnreadRequestGate implements RequestGate {
   judge(argv: Argv, argumentCount: number): string | null {
     const command = this.#table.resolve(argv);
     if (command === null) return this.#table.refusal(argv);
-    // What is missing of a sub-command's name is larger than any there is.
+    // The subcommand's name has not arrived in full, so it is longer than any valid one.
     if (argv.count === 1 && argumentCount > 1 && this.#isContainer(command)) {
       return `ERR unknown subcommand. Try ${command.name.toUpperCase()} HELP.`;
     }
@@ -31,7 +30,7 @@ export class UnreadRequestGate implements RequestGate {
     return this.#nameRefusal(command);
   }
 
-  /** Also for the command that a container runs without a sub-command, which has its name. */
+  /** Also true for the command that a container runs without a subcommand, which has the same name. */
   #isContainer(command: CommandSpec): boolean {
     return this.#table.byName(command.name)?.kind === "container";
   }

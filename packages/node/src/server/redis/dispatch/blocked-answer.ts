@@ -1,6 +1,6 @@
 /**
- * A request that is answered when its keys have something for it (BLPOP, XREAD BLOCK). It runs alone: nothing behind it on its
- * connection is taken before.
+ * A blocking request (BLPOP, XREAD BLOCK), which gets its reply when one of its keys has data. Later requests of its connection wait until
+ * then.
  */
 import type {
   ReadCommand,
@@ -24,7 +24,7 @@ import { isPaused } from "../../../engine/shards/shard-state.ts";
 import { redirectText } from "./slot-routing.ts";
 
 const NOBODY: Reply = new SilentReply();
-/** Of a request that is looked at again. */
+/** Holds the arguments of a blocked request while it is rechecked. */
 const awaitedArgv = new Argv();
 
 class BlockedAnswer implements BlockedClient {
@@ -36,15 +36,15 @@ class BlockedAnswer implements BlockedClient {
   #waiting: { resume(): void } | null = null;
   /** A blocked read whose keys are tracked again when it is served, as since Redis 7.2. */
   trackedRequest: Buffer | null = null;
-  /** Of a write in a sharded cluster: submits it again, or replies with the error. */
+  /** For a write in a sharded cluster: submits it again, or replies with the error. */
   rerun: ((errorText: string | null) => void) | null = null;
   #isOver = false;
-  /** It did not run, and waits for the decision of its slot's move. */
+  /** Whether the request did not run and waits for its slot's migration to be decided. */
   #isPaused = false;
   #startedMs = 0;
-  /** Of the write that has just run, until it is known whether it waits. */
+  /** The arguments of the write that has just run, until it is known whether it blocks. */
   #ranArgv: Argv | null = null;
-  /** What it did before it began to wait. */
+  /** The arguments and duration of the first attempt, before the request blocked. */
   #begun: { readonly words: readonly Buffer[]; readonly tookMs: number } | null = null;
 
   constructor(client: ClientStream, command: RunnableCommand) {
@@ -62,7 +62,7 @@ class BlockedAnswer implements BlockedClient {
     return this.#client.database;
   }
 
-  /** Holds the connection up, unless it is answered already. */
+  /** Stalls the connection, unless the request already has its reply. */
   wait(request: BlockedRequest, withdraw?: Withdraw): void {
     if (this.#isOver) return;
     const leave = (): void => {
@@ -75,9 +75,9 @@ class BlockedAnswer implements BlockedClient {
   replyForWrite(): Reply {
     this.#startedMs = performance.now();
     if (this.#isOver) return NOBODY;
-    // What it was told while it waited comes before the answer.
+    // Push messages that arrived during the wait precede the reply.
     if (this.#reply !== null) this.#client.beforeAnswer();
-    // What it is given later has been brought by somebody else.
+    // Only the first attempt counts as this client's write. Data that arrives later was written by another client.
     else if (this.#command.kind === "write") this.#client.host.writer = this.#client;
     return (this.#reply ??= this.#client.nextReply());
   }
@@ -88,7 +88,7 @@ class BlockedAnswer implements BlockedClient {
     this.#ranArgv = null;
   }
 
-  /** `argv` has run and found nothing. */
+  /** Records the first attempt, which found no data. */
   beginsToWait(argv: Argv): void {
     const tookMs = performance.now() - this.#startedMs;
     this.#begun = { words: this.#client.host.watch.wordsOf(this.#command, argv), tookMs };
@@ -102,7 +102,7 @@ class BlockedAnswer implements BlockedClient {
   writeRan(command: WriteCommand, argv: Argv): void {
     const { watch } = this.#client.host;
     if (watch.monitors.count > 0) watch.show(command, argv, this.#client);
-    // Who has left was answered by nobody here, and so nothing was begun.
+    // If the client has left, no reply was started and there is nothing to time.
     if (!this.#isOver) this.#ranArgv = argv;
   }
 
@@ -163,7 +163,7 @@ class BlockedAnswer implements BlockedClient {
     this.#waiting?.resume();
   }
 
-  /** Only of its own work: while it waited it cost nobody anything. */
+  /** Records the execution time, excluding the time spent blocked. */
   #tellTime(): void {
     const { watch } = this.#client.host;
     if (this.#ranArgv !== null) {
@@ -176,7 +176,7 @@ class BlockedAnswer implements BlockedClient {
   }
 }
 
-/** Sends the write `buffer[start, end)` on its way, or answers why not. */
+/** Submits a blocking write, or replies with an error. */
 export function blockOnWrite(
   client: ClientStream,
   command: WriteCommand,
@@ -216,7 +216,7 @@ export function blockOnWrite(
   counts.calls++;
   if (client.tracking !== null) host.tracking.ended(client, command);
   answer.wait(blocked, (mayBeGone) => {
-    // An element that goes back is safer than one that is sent to nobody.
+    // Returning an element is safer than sending it to a client that may be gone.
     if (mayBeGone && command.waits?.giveBack !== undefined) client.close(true);
     else blocked.withdraw(() => client.close(true));
   });
@@ -246,7 +246,7 @@ export function blockOnRead(
   else answer.beginsToWait(argv);
   if (host.watch.monitors.count > 0) host.watch.show(command, argv, client);
   if (client.tracking !== null) {
-    // Also when it has found nothing yet: the client hears that something came, and then gets it.
+    // Track the keys even if nothing was found yet, so the client gets the invalidation and then the data.
     host.tracking.ran(client, command, argv);
     if (blocked !== null && client.redisVersion >= REDIS_7_2)
       answer.trackedRequest = encodeMultibulk(argv);

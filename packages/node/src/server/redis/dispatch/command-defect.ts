@@ -1,12 +1,12 @@
-/** What becomes of a command that throws where it is asked. A client whose node has stopped for it would give it to the next one. */
+/** Handles an exception in a command that runs locally. If it stopped the node, the client would retry and stop the next one. */
 import { KeyspaceError } from "@ferrite/storage";
 import type { RunnableCommand } from "../../../engine/commands/command.ts";
 import type { ClientStream } from "../client/client-stream.ts";
 
-/** In the log, also of writes. */
+/** The log message, which writes use too. */
 export const COMMAND_THREW = "a command threw: this is a defect, please report it";
 
-/** Its client loses the connection, as a part of the answer may be out. @throws `error`, where the node can not be trusted behind it */
+/** Closes the connection, because part of the reply may have been sent. Rethrows if the node's state can no longer be trusted. */
 export function commandThrew(client: ClientStream, command: RunnableCommand, error: unknown): void {
   const isDamage = error instanceof KeyspaceError && error.isOfThisNode;
   if (isDamage || mayChangeNode(command)) throw error;
@@ -14,7 +14,7 @@ export function commandThrew(client: ClientStream, command: RunnableCommand, err
   client.breakOff();
 }
 
-/** With half of a setting, of a rule or of a subscription it would serve others wrongly. */
+/** A partly applied setting, rule or subscription would make the node serve other clients incorrectly. */
 function mayChangeNode({ kind, group, flags }: RunnableCommand): boolean {
   if (kind !== "edge") return false;
   return flags.includes("admin") || (group !== "connection" && group !== "server");

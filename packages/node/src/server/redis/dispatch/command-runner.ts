@@ -1,6 +1,6 @@
 /**
- * Runs reads and edge commands for a client and keeps the counts. When one runs is decided by the dispatcher and the
- * pipeline; what may run is checked here, so that transactions and access rules have one place to stand.
+ * Runs reads and edge commands (those outside the log) and updates the statistics. The dispatcher and pipeline decide when a command runs.
+ * Whether it may run is checked here, so that transactions and plain requests share the checks.
  */
 import { auditClient } from "../../../security/audit/audit-client.ts";
 import { dangerousCommand, dangerousCommandFailed } from "../../../security/audit/events.ts";
@@ -28,16 +28,16 @@ import type { ServerView } from "../../../engine/commands/views/server-view.ts";
 import { trailRefusal } from "./trail-refusal.ts";
 import { lateRedirection } from "./slot-routing.ts";
 
-/** What an edge command sees of the connection that runs it. One per connection, filled anew for each command. */
+/** An edge command's view of its connection. Each connection reuses one instance for all commands. */
 export class ConnectionContext implements LaterContext {
   readonly client: ClientStream;
   readonly server: ServerView;
   argv!: Argv;
   command!: RunnableCommand;
   answersNow = false;
-  /** What `perform` runs has not returned. */
+  /** Whether `perform` is still inside the edge command. */
   isRunning = false;
-  /** How `command` runs that is a write and changes nothing this time; null: it is none of these. */
+  /** Set if `command` is a write that changes nothing in this call, and therefore runs as a read. */
   asRead: ReadRun | null = null;
 
   constructor(client: ClientStream, server: ServerView) {
@@ -50,7 +50,7 @@ export class ConnectionContext implements LaterContext {
     return this.client.currentReply;
   }
 
-  /** Its errors count as those of an answer given at once. */
+  /** An error in the deferred reply counts as a failed call, like an immediate one. */
   defer(onGone: () => void, unblock?: Unblock): { resume(): void } {
     const { client, command } = this;
     const waiting = client.deferCommand(onGone, unblock);
@@ -68,10 +68,7 @@ export class ConnectionContext implements LaterContext {
   }
 }
 
-/**
- * Edge commands that neither change how later commands of their connection are treated nor hold them up: writes behind them
- * need not wait for them.
- */
+/** Edge commands that neither affect nor stall later commands of their connection, so later writes need not wait for them. */
 const HARMLESS_EDGE_COMMANDS: ReadonlySet<string> = new Set([
   "ping",
   "echo",
@@ -80,7 +77,7 @@ const HARMLESS_EDGE_COMMANDS: ReadonlySet<string> = new Set([
   "spublish",
 ]);
 
-/** Whether an edge command looks at what reads look at, and so has to be as fresh. */
+/** Whether an edge command reads replicated state, and so needs the same consistency as a read. */
 export function isConfirmed(command: RunnableCommand): boolean {
   return (
     command.kind === "edge" && command.answersLater === undefined && command.isConfirmed === true
@@ -91,7 +88,7 @@ export function letsWritesPass(command: RunnableCommand): boolean {
   return command.kind === "read" || HARMLESS_EDGE_COMMANDS.has(command.name);
 }
 
-/** The error of a client that may not run this now, or null. */
+/** Returns an error if the client may not run this command now, and null otherwise. */
 export function refusalFor(
   command: RunnableCommand,
   argv: Argv,
@@ -112,7 +109,7 @@ export function refusalFor(
   return command.kind === "write" && command.flags.includes("denyoom") ? memoryRefusal(host) : null;
 }
 
-/** The same for one that was allowed under this revision of the users and has waited since. */
+/** `refusalFor` for a command that was allowed under this ACL revision and has waited since. */
 export function lateRefusal(
   command: RunnableCommand,
   argv: Argv,
@@ -125,12 +122,12 @@ export function lateRefusal(
   return lateRedirection(client, command, argv);
 }
 
-/** The error of a write that needs memory when there is none, or null. */
+/** Returns the error for a write that needs memory when `maxmemory` or the keyspace's capacity is reached, or null. */
 export function memoryRefusal(host: ConnectionHost): string | null {
   return outOfMemory(host) ?? (isFull(host.view.replica.keyspace) ? KEYSPACE_FULL : null);
 }
 
-/** The same for what may need memory later. */
+/** Like `memoryRefusal`, but checks only `maxmemory`. */
 export function outOfMemory(host: ConnectionHost): string | null {
   const { maxMemoryBytes } = host.config();
   if (maxMemoryBytes === 0) return null;
@@ -140,7 +137,7 @@ export function outOfMemory(host: ConnectionHost): string | null {
   return hasEvictable(settings.current.maxMemoryPolicy, keyspace) ? null : OOM;
 }
 
-/** Runs a read or an edge command now and answers it. `asRead`: how a write runs that changes nothing this time. */
+/** Runs a read or edge command now. `asRead` is set for a write that changes nothing in this call. */
 export function runCommand(
   context: ConnectionContext,
   command: RunnableCommand,
@@ -160,13 +157,13 @@ export function runCommand(
   client.flushWhenLarge();
 }
 
-/** Of every command that was allowed to run, here or in the log. */
+/** Counts a command that was allowed to run, locally or through the log. */
 export function countCommand(client: ClientStream, command: RunnableCommand): void {
   client.lastCommand = command;
   countRun(client, command);
 }
 
-/** The same for one that was queued, or is a part of another. */
+/** Counts and audits a command, including one inside a transaction or script. */
 export function countRun(client: ClientStream, command: RunnableCommand): void {
   const { host } = client;
   host.view.counters.commandsProcessed++;
@@ -176,13 +173,13 @@ export function countRun(client: ClientStream, command: RunnableCommand): void {
   }
 }
 
-/** Of one that was counted and has just been answered with an error. */
+/** Counts the failure of a command that has just replied with an error. */
 export function countFailure(client: ClientStream, command: RunnableCommand): void {
   client.host.statistics.of(command).failedCalls++;
   recordFailure(client, command);
 }
 
-/** Takes back what the trail says of it. `code`: of its error, where that is not the last one that the client was answered. */
+/** Adds the failure of an audited command to the audit log. `code` defaults to that of the client's last error reply. */
 export function recordFailure(
   client: ClientStream,
   command: RunnableCommand,
@@ -194,7 +191,7 @@ export function recordFailure(
 }
 
 function runRead(host: ConnectionHost, context: ConnectionContext): void {
-  // A linearizable read was confirmed by a leader just now; local asks for whatever is there.
+  // Only session reads need this check: a linearizable read was just confirmed, and a local read accepts any state.
   const isOfSession = context.client.consistency === "session";
   const refusal = isOfSession ? host.writePath.readRefusal() : null;
   if (refusal === null) return perform(host, context, context.client.readsAtMs);
@@ -203,7 +200,7 @@ function runRead(host: ConnectionHost, context: ConnectionContext): void {
   recordFailure(context.client, context.command);
 }
 
-/** `atMs`: in a transaction, as if it were then. */
+/** `atMs` fixes the time at which a read runs, as in a transaction. */
 export function perform(host: ConnectionHost, context: ConnectionContext, atMs?: number): void {
   const { watch } = host;
   const { client, argv } = context;
@@ -222,12 +219,12 @@ export function perform(host: ConnectionHost, context: ConnectionContext, atMs?:
     commandThrew(client, command, error);
   }
   context.isRunning = false;
-  // CONFIG RESETSTAT is the first that is counted anew.
+  // CONFIG RESETSTAT replaces the counters, and counts as their first call.
   if (read === null && counts !== host.statistics.of(command)) {
     counts = host.statistics.of(command);
     counts.calls++;
   }
-  // No command lets another connection decode before it returns: the arguments are still there.
+  // No command lets another connection decode before it returns, so the arguments are still valid.
   if (isTimed) host.turns.reach(watch.ran(command, argv, client, startedMs));
   if (watch.monitors.count > 0) watch.show(command, argv, client);
   if (client.tracking !== null) host.tracking.ran(client, command, argv);

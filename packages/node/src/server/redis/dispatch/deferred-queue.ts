@@ -1,17 +1,17 @@
 /**
- * Commands that may not run yet because writes before them on the same connection are unanswered. Each is kept as its
- * bytes and the number of the write it has to wait for; an answer that has to keep its place is kept as text.
+ * Commands that wait for earlier writes of their connection. Each is stored as its bytes and the sequence number of the write that it
+ * follows. A reply that only has to keep its position is stored as text.
  *
  *   pipeline     SET a   GET a   SET b   GET b         (writes 1 and 2 are on their way at once)
  *   queue                [1|GET a]       [2|GET b]
  */
 export const Deferred = {
-  /** A request that runs when its turn has come. */
+  /** A request that runs after the preceding write. */
   Command: 0,
-  /** The text of an answer: `-text`, `+text`. */
+  /** The text of an error reply or, for `Simple`, of a simple string. */
   Error: 1,
   Simple: 2,
-  /** No answer: a null array. */
+  /** A null array reply. */
   Nothing: 3,
   /** A transaction that changes nothing. */
   Transaction: 4,
@@ -25,16 +25,15 @@ const KIND_BITS = 3;
 export class DeferredQueue {
   #bytes: Buffer = EMPTY;
   #used = 0;
-  /** Four numbers a command: the write it follows, start, end, kind and above it the spelling. */
+  /** Four numbers per command: the preceding write, start, end, and the kind with the spelling in its higher bits. */
   #records: number[] = [];
   #head = 0;
 
-  /** Commands that wait. */
   get length(): number {
     return (this.#records.length - this.#head) / RECORD_FIELDS;
   }
 
-  /** Bytes kept, those of commands that ran since the queue was last empty included. */
+  /** Includes the bytes of commands that have run since the queue was last empty. */
   get usedBytes(): number {
     return this.#used;
   }
@@ -61,12 +60,12 @@ export class DeferredQueue {
     return (this.#records[this.#head + 3] & ((1 << KIND_BITS) - 1)) as DeferredKind;
   }
 
-  /** Of a transaction: how EXEC was written. */
+  /** For a transaction: the letter case in which EXEC was sent. */
   get headSpelling(): number {
     return this.#records[this.#head + 3] >> KIND_BITS;
   }
 
-  /** An answer in its place. */
+  /** Queues a ready reply. */
   pushText(afterWrite: number, text: string, kind: DeferredKind): void {
     const bytes = Buffer.from(text, "latin1");
     this.push(afterWrite, bytes, { start: 0, end: bytes.length }, kind);

@@ -1,5 +1,5 @@
 /**
- * What becomes of one request: refused, into the log, run at once, or put aside until its turn comes.
+ * Decides whether a request is rejected, submitted to the log, run immediately or deferred.
  *
  *   request -> who speaks RESP, and may it? -> write ----------------------> Pipeline.submit
  *                                           -> linearizable read ----------> run, once the leader has confirmed it
@@ -64,14 +64,14 @@ export class Dispatcher {
   readonly #pipeline: Pipeline;
   readonly #reads: ReadConfirmation;
   readonly #transactions: TransactionHandler;
-  /** Few clients ask for scripts. */
+  /** Created lazily, because few clients run scripts. */
   #scripts: ScriptHandler | null = null;
   #router: SlotRouter | null = null;
   /** The last request was a read that ran at `client.readsAtMs`, and nothing else has happened since. */
   #followsRead = false;
   /** No key expires between the time of the log and that of the last read. */
   #isTimeConfirmed = false;
-  /** The last two commands of this group of requests whose admission holds for their next calls too. */
+  /** The last two commands of this batch whose admission also holds for their next calls. */
   #admitted: RunnableCommand | null = null;
   #admittedBefore: RunnableCommand | null = null;
 
@@ -86,7 +86,7 @@ export class Dispatcher {
     this.#transactions = new TransactionHandler({ client, transaction, pipeline, confirmation });
   }
 
-  /** Requests follow that have all arrived by now. */
+  /** Starts a batch of requests that have all arrived by now. */
   begin(): void {
     this.#followsRead = false;
     this.#admitted = this.#admittedBefore = null;
@@ -94,7 +94,7 @@ export class Dispatcher {
     this.#client.updateConsistency();
   }
 
-  /** Takes the request `argv`, which is `buffer[start, end)`; or says why it has to stay where it is for now. */
+  /** Dispatches the request `argv`, which is `buffer[start, end)`. Returns an outcome from outcomes.ts. */
   dispatch(argv: Argv, buffer: Buffer, start: number, end: number): number {
     const client = this.#client;
     const { host } = client;
@@ -109,7 +109,7 @@ export class Dispatcher {
     }
     const command = client.table.lookup(argv);
     if (command === null) return this.#dispatchUnknown(argv, buffer, start, end);
-    // Also when it is refused, as in Redis: ACL LOG shows the client as it asked.
+    // As in Redis, this is set even for a rejected command, so that ACL LOG shows it in the client's info.
     client.lastCommand = command;
     const isAdmitted = command === this.#admitted || command === this.#admittedBefore;
     // Credentials can go stale at any moment.
@@ -242,8 +242,8 @@ export class Dispatcher {
   }
 
   /**
-   * What follows a refused MULTI would run alone; what is queued counts. What follows a refused SELECT would run in another database: that
-   * counts, and is not refused.
+   * Transaction commands are exempt, because the commands after a rejected MULTI would run individually; queued commands count. SELECT
+   * counts but is never rejected, because later commands would run in the wrong database.
    */
   #rateRefusal(command: RunnableCommand): string | null {
     if (command.kind === "transaction") return null;
@@ -271,7 +271,7 @@ export class Dispatcher {
     return this.#reject(table.resolve(argv), argv, table.refusal(argv));
   }
 
-  /** Null: it goes to the log as any other write. */
+  /** Returns null if the script goes to the log like any other write. */
   #takeScript(command: WriteCommand, argv: Argv, sizeBytes: number): number | string | null {
     this.#scripts ??= new ScriptHandler({
       client: this.#client,
@@ -297,7 +297,7 @@ export class Dispatcher {
       return this.#pipeline.submitMarked(command, record);
     }
     if (!this.#decoder.isInline) return this.#pipeline.submit(command, buffer, start, end);
-    // What was typed is not RESP: the log gets what it means.
+    // An inline command is not RESP, so it is re-encoded for the log.
     const request = encodeMultibulk(argv);
     return this.#pipeline.submit(command, request, 0, request.length);
   }
@@ -317,7 +317,7 @@ export class Dispatcher {
     return this.#pipeline.putAside(request, 0, request.length, mayBeLong, kind);
   }
 
-  /** Reads in a row share one look at the clock, which is a fifteenth of a GET in a pipeline. */
+  /** Consecutive reads share one clock reading, which costs a fifteenth of a pipelined GET. */
   #read(command: ReadCommand, argv: Argv, lastReadMs: number | undefined): number {
     const client = this.#client;
     client.readsAtMs = lastReadMs ?? client.host.view.replica.logicalNowMs();
@@ -339,7 +339,7 @@ export class Dispatcher {
       : confirmation;
   }
 
-  /** Null when a linearizable read may run now; an error when it can not; else why it stays. */
+  /** Returns null if a linearizable read may run now, an error if it cannot run, or the outcome for which it waits. */
   #confirmation(sizeBytes: number, reading: Reading, lastReadMs?: number): string | number | null {
     if (!this.#pipeline.isEmpty) return 0;
     const client = this.#client;
@@ -360,7 +360,7 @@ export class Dispatcher {
     return isLinearizable ? this.#fixTime(reading, lastReadMs) : null;
   }
 
-  /** A read that is confirmed gets the time at which it runs. It stays, once, when it names what has just expired. */
+  /** Fixes the time of a confirmed read. If it names a key that has just expired, it first waits once for the log's time. */
   #fixTime(reading: Reading, lastReadMs: number | undefined): number | null {
     const client = this.#client;
     const agreedMs = client.host.writePath.agreedTimeMs();
@@ -387,7 +387,7 @@ export class Dispatcher {
     return TAKEN;
   }
 
-  /** A write that may wait for keys: nothing else of its client is under way meanwhile. */
+  /** Runs a blocking write, once nothing else of the client is pending. */
   #block(
     command: WriteCommand,
     argv: Argv,
@@ -401,7 +401,7 @@ export class Dispatcher {
     return TAKEN;
   }
 
-  /** Does not run a command, and counts that when it is one. */
+  /** Rejects a request, and counts it if it names a runnable command. */
   #reject(command: CommandSpec | null, argv: Argv, text: string): number {
     const isOne = command !== null && command.kind !== "container";
     if (isOne) this.#client.host.statistics.of(command).rejectedCalls++;
@@ -424,7 +424,7 @@ function mayWait(command: RunnableCommand, argv: Argv): boolean {
   return usesIndex || timeoutMsOfRead(command, argv) !== null;
 }
 
-/** How long a read waits that finds nothing; null: it does not wait. */
+/** The timeout of a blocking read, or null if the read does not block. */
 function timeoutMsOfRead(command: RunnableCommand, argv: Argv): number | null {
   return command.kind === "read" ? (command.waits?.timeoutMsOf(argv) ?? null) : null;
 }

@@ -1,6 +1,6 @@
 /**
- * Whether a read names something that has expired by this node's clock and not yet by the log. A write that renews it may be on its
- * way, stamped before its time was up: a linearizable read must not say that it is gone.
+ * Detects whether a read names a key that has expired by this node's clock but not by the log's time. A write that renews the key may be in
+ * flight with an earlier timestamp, so a linearizable read must not report the key as gone.
  *
  *   last entry applied      PEXPIRE is stamped      expires      GET      PEXPIRE is applied
  *   ───────┼───────────────────────┼───────────────────┼──────────┼──────────────┼──────────▶
@@ -15,7 +15,7 @@ import { TransactionReader } from "../../../engine/state-machine/transaction-rec
 import type { ClientStream } from "../client/client-stream.ts";
 import { Transaction } from "../transactions/transaction.ts";
 
-/** One command, or all that are queued. */
+/** One command, or all commands of a transaction. */
 export type Reading = { readonly command: CommandSpec; readonly argv: Argv } | Transaction;
 
 interface Span {
@@ -23,7 +23,7 @@ interface Span {
   readonly nowMs: number;
 }
 
-/** No other connection runs meanwhile. */
+/** These can be shared, because no other connection runs while they are in use. */
 const reader = new TransactionReader();
 const queuedArgv = new Argv();
 
@@ -53,7 +53,7 @@ export function namesExpiring(client: ClientStream, reading: Reading, span: Span
   });
 }
 
-/** The key that is argument `index`, or a field of it. */
+/** Whether the key in argument `index`, or one of its hash fields, expires within the span. */
 function expires(keyspace: KeyspaceApi, argv: Argv, index: number, span: Span): boolean {
   const { buffer, starts, ends } = argv;
   const ref = keyspace.find(buffer, starts[index], ends[index], span.agreedMs);

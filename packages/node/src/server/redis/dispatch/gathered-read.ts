@@ -132,7 +132,7 @@ class PartReply extends SilentReply {
   }
 }
 
-/** Null: it waits for the index. */
+/** Returns null if the command waits for the index. */
 function runPart(
   host: ConnectionHost,
   command: GatheredCommand,

@@ -1,15 +1,15 @@
 /**
- * What has become of a request: the connection goes on with the next one, or this one stays where it is for now. Any number from 0 on:
- * until no more than so many writes and put-aside commands before it are left.
+ * The outcomes of dispatching a request. `TAKEN` lets the connection continue with the next one. A number n >= 0 makes the request wait
+ * until at most n earlier writes and deferred commands remain.
  */
 export const TAKEN = -1;
-/** It is a read that stays until the leader has confirmed it. */
+/** The read waits for the leader's confirmation. */
 export const UNCONFIRMED = -2;
-/** It is none: a TLS handshake begins here. */
+/** The bytes are the start of a TLS handshake, not a request. */
 export const TLS_HANDSHAKE = -3;
-/** It stays until CLIENT PAUSE is over. */
+/** The request waits for the end of CLIENT PAUSE. */
 export const PAUSED = -4;
-/** It stays until fewer answers are held. */
+/** The request waits until fewer replies are held. */
 export const HELD_UP = -5;
-/** It stays until the waiting is over that was begun for it (`holdRequest`). */
+/** The request waits until the callback from `holdRequest` is called. */
 export const DEFERRED = -6;

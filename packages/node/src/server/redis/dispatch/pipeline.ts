@@ -1,7 +1,6 @@
 /**
- * The order of one client's answers. Writes go to the log at once, several in flight, and are answered in the order they
- * were given. What comes behind an unanswered write is put aside (DeferredQueue) and runs in its place: right after that
- * write has been applied here, and before the next one is.
+ * Keeps one client's replies in order. Writes are submitted immediately, with many in flight, and complete in submission order. A command
+ * after a pending write is deferred (DeferredQueue). It runs right after this node applies that write, and before the next one.
  *
  *   SET a   GET a   SET b   PING          both SETs are on their way at once
  *   SET a --------> SET b --------> WritePath -> replyForWrite, writeApplied --.
@@ -41,13 +40,13 @@ import {
 import { slotOfTransaction } from "../../../engine/state-machine/slot-check.ts";
 import { PausedRequests } from "./paused-requests.ts";
 
-/** With more any write may take long: some ten thousand members fit into it. */
+/** Any larger write may be slow, because it can hold tens of thousands of members. */
 const SHORT_WRITE_BYTES_MAX = 128 * 1024;
 
 const READ_UNCONFIRMED =
   "CLUSTERDOWN the read was not confirmed, because the write before it failed";
 
-/** Commands put aside run while a request of another connection may be in the `Argv` of decoding. */
+/** Deferred commands need their own `Argv`, because another connection may be using the shared one. */
 const deferredArgv = new Argv();
 const deferredDecoder = new Decoder(LOG_LIMITS);
 
@@ -56,12 +55,12 @@ export class Pipeline {
   readonly #context: ConnectionContext;
   readonly #deferred = new DeferredQueue();
   readonly #writes: WritesInFlight;
-  /** When the write that runs began, and the command of it that runs; 0: it is not timed. */
+  /** The start times of the running write and of its current command, or 0 if it is not timed. */
   #writeStartedMs = 0;
   #startedMs = 0;
-  /** Errors answered before the part of the oldest write that runs now. */
+  /** The client's error count before the current command of the oldest write. */
   #errorsBefore = 0;
-  /** Reads that may take long and were put aside, and behind which write. */
+  /** The number of potentially slow reads that are deferred, and the write that they follow. */
   #longReadCount = 0;
   #longReadsBehind = 0;
   #writesBeforeArrival = 0;
@@ -102,19 +101,18 @@ export class Pipeline {
     return this.#writes.count > 0 && this.#writes.added > this.#writesBeforeArrival;
   }
 
-  /** Bytes of what was put aside. */
   get deferredBytes(): number {
     return this.#deferred.usedBytes;
   }
 
-  /** Whether no more than `count` writes and put-aside commands are left. */
+  /** Whether at most `count` writes and deferred commands remain. */
   isDrainedTo(count: number): boolean {
     return this.#writes.count <= count && this.#deferred.length <= count;
   }
 
   // ---- requests -------------------------------------------------------------------------------------------------
 
-  /** Before a write that `grows` is submitted, or its transaction. It then stays until those before it are answered, if they are too much together. */
+  /** Call this before submitting a write that `grows`, or its transaction. It then waits for earlier writes if the total is too large. */
   expectGrowth(command: WriteCommand, argv: Argv): void {
     const { host } = this.#client;
     if (host.config().maxMemoryBytes === 0) return;
@@ -122,7 +120,7 @@ export class Pipeline {
     this.#writes.expect(Math.min(bytes, host.limits.writeBytesInFlightMax), isCopy);
   }
 
-  /** Sends the write `buffer[start, end)` on its way, or answers why not. */
+  /** Submits the write `buffer[start, end)`, or replies with an error. */
   submit(command: RunnableCommand, buffer: Buffer, start: number, end: number): number {
     if (this.#client.database !== 0 || loggedVersion(this.#client, command) !== REDIS_7_0) {
       return this.submitMarked(command, buffer.subarray(start, end));
@@ -132,13 +130,13 @@ export class Pipeline {
     if (room !== TAKEN) return room;
     const { host } = this.#client;
     const isTimed = host.watch.times(host.statistics.of(command), sizeBytes);
-    // Before submitting: it may be answered before `submit` returns.
+    // Register the write first, because it may complete before `submit` returns.
     this.#writes.add(command, sizeBytes, isTimed);
     const refusal = host.writePath.submit(buffer, start, end, this.#client, this.#userId());
     return this.#submitted(command, sizeBytes, refusal);
   }
 
-  /** The same for one whose record says more than the client did. */
+  /** Like `submit`, for a log record that carries metadata in addition to the request. */
   submitMarked(command: RunnableCommand, marked: Buffer): number {
     const version = loggedVersion(this.#client, command);
     const record = inDatabase(this.#client.database, withRedisVersion(version, marked));
@@ -151,7 +149,7 @@ export class Pipeline {
     return this.#submitted(command, length, refusal);
   }
 
-  /** The same for a transaction, which is `record[0, length)`. `isBrief`: so are all of its commands. `spelling`: of EXEC. */
+  /** Like `submit`, for the transaction `record[0, length)`. `isBrief` covers all its commands; `spelling` is the letter case of EXEC. */
   submitTransaction(
     command: RunnableCommand,
     record: Buffer,
@@ -169,7 +167,7 @@ export class Pipeline {
     return this.#submitted(command, length, refusal, isBrief);
   }
 
-  /** Whether a write may be on its way, too; else until when it stays (outcomes.ts). */
+  /** Returns TAKEN if another write may be in flight, and otherwise the count to wait for (outcomes.ts). */
   #roomFor(sizeBytes: number): number {
     const writes = this.#writes;
     if (writes.count === 0) return TAKEN;
@@ -181,7 +179,7 @@ export class Pipeline {
     return writes.bytes < PASSING_WRITE_BYTES || writes.hasRoomForWork ? TAKEN : writes.count >> 1;
   }
 
-  /** `hasBriefParts`: of a transaction. */
+  /** `hasBriefParts` is false for a transaction with a potentially slow command. */
   #submitted(
     command: RunnableCommand,
     sizeBytes: number,
@@ -196,7 +194,7 @@ export class Pipeline {
       const isSmall = hasBriefParts && sizeBytes <= SHORT_WRITE_BYTES_MAX;
       const isShort = isSmall && (counts.isBrief || command.flags.includes("fast"));
       this.#writes.expectWork(counts.recentWork.expectedMicroseconds(isShort));
-      // It costs a message to each node before the answer, which is not spent on what comes all the time.
+      // Announcing a slow write costs a message to each node before the reply, so it is skipped for frequent commands.
       if (!isShort && !counts.cameAt(lastInteractionAtMs)) host.writePath.expectLongWrite();
       return TAKEN;
     }
@@ -238,7 +236,7 @@ export class Pipeline {
     return TAKEN;
   }
 
-  /** Those behind one write run all at once. More stay where they are, and then take turns (client-turns.ts). */
+  /** Reads deferred behind one write run without a break. Beyond the limit they stay undecoded and are time-sliced (client-turns.ts). */
   #takesLongRead(): boolean {
     if (this.#longReadsBehind !== this.#writes.added) this.#longReadCount = 0;
     this.#longReadsBehind = this.#writes.added;
@@ -255,7 +253,7 @@ export class Pipeline {
     return TAKEN;
   }
 
-  /** Answers an error in its place. */
+  /** Replies with an error, in request order. */
   answerError(text: string): void {
     if (this.isEmpty) {
       this.#client.nextReply().error(text);
@@ -265,26 +263,26 @@ export class Pipeline {
     }
   }
 
-  /** Answers `+text` in its place. */
+  /** Replies with a simple string, in request order. */
   answerSimple(text: string): void {
     if (this.isEmpty) this.#client.nextReply().simple(text);
     else this.#deferred.pushText(this.#writes.added, text, Deferred.Simple);
   }
 
-  /** Answers with a null array in its place. */
+  /** Replies with a null array, in request order. */
   answerNothing(): void {
     if (this.isEmpty) this.#client.nextReply().nullArray();
     else this.#deferred.pushText(this.#writes.added, "", Deferred.Nothing);
   }
 
-  /** Of the user that was allowed to run what is submitted now. */
+  /** The user under which the current write was authorized. */
   #userId(): number {
     const { user } = this.#client.access;
     if (user === null) throw new Error("invariant: nobody submits nothing");
     return user.id;
   }
 
-  // ---- answers from the log -------------------------------------------------------------------------------------
+  // ---- replies to writes ----------------------------------------------------------------------------------------
 
   /** The oldest write is about to run. */
   beginAnswer(): void {
@@ -294,7 +292,7 @@ export class Pipeline {
     this.#writeStartedMs = this.#startedMs;
   }
 
-  /** A command of the oldest write has run. Several may make one write: each begins where the one before it has ended. */
+  /** Called after each command of the oldest write. The time of each command starts where that of the previous one ended. */
   ran(command: WriteCommand, argv: Argv): void {
     const { watch, tracking } = this.#client.host;
     if (command !== this.#writes.oldest) this.#countPart(command);
@@ -320,14 +318,14 @@ export class Pipeline {
     });
   }
 
-  /** Runs a command of the oldest write, a transaction, that is no write itself. */
+  /** Runs a non-write command inside the oldest write, which is a transaction. */
   runInTransaction(argv: Argv, timeMs: number, position: QueuedRead): void {
     runQueued(this.#context, this.#client.host.table.own, argv, timeMs, position, true);
     this.#errorsBefore = this.#client.errorCount;
     if (this.#startedMs !== 0) this.#startedMs = performance.now();
   }
 
-  /** A command of the oldest write may not run any more; its error follows. */
+  /** Called when a command of the oldest write is denied in apply. Its error reply follows. */
   denied(command: WriteCommand): void {
     if (command === this.#writes.oldest) return;
     this.#client.host.statistics.of(command).rejectedCalls++;
@@ -339,13 +337,13 @@ export class Pipeline {
     return this.#writes.oldest?.kind === "transaction";
   }
 
-  /** Whether it is neither that nor a script. */
+  /** Whether the running write is neither a transaction nor a script. */
   get isInPlainWrite(): boolean {
     const { oldest } = this.#writes;
     return oldest?.kind === "write" && oldest.asRead === undefined;
   }
 
-  /** It counts as if it had come alone, with its errors. */
+  /** Counts a command inside a transaction like a separate call, including its errors. */
   #countPart(command: WriteCommand): void {
     countRun(this.#client, command);
     this.#client.host.statistics.of(command).calls++;
@@ -353,7 +351,7 @@ export class Pipeline {
     this.#errorsBefore = this.#client.errorCount;
   }
 
-  /** The oldest write has run; its answer is in the reply. */
+  /** Called after the oldest write has run and written its reply. */
   endAnswer(): void {
     this.#hasLastWriteFailed = false;
     const spelling = this.#writes.oldestSpelling;
@@ -367,7 +365,7 @@ export class Pipeline {
     this.#paused?.endReply();
   }
 
-  /** The oldest write has not run, or nobody knows. */
+  /** Called when the oldest write did not run or its outcome is unknown. */
   failAnswer(errorText: string): void {
     this.#hasLastWriteFailed = true;
     const spelling = this.#writes.oldestSpelling;
@@ -381,16 +379,16 @@ export class Pipeline {
     this.#paused?.endReply();
   }
 
-  /** Monitors see that a transaction is over, whatever became of it. */
+  /** Shows monitors the end of a transaction, whatever its outcome. */
   #showExec(spelling: number): void {
     const { watch } = this.#client.host;
     if (watch.monitors.count > 0) watch.showExec(this.#client, spelling);
   }
 
-  /** Runs what was put aside behind the writes that are answered now. */
+  /** Runs the deferred commands whose preceding writes have completed. */
   runDeferred(): void {
     const deferred = this.#deferred;
-    // A client that goes meanwhile leaves nothing behind (`clear`).
+    // If the client disconnects meanwhile, `clear` empties the queue and the loop ends.
     while (deferred.length > 0 && deferred.headAfterWrite <= this.#writes.answered) {
       const start = deferred.headStart;
       const end = deferred.headEnd;
@@ -439,7 +437,7 @@ export class Pipeline {
     if (command === null || command.kind === "write") {
       throw new Error("invariant: only reads and edge commands are put aside");
     }
-    // What was allowed when it came may not be any more when it runs.
+    // Permissions may have changed since the command arrived.
     const refusal = refusalFor(command, deferredArgv, this.#client, true);
     if (refusal !== null) return this.#client.nextReply().error(refusal);
     if (this.#client.host.view.shards.isSharded) {
@@ -482,7 +480,7 @@ export class Pipeline {
     return true;
   }
 
-  /** Nobody waits for what was put aside. */
+  /** Drops all deferred requests of a client that has disconnected. */
   clear(): void {
     this.#deferred.clear();
     this.#paused?.clear();

@@ -1,6 +1,6 @@
 /**
- * Runs what was queued and is no write, each command in its place within the answer to EXEC: all of a transaction that changes
- * nothing, or those between the writes of another one, when that is applied.
+ * Runs the non-write commands of a transaction, each at its position in the reply to EXEC. A read-only transaction runs entirely here. In
+ * any other, these commands run between its writes during apply.
  */
 import { lateDenialText } from "../../../engine/commands/denial.ts";
 import type { CommandTable } from "../../../engine/commands/registry/table.ts";
@@ -13,13 +13,13 @@ import type { KeyContext } from "../../../engine/commands/command.ts";
 import { SilentReply } from "../../../engine/resp/silent-reply.ts";
 import type { QueuedRead } from "../../../engine/state-machine/write-client.ts";
 
-/** No command lets another connection run one before it returns. */
+/** These can be shared, because no command lets another connection run before it returns. */
 const reader = new TransactionReader();
 const queuedArgv = new Argv();
 const NO_ARGUMENTS = new Argv();
 const NO_REPLY = new SilentReply();
 
-/** Runs all of `record[start, end)`, as at one moment. `spelling`: of EXEC. */
+/** Runs the read-only transaction `record[start, end)` at one point in time. `spelling` is the letter case of EXEC. */
 export function runTransaction(
   context: ConnectionContext,
   record: Buffer,
@@ -47,7 +47,7 @@ export function runTransaction(
   client.flushWhenLarge();
 }
 
-/** Runs the command that `argv` is in `table`, as at `nowMs`. */
+/** Looks up `argv` in `table` and runs it at the time `nowMs`. */
 export function runQueued(
   context: ConnectionContext,
   table: CommandTable,

@@ -3,18 +3,18 @@
  * So a pipeline of linearizable reads costs one confirmation, and a read never uses one older than itself.
  */
 export class ReadConfirmation {
-  /** Where the first byte not consumed stands in all that this client ever sent. */
+  /** The stream offset of the client's first unconsumed byte. */
   consumedBytes = 0;
   /** Reads that end at or before this position in the client's stream of bytes are covered. */
   #coveredTo = 0;
   #pendingTo = -1;
-  /** The answer of the covered reads when the leader could not be asked. */
+  /** The error for the covered reads if the confirmation failed. */
   errorText: string | null = null;
 
-  /** Where the last request begins that has wanted the time confirmed too (expiring-keys.ts). */
+  /** The stream offset of the last request that also needed the time confirmed (expiring-keys.ts). */
   #timedAt = -1;
 
-  /** The next request has. */
+  /** Whether the next request needs the time confirmed. */
   get wantsTime(): boolean {
     return this.#timedAt === this.consumedBytes;
   }
@@ -27,12 +27,12 @@ export class ReadConfirmation {
     return this.#pendingTo >= 0;
   }
 
-  /** Whether it covers the next request, which has `sizeBytes`. */
+  /** Whether the last confirmation covers the next request, which has `sizeBytes`. */
   coversNext(sizeBytes: number): boolean {
     return this.consumedBytes + sizeBytes <= this.#coveredTo;
   }
 
-  /** The leader is asked now, with `waitingBytes` received and not consumed. */
+  /** Starts a confirmation. `waitingBytes` are received but not yet consumed. */
   begin(waitingBytes: number): void {
     this.#pendingTo = this.consumedBytes + waitingBytes;
   }

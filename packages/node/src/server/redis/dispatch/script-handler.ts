@@ -1,7 +1,4 @@
-/**
- * What becomes of a request for a script. One that changes nothing runs here, as reads do, once this node knows the script; all others go to
- * the log.
- */
+/** Routes scripts. A read-only script that this node has cached runs locally as a read. All others go through the log. */
 import type { WriteCommand } from "../../../engine/commands/command.ts";
 import type { Argv } from "../../../engine/resp/argv.ts";
 import { encodeMultibulk } from "../../../engine/resp/multibulk.ts";
@@ -19,10 +16,10 @@ import type { Pipeline } from "./pipeline.ts";
 import { ScriptOutput } from "./script-output.ts";
 
 const KINDS = ["channel", "pattern", "shard"] as const;
-/** Behind the command, the script and the number of keys. */
+/** The index after the command name, the script and the number of keys. */
 const FIRST_ARGUMENT = 3;
 const CHANNEL_ARGUMENTS_MAX = 64;
-/** Each argument is compared with every pattern that somebody listens to, and whoever else is served waits for that. */
+/** Limits the work, because each argument is matched against every subscribed pattern while other clients wait. */
 const COMPARISONS_MAX = 1024;
 const CHANNEL_BYTES_MAX = 512;
 
@@ -30,7 +27,7 @@ export interface ScriptHandlerParts {
   readonly client: ClientStream;
   readonly context: ConnectionContext;
   readonly pipeline: Pipeline;
-  /** Null when a linearizable read that is so long may run now; an error text when it can not; else why it stays. */
+  /** Returns null if a linearizable read of this size may run now, an error if it cannot run, or the outcome for which it waits. */
   confirmation(sizeBytes: number, reading: Reading): string | number | null;
 }
 
@@ -43,10 +40,10 @@ export class ScriptHandler {
     this.#scriptOutput = new ScriptOutput(parts.client);
   }
 
-  /** Takes a request, or says why it has to stay (outcomes.ts); null: it goes the way of all writes. */
+  /** Returns an outcome (outcomes.ts), an error, or null if the script is to be submitted as an ordinary write. */
   take(command: WriteCommand, argv: Argv, sizeBytes: number): number | string | null {
     const { client, context, pipeline } = this.#parts;
-    // Behind unanswered writes it takes no longer than they do.
+    // After pending writes, going through the log takes no longer than waiting for them.
     const asRead = pipeline.isEmpty ? command.asRead!(argv, this.#scriptOutput) : null;
     if (asRead === null) {
       const lacksMemory = outOfMemory(client.host) !== null;
@@ -65,11 +62,11 @@ export class ScriptHandler {
     return TAKEN;
   }
 
-  /** The arguments that clients of this node listen to: what the script can tell of those whom it publishes to. */
+  /** Finds the arguments that name channels with local subscribers, so that PUBLISH in the script can return their number. */
   #heardChannels(argv: Argv): readonly HeardChannel[] {
     const { pubsub, replica } = this.#parts.client.host.view;
     if (KINDS.every((kind) => pubsub.size(kind) === 0)) return [];
-    // Members of the version before can not read it.
+    // Members of the previous release cannot read such a record.
     if (replica.membership.featureLevel() < CORRECTIONS_LEVEL) return [];
     const heard: HeardChannel[] = [];
     const affordable = Math.floor(COMPARISONS_MAX / Math.max(pubsub.size("pattern"), 1));

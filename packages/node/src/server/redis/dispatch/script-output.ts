@@ -13,23 +13,23 @@ import { countRun, recordFailure } from "./command-runner.ts";
 import { codeOf } from "../monitoring/statistics.ts";
 import { REDIS_7_2 } from "../../../engine/resp/redis-versions.ts";
 
-/** Characters of a text that a script logs. */
+/** The most characters of a script's log message. */
 const LOGGED_TEXT_MAX = 1024;
-/** Denials of one script that ACL LOG and the audit trail are told; more are only counted. It can bring about millions. */
+/** The most denials per script that reach ACL LOG and the audit log. Further ones are only counted, as a script can cause millions. */
 const DENIALS_TOLD_MAX = 16;
 const LEVELS = { debug: "debug", verbose: "debug", notice: "info", warning: "warn" } as const;
 
-/** For whom a client's scripts run, and where they speak to others: in the log of this node, and to who listens to channels. */
+/** Supplies the user of a client's scripts, and handles their side effects: log messages, publications and statistics. */
 export class ScriptOutput implements ScriptAsker, ScriptOutlet {
   readonly outlet: ScriptOutlet = this;
   readonly #client: ClientStream;
-  /** Dangerous commands of the script that runs, which the audit trail has, and whether it has them as done. */
+  /** The audited commands of the running script, and whether each was recorded as successful. */
   readonly #inTrail: Map<RunnableCommand, boolean> = new Map();
-  /** Of the script that runs. */
+  /** The arguments of the running script. */
   #callerArgv: Argv | null = null;
   #keyCount = 0;
   #denials = 0;
-  /** Of one of its commands. It counts later: should the script answer with it, it counts as that answer. */
+  /** The last error of one of the script's commands. It is counted late, so that it counts only once if the script returns it. */
   #lastErrorText: string | null = null;
 
   constructor(client: ClientStream) {
@@ -57,7 +57,7 @@ export class ScriptOutput implements ScriptAsker, ScriptOutlet {
     if (watch.monitors.count > 0) watch.showScript(argv, this.#client);
   }
 
-  /** It counts as if it had come alone. */
+  /** Counts a command of the script like a separate call. */
   called(argv: Argv, errorText: string | null, database: number): void {
     const { audited, statistics, table, tracking, view, watch } = this.#client.host;
     const command = table.own.lookup(argv);
@@ -79,7 +79,7 @@ export class ScriptOutput implements ScriptAsker, ScriptOutlet {
     if (watch.monitors.count > 0) watch.show(command, argv, this.#client, database);
   }
 
-  /** A script can give a command thousands of times. The trail has the first, and the first that is done if that one has failed. */
+  /** A script can repeat a command thousands of times. Only the first call is audited, and the first success if that call failed. */
   #isNews(command: RunnableCommand, isDone: boolean): boolean {
     const wasDone = this.#inTrail.get(command);
     if (wasDone === true || wasDone === isDone) return false;
@@ -107,7 +107,7 @@ export class ScriptOutput implements ScriptAsker, ScriptOutlet {
     else this.#failed(null);
   }
 
-  /** The one text of clients that the log has: who wrote the script has chosen it for that. */
+  /** This is the only client text in the server log. The script's author chose to log it. */
   logged(level: ScriptLogLevel, text: string): void {
     const { host, id } = this.#client;
     const said = text.slice(0, LOGGED_TEXT_MAX);
@@ -126,7 +126,7 @@ export class ScriptOutput implements ScriptAsker, ScriptOutlet {
       return;
     }
     pubsub.deliver(publication);
-    // Behind what the script has written, where it has: one that only reads may run outside of the log.
+    // Relay the message after the script's writes, if any. A read-only script may run outside the log.
     pubsub.relay(publication, null, () => undefined);
   }
 

@@ -10,7 +10,7 @@ import { encodeMultibulk } from "../../../engine/resp/multibulk.ts";
 import { commandThrew } from "./command-defect.ts";
 import { lateRefusal, runCommand, type ConnectionContext } from "./command-runner.ts";
 
-/** Runs a command that may ask the index. Null: it has replied. Otherwise it is to run again with what the result resolves to. */
+/** Runs a command that may query the index. Returns null if it has replied, or a promise of the data with which to run it again. */
 interface Index {
   offer(run: () => void, found?: unknown): Promise<unknown> | null;
 }
@@ -19,11 +19,11 @@ interface SearchRequest {
   readonly command: ReadCommand;
   readonly argv: Argv;
   readonly index: Index;
-  /** CLIENT CACHING was said before it. */
+  /** Whether CLIENT CACHING preceded the request. */
   readonly isCachingGiven: boolean;
 }
 
-/** Runs it, now or when there are candidates. */
+/** Runs the search now, or when the index has candidates. */
 export function runSearch(context: ConnectionContext, command: ReadCommand, argv: Argv): void {
   const { documents, elements } = context.client.host;
   const index: Index | null = command.group === "search" ? documents : elements;
@@ -59,7 +59,7 @@ async function answerLater(
       commandThrew(client, command, error);
     }
     if (client.tracking === null) return;
-    // The set may have changed since it was remembered, which the client was told then, and not of what it reads now.
+    // Track the keys again. A change during the wait has already used up the earlier registration.
     client.tracking.isCachingGiven = request.isCachingGiven;
     tracking.ran(client, command, argv);
     tracking.ended(client, command);
@@ -74,7 +74,7 @@ async function answerLater(
   waiting.resume();
 }
 
-/** What a client has sent lies in a buffer that is used again. */
+/** Copies the arguments, because the read buffer is reused. */
 function copyOf(argv: Argv): Argv {
   const request = encodeMultibulk(argv);
   const copy = new Argv();

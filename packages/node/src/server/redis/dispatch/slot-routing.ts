@@ -23,7 +23,7 @@ export function redirectText(client: ClientStream, slot: number): string {
 /** Holds back one connection's next request until its slot can be served here or has another owner. */
 export class SlotRouter {
   readonly #client: ClientStream;
-  /** How the wait of the request that is dispatched again has ended: with an error, or (null) well. */
+  /** The result of the held request's wait: an error, null for success, or undefined if it has not waited. */
   #waited: string | null | undefined = undefined;
 
   constructor(client: ClientStream) {

@@ -1,4 +1,4 @@
-/** A client of RESP2 that has subscribed to something could not tell answers from messages: it may do next to nothing else. */
+/** A RESP2 subscriber cannot distinguish replies from messages, so it may run only a few commands. */
 import type { RunnableCommand } from "../../../engine/commands/command.ts";
 
 const FOR_SUBSCRIBERS: ReadonlySet<string> = new Set([
@@ -17,7 +17,7 @@ export function isForSubscribers({ name }: RunnableCommand): boolean {
   return FOR_SUBSCRIBERS.has(name);
 }
 
-/** Redis' words for all others. */
+/** Redis' error for all other commands. */
 export function subscriberText({ name }: RunnableCommand): string {
   return (
     `ERR Can't execute '${name}': only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / QUIT / RESET are allowed in ` +

@@ -1,4 +1,4 @@
-/** What has to be in the audit trail does not run while that can not be written (audit-on-failure block). */
+/** Rejects audited commands while the audit log cannot be written (audit-on-failure block). */
 import type { RunnableCommand } from "../../../engine/commands/command.ts";
 import { isForScripts } from "../../../engine/commands/scripting/for-scripts.ts";
 import type { ClientStream } from "../client/client-stream.ts";
@@ -8,8 +8,8 @@ export function runsScript(command: RunnableCommand): boolean {
 }
 
 /**
- * The error, or null. What a script gives is known only while it runs on all nodes, which is too late to refuse it for the trouble of
- * one: it is judged by what its user may give.
+ * Returns the error, or null. A script's commands are known only when it runs on all nodes, which is too late to reject it for one node's
+ * failure. So a script is judged by the commands that its user may run.
  */
 export function trailRefusal(command: RunnableCommand, client: ClientStream): string | null {
   const { audit, audited, guard } = client.host;

@@ -1,6 +1,6 @@
 /**
- * What becomes of the requests of a client that has begun a transaction, and of those that begin and end one. All of it is decided
- * as requests are read, so that a pipeline of transactions does not wait for the answers of earlier ones.
+ * Handles MULTI, EXEC, DISCARD and the requests between them. Everything is decided as requests are decoded, so pipelined transactions do
+ * not wait for the replies of earlier ones.
  *
  *   MULTI   SET a 1   GET b   EXEC  -> a write among them: one record, to the log     (engine/state-machine/transactions-in-apply.ts)
  *    +OK     +QUEUED  +QUEUED    '---> none: run here, as reads are                   (queued-commands.ts)
@@ -29,12 +29,12 @@ export interface TransactionHandlerParts {
   readonly client: ClientStream;
   readonly transaction: Transaction;
   readonly pipeline: Pipeline;
-  /** Null when a linearizable read that is so long may run now; an error text when it can not; else why it stays. */
+  /** Returns null if a linearizable read of this size may run now, an error if it cannot run, or the outcome for which it waits. */
   confirmation(sizeBytes: number): string | number | null;
 }
 
 export class TransactionHandler {
-  /** What was queued may change how later requests are treated: they wait for its answer. */
+  /** Whether later requests must wait for the last transaction, because it may change the connection's state. */
   holdsBack = false;
   /** The database of the last SELECT that the open transaction has queued. */
   #selected: number | null = null;
@@ -55,7 +55,7 @@ export class TransactionHandler {
     return this.#parts.transaction.isOpen && !this.#parts.transaction.isFailed;
   }
 
-  /** Of the open transaction, in a sharded cluster. */
+  /** The hash slot of the open transaction, in a sharded cluster. */
   slot(): RequestSlot {
     const { client, transaction } = this.#parts;
     const length = transaction.write(0, client.database);
@@ -68,13 +68,13 @@ export class TransactionHandler {
     return this.#end(argv, errorText);
   }
 
-  /** Whether the request is one for this desk; all others go their way. */
+  /** Whether this handler is responsible for the request. */
   takes(command: RunnableCommand): boolean {
     if (command.kind === "transaction") return true;
     return this.#parts.transaction.isOpen && command.name !== "quit" && command.name !== "reset";
   }
 
-  /** Takes a request, or says why it has to stay for now (outcomes.ts). */
+  /** Handles a request and returns an outcome from outcomes.ts. */
   take(command: RunnableCommand, argv: Argv, buffer: Buffer, start: number, end: number): number {
     const { transaction, pipeline } = this.#parts;
     if (command.kind !== "transaction") {
@@ -105,7 +105,7 @@ export class TransactionHandler {
     return TAKEN;
   }
 
-  /** A request that is answered here, with an error or not: it counts, and monitors see it. */
+  /** Counts a request that this handler replies to, and shows it to monitors. */
   #called(command: RunnableCommand, argv: Argv): void {
     const { client } = this.#parts;
     const { watch } = client.host;
@@ -119,10 +119,10 @@ export class TransactionHandler {
     host.view.counters.commandsProcessed++;
   }
 
-  /** A request was refused before it came here. Whatever it was, the transaction will not run. */
+  /** Handles a request that was rejected earlier. Any open transaction will fail. */
   refused(command: CommandSpec | null, argv: Argv | null, errorText: string): void {
     const { transaction, pipeline } = this.#parts;
-    // Also where there is none, as in Redis.
+    // As in Redis, this applies even if no transaction is open.
     if (command?.name === "exec") return this.#abort(argv!, errorText);
     if (transaction.isOpen) transaction.isFailed = true;
     this.#ended(command);
@@ -192,7 +192,7 @@ export class TransactionHandler {
     return outcome;
   }
 
-  /** To the log. */
+  /** Submits the transaction to the log. */
   #submit(command: RunnableCommand, argv: Argv): number {
     const { client, transaction, pipeline } = this.#parts;
     const { host } = client;
@@ -221,7 +221,7 @@ export class TransactionHandler {
     this.#end(argv, `EXECABORT Transaction discarded because of: ${reason}`);
   }
 
-  /** The same for EXEC that was right: it counts as a call. */
+  /** Like `#end`, for a valid EXEC, which counts as a call. */
   #endWithout(command: RunnableCommand, argv: Argv, errorText: string | null): number {
     const { statistics } = this.#parts.client.host;
     this.#count(command);
@@ -229,7 +229,7 @@ export class TransactionHandler {
     return this.#end(argv, errorText);
   }
 
-  /** Nothing of it runs: because of an error, or (null) of a watched key. Monitors see EXEC as it came, and so that it is over. */
+  /** Ends the transaction without running it, for an error or (null) a changed watched key. Monitors still see the EXEC. */
   #end(argv: Argv, errorText: string | null): number {
     const { client, transaction, pipeline } = this.#parts;
     const { watch } = client.host;
@@ -249,7 +249,7 @@ export class TransactionHandler {
     return TAKEN;
   }
 
-  /** A request is over that has not run. In a transaction that goes on it is none, and what runs before it ends first. */
+  /** Notifies tracking that a request ended without running. It is skipped inside a transaction and while earlier requests are pending. */
   #ended(command: CommandSpec | null): void {
     const { client, transaction, pipeline } = this.#parts;
     if (client.tracking === null || transaction.isOpen || !pipeline.isEmpty) return;

@@ -1,6 +1,6 @@
 /**
- * About how much a write adds that is longer than its request. `maxmemory` is looked at before a write goes to the log, by what is
- * applied: so such writes count with this for the bytes that a connection may have on their way.
+ * Estimates the memory that a write adds beyond its request's size. `maxmemory` is checked against the applied state before a write is
+ * submitted, so this estimate counts towards the connection's limit of bytes in flight.
  */
 import { ValueType } from "@ferrite/storage";
 import type { GrowthToLength, KeyContext, WriteCommand } from "../../../engine/commands/command.ts";
@@ -12,7 +12,7 @@ import { basicCost } from "../../../engine/commands/costs.ts";
 
 export interface Growth {
   readonly bytes: number;
-  /** What writes before it bring may be copied, too. */
+  /** Whether the write copies keys, which may include the data of earlier writes in flight. */
   readonly isCopy: boolean;
 }
 
@@ -20,7 +20,7 @@ const UNHEARD = new SilentReply();
 const NONE: Growth = { bytes: 0, isCopy: false };
 const ANY: Growth = { bytes: Infinity, isCopy: false };
 
-/** By the keys as they are on this node now. */
+/** Estimates from this node's current keys. */
 export function growthOf(command: WriteCommand, argv: Argv, client: ClientStream): Growth {
   const { grows } = command;
   if (grows === undefined) return NONE;
@@ -36,7 +36,7 @@ export function growthOf(command: WriteCommand, argv: Argv, client: ClientStream
   return growth;
 }
 
-/** Of the key of argument 1. */
+/** Estimates the growth of the key in argument 1. */
 function growthOfKey(context: KeyContext, grows: "whenNew" | GrowthToLength): Growth {
   const { argv, keyspace } = context;
   const ref = find(context, 1);
@@ -50,13 +50,13 @@ function growthByCopies(context: KeyContext, command: WriteCommand): Growth {
   const { argv, keyspace } = context;
   const keys = extractKeys(command, argv) ?? [];
   const sources = keys.filter(({ flags }) => flags.includes("RO"));
-  // Without STORE.
+  // There is no destination key, as without a STORE option.
   if (sources.length === keys.length) return NONE;
   const refs = sources.map(({ index }) => find(context, index)).filter((ref) => ref !== 0);
   return { bytes: refs.reduce((sum, ref) => sum + keyspace.entryBytes(ref), 0), isCopy: true };
 }
 
-/** Counts as no use of the key. */
+/** Does not update the key's access clock. */
 function find({ argv, keyspace, nowMs }: KeyContext, index: number): number {
   return keyspace.find(argv.buffer, argv.starts[index], argv.ends[index], nowMs);
 }

@@ -1,6 +1,6 @@
 /**
- * The writes of one connection that are on their way through the log, oldest first. They are answered in the order
- * they were given, so that a number says which one a put-aside command follows.
+ * One connection's writes in flight, oldest first. They complete in submission order, so a sequence number identifies the write that a
+ * deferred command follows.
  */
 import type { RunnableCommand } from "../../../engine/commands/command.ts";
 import type { QueuedWork } from "../queued-work.ts";
@@ -12,17 +12,17 @@ export class WritesInFlight {
   answered = 0;
   /** Bytes submitted since nothing was in flight: an upper bound of those in flight. */
   bytes = 0;
-  /** The part of them that is copied from other keys. */
+  /** The part of `bytes` that is copied from other keys. */
   #copiedBytes = 0;
-  /** What they are, for the counts; `#head` is the oldest. */
+  /** The commands, for the statistics. `#head` indexes the oldest. */
   #commands: RunnableCommand[] = [];
-  /** Whether it is looked how long they take, and above that bit how EXEC was written; beside `#commands`. */
+  /** Parallel to `#commands`. Bit 0 says whether the write is timed, and the higher bits hold the letter case of EXEC. */
   #facts: number[] = [];
   #head = 0;
-  /** Behind the newest. An array that is emptied gives up its memory, and would ask for new with each write. */
+  /** The index after the newest write. Truncating the arrays instead would free their memory and reallocate on each write. */
   #tail = 0;
   readonly #queuedWork: QueuedWork;
-  /** Their part of it. Each answer takes an equal part away. */
+  /** This connection's part of the queued work. Each completed write removes an equal share. */
   #workMicroseconds = 0;
 
   constructor(queuedWork: QueuedWork) {
@@ -33,9 +33,9 @@ export class WritesInFlight {
     return this.#queuedWork.hasRoom(this.#workMicroseconds);
   }
 
-  /** Of the newest, once it is on its way. */
+  /** Adds the expected apply time of the newest write, after its submission. */
   expectWork(microseconds: number): void {
-    // It may have been answered at once.
+    // The write may have completed already.
     if (this.count > 0) this.#addWork(microseconds);
   }
 
@@ -48,7 +48,7 @@ export class WritesInFlight {
     return this.added - this.answered;
   }
 
-  /** `spelling`: of EXEC. */
+  /** `spelling` is the letter case of EXEC. */
   add(command: RunnableCommand, sizeBytes: number, isTimed = false, spelling = 0): void {
     this.added++;
     this.bytes += sizeBytes;
@@ -56,14 +56,14 @@ export class WritesInFlight {
     this.#facts[this.#tail++] = (spelling << 1) | (isTimed ? 1 : 0);
   }
 
-  /** The next one adds so much besides its own length. A copy may be one of all that those before it bring. */
+  /** Adds the expected growth of the next write. A copy may also duplicate everything that earlier writes add. */
   expect(bytes: number, isCopy: boolean): void {
     const added = isCopy ? bytes + this.bytes - this.#copiedBytes : bytes;
     this.bytes += added;
     if (isCopy) this.#copiedBytes += added;
   }
 
-  /** The newest was refused: it is not on its way. */
+  /** Removes the newest write, whose submission was rejected. */
   takeBack(sizeBytes: number): void {
     this.added--;
     this.bytes -= sizeBytes;
@@ -82,7 +82,7 @@ export class WritesInFlight {
     return this.#head < this.#tail ? this.#commands[this.#head] : undefined;
   }
 
-  /** The oldest is answered. Returns it. */
+  /** Removes and returns the oldest write. */
   end(): RunnableCommand {
     const command = this.oldest;
     if (command === undefined) throw new Error("invariant: an answer without a write");
@@ -109,5 +109,5 @@ export class WritesInFlight {
 }
 
 const COMPACT_AT = 1024;
-/** Places that a connection without writes holds on to. */
+/** The most array slots that a connection keeps while it has no writes. */
 const KEPT_MAX = 32;

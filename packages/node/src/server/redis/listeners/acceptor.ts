@@ -1,6 +1,5 @@
 /**
- * How somebody becomes a client: a socket that was accepted at one of the doors, or any other stream of bytes, is looked at
- * by the doorkeeper, and then served by a connection or told why not.
+ * Turns an accepted socket, or any other byte stream, into a connection, unless admission control rejects it.
  *
  *   Listeners -> plain, Unix socket -----------> AdmissionControl -> Connection, read by ClientReader
  *        '-> TlsService -> handshake -----------^
@@ -29,20 +28,20 @@ import { notePlaintext } from "../client/unwelcome.ts";
 export interface AcceptorParts {
   readonly host: ConnectionHost;
   readonly clients: ConnectedClients;
-  /** Absent: nobody comes in over TLS. */
+  /** Undefined if TLS is not configured. */
   readonly tls: TlsServiceOptions | undefined;
   /** False: read by "data" events only. */
   readonly staticReads: boolean;
   readonly firstClientId: number;
 }
 
-/** How a client has come. */
+/** How a client connected. */
 export interface Manner {
-  /** Null, as when left out: without TLS. */
+  /** Null or omitted for a connection without TLS. */
   readonly tls?: ClientTls | null;
-  /** False: it has to say who it is, wherever it comes from. */
+  /** False if the client must authenticate regardless of its origin. */
   readonly mayBeDefault?: boolean;
-  /** It has shown who it is before it came in: no limit for strangers concerns it. */
+  /** Whether the client has already authenticated, so that the limits on unauthenticated clients do not apply. */
   readonly hasNamedItself?: boolean;
   /** See ClientStream.isOverHttp. */
   readonly isOverHttp?: boolean;
@@ -74,12 +73,12 @@ export class Acceptor {
     return this.#listeners.open(config);
   }
 
-  /** Nobody comes in any more; who is in stays. */
+  /** Stops accepting connections. Existing ones stay open. */
   close(): Promise<void> {
     return this.#listeners.close();
   }
 
-  /** Where TLS is spoken; empty where it is not. */
+  /** The addresses of the TLS port, if any. */
   get tlsAddresses(): readonly ListenAddress[] {
     return this.#listeners.tlsAddresses;
   }
@@ -89,7 +88,7 @@ export class Acceptor {
     return this.#reader.isStatic;
   }
 
-  /** Whether connections over TLS are. */
+  /** Whether TLS connections are read into the static buffer. */
   get usesStaticTlsReads(): boolean {
     return this.#reader.isTlsStatic;
   }
@@ -110,7 +109,7 @@ export class Acceptor {
     this.#tlsService?.runMaintenance();
   }
 
-  /** A client has come over a stream that is no socket of ours: it is let in like any other, or told why not (null). */
+  /** Applies admission control to a client on an arbitrary stream. Returns null after sending an error if it is rejected. */
   admit(stream: ByteStream, ends: ClientEnds, manner?: Manner): Connection | null {
     const refusal = this.#refusalOf(ends, manner?.hasNamedItself);
     if (refusal === null) return this.attach(stream, ends, manner);
@@ -139,7 +138,7 @@ export class Acceptor {
     else this.#reader.read(accepted, (stream) => this.#serve(directSocket(stream), ends));
   }
 
-  /** Counts a client that came without TLS. What it is told before it is closed, or null: it may come in. */
+  /** Counts a connection without TLS. Returns the error to send before closing it, or null to accept it. */
   #refusalOf(ends: ClientEnds, hasNamedItself = false): Buffer | null {
     this.#host.view.counters.connectionsReceived++;
     const newcomer = { ends, tls: null, hasNamedItself };

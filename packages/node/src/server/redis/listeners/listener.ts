@@ -11,11 +11,11 @@ import type { ServerLogger } from "../../../platform/logging/server-logger.ts";
 export interface ListenOptions {
   /** `bind`: "*" and "::*" mean every interface. */
   readonly hosts: readonly string[];
-  /** Those of them whose lack is no reason to stop (`bind -::1`). */
+  /** The hosts that may be unavailable without failing the start (`bind -::1`). */
   readonly optionalHosts: ReadonlySet<string>;
   /** 0 picks a free one, the same for all hosts. */
   readonly port: number;
-  /** Connections the kernel holds ready. */
+  /** The length of the kernel's accept queue. */
   readonly backlog: number;
   /** 0 = off. */
   readonly keepaliveSeconds: number;
@@ -26,7 +26,7 @@ export interface ListenAddress {
   readonly port: number;
 }
 
-/** A port picked for the first address may be taken on the second: tries before giving up. */
+/** A port picked for the first address may be in use on the second, so picking is retried this many times. */
 const PICKED_PORT_ATTEMPTS = 20;
 
 export class Listener {
@@ -41,7 +41,7 @@ export class Listener {
     this.#onSocket = onSocket;
   }
 
-  /** Where it listens. Throws ServerError LISTEN_FAILED, naming host and port; then nothing listens. */
+  /** Returns the bound addresses. On failure it closes all of them and throws LISTEN_FAILED with the host and port. */
   async start(): Promise<readonly ListenAddress[]> {
     for (let attempt = 1; ; attempt++) {
       try {
@@ -60,7 +60,7 @@ export class Listener {
     const servers = this.#servers;
     this.#servers = [];
     for (const server of servers) {
-      // `close` calls back when the last connection is gone; not accepting any more begins at once.
+      // `close` stops accepting immediately, but would call back only after the last connection has ended.
       if (server.listening) server.close();
     }
     await Promise.resolve();

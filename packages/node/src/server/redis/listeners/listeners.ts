@@ -1,4 +1,4 @@
-/** Where clients come in: the plain, TLS and Sentinel ports and the Unix socket, opened together or not at all. */
+/** Opens the plaintext, TLS and Sentinel ports and the Unix socket, either all or none. */
 import type { Socket } from "node:net";
 import type { NodeConfig } from "../../../config/node-config.ts";
 import { ServerError } from "../errors.ts";
@@ -7,14 +7,14 @@ import type { ServerLogger } from "../../../platform/logging/server-logger.ts";
 import type { TlsService } from "./tls-service.ts";
 import { UnixListener } from "./unix-listener.ts";
 
-/** Connections that the kernel holds ready, as with Redis' tcp-backlog. */
+/** The length of the kernel's accept queue, like Redis' tcp-backlog. */
 const LISTEN_BACKLOG = 511;
 
 export type ListenerKind = "tcp" | "unix";
 
 export interface ListenersParts {
   readonly logger: ServerLogger;
-  /** Null where there are no certificates for clients. */
+  /** Null if no certificate is configured for the client port. */
   readonly tls: Pick<TlsService, "start" | "stop"> | null;
   accept(socket: Socket, kind: ListenerKind): void;
 }
@@ -30,12 +30,12 @@ export class Listeners {
     this.#parts = parts;
   }
 
-  /** Where TLS is spoken; empty where it is not. */
+  /** The addresses of the TLS port, if any. */
   get tlsAddresses(): readonly ListenAddress[] {
     return this.#tlsAddresses;
   }
 
-  /** Where plain clients come in; empty when there is no port for them. Throws a ServerError that names what is in the way; then nothing listens. */
+  /** Returns the addresses of the plaintext port, if any. On failure it closes all listeners and throws a ServerError. */
   async open(config: NodeConfig): Promise<readonly ListenAddress[]> {
     if (this.#wasOpened) {
       throw new ServerError("ALREADY_STARTED", "the server was started already");
@@ -53,7 +53,7 @@ export class Listeners {
     return addresses;
   }
 
-  /** Nobody comes in any more; who is in stays. */
+  /** Stops accepting connections. Existing ones stay open. */
   async close(): Promise<void> {
     this.#unix?.stop();
     await Promise.all(this.#plain.map((listener) => listener.stop()));

@@ -1,6 +1,6 @@
 /**
- * RESP over TLS: listens on tls-bind and tls-port, makes handshakes with the certificate in force, and looks at the
- * certificates of clients: when they come, on sessions that are resumed, and again while they are connected (S33 to S36).
+ * RESP over TLS. It listens on tls-bind and tls-port, performs handshakes with the current certificate, and verifies client certificates on
+ * connect, on session resumption and again while connected (S33 to S36).
  *
  *   TCP --> door (maxclients) --> handshake --> certificate good? --> served
  */
@@ -43,18 +43,18 @@ export interface TlsListenerParts<T extends TlsConnection> {
   readonly logger: ServerLogger;
   readonly nowMs: () => number;
   readonly connections: () => Iterable<T>;
-  /** A TCP connection has come: whether it may make a handshake. `handshakes`: those that are in progress. */
+  /** Whether a new TCP connection may start a handshake. `handshakes` counts those in progress. */
   readonly mayBegin: (ends: ClientEnds, handshakes: number) => boolean;
-  /** What that handshake waits for, or null. */
+  /** Returns a promise that the handshake must wait for, or null. */
   readonly turn: () => Promise<void> | null;
-  /** A client is to be served. */
+  /** Called with a client that passed verification. */
   readonly onClient: (socket: TLSSocket, ends: ClientEnds, tls: ClientTls) => void;
   readonly onFailed: (failure: HandshakeFailure, ends: ClientEnds, tls: ClientTls | null) => void;
-  /** The certificate of an open connection is not good any more. */
+  /** Called when the certificate of an open connection is no longer valid. */
   readonly onRefused: (connection: T, refusal: CertificateRefusal) => void;
 }
 
-/** What OpenSSL wants ticket keys to be. */
+/** The length that OpenSSL requires. */
 const TICKET_KEY_BYTES = 48;
 
 export class TlsListener<T extends TlsConnection> {
@@ -63,7 +63,7 @@ export class TlsListener<T extends TlsConnection> {
   readonly #review: CertificateReview<T>;
   readonly #listeners: Listener[] = [];
   #endListening: () => void = () => undefined;
-  /** Sessions live as long as these: thrown away with every change of who is trusted. */
+  /** Replacing these keys invalidates all sessions, which happens whenever the trust settings change. */
   #ticketKeys: Buffer = randomBytes(TICKET_KEY_BYTES);
 
   constructor(parts: TlsListenerParts<T>) {
@@ -105,7 +105,7 @@ export class TlsListener<T extends TlsConnection> {
     this.#handshakes.stop();
   }
 
-  /** Takes over settings that have changed, for new connections; whether clients have to show a certificate for all. */
+  /** Applies changed settings to new connections. A change of tls-auth-clients also affects open ones. */
   applyConfig(changed: ReadonlySet<keyof NodeConfig>): void {
     if (!TLS_CONTEXT_FIELDS.some((field) => changed.has(field))) return;
     this.#rotateTicketKeys();
@@ -119,7 +119,7 @@ export class TlsListener<T extends TlsConnection> {
   }
 
   #changed({ trust, revocations }: CredentialChange): void {
-    // A session could bring somebody back who is not trusted any more, without showing a certificate.
+    // Otherwise a client that is no longer trusted could resume a session without presenting a certificate.
     if (trust || revocations) this.#rotateTicketKeys();
     this.#use();
     if (trust || revocations) this.#review.start();
@@ -137,7 +137,7 @@ export class TlsListener<T extends TlsConnection> {
     this.#handshakes.use({
       ...clientContextOptions(config, credentials, this.#ticketKeys),
       requestCert: asks,
-      // Left to #admit where Node.js would refuse a chain that ends at an authority which is not self-signed.
+      // Node.js would reject a chain that ends at a CA that is not self-signed, so #admit decides in that case.
       rejectUnauthorized: asks && config.tlsAuthClients === "yes" && !isPartial,
     });
   }
@@ -151,7 +151,7 @@ export class TlsListener<T extends TlsConnection> {
     this.#handshakes.begin(socket, ends, this.#parts.turn());
   }
 
-  /** The handshake is done. What OpenSSL has verified is verified again here: also on a session that was resumed. */
+  /** Verifies the certificate again after the handshake, which also covers resumed sessions. */
   #admit(socket: TLSSocket, ends: ClientEnds): void {
     socket.disableRenegotiation();
     const judged = judgePresented(socket, (each) => this.#refusalOf(each));
@@ -159,7 +159,7 @@ export class TlsListener<T extends TlsConnection> {
     const refusal = judged.refusal ?? distrust(socket, chain);
     const tls = { certificate: chain.length === 0 ? null : clientCertificate(chain) };
     if (refusal === null) return this.#parts.onClient(socket, ends, tls);
-    // Unread bytes would make the kernel drop the answer.
+    // With unread input, closing would reset the connection and discard the error.
     socket.resume();
     refuseSocket(socket, Buffer.from(`-ERR TLS client certificate refused: ${refusal.text}\r\n`));
     this.#parts.onFailed(refusal, ends, tls);
@@ -175,7 +175,7 @@ export class TlsListener<T extends TlsConnection> {
   }
 }
 
-/** What OpenSSL found wrong and let through because it is judged here. */
+/** Returns a verification error that OpenSSL reported but left for this code to enforce. */
 function distrust(socket: TLSSocket, chain: readonly X509Certificate[]): CertificateRefusal | null {
   const objection = chain.length === 0 ? null : tlsObjection(socket);
   if (objection === null) return null;
