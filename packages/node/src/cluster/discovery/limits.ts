@@ -1,14 +1,13 @@
-/** The limits of discovery, each with its unit. */
+/** The limits of seed discovery. */
 
-/** Places that one look gives; a name may have any number of addresses. */
+/** The limit on addresses from one lookup of all seeds. A single name can resolve to any number. */
 export const PLACES_MAX = 64;
-/** Records of one SRV name that are followed. */
+/** The limit on records used per SRV name. */
 export const SERVICE_RECORDS_MAX = 64;
-/** For all answers that one seed takes. */
+/** The timeout for all DNS queries of one seed. */
 export const LOOKUP_TIMEOUT_MS = 5000;
-/** A change of the file is waited for this long to be complete: one save makes many events. */
+/** The debounce delay for changes of the file, because one save causes many events. */
 export const FILE_SETTLES_MS = 50;
-/** A file of seeds is a page, not a book. */
 export const FILE_BYTES_MAX: number = 64 * 1024;
-/** Seeds that are read from the file. */
+/** The limit on seeds read from the file. */
 export const FILE_SEEDS_MAX = 64;

@@ -1,24 +1,24 @@
 /**
- * Looks up names: by the system, with its hosts file and search domains, or at DNS servers of our own choice. SRV records
- * are always asked for from DNS, by their full name.
+ * Resolves names through the system resolver, with its hosts file and search domains, or through configured DNS servers. SRV records always
+ * come from DNS and need their full name.
  */
 import { Resolver, lookup } from "node:dns/promises";
 import { isIP } from "node:net";
 import type { HostPort } from "../../config/host-port.ts";
 
 export interface NameResolver {
-  /** Addresses of a host. Rejects when there are none. */
+  /** Rejects if the host has no address. */
   addresses(host: string): Promise<readonly string[]>;
-  /** What SRV records say, the preferred first. Rejects when there are none. */
+  /** The targets of the SRV records, in order of preference. Rejects if there are none. */
   services(name: string): Promise<readonly HostPort[]>;
-  /** Ends what is being asked. */
+  /** Cancels the pending DNS queries. */
   cancel(): void;
 }
 
-/** Each server is asked once: whoever needs an answer looks again. */
+/** Each server is tried once, because callers repeat the lookup anyway. */
 const SERVER_TIMEOUT_MS = 1000;
 
-/** @param servers address[:port] each; empty: those of the system */
+/** @param servers address[:port] of each DNS server, or empty for the system's */
 export function systemResolver(servers: readonly string[]): NameResolver {
   const dns = new Resolver({ timeout: SERVER_TIMEOUT_MS, tries: 1 });
   if (servers.length > 0) dns.setServers(servers);
@@ -40,7 +40,7 @@ async function lookUp(host: string): Promise<readonly string[]> {
   return (await lookup(host, { all: true })).map(({ address }) => address);
 }
 
-/** A host has addresses when it has any: most have none of one family. */
+/** Succeeds if either address family has records, because most hosts have only one. */
 async function askBothFamilies(dns: Resolver, host: string): Promise<readonly string[]> {
   const [four, six] = await Promise.allSettled([dns.resolve4(host), dns.resolve6(host)]);
   const found = [four, six].flatMap((each) => (each.status === "fulfilled" ? each.value : []));
@@ -49,8 +49,8 @@ async function askBothFamilies(dns: Resolver, host: string): Promise<readonly st
 }
 
 /**
- * Whoever asks what is being asked already gets the same answer. The system's own look-up can not be ended and takes as long as
- * its servers are silent: a node that looks again and again would pile up thousands, and get old answers first afterwards.
+ * Shares one pending lookup among concurrent callers. A system lookup cannot be cancelled and blocks while its servers are silent, so
+ * repeated lookups would pile up and later deliver stale results first.
  */
 export function once<Answer>(
   ask: (question: string) => Promise<Answer>,

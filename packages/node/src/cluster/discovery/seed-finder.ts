@@ -1,6 +1,6 @@
 /**
- * Where members may be, by the settings `seeds` and `seeds-file`. Everything is looked up anew each time, side by side, and a
- * seed that fails does not hold up the others. What is wrong is logged once, and stays readable in `problem` until it is over.
+ * Resolves `seeds` and `seeds-file` to the addresses of possible members. Each lookup resolves all seeds again, concurrently, so a failing
+ * seed does not block the others. An error is logged once, and stays in `problem` until it is resolved.
  */
 import { setTimeout as pause } from "node:timers/promises";
 import type { Logger } from "pino";
@@ -18,7 +18,7 @@ export interface SeedSettings {
 
 type FinderLogger = Pick<Logger, "info" | "warn">;
 
-/** What one seed led to. */
+/** The result of resolving one seed. */
 interface Found {
   readonly places: readonly string[];
   readonly problem: string | null;
@@ -50,18 +50,18 @@ export class SeedFinder {
     this.#file = seedsFile === null ? null : new SeedsFile(seedsFile, tell);
   }
 
-  /** Why there are fewer places than there should be, for people; null when nothing is wrong. */
+  /** A description of the current errors, or null. */
   get problem(): string | null {
     return this.#problems.length === 0 ? null : this.#problems.join(" ");
   }
 
-  /** Calls the listener when the file has changed. The returned function ends it. */
+  /** Calls the listener when the file changes. Returns a function that unsubscribes. */
   onChange(listener: () => void): () => void {
     this.#listeners.add(listener);
     return () => this.#listeners.delete(listener);
   }
 
-  /** host:port of every place where a member may be. Never rejects. */
+  /** Returns the host:port of every possible member. Never rejects. */
   async look(): Promise<readonly string[]> {
     const inFile = (await this.#file?.read()) ?? { seeds: [], problem: null };
     const seeds = [...this.#settings.seeds, ...inFile.seeds];
@@ -89,7 +89,7 @@ export class SeedFinder {
     const late = pause(timeoutMs, null, { signal: giveUp.signal, ref: false }).then(() => {
       throw new Error(`no response within ${timeoutMs} ms`);
     });
-    // It loses the race, or ends it.
+    // Prevents an unhandled rejection when the timer is aborted.
     late.catch(() => undefined);
     try {
       return { places: await Promise.race([this.#placesOf(seed), late]), problem: null };
@@ -106,7 +106,7 @@ export class SeedFinder {
     const found = await Promise.allSettled(records.map((record) => this.#placesAt(record)));
     const places = found.flatMap((each) => (each.status === "fulfilled" ? each.value : []));
     const failed = found.find((each) => each.status === "rejected");
-    // One of several may have no address yet, as a pod that is being started.
+    // Some targets may have no address yet, such as a pod that is starting, so the seed fails only if all do.
     if (places.length === 0 && failed !== undefined) throw failed.reason;
     return places;
   }
@@ -116,7 +116,7 @@ export class SeedFinder {
     return addresses.map((address) => formatHostPort({ host: address, port }));
   }
 
-  /** Each problem once, when it begins and when it is over. */
+  /** Logs each new problem once, and logs when all are resolved. */
   #tell(problems: readonly string[]): void {
     for (const problem of problems) {
       if (!this.#problems.includes(problem))

@@ -1,6 +1,5 @@
 /**
- * The file of `seeds-file`: read anew at every look, and watched, so that what an operator or a template program writes there
- * counts at once. It need not be there yet.
+ * Reads `seeds-file` at every lookup, and watches it so that changes take effect at once. The file need not exist yet.
  *
  *   10.0.0.1:16379 10.0.0.2:16379    # several on a line
  *   _peer._tcp.ferrite.example.org
@@ -11,7 +10,7 @@ import { FILE_BYTES_MAX, FILE_SEEDS_MAX, FILE_SETTLES_MS } from "./limits.ts";
 
 export interface ReadSeeds {
   readonly seeds: readonly Seed[];
-  /** What is wrong with the file, for people; null: nothing. What is good in it counts all the same. */
+  /** A description of the first error in the file, or null. The valid seeds are used regardless. */
   readonly problem: string | null;
 }
 
@@ -28,7 +27,7 @@ export class SeedsFile {
   }
 
   async read(): Promise<ReadSeeds> {
-    // Before reading: what changes from here on is told. Anew each time, as links may lead elsewhere by now.
+    // Watch before reading, so that no change is missed. The watch is renewed each time, because symbolic links may have changed.
     this.#watch();
     const name = `seeds-file ${this.#path}`;
     try {
@@ -47,7 +46,7 @@ export class SeedsFile {
   #watch(): void {
     this.#endWatching();
     if (this.#isClosed) return;
-    // What can not be watched is read at the next look.
+    // If watching fails, the next lookup still reads the file.
     this.#endWatching = watchPaths(
       [this.#path],
       () => this.#changed(),

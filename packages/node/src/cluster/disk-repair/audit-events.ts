@@ -1,13 +1,13 @@
-/** What the audit trail is told of a damaged disk. */
+/** The audit log events for disk corruption. */
 import type { Damage } from "@ferrite/storage";
 import type { AuditEvent } from "../../security/audit/audit-trail.ts";
 import type { DamageFacts } from "./group-disk.ts";
 import type { RenewedIdentity } from "./renewal.ts";
 
-/** Places that one record names; the log has all of them. */
+/** The limit on corrupt locations named in one event. The node's log lists all of them. */
 const NAMED_DAMAGES_MAX = 4;
 
-/** R42, R58: bytes on the disk are not what was written, and the node goes on without them. */
+/** Corrupt data was found on disk, and the node continues without it (R42, R58). */
 export function diskRepaired({ damages, floor }: DamageFacts): AuditEvent {
   const named = damages.slice(0, NAMED_DAMAGES_MAX).map(describe);
   const more = damages.length - named.length;
@@ -24,7 +24,7 @@ export function diskRepaired({ damages, floor }: DamageFacts): AuditEvent {
   };
 }
 
-/** O07: what the node had voted for could not be read; it is another node now. */
+/** The node's vote was unreadable, so it has taken a new ID (O07). */
 export function identityRenewed({ identity, formerIds }: RenewedIdentity): AuditEvent {
   return {
     category: "node",

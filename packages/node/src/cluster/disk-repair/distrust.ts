@@ -1,6 +1,6 @@
 /**
- * A mark in the data directory of a node whose state is not that of the majority (R32): what it has applied is not to be
- * used again. Its log is as good as any, and so are its votes; its snapshots and its memory are not.
+ * A marker in the data directory of a node whose state has diverged from the majority (R32). Its log and votes are still valid, but its
+ * snapshots and its memory must not be used again.
  */
 import { writeFileDurably, type FileSystem } from "@ferrite/storage";
 
@@ -16,7 +16,7 @@ export function isStateDistrusted(fileSystem: FileSystem, dataDirectory: string)
   return fileSystem.exists(markPath(dataDirectory));
 }
 
-/** What was distrusted is out of use, durably. */
+/** Call this only after the diverged state has been durably quarantined. */
 export function endDistrust(fileSystem: FileSystem, dataDirectory: string): void {
   fileSystem.remove(markPath(dataDirectory));
   fileSystem.syncDirectory(dataDirectory);

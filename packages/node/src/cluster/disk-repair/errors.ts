@@ -1,6 +1,6 @@
-/** Why a node can not go on with what its disk holds. */
+/** The reasons why a node cannot continue with the contents of its disk. */
 export type RepairErrorCode =
-  /** Nobody can say whom this node has voted for: under its id it must not go on. */
+  /** The node's vote is unknown, so it must not continue under its ID. */
   "PAST_UNKNOWN";
 
 export class RepairError extends Error {

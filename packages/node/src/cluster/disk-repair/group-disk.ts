@@ -1,11 +1,11 @@
 /**
- * Opens log and snapshots of a node. A disk that is damaged is repaired first, when other nodes have what is missing
- * (R42, R58); what that owes the cluster is told to the core as its floor, at every start until the log is whole again.
+ * Opens a node's log and snapshots, and first repairs corruption if other nodes have the missing data (R42, R58). The former end of the log
+ * is the "floor". It is passed to the Raft core at every start, until the log has reached it again.
  *
- *   whole                                    opened
- *   damaged, nothing acknowledged missing    repaired, opened
- *   damaged, entries missing                 repaired, opened with a floor; alone: refused
- *   damaged, votes not known                 the past is given up (renewal.ts); alone: refused
+ *   intact                                   opened
+ *   corrupt, nothing acknowledged missing    repaired, opened
+ *   corrupt, entries missing                 repaired, opened with a floor; refused without peers
+ *   corrupt, vote unknown                    new node ID (renewal.ts); refused without peers
  */
 import type { LogPosition, SnapshotMeta } from "@ferrite/raft";
 import {
@@ -38,18 +38,18 @@ export interface GroupDiskOptions {
   readonly places: RepairPlaces;
   /** See LogOptions. */
   readonly heldBytes?: number;
-  /** repair-damaged-disk: whether damage is repaired at all. */
+  /** The setting `repair-damaged-disk`. */
   readonly mayRepair: boolean;
-  /** There are other nodes that have what this one has lost. */
+  /** Whether other nodes exist that can supply lost entries. */
   readonly hasPeers: boolean;
   readonly logger: Logger;
 }
 
-/** What is known of damage to this node's disk, and what is still missing because of it. */
+/** The known corruption of this node's disk, and what is still missing because of it. */
 export interface DamageFacts {
-  /** Of this start, or of an earlier one whose repair is not over. */
+  /** Found at this start, or at an earlier one whose repair has not finished. */
   readonly damages: readonly Damage[];
-  /** Where the log ended before it was damaged; null when it is that far again. */
+  /** Where the log ended before the corruption. Null once it has reached that position again. */
   readonly floor: LogPosition | null;
 }
 
@@ -61,7 +61,7 @@ export interface GroupDisk {
   readonly repair: RepairState;
 }
 
-/** A repair that is under way, or none. */
+/** Tracks an unfinished repair, if there is one. */
 export class RepairState {
   readonly #options: GroupDiskOptions;
   readonly damages: readonly Damage[];
@@ -86,7 +86,7 @@ export class RepairState {
     return this.#floor;
   }
 
-  /** `floor`: what the core still misses. Ends the repair when it misses nothing any more. */
+  /** Finishes the repair once the Raft core reports no `floor` any more. */
   look(floor: LogPosition | null): void {
     if (!this.#isOpen || floor !== null) return;
     this.#isOpen = false;
@@ -101,7 +101,8 @@ export class RepairState {
 }
 
 /**
- * @throws StorageError what opening a disk throws, as before when it can not be repaired; RepairError PAST_UNKNOWN
+ * @throws StorageError if the disk cannot be opened or repaired
+ * @throws RepairError PAST_UNKNOWN if the vote is unreadable
  */
 export async function openGroupDisk(
   options: GroupDiskOptions,
@@ -144,7 +145,7 @@ function stateOf(options: GroupDiskOptions, recovered: RecoveredLog): RepairStat
   return new RepairState(options, { floor: renewNote(fileSystem, places, term), damages });
 }
 
-/** A state that differed from the majority's is not opened: it comes from the other nodes, behind the same floor (R32). */
+/** Quarantines a diverged state, which is then fetched from the other nodes. The end of the log becomes the floor (R32). */
 function dropDistrustedState(options: GroupDiskOptions): void {
   const { fileSystem, places, logger, dataDirectory, hasPeers } = options;
   if (!isStateDistrusted(fileSystem, dataDirectory)) return;

@@ -1,4 +1,4 @@
-/** Where log, snapshots, votes and the note about a repair are in a data directory. */
+/** The paths of the log, snapshots, votes and repair note in a data directory. */
 import type { AtRestKeys, RepairPlaces } from "@ferrite/storage";
 import { placesIn } from "../../security/encryption-at-rest/node-disk.ts";
 import type { NodeConfig } from "../../config/node-config.ts";
@@ -26,7 +26,7 @@ export function repairPlaces(node: {
   };
 }
 
-/** What a node gives up with its id. Nothing is read under these places, so whose they are does not matter. */
+/** The paths that a renewal quarantines. Their contents are not read, so the cluster ID and keys do not matter. */
 export function renewalPlaces(config: NodeConfig): RenewalPlaces {
   const { dataDir } = config;
   const aclFile = config.aclFile ?? `${dataDir}/acl.conf`;

@@ -1,10 +1,9 @@
 /**
- * Gives up what a node can not know any more (O07, R58): with votes that nobody can read it could vote twice in one
- * term. It takes a new id, to which nothing is owed, and its name makes it the successor of its old self: it joins as a
- * learner, is filled by the others, and one change of the membership puts it into its old place.
+ * Gives a node a new ID when its vote is unreadable (O07, R58), because it could otherwise vote twice in one term. The new ID has made no
+ * promises. The node joins as a learner under its old name, catches up, and replaces its old ID in one membership change.
  *
- * Durable from the first step on, by a marker that stands until the last one is done. Nothing is deleted: log, snapshots,
- * votes and what was encrypted for the old id are renamed.
+ * A marker file, written first and removed last, makes this crash-safe. Nothing is deleted: the log, snapshots, votes and files encrypted
+ * for the old ID are renamed.
  */
 import {
   isSealed,
@@ -16,10 +15,10 @@ import {
 import type { Logger } from "pino";
 import { keyringPath } from "../../security/encryption-at-rest/keyring-file.ts";
 
-/** More than the magic of a sealed file. */
+/** Enough to cover the magic bytes of a sealed file. */
 const HEAD_BYTES = 64;
 
-/** The id a node has now, and those it had before, oldest first. */
+/** The node's current ID and its former ones, oldest first. */
 export interface RenewedIdentity {
   readonly identity: { readonly id: string };
   readonly formerIds: readonly string[];
@@ -27,7 +26,7 @@ export interface RenewedIdentity {
 
 export interface RenewalPlaces extends RepairPlaces {
   readonly dataDirectory: string;
-  /** A file that may be sealed for the id of before; null: it leads elsewhere, and is nothing that a node has written. */
+  /** The ACL file, which may be sealed for the old ID. Null if it is a symbolic link, which no node writes. */
   readonly aclFile: string | null;
 }
 
@@ -35,12 +34,12 @@ function markerPath(dataDirectory: string): string {
   return `${dataDirectory}/renewal`;
 }
 
-/** From here on the node goes on under a new id, also after a crash. */
+/** Commits the node to a new ID, even if it crashes afterwards. */
 export function beginRenewal(fileSystem: FileSystem, dataDirectory: string, why: string): void {
   writeFileDurably(fileSystem, markerPath(dataDirectory), Buffer.from(`${why}\n`));
 }
 
-/** To be called at every start before the identity is read. The new identity, or null when none was due. */
+/** Must be called at every start, before the identity is read. Returns the new identity, or null if no renewal was pending. */
 export function finishRenewal(
   fileSystem: FileSystem,
   places: RenewalPlaces,
@@ -65,7 +64,7 @@ export function finishRenewal(
   return renewed;
 }
 
-/** A plain file of a person's is no secret of the old id, and is read as before. */
+/** An operator's plaintext file does not depend on the old ID, and stays in use. */
 function isBoundToId(fileSystem: FileSystem, path: string, keyring: string): boolean {
   if (!fileSystem.exists(path)) return false;
   if (path === keyring) return true;

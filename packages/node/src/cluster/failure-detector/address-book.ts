@@ -1,11 +1,11 @@
-/** Where members take datagrams, as addresses: names are looked up beforehand, and not for each datagram. */
+/** Caches the resolved UDP addresses of members, so that sending a datagram needs no DNS lookup. */
 import { isIP } from "node:net";
 import type { NodeId } from "@ferrite/raft";
 import { parseHostPort, type HostPort } from "../../config/host-port.ts";
 import { LOOKUP_INTERVAL_MS } from "./limits.ts";
 
 interface Entry {
-  /** host:port as the member said it. */
+  /** The host:port that the member announced. */
   readonly said: string;
   address: string | null;
   lookedUpMs: number;
@@ -19,7 +19,7 @@ export class AddressBook {
     this.#lookup = lookup;
   }
 
-  /** Null while it is not known. `isSilent`: nobody answers there, and a name may lead somewhere else by now. */
+  /** Returns null until the name is resolved. `isSilent` triggers a new lookup, because the member's address may have changed. */
   find(member: NodeId, said: string, isSilent: boolean, nowMs: number): HostPort | null {
     const place = parseHostPort(said);
     if (place === null || place.port === 0) return null;
@@ -46,7 +46,7 @@ export class AddressBook {
     entry.lookedUpMs = nowMs;
     this.#lookup(host).then(
       (address) => (entry.address = address),
-      // A name that has no address now may have one later: what was known stays.
+      // A failed lookup keeps the previous address, and is retried later.
       () => undefined,
     );
   }

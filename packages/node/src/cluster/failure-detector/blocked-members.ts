@@ -1,4 +1,4 @@
-/** Members whose links work and whose datagrams do not come: said once in the log, and once when they come again. */
+/** Logs once when members have working links but their datagrams do not arrive, and once when that ends. */
 import type { NodeId } from "@ferrite/raft";
 import type { ServerLogger } from "../../platform/logging/server-logger.ts";
 import { BLOCKED_AFTER_MS } from "./limits.ts";
@@ -16,7 +16,7 @@ export class BlockedMembers {
     this.#logger = logger;
   }
 
-  /** `isLinked`: it has a link and says that it takes datagrams. */
+  /** `isLinked` says whether the member has a link and has announced a UDP address. */
   look(
     members: Iterable<WatchedMember>,
     ports: { isLinked(id: NodeId): boolean; nameOf(id: NodeId): string },

@@ -1,16 +1,16 @@
-/** What the pings between members count, from the start on. */
+/** The failure detector's counters since startup. */
 import type { DropReason } from "./sealed-datagram.ts";
 
 export interface ProbeCounters {
   sent: number;
   received: number;
   sendFailures: number;
-  /** Times that the port was closed for the rest of a second. */
+  /** How often a flood has closed the port. */
   floods: number;
   readonly dropped: Record<DropReason | "tooMany", number>;
-  /** Members that did not answer any more. */
+  /** How often a member has become suspected. */
   suspicions: number;
-  /** Times that the leader was given up before the election timeout. */
+  /** How often the leader was given up before the election timeout. */
   leaderSuspicions: number;
 }
 

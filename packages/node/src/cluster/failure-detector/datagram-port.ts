@@ -1,6 +1,6 @@
 /**
- * The UDP port. It is a hint's port, so nothing about it ends the node: one that can not be opened is tried again, and one
- * that is flooded is closed for the rest of the second, which bounds what a flood costs.
+ * The UDP socket. The failure detector is only advisory, so no socket error stops the node. A port that cannot be opened is retried, and a
+ * flooded one is closed for the rest of the second, which bounds the cost of a flood.
  */
 import { createSocket, type Socket } from "node:dgram";
 import { isIPv6 } from "node:net";
@@ -8,17 +8,17 @@ import type { HostPort } from "../../config/host-port.ts";
 import { DATAGRAMS_PER_SECOND_MAX, REOPEN_MS } from "./limits.ts";
 import { FixedWindowCounter } from "../../platform/os/fixed-window-counter.ts";
 
-/** Tried first where no number is set: the one that is usual for gossip. */
+/** The conventional gossip port, which is tried first if none is configured. */
 const USUAL_PORT = 7946;
 
 export interface DatagramPortEvents {
   onOpened(port: number): void;
-  /** It is tried again. */
+  /** Opening is retried later. */
   onOpenFailed(error: Error): void;
   onDatagram(bytes: Buffer): void;
-  /** No way there, or a rule of this machine against it. */
+  /** A send failed, for example for lack of a route or because of a local firewall rule. */
   onSendFailed(): void;
-  /** It is closed until the next second. */
+  /** The port stays closed until the next second. */
   onFlood(): void;
 }
 
@@ -32,14 +32,14 @@ export class DatagramPort {
   #isClosed = false;
   #openAtMs = -Infinity;
 
-  /** `host`: an address. `port` "usual": 7946, or a free one where that is taken; 0: a free one. */
+  /** `host` is an IP address. The port "usual" means 7946, or a free port if that is taken. 0 means any free port. */
   constructor(host: string, port: number | "usual", events: DatagramPortEvents) {
     this.#host = host;
     this.#port = port;
     this.#events = events;
   }
 
-  /** To be called again and again: opens it when it is to be open and is not. Once open it keeps its number. */
+  /** Call this periodically. It opens the socket when that is due, and reuses the port number when it reopens. */
   keepOpen(nowMs: number): void {
     if (this.#socket !== null || this.#isOpening || this.#isClosed || nowMs < this.#openAtMs)
       return;
@@ -90,7 +90,7 @@ export class DatagramPort {
     socket.unref();
     socket.on("error", () => this.#drop());
     socket.on("message", (bytes) => {
-      // What was read already when it was closed.
+      // Ignores datagrams that were already read when the socket was closed.
       if (socket === this.#socket) this.#received(bytes);
     });
     this.#events.onOpened(port);
@@ -117,7 +117,7 @@ export class DatagramPort {
 function bound(host: string, port: number): Promise<Socket> {
   const socket = createSocket({
     type: isIPv6(host) ? "udp6" : "udp4",
-    // Only addresses come here: nothing is to be looked up for a datagram.
+    // Callers pass only IP addresses, so no DNS lookup is needed.
     lookup: (address, _options, found) => found(null, address, isIPv6(address) ? 6 : 4),
   });
   return new Promise((resolve, reject) => {

@@ -1,6 +1,6 @@
 /**
- * The keys that the leaders have handed out, the few newest. From each a key per sender and session is derived, so that a
- * counter is nonce enough: no two datagrams are ever sealed under the same key and counter.
+ * The newest datagram keys that leaders have distributed. A subkey is derived for each sender and session, so a counter suffices as the
+ * nonce: no two datagrams are sealed with the same key and counter.
  */
 import { createSecretKey, hkdfSync, type KeyObject } from "node:crypto";
 import type { NodeId } from "@ferrite/raft";
@@ -16,11 +16,11 @@ interface Derived {
   readonly key: KeyObject;
 }
 
-/** One key of the cluster, with what was derived from it. */
+/** A cluster key and its derived subkeys. */
 export class ClusterKey {
   readonly term: number;
   readonly serial: number;
-  /** Tells the receiver which key it is; says nothing of it. */
+  /** Identifies the key to the receiver without revealing the secret. */
   readonly id: number;
   readonly sinceMs: number;
   readonly #secret: KeyObject;
@@ -35,7 +35,7 @@ export class ClusterKey {
     this.id = Buffer.from(id).readUInt32LE(0);
   }
 
-  /** What the sender seals with in this session. */
+  /** The subkey with which `sender` seals in this session. */
   of(sender: NodeId, session: string): KeyObject {
     const known = this.#derived.get(sender);
     if (known?.session === session) return known.key;
@@ -50,19 +50,19 @@ export class ClusterKey {
 export class KeyRing {
   /** Newest first. */
   #keys: readonly ClusterKey[] = [];
-  /** What members have sent who do not lead as far as this node knows: it may hear of the election a moment later. */
+  /** Keys from members that are not yet known as the leader. This node may learn of the election a moment later. */
   readonly #offered = new Map<NodeId, ProbeKey>();
 
   get newest(): ClusterKey | null {
     return this.#keys.at(0) ?? null;
   }
 
-  /** Bounded by the number of members: the links let nobody else say anything. */
+  /** Memory is bounded, because only members can send on the links. */
   offer(from: NodeId, key: ProbeKey): void {
     this.#offered.set(from, key);
   }
 
-  /** Takes what the leader of this term has offered, and nothing that anybody else has. True when there is a new key. */
+  /** Adopts the key offered by the leader of this term, and no other. Returns true if the key is new. */
   follow(leader: NodeId | null, term: number, nowMs: number): boolean {
     const offered = leader === null ? undefined : this.#offered.get(leader);
     if (offered === undefined || offered.term !== term) return false;
@@ -77,7 +77,7 @@ export class KeyRing {
     return true;
   }
 
-  /** The newest that the others have had the time to get; null without any. */
+  /** The newest key that the other members have had time to receive, else the oldest. Null without any key. */
   sealing(nowMs: number): ClusterKey | null {
     return (
       this.#keys.find(({ sinceMs }) => nowMs - sinceMs >= KEY_SETTLE_MS) ??
@@ -86,7 +86,7 @@ export class KeyRing {
     );
   }
 
-  /** The key of this id, unless a newer one has been there for long. */
+  /** The key with this ID, or null if it is unknown or was superseded more than `KEY_KEPT_MS` ago. */
   opening(id: number, nowMs: number): ClusterKey | null {
     const at = this.#keys.findIndex((key) => key.id === id);
     if (at < 0) return null;

@@ -1,6 +1,6 @@
 /**
- * The leader's part in the key of the datagrams: a new one when it takes office, at an interval, and when somebody has left the
- * cluster; handed to the members over their mutual-TLS links and written nowhere. Without a leader the last one stays.
+ * Rotates the datagram key on the leader: at the start of its term, at an interval, and when a member leaves. The key is distributed over
+ * the mutual-TLS links and never stored. Without a leader, the last key stays in use.
  */
 import type { NodeId } from "@ferrite/raft";
 import {
@@ -17,7 +17,7 @@ export interface KeyRotationPorts {
 }
 
 interface Handed {
-  /** The life of the member that was given it: the next one has forgotten it. */
+  /** The member's session when it received the key. A restarted member needs the key again. */
   readonly session: string;
   readonly atMs: number;
 }
@@ -35,7 +35,7 @@ export class KeyRotation {
     this.#ports = ports;
   }
 
-  /** While this node leads `term`; `members` are all others. */
+  /** Called periodically while this node leads `term`. `members` excludes this node. */
   lead(term: number, members: readonly NodeId[], nowMs: number): void {
     const wanted = new Set(members);
     const hasLeft = [...this.#holders].some((id) => !wanted.has(id));
@@ -47,7 +47,7 @@ export class KeyRotation {
     for (const id of wanted) this.#handOut(id, nowMs);
   }
 
-  /** Another node leads, or nobody. */
+  /** Called while this node does not lead. */
   leave(): void {
     this.#key = null;
     this.#holders = new Set();
@@ -61,7 +61,7 @@ export class KeyRotation {
     this.#ring.add(this.#key, nowMs);
   }
 
-  /** Again after a while: a link that broke may have lost it. */
+  /** Resends the key periodically, because a broken link may have lost it. */
   #handOut(to: NodeId, nowMs: number): void {
     const session = this.#ports.links.probeContactOf(to)?.session;
     if (this.#key === null || session === undefined) return;

@@ -1,47 +1,47 @@
-/** Every limit and rate of the pings between members, with its unit. */
+/** The limits and intervals of the failure detector. */
 
-/** So often a node pings another one, in turn: what it costs does not grow with the cluster. */
+/** A node pings one member per interval, in rotation, so the cost does not grow with the cluster. */
 export const TURN_MS = 400;
-/** Whose link speaks is passed over, but for one ping so often: it shows how long answers take. */
+/** A member with an active link is skipped, except for one ping per interval that measures its response time. */
 export const ACQUAINTANCE_MS = 4000;
-/** A member that has answered fewer times is pinged at every turn: until then nobody knows when it is late. */
+/** A member with fewer replies is pinged at every turn, because its response time is not yet known well enough. */
 export const ACQUAINTED_ANSWERS = 4;
-/** So many of them at once. */
+/** The limit on such additional pings per turn. */
 export const NEWCOMERS_PER_TURN = 4;
 /**
- * A member whose link was speaking is pinged out of turn when nothing came for so many heartbeats, as they are sent while nothing
- * happens. A leader is looked after sooner (cluster/replica/idle-schedule.ts).
+ * A member whose link was active is pinged out of turn after this many idle heartbeat intervals of silence. A leader is probed sooner
+ * (cluster/replica/idle-schedule.ts).
  */
 export const LINK_QUIET_HEARTBEATS = 2.5;
-/** A ping that is not answered is repeated after the usual time of an answer, and after this at the earliest. */
+/** An unanswered ping is repeated after the usual response time, but no sooner than this. */
 export const REPEAT_MS_MIN = 25;
-/** For so long; then its turns have to do. */
+/** Pings are repeated for this long. Afterwards the member is pinged only in its turn. */
 export const REPEATS_FOR_MS = 1000;
-/** While an answer is outstanding it is looked at so often whether it is late. */
+/** The interval between checks while a reply is outstanding. */
 export const LOOK_MS = 15;
-/** A timer that comes so much too late shows that this node stood still: no silence of the others. */
+/** A timer that is later than this indicates a local stall, which does not count as silence of the other members. */
 export const OWN_PAUSE_MS = 10;
 
-/** An answer is late when only one in 10^8 took as long so far. */
+/** The phi threshold: a reply is late when only one in 10^8 would take as long. */
 export const PHI_MAX = 8;
-/** Answers vary by so much at least, however even they were. */
+/** The lower bound of the standard deviation of response times. */
 export const DEVIATION_MS_MIN = 15;
-/** What answers take before there were any. */
+/** The assumed response time before the first sample. */
 export const FIRST_RESPONSE_MS = 50;
-/** The last answers of a member that are remembered. */
+/** The number of response times kept per member. */
 export const RESPONSES_KEPT = 50;
-/** An answer that took longer came after an outage: it says nothing of what is usual. */
+/** A slower reply indicates an outage, and is not used as a sample. */
 export const RESPONSE_MS_MAX = 300;
 
-/** A member is shown as suspected when it was silent for so long; whoever leads is given up by it earlier (prober.ts). */
+/** A late member is reported as suspected after this much silence. A leader may be given up earlier (prober.ts). */
 export const SUSPECTED_AFTER_MS = 250;
-/** The same for a member that was never heard since this node's start, and has no link. */
+/** A member without a link and without usable response times counts as late after this long. */
 export const UNSEEN_MS = 1000;
-/** So many others are asked at first whether they reach a silent member. */
+/** The number of members that are first asked to probe a silent one. */
 export const ASKED_MIN = 4;
-/** So many of them have to say no before it counts as failed, or a majority with this node where that is fewer. */
+/** A member counts as failed once this many others cannot reach it, or fewer if they form a majority with this node. */
 export const AGREEING_MAX = 3;
-/** A follower gives its leader up after this part of the election timeout at the earliest. */
+/** A follower gives up its leader no sooner than this share of the election timeout. */
 export const ELECTION_TIMEOUT_PART: number = 1 / 3;
 
 /** The busy thread checks the main thread at this interval, so the first notice leaves within twice this time. */
@@ -49,27 +49,26 @@ export const BUSY_CHECK_MS = 20;
 /** The interval between busy notices. Those of 63 members stay below `DATAGRAMS_PER_SECOND_MAX`. */
 export const BUSY_NOTICE_MS = 40;
 
-/** Members whose links work and who answer no datagram for so long are spoken of in the log. */
+/** A member that has a link but replies to no ping for this long is logged as blocked. */
 export const BLOCKED_AFTER_MS = 15_000;
 
-/** More in one second, from whomever, and the port is closed for the rest of it. */
+/** Beyond this rate from all senders together, the port closes for the rest of the second. */
 export const DATAGRAMS_PER_SECOND_MAX = 2000;
-/** A port that could not be opened is tried again after this. */
+/** The retry interval for a port that could not be opened. */
 export const REOPEN_MS = 5000;
-/** More from one member in a second are not looked at. */
+/** Datagrams from one member beyond this rate are dropped. */
 export const MEMBER_DATAGRAMS_PER_SECOND_MAX = 200;
-/** Datagrams of one sender may overtake each other by so many. */
+/** How far one sender's datagrams may be reordered. */
 export const REPLAY_WINDOW = 64;
 
-/** A new key so often, besides those of new leaders and of removals. */
+/** The key rotation interval. A new leader or a removed member also causes a rotation. */
 export const KEY_INTERVAL_MS: number = 60 * 60 * 1000;
-/** A member is told the key again so often: it may have been lost with a link. */
+/** The key is resent at this interval, because a broken link may have lost it. */
 export const KEY_REPEAT_MS = 10_000;
-/** A new key is sealed with only after the others had so long to get it. */
+/** A new key is used for sealing only after the other members have had this long to receive it. */
 export const KEY_SETTLE_MS = 1000;
-/** What is sealed under an older key opens for so long after the newer one came; whoever was removed knows the older one. */
+/** An old key is accepted for only this long after its successor arrives, because removed members know it. */
 export const KEY_KEPT_MS = 2500;
-/** Keys that are kept at once. */
 export const KEYS_MAX = 4;
-/** How often addresses of host names are looked up again, for a member that does not answer. */
+/** The minimum interval between DNS lookups for a member that does not reply. */
 export const LOOKUP_INTERVAL_MS = 5000;

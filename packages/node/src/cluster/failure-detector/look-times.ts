@@ -1,18 +1,18 @@
 /**
- * When it is looked at who answers. A timer of its own would wake a node up as often as everything else together: the replica
- * is awake now and then anyway, and there is a timer only while an answer is outstanding.
+ * Schedules the prober's checks. A permanent timer would double an idle node's wakeups, so the checks follow the replica's ticks, and a
+ * timer runs only while a reply is outstanding.
  *
  *   ticks of the replica   │         │         │         │
- *   looks                  │         │         │ · · · · │         a member was silent at the third, and has answered then
+ *   checks                 │         │         │ · · · · │         a member was silent at the third tick, and then replied
  */
 import { LOOK_MS } from "./limits.ts";
 
 export interface LookPorts {
   /** Monotonic. */
   nowMs(): number;
-  /** Runs `run` once; the returned function calls it off. */
+  /** Starts a one-shot timer, and returns a function that cancels it. */
   after(delayMs: number, run: () => void): () => void;
-  /** Returns after how many ms the next look is of use. */
+  /** Runs a check, and returns the delay in ms until the next one is due. */
   look(nowMs: number): number;
   isWaiting(): boolean;
 }
@@ -27,13 +27,13 @@ export class LookTimes {
     this.#ports = ports;
   }
 
-  /** The replica is awake. */
+  /** Called at each tick of the replica. */
   ticked(): void {
     if (this.#isStopped || this.#cancel !== null || this.#ports.nowMs() < this.#dueMs) return;
     this.#look();
   }
 
-  /** A datagram came. It may have been a question that only somebody else can answer. */
+  /** Called for each datagram. A request for an indirect probe sends a ping, whose reply must be timed. */
   received(): void {
     if (this.#cancel === null && this.#ports.isWaiting()) this.#lookIn(LOOK_MS);
   }

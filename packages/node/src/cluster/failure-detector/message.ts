@@ -1,6 +1,5 @@
 /**
- * What members say in datagrams. All of one length, so that no answer is larger than its question, and nobody who only
- * sees them can tell them apart:
+ * The plaintext of a datagram. All kinds have the same length, so a reply cannot amplify a request and an observer cannot tell them apart:
  *
  *   0      1         7           23
  *   +------+---------+-----------+
@@ -10,19 +9,19 @@
  */
 import type { NodeId } from "@ferrite/raft";
 
-/** The place in the list is the byte on the wire: append only. */
+/** The index in this list is the byte on the wire, so only append to it. */
 const KINDS = ["ping", "pong", "ask", "reached", "unreached", "busy"] as const;
 export type ProbeKind = (typeof KINDS)[number];
 
 export interface ProbeMessage {
   /**
-   * ping: are you there? pong: I am. ask: do you reach `target`? reached, unreached: the answer to that, when it is known.
+   * "pong" replies to "ping". "ask" requests an indirect probe of `target`, and "reached" or "unreached" gives its result.
    * busy: the sender, which is or follows the leader `target`, has been running commands for `nonce` ms. Release 0.1.0 drops it.
    */
   readonly kind: ProbeKind;
-  /** Of the question; an answer has that of its question. */
+  /** A reply repeats the nonce of its request. */
   readonly nonce: number;
-  /** Whom it is about; the receiver of a ping and the sender of a pong. */
+  /** The member concerned: the receiver of a ping, or the sender of a pong. */
   readonly target: NodeId;
 }
 

@@ -1,4 +1,4 @@
-/** The pings of one node, put together: port, keys and members on the machine's clock. */
+/** Connects the prober to the UDP port, the keys, the membership and the real clock. */
 import type { NodeId } from "@ferrite/raft";
 import {
   UNWATCHED,
@@ -30,19 +30,18 @@ export interface ProbeServiceOptions extends ProberOptions {
   /** The address to listen on. */
   readonly host: string;
   readonly port: number | "usual";
-  /** host:port told to the others; null: `announceHost` and the port that was opened. */
+  /** The host:port announced to other members. Null means `announceHost` with the port that was opened. */
   readonly announce: string | null;
   readonly announceHost: string;
 }
 
-/** What is asked of the replica, and told to it. */
 export interface ProbedReplica {
-  /** All members, with this node. */
+  /** All members, including this node. */
   members(): readonly { readonly id: NodeId; readonly name: string }[];
   term(): number;
   leader(): NodeId | null;
   leaderSilenceMs(): number;
-  /** How much silence of the leader is usual now. */
+  /** The leader silence that is currently normal. */
   leaderQuietMs(): number;
   suspectLeader(leader: NodeId): void;
   /** See `Replica.peerBusy`. */
@@ -55,7 +54,6 @@ export interface ProbeServicePorts {
   readonly thread: BusyThread;
   readonly logger: ServerLogger;
   randomBytes(count: number): Buffer;
-  /** The address of a host name. */
   lookup(host: string): Promise<string>;
 }
 
@@ -73,7 +71,7 @@ export class ProbeService implements LivenessView {
   readonly #prober: Prober;
   readonly #addresses: AddressBook;
   readonly #blocked: BlockedMembers;
-  /** What members have said of themselves last: a link that breaks does not take it away. */
+  /** Each member's last announced address and session, which outlive its link. */
   readonly #contacts = new Map<NodeId, ProbeContact>();
   readonly #rates = new FixedWindowCounter();
   #names: ReadonlyMap<NodeId, string> = new Map();
@@ -154,19 +152,19 @@ export class ProbeService implements LivenessView {
     };
   }
 
-  /** All other members, by name. */
+  /** The liveness of all other members. */
   watched(): (MemberLiveness & { readonly name: string })[] {
     return [...this.#names]
       .filter(([id]) => id !== this.#options.self)
       .map(([id, name]) => ({ ...this.of(id), name }));
   }
 
-  /** To be called whenever the replica is told that time has passed. */
+  /** Call this at every tick of the replica. */
   look(): void {
     this.#looks.ticked();
   }
 
-  /** Without a key nobody can be asked: nobody's silence means anything. */
+  /** Without a key and a port, no ping can be sent, so silence means nothing. */
   #isReady(): boolean {
     return this.#keys.newest !== null && this.address !== null;
   }
@@ -226,7 +224,7 @@ export class ProbeService implements LivenessView {
     this.#addresses.keepOnly(ids);
   }
 
-  /** Null for whoever is no member. */
+  /** Null for a non-member. */
   #contactOf(id: NodeId): ProbeContact | null {
     if (!this.#names.has(id) || id === this.#options.self) return null;
     const said = this.#ports.links.probeContactOf(id);

@@ -1,12 +1,12 @@
 /**
- * Who of the members answers. Pure: time is handed in, and what is to be sent goes out through a port.
+ * Decides which members are alive. It does no I/O: the caller supplies the time, and messages leave through a port.
  *
- *   turn by turn        ping ────────────> member          one every TURN_MS at most, and only whose link says nothing
- *   leader, when quiet  <──────────── pong                 what came on its link counts too
- *   no answer           ping again, and ask others ──ask(m)──> who ping it themselves
- *                       <──────── reached / unreached      so suspicion spreads by those who are asked
+ *   in rotation     ping ────────────> member          at most one per TURN_MS; members with active links are skipped
+ *   quiet leader    <──────────── pong                 traffic on the link counts as a reply too
+ *   no reply        ping again, and ask others ──ask(m)──> they ping m themselves
+ *                   <──────── reached / unreached      so the indirect probes also spread the suspicion
  *
- * A member is late when its answer takes much longer than its answers did so far (response-times.ts).
+ * A member is late when its reply takes much longer than its earlier ones did (response-times.ts).
  */
 import type { NodeId } from "@ferrite/raft";
 import { isMissing, type MemberHealth } from "../../engine/commands/views/liveness-view.ts";
@@ -26,31 +26,31 @@ import { WatchedMember } from "./watched-member.ts";
 
 export interface ProberPorts {
   readonly self: NodeId;
-  /** May be lost; also when this node does not know where the member takes datagrams. */
+  /** The message may be lost, and is dropped if the member's address is unknown. */
   send(to: NodeId, message: ProbeMessage): void;
   /** See ProbeLinks. */
   heardBytes(member: NodeId): number | null;
-  /** Whom this node follows; null: nobody. */
+  /** The leader that this node follows, or null. */
   leader(): FollowedLeader | null;
   /** In [0, 1). */
   random(): number;
   changed(member: NodeId, health: MemberHealth, before: MemberHealth): void;
-  /** Neither this node nor others reach its leader, and its link is silent. Raft decides what that means. */
+  /** Neither this node nor the others reach the leader, and its link is silent. Raft decides whether an election follows. */
   leaderSuspected(leader: NodeId): void;
 }
 
 export interface FollowedLeader {
   readonly id: NodeId;
-  /** For how long nothing of it came on its link, */
+  /** The time since the leader's last message on its link. */
   readonly silenceMs: number;
-  /** and how much of that is usual now. Behind it the leader is pinged. */
+  /** The silence that is currently normal. Beyond it, the leader is pinged. */
   readonly quietMs: number;
 }
 
 export interface ProberOptions {
-  /** A member whose link was speaking is pinged when nothing came for so long. */
+  /** A member whose link was active is pinged after this much silence. */
   readonly linkQuietMs: number;
-  /** A leader is not given up before it was silent for so long. */
+  /** The minimum silence before the leader is suspected. */
   readonly leaderSilenceMsMin: number;
 }
 
@@ -58,7 +58,7 @@ export class Prober {
   readonly #ports: ProberPorts;
   readonly #options: ProberOptions;
   readonly #members = new Map<NodeId, WatchedMember>();
-  /** Whose turn it is next, from the end. */
+  /** The members still to be pinged in this rotation, taken from the end. */
   #turns: NodeId[] = [];
   #nextTurnMs = 0;
   #nextLinksMs = 0;
@@ -69,11 +69,11 @@ export class Prober {
   constructor(options: ProberOptions, ports: ProberPorts) {
     this.#options = options;
     this.#ports = ports;
-    // Answers to an earlier life of this node fit to no question of this one.
+    // A random start keeps replies to an earlier process from matching this one's requests.
     this.#nonce = Math.floor(ports.random() * 2 ** 47);
   }
 
-  /** All but this node. */
+  /** This node's own ID is ignored. */
   setMembers(ids: readonly NodeId[]): void {
     const wanted = new Set(ids.filter((id) => id !== this.#ports.self));
     for (const id of this.#members.keys()) if (!wanted.has(id)) this.#members.delete(id);
@@ -90,12 +90,12 @@ export class Prober {
     return this.#members.get(id);
   }
 
-  /** An answer is outstanding: `tick` is to be called when it wants to be. Otherwise a quarter of a second does not matter. */
+  /** True while a reply is outstanding, so that `tick` must be called on time. Otherwise a delay of 250 ms is harmless. */
   get isWaiting(): boolean {
     return this.#isWaiting;
   }
 
-  /** Time has passed. Returns after how many ms it wants to be called again. */
+  /** Returns the delay in ms until the next call is due. */
   tick(nowMs: number): number {
     this.#forgiveOwnPause(nowMs);
     if (nowMs >= this.#nextLinksMs) this.#listenToLinks(nowMs);
@@ -116,7 +116,7 @@ export class Prober {
     return waitMs;
   }
 
-  /** A datagram that was found to be the member's own. */
+  /** Handles an authenticated message. */
   receive(from: NodeId, { kind, nonce, target }: ProbeMessage, nowMs: number): void {
     const member = this.#members.get(from);
     if (member === undefined) return;
@@ -124,7 +124,7 @@ export class Prober {
     switch (kind) {
       case "ping":
         this.#ports.send(from, { kind: "pong", nonce, target: this.#ports.self });
-        // One that is back need not wait for its turn.
+        // A suspected member that has returned is probed at once.
         if (isMissing(member.health)) this.#ping(member, nowMs);
         return;
       case "pong":
@@ -142,9 +142,9 @@ export class Prober {
     }
   }
 
-  // ---- whom to ask, and when ------------------------------------------------------------------------------------
+  // ---- Scheduling pings -----------------------------------------------------------------------------------------
 
-  /** What came while this node stood still is there and only not read yet: that is no silence of the others. */
+  /** Excludes a local stall from the members' silence, because their replies may have arrived and still be unread. */
   #forgiveOwnPause(nowMs: number): void {
     const pauseMs = this.#expectedMs === null ? 0 : nowMs - this.#expectedMs;
     if (pauseMs <= OWN_PAUSE_MS) return;
@@ -153,7 +153,7 @@ export class Prober {
     }
   }
 
-  /** A process that is gone, or hangs all at once, need not wait for its turn. */
+  /** Pings a member out of turn if its link has closed or has suddenly gone quiet. */
   #listenToLinks(nowMs: number): void {
     this.#nextLinksMs = nowMs + this.#options.linkQuietMs;
     for (const member of this.#members.values()) {
@@ -171,7 +171,7 @@ export class Prober {
     const next = this.#nextInTurn(nowMs);
     if (next !== null) {
       this.#ping(next, nowMs);
-      // Others may not have heard the question, or not have known yet.
+      // Earlier requests may have been lost, or the others may not have had a result yet.
       if (next.health === "suspected") this.#askOthers(next, nowMs);
     }
     const newcomers = [...this.#members.values()].filter(({ times, silentSinceMs }) => {
@@ -180,7 +180,7 @@ export class Prober {
     for (const member of newcomers.slice(0, NEWCOMERS_PER_TURN)) this.#ping(member, nowMs);
   }
 
-  /** Null when the links of all others tell enough. */
+  /** Returns null if every member has an active link and has replied recently. */
   #nextInTurn(nowMs: number): WatchedMember | null {
     for (let passed = 0; passed < this.#members.size; passed++) {
       if (this.#turns.length === 0) this.#turns = this.#shuffled([...this.#members.keys()]);
@@ -192,12 +192,12 @@ export class Prober {
     return null;
   }
 
-  /** Returns when to look again: soon, as what is usual changes with the first client that waits for the leader. */
+  /** Returns the delay until the next check. It is short, because the normal silence shrinks as soon as a client waits. */
   #watchLeader(nowMs: number): number {
     const leader = this.#ports.leader();
     const member = leader === null ? undefined : this.#members.get(leader.id);
     if (leader === null || member === undefined || member.silentSinceMs !== null) return Infinity;
-    // An answer is as good as a heartbeat.
+    // A pong counts like a heartbeat.
     const silenceMs = Math.min(leader.silenceMs, nowMs - member.answeredAtMs);
     if (silenceMs >= leader.quietMs) this.#ping(member, nowMs);
     return LOOK_MS;
@@ -218,7 +218,7 @@ export class Prober {
     return this.#nonce;
   }
 
-  // ---- a member that is silent ----------------------------------------------------------------------------------
+  // ---- Silent members -------------------------------------------------------------------------------------------
 
   #look(member: WatchedMember, nowMs: number): void {
     if (this.#hasSpokenOnLink(member)) {
@@ -237,7 +237,7 @@ export class Prober {
     }
   }
 
-  /** Is it looked at closely? In its turn only when it was silent for long, or when its datagrams do not come anyway. */
+  /** Whether pings are repeated rapidly. A member that has long been silent, or is blocked, is pinged only in its turn. */
   #isPressing({ silentSinceMs, isBlocked }: WatchedMember, nowMs: number): boolean {
     return silentSinceMs !== null && !isBlocked && nowMs - silentSinceMs < REPEATS_FOR_MS;
   }
@@ -263,8 +263,8 @@ export class Prober {
   }
 
   /**
-   * Does this node hear no datagrams at all? So it is when somebody's link speaks who answers no ping, and nobody else has
-   * sent one either. Then silence says nothing.
+   * Whether this node seems to receive no datagrams at all: another member's link is active although its pings go unanswered, and no other
+   * member has sent a datagram. Silence then proves nothing.
    */
   #isDeaf(silent: WatchedMember, sinceMs: number): boolean {
     const others = [...this.#members.values()].filter((member) => member !== silent);
@@ -272,7 +272,7 @@ export class Prober {
     return others.some(({ linkSpokeAtMs }) => linkSpokeAtMs >= sinceMs);
   }
 
-  /** So many others make a majority with this node; of a large cluster AGREEING_MAX will do. */
+  /** The number of other members that form a majority with this node, capped at `AGREEING_MAX`. */
   #agreeingMin(): number {
     return Math.min(AGREEING_MAX, Math.floor((this.#members.size + 1) / 2));
   }
@@ -292,10 +292,10 @@ export class Prober {
     this.#ports.changed(member.id, health, before);
   }
 
-  // ---- second opinions ------------------------------------------------------------------------------------------
+  // ---- Indirect probes ------------------------------------------------------------------------------------------
 
   #askOthers(member: WatchedMember, nowMs: number): void {
-    // One more each time: so everybody hears of it soon, also in a large cluster.
+    // Each repetition asks one more member, so that the suspicion spreads quickly even in a large cluster.
     const wanted = member.asked.size === 0 ? ASKED_MIN : 1;
     const others = [...this.#members.values()].filter((other) => {
       return other !== member && other.health === "alive" && !member.asked.has(other.id);
@@ -306,13 +306,13 @@ export class Prober {
     for (const [id, { nonce, verdict }] of member.asked) {
       if (verdict !== null) continue;
       this.#ports.send(id, { kind: "ask", nonce, target: member.id });
-      // Whether it could have answered shows whether this node hears anything.
+      // Pinging the helper too shows whether this node receives any datagrams.
       const asked = this.#members.get(id);
       if (asked !== undefined && asked.silentSinceMs === null) this.#ping(asked, nowMs);
     }
   }
 
-  /** Another node does not hear `target`, and wants to know whether this one does. */
+  /** Handles another member's request to probe `target`. */
   #asked(
     asker: WatchedMember,
     { nonce, target }: Pick<ProbeMessage, "nonce" | "target">,
@@ -336,7 +336,7 @@ export class Prober {
     member.askers.clear();
   }
 
-  /** An answer counts when it was asked for, and only as long as it matters. */
+  /** Accepts the result of an indirect probe only if it matches a request of the current silence. */
   #told(
     from: NodeId,
     answer: {

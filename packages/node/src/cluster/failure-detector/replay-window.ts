@@ -1,19 +1,19 @@
-/** Which datagrams of one sender have been taken: none is taken twice, however it came again. */
+/** A sliding window that rejects replayed datagrams from one sender. */
 import { REPLAY_WINDOW } from "./limits.ts";
 
 export class ReplayWindow {
-  /** At counter % REPLAY_WINDOW the last counter that was taken there. */
+  /** The last accepted counter for each value of `counter % REPLAY_WINDOW`. */
   readonly #taken = new Float64Array(REPLAY_WINDOW).fill(-1);
   #newest = -1;
 
-  /** Older than the window counts as taken: nobody can tell any more. */
+  /** A counter older than the window is rejected, because it can no longer be checked. */
   isNew(counter: number): boolean {
     return (
       counter > this.#newest - REPLAY_WINDOW && this.#taken[counter % REPLAY_WINDOW] !== counter
     );
   }
 
-  /** Only for what was found to be genuine, or anybody could move the window. */
+  /** Call this only for an authenticated datagram, or an attacker could advance the window. */
   take(counter: number): void {
     this.#taken[counter % REPLAY_WINDOW] = counter;
     this.#newest = Math.max(this.#newest, counter);

@@ -1,7 +1,6 @@
 /**
- * How long a member takes to answer, and how unlikely it is by now that it still will (phi accrual: Hayashibara and others,
- * 2004). The usual form counts the time between heartbeats; this one the time from question to answer, as questions come
- * at uneven times. On a busy machine answers take longer, and so does the suspicion.
+ * A phi accrual failure detector (Hayashibara et al., 2004) for one member. The usual form samples the intervals between heartbeats. This
+ * one samples round-trip times, because pings are irregular. On a busy machine replies are slower, so suspicion starts later.
  */
 import {
   ACQUAINTED_ANSWERS,
@@ -16,12 +15,11 @@ export class ResponseTimes {
   #meanMs: number = FIRST_RESPONSE_MS;
   #deviationMs: number = FIRST_RESPONSE_MS;
 
-  /** Has it ever answered? */
   get isKnown(): boolean {
     return this.#lastMs.length > 0;
   }
 
-  /** Has it answered often enough that an early one does not make it late? */
+  /** Whether there are enough samples to judge when a reply is late. */
   get isWellKnown(): boolean {
     return this.#lastMs.length >= ACQUAINTED_ANSWERS;
   }
@@ -30,7 +28,6 @@ export class ResponseTimes {
     return this.#meanMs;
   }
 
-  /** By then an answer has usually come. */
   get usualMs(): number {
     return this.#meanMs + this.#deviationMs;
   }
@@ -42,15 +39,15 @@ export class ResponseTimes {
     const count = this.#lastMs.length;
     this.#meanMs = this.#lastMs.reduce((sum, each) => sum + each, 0) / count;
     const squares = this.#lastMs.reduce((sum, each) => sum + (each - this.#meanMs) ** 2, 0);
-    // Few answers say little of how much they vary.
+    // With few samples the measured deviation is unreliable, so a larger one is assumed.
     const unknownMs = FIRST_RESPONSE_MS / count;
     this.#deviationMs = Math.max(DEVIATION_MS_MIN, unknownMs, Math.sqrt(squares / count));
   }
 
-  /** -log10 of the share of answers that take longer than this: 1 is one in ten, 8 one in a hundred million. */
+  /** -log10 of the probability that a reply takes longer than `elapsedMs`: 1 is one in ten, 8 one in a hundred million. */
   phi(elapsedMs: number): number {
     const y = (elapsedMs - this.#meanMs) / this.#deviationMs;
-    // The normal distribution's tail by a logistic curve; the ends are where it would round to 0 or 1.
+    // A logistic approximation of the normal distribution's tail. The exponent is capped so that `Math.exp` cannot overflow.
     const exponent = y * (1.5976 + 0.070566 * y * y);
     return Math.log1p(Math.exp(Math.min(exponent, 700))) / Math.LN10;
   }

@@ -1,6 +1,6 @@
 /**
- * A datagram on the wire. Numbers are little-endian; the part in the clear is authenticated together with the receiver's id,
- * so that what was meant for one member opens at no other:
+ * The wire format of a datagram. Numbers are little-endian. The cleartext header is authenticated together with the receiver's ID, so a
+ * datagram cannot be redirected to another member:
  *
  *   0      1        5          21        27                  50       66
  *   +------+--------+----------+---------+-------------------+--------+
@@ -42,7 +42,7 @@ export type Opened =
   | { readonly from: NodeId; readonly message: ProbeMessage }
   | { readonly dropped: DropReason };
 
-/** Seals what this node says. One counter for all receivers and keys, from the start of the process on. */
+/** Seals this node's datagrams. One counter serves all receivers and keys for the life of the process. */
 export class Sealer {
   readonly #self: NodeId;
   readonly #session: string;
@@ -70,7 +70,7 @@ export class Sealer {
   }
 }
 
-/** Opens what members say to this node. What does not open changes nothing; the cheap reasons are looked at first. */
+/** Authenticates and decrypts datagrams. Cheap checks come first, and an unauthenticated datagram changes nothing. */
 export class Opener {
   readonly #self: Buffer;
   readonly #keys: KeyRing;
@@ -80,7 +80,7 @@ export class Opener {
     { readonly session: string; readonly window: ReplayWindow }
   >();
 
-  /** `contactOf` says who is a member, and in which session: null for everybody else. */
+  /** `contactOf` returns a member's current session, or null for a non-member. */
   constructor(self: NodeId, keys: KeyRing, contactOf: (id: NodeId) => ProbeContact | null) {
     this.#self = idBytes(self);
     this.#keys = keys;
@@ -106,7 +106,7 @@ export class Opener {
     return message === null ? { dropped: "malformed" } : { from, message };
   }
 
-  /** These are the members now: what is kept of others is forgotten. */
+  /** Drops the replay windows of former members. */
   keepOnly(members: ReadonlySet<NodeId>): void {
     for (const id of this.#windows.keys()) if (!members.has(id)) this.#windows.delete(id);
   }
@@ -135,7 +135,7 @@ export class Opener {
   }
 }
 
-/** Unique under its key, as the counter is. */
+/** The nonce is the counter, which never repeats under one key. */
 function nonceOf(datagram: Buffer): Buffer {
   const nonce = Buffer.alloc(NONCE_BYTES);
   datagram.copy(nonce, 0, COUNTER_AT, HEAD_BYTES);

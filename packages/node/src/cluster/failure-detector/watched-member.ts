@@ -1,15 +1,15 @@
-/** What a node knows of another one by asking it. */
+/** The probe state of one other member. */
 import type { NodeId } from "@ferrite/raft";
 import type { MemberHealth } from "../../engine/commands/views/liveness-view.ts";
 import { PHI_MAX, REPEAT_MS_MIN, UNSEEN_MS } from "./limits.ts";
 import { ResponseTimes } from "./response-times.ts";
 
-/** Pings whose answers still tell how long they took. */
+/** The number of outstanding pings whose replies are still recognized. */
 const PINGS_REMEMBERED = 8;
-/** Silences in a row that only the link has ended, after which datagrams are taken to be blocked. */
+/** Datagrams count as blocked after this many consecutive silences that ended without a datagram from the member. */
 const SILENCES_OF_BLOCKED = 3;
 
-/** Whom this node has asked about a silent member, and what the answer was. */
+/** An indirect probe: a request to another member about the silent one, and its result. */
 export interface Opinion {
   readonly nonce: number;
   verdict: "reached" | "unreached" | null;
@@ -19,8 +19,8 @@ interface SentPing {
   readonly nonce: number;
   readonly sentMs: number;
   /**
-   * No other was outstanding. Only its answer tells what is usual: after an outage all repeated ones are answered at once,
-   * and the last of them would make the outage look like slow answers.
+   * No other ping was outstanding. Only such a ping gives a response time sample. After an outage, all repeated pings get their replies at
+   * once, and would make the outage look like slow responses.
    */
   readonly isFirst: boolean;
 }
@@ -29,21 +29,21 @@ export class WatchedMember {
   readonly id: NodeId;
   readonly times: ResponseTimes = new ResponseTimes();
   health: MemberHealth = "unknown";
-  /** When the first question was asked that has had no answer of any kind; null when there is none. */
+  /** The time of the first ping since the last sign of life of any kind, or null. */
   silentSinceMs: number | null = null;
-  /** When the last answer came, and the last datagram of any kind. */
+  /** The times of the last reply and of the last datagram of any kind. */
   answeredAtMs: number = -Infinity;
   spokeAtMs: number = -Infinity;
-  /** When something was last seen to have come on its link while it was silent otherwise. */
+  /** When traffic on its link last ended a silence. */
   linkSpokeAtMs: number = -Infinity;
-  /** Bytes that had come on its link when that was last looked at. */
+  /** The link's byte count at the last check during a silence. */
   linkBytes: number | null = null;
-  /** The same whether it is silent or not, and whether there were more than at the look before. */
+  /** The link's byte count at the last periodic check. `speaksOnLink` says whether it had grown. */
   heardBytes: number | null = null;
   speaksOnLink = false;
   repeatAtMs = 0;
   readonly asked: Map<NodeId, Opinion> = new Map();
-  /** Who waits to hear whether this node reaches it, with the nonces of their questions. */
+  /** The members that wait for this node's indirect probe, with the nonces of their requests. */
   readonly askers: Map<NodeId, number> = new Map();
   readonly #pings: SentPing[] = [];
   #endedByLink = 0;
@@ -53,12 +53,12 @@ export class WatchedMember {
     this.id = id;
   }
 
-  /** Since when it owes an answer to a datagram, whatever its link says; null: it does not. */
+  /** The time of the oldest unanswered ping, regardless of link traffic, or null. */
   get unansweredSinceMs(): number | null {
     return this.#unansweredSinceMs;
   }
 
-  /** Its link works, and its datagrams do not come. */
+  /** Its link works, but its datagrams do not arrive. */
   get isBlocked(): boolean {
     return this.#endedByLink >= SILENCES_OF_BLOCKED;
   }
@@ -70,7 +70,7 @@ export class WatchedMember {
     this.repeatAtMs = nowMs + Math.max(REPEAT_MS_MIN, this.times.usualMs);
   }
 
-  /** False when this node has not asked that, or long ago. */
+  /** Returns false if the nonce matches no recent ping. */
   answered(nonce: number, nowMs: number): boolean {
     const at = this.#pings.findIndex((ping) => ping.nonce === nonce);
     if (at < 0) return false;
@@ -96,14 +96,13 @@ export class WatchedMember {
     this.asked.clear();
   }
 
-  /** `byDatagram`: it has answered itself. */
+  /** `byDatagram` is true if the member itself has replied. */
   endSilence(byDatagram: boolean): void {
     this.silentSinceMs = null;
     this.asked.clear();
     if (!byDatagram) this.#endedByLink += 1;
   }
 
-  /** Should it have answered by now? */
   isLate(nowMs: number): boolean {
     if (this.silentSinceMs === null) return false;
     const silentMs = nowMs - this.silentSinceMs;
