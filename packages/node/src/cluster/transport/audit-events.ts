@@ -1,10 +1,10 @@
-/** What the trail records of other nodes, or of those who say that they are one. */
+/** Audit events about peers, including unauthenticated ones. */
 import type { PeerRefusal } from "./connection-refusal.ts";
 import type { AuditEvent } from "../../security/audit/audit-trail.ts";
 
 /**
- * S31: a connection between nodes was refused or ended. The actions are peer.refused.REASON; the client is the other
- * node with the certificate that it showed.
+ * S31: a peer connection was refused or closed. The action is peer.refused.REASON, and the client is the other node with the
+ * certificate that it presented.
  */
 export function peerRefused(refusal: PeerRefusal): AuditEvent {
   const { reason, text, side, remote, peer, certificate, suppressed } = refusal;

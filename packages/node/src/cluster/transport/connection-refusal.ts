@@ -1,10 +1,10 @@
-/** Why a connection is refused before anything was said on it, or ended because its certificate is not good any more. */
+/** The reasons for refusing a connection before its hello, or closing one whose certificate is no longer valid. */
 import type { X509Certificate } from "node:crypto";
 import { subjectOf } from "../../platform/tls/name-text.ts";
 import { REFUSAL_REASONS } from "./codec/refusal.ts";
 import type { RefusalReason } from "./codec/refusal.ts";
 
-/** Labels of metrics. Those of certificates, and what is wrong before there is a certificate. */
+/** These are metric labels. They cover certificate problems and failures of the handshake itself. */
 const CONNECTION_REFUSAL_REASONS = [
   "missing",
   "untrusted",
@@ -14,22 +14,22 @@ const CONNECTION_REFUSAL_REASONS = [
   "staleRevocationList",
   "wrongUse",
   "malformed",
-  /** The certificate is good, but not one of the member it is used for. */
+  /** The certificate is valid, but does not belong to the member that it is used for. */
   "wrongIdentity",
-  /** This node's own certificate has ended. */
+  /** This node's own certificate has expired. */
   "ownExpired",
   /** The first bytes are not those of TLS. */
   "notTls",
   /** TLS, but not 1.3 or without a common cipher. */
   "tlsVersion",
-  /** Neither done with TLS nor with the hello in time. */
+  /** The TLS handshake or the hello did not complete in time. */
   "handshakeTimeout",
 ] as const;
 type ConnectionRefusalReason = (typeof CONNECTION_REFUSAL_REASONS)[number];
 
 export interface ConnectionRefusal {
   readonly reason: ConnectionRefusalReason;
-  /** For logs and the trail. */
+  /** For the log and the audit log. */
   readonly text: string;
 }
 
@@ -40,7 +40,7 @@ export const PEER_REFUSAL_REASONS: readonly PeerRefusalReason[] = [
   ...REFUSAL_REASONS,
 ];
 
-/** The certificate that was shown, as far as the trail needs it. */
+/** The fields of a presented certificate that the audit log records. */
 export interface ShownCertificate {
   readonly subject: string;
   /** Upper-case hex. */
@@ -49,7 +49,7 @@ export interface ShownCertificate {
   readonly fingerprint: string;
 }
 
-/** What is told of one refusal. */
+/** The report of one refusal. */
 export interface PeerRefusal {
   readonly reason: PeerRefusalReason;
   readonly text: string;
@@ -60,13 +60,13 @@ export interface PeerRefusal {
   /** The name that was dialed or that the peer gave; null when it gave none. */
   readonly peer: string | null;
   readonly certificate: ShownCertificate | null;
-  /** Equal refusals of the same host since the last one that was told. */
+  /** The number of identical refusals of this host that were suppressed since the last report. */
   readonly suppressed: number;
 }
 
 const NAME_LENGTH_MAX = 200;
 
-/** The names in a certificate come from whoever made it: they are cut, and can not forge lines. */
+/** The subject is untrusted, so it is truncated and stripped of control characters that could forge log lines. */
 export function shownCertificate(certificate: X509Certificate): ShownCertificate {
   const subject = subjectOf(certificate).replaceAll(/[\p{Cc}\p{Cf}]+/gu, " ");
   return {
@@ -82,8 +82,8 @@ export function fingerprintOf(certificate: X509Certificate): string {
 }
 
 /**
- * What a TLS handshake that failed was about, or null when it is not this node that refused: the other side left, or
- * does not take this node's certificate.
+ * Classifies a failed TLS handshake. Returns null if this node did not refuse, because the other side disconnected or rejected this
+ * node's certificate.
  */
 export function refusalOfTlsError(error: NodeJS.ErrnoException): ConnectionRefusal | null {
   const code = error.code ?? "";

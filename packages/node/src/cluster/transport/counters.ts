@@ -1,4 +1,4 @@
-/** What the peer network counts, for metrics. Plain numbers that only grow; the reader makes rates of them. */
+/** The monotonic counters of the peer network, for metrics. */
 import type { RefusalReason } from "./codec/refusal.ts";
 import { REFUSAL_REASONS } from "./codec/refusal.ts";
 
@@ -7,14 +7,13 @@ export interface PeerCounters {
   bytesReceived: number;
   framesSent: number;
   framesReceived: number;
-  /** Pieces of frames that were too long to go whole. */
   fragmentsSent: number;
   fragmentsReceived: number;
   /** Payloads given to `send` that had no open link. */
   droppedNoLink: number;
   /** Payloads given to `send` whose link's queue was full. */
   droppedQueueFull: number;
-  /** Large payloads given to `send` while the same one still waited. */
+  /** Large payloads that were dropped because an identical one was still queued. */
   droppedRepeated: number;
   /** Payloads larger than a frame may be. */
   droppedTooLarge: number;
@@ -24,7 +23,7 @@ export interface PeerCounters {
   dials: number;
   /** Dialed links that opened. */
   linksOpened: number;
-  /** Those of them that took the place of one with older certificates. */
+  /** Dialed links that replaced one with older certificates. */
   linksRenewed: number;
   /** Open dialed links that broke. */
   linksLost: number;
@@ -34,13 +33,13 @@ export interface PeerCounters {
   protocolErrors: number;
   /** Handshakes, TLS or hello, that failed or were not done in time. */
   handshakesFailed: number;
-  /** Connections closed at once, as too many were in their handshake. */
+  /** Connections that were closed immediately because too many handshakes were pending. */
   handshakesRefused: number;
-  /** Links ended because the peer took no bytes for too long. */
+  /** Links that were closed because the peer read nothing for too long. */
   linksStalled: number;
-  /** Refusals this node spoke, by reason. */
+  /** Refusals that this node sent, by reason. */
   readonly refusalsSent: Record<RefusalReason, number>;
-  /** Refusals this node was told, by reason. */
+  /** Refusals that this node received, by reason. */
   readonly refusalsReceived: Record<RefusalReason, number>;
 }
 

@@ -1,8 +1,8 @@
-/** What goes wrong between nodes. Each code has one meaning; metrics and logs carry the code, people the message. */
+/** Errors of the peer network. Metrics and logs carry the code, and the message is for display. */
 export type PeerErrorCode =
   /** A frame announces more bytes than the limit. */
   | "frameTooLarge"
-  /** A frame's bytes do not add up. */
+  /** A frame cannot be decoded. */
   | "frameMalformed"
   /** A frame of a kind this version does not know. */
   | "frameUnknownKind"
@@ -12,9 +12,9 @@ export type PeerErrorCode =
   | "protocolVersion"
   /** A frame for a group that this node does not have. */
   | "wrongGroup"
-  /** A frame that has no place at this point of the conversation. */
+  /** A frame that is not allowed in the link's current state. */
   | "outOfOrder"
-  /** A message that can not be put into a frame: a defect of the caller. */
+  /** A message cannot be encoded, which is a bug in the caller. */
   | "notEncodable"
   /** A certificate file can not be used. */
   | "tlsFiles"

@@ -3,47 +3,46 @@ import { PeerError } from "./errors.ts";
 import { PEER_FRAME_BYTES_MAX_DEFAULT, PEER_FRAME_BYTES_MAX_LEAST } from "./codec/frame.ts";
 
 export interface PeerLimits {
-  /** Largest frame, sent or received, before it is cut (peer-frame-bytes-max). */
+  /** The largest frame, sent or received, before fragmentation (peer-frame-bytes-max). */
   readonly frameBytesMax: number;
   /**
-   * Bytes that may wait for one peer. Beyond it `send` refuses, and Raft sends again later. A single frame is always
-   * taken when nothing else waits but what the socket has, so that the largest write gets through. What is urgent is
-   * counted by itself.
+   * The most bytes queued for one peer. Beyond it, `send` refuses and Raft resends later. One frame is always accepted if only the
+   * socket holds data, so that the largest write gets through. Urgent frames are counted separately.
    */
   readonly queueBytesMax: number;
   /**
-   * The socket is given more of what can wait only while it holds less than this: what it holds is ahead of every
-   * heartbeat, and is encrypted in one go.
+   * Non-urgent data goes to the socket only while it holds less than this, because its contents delay every heartbeat and are encrypted
+   * in one go.
    */
   readonly socketBytesLow: number;
-  /** First wait before dialing again; doubles up to the next one. Each wait is drawn from its upper half. */
+  /** The first redial delay, which doubles up to `reconnectDelayMaxMs`. Each wait is drawn from the upper half of the delay. */
   readonly reconnectDelayMinMs: number;
   readonly reconnectDelayMaxMs: number;
   /** From the TCP connection to the peer's hello. */
   readonly handshakeTimeoutMs: number;
-  /** For the TCP connection, when the peer has other addresses to be tried. */
+  /** The TCP connection timeout, if the peer has other addresses to try. */
   readonly connectTimeoutMs: number;
-  /** Accepted connections that may be in their handshake at once; for one more, one of the address that has most is closed. */
+  /** The most concurrent inbound handshakes. Beyond it, one from the address with the most is closed. */
   readonly pendingHandshakesMax: number;
-  /** A link whose peer takes nothing for this long, though something waits, is ended. */
+  /** A link is closed if data is queued and the peer reads nothing for this long. */
   readonly stallTimeoutMs: number;
-  /** Idle time after which TCP asks whether the other machine is still there. */
+  /** The idle time before TCP keepalive probes start. */
   readonly keepAliveIdleMs: number;
   /**
-   * A link whose certificates are not the newest of its two nodes any more is replaced within this time, at a moment
-   * drawn by chance; one that can not be replaced is tried again after it.
+   * A link with an outdated certificate is renewed at a random moment within this time. A failed renewal is retried after the same
+   * time.
    */
   readonly linkRenewalMs: number;
-  /** A node that is no member says so again after this time, on every link. */
+  /** The interval at which a joining node repeats its request on every link. */
   readonly joinAskIntervalMs: number;
-  /** Nodes that are heard though they are no members; more are refused. */
+  /** The most nodes that may be asking to join at once. */
   readonly askingNodesMax: number;
-  /** A peer that the configuration names and the cluster does not know is dialed this much less often. */
+  /** Multiplies the redial delay for a peer that is configured but unknown to the cluster. */
   readonly strangerDelayFactor: number;
-  /** First wait between two looks at the seeds while somebody is missing; doubles up to the next one. */
+  /** The first delay between seed searches while a peer is missing. It doubles up to `searchDelayMaxMs`. */
   readonly searchDelayMinMs: number;
   readonly searchDelayMaxMs: number;
-  /** Addresses of the seeds that are asked at the same time. */
+  /** The most seed addresses that are queried concurrently. */
   readonly inquiriesMax: number;
   /** A link to another shard is closed, and its requests fail, when the other node has sent nothing for this long. */
   readonly shardSilenceMs: number;
@@ -51,7 +50,7 @@ export interface PeerLimits {
   readonly shardIdleMs: number;
   /** Nodes of other shards that may have a link to this node; more are refused. */
   readonly shardLinksMax: number;
-  /** The same complaint is logged at most once in this time. */
+  /** The same message is logged at most once in this time. */
   readonly repeatedLogIntervalMs: number;
 }
 

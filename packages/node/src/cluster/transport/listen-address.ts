@@ -1,6 +1,6 @@
 /**
- * Which interface the peer port listens on when peer-bind does not say: the node's own address, as the others dial it.
- * Never all interfaces, and never silently one that nobody can reach.
+ * Chooses the peer port's interface when `peer-bind` is not set: the address that other nodes dial. It never chooses all interfaces,
+ * and warns if other nodes cannot reach the result.
  */
 import { lookup } from "node:dns/promises";
 import { BlockList, isIP, isIPv6, SocketAddress } from "node:net";
@@ -14,7 +14,7 @@ const loopback = new BlockList();
 loopback.addSubnet("127.0.0.0", 8, "ipv4");
 loopback.addAddress("::1", "ipv6");
 
-/** The machine, as far as it matters here. */
+/** The port for name resolution and interface addresses. */
 export interface MachineAddresses {
   /** Addresses of a host name, in the order of the resolver. Rejects when there are none. */
   resolve(host: string): Promise<readonly string[]>;
@@ -32,7 +32,7 @@ export const systemAddresses: MachineAddresses = {
 
 export interface ListenAddress {
   readonly host: string;
-  /** Why other machines may not reach it, for the log; null when nothing speaks against it. */
+  /** A warning to log if other machines may be unable to reach the address, and otherwise null. */
   readonly warning: string | null;
 }
 
@@ -58,7 +58,7 @@ export async function peerListenAddress(
   };
 }
 
-/** The address of this machine that is meant, one that others can reach before a loopback one; null when there is none. */
+/** The local address that `announced` refers to, preferring a non-loopback one. Null if there is none. */
 async function ownAddress(announced: string, machine: MachineAddresses): Promise<string | null> {
   const host = parseHostPort(announced)?.host ?? LOOPBACK;
   const addresses = isIP(host) === 0 ? await resolve(host, machine) : [host];
@@ -102,7 +102,7 @@ function isLoopback(address: string): boolean {
   return family !== 0 && loopback.check(address, family === 6 ? "ipv6" : "ipv4");
 }
 
-/** An IPv6 address can be written in many ways. */
+/** Normalises an address, because IPv6 has many spellings. */
 function canonical(address: string): string {
   return isIPv6(address) && !address.includes("%")
     ? new SocketAddress({ address, family: "ipv6" }).address

@@ -1,14 +1,13 @@
 /**
- * The links of one node to all others, as the replica's transport.
+ * The replica's transport: the links from one node to all others.
  *
- * Each node dials every other and sends on what it dialed; it receives on what it accepted. So there is no
- * question of who keeps which of two crossing connections, a link has one writer and one reader, and either
- * direction can break and heal by itself.
+ * Each node dials every other. It sends on the links that it dialed and receives on those that it accepted. Simultaneous dials
+ * therefore need no tie-break, and each direction can fail and recover independently.
  *
  *   start()     certificates are checked, the port opens, dialing begins, hellos are exchanged
  *   form()      resolves with the cluster, known from disk, formed with the others or adopted from them (bootstrap.ts)
  *   activate()  payload flows from here on
- *   setMembers() whom the links are for, from the replicated state; said again whenever it changes
+ *   setMembers() supplies the replicated member table, and is called again at every change
  */
 import type { NodeId } from "@ferrite/raft";
 import { formatHostPort } from "../../config/host-port.ts";
@@ -61,7 +60,7 @@ export class PeerNetwork implements Transport, MemberLinks, GossipIntroductions,
   readonly #removedListeners: ((text: string) => void)[] = [];
   #probes: ProbeContact | null = null;
   #probeKeyListener: (from: NodeId, key: ProbeKey) => void = () => undefined;
-  /** What a member said of this disk's removal; null: it is none. */
+  /** A member's report that this node was removed, or null. */
   #removedText: string | null = null;
   #cancelAsking: () => void = () => undefined;
   /** Links with frames that were queued and not flushed. */
@@ -233,17 +232,17 @@ export class PeerNetwork implements Transport, MemberLinks, GossipIntroductions,
     return this.#links.facts.helloOf(id)?.sentinelPorts;
   }
 
-  /** Whether the node said, on a link that is open, that it lends snapshots and takes lent ones. */
+  /** Whether the node has announced support for follower-served snapshots on an open link. */
   lendsSnapshots(id: NodeId): boolean {
     return this.#links.facts.helloOf(id)?.lendsSnapshots ?? false;
   }
 
-  /** Whether the node said, on a link that is open, that it knows of messages that clients publish. */
+  /** Whether the node has announced support for relaying pub/sub messages on an open link. */
   relaysMessages(id: NodeId): boolean {
     return this.#links.facts.helloOf(id)?.relaysMessages ?? false;
   }
 
-  /** The same of the frame that tells of a wall clock. */
+  /** Whether the node has announced support for the wall clock frame on an open link. */
   comparesClocks(id: NodeId): boolean {
     return this.#links.facts.helloOf(id)?.comparesClocks ?? false;
   }
@@ -282,12 +281,12 @@ export class PeerNetwork implements Transport, MemberLinks, GossipIntroductions,
     return this.#links.refusals.counts;
   }
 
-  /** When the certificate of each peer ends, as seen on the links that are open. Unix ms. */
+  /** The expiry of each peer's certificate on the open links, in Unix ms. */
   certificateExpiries(): readonly { readonly peer: string; readonly validUntilMs: number }[] {
     return this.#links.facts.certificateExpiries();
   }
 
-  /** The policy has changed: links that it does not allow any more are ended. */
+  /** Call this after a policy change. It closes the links that the policy no longer allows. */
   reviewLinks(): void {
     this.#links.review();
   }
@@ -302,12 +301,12 @@ export class PeerNetwork implements Transport, MemberLinks, GossipIntroductions,
     return this.#announce;
   }
 
-  /** The cluster this node is a member of, durably; null before that. */
+  /** The genesis of this node's cluster once it is durable, and null before. */
   get genesis(): Genesis | null {
     return this.#formation.genesis;
   }
 
-  /** Why no cluster is formed yet, for people; null when it is. */
+  /** A description of what the bootstrap is waiting for, or null once the cluster is formed. */
   get formationProblem(): string | null {
     const { problem } = this.#formation;
     const seedsProblem = this.#options.discovery?.seeds?.problem ?? null;
@@ -345,7 +344,7 @@ export class PeerNetwork implements Transport, MemberLinks, GossipIntroductions,
       return false;
     }
     if (!this.#unflushed.includes(link)) this.#unflushed.push(link);
-    // The replica flushes at the end of its round. This is for whoever sends outside of one.
+    // The replica flushes at the end of its round. This covers sends outside a round.
     this.#flushPlanned ??= setImmediate(this.#plannedFlush);
     return true;
   }
@@ -365,12 +364,12 @@ export class PeerNetwork implements Transport, MemberLinks, GossipIntroductions,
     }
   }
 
-  /** Bytes that wait for a peer. */
+  /** The bytes that are queued for a peer. */
   queuedBytes(peer: NodeId): number {
     return this.#links.usableTo(peer)?.queuedBytes ?? 0;
   }
 
-  /** Sends what is queued, ends all links and closes the port. */
+  /** Sends the queued frames, then closes all links and the port. */
   async stop(): Promise<void> {
     if (this.#stopped) {
       return;
@@ -384,7 +383,7 @@ export class PeerNetwork implements Transport, MemberLinks, GossipIntroductions,
     await this.#links.close();
   }
 
-  /** A node that has no place says what it wants, again and again: whoever hears it may have forgotten, or be new. */
+  /** A joining node repeats its request, because the member that receives it may be new or may have forgotten it. */
   #askAgain(): void {
     const { clock, limits } = this.#services;
     this.#cancelAsking = clock.after(limits.joinAskIntervalMs, () => {
@@ -393,7 +392,7 @@ export class PeerNetwork implements Transport, MemberLinks, GossipIntroductions,
     });
   }
 
-  /** Does this node know a cluster in which it is not known to have a place? */
+  /** Whether this node knows of a cluster that does not list it as a member. */
   #isOutside(): boolean {
     if (this.#formation.genesis === null) return this.#formation.isAsking;
     return this.#table.withId(this.#options.identity.id) === undefined;
@@ -406,7 +405,7 @@ export class PeerNetwork implements Transport, MemberLinks, GossipIntroductions,
     for (const listener of this.#removedListeners) listener(text);
   }
 
-  /** The members as this node knows them, where it has heard that they are: not all of them may find each other by themselves. */
+  /** The members with their latest known addresses, to help peers that cannot find each other directly. */
   #hintedMembers(): readonly HintedMember[] {
     if (this.#formation.genesis === null)
       return this.#links.facts.metOf(this.#formation.expectedNames);

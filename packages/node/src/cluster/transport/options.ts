@@ -1,4 +1,4 @@
-/** What a peer network is made from. */
+/** The options of the peer network. */
 import { parseHostPort } from "../../config/host-port.ts";
 import type { SentinelPorts } from "./codec/hello.ts";
 import type { HostPort } from "../../config/host-port.ts";
@@ -11,54 +11,54 @@ import type { Genesis, NodeIdentity } from "../../engine/membership/member.ts";
 import type { SeedSource } from "./seed-source.ts";
 import { isNodeId } from "../../engine/membership/node-id.ts";
 
-/** What of certificates the operator may change while the node runs. */
+/** The certificate settings that can change at run time. */
 export interface PeerPolicy {
-  /** peer-allowed-san; empty: a certificate covers its node's name. */
+  /** peer-allowed-san. If it is empty, a certificate must cover its node's name. */
   readonly allowedSan: readonly string[];
   /** tls-close-expired */
   readonly closeExpired: boolean;
 }
 
-/** How the others are found and let in, where `peers` does not say it all. */
+/** The settings for discovering and admitting nodes beyond those in `peers`. */
 export interface PeerDiscovery {
-  /** The names that form the cluster, sorted; null: this node forms none. The same on all of them. */
+  /** The sorted names of the founders, which must be the same on all of them. Null if this node only joins. */
   readonly founders: readonly string[] | null;
   readonly seeds: SeedSource | null;
-  /** As it is now; empty: none. */
+  /** The current join-token, or an empty string if there is none. */
   joinToken(): string;
 }
 
 export interface PeerNetworkOptions {
   readonly identity: NodeIdentity;
-  /** cluster-token; empty is a token too. */
+  /** cluster-token. An empty string is a valid token. */
   readonly clusterToken: string;
   /** Where to listen; port 0 picks a free one. */
   readonly listen: HostPort;
-  /** host:port that others dial; null announces what was really opened. */
+  /** The host:port that other nodes dial. Null announces the address that was bound. */
   readonly announce: string | null;
-  /** host:port told to clients. */
+  /** The host:port that is announced to clients. */
   readonly clientAnnounce: string;
-  /** host:port told to clients that speak TLS; null: none. */
+  /** The host:port that is announced to TLS clients, or null. */
   readonly tlsAddress: string | null;
   readonly sentinelPorts?: SentinelPorts;
-  /** The highest feature level that this version supports, and its name. */
+  /** The highest feature level that this release supports. */
   readonly featureLevel: number;
   readonly version: string;
-  /** The other nodes, as far as the operator names them; empty for a cluster of one, which may have others join it. */
+  /** The configured peers. Empty for a single-node cluster, which other nodes may still join. */
   readonly peers: readonly { readonly name: string; readonly address: string }[];
-  /** Null: `peers` form the cluster with this node, and nobody else is looked for. */
+  /** If null, this node forms the cluster with `peers` and searches for no others. */
   readonly discovery: PeerDiscovery | null;
   /** The cluster this data directory belongs to; null on a new one. */
   readonly genesis: Genesis | null;
-  /** Null only without peers: there is no port then. Not closed here. */
+  /** May be null only without peers, and then no port is opened. The caller closes the credentials. */
   readonly credentials: LiveCredentials | null;
   /** From DEFAULT_PEER_LIMITS, with changes. */
   readonly limits: PeerLimits;
-  /** As it is now; `reviewLinks` of the network is to be called when it has changed. */
+  /** The current policy. Call `PeerNetwork.reviewLinks` when it changes. */
   policy(): PeerPolicy;
   /** This node's logical clock in ms, written on every frame. */
   logicalNowMs(): number;
-  /** Must have made it durable when the promise is fulfilled. */
+  /** Must resolve only once the genesis is durable. */
   persistGenesis(genesis: Genesis): Promise<void>;
 }
 
@@ -99,7 +99,7 @@ export function checkPeerNetworkOptions(options: PeerNetworkOptions): void {
   }
 }
 
-/** Does this node need links to be anything? A cluster of one does without, but others may join it. */
+/** Whether this node needs peer links to operate. A single-node cluster does not. */
 export function needsOthers(options: PeerNetworkOptions): boolean {
   const { genesis, peers, identity, discovery } = options;
   if (genesis === null) return peers.length > 0 || (discovery?.seeds ?? null) !== null;

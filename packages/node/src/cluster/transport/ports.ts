@@ -1,17 +1,17 @@
-/** What the peer network is given from outside: a voice, time and chance. */
+/** The peer network's dependencies: logging, time and randomness. */
 import type { PeerRefusal } from "./connection-refusal.ts";
 import type { ServerLogger } from "../../platform/logging/server-logger.ts";
 
 export interface PeerClock {
   /** Unix ms. */
   nowMs(): number;
-  /** Runs `run` once after `delayMs`; the returned function calls it off. */
+  /** Runs `run` once after `delayMs`. The returned function cancels it. */
   after(delayMs: number, run: () => void): () => void;
 }
 
 export interface PeerPorts {
   readonly logger: ServerLogger;
-  /** For the trail. Must not throw; what equals a refusal of a moment ago is only counted. */
+  /** Records a refusal in the audit log, and must not throw. It is not called for a repeat of a recent refusal. */
   onRefused(refusal: PeerRefusal): void;
   readonly clock: PeerClock;
   /** In [0, 1). */

@@ -1,11 +1,9 @@
-/** Where members may be, for a node that misses some. The addresses say nothing of who is there. */
+/** A source of addresses where members may be found. It does not say which node is at each. */
 export interface SeedSource {
-  /**
-   * host:port of every place to ask at, found out anew. Never rejects: a source that fails gives none, and says so itself.
-   */
+  /** Resolves the seeds again, as host:port. It never rejects: a source that fails returns no addresses and reports the failure itself. */
   look(): Promise<readonly string[]>;
-  /** Why there are fewer places than there should be, for people; null when nothing is wrong. */
+  /** A description of why addresses are missing, or null. */
   readonly problem: string | null;
-  /** Calls the listener when it is worth looking again at once. The returned function ends it. */
+  /** Calls the listener when the seeds may have changed. The returned function unsubscribes it. */
   onChange(listener: () => void): () => void;
 }

@@ -1,63 +1,61 @@
 /**
- * Forming a cluster so that there is only ever one (O06). Pure: what was heard goes in, what to do comes out.
+ * The bootstrap rule, which ensures that only one cluster is formed (O06). It is pure: hellos go in, and a decision comes out.
  *
  *   every expected name was heard, none is formed     -> promise the cluster id that follows from (name, node id)s
- *   every expected name promised that same id         -> form it: write it to disk, then say so
+ *   every expected name promised that same id         -> form it: persist it, then announce it
  *   this node is not expected                         -> seek a cluster that is formed, and form nothing
- *   somebody is formed and lists this node's disk     -> adopt theirs
- *   somebody is formed and does not                   -> ask to join, and form nothing
- *   a name comes with another disk after a promise    -> forget everything heard and said, ask again
+ *   a formed cluster lists this node ID               -> adopt its genesis
+ *   a formed cluster does not list it                 -> ask to join, and form nothing
+ *   a name comes with another disk after a promise    -> reset, and collect hellos again
  *
- * Why a promise and not just "all were heard": a node may remember a neighbour's hello from before that neighbour
- * formed a cluster, and combine it with a third node's new disk. A promise is kept as long as the process lives.
- * Two clusters over a common disk would need a promise for both from it, and one for the older must come first; but
- * then the node either wrote the older cluster to its disk (and never promises again), or forgot everything (by a
- * restart or a reset) and is asked anew, when every disk of the older cluster that is still there takes part in
- * neither or is formed. It assumes that a name has one disk at a time and a discarded disk does not come back.
+ * Hearing from all expected nodes is not enough. A node may remember a peer's hello from before that peer formed a cluster, and combine
+ * it with a third node's new disk. So each node promises one cluster ID, and keeps that promise until it restarts or resets. Two
+ * clusters that share a disk would need its promise for both, the older one first. The node then either persisted the older cluster and
+ * never promises again, or forgot everything and collects new hellos, in which every surviving disk of the older cluster is either
+ * formed or part of neither. This assumes that a name has one disk at a time, and that a discarded disk never returns.
  *
- * A node that asks has a place when a member says so, and a member says so when the log of its cluster does: a majority
- * has agreed. So nothing is written to a new disk on the word of one old disk that turns up alone. A cluster that was formed
- * is forgotten by all expected nodes only when all of their disks are gone at once; then they form another, though it may
- * live on elsewhere: name a node more in peers than can be lost together (docs/operating/membership.md).
+ * A joining node adopts a cluster only when a member lists it, which means that a quorum has committed its membership. A single stale
+ * disk therefore cannot bind a new one. If all expected nodes lose their disks at once, they form a new cluster even if the old one
+ * survives elsewhere. List one more node in `peers` than can be lost together (docs/operating/membership.md).
  */
 import type { HintedMember } from "../codec/hello.ts";
 import type { Genesis, Member } from "../../../engine/membership/member.ts";
 import { genesisOf } from "./genesis.ts";
 
-/** What one node last said of itself. */
+/** The bootstrap state from a node's latest hello. */
 export interface BootstrapReport {
   readonly member: Member;
   readonly promise: string | null;
   readonly genesis: Genesis | null;
-  /** Whom it takes for the members of its cluster now; null when it does not say: those of the genesis. */
+  /** The current members according to that node. Null means those of the genesis. */
   readonly members: readonly Pick<HintedMember, "id" | "name">[] | null;
 }
 
 export type BootstrapDecision =
-  /** This node is not one of those who form the cluster: it waits until they have. */
+  /** This node is not a founder, and waits for the founders to form the cluster. */
   | { readonly kind: "seek" }
-  /** Not everybody was heard, or not everybody promised. */
+  /** Some expected nodes have not been heard from or have not promised. */
   | {
       readonly kind: "wait";
       readonly missing: readonly string[];
       readonly unpromised: readonly string[];
     }
-  /** All promised the same: make it durable. */
+  /** All founders promised the same cluster ID. Persist the genesis. */
   | { readonly kind: "form"; readonly genesis: Genesis }
-  /** A formed cluster has this node as a member: make it durable. */
+  /** An existing cluster lists this node as a member. Persist its genesis. */
   | { readonly kind: "adopt"; readonly genesis: Genesis }
-  /** A formed cluster knows this node's name with another disk, or not at all: it has to ask. */
+  /** An existing cluster does not know this name, or knows it with another node ID. The node must ask to join. */
   | {
       readonly kind: "ask";
       readonly clusterId: string;
       readonly registeredId: string | null;
-      /** Names of its members, and those of them that were heard as such: a majority has to agree. */
+      /** The cluster's member names and (below) the subset that has responded. Joining needs a quorum. */
       readonly members: readonly string[];
       readonly heard: readonly string[];
     }
   /** Two peers are members of different clusters. */
   | { readonly kind: "conflict"; readonly clusterIds: readonly string[] }
-  /** Forget what was heard and promised, end all links, begin anew. */
+  /** Discard all hellos and the promise, close all links, and start over. */
   | { readonly kind: "reset"; readonly changedName: string };
 
 export class BootstrapState {
@@ -68,7 +66,7 @@ export class BootstrapState {
   #promise: string | null = null;
   #changedName: string | null = null;
 
-  /** `expectedNames` holds the node's own name too, or the node forms nothing. */
+  /** The node is a founder only if `expectedNames` includes its own name. */
   constructor(options: {
     readonly self: Member;
     readonly clusterToken: string;
@@ -79,7 +77,7 @@ export class BootstrapState {
     this.#expectedNames = [...new Set(options.expectedNames)].toSorted();
   }
 
-  /** What this node has bound itself to; part of its hello. */
+  /** The only cluster ID that this node may form. It is sent in the hello. */
   get promise(): string | null {
     return this.#promise;
   }
@@ -88,7 +86,7 @@ export class BootstrapState {
     return this.#expectedNames;
   }
 
-  /** Takes in what a peer (of the same token, proved to own its name) says. */
+  /** Records a report from a peer whose cluster token and name have been verified. */
   hear(report: BootstrapReport): void {
     const name = report.member.name;
     const before = this.#reports.get(name);
@@ -98,7 +96,7 @@ export class BootstrapState {
     this.#reports.set(name, report);
   }
 
-  /** What to do now. May bind this node to a promise: ask for `promise` afterwards and tell the others. */
+  /** Returns the next action. It may set `promise`, which the caller must then announce. */
   decide(): BootstrapDecision {
     const formed = this.#decideFormed();
     if (formed !== null) {
@@ -120,7 +118,7 @@ export class BootstrapState {
     const genesis = genesisOf(this.#clusterToken, [this.#self, ...others.map((r) => r.member)]);
     this.#promise ??= genesis.clusterId;
     if (this.#promise !== genesis.clusterId) {
-      // `hear` notices every change of disk after a promise, so this is a defect, and a dangerous one.
+      // `hear` detects every change of node ID after a promise, so this is a bug that could split the cluster.
       throw new Error(
         `promised cluster ${this.#promise}, but the members make ${genesis.clusterId}`,
       );
@@ -133,7 +131,7 @@ export class BootstrapState {
       : { kind: "form", genesis };
   }
 
-  /** After a `reset` was carried out: as if the process had just started. */
+  /** Returns to the initial state, after a `reset` decision. */
   reset(): void {
     this.#reports = new Map();
     this.#promise = null;

@@ -1,4 +1,4 @@
-/** Runs the decisions of bootstrap.ts: tells the peers, writes the result to disk, and says what is being waited for. */
+/** Carries out the decisions of bootstrap.ts: notifies the peers, persists the genesis, and logs what the node is waiting for. */
 import { BootstrapState } from "./bootstrap.ts";
 import type { BootstrapDecision } from "./bootstrap.ts";
 import { PeerError } from "../errors.ts";
@@ -12,11 +12,11 @@ import type { Refusal } from "../codec/refusal.ts";
 type AskDecision = Extract<BootstrapDecision, { readonly kind: "ask" }>;
 
 export interface FormationEffects {
-  /** This node's hello changed: say it again on every link. */
+  /** Resends this node's changed hello on every link. */
   announce(): void;
-  /** The cluster is known and durable. */
+  /** Called once the genesis is durable. */
   formed(genesis: Genesis): void;
-  /** End all links: what was said on them no longer holds. */
+  /** Closes all links, because their hellos are obsolete. */
   forgetLinks(): void;
 }
 
@@ -34,7 +34,7 @@ export class Formation {
   #persisting = false;
   #stopped = false;
   #isAsking = false;
-  /** The seeds are being asked for the first time: there may be a cluster. */
+  /** True during the first search of the seeds, which may reveal an existing cluster. */
   #isSearching: boolean;
   #waiter: {
     readonly promise: Promise<Genesis>;
@@ -60,7 +60,7 @@ export class Formation {
     this.#isSearching = discovery !== null && discovery.seeds !== null;
   }
 
-  /** What the hello says: who forms nothing expects nobody but itself. */
+  /** The expected names for the hello. A node that is only joining lists just itself. */
   get saidNames(): readonly string[] {
     return this.expectedNames.length === 0 ? [this.#options.identity.name] : this.expectedNames;
   }
@@ -77,14 +77,14 @@ export class Formation {
     return this.#genesis === null ? this.#problem : null;
   }
 
-  /** Begins to form, or gives what is known already. May be called again and gives the same promise. */
+  /** Starts the bootstrap, unless the genesis is already known. Repeated calls share one result. */
   begin(): Promise<Genesis> {
     if (this.#genesis !== null) {
       return Promise.resolve(this.#genesis);
     }
     if (this.#waiter === null) {
       this.#waiter = Promise.withResolvers<Genesis>();
-      // The network's address is known only now, and it becomes part of the member's record.
+      // The node's address, which is part of its member record, is known only now.
       this.#state = new BootstrapState({
         self: this.#self(),
         clusterToken: this.#options.clusterToken,
@@ -98,17 +98,17 @@ export class Formation {
     return this.#waiter.promise;
   }
 
-  /** A peer of a formed cluster was heard in which this node has no place yet. */
+  /** Whether this node has found an existing cluster that does not list it yet. */
   get isAsking(): boolean {
     return this.#genesis === null && this.#isAsking;
   }
 
-  /** Takes in a hello that was not refused. */
+  /** Records a hello that was not refused. */
   hear(hello: Hello): void {
     if (this.#genesis === null) this.#take(hello);
   }
 
-  /** A peer refuses this node: that is what it waits for, as long as nobody else lets it in. */
+  /** Reports a peer's refusal as the reason for waiting, unless another peer has accepted this node's join request. */
   refusedBy(peer: string, refusal: Refusal): void {
     if (this.#genesis !== null || this.#state === null || this.#isAsking) return;
     const isOutsider = refusal.reason === "unknownMember" || refusal.reason === "replacedDisk";
@@ -117,14 +117,14 @@ export class Formation {
     }
   }
 
-  /** Everybody at the seeds who answers was asked once. */
+  /** Called when every seed address has been tried once. */
   searched(): void {
     if (!this.#isSearching) return;
     this.#isSearching = false;
     this.proceed();
   }
 
-  /** Decides and acts on what was heard. */
+  /** Makes the next bootstrap decision and carries it out. */
   proceed(): void {
     const state = this.#state;
     const isDone = this.#genesis !== null || this.#persisting || this.#stopped;
@@ -145,7 +145,7 @@ export class Formation {
     this.#waiter?.reject(
       new PeerError("stopped", "The node was stopped before its cluster was formed."),
     );
-    // Whoever called `begin` has the promise; a node stopped before anybody looked must not fail over it.
+    // Avoids an unhandled rejection if the node stops before the caller of `begin` has awaited the promise.
     this.#waiter?.promise.catch(() => undefined);
   }
 
@@ -220,7 +220,7 @@ export class Formation {
           `"${this.#options.identity.name}" is not one of them (expected-members).`;
   }
 
-  /** How a node comes in whose name the cluster does not know. */
+  /** Explains how a node with an unknown name can be accepted. */
   #welcomeText(): string {
     const hasToken = (this.#options.discovery?.joinToken() ?? "") !== "";
     const way = hasToken ? "if they have its join-token" : "with member-join auto";
@@ -248,7 +248,7 @@ export class Formation {
         this.#waiter?.resolve(genesis);
       },
       (error: unknown) => {
-        // Not formed, and not to be tried again: whether the bytes are on the disk is not known.
+        // The bootstrap fails without a retry, because the genesis may or may not be on disk.
         this.#waiter?.reject(error instanceof Error ? error : new Error(String(error)));
       },
     );
@@ -263,7 +263,7 @@ export class Formation {
   }
 }
 
-/** Why asking may be in vain, as long as that is so. */
+/** Explains that too few members have responded for a join to succeed. Empty if a majority has. */
 function majorityText({ members, heard }: Pick<AskDecision, "members" | "heard">): string {
   if (heard.length > members.length / 2) return "";
   const names = heard.toSorted().join(", ");

@@ -1,4 +1,4 @@
-/** What the members say of their gossip on their links, each for itself, for as long as the table names them. */
+/** The gossip key and address that each member announces in its hello. They are reported while the member table lists it. */
 import type { NodeId } from "@ferrite/raft";
 import type {
   GossipIntroduction,
@@ -6,12 +6,12 @@ import type {
 } from "../../../engine/membership/gossip-ports.ts";
 import type { NodeIdentity } from "../../../engine/membership/member.ts";
 
-/** Names whose word is kept: more than the links of a node have peers. */
+/** The most names that are remembered, which is more than a node can have peers. */
 const SAID_MAX = 256;
 
 export class Introductions {
   readonly #selfId: NodeId;
-  /** By name, as a name has one disk at a time; the latest last. Of nodes that the table may not name yet, too. */
+  /** Keyed by name, because a name has one node ID at a time, with the newest last. Includes nodes that the table does not list yet. */
   readonly #said = new Map<string, { readonly id: NodeId; readonly own: GossipIntroduction }>();
   readonly #listeners: ((members: readonly IntroducedMember[]) => void)[] = [];
   #members: readonly NodeIdentity[] = [];
@@ -21,7 +21,7 @@ export class Introductions {
     this.#selfId = selfId;
   }
 
-  /** A peer whose certificate proved its name says this of itself. */
+  /** Records the introduction of a peer whose certificate has proved its name. */
   hear({ id, name }: NodeIdentity, own: GossipIntroduction | null): void {
     this.#said.delete(name);
     if (own !== null) this.#said.set(name, { id, own });
@@ -32,7 +32,7 @@ export class Introductions {
     this.#tell();
   }
 
-  /** Who the members are by the table. */
+  /** Sets the current members from the member table. */
   follow(members: readonly NodeIdentity[]): void {
     this.#members = members;
     this.#tell();
@@ -52,7 +52,7 @@ export class Introductions {
       });
   }
 
-  /** Hellos are said again for many reasons; only what is new goes on. */
+  /** Notifies the listeners only of changes, because hellos are repeated for many reasons. */
   #tell(): void {
     const introduced = this.#introduced();
     const text = JSON.stringify(introduced);

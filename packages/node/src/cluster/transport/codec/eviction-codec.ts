@@ -1,5 +1,5 @@
 /**
- * What members say to each other about evictions, on the wire:
+ * The wire format of peer messages about eviction:
  *
  *   memory limit   bytes f64
  *   use question   requestId f64 | question, to the end of the frame   (cluster/replica/eviction/use-question.ts)
@@ -46,7 +46,7 @@ export function writeEvictionWord(
   }
 }
 
-/** Null when the frame is about something else. @throws PeerError frameMalformed */
+/** Returns null for other frame kinds. @throws PeerError frameMalformed */
 export function readEvictionWord(kind: number, reader: FrameReader): EvictionWord | null {
   switch (kind as FrameKind) {
     case FrameKind.MemoryLimit:

@@ -1,6 +1,6 @@
 /**
- * Puts a frame together from its pieces (fragment.ts), in one buffer that is made when the first one announces its
- * length. Who announces much and sends little costs address space, not memory: pages that nobody wrote to are not there.
+ * Reassembles a frame from its fragments (fragment.ts), in one buffer that is allocated when the first announces the length. A peer
+ * that announces a large frame and sends little costs only address space, because untouched pages use no memory.
  */
 import type { EntryPool } from "../../../engine/state-machine/entry-pool.ts";
 import { PeerError } from "../errors.ts";
@@ -11,13 +11,13 @@ export interface FragmentHead {
   readonly group: number;
   /** Length of the inner frame. */
   readonly totalBytes: number;
-  /** Of this piece in the inner frame. */
+  /** The fragment's offset in the inner frame. */
   readonly offsetBytes: number;
   readonly pieceBytes: number;
 }
 
 export class FragmentGatherer {
-  /** The longest frame there may be; 0 while nothing may come in pieces. */
+  /** The largest reassembled frame, or 0 while fragments are not allowed. */
   #totalBytesMax = 0;
   #frame: Buffer | null = null;
   #group = 0;
@@ -29,12 +29,12 @@ export class FragmentGatherer {
     this.#pool = pool;
   }
 
-  /** From now on frames of up to `totalBytesMax` may come in pieces. */
+  /** Allows fragmented frames of up to `totalBytesMax`. */
   allow(totalBytesMax: number): void {
     this.#totalBytesMax = totalBytesMax;
   }
 
-  /** A piece was begun, and is not all there. */
+  /** Whether the current fragment is incomplete. */
   get wantsBytes(): boolean {
     return this.#pieceBytesLeft > 0;
   }
@@ -47,7 +47,7 @@ export class FragmentGatherer {
     this.#pieceBytesLeft = head.pieceBytes;
   }
 
-  /** Takes what belongs to the piece from `chunk[position, ...)`; gives the place behind it. */
+  /** Copies the current fragment's bytes from `chunk`, starting at `position`, and returns the position after them. */
   pour(chunk: Buffer, position: number): number {
     const frame = this.#frame;
     if (frame === null) {
@@ -61,8 +61,9 @@ export class FragmentGatherer {
   }
 
   /**
-   * The inner frame, once, when all of it is there; null before.
-   * @throws PeerError frameMalformed when it is not what was announced.
+   * Returns the inner frame once, when it is complete, and otherwise null.
+   *
+   * @throws PeerError frameMalformed if its header contradicts the fragments.
    */
   takeWhole(): Buffer | null {
     const frame = this.#frame;
@@ -80,7 +81,7 @@ export class FragmentGatherer {
     return frame;
   }
 
-  /** Forgets what was gathered. */
+  /** Discards the partial frame. */
   drop(): void {
     this.#frame = null;
     this.#filledBytes = 0;

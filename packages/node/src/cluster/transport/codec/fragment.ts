@@ -1,5 +1,5 @@
 /**
- * A piece of a frame that is too long to go whole (FRAGMENT_BYTES).
+ * A fragment of a frame that is longer than FRAGMENT_BYTES.
  *
  *   0               20       24       28
  *   +---------------+--------+--------+--------------------------
@@ -7,36 +7,35 @@
  *   | kind Fragment |  u32   |  u32   | [offset, ...)
  *   +---------------+--------+--------+--------------------------
  *
- * `total` is the length of the inner frame with its header. Its pieces come in order, and no piece of another frame
- * among them; whole frames may come between them. Only what is longer than FRAGMENT_BYTES is ever cut, so what is in
- * pieces is neither a hello nor a fragment.
+ * `total` is the length of the inner frame, including its header. Its fragments arrive in order. Complete frames may come between them,
+ * but fragments of another frame may not. Hellos and fragments are never long enough to be fragmented.
  */
 import { FRAGMENT_BYTES, FrameKind, GROUP_ID, HEADER_BYTES, LENGTH_FIELD_BYTES } from "./frame.ts";
 
 export const FRAGMENT_HEAD_BYTES: number = HEADER_BYTES + 8;
 const PIECE_BYTES_MAX = FRAGMENT_BYTES - FRAGMENT_HEAD_BYTES;
 
-/** A frame that is sent in pieces. It refers to the bytes it was made from and copies nothing. */
+/** A frame that is sent in fragments. It references the original bytes without copying them. */
 export class CutFrame {
   readonly #parts: readonly Uint8Array[];
   readonly #totalBytes: number;
   #offset = 0;
-  /** The part that holds `#offset`, and the place of that in it. */
+  /** The part that contains `#offset`, and (below) the offset within that part. */
   #part = 0;
   #partOffset = 0;
 
-  /** `parts` are the bytes of one whole frame. */
+  /** `parts` must make up exactly one frame. */
   constructor(parts: readonly Uint8Array[], totalBytes: number) {
     this.#parts = parts;
     this.#totalBytes = totalBytes;
   }
 
-  /** Bytes of the frame that no piece has taken yet. */
+  /** The bytes that have not been returned in a fragment yet. */
   get remainingBytes(): number {
     return this.#totalBytes - this.#offset;
   }
 
-  /** The next piece as a frame of its own. Not to be called when nothing remains. */
+  /** Returns the next fragment as a frame. Must not be called when no bytes remain. */
   next(senderTimeMs: number): Uint8Array[] {
     const pieceBytes = Math.min(PIECE_BYTES_MAX, this.remainingBytes);
     const head = Buffer.allocUnsafe(FRAGMENT_HEAD_BYTES);

@@ -1,12 +1,11 @@
 /**
- * Cuts a byte stream into frames, however it was chopped up on the way.
+ * Splits a byte stream into frames, regardless of chunk boundaries.
  *
- * A frame that lies whole in one received chunk is handed out in place. One that spans chunks is gathered in a buffer
- * of its own, which is reused only after `adoptEntries`: otherwise views into it stay valid for as long as they are kept.
- * Nothing of a chunk is kept here once `push` has returned.
+ * A frame that lies within one chunk is delivered in place. A frame that spans chunks is assembled in its own buffer. That buffer is
+ * reused only after `adoptEntries`; otherwise views into it stay valid indefinitely. No chunk is retained after `push` returns.
  *
- * A frame that comes in pieces (fragment.ts) is handed out when it is whole, like any other; each of its bytes goes from
- * the received chunk straight to its place in it.
+ * A fragmented frame (fragment.ts) is delivered like any other once it is complete. Each of its bytes is copied once, directly from the
+ * chunk.
  */
 import { NO_POOL, type EntryPool } from "../../../engine/state-machine/entry-pool.ts";
 import { PeerError } from "../errors.ts";
@@ -18,21 +17,21 @@ import { malformed } from "./frame-reader.ts";
 const SENDER_TIME_OFFSET = 12;
 
 export interface FrameSink {
-  /** The body is `buffer[start, end)`. A throw ends the decoding. The time of one in pieces is that of its last. */
+  /** The body is `buffer[start, end)`. An exception stops the decoding. A fragmented frame has the time of its last fragment. */
   onFrame(
     header: { readonly kind: number; readonly group: number; readonly senderTimeMs: number },
     buffer: Buffer,
     start: number,
     end: number,
   ): void;
-  /** A piece of a frame has begun to arrive. */
+  /** Called at the start of each fragment. */
   onFragment?(): void;
 }
 
 export class FrameDecoder {
   readonly #sink: FrameSink;
   #frameBytesMax: number;
-  /** The header of a frame that is not whole yet; of a piece with what stands behind it. */
+  /** The header of an incomplete frame. For a fragment, it includes the total and offset fields. */
   readonly #header: Buffer = Buffer.alloc(FRAGMENT_HEAD_BYTES);
   #headerBytes = 0;
   #headerBytesWanted = HEADER_BYTES;
@@ -42,7 +41,7 @@ export class FrameDecoder {
   readonly #pool: EntryPool;
   readonly #fragments: FragmentGatherer;
   #stopped = false;
-  /** Handed to the sink again and again, so that a frame costs no object. */
+  /** Reused for every frame, to avoid an allocation. */
   readonly #view = { kind: 0, group: 0, senderTimeMs: 0 };
 
   constructor(frameBytesMax: number, sink: FrameSink, pool: EntryPool = NO_POOL) {
@@ -57,12 +56,12 @@ export class FrameDecoder {
     this.#frameBytesMax = bytes;
   }
 
-  /** From now on a frame of up to `totalBytesMax` may come in pieces. */
+  /** Allows fragmented frames of up to `totalBytesMax`. */
   allowFragments(totalBytesMax: number): void {
     this.#fragments.allow(totalBytesMax);
   }
 
-  /** Nothing is handed out any more; what is left of the current chunk is dropped. */
+  /** Stops delivering frames, and drops the rest of the current chunk. */
   stop(): void {
     this.#stopped = true;
     this.#gathered = null;
@@ -104,7 +103,7 @@ export class FrameDecoder {
     chunk.copy(this.#header, this.#headerBytes, position, position + wanted);
     this.#headerBytes += wanted;
     if (this.#headerBytes >= LENGTH_FIELD_BYTES) {
-      // A length that can not be is refused as soon as it is there, not when 16 more bytes have come.
+      // Reject an invalid length immediately, without waiting for the rest of the header.
       const total = this.#frameBytes(this.#header, 0);
       if (this.#headerBytes === this.#headerBytesWanted) {
         this.#headerCollected(total);
@@ -148,7 +147,7 @@ export class FrameDecoder {
     const end = this.#fragments.pour(chunk, position);
     const whole = this.#fragments.wantsBytes ? null : this.#fragments.takeWhole();
     if (whole !== null) {
-      // When the frame was begun may be long ago; who reads the sender's clock wants to know it as it is.
+      // Use the last fragment's time, because the inner frame's may be stale by now.
       const timeMs = this.#header.readDoubleLE(SENDER_TIME_OFFSET);
       this.#readHeader(whole, 0);
       this.#view.senderTimeMs = timeMs;
@@ -177,7 +176,7 @@ export class FrameDecoder {
     }
   }
 
-  /** Bytes of the whole frame whose length field is at `position`. */
+  /** The total size of the frame whose length field is at `position`. */
   #frameBytes(buffer: Buffer, position: number): number {
     const length = buffer.readUInt32LE(position);
     if (length < HEADER_BYTES - LENGTH_FIELD_BYTES) {

@@ -1,4 +1,4 @@
-/** Reads the body of one frame and never beyond it. One reader per link is used again and again. */
+/** Reads the body of one frame, with bounds checks. Each link reuses one reader. */
 import type { NodeId } from "@ferrite/raft";
 import { entryBytes } from "../../../engine/state-machine/entry-bytes.ts";
 import { PeerError } from "../errors.ts";
@@ -12,7 +12,7 @@ export class FrameReader {
   #end = 0;
   #isLent = false;
 
-  /** Turns to the body in `buffer[start, end)`. `isLent`: the next read of the link writes over it. */
+  /** Starts reading `buffer[start, end)`. `isLent` means that the link's next read overwrites the buffer. */
   open(buffer: Buffer, start: number, end: number, isLent = false): void {
     this.#isLent = isLent;
     this.#buffer = buffer;
@@ -45,7 +45,7 @@ export class FrameReader {
     return value === 1;
   }
 
-  /** A whole number from 0 to 2^53 - 1: the only numbers terms, indexes and sequences can be. */
+  /** Reads an integer from 0 to 2^53 - 1, the valid range of terms, indexes and sequence numbers. */
   count(): number {
     const value = this.#buffer.readDoubleLE(this.#advance(8));
     if (!Number.isSafeInteger(value) || value < 0 || Object.is(value, -0)) {
@@ -58,7 +58,7 @@ export class FrameReader {
     return readNodeId(this.#buffer, this.#advance(NODE_ID_BYTES));
   }
 
-  /** They may be kept. Of a frame that is lent all that is left is copied, once: most frames have no such bytes. */
+  /** The result may be retained. For a borrowed buffer, the first call copies the rest of the frame; most frames never need this. */
   bytes(length: number): Buffer {
     if (this.#isLent) {
       const rest = entryBytes(this.remainingBytes);
@@ -69,7 +69,7 @@ export class FrameReader {
     return this.#buffer.subarray(start, start + length);
   }
 
-  /** @throws PeerError frameMalformed when something is left. */
+  /** @throws PeerError frameMalformed if unread bytes remain. */
   finish(): void {
     if (this.#position !== this.#end) {
       throw malformed(`${this.#end - this.#position} bytes are left over`);

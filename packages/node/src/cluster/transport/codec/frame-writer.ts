@@ -1,11 +1,11 @@
 /**
- * Puts frames behind each other into as few buffers as possible, for one socket write.
+ * Serialises frames into as few buffers as possible, for one socket write.
  *
  *   chunk:  [ frame | frame | frame he|   ]        small pieces are copied here
  *   parts:  [chunk.subarray(..), big data, chunk.subarray(..), ...]
  *
- * Bytes that were handed out by `take` are never touched again: the socket may still read them. A chunk's free
- * tail is used for later frames, so that many small writes do not cost an allocation each.
+ * Bytes that `take` has returned are never modified, because the socket may still be reading them. Later frames use the rest of the
+ * chunk, so that small writes do not each cost an allocation.
  */
 import type { NodeId } from "@ferrite/raft";
 import { NO_POOL, type EntryPool } from "../../../engine/state-machine/entry-pool.ts";
@@ -14,13 +14,13 @@ import type { FrameKind } from "./frame.ts";
 import { NODE_ID_BYTES, writeNodeId } from "./node-id-bytes.ts";
 
 const CHUNK_BYTES = 64 * 1024;
-/** Data up to this size is cheaper to copy than to hand to the socket as a piece of its own. */
+/** Data up to this size is cheaper to copy than to pass to the socket as a separate buffer. */
 export const COPY_BYTES_MAX: number = 8 * 1024;
 
 export class FrameWriter {
-  /** Made with the first frame: many writers never have one. */
+  /** Allocated at the first frame, because many writers never get one. */
   #chunk: Buffer = Buffer.alloc(0);
-  /** Where the part begins that was not cut off yet. */
+  /** The start of the bytes that are not in `#parts` yet. */
   #partStart = 0;
   #position = 0;
   #parts: Uint8Array[] = [];
@@ -38,8 +38,8 @@ export class FrameWriter {
   }
 
   /**
-   * Begins a frame whose body will have exactly `bodyBytes` bytes, of which `fixedBytes` (all but data given to
-   * `bytes` and what is reserved later) come first.
+   * Starts a frame with a body of exactly `bodyBytes`, and reserves space for its first `fixedBytes`. The rest is written with `bytes`,
+   * or after a further `reserve`.
    */
   begin(
     kind: FrameKind,
@@ -59,7 +59,7 @@ export class FrameWriter {
     this.#pendingBytes += HEADER_BYTES + bodyBytes;
   }
 
-  /** Makes room for `count` bytes of numbers. */
+  /** Ensures space for `count` bytes of numeric fields. */
   reserve(count: number): void {
     if (this.#position + count <= this.#chunk.length) {
       return;
@@ -91,7 +91,7 @@ export class FrameWriter {
     this.#position += NODE_ID_BYTES;
   }
 
-  /** Copies small data, refers to large data: it must not change until it was sent. */
+  /** Copies small data and references large or pooled data, which must not change until it is sent. */
   bytes(data: Uint8Array): void {
     if (data.length === 0) {
       return;

@@ -1,5 +1,5 @@
 /**
- * The frame: what travels on a link between two nodes, inside TLS. Numbers are little-endian.
+ * The frame format of peer links, inside TLS. Numbers are little-endian.
  *
  *   0        4      5      8        12             20
  *   +--------+------+------+--------+--------------+------------------
@@ -8,35 +8,34 @@
  *   +--------+------+------+--------+--------------+------------------
  *            |<---------------- length -----------------------------|
  *
- * `length` counts what follows it. `group` names the Raft group (0 today). `sender time` is the sender's logical clock.
- * Whole numbers that may pass 2^32 (terms, indexes, sequences) are f64: exact up to 2^53, which is all JavaScript
- * counts to, and cheaper to write than a 64-bit integer.
+ * `length` counts the bytes after it. `group` is the Raft group, currently always 0. `sender time` is the sender's logical clock.
+ * Integers that may exceed 2^32 (terms, indexes, sequence numbers) are f64, which is exact up to 2^53 and cheaper to write in
+ * JavaScript than a 64-bit integer.
  *
- * A frame names neither its sender nor its receiver. A link has exactly one node at each end, both proved by
- * certificate and hello; the decoder writes their ids into the message. So a node can not speak for another (S32):
- * the format has no place to say so.
+ * A frame has no sender or receiver field, so a node cannot impersonate another (S32). The decoder fills in the IDs of the link's two
+ * ends, which the certificates and hellos have authenticated.
  */
 import type { NodeId } from "@ferrite/raft";
 
 /**
- * Version of everything in this folder. Raised when a frame changes; a peer of another version is refused. A kind of frame
- * that is added needs no new version where only those are sent it who say in their hello that they know it.
+ * The peer protocol version. Raise it when an existing frame changes; peers with another version are refused. A new frame kind needs no
+ * new version if it is sent only to peers that announce support in their hello.
  */
 export const PROTOCOL_VERSION = 4;
 
 export const LENGTH_FIELD_BYTES = 4;
 export const HEADER_BYTES = 20;
 /**
- * No frame of an open link is longer than this; a longer one travels in fragments (fragment.ts). It is what a heartbeat
- * waits for at most, and what a receiver keeps besides the frame it puts together.
+ * The largest frame on an open link; longer ones are fragmented (fragment.ts). This bounds the delay that one frame causes for a
+ * heartbeat, and what a receiver buffers besides the frame that it is reassembling.
  */
 export const FRAGMENT_BYTES: number = 256 * 1024;
 /** The only group there is today. */
 export const GROUP_ID = 0;
 
-/** Frames until the peer has proved who it is (hello, refusal): small, so that a stranger can not make us keep much. */
+/** The limit for hellos and refusals. It is small, so that an unauthenticated peer cannot use much memory. */
 export const HANDSHAKE_FRAME_BYTES_MAX: number = 128 * 1024;
-/** Default of `peer-frame-bytes-max`: room for one log batch of 64 MiB and its wrapping. */
+/** The default of `peer-frame-bytes-max`, which fits a log batch of 64 MiB and its framing. */
 export const PEER_FRAME_BYTES_MAX_DEFAULT: number = 80 * 1024 * 1024;
 /** The smallest setting that still lets the hello of a cluster through. */
 export const PEER_FRAME_BYTES_MAX_LEAST: number = HANDSHAKE_FRAME_BYTES_MAX;
@@ -91,7 +90,7 @@ export const FrameKind = {
 } as const;
 export type FrameKind = (typeof FrameKind)[keyof typeof FrameKind];
 
-/** The two ends of the link a frame came over; they become `from` and `to` of what it says. */
+/** The two ends of a link, which become `from` and `to` of each decoded message. */
 export interface LinkEnds {
   readonly from: NodeId;
   readonly to: NodeId;

@@ -1,11 +1,11 @@
 /**
- * The first frame in each direction of a link: who I am, and what cluster I belong to. Said again on an open link
- * whenever it changes (a cluster was formed, the node became active).
+ * The hello is the first frame in each direction of a link, and identifies the node and its cluster. It is resent whenever it changes,
+ * for example when the cluster is formed or the node becomes active.
  *
  *   body:  magic "FERR" | version u16 | zero u16 | JSON (UTF-8), checked against a schema
  *
- * Magic and version stand first and never move, so that any version can tell any other what it is. JSON because this
- * is said once per link, and because its parser can make nothing but plain values.
+ * The magic and the version never move, so that any two versions can identify each other. The rest is JSON, because hellos are rare and
+ * a JSON parser can only produce plain values.
  */
 import { z } from "zod";
 import type { NodeId } from "@ferrite/raft";
@@ -26,7 +26,7 @@ export const MEMBERS_MAX = 64;
 const NAME_LENGTH_MAX = 253;
 const ADDRESS_LENGTH_MAX = 300;
 const VERSION_LENGTH_MAX = 100;
-/** Of any version to come. */
+/** An upper bound for all future releases. */
 const FEATURE_LEVEL_SAID_MAX = 0xffff;
 const MAGIC = 0x52524546;
 
@@ -38,44 +38,44 @@ export interface Hello {
   readonly tokenHash: string;
   readonly peerAddress: string;
   readonly clientAddress: string;
-  /** The names this node expects its cluster to be formed of, sorted, with its own. */
+  /** The sorted names of the founders that this node expects, including its own. */
   readonly expected: readonly string[];
-  /** The cluster id this node will form and no other, or null (see bootstrap.ts). */
+  /** The only cluster ID that this node may form, or null (bootstrap.ts). */
   readonly promise: string | null;
-  /** The cluster this node is a member of, on its disk; null while it is not formed. */
+  /** The persisted genesis of this node's cluster, or null before bootstrap. */
   readonly genesis: Genesis | null;
-  /** Takes payload frames. Only ever true when `genesis` is there. */
+  /** Whether the node accepts payload frames. Never true without `genesis`. */
   readonly active: boolean;
-  /** SHA-256 of the certificate that the node shows on new links, in upper-case hex; null when it does not say. */
+  /** The SHA-256 of the certificate that the node presents on new links, in upper-case hex. Null if not sent. */
   readonly certificate: string | null;
-  /** Dialed to take the place of the link there is, which still has frames on it. */
+  /** Whether this link replaces an existing one that still has frames in flight. */
   readonly successor: boolean;
-  /** Only asks who is there: it is answered with a hello, and the link ends. Null: the sender does not know such links. */
+  /** Whether this link only asks for the peer's hello, and then closes. Null if the sender does not support inquiries. */
   readonly inquiry: boolean | null;
-  /** Shows that the sender has the join-token (join-proof.ts); null: it has none, or needs none. */
+  /** Proof that the sender has the join-token (join-proof.ts). Null if it has none or needs none. */
   readonly joinProof: string | null;
-  /** The highest feature level that the node supports; 0 when it does not say. */
+  /** The highest feature level that the node supports, or 0 if not sent. */
   readonly featureLevel: number;
-  /** Its version, for people; empty when it does not say. */
+  /** The release version, for display. Empty if not sent. */
   readonly version: string;
-  /** host:port where clients reach it over TLS; null when it offers none. */
+  /** The host:port of the TLS client listener, or null if there is none. */
   readonly tlsAddress: string | null;
   /** Absent in versions without Sentinel ports. */
   readonly sentinelPorts?: SentinelPorts | undefined;
-  /** Lends its snapshots to others and takes lent ones: it knows the frames for that. */
+  /** Whether the node supports follower-served snapshot transfers. */
   readonly lendsSnapshots: boolean;
-  /** Gives its clients what is published at others, and knows the frames for that. */
+  /** Whether the node supports the frames that relay pub/sub messages. */
   readonly relaysMessages: boolean;
-  /** Knows the frame that tells of a wall clock. */
+  /** Whether the node supports the wall clock frame. */
   readonly comparesClocks: boolean;
-  /** Where it takes datagrams; null: nowhere. Who says so knows the frame that brings their key. */
+  /** The node's probe datagram endpoint, or null. A node that has one supports the probe key frame. */
   readonly probes: ProbeContact | null;
   /**
-   * Whom it takes for the members of its cluster, where it knows them to be; before there is one whom it has met of those
-   * who are to form it; null when it does not say. Hints: the table in the log decides.
+   * The members and their addresses, as far as the sender knows. Before bootstrap, the founders that it has met. Null if not sent.
+   * These are only hints; the replicated member table is authoritative.
    */
   readonly members: readonly HintedMember[] | null;
-  /** Its key and address for gossip; null when it takes no part in it, or does not say. */
+  /** The node's gossip key and address. Null if it does not gossip or did not send them. */
   readonly gossip: GossipIntroduction | null;
 }
 
@@ -85,11 +85,11 @@ export interface SentinelPorts {
   readonly tls: number | null;
 }
 
-/** A member as another one sees it. */
+/** A member as reported by another member. */
 export type HintedMember = Pick<Member, "id" | "name" | "peerAddress">;
 
 const uuid = z.string().refine(isNodeId, "not a UUID in lower case");
-/** Printable: it goes into logs and messages. */
+/** Names must be printable, because they appear in logs and messages. */
 const name = z
   .string()
   .max(NAME_LENGTH_MAX)
@@ -122,7 +122,7 @@ const genesisSchema: z.ZodType<Genesis> = z.strictObject({
   members: z.array(memberSchema).min(1).max(MEMBERS_MAX),
 });
 
-/** Unknown keys are dropped, not refused: a later version may say more without being a stranger. */
+/** Unknown keys are dropped instead of refused, so that later releases can add fields. */
 const helloSchema: z.ZodType<Hello> = z
   .object({
     groupId: z.int().min(0).max(0xffff_ffff),
@@ -164,7 +164,7 @@ const helloSchema: z.ZodType<Hello> = z
   })
   .refine((hello) => hello.genesis !== null || !hello.active, "active without a cluster");
 
-/** By what it says itself, is the sender a member of its cluster? One that asks to join is none yet. */
+/** Whether the sender lists itself as a member of its cluster. A node that is asking to join does not. */
 export function claimsMembership(hello: Hello): boolean {
   if (hello.genesis === null) return false;
   return (hello.members ?? hello.genesis.members).some((member) => member.id === hello.nodeId);

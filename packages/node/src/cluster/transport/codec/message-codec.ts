@@ -1,5 +1,5 @@
 /**
- * What members say to each other about messages that clients publish, on the wire:
+ * The wire format of peer messages for pub/sub:
  *
  *   messages, receivers, subscriptions ask, subscriptions tell   requestId f64 | bytes, to the end of the frame   (pubsub/)
  */
@@ -32,7 +32,7 @@ export function writeMessageWord(
   writer.bytes(bytes);
 }
 
-/** Null when the frame is about something else. @throws PeerError frameMalformed */
+/** Returns null for other frame kinds. @throws PeerError frameMalformed */
 export function readMessageWord(frameKind: number, reader: FrameReader): MessageWord | null {
   const kind = kindOf(frameKind);
   if (kind === null) return null;

@@ -14,7 +14,7 @@ export function checkNodeId(id: NodeId): void {
 
 /** Writes the 16 bytes of a checked id. */
 export function writeNodeId(target: Buffer, id: NodeId, offset: number): void {
-  // The dashes stand at fixed places, so five pieces of hex can be written without making a new string of all.
+  // The dashes are at fixed positions, so the five groups can be written without building a new string.
   target.write(id.slice(0, 8), offset, 4, "hex");
   target.write(id.slice(9, 13), offset + 4, 2, "hex");
   target.write(id.slice(14, 18), offset + 6, 2, "hex");

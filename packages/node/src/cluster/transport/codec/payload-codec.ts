@@ -1,5 +1,5 @@
 /**
- * What a link carries once it is open, as frames. Raft's messages are in raft-codec.ts; the rest is here:
+ * The wire format of the payloads of an open link. Raft's messages are in raft-codec.ts, and the others are here:
  *
  *   forward          the sealed batch, to the end of the frame
  *   forward refused  incarnation f64 | sequence f64 | reason u8
@@ -42,10 +42,10 @@ import { NODE_ID_BYTES } from "./node-id-bytes.ts";
 type LeadershipAsk = Extract<PeerPayload, { readonly kind: "leadershipAsk" }>;
 type ForwardRefusal = Extract<PeerPayload, { readonly kind: "forwardRefused" }>["reason"];
 
-/** The place in the list is the byte on the wire: append only. */
+/** The position in this list is the byte on the wire, so only append to it. */
 const REFUSAL_REASONS: readonly ForwardRefusal[] = ["notLeader", "busy", "noSpace", "gap"];
 
-/** As the reasons: append only. */
+/** The positions in the next two lists also go on the wire, so only append to them. */
 const WISHES: readonly LeadershipWish["kind"][] = ["transfer", "stepDown", "cancel"];
 const LEADERSHIP_ANSWERS: readonly LeadershipAnswer[] = [
   "accepted",
@@ -54,7 +54,7 @@ const LEADERSHIP_ANSWERS: readonly LeadershipAnswer[] = [
   "underWay",
   "nothing",
 ];
-/** Stands where there is no target. */
+/** The placeholder for a missing target. */
 const NO_TARGET: NodeId = "00000000-0000-0000-0000-000000000000";
 
 const FIXED_BODY_BYTES = {
@@ -309,7 +309,7 @@ function readOther(kind: number, reader: FrameReader): LinkPayload {
         kind: "probeKey",
         term: reader.count(),
         serial: reader.count(),
-        // A copy: it is kept for long, and the received chunk is not to be.
+        // The key is long-lived, so copy it instead of retaining the received chunk.
         secret: Buffer.from(reader.bytes(PROBE_SECRET_BYTES)),
       };
     default:
@@ -335,7 +335,7 @@ function readReason(reader: FrameReader): ForwardRefusal {
   return wordAt(REFUSAL_REASONS, reader.u8());
 }
 
-/** What a byte stands for in a list of words. */
+/** Decodes an enumeration from its position in `words`. */
 function wordAt<T extends string>(words: readonly T[], place: number): T {
   const word = words[place];
   if (word === undefined) {

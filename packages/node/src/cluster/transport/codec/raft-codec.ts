@@ -7,7 +7,7 @@
  *   append              term | previousIndex | previousTerm | commit | count u32 | count x entry
  *     entry             term | kind u8, zero u24 | length u32 | data           (index = previousIndex + place)
  *   append response     term | answer u8 | matchIndex | rejectedIndex | hintIndex | hintTerm
- *     answer            0: refused, 1: success, 2: refused, and the damaged log ends at matchIndex
+ *     answer            0: refused, 1: success, 2: refused, and the corrupt log ends at matchIndex
  *   heartbeat           term | commit | readRound | lease tick | promise ticks      (tick 0: no lease wanted)
  *   heartbeat response  term | readRound | lease tick                               (0: nothing promised)
  *   snapshot chunk      its head (snapshot-codec.ts) | data to the end of the frame
@@ -92,7 +92,7 @@ export function writeRaftMessage(
   }
 }
 
-/** Messages whose body has one length. */
+/** Messages with a fixed-length body. */
 type FixedMessage = Exclude<Message, { readonly kind: "append" | "snapshotChunk" }>;
 
 const FIXED_BODY_BYTES: Readonly<Record<FixedMessage["kind"], number>> = {
@@ -156,7 +156,7 @@ function writeFixed(writer: FrameWriter, message: FixedMessage): void {
   }
 }
 
-/** How an append was answered, as one byte. */
+/** The outcome of an append, as one byte. */
 const AppendAnswer = { Refused: 0, Success: 1, RefusedDamaged: 2 } as const;
 
 function appendAnswerOf(message: AppendResponse): number {

@@ -1,5 +1,5 @@
 /**
- * Why a node will not talk to another. Said to the other side in one last frame, so that both logs tell the reason.
+ * The last frame of a refused link. It carries the reason, so that both nodes can log it.
  *
  *   body:  reason u8 | UTF-8 text to the end of the frame
  */
@@ -8,7 +8,7 @@ import { malformed } from "./frame-reader.ts";
 import type { FrameReader } from "./frame-reader.ts";
 import type { FrameWriter } from "./frame-writer.ts";
 
-/** The place in the list is the byte on the wire: append only. */
+/** The position in this list is the byte on the wire, so only append to it. */
 export const REFUSAL_REASONS = [
   "protocolVersion",
   "wrongGroup",
@@ -21,11 +21,11 @@ export const REFUSAL_REASONS = [
   "expectedMembers",
   "sameNode",
   "badFrame",
-  /** The disk was a member and is none any more, for good. */
+  /** The node ID was permanently removed from the cluster. */
   "removed",
-  /** The cluster writes what the sender's version does not know. */
+  /** The node does not support the cluster's feature level. */
   "featureLevel",
-  /** More nodes ask to join than are listened to. */
+  /** Too many nodes are asking to join at once. */
   "tooManyAsking",
 ] as const;
 export type RefusalReason = (typeof REFUSAL_REASONS)[number];
@@ -38,7 +38,7 @@ export interface Refusal {
 
 const TEXT_BYTES_MAX = 1024;
 
-/** Appends a refusal frame; a longer text is cut. */
+/** Appends a refusal frame, truncating a text that is too long. */
 export function writeRefusal(writer: FrameWriter, refusal: Refusal, senderTimeMs: number): void {
   const text = Buffer.from(refusal.text, "utf8").subarray(0, TEXT_BYTES_MAX);
   writer.begin(FrameKind.Refusal, GROUP_ID, senderTimeMs, 1 + text.length, 1);
@@ -58,6 +58,6 @@ export function readRefusal(reader: FrameReader): Refusal {
   }
   const text = reader.bytes(reader.remainingBytes).toString("utf8");
   reader.finish();
-  // It goes into our log: control characters of a stranger could forge lines or drive a terminal.
+  // The text is untrusted and gets logged. Control characters could forge log lines or control a terminal.
   return { reason, text: text.replaceAll(/[\p{Cc}\p{Cf}]/gu, " ") };
 }

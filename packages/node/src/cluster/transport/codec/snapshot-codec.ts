@@ -1,6 +1,5 @@
 /**
- * Snapshots on the wire: the head of a chunk, and what is said about one that a follower lends (numbers are f64 counts of
- * 8 bytes unless said otherwise):
+ * The wire format of snapshot chunks and of follower-served snapshot transfers. Numbers are 8-byte f64 unless stated otherwise:
  *
  *   chunk head      term | meta.index | meta.term | meta.sizeBytes | offset | lengthBytes | done u8 | configuration
  *   snapshot ask    requestId | minimumIndex | receiver's id (16) | may take one u8
@@ -27,7 +26,7 @@ const CONFIGURATION_FIXED_BYTES = 8;
 const CHUNK_FIXED_BYTES = 49;
 const SOURCE_BYTES: number = NODE_ID_BYTES + 8;
 const OFFER_HEAD_BYTES = 9;
-/** The place in the list is the byte on the wire: append only. */
+/** The position in this list is the byte on the wire, so only append to it. */
 const OFFER_STATES: readonly SnapshotOffer["state"][] = ["none", "beingTaken", "ready"];
 const NO_DATA: Uint8Array = new Uint8Array(0);
 
@@ -76,7 +75,7 @@ function readChunkHead(reader: FrameReader, { from, to }: LinkEnds, term: number
   return { kind: "snapshotChunk", from, to, term, meta, ...place, data: NO_DATA };
 }
 
-// ---- What a follower lends --------------------------------------------------------------------------------------
+// ---- Follower-served snapshots ----------------------------------------------------------------------------------
 
 /** @throws PeerError notEncodable */
 export function loanBodyBytes(payload: SnapshotLoan): number {

@@ -1,17 +1,14 @@
 /**
- * Where a peer may be. Addresses are hints (O05): a peer may have moved while this node, or all, were down, and any of the
- * sources may be the one that is right. They are tried one after the other; what led to the peer last goes first.
- *
- *   the last that worked, configured, what the peer said itself, the table, what other members say
- *
- * What the operator configured goes before what the peer says of itself: the way there may lead through a proxy.
+ * The candidate addresses of a peer. Addresses are only hints (O05), because a peer may have moved while this node was down. They are
+ * tried in this order: the last one that worked, the configured one, the one that the peer announced, the member table's, and those
+ * that other members report. The configured address precedes the announced one because it may lead through a proxy.
  */
 import { parseHostPort } from "../../../config/host-port.ts";
 
-/** Addresses of one peer that are tried. */
+/** The most addresses that are tried for one peer. */
 const ADDRESSES_MAX = 16;
 
-/** What is known of a peer's place without the peer; host:port each. */
+/** A peer's addresses (host:port) from sources other than the peer itself. */
 export interface KnownAddresses {
   readonly configured: string | null;
   /** The best first. */
@@ -27,31 +24,31 @@ export class DialAddresses {
     this.#known = known;
   }
 
-  /** What led to the peer last. */
+  /** The address of the last successful link. */
   get worked(): string | null {
     return this.#worked;
   }
 
-  /** What the peer said of itself. */
+  /** The address that the peer announced. */
   get said(): string | null {
     return this.#said;
   }
 
-  /** The sources besides the peer itself may have changed. True when they give an address that was not known. */
+  /** Updates the known addresses. Returns true if one of them is new. */
   setKnown(known: KnownAddresses): boolean {
     const before = this.all();
     this.#known = known;
     return this.all().some((address) => !before.includes(address));
   }
 
-  /** The peer says where it is. True when that is news, and an address. */
+  /** Records the address that the peer announces. Returns true if it is valid and has changed. */
   say(address: string): boolean {
     if (address === this.#said || !isDialable(address)) return false;
     this.#said = address;
     return true;
   }
 
-  /** A link with the peer opened there. */
+  /** Records that a link opened at this address. */
   itWorked(address: string): void {
     this.#worked = address;
   }

@@ -1,4 +1,4 @@
-/** One attempt to reach a peer: from the TCP connection to a TLS link whose certificate is the peer's. */
+/** One attempt to reach a peer, from the TCP connection to a TLS socket with a verified certificate. */
 import { isIP } from "node:net";
 import { connect } from "node:tls";
 import type { TLSSocket } from "node:tls";
@@ -12,25 +12,25 @@ import type { LinkCertificates, PeerGate } from "../handshake/peer-gate.ts";
 export interface DialFailure {
   readonly error: Error;
   readonly address: string;
-  /** Nobody listens at the address. */
+  /** Whether the connection failed with ECONNREFUSED. */
   readonly refused: boolean;
-  /** This node does not take the peer's certificate, or has none that is good; null when it did not come to that. */
+  /** Set if this node rejected the peer's certificate, or has no valid one itself. */
   readonly refusal: ConnectionRefusal | null;
   readonly certificate: X509Certificate | null;
 }
 
 interface DialTarget {
-  /** Whose certificate it has to be; null: that is asked there. */
+  /** The name that the certificate must match, or null for an inquiry. */
   readonly name: string | null;
   /** host:port */
   readonly address: string;
-  /** For the TCP connection alone; null: there is time until the handshake has to be done. */
+  /** The timeout of the TCP connection alone. If null, only the handshake timeout applies. */
   readonly connectTimeoutMs: number | null;
   /** The ALPN protocol to offer. */
   readonly protocol?: string;
 }
 
-/** Told once, and not at all after `cancel`. */
+/** Exactly one callback is called, or none after `cancel`. */
 interface DialOutcome {
   connected(socket: TLSSocket, certificates: LinkCertificates): void;
   failed(failure: DialFailure): void;
@@ -54,7 +54,7 @@ export class DialAttempt {
     this.#outcome = outcome;
   }
 
-  /** The outcome may be told before this returns. */
+  /** The outcome may be reported before this returns. */
   start(): void {
     this.#services.counters.dials++;
     const target = parseHostPort(this.#target.address);
@@ -82,7 +82,7 @@ export class DialAttempt {
       secureContext: this.#gate.secureContext(),
       ...(name !== null && isIP(name) === 0 ? { servername: name } : {}),
       ...(protocol === undefined ? {} : { ALPNProtocols: [protocol] }),
-      // The gate judges: it knows the reason, and has the certificate for the trail.
+      // `PeerGate` verifies the certificate instead, so that the reason and the certificate can be audited.
       rejectUnauthorized: false,
       checkServerIdentity: () => undefined,
     });
@@ -155,13 +155,13 @@ export class DialAttempt {
   }
 
   #abandonSocket(): void {
-    // A late error of a socket that was given up must not become an uncaught one.
+    // A late error on an abandoned socket must not become an uncaught exception.
     this.#socket?.on("error", () => undefined);
     this.#socket?.destroy();
   }
 }
 
-/** A name with several addresses fails with one error that holds the others. */
+/** A host name with several addresses fails with an AggregateError. */
 function isRefused(error: Error): boolean {
   if (error instanceof AggregateError && error.errors.length > 0) {
     return error.errors.every((each) => each instanceof Error && isRefused(each));

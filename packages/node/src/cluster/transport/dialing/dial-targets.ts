@@ -1,13 +1,13 @@
 /**
- * Whom this node takes for its peers. Pure bookkeeping of three sources:
+ * Decides which nodes are this node's peers, from three sources:
  *
- *   the table       what the log says; the genesis until the replica has said it once
- *   configuration   the peers that the operator named, and who answers at the seeds
- *   vouchers        what peers say of the other members in their hellos
+ *   the table       the replicated member table, or the genesis until the replica supplies it
+ *   configuration   the configured peers, and the nodes found at the seeds
+ *   vouchers        the member lists in the hellos of trusted peers
  *
- * The table decides who is a member. The other two matter to a node whose table is old: it was down while the cluster
- * changed, or has only the genesis. It can not catch up with a leader that it refuses to hear. So a name that the
- * operator gave, or that a trusted peer says is a member, is trusted to speak for itself, with its certificate.
+ * The member table is authoritative. The other sources matter when it is stale, because the node was down during a membership change or
+ * has only the genesis. Such a node could never catch up from a leader that it refuses. A name that is configured, or that a trusted
+ * peer lists as a member, is therefore trusted to claim membership, if its certificate proves the name.
  */
 import type { NodeId } from "@ferrite/raft";
 import type { LinkedMembers } from "../../../engine/membership/membership-ports.ts";
@@ -19,10 +19,10 @@ import type { Genesis, Member, NodeIdentity } from "../../../engine/membership/m
 /** One peer to have links with. */
 export interface LinkTarget {
   readonly name: string;
-  /** Its disk by the table; null when the table does not name it. */
+  /** The node ID in the member table, or null if the table does not list this name. */
   readonly id: NodeId | null;
   readonly addresses: KnownAddresses;
-  /** Only the configuration names it, and there is a cluster that does not. */
+  /** Whether the peer is configured but unknown to the cluster. */
   readonly isStranger: boolean;
 }
 
@@ -31,13 +31,13 @@ const NOBODY: LinkedMembers = { members: [], welcome: [], removed: [], featureLe
 export class DialTargets {
   readonly #self: NodeIdentity;
   readonly #configured: ReadonlyMap<string, string>;
-  /** Names that are to form the cluster, and those that answered at the seeds: with its disk who did so as a member. */
+  /** The founders and the nodes found at the seeds. The value is the node ID of one that claimed membership. */
   readonly #found: Map<string, NodeId | null>;
   #linked: LinkedMembers = NOBODY;
   #byName: ReadonlyMap<string, Member> = new Map();
   #byId: ReadonlyMap<NodeId, Member> = new Map();
   #removed: ReadonlySet<NodeId> = new Set();
-  /** By the name of who says so. */
+  /** The member lists that peers have reported, by the reporter's name. */
   readonly #vouched = new Map<string, readonly HintedMember[]>();
   #trusted: ReadonlySet<string>;
 
@@ -52,7 +52,7 @@ export class DialTargets {
     this.#trusted = this.#namesTrusted();
   }
 
-  /** All members by the table, this node too when it is one. */
+  /** All members in the table, including this node if it is one. */
   get members(): readonly Member[] {
     return this.#linked.members;
   }
@@ -66,7 +66,7 @@ export class DialTargets {
     return this.#linked.isBehind === true;
   }
 
-  /** Until the replica knows better: those who formed the cluster. */
+  /** Uses the founders as the members until the replica supplies the table. */
   begin(genesis: Genesis): void {
     this.set({ ...NOBODY, members: genesis.members, isBehind: true });
   }
@@ -77,8 +77,8 @@ export class DialTargets {
     this.#byName = new Map(linked.members.map((member) => [member.name, member]));
     this.#byId = new Map(linked.members.map((member) => [member.id, member]));
     this.#removed = new Set(linked.removed);
-    // Who was a member and is none any more is not looked for. But until its own place comes in the log, a newcomer sees earlier
-    // disks of a name leave. Nobody else goes by the id, which is only the word of who answered.
+    // Stop looking for former members. A joining node is an exception: until it has replayed its own addition, it sees earlier node IDs
+    // of a name leave, so it goes by the ID. Other nodes do not rely on the ID alone, because it is only the responder's claim.
     const isNewcomer = !this.#byId.has(this.#self.id);
     for (const [name, id] of this.#found) {
       const hasNameLeft = before.has(name) && !this.#byName.has(name);
@@ -88,7 +88,7 @@ export class DialTargets {
     this.#trusted = this.#namesTrusted();
   }
 
-  /** A trusted peer says who the members are. True when that is news. */
+  /** Records a trusted peer's member list. Returns true if it has changed. */
   vouch(voucher: string, members: readonly HintedMember[]): boolean {
     const before = this.#vouched.get(voucher) ?? [];
     if (isSameList(before, members)) return false;
@@ -98,8 +98,8 @@ export class DialTargets {
   }
 
   /**
-   * Somebody answered at an address that the operator gave as a seed, with the certificate of this name. True when that is news.
-   * @param id its disk, if it says that it is a member
+   * Records a node that responded at a seed address with a certificate for `name`. Returns true if the name is newly trusted.
+   * @param id its node ID, if it claims to be a member
    */
   find(name: string, id: NodeId | null): boolean {
     const isNews = !this.#trusted.has(name);
@@ -122,18 +122,18 @@ export class DialTargets {
     return this.#removed.has(id);
   }
 
-  /** May a node with this name say of itself that it is a member? */
+  /** Whether a node with this name may claim to be a member. */
   isTrusted(name: string): boolean {
     return this.#trusted.has(name);
   }
 
-  /** Is a node with this name heard when it asks to join? */
+  /** Whether a node with this name may ask to join. */
   isWelcome(name: string): boolean {
     const { welcome } = this.#linked;
     return welcome === "anybody" || welcome.includes(name);
   }
 
-  /** Whom to have links with, but for this node itself. */
+  /** The peers to keep links with, excluding this node. */
   targets(): readonly LinkTarget[] {
     const isFormed = this.#linked.members.length > 0;
     return [...this.#trusted].map((name): LinkTarget => {
@@ -159,19 +159,19 @@ export class DialTargets {
       .map((member) => member.peerAddress);
   }
 
-  /** A peer that is gone takes nothing back, so its word does not count for disks that were removed since. */
+  /** Ignores removed node IDs, because a peer that has left never retracts its report. */
   #vouchedBy(voucher: string): readonly HintedMember[] {
     return (this.#vouched.get(voucher) ?? []).filter(({ id }) => !this.#removed.has(id));
   }
 
-  /** Trust goes on from those who have it: the operator's names, the table's, and whom these vouch for. */
+  /** Trust is transitive: it covers the configured, listed and discovered names, and every name that they vouch for. */
   #namesTrusted(): ReadonlySet<string> {
     const trusted = new Set([
       ...this.#byName.keys(),
       ...this.#configured.keys(),
       ...this.#found.keys(),
     ]);
-    // A set is walked to its end, also over what is added on the way.
+    // Iterating over a Set also visits the elements that are added meanwhile.
     for (const name of trusted) {
       for (const member of this.#vouchedBy(name)) {
         if (trusted.size < TRUSTED_MAX) trusted.add(member.name);
@@ -185,7 +185,7 @@ export class DialTargets {
   }
 }
 
-/** Names that hellos may bring are bounded, whatever is said in them: the members before and after a change of all. */
+/** Bounds the names that hellos can introduce. It is enough for the old and the new members of a complete replacement. */
 const TRUSTED_MAX = 4 * MEMBERS_MAX;
 
 function isSameList(a: readonly HintedMember[], b: readonly HintedMember[]): boolean {

@@ -4,13 +4,13 @@
  *   waiting ──> dialing ──> handshake ──> open ──lost──> dialing (at once)
  *      ^____________________failed___________|
  *
- * A link that broke is dialed again at once: if the peer's process is gone the answer is a refused connection within
- * a fraction of a millisecond, and an election can start without waiting for a timeout.
+ * A broken link is redialed immediately. If the peer's process is gone, the connection is refused within a fraction of a millisecond,
+ * and an election can start without waiting for a timeout.
  *
- * A peer may have several addresses (dial-addresses.ts): a round tries each of them, and waits come between rounds.
+ * Each round tries all of the peer's addresses (dial-addresses.ts), and the back-off applies between rounds.
  *
- * An open link may be renewed: a successor is dialed beside it, and takes its place once the peer has accepted it. What
- * is sent from then on waits until the peer has read the last of the old link, so nothing is lost or overtakes.
+ * To renew an open link, the dialer opens a successor, which takes over once the peer accepts it. New frames wait until the peer has
+ * read all of the old link, so none is lost or reordered.
  */
 import type { TLSSocket } from "node:tls";
 import { DialAttempt } from "./dial-attempt.ts";
@@ -24,16 +24,16 @@ import type { LinkCertificates, PeerGate } from "../handshake/peer-gate.ts";
 import { reconnectDelayMs } from "./reconnect-delay.ts";
 
 export interface DialerHandlers extends LinkHandlers {
-  /** What to say first on a new link. */
+  /** The hello to send on a new link. */
   helloOn(link: PeerLink): Hello;
-  /** An attempt failed before a link was there. `isGone`: nobody listens where the peer was, or has to be. */
+  /** Called when a dial fails. `isGone` means that the connection was refused at the peer's last working or only address. */
   onDialFailed(name: string, failure: DialFailure, isGone: boolean): void;
 }
 
 export class PeerDialer {
   readonly name: string;
   readonly addresses: DialAddresses;
-  /** Dialed much less often: the operator names it and the cluster does not. */
+  /** A peer that is configured but unknown to the cluster is dialed much less often. */
   isStranger = false;
   readonly #gate: PeerGate;
   readonly #services: LinkServices & { random(): number };
@@ -41,7 +41,7 @@ export class PeerDialer {
   #stopped = false;
   /** Addresses of this round that are still to be tried. */
   #untried: readonly string[] = [];
-  /** Where `#link`, or what is to become it, was dialed. */
+  /** The address of the latest dial. */
   #dialedAddress = "";
   /** Rounds in a row that did not open a link. */
   #failures = 0;
@@ -51,9 +51,9 @@ export class PeerDialer {
   #cancelWait: (() => void) | null = null;
   #attempt: DialAttempt | null = null;
   #link: PeerLink | null = null;
-  /** In its handshake, while `#link` is open. */
+  /** The replacement for `#link`, while it is in its handshake. */
   #successor: PeerLink | null = null;
-  /** Delivers what is still on it. */
+  /** The replaced link, while it drains. */
   #predecessor: PeerLink | null = null;
 
   constructor(
@@ -77,12 +77,12 @@ export class PeerDialer {
     return this.#link;
   }
 
-  /** All that are not ended: also one that will take the link's place, and one whose place was taken. */
+  /** All live links, including a successor and a predecessor. */
   get links(): readonly PeerLink[] {
     return [this.#link, this.#successor, this.#predecessor].filter((link) => link !== null);
   }
 
-  /** A link is being renewed, or the one before is still being emptied. */
+  /** Whether a successor is being opened or a predecessor is still draining. */
   get isRenewing(): boolean {
     const begun = this.#link !== null && this.#attempt !== null;
     return begun || this.#successor !== null || this.#predecessor !== null;
@@ -92,7 +92,7 @@ export class PeerDialer {
     this.#dialSoon(0);
   }
 
-  /** There is news that the peer is up, or of where it is: do not wait out the delay. */
+  /** Skips the back-off, because the peer is known to be up or has a new address. */
   dialNow(): void {
     if (this.#cancelWait !== null) {
       this.#cancelWait();
@@ -102,7 +102,7 @@ export class PeerDialer {
     }
   }
 
-  /** The peer answered there a moment ago: wherever else it is being looked for, it is not. */
+  /** Dials `address` immediately, abandoning other attempts, because the peer has just responded there. */
   foundAt(address: string): void {
     const isBeingTried = this.#attempt !== null && this.#dialedAddress === address;
     if (this.#stopped || this.#link !== null || isBeingTried) return;
@@ -138,7 +138,7 @@ export class PeerDialer {
     }
   }
 
-  /** No more dialing. The open link is ended in order. */
+  /** Stops dialing, and closes the links gracefully. */
   stop(): void {
     this.#stopped = true;
     this.#cancelWait?.();
@@ -219,7 +219,7 @@ export class PeerDialer {
   }
 
   #lost(link: PeerLink, error: Error | null): void {
-    // A successor in its handshake is as good as one that was dialed now.
+    // A successor that is still in its handshake serves as the redial.
     this.#link = this.#successor;
     this.#successor = null;
     const { clock, limits } = this.#services;
@@ -247,7 +247,7 @@ export class PeerDialer {
     if (this.#link === null) this.#failed();
   }
 
-  /** The next address at once; after the last one a pause. */
+  /** Tries the next address immediately, and backs off after the last one. */
   #failed(): void {
     if (this.#untried.length > 0) {
       this.#dialSoon(0);

@@ -1,9 +1,8 @@
 /**
- * Asks at an address who is there: a connection, this node's hello, that of the other side, and the end. For places of which
- * only the address is known.
+ * Finds out which node is at an address, by connecting, exchanging hellos and closing.
  *
- * The certificate is judged before anything is said, as on every link. Whose it is shows when the other side has said its
- * name; who is looked for is then dialed by name.
+ * The certificate chain is verified before anything is sent, as on every link. The name can be checked only after the other side's
+ * hello. A wanted peer is then dialed by name.
  */
 import { DialAttempt } from "./dial-attempt.ts";
 import type { DialFailure } from "./dial-attempt.ts";
@@ -21,7 +20,7 @@ export interface InquiryHandlers {
 }
 
 export class Inquiry {
-  /** Fulfilled when it is over, whatever came of it. */
+  /** Resolves when the inquiry has ended, whatever its outcome. */
   readonly over: Promise<void>;
   readonly #attempt: DialAttempt;
   readonly #handlers: InquiryHandlers;

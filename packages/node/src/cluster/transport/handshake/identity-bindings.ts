@@ -1,15 +1,14 @@
 /**
- * Which certificate name belongs to which member, where a pattern of peer-allowed-san does not say (S31, S32).
+ * Binds certificate names to members when a `peer-allowed-san` pattern does not identify the member (S31, S32).
  *
- * A pattern such as `spiffe://example.org/ferrite/*` lets every node's certificate in, and by itself would let each of
- * them say that it is any other. So the first name with which a member's link opened is its own for as long as this
- * process lives, one to one: the member may not come with another, and nobody else may come with it.
+ * A pattern such as `spiffe://example.org/ferrite/*` accepts every node's certificate, and would let any node impersonate another. The
+ * SAN of a member's first link is therefore bound to it, one to one, for the life of this process (trust on first use).
  */
 export class IdentityBindings {
   readonly #sanOf = new Map<string, string>();
   readonly #memberOf = new Map<string, string>();
 
-  /** Why `member` may not be known by `san`, or null. */
+  /** The reason why `member` must not use `san`, or null. */
   conflict(member: string, san: string): string | null {
     const known = this.#sanOf.get(member);
     if (known !== undefined && known !== san) {
@@ -28,13 +27,13 @@ export class IdentityBindings {
     return null;
   }
 
-  /** Remembers it. To be called only without a conflict. */
+  /** Must be called only if `conflict` returns null. */
   bind(member: string, san: string): void {
     this.#sanOf.set(member, san);
     this.#memberOf.set(san, member);
   }
 
-  /** The member is none any more, or is known by its own name now. */
+  /** Removes the binding of a former member. */
   forget(member: string): void {
     const san = this.#sanOf.get(member);
     if (san === undefined) return;

@@ -1,18 +1,17 @@
 /**
- * How a node shows that it has the join-token without saying it: a MAC under the token over what only the two ends of this
- * TLS connection know (RFC 9266), and over who shows it. Nobody can show it again on another link, nor send back what it was
- * shown itself.
+ * Proves possession of the join-token without revealing it. The proof is a MAC, keyed with the token, over the TLS exporter value (RFC
+ * 9266) and the sender's ID. It can be neither replayed on another link nor reflected to its sender.
  */
 import { createHmac, timingSafeEqual } from "node:crypto";
 import type { NodeId } from "@ferrite/raft";
 
-/** In hex. */
+/** Returns the proof in hex. */
 export function joinProof(joinToken: string, binding: Buffer, sender: NodeId): string {
   const mac = createHmac("sha256", joinToken).update("ferrite join token:");
   return mac.update(binding).update(sender).digest("hex");
 }
 
-/** Did the sender have the token? Without one here nobody has. */
+/** Verifies a proof. Always false if this node has no join-token. */
 export function isJoinProof(
   shown: string | null,
   joinToken: string,

@@ -1,9 +1,9 @@
 /**
- * Looks at certificates: after every handshake on both sides, and again at open links when something changed.
+ * Verifies peer certificates after every handshake on both sides, and again on open links when the trust settings change.
  *
- * TLS itself is told to ask for a certificate and to go on whatever it thinks of it: the connection is then judged here,
- * with the reason and the certificate at hand for log, metric and trail, before a single byte of ours is sent or one of
- * theirs is read. Both OpenSSL and our own check have to agree that the chain is good.
+ * TLS is configured to request a certificate but not to reject it, so that the reason and the certificate are available for logs,
+ * metrics and the audit log. This check runs before any application byte is sent or read. Both OpenSSL and our own verification must
+ * accept the chain.
  */
 import { createSecureContext } from "node:tls";
 import type { SecureContext, SecureContextOptions, TLSSocket } from "node:tls";
@@ -22,28 +22,28 @@ import type { PeerClock } from "../ports.ts";
 import type { AlternativeName } from "../../../platform/tls/san-pattern.ts";
 import { secureContextOptions } from "./tls-settings.ts";
 
-/** What a connection was made with; never changes while it lives. */
+/** The certificates of a connection, which are fixed for its lifetime. */
 export interface LinkCertificates {
-  /** What the peer showed, its own first. */
+  /** The chain that the peer presented, leaf first. */
   readonly chain: readonly X509Certificate[];
-  /** The peer's own. */
+  /** The peer's leaf certificate. */
   readonly peer: X509Certificate;
   readonly peerFingerprint: string;
-  /** Which of this node's certificates the peer was shown. */
+  /** The fingerprint of the certificate that this node presented. */
   readonly ownFingerprint: string;
-  /** Unix ms at which the peer's own ends. */
+  /** The expiry of the peer's certificate, in Unix ms. */
   readonly peerValidUntilMs: number;
-  /** Unix ms at which what this node showed ends. */
+  /** The expiry of this node's certificate, in Unix ms. */
   readonly ownValidUntilMs: number;
 }
 
-/** A socket that was judged: it has certificates that are good, or there is a refusal. */
+/** The result of verifying a socket: valid certificates, or a refusal. */
 export type Judgement =
   | { readonly certificates: LinkCertificates; readonly refusal: null }
   | {
       readonly certificates: null;
       readonly refusal: ConnectionRefusal;
-      /** What was shown, if anything was. */
+      /** The presented certificate, if any. */
       readonly certificate: X509Certificate | null;
     };
 
@@ -70,7 +70,7 @@ export class PeerGate {
     return this.#policy().closeExpired;
   }
 
-  /** What new connections show. */
+  /** The fingerprint of the certificate that new connections present. */
   get ownFingerprint(): string {
     return fingerprintOf(this.#credentials.current().certificate);
   }
@@ -79,12 +79,12 @@ export class PeerGate {
     return this.#credentials.onChange(listener);
   }
 
-  /** For a listener; to be set again after a change. */
+  /** The listener's TLS options, which must be reapplied after a certificate change. */
   serverOptions(): SecureContextOptions {
     return secureContextOptions(this.#credentials.current());
   }
 
-  /** For the next dial. */
+  /** The TLS context for the next dial. */
   secureContext(): SecureContext {
     const current = this.#credentials.current();
     if (this.#context?.generation !== current.generation) {
@@ -94,7 +94,7 @@ export class PeerGate {
     return this.#context.secure;
   }
 
-  /** Why this node can dial nobody now, or null. */
+  /** A refusal if this node's own certificate has expired, and otherwise null. */
   ownRefusal(): ConnectionRefusal | null {
     const { certificate } = this.#credentials.current();
     if (certificate.validToDate.getTime() > this.#clock.nowMs()) return null;
@@ -106,7 +106,7 @@ export class PeerGate {
     };
   }
 
-  /** After the handshake, before anything else. */
+  /** Verifies the peer's chain. Call it right after the handshake, before any I/O. */
   judge(socket: TLSSocket): Judgement {
     const credentials = this.#credentials.current();
     const { chain, refusal } = judgePresented(socket, (each) =>
@@ -128,18 +128,18 @@ export class PeerGate {
     return { certificates: certificatesOf(chain, peer, own), refusal: null };
   }
 
-  /** Looks again at what an open link was made with. Null: it is still good. */
+  /** Verifies an open link's certificates again. Returns null if they are still valid. */
   review(certificates: LinkCertificates, name: string | null): ConnectionRefusal | null {
     const ended = this.expiry(certificates);
     if (ended !== null) return ended;
-    // Where expiry does not end links, everything else still does.
+    // Clamp the time, so that the other checks still apply when expiry does not close links.
     const nowMs = Math.min(this.#clock.nowMs(), certificates.peerValidUntilMs - 1);
     const refusal = this.#credentials.current().verify(certificates.chain, "both", nowMs);
     if (refusal !== null || name === null) return refusal;
     return this.identityRefusal(certificates.peer, name);
   }
 
-  /** Is one of the two certificates over, and is that to end the link? */
+  /** A refusal if either certificate has expired and `tls-close-expired` is set. */
   expiry(certificates: LinkCertificates): ConnectionRefusal | null {
     if (!this.closesExpired) return null;
     const nowMs = this.#clock.nowMs();
@@ -158,20 +158,20 @@ export class PeerGate {
     return null;
   }
 
-  /** Why the certificate is not the one of the member `name`, or null (S31). */
+  /** A refusal if the certificate does not belong to the member `name` (S31). */
   identityRefusal(certificate: X509Certificate, name: string): ConnectionRefusal | null {
     const identity = this.#identity(certificate, name);
     const text = this.#problemOf(identity, name);
     return text === null ? null : { reason: "wrongIdentity", text };
   }
 
-  /** A link of the member was accepted under this certificate: a name that a pattern allowed is its own from now on. */
+  /** Called when a member's link is accepted. Binds a SAN that only a pattern allowed to that member. */
   bind(certificate: X509Certificate, name: string): void {
     const identity = this.#identity(certificate, name);
     if (identity.kind === "bound") this.#bindings.bind(name, identity.san);
   }
 
-  /** The member is none any more. */
+  /** Removes the binding of a former member. */
   forget(name: string): void {
     this.#bindings.forget(name);
   }

@@ -1,11 +1,10 @@
 /**
- * One TLS connection to another node, from its hello to its end.
+ * One TLS connection to another node, from the hello until it closes.
  *
  *   handshake ── open(ends) ──> open ── close / error / refusal ──> ended
  *
- * In the handshake only a hello or a refusal may come, and only small ones. An open link takes payload frames in
- * one direction: the node that dialed sends, the node that accepted receives. Whatever breaks the rules ends
- * this link and nothing else.
+ * During the handshake, only small hello and refusal frames are allowed. An open link carries payload in one direction, from the dialer
+ * to the acceptor. A protocol violation closes only this link.
  */
 import type { TLSSocket } from "node:tls";
 import { readTlsIntoStaticBuffer } from "../../../platform/os/tls-static-read.ts";
@@ -37,20 +36,20 @@ const LINGER_MS = 1000;
 /** RFC 8446, 7.5. */
 const BINDING_LABEL = "EXPORTER-ferrite-link";
 const BINDING_BYTES = 32;
-/** What a record of TLS holds at most, and so what is read at a time. */
+/** The largest TLS record, and therefore the size of one read. */
 const READ_BUFFER_BYTES = 16 * 1024;
 
 export interface LinkHandlers {
-  /** The peer's hello: the first, and each later one. */
+  /** Called for the peer's first hello and for each later one. */
   onHello(link: PeerLink, hello: Hello): void;
-  /** The peer will not talk to this node. The link ends. */
+  /** The peer has refused this node. The link then closes. */
   onRefusal(link: PeerLink, refusal: Refusal): void;
-  /** The peer did not say hello in time. The link ends. */
+  /** The peer sent no hello in time. The link then closes. */
   onSilent(link: PeerLink): void;
-  /** The peer broke the rules of the link and is told so. The link ends. */
+  /** The peer violated the protocol. It is sent the refusal, and the link closes. */
   onBroken(link: PeerLink, refusal: Refusal): void;
   onPayload(link: PeerLink, payload: LinkPayload, senderTimeMs: number): void;
-  /** Told once. `error` is null when the peer ended the link in order. */
+  /** Called once. `error` is null if the link closed gracefully. */
   onEnded(link: PeerLink, error: Error | null): void;
 }
 
@@ -59,17 +58,16 @@ export type LinkServices = OutboundServices;
 export class PeerLink implements FrameSink {
   readonly certificates: LinkCertificates;
   readonly remote: string;
-  /** What only the two ends of this connection know. */
+  /** The TLS exporter value, which only the two ends of this connection know. */
   readonly binding: Buffer;
   /** Fulfilled when the connection is closed. */
   readonly ended: Promise<void>;
   /** The peer's last hello. */
   hello: Hello | null = null;
-  /** A newer link has taken its place; it only delivers what is still on it. */
+  /** A newer link has replaced this one, which only delivers its remaining frames. */
   isSuperseded = false;
-  /** The peer is none of the members and wants to be one: it is heard, and nothing is sent to it or taken from it. */
+  /** The peer is asking to join. The link carries hellos but no payload. */
   isAsking = false;
-  /** All that came on it. */
   receivedBytes = 0;
   readonly #socket: TLSSocket;
   readonly #services: LinkServices;
@@ -78,7 +76,7 @@ export class PeerLink implements FrameSink {
   readonly #decoder: FrameDecoder;
   readonly #reader = new FrameReader();
   readonly #outbound: OutboundQueue;
-  /** What was read last into the buffer that each read uses; null where reads come as events, with memory of their own. */
+  /** The latest read into the reused buffer. Null if reads arrive as `data` events with their own buffers. */
   #lent: Buffer | null = null;
   #ends: LinkEnds | null = null;
   #ending = false;
@@ -121,7 +119,7 @@ export class PeerLink implements FrameSink {
     });
   }
 
-  /** Memory of its own for each record would be most of what a follower allocates, and has to collect. */
+  /** Reads into one reused buffer, because a buffer per TLS record would be most of a follower's garbage. */
   #read(socket: TLSSocket): void {
     const buffer = Buffer.allocUnsafeSlow(READ_BUFFER_BYTES);
     if (socket.readableLength === 0) {
@@ -130,11 +128,11 @@ export class PeerLink implements FrameSink {
         this.#received(this.#lent);
       });
     }
-    // Begins the reading either way.
+    // The listener starts the flow in both modes.
     socket.on("data", (chunk: Buffer) => this.#received(chunk));
   }
 
-  /** Which end began it. */
+  /** Whether this node dialed or accepted the connection. */
   get side(): "dialed" | "accepted" {
     return this.#receivesPayload ? "accepted" : "dialed";
   }
@@ -143,12 +141,12 @@ export class PeerLink implements FrameSink {
     return this.#ends !== null && !this.#ending;
   }
 
-  /** Takes nothing more, and is on its way out. */
+  /** Whether the link is closing, and accepts no more frames. */
   get isEnding(): boolean {
     return this.#ending;
   }
 
-  /** Was the peer's hello ever accepted, also when the link has ended since. */
+  /** Whether the peer's hello was ever accepted, even if the link has since closed. */
   get wasOpen(): boolean {
     return this.#ends !== null;
   }
@@ -158,7 +156,7 @@ export class PeerLink implements FrameSink {
     return this.#outbound.queuedBytes;
   }
 
-  /** The peer is who it should be: payload may flow. */
+  /** Allows payload, once the peer is authenticated. */
   open(ends: LinkEnds): void {
     this.#ends = ends;
     this.#cancelTimer();
@@ -178,7 +176,7 @@ export class PeerLink implements FrameSink {
     }
   }
 
-  /** Tells the peer why not, and ends the link; what it still sends, or was to be sent, is thrown away. */
+  /** Sends the refusal and closes the link. Queued ordered frames and further input are discarded. */
   refuse(refusal: Refusal): void {
     if (this.#ending) {
       return;
@@ -203,15 +201,12 @@ export class PeerLink implements FrameSink {
     return this.#outbound.send(payload);
   }
 
-  /** Hands everything queued that may go now to the socket. */
+  /** Passes the queued frames that can be sent now to the socket. */
   flush(): void {
     this.#outbound.flush();
   }
 
-  /**
-   * Takes the place of `before`, in order: what is sent from here on, but for what may overtake, waits until the peer
-   * has read everything that was sent on the link before and has closed it.
-   */
+  /** Replaces `before` without reordering. Frames that are not urgent wait until the peer has read all of the old link and closed it. */
   succeed(before: PeerLink): void {
     this.#outbound.hold();
     before.isSuperseded = true;
@@ -221,7 +216,7 @@ export class PeerLink implements FrameSink {
     });
   }
 
-  /** Ends a link whose peer takes nothing though something waits: a frozen process or a dead machine. */
+  /** Closes the link if the peer has stopped reading queued data, as a paused process or a dead machine does. */
   endIfStalled(nowMs: number): void {
     const { counters, limits } = this.#services;
     if (this.#outbound.isStalled(nowMs)) {
@@ -234,7 +229,7 @@ export class PeerLink implements FrameSink {
     this.#outbound.excuseStall();
   }
 
-  /** Sends what is queued, then closes in order; the peer has `lingerMs` to take it. */
+  /** Sends the queued frames and closes gracefully. The socket is destroyed after `lingerMs`. */
   end(reason: Error | null, lingerMs: number = LINGER_MS): void {
     if (this.#ended) {
       return;

@@ -1,6 +1,6 @@
 /**
- * The frames that wait for their turn, as runs of bytes that may be given to the socket one after another: whole frames, or
- * one piece of a frame that is cut. Between two runs anything else may be sent.
+ * The queue of ordered frames, divided into units for the socket: a run of complete frames, or one fragment of a large frame. Urgent
+ * frames can be sent between any two units.
  *
  *   [ frame frame frame ] [ piece | piece | piece | ... of a large frame ] [ frame frame ...   ]
  *         closed run                                                        run that is filled
@@ -13,7 +13,7 @@ import { writePayload } from "../codec/payload-codec.ts";
 import { isRepeated } from "./urgency.ts";
 import type { LinkPayload } from "../codec/link-payload.ts";
 
-/** Whole frames, of FRAGMENT_BYTES at most. */
+/** Complete frames of at most FRAGMENT_BYTES in total. */
 interface Run {
   readonly parts: Uint8Array[];
   readonly bytes: number;
@@ -47,7 +47,7 @@ export class OrderedLane {
     return this.#bytes;
   }
 
-  /** Puts a frame behind all others. `bodyBytes` comes from `payloadBodyBytes`. */
+  /** Appends a frame. `bodyBytes` comes from `payloadBodyBytes`. */
   add(payload: LinkPayload, senderTimeMs: number, bodyBytes: number): void {
     const frameBytes = HEADER_BYTES + bodyBytes;
     if (this.#writer.pendingBytes + frameBytes > FRAGMENT_BYTES) {
@@ -61,12 +61,12 @@ export class OrderedLane {
     this.#bytes += frameBytes;
   }
 
-  /** Whether the same large frame waits already, or a part of it does. */
+  /** Whether the same large frame is still queued, entirely or in part. */
   repeats(payload: LinkPayload): boolean {
     return this.#items.some((item) => "payload" in item && isRepeated(item.payload, payload));
   }
 
-  /** The next bytes for the socket, of FRAGMENT_BYTES at most. Not to be called when nothing waits. */
+  /** Returns the next unit, of at most FRAGMENT_BYTES. Must not be called on an empty lane. */
   take(senderTimeMs: number): LaneWrite {
     if (this.#items.length === 0) {
       this.#closeRun();
@@ -87,7 +87,7 @@ export class OrderedLane {
     return { parts, isPiece: true, finished: frame.remainingBytes === 0 ? item.parts : [] };
   }
 
-  /** Forgets everything, also the rest of a frame that has begun. */
+  /** Discards everything, including the rest of a partly sent frame. */
   drop(): void {
     this.#writer.take();
     this.#items.length = 0;

@@ -1,13 +1,13 @@
 /**
- * What a link sends: two lanes into one socket.
+ * A link's send queue: two lanes into one socket.
  *
  *   urgent, and all that is small ──────────────────> writer ── one write per flush ──> socket
  *                 while the socket is low on bytes ───^                                   ^
  *   everything else ──> ordered lane ── runs and pieces, as long as the socket is low ────┘
  *
- * Nearly always the lane is empty, and frames go straight through the writer. As soon as something large or too much comes,
- * it waits in the lane, and everything ordered that comes later waits behind it. What is urgent (urgency.ts) never does.
- * So a heartbeat is behind `socketBytesLow` and one piece at most, however large a value is.
+ * The ordered lane is nearly always empty, and frames go straight through the writer. A large frame or a backlog waits in the lane, and
+ * later ordered frames wait behind it. Urgent frames (urgency.ts) bypass it, so a heartbeat waits for at most `socketBytesLow` plus one
+ * fragment, however large a value is.
  */
 import type { EntryPool } from "../../../engine/state-machine/entry-pool.ts";
 import type { PeerCounters } from "../counters.ts";
@@ -22,7 +22,7 @@ import type { LinkPayload } from "../codec/link-payload.ts";
 
 /** The part of a socket that is used here. */
 export interface OutboundSocket {
-  /** Bytes that were written and have not left. */
+  /** The bytes that are buffered in the socket. */
   readonly writableLength: number;
   cork(): void;
   uncork(): void;
@@ -91,18 +91,18 @@ export class OutboundQueue {
     return true;
   }
 
-  /** Queues a frame of the handshake, ahead of all that waits for its turn; `flush` sends it. */
+  /** Queues a handshake frame ahead of the ordered lane. `flush` sends it. */
   sendFrame(write: (writer: FrameWriter, timeMs: number) => void): void {
     write(this.#writer, this.#services.logicalNowMs());
     this.#services.counters.framesSent++;
   }
 
-  /** Hands what may go now to the socket, in one write unless something waits in the lane. */
+  /** Passes what can be sent now to the socket. This is one write unless frames wait in the lane. */
   flush(): void {
     if (this.#isClosed) {
       return;
     }
-    // Before the lane: what is ordered and went straight came before all that waits there.
+    // The writer goes first, because its ordered frames are older than all those in the lane.
     const bytes = this.#writer.pendingBytes;
     if (bytes > 0) {
       const parts = this.#writer.take();
@@ -113,7 +113,7 @@ export class OutboundQueue {
     }
   }
 
-  /** Nothing leaves the lane until `release`; what is urgent goes. */
+  /** Holds back the ordered lane until `release`. Urgent frames are still sent. */
   hold(): void {
     this.#isHeld = true;
   }
@@ -130,19 +130,19 @@ export class OutboundQueue {
     this.#tellDrained();
   }
 
-  /** Forgets what waits in the lane, also the rest of a frame that has begun: the link is about to end. */
+  /** Discards the ordered lane, including the rest of a partly sent frame. The link must close afterwards. */
   dropOrdered(): void {
     this.#lane.drop();
   }
 
-  /** The socket is closed. */
+  /** Called when the socket is closed. */
   close(): void {
     this.#isClosed = true;
     this.#onDrained = null;
     this.#lane.drop();
   }
 
-  /** The socket holds something of which the peer has taken nothing for `stallTimeoutMs`. */
+  /** Whether the socket has held data for `stallTimeoutMs` without any progress. */
   isStalled(nowMs: number): boolean {
     const { stallTimeoutMs } = this.#services.limits;
     return this.#socket.writableLength > 0 && nowMs - this.#progressAtMs >= stallTimeoutMs;
@@ -153,7 +153,7 @@ export class OutboundQueue {
     this.#progressAtMs = this.#services.clock.nowMs();
   }
 
-  /** What is ahead of the next urgent frame. */
+  /** The bytes ahead of the next urgent frame. */
   #aheadBytes(): number {
     return this.#writer.pendingBytes + this.#socket.writableLength;
   }
@@ -170,7 +170,7 @@ export class OutboundQueue {
     return !isFirst && aheadBytes + this.#lane.bytes + frameBytes > queueBytesMax;
   }
 
-  /** A small frame with nothing before it that it would have to wait for. */
+  /** Whether an ordered frame can bypass the lane, because it is small and there is no backlog. */
   #mayGoStraight(frameBytes: number): boolean {
     return (
       frameBytes <= FRAGMENT_BYTES &&

@@ -1,6 +1,6 @@
 /**
- * What may overtake. The word of who leads has to come through while a large value is on its way, or a follower that
- * only waits for its turn calls an election. Raft takes these messages in any order: DESIGN.md says why for each.
+ * Decides which messages may overtake others. Heartbeats must get through while a large value is being sent, or followers would start
+ * an election. DESIGN.md in the parent folder explains why each reordering is safe.
  */
 import type { Message } from "@ferrite/raft";
 import type { LinkPayload } from "../codec/link-payload.ts";
@@ -21,14 +21,14 @@ const URGENT: Readonly<Record<Message["kind"], boolean>> = {
   readIndexResponse: true,
 };
 
-/** Whether the payload goes ahead of those that wait for their turn. All of them are small. */
+/** Whether the payload bypasses the ordered lane. All urgent payloads are small. */
 export function isUrgent(payload: LinkPayload): boolean {
   return payload.kind === "raft" && URGENT[payload.message.kind];
 }
 
 /**
- * Whether `next` says nothing that `waiting`, which has not gone yet, does not say. Raft sends again what is not answered in
- * time, and it does not know how long a large frame takes; one copy of it has to be enough.
+ * Whether `next` is redundant because `waiting` is still queued. Raft resends unacknowledged messages without knowing how long a large
+ * frame takes, and one copy is enough.
  */
 export function isRepeated(waiting: LinkPayload, next: LinkPayload): boolean {
   if (waiting.kind === "forward") {
@@ -48,7 +48,7 @@ function isRepeatedMessage(waiting: Message, next: Message): boolean {
     return false;
   }
   if (waiting.kind === "append" && next.kind === "append") {
-    // In one term a leader's log only grows: from the same place on it is the same.
+    // A leader's log only grows within a term, so appends from the same index have the same entries.
     return (
       waiting.previousIndex === next.previousIndex && next.entries.length <= waiting.entries.length
     );

@@ -1,8 +1,7 @@
 /**
- * The peer port: takes connections, lets through only those with a node's certificate of our authority (S31).
+ * The peer port's listener, which admits only connections with a node certificate from the peer CA (S31).
  *
- * Every connection that has not said an acceptable hello counts against one limit, so that strangers can cost this
- * node only so much.
+ * All connections without an accepted hello share one limit, which bounds the cost of unauthenticated clients.
  */
 import { createServer as createTcpServer } from "node:net";
 import type { AddressInfo, Server as TcpServer, Socket } from "node:net";
@@ -20,7 +19,7 @@ import type { LinkCertificates, PeerGate } from "../handshake/peer-gate.ts";
 import { SHARD_PROTOCOL } from "../handshake/tls-settings.ts";
 
 export interface AcceptorHandlers extends LinkHandlers {
-  /** A connection that did not become a link, and not because this node refused it. */
+  /** A handshake failed for a reason other than a refusal by this node. */
   onHandshakeFailed(remote: string, error: Error): void;
   /** This node refused a connection before its hello. */
   onConnectionRefused(
@@ -28,7 +27,7 @@ export interface AcceptorHandlers extends LinkHandlers {
     refusal: ConnectionRefusal,
     certificate: X509Certificate | null,
   ): void;
-  /** Takes over a connection from another shard. It counts as a stranger until `onAuthenticated` is called. */
+  /** Takes over a connection from another shard. It counts as a pending handshake until `onAuthenticated` is called. */
   onShardLink(socket: TLSSocket, certificates: LinkCertificates, onAuthenticated: () => void): void;
 }
 
@@ -52,7 +51,7 @@ export class PeerAcceptor {
       ...gate.serverOptions(),
       requestCert: true,
       ALPNProtocols: [SHARD_PROTOCOL],
-      // The gate judges: it knows the reason, and has the certificate for the trail.
+      // `PeerGate` verifies the certificate instead, so that the reason and the certificate can be audited.
       rejectUnauthorized: false,
       handshakeTimeout: services.limits.handshakeTimeoutMs,
     });
@@ -69,7 +68,7 @@ export class PeerAcceptor {
       }
       socket.destroy();
     });
-    // A plain listener in front of TLS, so that a flood is turned away before it costs any cryptography.
+    // A plain TCP listener in front of TLS rejects a flood before it costs any cryptography.
     this.#tcp = createTcpServer({ noDelay: true }, (socket) => {
       this.#accepted(socket);
     });
@@ -92,7 +91,7 @@ export class PeerAcceptor {
       this.#tcp.listen({ host, port }, () => {
         this.#tcp.off("error", onError);
         this.#tcp.on("error", (error) => {
-          // Transient (no file descriptors): the listener goes on, the connection is lost.
+          // The error is transient, such as a lack of file descriptors. Only this connection is lost.
           this.#handlers.onHandshakeFailed("?", error);
         });
         resolve(this.#tcp.address() as AddressInfo);
@@ -100,18 +99,18 @@ export class PeerAcceptor {
     });
   }
 
-  /** New connections are shown the certificate of now. */
+  /** Presents the current certificate to new connections. */
   renewCertificate(): void {
     this.#tls.setSecureContext(this.#gate.serverOptions());
   }
 
-  /** A link said an acceptable hello and no longer counts as a stranger. */
+  /** Called when a link's hello is accepted, so that it no longer counts as a pending handshake. */
   opened(): void {
     this.#openLinks++;
     this.#services.counters.linksAccepted++;
   }
 
-  /** Takes no more connections and ends those there are, in order. */
+  /** Stops listening, and closes the links gracefully. */
   close(): Promise<void> {
     for (const link of this.#links) {
       link.end(null);
@@ -151,8 +150,8 @@ export class PeerAcceptor {
   }
 
   /**
-   * The oldest stranger of the address that has most, if that has more than the newcomer's. Else 64 silent connections would keep
-   * every member out that has to connect anew.
+   * The oldest pending handshake of the address with the most, if that address has more than the newcomer's. Without this eviction, 64
+   * silent connections could keep every member from reconnecting.
    */
   #displacedBy(newcomer: Socket): Socket | null {
     const members = [...this.#links].filter((link) => link.wasOpen).map((link) => link.remote);

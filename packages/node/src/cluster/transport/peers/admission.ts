@@ -1,6 +1,6 @@
 /**
- * What becomes of a link by what its peer says: a member's link, one that is kept for a node that asks to join, or none.
- * Looked at with every hello, and again whenever the members change.
+ * Decides from a peer's hello whether its link is a member's, belongs to a joining node, or is refused. The decision is repeated at
+ * every hello and every membership change.
  */
 import type { NodeId } from "@ferrite/raft";
 import type { JoinRequest } from "../../../engine/membership/membership-ports.ts";
@@ -15,15 +15,15 @@ import type { LinkOwner } from "./link-owner.ts";
 import type { Refusal } from "../codec/refusal.ts";
 
 export interface AdmissionEffects {
-  /** An accepted link does not count as a stranger's any more. */
+  /** An accepted link has opened, and no longer counts as a pending handshake. */
   acceptedOpened(): void;
-  /** A refusal is to be told, before the peer is. */
+  /** Reports a refusal, before it is sent to the peer. */
   refused(link: PeerLink, peer: string, refusal: Refusal): void;
-  /** A peer may be one that can be sent to by now, or not any more. */
+  /** A peer may have become reachable or unreachable. */
   standingChanged(peer: PeerState): void;
-  /** What a peer says of the others is news: whom to have links with may have changed. */
+  /** A peer has reported a different member list, so the dial targets may have changed. */
   vouched(): void;
-  /** A peer is somewhere else than the others may think. */
+  /** A peer has announced a new address, which other nodes may not know. */
   moved(): void;
   joinRequested(request: JoinRequest): void;
 }
@@ -41,12 +41,12 @@ export class Admission {
     this.#effects = effects;
   }
 
-  /** Accepted links of nodes that are no members. */
+  /** The accepted links of nodes that are asking to join. */
   get asking(): readonly PeerLink[] {
     return [...this.#asking.values()];
   }
 
-  /** What this node says on a link: one that only asks is not to send anything. */
+  /** This node's hello for a link. It shows a joining node `active: false`, so that the node sends no payload. */
   helloOn(link: PeerLink): Hello {
     const hello = this.#owner.currentHello();
     const joinToken = this.#owner.options.discovery?.joinToken() ?? "";
@@ -58,7 +58,7 @@ export class Admission {
     };
   }
 
-  /** The peer has said who it is, or that something about it has changed. */
+  /** Handles a peer's first hello and each later one. */
   onHello(link: PeerLink, hello: Hello): void {
     if (isInquiry(link, hello)) {
       this.#answer(link, hello);
@@ -69,7 +69,7 @@ export class Admission {
     this.#act(link, hello, verdict);
   }
 
-  /** The members have changed: what was acceptable may not be any more, and who asked may be one. */
+  /** Rechecks the links after a membership change, which may refuse a former member or admit a joining node. */
   review(links: readonly PeerLink[]): void {
     for (const link of links) {
       if (link.hello !== null && !link.isEnding) {
@@ -86,14 +86,14 @@ export class Admission {
 
   refuse(link: PeerLink, peer: string, refusal: Refusal): void {
     this.#effects.refused(link, peer, refusal);
-    // Only a member of its own cluster is believed that a disk was removed: it has to be told who says so.
+    // A node believes a removal only from a member of its own cluster, so send the hello first.
     if (refusal.reason === "removed") {
       link.sayHello({ ...this.#owner.currentHello(), active: false });
     }
     link.refuse(refusal);
   }
 
-  /** Somebody has only this node's address, and asks who it is. It may be this node itself. */
+  /** Responds to an inquiry, which may come from this node itself. */
   #answer(link: PeerLink, hello: Hello): void {
     const isSelf = hello.nodeId === this.#owner.self.id;
     const refusal = isSelf ? null : refusalOfIdentity(hello, this.contextOf(link, hello));
@@ -109,7 +109,7 @@ export class Admission {
     return judgeHello(hello, this.contextOf(link, hello));
   }
 
-  /** What this node knows, for judging who says hello. */
+  /** The local state that `judgeHello` needs. */
   contextOf(link: PeerLink, hello: Hello): HelloContext {
     const { self, options, tokenHash, table } = this.#owner;
     const formation = this.#owner.formation();
@@ -177,14 +177,14 @@ export class Admission {
     this.#effects.standingChanged(peer);
   }
 
-  /** What the peer says of itself and of others. */
+  /** Records the peer's address, its gossip introduction and its member list. */
   #learn(peer: PeerState, hello: Hello): void {
     this.#owner.heard(hello);
     if (peer.dialer.addresses.say(hello.peerAddress)) this.#effects.moved();
     const { members } = hello;
     if (members === null) return;
     const { genesis, expectedNames } = this.#owner.formation();
-    // Before there is a cluster the others are known by their names: it is news where they are, and not who they are.
+    // Before bootstrap, the founders' names are fixed, so a peer can contribute only their addresses.
     const isForming = genesis === null && hello.genesis === null;
     if (!isForming && !claimsMembership(hello)) return;
     const told = isForming ? members.filter(({ name }) => expectedNames.includes(name)) : members;
@@ -211,7 +211,7 @@ export class Admission {
     this.#peers.answers(peer, hello.nodeId);
   }
 
-  /** A node that asked has become a member: its link is one like any other from now on. */
+  /** Turns the link of a joining node that has become a member into an ordinary one. */
   #letIn(link: PeerLink, hello: Hello, peer: PeerState): void {
     if (link.side === "accepted") {
       this.#replaceAccepted(peer, link, hello);
@@ -221,7 +221,7 @@ export class Admission {
     this.#logOpen(link, hello, "A node that asked to join is a member now");
   }
 
-  /** The newest wins. The peer would not dial again if it still had the old one, unless it is just changing over. */
+  /** The newest link wins. A peer redials only if it has lost the old link or is renewing it, in which case the old one drains. */
   #replaceAccepted(peer: PeerState, link: PeerLink, hello: Hello): void {
     const before = peer.accepted;
     if (before === link) return;
@@ -237,7 +237,7 @@ export class Admission {
     }
   }
 
-  /** A node that wants to be a member: it is heard, and the link stays open for the answer. */
+  /** Reports a join request, and keeps the link open for the response. */
   #hearAsking(link: PeerLink, hello: Hello): void {
     const { askingNodesMax } = this.#owner.services.limits;
     const before = this.#asking.get(hello.name);
@@ -280,7 +280,7 @@ export class Admission {
   }
 }
 
-/** Does the peer only ask who is there? A link that is open stays one, whatever is said on it later. */
+/** Whether the hello is an inquiry. A link that has opened cannot become one later. */
 export function isInquiry(link: PeerLink, hello: Hello | null): boolean {
   return hello?.inquiry === true && link.side === "accepted" && !link.wasOpen;
 }

@@ -1,4 +1,4 @@
-/** May these two nodes talk, and what about? Pure: a peer's hello and what this node knows in, a verdict out. */
+/** A pure function from a peer's hello and this node's state to an admission verdict. */
 import type { NodeId } from "@ferrite/raft";
 import { GROUP_ID } from "../codec/frame.ts";
 import { claimsMembership } from "../codec/hello.ts";
@@ -9,7 +9,7 @@ import type { Refusal } from "../codec/refusal.ts";
 export interface HelloContext {
   readonly selfId: NodeId;
   readonly selfName: string;
-  /** Named where a newer version is asked for. */
+  /** Quoted in a refusal that asks the peer to upgrade. */
   readonly selfVersion: string;
   readonly tokenHash: string;
   /** Sorted, with the own name. */
@@ -26,14 +26,11 @@ export interface HelloContext {
   identityProblem(name: string): string | null;
   /** Whether the sender has this cluster's join-token. */
   hasJoinToken(): boolean;
-  /** Whether another link with this disk is open. */
+  /** Whether another link with this node ID is open. */
   isLive(id: NodeId): boolean;
 }
 
-/**
- * `member`: payload may flow as soon as both are active. `asking`: a node that wants to be a member; it is heard, and nothing
- * else is taken from it or sent to it.
- */
+/** `member`: payload may flow once both nodes are active. `asking`: the node wants to join, and the link carries only hellos. */
 export type HelloVerdict =
   | { readonly kind: "member" }
   | { readonly kind: "asking" }
@@ -42,7 +39,6 @@ export type HelloVerdict =
 const MEMBER: HelloVerdict = { kind: "member" };
 const ASKING: HelloVerdict = { kind: "asking" };
 
-/** What to make of the sender of `hello`. */
 export function judgeHello(hello: Hello, context: HelloContext): HelloVerdict {
   const refusal = refusalOfIdentity(hello, context);
   if (refusal !== null) return { kind: "refused", refusal };
@@ -55,7 +51,7 @@ function refused(reason: Refusal["reason"], text: string): HelloVerdict {
   return { kind: "refused", refusal: { reason, text } };
 }
 
-/** Why the sender is not who it says, or means another cluster; null when nothing speaks against it. */
+/** Checks the sender's identity, group and cluster token. Returns null if all are valid. */
 export function refusalOfIdentity(hello: Hello, context: HelloContext): Refusal | null {
   const problem = context.identityProblem(hello.name);
   if (problem !== null) {
@@ -90,7 +86,7 @@ export function refusalOfIdentity(hello: Hello, context: HelloContext): Refusal 
   return null;
 }
 
-/** This node belongs to no cluster: it forms one with those who mean the same, and listens to those who have one. */
+/** Before bootstrap, accepts trusted peers that already have a cluster or expect the same founders. */
 function judgeUnformed(hello: Hello, context: HelloContext): HelloVerdict {
   if (!context.table.isTrusted(hello.name)) {
     return refused(
@@ -156,7 +152,7 @@ function judgeMember(hello: Hello, context: HelloContext, clusterId: string): He
             `"${hello.name}".`,
         );
   }
-  // Two nodes of one name: the one that is there stays. It may be the older disk, on which the cluster still counts.
+  // If two nodes have the same name, the connected one stays. The cluster may still depend on its disk.
   const registered = table.named(hello.name);
   if (registered !== undefined && context.isLive(registered.id)) {
     return refused(
@@ -166,7 +162,7 @@ function judgeMember(hello: Hello, context: HelloContext, clusterId: string): He
         "its own.",
     );
   }
-  // Of several changes this node may not have heard yet: a member says so, under a name that it proves and this node trusts.
+  // This node's table may be stale, so accept a claim of membership under a proven, trusted name.
   if (claimsMembership(hello)) {
     return table.isTrusted(hello.name) ? MEMBER : refused("unknownMember", strangerText(hello));
   }

@@ -1,4 +1,4 @@
-/** What peers have shown and said on the links that are open now. */
+/** Queries about the certificates and hellos of the open links. */
 import type { NodeId } from "@ferrite/raft";
 import type { ProbeContact } from "../../../engine/membership/probe-links.ts";
 import type { Hello, HintedMember } from "../codec/hello.ts";
@@ -9,16 +9,13 @@ export class LinkFacts {
   readonly #peers: PeerDirectory;
   readonly #all: () => readonly PeerLink[];
 
-  /** `all`: with the links of those who only ask. */
+  /** `all` includes the links of joining nodes. */
   constructor(peers: PeerDirectory, all: () => readonly PeerLink[]) {
     this.#peers = peers;
     this.#all = all;
   }
 
-  /**
-   * When the certificate of each peer ends, as it was seen on the links that are open: of different ones the one that ends
-   * first. Unix ms.
-   */
+  /** The earliest expiry of each peer's certificates on its open links, in Unix ms. */
   certificateExpiries(): readonly { readonly peer: string; readonly validUntilMs: number }[] {
     return this.#peers.all().flatMap((peer) => {
       const ends = linksOf(peer)
@@ -28,16 +25,16 @@ export class LinkFacts {
     });
   }
 
-  /** What the disk said of itself on a link that is open; null without one. */
+  /** The node's latest hello on an open link, or null. */
   helloOf(id: NodeId): Hello | null {
     const isIts = (link: PeerLink): boolean => link.isOpen && link.hello?.nodeId === id;
-    // Asked for each batch of messages: all links are looked at only for who has none as a peer, as one that asks to join.
+    // This runs for every message batch, so all links are scanned only for a node without a peer link, such as a joining one.
     const peer = this.#peers.withId(id);
     const own = peer === undefined ? undefined : linksOf(peer).find(isIts);
     return (own ?? this.#all().find(isIts))?.hello ?? null;
   }
 
-  /** What the member says of its datagrams on a link that is open; null without one, or when it takes none. */
+  /** The member's probe endpoint, or null if it has none or has no open link. */
   probeContactOf(id: NodeId): ProbeContact | null {
     const peer = this.#peers.withId(id);
     const links = peer === undefined ? [] : linksOf(peer);
@@ -47,13 +44,13 @@ export class LinkFacts {
     return said?.hello?.probes ?? null;
   }
 
-  /** Bytes that came on the link that this disk sends on; null without one. */
+  /** The bytes received on the link that this node ID sends on, or null without such a link. */
   heardBytes(id: NodeId): number | null {
     const link = this.#peers.withId(id)?.accepted ?? null;
     return link?.hello?.nodeId === id ? link.receivedBytes : null;
   }
 
-  /** Where the peer of this name says that it is, on a link that is open; null without one. */
+  /** The address that the peer announced, or null without an open link. */
   heardAddressOf(name: string): string | null {
     const peer = this.#peers.named(name);
     if (peer === undefined || !linksOf(peer).some((link) => link.isOpen && !link.isAsking)) {
@@ -62,7 +59,7 @@ export class LinkFacts {
     return peer.dialer.addresses.said;
   }
 
-  /** Those of these names with whom a link is open, and where they say that they are. */
+  /** The named peers that have an open link, with their announced addresses. */
   metOf(names: readonly string[]): readonly HintedMember[] {
     return names.flatMap((name) => {
       const peer = this.#peers.named(name);

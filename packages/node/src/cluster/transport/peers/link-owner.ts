@@ -27,21 +27,21 @@ export interface LinkOwner {
   readonly services: LinkServices & { random(): number };
   readonly ports: PeerPorts;
   readonly events: TransportEvents;
-  /** Null without certificates: then there is nobody to talk to. */
+  /** Null without certificates, in which case there are no links. */
   readonly gate: PeerGate | null;
   /** Null without certificates. */
   shardLinks(): ShardLinkOwner | null;
   formation(): Formation;
   currentHello(): Hello;
-  /** Is this node in no cluster, or in one that does not list it yet? */
+  /** Whether this node has no cluster, or one that does not list it yet. */
   isOutside(): boolean;
   isActive(): boolean;
   isStopped(): boolean;
   joinRequested(request: JoinRequest): void;
-  /** A peer that is let in says this of itself. */
+  /** Reports the hello of an admitted peer. */
   heard(hello: Hello): void;
-  /** A member sends the key of the datagrams. */
+  /** Reports the probe datagram key that a member has sent. */
   probeKey(from: NodeId, key: ProbeKey): void;
-  /** A member of this node's cluster says that this disk is none any more. */
+  /** A member of this node's cluster reports that this node was removed. */
   removed(text: string): void;
 }

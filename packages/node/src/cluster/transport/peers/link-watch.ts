@@ -1,27 +1,25 @@
 /**
- * Looks after links while they live: ends those whose peer takes nothing, whose certificate is over or not good any more,
- * and has those replaced that were made with certificates that are not the newest (S33, S34).
+ * Monitors links. It closes those that are stalled or whose certificate has expired or become invalid, and renews those with outdated
+ * certificates (S33, S34).
  *
- * A rotation alone ends no link: what was good stays good. But a link whose certificate is about to end, or whose
- * authority is about to be dropped, would break at that moment. So every link is renewed soon after either side has a new
- * certificate: one at a time, at a moment drawn by chance, the old one staying until the new one works. If the new
- * certificate is one that the peers do not take, that shows in the log while the old links still carry everything.
+ * A rotation alone closes no link, but the link would break when its certificate expires or its CA is dropped. Links are therefore
+ * renewed soon after either side gets a new certificate, one at a time and at a random moment. The old link stays until the new one
+ * works, so a certificate that the peers reject shows up in the log without an outage.
  */
 import type { ConnectionRefusal } from "../connection-refusal.ts";
 import type { LinkServices, PeerLink } from "../link/link.ts";
 import type { PeerGate } from "../handshake/peer-gate.ts";
 import type { PeerState } from "./peer-directory.ts";
 
-/** How often links are looked at. */
 const LOOK_INTERVAL_MS = 1000;
-/** Of what is left of a certificate, the part in which its links are renewed at the latest. */
+/** Links are renewed within this fraction of their certificate's remaining lifetime. */
 const REMAINING_PART = 1 / 3;
 
 export interface WatchedLinks {
   peers(): readonly PeerState[];
   /** All links, also those whose peer has not said hello. */
   links(): Iterable<PeerLink>;
-  /** Ends a link whose certificate is not good any more. */
+  /** Closes a link whose certificate is no longer valid. */
   end(link: PeerLink, refusal: ConnectionRefusal): void;
 }
 
@@ -44,7 +42,7 @@ export class LinkWatch {
     this.#watched = watched;
   }
 
-  /** Looks now, and from time to time until `stop`. */
+  /** Checks the links now, and periodically until `stop`. */
   look(): void {
     this.#cancel();
     const { clock } = this.#services;
@@ -64,7 +62,7 @@ export class LinkWatch {
     });
   }
 
-  /** What makes a certificate good has changed: every link is judged anew, and ended if it does not pass. */
+  /** Verifies every link again after a trust change, and closes those that fail. */
   review(): void {
     for (const link of this.#watched.links()) {
       const refusal = this.#gate.review(link.certificates, link.hello?.name ?? null);
@@ -76,7 +74,7 @@ export class LinkWatch {
     this.#cancel();
   }
 
-  /** Renews at most one link. Gives the time at which it is to be looked again. */
+  /** Renews at most one link, and returns the time of the next check. */
   #renew(nowMs: number): number {
     const peers = this.#watched.peers();
     const isBusy = peers.some((peer) => peer.dialer.isRenewing);
@@ -91,13 +89,13 @@ export class LinkWatch {
     }
     if (isBusy || next === null) return Infinity;
     if (nextDueMs > nowMs) return nextDueMs;
-    // If it fails it is tried again then; if not, nothing is due.
+    // This is the retry time if the renewal fails. After a success, the link is no longer outdated.
     this.#dueAtMs.set(next.name, nowMs + this.#services.limits.linkRenewalMs);
     next.dialer.renew();
     return Infinity;
   }
 
-  /** Infinity for a link that has nothing newer to be made with. */
+  /** The time to renew the peer's link, or Infinity if it needs no renewal. */
   #dueMs(peer: PeerState, nowMs: number): number {
     const { link } = peer.dialer;
     if (link?.isOpen !== true || !this.#isOutdated(link) || this.#gate.ownRefusal() !== null) {

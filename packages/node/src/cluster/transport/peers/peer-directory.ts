@@ -1,4 +1,4 @@
-/** The peers by name and by disk, each with its dialer, as the member table says whom to have links with. */
+/** The peers and their dialers, indexed by name and by node ID. */
 import type { NodeId } from "@ferrite/raft";
 import { PeerDialer } from "../dialing/dialer.ts";
 import type { DialerHandlers } from "../dialing/dialer.ts";
@@ -9,20 +9,20 @@ import type { PeerGate } from "../handshake/peer-gate.ts";
 /** What the network knows of one peer. */
 export interface PeerState {
   readonly name: string;
-  /** Its disk by the member table; null when that does not name it. */
+  /** The node ID in the member table, or null if the table does not list this name. */
   id: NodeId | null;
   readonly dialer: PeerDialer;
-  /** The link it dialed to us, on which it sends; null when there is none. */
+  /** The link that the peer dialed and sends on, or null. */
   accepted: PeerLink | null;
-  /** The one before it, which still delivers what the peer had sent on it; null when there is none. */
+  /** The previous accepted link while it drains, or null. */
   predecessor: PeerLink | null;
-  /** The disk that the replica was told of last, as one that it can send to; null: none, or it was told of its end. */
+  /** The node ID that was last reported to the replica as connected. Null if none was, or a disconnect was reported since. */
   toldConnected: NodeId | null;
-  /** Whether the replica was told, since the last open link, that nobody listens there. */
+  /** Whether a refused connection has been reported to the replica since the last open link. */
   toldRefused: boolean;
 }
 
-/** All links with a peer that are not ended. */
+/** All live links with a peer. */
 export function linksOf(peer: PeerState): readonly PeerLink[] {
   return [...peer.dialer.links, peer.accepted, peer.predecessor].filter((link) => link !== null);
 }
@@ -31,7 +31,7 @@ export class PeerDirectory {
   readonly #services: LinkServices & { random(): number };
   readonly #handlers: DialerHandlers;
   readonly #byName = new Map<string, PeerState>();
-  /** By the disk that the table names, and by the one that answered. */
+  /** Indexed by the ID in the member table and by the ID that last responded. */
   readonly #byId = new Map<NodeId, PeerState>();
 
   constructor(services: LinkServices & { random(): number }, handlers: DialerHandlers) {
@@ -61,7 +61,7 @@ export class PeerDirectory {
     return [...this.#byName.values()];
   }
 
-  /** A peer that is no stranger can not be sent to. */
+  /** Whether any peer that the cluster knows has no open outgoing link. */
   get isSomebodyMissing(): boolean {
     return this.all().some(({ dialer }) => !dialer.isStranger && dialer.link?.isOpen !== true);
   }
@@ -71,10 +71,7 @@ export class PeerDirectory {
     return this.all().flatMap(linksOf);
   }
 
-  /**
-   * These are the peers from now on: dials those that are new, and takes out those that are none any more, for the caller
-   * to end.
-   */
+  /** Replaces the set of peers, and dials the new ones. Returns the dropped peers, whose links the caller must close. */
   follow(targets: readonly LinkTarget[], gate: PeerGate): readonly PeerState[] {
     for (const target of targets) {
       this.#take(target, gate);
@@ -90,7 +87,7 @@ export class PeerDirectory {
     return dropped;
   }
 
-  /** This disk answered under the peer's name. */
+  /** Records the node ID that responded under the peer's name. */
   answers(peer: PeerState, id: NodeId): void {
     for (const [known, state] of this.#byId) {
       if (state === peer && known !== peer.id) this.#byId.delete(known);

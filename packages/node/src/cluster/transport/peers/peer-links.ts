@@ -1,6 +1,6 @@
 /**
- * All links of a node: opens, replaces and ends them as the members, certificates and hellos (admission.ts) say, and tells
- * the replica whom it can send to.
+ * Manages all links of a node. It opens, replaces and closes them according to the membership, certificates and hellos (admission.ts),
+ * and notifies the replica of reachable peers.
  */
 import type { AddressInfo } from "node:net";
 import type { NodeId } from "@ferrite/raft";
@@ -28,7 +28,7 @@ import { RefusalHandler } from "./refusal-handler.ts";
 import type { Refusal } from "../codec/refusal.ts";
 import type { LinkOwner } from "./link-owner.ts";
 
-/** How long news of where members are is gathered before it is told. */
+/** How long address changes are batched before they are announced. */
 const MOVED_DELAY_MS = 50;
 
 export class PeerLinks {
@@ -39,7 +39,7 @@ export class PeerLinks {
   readonly #complaints: LogLimiter;
   readonly #peers: PeerDirectory;
   readonly #admission: Admission;
-  /** Configured names that the cluster does not know, as far as that was told. */
+  /** The configured names that have been logged as unknown to the cluster. */
   readonly #toldStrangers = new Set<string>();
   #cancelHints: (() => void) | null = null;
   readonly #watch: LinkWatch | null;
@@ -79,7 +79,7 @@ export class PeerLinks {
   }
 
   /**
-   * Opens the port, and keeps to the certificates from here on. Gives the address that it really has.
+   * Opens the port and starts following certificate changes. Returns the bound address.
    * @throws PeerError listen
    */
   async listen(gate: PeerGate, address: HostPort): Promise<AddressInfo> {
@@ -105,35 +105,35 @@ export class PeerLinks {
     return opened;
   }
 
-  /** Begins to dial those who are to be dialed. */
+  /** Starts dialing, link monitoring and the seed search. */
   dialAll(): void {
     this.#follow();
     this.#watch?.look();
     this.#search?.hurry();
   }
 
-  /** The policy has changed: links that it does not allow any more are ended. */
+  /** Closes the links that the current policy no longer allows. */
   review(): void {
     this.#owner.shardLinks()?.review();
     this.#watch?.review();
     this.#watch?.look();
   }
 
-  /** This node's hello has changed, or is to be heard again: it is said on every link. */
+  /** Resends this node's hello on every link. */
   announceHello(): void {
     for (const link of this.#all()) {
       link.sayHello(this.#admission.helloOn(link));
     }
   }
 
-  /** Tells the replica of every peer that it can send to by now. */
+  /** Notifies the replica of every peer that is now reachable. */
   tellAllConnected(): void {
     for (const peer of this.#peers.all()) {
       this.#tell(peer);
     }
   }
 
-  /** Ends all links in order and closes the port. */
+  /** Closes all links gracefully, and then the port. */
   async close(): Promise<void> {
     this.#watch?.stop();
     this.#search?.stop();
@@ -147,14 +147,14 @@ export class PeerLinks {
     await Promise.all(links.map((link) => link.ended));
   }
 
-  /** Ends all of them. */
+  /** Closes all links immediately. */
   endAll(reason: Error): void {
     for (const link of this.#all()) {
       link.destroy(reason);
     }
   }
 
-  /** Who the members are has changed: links follow, and every peer is looked at again. */
+  /** Updates the dial targets and rechecks every link after a membership change. */
   membersChanged(): void {
     if (this.#gate === null) return;
     this.#follow();
@@ -166,11 +166,11 @@ export class PeerLinks {
     return [...this.#peers.links(), ...this.#admission.asking];
   }
 
-  /** Links with those whom the member table names, and with nobody else. */
+  /** Adds and drops peers to match the dial targets. */
   #follow(): void {
     if (this.#gate === null || this.#owner.isStopped()) return;
     for (const peer of this.#peers.follow(this.#owner.table.targets(), this.#gate)) {
-      // They are told why, if they can be, before the links end.
+      // Review first, so that the peer is sent the reason before its links close.
       this.#admission.review(linksOf(peer));
       peer.dialer.stop();
       this.#gate.forget(peer.name);
@@ -218,7 +218,7 @@ export class PeerLinks {
     };
   }
 
-  /** The others are told where a member is now; once for many that moved together. */
+  /** Announces new member addresses, once for several changes in quick succession. */
   #announceMoved(): void {
     this.#cancelHints ??= this.#owner.services.clock.after(MOVED_DELAY_MS, () => {
       this.#cancelHints = null;
@@ -252,7 +252,7 @@ export class PeerLinks {
     };
   }
 
-  /** A peer will not talk to this node. */
+  /** Handles a peer's refusal of this node. */
   #onRefusal(link: PeerLink, refusal: Refusal): void {
     const peer = link.hello?.name ?? this.#peers.ofLink(link)?.name ?? null;
     const { reason, text } = refusal;
@@ -260,7 +260,7 @@ export class PeerLinks {
     this.#complain(`refused by ${peer ?? "?"} ${reason}`, fields, "A peer refuses this node");
     this.#owner.formation().refusedBy(peer ?? "?", refusal);
     const clusterId = this.#owner.formation().genesis?.clusterId;
-    // Anybody can say so; a node whose certificate, token and cluster were found to be right is believed.
+    // Any node can send a refusal, so a removal counts only if the sender's certificate, token and cluster ID were verified.
     const isOurs = link.wasOpen && clusterId !== undefined;
     if (reason === "removed" && isOurs && link.hello?.genesis?.clusterId === clusterId) {
       this.#owner.removed(`"${peer}" says: ${text}`);
@@ -317,7 +317,7 @@ export class PeerLinks {
     if (refusal !== null) {
       this.refusals.tell(refusal, { side: "dialed", remote, peer: name, certificate });
     }
-    // That it is no member was told once. While one is missing, the table may be old and this the way to a newer one.
+    // A non-member was already logged once. Keep logging while a member is missing, because this peer may have a newer table.
     if (!this.#toldStrangers.has(name) || this.#peers.isSomebodyMissing) {
       this.#complain(`dial ${name}`, fields, "A peer cannot be reached");
     }
@@ -333,7 +333,7 @@ export class PeerLinks {
     }
   }
 
-  /** Tells the replica, once each, of a peer that it can send to, or can not any more. */
+  /** Notifies the replica when a peer becomes reachable or unreachable, once per change. */
   #tell(peer: PeerState): void {
     const id = this.#usable(peer)?.hello?.nodeId ?? null;
     const before = peer.toldConnected;
@@ -346,7 +346,7 @@ export class PeerLinks {
     if (id !== null) this.#owner.events.onConnected(id);
   }
 
-  /** The link to send on to this disk: dialed, open, with a member that takes payload. */
+  /** The link for sending to a node: a dialed, open link to an active member. Null if there is none. */
   usableTo(id: NodeId): PeerLink | null {
     const peer = this.#peers.withId(id);
     const link = peer === undefined ? null : this.#usable(peer);
@@ -359,7 +359,7 @@ export class PeerLinks {
     return link.hello?.active === true ? link : null;
   }
 
-  /** New connections are made with the new certificates; what is open is looked at again where that can matter. */
+  /** Uses the new certificates for new connections, and rechecks open links if the CAs or revocation lists have changed. */
   #certificatesChanged(now: LoadedCredentials, change: CredentialChange): void {
     this.#acceptor?.renewCertificate();
     this.#owner.ports.logger.info(
@@ -371,7 +371,7 @@ export class PeerLinks {
     else this.#watch?.look();
   }
 
-  /** A certificate is not good any more: nothing is taken from the peer and nothing sent to it from here on. */
+  /** Closes a link whose certificate is no longer valid. No further payload is sent or accepted. */
   #endLink(link: PeerLink, refusal: ConnectionRefusal): void {
     if (link.side === "accepted" && link.isEnding) return;
     this.#tellRefusal(link, link.hello?.name ?? this.#peers.ofLink(link)?.name ?? null, refusal);

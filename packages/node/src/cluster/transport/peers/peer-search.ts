@@ -1,11 +1,10 @@
 /**
- * Finds peers by the addresses that the seeds give, for as long as somebody is missing: asks at each who is there, and has
- * those dialed who belong to the cluster or are to form it.
+ * Searches the seed addresses while a peer is missing. It asks each address which node is there, and has members and founders dialed.
  *
- *   somebody is missing ──> look up the seeds ──> ask at each address ──> wait, longer each time ──┐
+ *     a peer is missing ──> look up the seeds ──> ask at each address ──> wait, longer each time ──┐
  *             ^____________________________________________________________________________________│
  *
- * With everybody connected nothing runs. It goes on when a peer can not be reached.
+ * The search stops when all peers are connected, and resumes when one becomes unreachable.
  */
 import type { Admission } from "./admission.ts";
 import type { DialFailure } from "../dialing/dial-attempt.ts";
@@ -22,16 +21,15 @@ import { reconnectDelayMs } from "../dialing/reconnect-delay.ts";
 import type { RefusalHandler } from "./refusal-handler.ts";
 import type { SeedSource } from "../seed-source.ts";
 
-/** In every so many looks those addresses are asked too where a connected peer was found: others may be behind them as well. */
+/** Every nth round also queries the addresses of connected peers, because a load balancer may have other nodes behind them. */
 const LOOKS_FOR_ALL = 4;
 
-/** What the search works with. */
 export interface SearchParts {
   readonly owner: LinkOwner;
   readonly peers: PeerDirectory;
   readonly admission: Admission;
   readonly refusals: RefusalHandler;
-  /** Whom to have links with has changed. */
+  /** Called when the dial targets have changed. */
   follow(): void;
 }
 
@@ -43,14 +41,14 @@ export class PeerSearch {
   readonly #parts: SearchParts;
   readonly #complaints: LogLimiter;
   readonly #inquiries = new Set<Inquiry>();
-  /** Who answered last, by address. */
+  /** The name that last responded at each address. */
   #answers = new Map<string, string>();
   readonly #endListening: () => void;
   #cancelWait: (() => void) | null = null;
   #isLooking = false;
-  /** There was news while it was looked. */
+  /** Whether `hurry` was called during the current round. */
   #isHurried = false;
-  /** Rounds in a row after which somebody was still missing. */
+  /** Consecutive rounds after which a peer was still missing. */
   #rounds = 0;
   #hasLooked = false;
   #isStopped = false;
@@ -67,15 +65,15 @@ export class PeerSearch {
     });
   }
 
-  /** A peer can not be reached: looks for it, unless that is being done. */
+  /** Starts a search for an unreachable peer, unless one is running or scheduled. */
   wake(): void {
     if (this.#isLooking || this.#cancelWait !== null) return;
     this.#plan();
   }
 
-  /** There is news: does not wait out the delay. */
+  /** Resets the back-off, because something has changed. */
   hurry(): void {
-    // News in a row must not put off the look that the first of them has brought forward.
+    // Repeated calls must not postpone the round that the first one scheduled.
     if (this.#rounds === 0 && this.#cancelWait !== null) return;
     this.#rounds = 0;
     if (this.#isLooking) {
@@ -106,7 +104,7 @@ export class PeerSearch {
       reconnectDelayMinMs: limits.searchDelayMinMs,
       reconnectDelayMaxMs: limits.searchDelayMaxMs,
     };
-    // However much news there is, looks do not follow each other without a pause.
+    // Rounds are always separated by a pause, however often `hurry` is called.
     const chance = this.#rounds === 0 ? 1 : services.random();
     const pauseMs = reconnectDelayMs(Math.max(1, this.#rounds), delays, chance);
     const delayMs = this.#hasLooked ? pauseMs : 0;
@@ -126,7 +124,7 @@ export class PeerSearch {
     const askNext = async (): Promise<void> => {
       for (let next = addresses.shift(); next !== undefined; next = addresses.shift()) {
         if (this.#isStopped) return;
-        // Looked at now: it may have come by itself meanwhile.
+        // Check just before asking, because the peer may have connected meanwhile.
         if (!this.#isReached(next)) await this.#ask(next);
       }
     };
@@ -162,7 +160,7 @@ export class PeerSearch {
 
   #answered(link: PeerLink, hello: Hello, address: string): void {
     if (this.#isStopped) return;
-    // A node is among its own seeds.
+    // The seeds may include this node itself.
     if (hello.nodeId === this.#owner.self.id) return;
     const { admission, refusals } = this.#parts;
     const refusal = refusalOfIdentity(hello, admission.contextOf(link, hello));
@@ -173,7 +171,7 @@ export class PeerSearch {
     }
     this.#answers.set(address, hello.name);
     const formation = this.#owner.formation();
-    // A cluster that there is has to be known before another one is formed.
+    // An existing cluster must be known before bootstrap can form another.
     if (claimsMembership(hello)) formation.hear(hello);
     if (!this.#isWanted(hello)) return;
     const { table } = this.#owner;
@@ -199,7 +197,7 @@ export class PeerSearch {
     if (passed !== null) logger.info({ ...fields, suppressed: passed.suppressed }, message);
   }
 
-  /** Members of this node's cluster, and as long as it has none those of any, and those with whom it is to form one. */
+  /** Wanted nodes are the members of this node's cluster. Before it has one, they are any cluster's members and its fellow founders. */
   #isWanted(hello: Hello): boolean {
     const { genesis, expectedNames } = this.#owner.formation();
     if (genesis === null) {
@@ -216,8 +214,8 @@ export class PeerSearch {
   }
 
   /**
-   * Is it known who is there, and connected? A balancer may lead to somebody else the next time, so that is not believed for
-   * ever; but an older version takes an inquiry for a link that replaces the one there is.
+   * Whether an address can be skipped because its node is connected. It is still queried periodically, since a load balancer may lead
+   * to another node. An older release is never queried while connected, because it would treat the inquiry as a replacement link.
    */
   #isReached(address: string): boolean {
     const name = this.#answers.get(address);

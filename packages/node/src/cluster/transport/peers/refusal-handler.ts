@@ -1,4 +1,4 @@
-/** Where every refusal of a peer is counted, logged and handed to the trail, so that none is in one of them only. */
+/** The single place that counts, logs and audits refusals, so that the three stay consistent. */
 import type { X509Certificate } from "node:crypto";
 import { PEER_REFUSAL_REASONS, shownCertificate } from "../connection-refusal.ts";
 import type { PeerRefusal, PeerRefusalReason } from "../connection-refusal.ts";
@@ -13,7 +13,7 @@ export interface RefusedPeer {
 }
 
 export class RefusalHandler {
-  /** Every refusal, also those that were not told. */
+  /** Counts every refusal, including those whose report was suppressed. */
   readonly counts: Readonly<Record<PeerRefusalReason, number>>;
   readonly #counts: Record<PeerRefusalReason, number>;
   readonly #ports: PeerPorts;
@@ -29,7 +29,7 @@ export class RefusalHandler {
     this.counts = this.#counts;
   }
 
-  /** Counts it, and tells it unless the same host was refused for the same reason a moment ago. */
+  /** Counts the refusal, and reports it unless the same host was recently refused for the same reason. */
   tell(refusal: Pick<PeerRefusal, "reason" | "text">, who: RefusedPeer): void {
     const { reason, text } = refusal;
     this.#counts[reason]++;
@@ -45,7 +45,7 @@ export class RefusalHandler {
   }
 }
 
-/** Ports differ from connection to connection. */
+/** Drops the port, which differs for each connection. */
 function hostOf(remote: string): string {
   const colon = remote.lastIndexOf(":");
   return colon < 0 ? remote : remote.slice(0, colon);

@@ -6,7 +6,7 @@ import type { LinkCertificates } from "../handshake/peer-gate.ts";
 import { encodeMessage, Message, ShardSocket, unexpectedMessage } from "./shard-socket.ts";
 import type { ShardLinkContext } from "./shard-socket.ts";
 
-/** While bytes arrive, the dialer hears so often that this node is alive, even in the middle of a long frame. */
+/** While bytes arrive, an alive message is sent at this interval, even in the middle of a long frame. */
 const ALIVE_INTERVAL_MS = 250;
 const NODE_NAME = /^[^\p{Cc}\p{Cf}\s]{1,253}$/u;
 
@@ -22,7 +22,7 @@ export class IncomingLink {
   readonly #context: ShardLinkContext;
   readonly #events: IncomingEvents;
   #joinProof: string | null = null;
-  /** The dialer, as judged under the join token that was current then. */
+  /** The dialer's verified identity, cached until the join token changes. */
   #judged: { readonly joinToken: string; readonly node: LinkedNode } | null = null;
   #aliveAtMs = 0;
   #silentMs = 0;

@@ -55,7 +55,7 @@ export class TlsShardLinks implements ShardLinks {
     const link: IncomingLink = new IncomingLink(socket, certificates, this.#context, {
       onRequest: (request, from, reply) => this.#handler(request, from, reply),
       onAuthenticated: (name) => {
-        // What is still on its way on the former link must not arrive after requests on this one.
+        // Requests that are still in flight on the former link must not arrive after those on this one.
         this.#authenticated.get(name)?.socket.close("the node has dialed again");
         const { shardLinksMax } = this.#context.services.limits;
         if (this.#authenticated.size >= shardLinksMax) {
