@@ -1,18 +1,17 @@
 /**
- * About how long the writes of this node's clients that are on their way will take in apply. Whoever writes next, at any node, waits
- * for all of it, and bytes do not tell: 5 MB of scripts can take longer than any timeout. Time on the network and on disks does not
- * count, so that pipelines still fill a long line.
+ * Estimates the apply time of this node's writes in flight. Every later write on any node waits for them, and their size is a poor measure:
+ * 5 MB of scripts can outlast any timeout. Network and disk time do not count, so pipelines can still fill a high-latency link.
  */
 
-/** What is done around any write, and is not timed. */
+/** The fixed cost of a write, which is not measured. */
 const WRITE_MICROSECONDS = 2;
-/** Of a write that may take long, as a script or a union: short ones say little of the next. */
+/** The minimum estimate for a potentially slow write, such as a script or a union, because fast calls say little about the next one. */
 export const UNCERTAIN_MICROSECONDS_MIN = 50;
-/** A write counts as one of so many, and at most doubles what is expected: the machine may have held it up. */
+/** The window of the moving average. One sample at most doubles the estimate, because the machine may have stalled. */
 const REMEMBERED_WRITES = 16;
 
 export class QueuedWork {
-  /** A whole number, so that nothing is left when all are answered. */
+  /** An integer, so that it returns exactly to 0 when all writes have completed. */
   microseconds = 0;
   readonly #microsecondsMax: number;
 
@@ -20,13 +19,13 @@ export class QueuedWork {
     this.#microsecondsMax = workMsMax * 1000;
   }
 
-  /** For a client that has so much of it: as much as is free. One alone gets half, and several come to equal parts. */
+  /** A client may use as much as is still free. So a single client gets half, and several converge to equal shares. */
   hasRoom(ownMicroseconds: number): boolean {
     return ownMicroseconds < this.#microsecondsMax - this.microseconds;
   }
 }
 
-/** What the last writes of one command have taken. */
+/** The moving average of one command's apply time. */
 export class RecentWork {
   #microseconds = 1;
 

@@ -1,4 +1,4 @@
-/** What the RESP server is given. */
+/** The dependencies and options of the RESP server. */
 import type { AccessControl } from "../../security/authorization/access-control.ts";
 import type { AccessView } from "../../engine/commands/views/access-view.ts";
 import type { AtRestView } from "../../engine/commands/views/at-rest-view.ts";
@@ -28,7 +28,7 @@ export interface RespServerOptions {
   readonly config: NodeConfig;
   readonly table: CommandTable;
   readonly writePath: WritePath;
-  /** Absent: reads look at every element of a vector set. */
+  /** The vector index. Without it, searches scan every element of a vector set. */
   readonly elements?: ElementIndex;
   readonly documents?: DocumentIndexes;
   /** For listeners that exist before the server. */
@@ -40,35 +40,35 @@ export interface RespServerOptions {
   readonly guard: AccessControl;
   readonly access: AccessView;
   readonly audit: AuditTrail;
-  /** What PING says, and whether clients are better off elsewhere. */
+  /** Decides the reply to PING, and whether clients should fail over to another node. */
   readonly readiness: Pick<Readiness, "refusal" | "isCutOff">;
   readonly clock: ServerClock;
   readonly logger: ServerLogger;
   readonly limits?: Partial<ConnectionLimits>;
-  /** Where there are certificates for clients; then there is a TLS port, if there is to be one. */
+  /** The certificates for the TLS port. The port opens only if it is also configured. */
   readonly tls?: TlsServiceOptions;
-  /** Those of this node, to be shown. */
+  /** This node's certificates, for reporting. */
   readonly certificates?: CertificatesView;
   /** Absent: nothing is encrypted on disk. */
   readonly atRest?: AtRestView;
   readonly checkup?: CheckupView;
-  /** Absent: no command ends the node. */
+  /** Absent: no command can shut the node down. */
   readonly ending?: EndingView;
   readonly processFacts?: ProcessFacts;
-  /** How messages get to the clients of other nodes; absent: there are none. */
+  /** Relays pub/sub messages to other nodes. Absent: there are no other nodes. */
   readonly messages?: Post;
   /** Absent: no other member has a Sentinel port. */
   readonly sentinelPortOf?: SentinelPortOf;
-  /** 40 hex digits; drawn when not given. */
+  /** 40 hex digits, random by default. */
   readonly runId?: string;
   /** 1 when not given. */
   readonly firstClientId?: number;
   /** False: read by "data" events only. */
   readonly staticReads?: boolean;
-  /** Runs something when this turn of the event loop is over; the system's own way when not given. */
+  /** Runs a callback after the current event loop iteration. The default uses `setImmediate`. */
   readonly defer?: (run: () => void) => void;
-  /** Runs something after so long; the system's own way when not given. */
+  /** Runs a callback after a delay. The default uses `setTimeout`. */
   readonly after?: (milliseconds: number, run: () => void) => void;
-  /** Where ids and ACL GENPASS get their chance from; the system's when not given. */
+  /** The randomness for IDs and ACL GENPASS. The default is the system's. */
   readonly randomBytes?: (count: number) => Buffer;
 }

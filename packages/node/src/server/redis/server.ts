@@ -1,6 +1,6 @@
 /**
- * The RESP server: listeners, connections and what they share, put together. It knows the replica only by the two
- * ports it is given (WritePath, ReplicaView).
+ * Assembles the RESP server from its listeners, connections and shared state. It reaches the replica only through `WritePath` and
+ * `ReplicaView`.
  */
 import { randomBytes } from "node:crypto";
 import type { AccessControl } from "../../security/authorization/access-control.ts";
@@ -73,10 +73,10 @@ import { sha1 } from "../../platform/os/sha1.ts";
 import { NO_SHARDS, type ShardsView } from "../../engine/commands/views/shards-view.ts";
 import type { Sha1 } from "../../engine/commands/views/sha1.ts";
 
-/** Idle clients, closing clients and rates are looked at this often. */
+/** The interval for checking idle and closing clients, and for sampling rates. */
 const HOUSEKEEPING_INTERVAL_MS = 250;
 
-/** Between lines about modules that clients want to load. */
+/** The minimum interval between log lines about rejected MODULE LOAD calls. */
 const MODULE_LOG_INTERVAL_MS = 60_000;
 
 export class RespServer implements ServerView, ConnectionHost {
@@ -169,7 +169,7 @@ export class RespServer implements ServerView, ConnectionHost {
     this.logger = options.logger;
     this.limits = { ...DEFAULT_CONNECTION_LIMITS, ...options.limits };
     this.process = options.processFacts ?? currentProcessFacts();
-    // By way of the end of the event: other nodes, who have listeners of their own, are sent first what these are sent.
+    // The detour through nextTick lets messages go to other nodes, which have their own subscribers, before local subscribers are flushed.
     const later = options.defer ?? ((run) => process.nextTick(() => setImmediate(run)));
     const defer = options.defer ?? ((run) => void setImmediate(run));
     this.turns = new ClientTurns(this.limits.requestsPerTurnMs, defer);
@@ -243,23 +243,23 @@ export class RespServer implements ServerView, ConnectionHost {
     });
   }
 
-  // ---- life -----------------------------------------------------------------------------------------------------
+  // ---- lifecycle ------------------------------------------------------------------------------------------------
 
-  /** Begins to listen. Where plain clients come in, or a ServerError that names what is in the way. */
+  /** Starts listening and returns the addresses of the plaintext port. Throws a ServerError if a listener cannot open. */
   async start(): Promise<readonly ListenAddress[]> {
     const addresses = await this.#acceptor.open(this.#config);
-    // As Redis says it: with no plain port the one for TLS.
+    // As in Redis, the TLS port is reported if there is no plaintext port.
     this.#tcpPort = [...addresses, ...this.tlsAddresses].at(0)?.port ?? 0;
     this.#endHousekeeping = everyInterval(HOUSEKEEPING_INTERVAL_MS, () => this.runMaintenance());
     return addresses;
   }
 
-  /** Where TLS is spoken; empty where it is not. */
+  /** The addresses of the TLS port, if any. */
   get tlsAddresses(): readonly ListenAddress[] {
     return this.#acceptor.tlsAddresses;
   }
 
-  /** Stops accepting, answers what clients have asked for, closes them. */
+  /** Stops accepting connections, finishes pending requests and closes all clients. */
   async stop(limits: PartingLimits = this.limits): Promise<void> {
     await this.#acceptor.close();
     this.#endHousekeeping();
@@ -293,7 +293,7 @@ export class RespServer implements ServerView, ConnectionHost {
     return this.#acceptor.usesStaticReads;
   }
 
-  /** Whether connections over TLS are. */
+  /** Whether TLS connections are read into the static buffer. */
   get usesStaticTlsReads(): boolean {
     return this.#acceptor.usesStaticTlsReads;
   }
@@ -310,7 +310,7 @@ export class RespServer implements ServerView, ConnectionHost {
     this.pause.left(connection);
   }
 
-  /** Told once: who scans ports would fill the log. */
+  /** Logs only once, so that a port scanner cannot fill the log. */
   saidTlsHere(): void {
     if (this.#toldOfTls) return;
     this.#toldOfTls = true;
@@ -324,7 +324,7 @@ export class RespServer implements ServerView, ConnectionHost {
     this.admissionControl.checking(client.id, begins);
   }
 
-  /** Connections that have to log in and have not. */
+  /** The number of unauthenticated connections. */
   get strangerCount(): number {
     return this.admissionControl.strangers;
   }
@@ -364,10 +364,10 @@ export class RespServer implements ServerView, ConnectionHost {
     this.#flushRound.end();
   }
 
-  /** Looks at clients that are idle, or take too long to log in or to go. `start` has it done every 250 ms. */
+  /** Runs the periodic checks. `start` schedules it every 250 ms. */
   runMaintenance(): void {
     this.statistics.sample(this.clock.nowMs());
-    // Measured now and then, so that the peak is known.
+    // Sampling the memory use keeps the peak up to date.
     this.process.usedBytes();
     this.#clients.closeOverdue();
     this.#cutOffClients.look();

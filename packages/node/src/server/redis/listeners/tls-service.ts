@@ -1,7 +1,4 @@
-/**
- * Clients over TLS, put together: the listener's news turned into connections, users, numbers, log lines and records of the
- * trail.
- */
+/** Turns the TLS listener's events into connections, logins, statistics, log lines and audit records. */
 import type { TLSSocket } from "node:tls";
 import { auditClient, auditEnds } from "../../../security/audit/audit-client.ts";
 import type { CertificateLogins } from "../../../security/authorization/certificate-login.ts";
@@ -30,7 +27,6 @@ export interface TlsServiceOptions {
   readonly logins: CertificateLogins;
 }
 
-/** What it needs of the server. */
 export interface TlsServiceHost {
   readonly admissionControl: AdmissionControl;
   readonly statistics: TlsStatistics;
@@ -40,7 +36,7 @@ export interface TlsServiceHost {
   readonly config: () => NodeConfig;
   readonly nowMs: () => number;
   readonly connections: () => ReadonlyMap<number, Connection>;
-  /** Makes a connection of a client that was let in. */
+  /** Creates the connection for an accepted client. */
   readonly serve: (socket: TLSSocket, ends: ClientEnds, tls: ClientTls) => Connection;
 }
 
@@ -110,7 +106,7 @@ export class TlsService {
     if (problem !== null) connection.turnAway(problem);
   }
 
-  /** A client that leaves in between is none to speak of: health checks of load balancers do nothing else. */
+  /** A client that disconnects during the handshake is not audited, because load balancer health checks do exactly that. */
   #onFailed(failure: HandshakeFailure, ends: ClientEnds, tls: ClientTls | null): void {
     const { statistics, logger, audit, nowMs } = this.#host;
     const { reason, text } = failure;

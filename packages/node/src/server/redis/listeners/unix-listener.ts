@@ -1,6 +1,6 @@
 /**
- * Listens on a Unix socket: the administrator's way in that needs no address, no certificate and, with the file's
- * permissions, no password. Nobody can connect before the permissions are those that were asked for.
+ * Listens on a Unix socket, which gives administrators access that is controlled by file permissions instead of a certificate or password.
+ * No other user can connect before the configured permissions are set.
  */
 import { chmodSync, unlinkSync } from "node:fs";
 import { createServer } from "node:net";
@@ -10,15 +10,15 @@ import { ServerError } from "../errors.ts";
 import type { ServerLogger } from "../../../platform/logging/server-logger.ts";
 
 export interface UnixListenOptions {
-  /** Absolute. */
+  /** An absolute path. */
   readonly path: string;
-  /** Of the socket's file, like 0o700: who may connect. */
+  /** The mode of the socket file, such as 0o700. */
   readonly permissions: number;
-  /** Connections the kernel holds ready. */
+  /** The length of the kernel's accept queue. */
   readonly backlog: number;
 }
 
-/** While the socket is made nobody else gets at it; files that other threads make at that moment lose nothing they need. */
+/** Keeps the socket private while it is created. The umask is process-wide, but this one is harmless for other threads' files. */
 const PRIVATE_UMASK = 0o077;
 
 export class UnixListener {
@@ -38,8 +38,8 @@ export class UnixListener {
   }
 
   /**
-   * Begins to listen. A socket that a process left behind is replaced. Throws ServerError LISTEN_FAILED when somebody
-   * listens there, the path is too long, or something else than a socket has that name; that is never touched.
+   * Starts listening, and replaces a stale socket. Throws LISTEN_FAILED if another process listens there, the path is too long, or it names
+   * something other than a socket, which is left untouched.
    */
   async start(): Promise<void> {
     await this.#makeWay();
@@ -54,7 +54,7 @@ export class UnixListener {
     if (server?.listening === true) server.close();
   }
 
-  /** Removes a socket that nobody listens on. */
+  /** Removes a stale socket. */
   async #makeWay(): Promise<void> {
     const { path } = this.#options;
     const place = await socketPlace(path);
@@ -80,7 +80,7 @@ export class UnixListener {
       });
       const umask = process.umask(PRIVATE_UMASK);
       try {
-        // The file is made before this returns; "listening" comes later.
+        // The file is created before this returns, although "listening" is emitted later.
         server.listen({ path, backlog });
       } finally {
         process.umask(umask);

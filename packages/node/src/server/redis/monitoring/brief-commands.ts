@@ -1,6 +1,6 @@
 /**
- * Commands whose time hardly depends on what they find. To look at the clock before and after each of them would take a good part
- * of what they take themselves, so one call in 64 is timed; all others are timed always.
+ * Commands whose duration hardly depends on the data. Reading the clock twice would be a large part of their cost, so only one call in 64
+ * is timed. All other commands are always timed.
  */
 export const BRIEF_COMMANDS: ReadonlySet<string> = new Set(
   `decr decrby del echo exec exists expire get getbit getset hexists hget hincrby hlen hset hsetnx hstrlen incr incrby llen lpush
@@ -8,5 +8,5 @@ export const BRIEF_COMMANDS: ReadonlySet<string> = new Set(
    zcard zincrby zscore`.split(/\s+/),
 );
 
-/** Of one request: with more arguments than fit, or larger ones, no command is brief. */
+/** A larger request is never treated as brief. */
 export const BRIEF_REQUEST_BYTES_MAX = 4096;

@@ -1,8 +1,8 @@
-/** CLIENT PAUSE: requests of this node's clients stay where they are until it is over. */
+/** CLIENT PAUSE: holds the requests of this node's clients until the pause ends. */
 import type { RunnableCommand } from "../../../engine/commands/command.ts";
 import type { ClientPauseView } from "../../../engine/commands/views/watching-view.ts";
 
-/** What a timer can be set to. */
+/** The longest delay that `setTimeout` accepts. */
 const TIMER_MS_MAX = 2 ** 31 - 1;
 
 export class ClientPause<Client extends object> implements ClientPauseView {
@@ -13,7 +13,7 @@ export class ClientPause<Client extends object> implements ClientPauseView {
   #endsAtMs = 0;
   #timer: NodeJS.Timeout | undefined;
 
-  /** `goOn`: the pause is over for somebody who waited; he looks at his next request once the current event has ended. */
+  /** `goOn` is called for each waiting client when the pause ends. The client retries its request after the current event. */
   constructor(goOn: (client: Client) => void) {
     this.#goOn = goOn;
   }
@@ -22,7 +22,7 @@ export class ClientPause<Client extends object> implements ClientPauseView {
     return this.#held !== null || this.#isNodeHolding;
   }
 
-  /** Who ends the pause is let through, or nobody could before its time is up. */
+  /** CLIENT UNPAUSE always passes, or a pause could not be ended early. */
   holds(command: RunnableCommand, neverWrites: boolean): boolean {
     if (this.#held === "all") return command.name !== "client|unpause";
     if (!this.isOn) return false;
@@ -33,7 +33,7 @@ export class ClientPause<Client extends object> implements ClientPauseView {
     this.#waiting.add(client);
   }
 
-  /** False once it is to look at its request again, also when another pause is on by then. */
+  /** False once the client should retry its request, even if another pause has begun since. */
   isWaiting(client: Client): boolean {
     return this.#waiting.has(client);
   }
@@ -55,7 +55,7 @@ export class ClientPause<Client extends object> implements ClientPauseView {
     this.#wake();
   }
 
-  /** By the node itself. That and a pause of a client neither end nor lengthen each other. */
+  /** The node's own write pause. It is independent of CLIENT PAUSE: neither ends nor extends the other. */
   holdWrites(isHolding: boolean): void {
     this.#isNodeHolding = isHolding;
     if (!isHolding) this.#wake();

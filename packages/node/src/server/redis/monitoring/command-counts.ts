@@ -1,17 +1,17 @@
-/** What INFO says of one command. */
+/** The per-command statistics of INFO. */
 import type { CommandStatistic } from "../../../engine/commands/views/server-view.ts";
 import type { LatencyDistribution } from "../../../engine/commands/views/watching-view.ts";
 import { RecentWork } from "../queued-work.ts";
 import { BRIEF_COMMANDS } from "./brief-commands.ts";
 import { LatencyHistogram } from "./latency-histogram.ts";
 
-/** A command that has come again within this time has not held the cluster up, and is taken to do the same as before. */
+/** A command that repeats within this time has not stalled the cluster, so its next call is assumed to be similar. */
 const ROUTINE_MS = 100;
 
 /** Counts of one command; the hot path adds to the fields directly. */
 export class CommandCounts implements CommandStatistic {
   readonly name: string;
-  /** Most of its calls are not timed. */
+  /** Whether only a sample of its calls is timed. */
   readonly isBrief: boolean;
   readonly recentWork: RecentWork = new RecentWork();
   calls = 0;
@@ -35,14 +35,14 @@ export class CommandCounts implements CommandStatistic {
     return this.#histogram;
   }
 
-  /** A call has come that may take long. True when it is routine. */
+  /** Records the arrival of a potentially slow call, and returns whether the command is frequent. */
   cameAt(nowMs: number): boolean {
     const isRoutine = nowMs - this.#cameAtMs < ROUTINE_MS;
     this.#cameAtMs = nowMs;
     return isRoutine;
   }
 
-  /** `isTracked`: also for `latency` (latency-tracking). */
+  /** With `isTracked` (latency-tracking), the call is also added to the histogram. */
   addTimed(milliseconds: number, isTracked: boolean): void {
     this.timedCalls++;
     this.timedMicroseconds += milliseconds * 1000;

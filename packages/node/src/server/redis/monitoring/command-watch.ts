@@ -1,6 +1,6 @@
 /**
- * Everything that is noticed of commands as they run: how long they take, those that take too long, and who wants to see all
- * of them. Reads and edge commands come from the command runner; writes from apply, on the node that has their client.
+ * Observes running commands for the statistics, the slow log, LATENCY and MONITOR. The command runner reports reads and edge commands.
+ * Writes are reported during apply, on their client's node.
  */
 import type { RunnableCommand } from "../../../engine/commands/command.ts";
 import type { ClientView } from "../../../engine/commands/views/client-view.ts";
@@ -16,16 +16,16 @@ import { keptWords, SlowLog } from "./slow-log.ts";
 
 /** Of the brief commands one call in this many is timed; a power of two. */
 const TIMED_CALLS_INTERVAL = 64;
-/** Who logs what is faster than this wants to know of every call. */
+/** With a slow log threshold below this, every call is timed. */
 const FINE_MICROSECONDS = 1000;
-/** What stands in the place of a secret, as in Redis. */
+/** Replaces secret arguments, as in Redis. */
 const REDACTED = "(redacted)";
 
 export interface CommandWatchParts {
   readonly config: () => NodeConfig;
   readonly clock: { nowMs(): number; nowMicroseconds(): number };
   readonly counts: (command: RunnableCommand) => CommandCounts;
-  /** Of calls that need no agreement; a sample of one in 64. */
+  /** The durations of a 1-in-64 sample of non-write calls. */
   readonly durations: DurationCounts;
   readonly isSecretSetting: (name: string) => boolean;
 }
@@ -59,7 +59,7 @@ export class CommandWatch {
     this.#isTracked = latencyTracking;
   }
 
-  /** Whether the next call, a request of so many bytes, is one of those that are timed. */
+  /** Whether the command's next call is timed. */
   times(counts: CommandCounts, requestBytes: number): boolean {
     return (
       !counts.isBrief ||
@@ -69,7 +69,7 @@ export class CommandWatch {
     );
   }
 
-  /** Monitors are shown the request of a client, or what a script of it asks for that is in `scriptDatabase`. */
+  /** Shows a request to monitors. `scriptDatabase` is set for a command that a script runs. */
   show(command: RunnableCommand, argv: Argv, client: ClientView, scriptDatabase?: number): void {
     const { flags } = command;
     if (flags.includes("admin")) return;
@@ -77,25 +77,25 @@ export class CommandWatch {
     this.#show(argv, client, this.#hidden(command, argv), scriptDatabase);
   }
 
-  /** They see a script before the commands that it runs. */
+  /** Monitors see a script before the commands that it runs. */
   showScript(argv: Argv, client: ClientView): void {
     this.#hasShownScript = true;
     this.#show(argv, client, () => null);
   }
 
-  /** Whether the script of the call that has just run was shown: not where none began, as its text or its name was wrong. */
+  /** Whether the last call's script was already shown. It was not if it never started, because its source or name was invalid. */
   #wasScriptShown(): boolean {
     const wasShown = this.#hasShownScript;
     this.#hasShownScript = false;
     return wasShown;
   }
 
-  /** EXEC, `argv`, of a transaction that does not run. */
+  /** Shows the EXEC of a transaction that does not run. */
   showEnd(argv: Argv, client: ClientView): void {
     this.#show(argv, client, () => null);
   }
 
-  /** And EXEC behind those of the transaction, as it was written. */
+  /** Shows EXEC, in its original letter case, after the transaction's commands. */
   showExec(client: ClientView, spelling: number): void {
     this.#show(execRequest(spelling), client, () => null);
   }
@@ -112,7 +112,7 @@ export class CommandWatch {
     this.monitors.show(argv, { atMicroseconds, database, origin }, hidden);
   }
 
-  /** A call has run that began at `startedMs` of the monotonic clock. Returns when it ended. */
+  /** Records a call that began at the monotonic time `startedMs`, and returns its end time. */
   ran(command: RunnableCommand, argv: Argv, client: ClientView, startedMs: number): number {
     const endedMs = performance.now();
     const tookMs = endedMs - startedMs;
@@ -123,7 +123,7 @@ export class CommandWatch {
     return endedMs;
   }
 
-  /** The same for one that has waited and has worked for `tookMs` in all. `words`: what `wordsOf` gave when it began to wait. */
+  /** Like `ran`, for a call that blocked. `tookMs` excludes the wait, and `words` is the result of `wordsOf` from before it. */
   hasWaited(
     command: RunnableCommand,
     words: readonly Buffer[],
@@ -148,7 +148,7 @@ export class CommandWatch {
     this.delayed(command.flags.includes("fast") ? "fast-command" : "command", tookMs);
   }
 
-  /** Something else has taken so long. */
+  /** Records a latency event if it reaches the threshold. */
   delayed(event: string, tookMs: number): void {
     if (tookMs >= this.#delayMs) this.latency.add(event, tookMs);
   }

@@ -1,6 +1,6 @@
 /**
- * How a client has written EXEC, as a number: a bit for each small letter. It is shown to monitors when the transaction has run, and of the
- * request there is nothing left then.
+ * Encodes the letter case of EXEC with one bit per letter. Monitors see the command after the transaction has run, when the request's bytes
+ * are gone.
  */
 import { Argv } from "../../../engine/resp/argv.ts";
 
@@ -15,7 +15,7 @@ export function execSpelling({ buffer, starts }: Argv): number {
   return spelling;
 }
 
-/** The request that was written so. */
+/** Rebuilds the request from its spelling. */
 export function execRequest(spelling: number): Argv {
   const argv = new Argv();
   const word = Buffer.from(WORD);

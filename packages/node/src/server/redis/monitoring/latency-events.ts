@@ -1,11 +1,11 @@
-/** Delays that were noticed, by what caused them (LATENCY). Their number is bounded: the node chooses the names. */
+/** The latency spikes that LATENCY reports, by event. The number of events is bounded, because the node chooses their names. */
 import type {
   LatencyEvent,
   LatencySample,
   LatencyView,
 } from "../../../engine/commands/views/watching-view.ts";
 
-/** Seconds with a delay that are remembered of each event, as in Redis. */
+/** The samples kept per event, as in Redis. There is at most one per second. */
 const SAMPLES_MAX = 160;
 
 interface Event {

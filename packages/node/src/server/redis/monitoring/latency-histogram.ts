@@ -1,6 +1,6 @@
 /**
- * How long the calls of one command took, in ranges that are never wider than a hundred-and-twenty-eighth of what is in them: those
- * of the histogram that Redis uses, so that LATENCY HISTOGRAM and INFO latencystats name the same numbers.
+ * The latency histogram of one command, with buckets no wider than 1/128 of their values. They match those of Redis, so LATENCY HISTOGRAM
+ * and INFO latencystats report the same numbers.
  *
  *   nanoseconds   0 ... 255      one range each
  *                 256 ... 511    128 ranges of 2
@@ -10,7 +10,7 @@ import type { LatencyDistribution } from "../../../engine/commands/views/watchin
 
 const NANOSECONDS_MAX = 1_000_000_000;
 const RANGE_COUNT = 3072;
-/** Upper ends of LATENCY HISTOGRAM: each is twice the one before. */
+/** The first bucket bound of LATENCY HISTOGRAM. Each further one is twice the previous. */
 const FIRST_END_NANOSECONDS = 1024;
 
 export class LatencyHistogram implements LatencyDistribution {

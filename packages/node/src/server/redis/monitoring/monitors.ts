@@ -1,4 +1,4 @@
-/** Clients that are shown what this node's clients ask for (MONITOR). While there is none it costs one look at a number. */
+/** The clients in MONITOR mode. Without any, a command costs only a check of `count`. */
 import type { ClientView } from "../../../engine/commands/views/client-view.ts";
 import type { Argv } from "../../../engine/resp/argv.ts";
 
@@ -33,7 +33,7 @@ export class Monitors {
     this.#clients.delete(client);
   }
 
-  /** Shows them the request of `argv`. `origin`: who asked, as Redis names it. `hidden` as in `keptWords`. */
+  /** Sends a request to all monitors. `origin` is the client in Redis' notation, and `hidden` works as in `keptWords`. */
   show(
     argv: Argv,
     from: { readonly atMicroseconds: number; readonly database: number; readonly origin: string },
@@ -50,7 +50,7 @@ export class Monitors {
   }
 }
 
-/** No argument ends its quotes, its line or the colours of a terminal. */
+/** Escapes an argument so that it cannot close its quotes, end the line or inject terminal sequences. */
 function quoted(text: string): string {
   if (PLAIN.test(text)) return text;
   return text.replace(

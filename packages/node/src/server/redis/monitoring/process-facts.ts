@@ -4,12 +4,11 @@ import { getHeapStatistics } from "node:v8";
 import { shortageOf, untouchedBytes } from "@ferrite/storage";
 import type { ProcessFacts } from "../../../engine/commands/views/server-view.ts";
 
-/** The facts of this process. */
 export function currentProcessFacts(): ProcessFacts {
   let peakBytes = 0;
   let lastResidentBytes = 0;
   const usedBytes = (): number => {
-    // Not `process.memoryUsage`: that opens a file, and throws when the process may have no more of them.
+    // `process.memoryUsage` would open a file, and throw when file descriptors are exhausted.
     const { used_heap_size: heapBytes, external_memory: externalBytes } = getHeapStatistics();
     const bytes = heapBytes + Math.max(0, externalBytes - untouchedBytes());
     peakBytes = Math.max(peakBytes, bytes);
@@ -26,7 +25,7 @@ export function currentProcessFacts(): ProcessFacts {
       try {
         lastResidentBytes = process.memoryUsage.rss();
       } catch (error) {
-        // The one of before will do until a file can be opened again.
+        // Report the previous value until a file can be opened again.
         if (shortageOf(error) !== "openFiles") throw error;
       }
       return lastResidentBytes;

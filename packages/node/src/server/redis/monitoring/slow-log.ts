@@ -1,8 +1,8 @@
-/** The last commands that took long (SLOWLOG). */
+/** The most recent slow commands (SLOWLOG). */
 import type { SlowCommand, SlowLogView } from "../../../engine/commands/views/watching-view.ts";
 import type { Argv } from "../../../engine/resp/argv.ts";
 
-/** Redis' own numbers: so much of a request is kept. */
+/** Requests are truncated at the same limits as in Redis. */
 const WORDS_MAX = 32;
 const WORD_BYTES_MAX = 128;
 
@@ -20,7 +20,7 @@ export class SlowLog implements SlowLogView {
     return this.#commands.length;
   }
 
-  /** How many there ever were. */
+  /** The number of entries ever added. */
   get total(): number {
     return this.#nextId;
   }
@@ -40,7 +40,7 @@ export class SlowLog implements SlowLogView {
   }
 }
 
-/** Copies what the log keeps of a request. `hidden`: what stands in the place of an argument, or null. */
+/** Copies the part of a request that the log keeps. `hidden` returns the replacement for a secret argument, or null. */
 export function keptWords(argv: Argv, hidden: (index: number) => string | null): Buffer[] {
   const isCut = argv.count > WORDS_MAX;
   const count = isCut ? WORDS_MAX - 1 : argv.count;

@@ -8,14 +8,14 @@ import type {
 } from "../../../engine/commands/views/server-view.ts";
 import { CommandCounts } from "./command-counts.ts";
 
-/** What is counted one by one: scripts make up codes of their own. */
+/** Bounds the number of distinct error codes, because scripts can invent their own. */
 const CODES_MAX = 128;
-/** A code word ends here at the latest, as in Redis, which looks at 32 bytes with the "-" before it. */
+/** The longest error code. Redis examines 32 bytes, including the leading "-". */
 const CODE_LENGTH_MAX = 30;
-/** Line ends are blanks in the reply, too: a text that a script has made must not make lines of INFO. */
+/** Line breaks end a code like spaces do, so that a script's error cannot inject lines into INFO. */
 const CODE_END = /[ \r\n]/;
 
-/** Error replies by code word. */
+/** Counts error replies by code. */
 export class ErrorCounts {
   readonly #counters: ServerCounters;
   readonly #byCode = new Map<string, number>();
@@ -41,7 +41,7 @@ export class ErrorCounts {
   }
 }
 
-/** What has no code word counts as ERR. */
+/** An error without a code counts as ERR. */
 export function codeOf(text: string): string {
   const end = text.search(CODE_END);
   return end >= 0 && end <= CODE_LENGTH_MAX ? text.slice(0, end) : "ERR";
@@ -49,18 +49,17 @@ export function codeOf(text: string): string {
 
 const RATE_SAMPLES = 16;
 
-/** What is set back with the statistics. */
 interface Resettable {
   reset(): void;
 }
 
 export class Statistics implements ServerStatistics {
   readonly errorCounts: ErrorCounts;
-  /** Of a sample of calls that need no agreement; grows until the end, whatever is set back. */
+  /** The durations of a sample of non-write calls. CONFIG RESETSTAT does not reset them. */
   readonly durations: DurationCounts = new DurationCounts();
   readonly #counters: ServerCounters;
   readonly #byCommand = new Map<RunnableCommand, CommandCounts>();
-  /** Each request asks for its counts several times. */
+  /** Caches the last lookup, because each request needs its counts several times. */
   #lastCommand: RunnableCommand | null = null;
   #lastCounts = new CommandCounts("");
   readonly #operations = new RateSampler();
@@ -68,7 +67,7 @@ export class Statistics implements ServerStatistics {
   readonly #outputBytes = new RateSampler();
   readonly #others: readonly Resettable[];
 
-  /** `others` are set back by CONFIG RESETSTAT too. */
+  /** CONFIG RESETSTAT also resets `others`. */
   constructor(counters: ServerCounters, others: readonly Resettable[] = []) {
     this.#counters = counters;
     this.#others = others;
@@ -137,7 +136,6 @@ export class Statistics implements ServerStatistics {
   }
 }
 
-/** All at 0. */
 export function newCounters(): ServerCounters {
   return {
     connectionsReceived: 0,

@@ -1,20 +1,20 @@
 /**
- * Answers that are known later than those behind them (PUBLISH), in their places:
+ * Keeps replies in order when some (PUBLISH) complete later than those after them:
  *
  *   line   +OK | PUBLISH ? | :1 | PUBLISH :3 | +PONG     then what the client's reply gathers
  *                ^ nothing from here on is sent yet
  *
- * A gate (invalidation-order.ts) holds up what is behind it in the same way.
+ * A gate (invalidation-order.ts) holds back later replies in the same way.
  */
 import type { Reply } from "../../../engine/resp/reply.ts";
 import { encodeReply } from "../../../engine/resp/encoded-reply.ts";
 
-/** The place of an answer. */
+/** A placeholder for a pending reply. */
 export interface HeldAnswer {
   readonly protocol: 2 | 3;
-  /** Of the request, which is kept somewhere until it is answered. */
+  /** The size of the request, which stays in memory until it has its reply. */
   readonly requestBytes: number;
-  /** Null: not known yet. */
+  /** Null while the reply is pending. */
   bytes: Buffer | null;
 }
 
@@ -22,15 +22,15 @@ const GATE: HeldAnswer = { protocol: 2, requestBytes: 0, bytes: null };
 
 export class AnswerLine {
   #places: (Buffer | HeldAnswer)[] = [];
-  /** Before all places. */
+  /** Push messages that are sent before everything in `#places`. */
   #ahead: Uint8Array[] = [];
-  /** One of the answers that are not known yet may be of it. */
+  /** Whether a pending reply may use RESP2. */
   #hasResp2 = false;
   gateCount = 0;
-  /** Answers that are not known yet, and the bytes of their requests. */
+  /** The number of pending replies, and the bytes of their requests. */
   openCount = 0;
   openRequestBytes = 0;
-  /** Bytes of answers that wait in the line. */
+  /** The bytes of complete replies in the queue. */
   sizeBytes = 0;
 
   get isEmpty(): boolean {
@@ -41,7 +41,7 @@ export class AnswerLine {
     return this.#places.length;
   }
 
-  /** What was answered and not sent. */
+  /** Queues replies that are complete but unsent. */
   append(bytes: Buffer): void {
     if (bytes.length > 0) this.#places.push(bytes);
     this.sizeBytes += bytes.length;
@@ -52,7 +52,7 @@ export class AnswerLine {
     this.gateCount++;
   }
 
-  /** The oldest. */
+  /** Opens the oldest gate. */
   openGate(): void {
     const at = this.#places.indexOf(GATE);
     if (at === this.#places.length - 1) this.#places.pop();
@@ -60,14 +60,14 @@ export class AnswerLine {
     this.gateCount--;
   }
 
-  /** Puts a push of RESP3 before all that waits. Not before an answer of RESP2, which it would be taken for. */
+  /** Puts a RESP3 push at the front of the queue, unless it could be mistaken for a pending RESP2 reply. */
   overtake(message: Uint8Array): void {
     if (this.openCount > 0 && this.#hasResp2) return;
     this.#ahead.push(message);
     this.sizeBytes += message.length;
   }
 
-  /** Keeps a place behind `before`, which was answered and not sent. */
+  /** Adds a placeholder after the unsent replies in `before`. */
   hold(before: Buffer, protocol: 2 | 3, requestBytes: number): HeldAnswer {
     this.append(before);
     const place: HeldAnswer = { protocol, requestBytes, bytes: null };
@@ -78,7 +78,7 @@ export class AnswerLine {
     return place;
   }
 
-  /** Whether this is the only answer in the line. */
+  /** Whether this placeholder is the only element in the queue. */
   isOnly(place: HeldAnswer): boolean {
     return this.#places.length === 1 && this.#places[0] === place && this.#ahead.length === 0;
   }
@@ -89,13 +89,13 @@ export class AnswerLine {
     this.sizeBytes += place.bytes.length;
   }
 
-  /** Gives up the place: its answer goes straight into the reply. */
+  /** Removes the only placeholder, so that its reply can be written directly to the output buffer. */
   leave(place: HeldAnswer): void {
     this.#close(place);
     this.#places.length = 0;
   }
 
-  /** All up to the first that is not known. */
+  /** Removes and returns everything before the first pending reply or gate. */
   takeKnown(): Uint8Array[] {
     const known = this.#ahead.splice(0);
     const aheadCount = known.length;

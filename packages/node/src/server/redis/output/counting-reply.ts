@@ -5,9 +5,9 @@ import { codeOf, type ErrorCounts } from "../monitoring/statistics.ts";
 
 export class CountingReply extends RespReply {
   readonly #errors: ErrorCounts;
-  /** Errors answered on this connection: compare before and after a command to see whether it failed. */
+  /** The number of error replies on this connection. Compare it before and after a command to detect a failure. */
   errorCount = 0;
-  /** The code word of the last of them. */
+  /** The code of the last error reply. */
   lastErrorCode = "";
 
   constructor(pool: ChunkPool, errors: ErrorCounts, bytesMax: () => number) {
@@ -27,7 +27,7 @@ export class CountingReply extends RespReply {
   }
 }
 
-/** The replies of a client that does not want to hear them (CLIENT REPLY): as in Redis, its errors are counted all the same. */
+/** Discards replies for CLIENT REPLY OFF and SKIP. As in Redis, errors are still counted. */
 export class MutedReply extends SilentReply {
   readonly #reply: CountingReply;
 

@@ -1,53 +1,52 @@
 /**
- * Clients with something to send. The replica ends a round after each apply, so that all replies of a commit leave in one socket
- * write per client; what is made outside of one is sent at the end of this turn of the event loop.
+ * Schedules socket writes. The replica ends a round after each apply, so all replies of a commit leave in one write per client. Other
+ * replies are sent at the end of the event loop iteration.
  *
- * Who listens to a channel is not sent what others say in each turn, but once for all that have come at a time: with 50 clients that
- * publish and 100 that listen that is a write for some dozens of messages.
+ * Subscribers are flushed once for all messages that arrived together, so that one write carries dozens of messages under load.
  *
- * To write to thousands takes longer than heartbeats can wait. Such a round goes on in the next turns, and is behind until it is over:
- * whatever would make more to send waits for that (DESIGN.md, "Very many clients at once").
+ * Writing to thousands of clients takes longer than heartbeats can wait. Such a round continues in later iterations and is "behind" until
+ * it ends. Meanwhile, work that would produce more output waits (see "Fairness" in packages/node/src/server/redis/DESIGN.md).
  */
 import { InvalidationOrder, type ToldClient } from "./invalidation-order.ts";
 
 export interface FlushedClient {
-  /** In the list already. */
+  /** Whether the client is in the list of clients to flush. */
   isDirty: boolean;
-  /** The same of the list of listeners. */
+  /** Whether the client is in the list of subscribers to flush. */
   isListed: boolean;
   flush(): void;
 }
 
 export interface FlushRoundPorts {
-  /** So long clients are written to at a time; one at least. */
+  /** The time slice for writing. At least one client is flushed per slice. */
   readonly sliceMs: number;
-  /** Runs something when all events of this turn are through. */
+  /** Runs a callback after all events of this iteration. */
   defer(run: () => void): void;
-  /** Runs something once all that has come by now was taken in. */
+  /** Runs a callback after all input that has arrived so far was processed. */
   later(run: () => void): void;
-  /** More may have to be sent first; it is added now. */
+  /** Called before invalidations are sent, to add the batched ones. */
   beforeFirst(): void;
-  /** All who listen have been written to. */
+  /** Called after all subscribers were flushed. */
   afterListeners(tookMs: number): void;
   fellBehind(): void;
-  /** Not within anybody's command. */
+  /** Called when a late round has ended, and never from within a command. */
   caughtUp(): void;
 }
 
 export class FlushRound {
   readonly #clients: FlushedClient[] = [];
-  /** So many of them belong to a round that is behind: it would never end if those counted who ask again and are refused at once. */
+  /** The clients that belong to a late round. Without this bound, clients that retry after immediate errors would keep it from ending. */
   #dueClients = Infinity;
   readonly #listeners: FlushedClient[] = [];
-  /** So many of them belong to the round that has begun. Who hears something again meanwhile is for the next. */
+  /** The subscribers that belong to the current round. Those that get more messages meanwhile wait for the next. */
   #dueListeners = 0;
   #listenersBeganMs = 0;
-  /** They are sent what the others must not be seen to know before them. */
+  /** Invalidations, which must leave before any reply that shows the new values. */
   readonly #first = new InvalidationOrder();
   readonly #ports: FlushRoundPorts;
   #isScheduled = false;
   #isBehind = false;
-  /** It is behind, and between two slices. */
+  /** Whether a late round is between two slices. */
   #isPaused = false;
   readonly #endEvent = (): void => {
     this.#isScheduled = false;
@@ -81,14 +80,14 @@ export class FlushRound {
     this.#schedule();
   }
 
-  /** It hears what many do, and may hear more soon. */
+  /** Adds a subscriber, whose flush is delayed because more messages may follow. */
   addListener(client: FlushedClient): void {
     if (client.isListed) return;
     client.isListed = true;
     if (this.#listeners.push(client) === 1) this.#ports.later(this.#endTurn);
   }
 
-  /** False: some are left for a later turn, and nobody else may be sent anything until then. */
+  /** Sends invalidations. Returns false if some remain for a later iteration; nothing else may be sent until then. */
   endFirst(): boolean {
     this.#ports.beforeFirst();
     const first = this.#first;
@@ -99,7 +98,7 @@ export class FlushRound {
     return first.isEmpty;
   }
 
-  /** Sends what they have, one socket write per client. */
+  /** Flushes all pending output, with one socket write per client. */
   end(): void {
     if (this.#isBehind) return;
     this.#isScheduled = false;
@@ -114,14 +113,14 @@ export class FlushRound {
     if (this.#dueListeners > 0) this.#listenersBeganMs = performance.now();
   }
 
-  /** False, here and below: some are left. */
+  /** Like `#sendMessages`, returns false if some clients remain. */
   #sendReplies(): boolean {
     if (!this.endFirst()) return false;
     const clients = this.#clients;
     if (clients.length === 0 || this.#dueClients === 0) return true;
     const untilMs = performance.now() + this.#ports.sliceMs;
     let count = 0;
-    // Settling one may add others; they are appended and visited too.
+    // Flushing one client may add others, which are appended and visited too.
     do clients[count++].flush();
     while (count < clients.length && this.#hasTime(untilMs));
     dropFirst(clients, count);
@@ -157,7 +156,7 @@ export class FlushRound {
     this.#ports.defer(() => this.#goOn());
     if (this.#isBehind) return;
     this.#isBehind = true;
-    // Where one round after the other is behind, theirs would never come.
+    // If every round were late, subscribers would otherwise starve.
     if (this.#dueListeners === 0) this.#includeListeners();
     this.#ports.fellBehind();
   }
@@ -179,7 +178,7 @@ export class FlushRound {
   #schedule(): void {
     if (this.#isScheduled) return;
     this.#isScheduled = true;
-    // In case nobody calls `end`.
+    // This is the fallback for when the replica does not call `end`.
     this.#ports.defer(this.#endEvent);
   }
 }

@@ -1,27 +1,27 @@
 /**
- * Invalidations leave before the answers that were made behind them, on whichever socket. That is easy for clients that are only told, or
- * only answered. One that is both has them in one stream, whose order has to stay; so its answers begin behind a gate:
+ * Invalidations must leave before any later reply, on whichever socket. A client that receives both has them in one stream, whose order
+ * must be kept. So its replies are queued behind a gate (|), which opens after the earlier invalidations ("told") were sent:
  *
  *   one      told a | +OK, told b, new b, told c       first what is before the gates,
  *   other    told a, told b | +OK, told c, new c       then gate after gate, as they were closed
  */
 
 export interface ToldClient {
-  /** Sends up to its first gate. A command of somebody else may be running: the client takes none of its own requests. */
+  /** Sends the output before the first gate. It processes no requests, because another client's command may be running. */
   sendTold(): void;
-  /** What it is answered from now on waits. */
+  /** Holds back all further replies. */
   closeGate(): void;
-  /** The oldest. True: something that it was told may have waited there. */
+  /** Opens the oldest gate. Returns true if an invalidation may have been waiting behind it. */
   openGate(): boolean;
 }
 
 export class InvalidationOrder {
   readonly #told = new Set<ToldClient>();
-  /** An entry for each gate; those before `#openedCount` are open. */
+  /** One element per gate. Those before `#openedCount` are open. */
   readonly #gated: ToldClient[] = [];
   #openedCount = 0;
 
-  /** Anybody may be sent anything. */
+  /** Whether nothing constrains the order of output. */
   get isEmpty(): boolean {
     return this.#told.size === 0 && this.#gated.length === 0;
   }
@@ -30,17 +30,19 @@ export class InvalidationOrder {
     this.#told.add(client);
   }
 
-  /** A client that may be told something is answered next. Answers in a row share a gate, so a pipeline costs no more writes. */
+  /**
+   * Called before a reply to a client that may get invalidations. Consecutive replies share a gate, so a pipeline needs no extra writes.
+   */
   answers(client: ToldClient): void {
     if (this.#gated.at(-1) === client) return;
     this.#gated.push(client);
     client.closeGate();
   }
 
-  /** Writes to one client at least, and to more until `untilMs` of `performance.now`. */
+  /** Writes to at least one client, and continues until the monotonic time `untilMs`. */
   send(untilMs: number): void {
     for (const client of this.#told) {
-      // Before: it may be added again.
+      // Delete it first, because sending may add it again.
       this.#told.delete(client);
       client.sendTold();
       if (performance.now() >= untilMs) return;

@@ -1,6 +1,6 @@
 /**
- * The replies of one client on their way to its socket. One socket write per flush; while the kernel has not taken the
- * last one, replies are collected, so that a slow client costs the bytes of its replies and not a chunk each.
+ * Buffers one client's replies, with one socket write per flush. While a write is incomplete, further replies are collected, so a slow
+ * client costs only their bytes instead of a chunk per reply.
  */
 import type { ChunkPool } from "../../../engine/resp/chunk-pool.ts";
 import type { Reply } from "../../../engine/resp/reply.ts";
@@ -13,7 +13,7 @@ import { PushedMessages } from "./pushed-messages.ts";
 import type { ServerCounters } from "../../../engine/commands/views/server-view.ts";
 import type { ErrorCounts } from "../monitoring/statistics.ts";
 
-/** Stands for a buffer that is not this client's: the kernel has not taken it whole, and nobody gets it back. */
+/** Marks an incomplete write of shared memory, which must not be returned to the pool. */
 const SHARED: Buffer = Buffer.alloc(0);
 
 export interface OutputOptions {
@@ -21,15 +21,15 @@ export interface OutputOptions {
   readonly pool: ChunkPool;
   readonly counters: ServerCounters;
   readonly errors: ErrorCounts;
-  /** Replies collected before they are handed over although the kernel is behind. */
+  /** Collected replies of this size are written even while an earlier write is incomplete. */
   readonly chunkBytes: number;
-  /** Replies that may be collected at all. */
+  /** The hard limit on buffered output. */
   bytesMax(): number;
-  /** Asked when the kernel has room again. False: it is told to send later. */
+  /** Called when a write has completed. If it returns false, the client is flushed later. */
   maySend(): boolean;
-  /** The kernel has taken a write whole. */
+  /** Called when the kernel has accepted a whole write. */
   taken(): void;
-  /** The connection is closed behind what is written now, and both are to arrive together. */
+  /** Whether the connection closes after this write, so that the data and the FIN should arrive together. */
   joinsEnd(): boolean;
 }
 
@@ -43,14 +43,14 @@ export class Output {
   readonly #bytesMax: () => number;
   readonly #maySend: () => boolean;
   readonly #joinsEnd: () => boolean;
-  /** The buffer of a write the kernel has not taken whole; it may not be reused yet. */
+  /** The buffer of an incomplete write, which must not be reused yet. */
   #sending: Buffer | null = null;
   readonly #onWritten: (error?: Error | null) => void;
-  /** What the client did not ask for, until the answer that is being written is whole. */
+  /** Push messages that wait until the current reply is complete. */
   readonly #pushed = new PushedMessages();
-  /** When so much was pushed it is compared with the limit again. */
+  /** The size of `#pushed` at which the output limit is checked again. */
   #pushedLookBytes = PUSHED_STEP_BYTES;
-  /** Before what is in `reply`. */
+  /** Output that precedes the contents of `reply`. */
   readonly #line = new AnswerLine();
   #isToldBehindGate = false;
   #overtakesGates = false;
@@ -77,29 +77,29 @@ export class Output {
     return gathered + this.#stream.writableLength;
   }
 
-  /** Replies are collected behind a write that is not over. Under TLS none is over at once. */
+  /** Whether replies wait behind an incomplete write. A TLS write never completes synchronously. */
   get waitsForWrite(): boolean {
     return this.#sending !== null && this.reply.pendingBytes > 0;
   }
 
-  /** Answers that come later than those behind them. */
+  /** The number of replies that are still pending in the `AnswerLine`. */
   get heldAnswers(): number {
     return this.#line.openCount;
   }
 
-  /** Of their requests. */
+  /** The total size of their requests. */
   get heldRequestBytes(): number {
     return this.#line.openRequestBytes;
   }
 
-  /** Keeps the place of the next answer, which comes later. To be called between two answers only. */
+  /** Reserves the position of a reply that comes later. Call it only between two replies. */
   hold(requestBytes: number): HeldAnswer {
     this.placePushed();
     const { reply } = this;
     return this.#line.hold(reply.takePending(), reply.protocol, requestBytes);
   }
 
-  /** It has come. */
+  /** Supplies a held reply. */
   answerHeld(place: HeldAnswer, write: (reply: Reply) => void): void {
     if (!this.#line.isOnly(place) || this.reply.pendingBytes > 0) {
       this.#line.answer(place, write);
@@ -109,11 +109,11 @@ export class Output {
     write(this.reply);
   }
 
-  /** See ToldClient. To be called between two answers only. */
+  /** See ToldClient. Call it only between two replies. */
   closeGate(): void {
     const { reply } = this;
     if (reply.pendingBytes > 0) {
-      // A copy: the chunk is far larger, and needed again at once.
+      // Copy the bytes, because the chunk is much larger and is needed again immediately.
       this.#line.append(Buffer.from(reply.peekPending()));
       reply.discard();
     }
@@ -128,14 +128,14 @@ export class Output {
     return isTold;
   }
 
-  /** The next answer may show changes that it is told of later. */
+  /** Lets invalidations overtake the gates, because the next reply may show changes whose invalidations are still batched. */
   overtakeGates(): void {
     this.#overtakesGates = true;
   }
 
   /**
-   * Pushes an invalidation. It overtakes answers that other nodes have to give, and those that it should have come before. Old values may be
-   * among what it overtakes, so it comes in its place as well.
+   * Pushes an invalidation. It overtakes replies that wait for other nodes, and replies that it should have preceded. Those may contain old
+   * values, so it is also sent again in its regular position.
    */
   tell(message: Uint8Array): void {
     const { protocol, hasOverflowed } = this.reply;
@@ -146,18 +146,18 @@ export class Output {
     this.push(message);
   }
 
-  /** Keeps `message`, which is RESP and does not change any more, until `placePushed`. Many clients may share it. */
+  /** Keeps an immutable RESP message until `placePushed`. Many clients may share it. */
   push(message: Uint8Array): void {
     if (this.reply.hasOverflowed) return;
     this.#pushed.add(message);
     this.#limitPushed();
   }
 
-  /** The same for `memory[start, end)`. What is behind it in the same memory may follow. */
+  /** Like `push`, for a range of shared memory. Adjacent ranges are merged. */
   pushRange(memory: Buffer, start: number, end: number): void {
     if (this.reply.hasOverflowed) return;
     this.#pushed.addRange(memory, start, end);
-    // To ask what waits costs more than all the rest of this.
+    // Computing the buffered size costs more than the rest of this method, so it is done only at intervals.
     if (this.#pushed.sizeBytes >= this.#pushedLookBytes) this.#limitPushed();
   }
 
@@ -168,14 +168,14 @@ export class Output {
     this.#dropPushed();
   }
 
-  /** Puts what was pushed behind the answers so far. To be called between two answers only. */
+  /** Appends the pending push messages to the replies. Call it only between two replies. */
   placePushed(): void {
     if (this.#pushed.sizeBytes === 0) return;
     this.#pushed.moveTo(this.reply);
     this.#pushedLookBytes = PUSHED_STEP_BYTES;
   }
 
-  /** Hands all there is to the socket, with what was pushed. To be called between two answers only. */
+  /** Writes all replies and push messages to the socket. Call it only between two replies. */
   send(): void {
     const range = this.#hasOnlyPushed() ? this.#pushed.takeRange() : null;
     if (range === null) {
@@ -183,7 +183,7 @@ export class Output {
       this.flush();
       return;
     }
-    // Who only listens is sent the memory that all listeners share, without a copy of his own.
+    // A client with only messages pending is sent the memory that all subscribers share, without a copy.
     this.#pushedLookBytes = PUSHED_STEP_BYTES;
     this.#write(range);
     if (this.#stream.writableLength > 0) this.#sending = SHARED;
@@ -198,7 +198,7 @@ export class Output {
   /** Hands the collected replies to the socket in one write. */
   flush(): void {
     const pending = this.reply.pendingBytes;
-    // After an overflow what is there begins in the middle of an answer.
+    // After an overflow, the buffer may begin in the middle of a reply.
     if (this.reply.hasOverflowed) return;
     if (!this.#line.isEmpty) {
       const { sizeBytes, placeCount } = this.#line;
@@ -217,7 +217,7 @@ export class Output {
     else this.#sending = this.reply.takePending();
   }
 
-  /** Sends all up to the first answer that is not known yet. */
+  /** Sends everything before the first pending reply or gate. */
   #flushLine(): void {
     const isBehind = this.#sending !== null;
     const known = this.#line.takeKnown();
@@ -235,7 +235,7 @@ export class Output {
     if (this.reply.pendingBytes > 0) this.#write(this.reply.takePending());
   }
 
-  /** The socket is gone: gives memory back. A buffer the kernel may still read is left to the collector. */
+  /** Releases memory after the socket has closed. A buffer that the kernel may still read is left to the garbage collector. */
   discard(): void {
     this.reply.discard();
     this.#dropPushed();
@@ -265,7 +265,7 @@ export class Output {
   }
 }
 
-/** In memory of its own, which the pool may have when it was sent. */
+/** Concatenates into a dedicated buffer, which the pool may take over after it was sent. */
 function joined(parts: readonly Uint8Array[]): Buffer {
   const bytes = Buffer.allocUnsafeSlow(parts.reduce((sum, part) => sum + part.length, 0));
   let at = 0;

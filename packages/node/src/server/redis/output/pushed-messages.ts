@@ -1,31 +1,30 @@
 /**
- * What a client is to be sent without having asked for it: whole messages, and ranges of memory that it shares with all who hear
- * the same. Ranges that touch are one: many messages on one channel cost each of its listeners two numbers and no objects.
+ * One client's pending push messages: complete messages, and ranges of memory shared with other subscribers. Adjacent ranges are merged, so
+ * many messages on one channel cost each subscriber two numbers and no allocation.
  */
 import type { RespReply } from "../../../engine/resp/encoder.ts";
 
 const NOTHING: Buffer = Buffer.alloc(0);
 
-/** The last range that was made a view. Those who listen to the same ask for the same one after the other. */
+/** Caches the last view, because subscribers of one channel request the same range in turn. */
 const last = { memory: NOTHING, start: 0, end: 0, view: NOTHING };
 
 export class PushedMessages {
-  /** Bytes of all of them. */
   sizeBytes = 0;
   #whole: Uint8Array[] = [];
-  /** Behind the whole ones: `#memory[#start, #end)`. */
+  /** The range `#memory[#start, #end)` follows the messages in `#whole`. */
   #memory: Buffer = NOTHING;
   #start = 0;
   #end = 0;
 
-  /** `message` does not change any more. */
+  /** `message` must not change afterwards. */
   add(message: Uint8Array): void {
     this.#closeRange();
     this.#whole.push(message);
     this.sizeBytes += message.length;
   }
 
-  /** The same for `memory[start, end)`. */
+  /** The range must not change afterwards. */
   addRange(memory: Buffer, start: number, end: number): void {
     if (memory !== this.#memory || start !== this.#end) {
       this.#closeRange();
@@ -36,7 +35,7 @@ export class PushedMessages {
     this.sizeBytes += end - start;
   }
 
-  /** All there is, if it is one range; null: it is not, and stays. */
+  /** Removes and returns the contents if they are a single range. Otherwise returns null without a change. */
   takeRange(): Buffer | null {
     if (this.#whole.length > 0 || this.#start === this.#end) return null;
     const range = viewOf(this.#memory, this.#start, this.#end);
@@ -44,7 +43,7 @@ export class PushedMessages {
     return range;
   }
 
-  /** Puts all of it behind what was answered. */
+  /** Appends all messages to the reply buffer. */
   moveTo(reply: RespReply): void {
     this.#closeRange();
     const messages = this.#whole;

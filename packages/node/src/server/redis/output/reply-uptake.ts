@@ -1,6 +1,6 @@
 /**
- * How a client gets on with the replies that were handed to its socket. Reads run far faster than most programs take their answers,
- * so the requests of one that is behind wait for it. Not those of one that reads nothing: it may want to send all of them first.
+ * Tracks whether a client reads its replies. The server produces them faster than most programs consume them, so the requests of a client
+ * that falls behind are paused. A client that reads nothing is exempt, because it may send its whole pipeline first.
  */
 import type { ByteStream } from "../sockets/byte-stream.ts";
 import { unsentBytesOf } from "../sockets/direct-socket.ts";
@@ -9,13 +9,13 @@ import type { ConnectionLimits } from "../limits.ts";
 type UptakeLimits = Pick<ConnectionLimits, "unreadBytesMax" | "unreadPatienceMs">;
 
 export class ReplyUptake {
-  /** From `unreadBytesMax` on, until it has taken all. */
+  /** Set at `unreadBytesMax`, and cleared when the client has read everything. */
   isBehind = false;
   readonly #stream: ByteStream;
   readonly #limits: UptakeLimits;
-  /** At the last look. */
+  /** The unsent bytes at the last check. */
   #unsentBytes = 0;
-  /** Since when looks have found that nothing moves; null: the last one has not. */
+  /** Since when the checks have found no progress, or null if the last one found some. */
   #stillSinceMs: number | null = null;
   #isGivenUp = false;
 
@@ -24,19 +24,19 @@ export class ReplyUptake {
     this.#limits = limits;
   }
 
-  /** Replies were handed to the socket. */
+  /** Called after replies were written to the socket. */
   sent(): void {
     if (this.#stream.writableLength >= this.#limits.unreadBytesMax)
       this.isBehind = !this.#isGivenUp;
   }
 
-  /** A write of the socket is over. */
+  /** Called when a socket write has completed. */
   taken(): void {
     this.#moved();
     if (this.isBehind && this.#stream.writableLength === 0) this.isBehind = false;
   }
 
-  /** To be called a few times a second. Whether a part of a write was taken since the last time. */
+  /** Must be called a few times per second. Returns whether an incomplete write has progressed since the last call. */
   look(nowMs: number): boolean {
     if (this.#stream.writableLength === 0) return false;
     const before = this.#unsentBytes;

@@ -1,6 +1,5 @@
 /**
- * The soft half of `client-output-buffer-limit`: a client that has left more replies waiting than that for too long is
- * closed, also while it is below the hard limit. Subscribers are a class of their own.
+ * The soft limit of `client-output-buffer-limit`: a client that stays above it for too long is closed. Subscribers have their own limits.
  */
 import type { NodeConfig } from "../../../config/node-config.ts";
 import { outputBufferLimitsOf, subscriberLimitOf } from "../../../config/output-buffers.ts";
@@ -9,7 +8,7 @@ import type { ClientView } from "../../../engine/commands/views/client-view.ts";
 
 type Limited = Pick<ClientView, "outputBufferBytes" | "subscriptions">;
 
-/** The hard half: bytes that may wait for this client. */
+/** The hard limit on this client's buffered output. */
 export function outputBytesMax(
   { subscriptions }: Pick<ClientView, "subscriptions">,
   config: NodeConfig,
@@ -23,7 +22,7 @@ export class SoftOutputLimit {
   /** Since when a client is over the limit, in ms. */
   readonly #overSinceMs = new WeakMap<Limited, number>();
 
-  /** Asked now and then: has this client been over the limit for longer than it may? */
+  /** Polled periodically. Returns whether the client has been above the limit for too long. */
   isExceeded(client: Limited, config: NodeConfig, nowMs: number): boolean {
     const limits = outputBufferLimitsOf(config);
     const { softBytes, softSeconds } =

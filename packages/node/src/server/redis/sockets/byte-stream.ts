@@ -1,16 +1,14 @@
-/**
- * What a connection needs of the stream to its client. A socket is one; so is whatever a simulation puts in its place.
- */
+/** The part of a socket that a connection needs. The simulator supplies its own implementation. */
 export interface ByteStream {
-  /** Bytes that were written and that the other side has not taken. */
+  /** The bytes that were written but not yet accepted by the other side. */
   readonly writableLength: number;
   on(event: "data", listener: (bytes: Buffer) => void): unknown;
-  /** The client closed its side: `end`. Both sides are closed: `close`. */
+  /** `end` means that the client closed its side, and `close` that both sides are closed. */
   on(event: "end" | "close", listener: () => void): unknown;
   on(event: "error", listener: (error: Error) => void): unknown;
-  /** `done` is called when the bytes were taken, or can not be any more. */
+  /** Calls `done` when the bytes were accepted or the write failed. */
   write(bytes: Uint8Array, done: (error?: Error | null) => void): unknown;
-  /** Closes this side behind what was written. */
+  /** Closes this side after the pending writes. */
   end(): unknown;
   /** False: the kernel may hold a small write back until the one before it is acknowledged (Nagle's algorithm). */
   setNoDelay?(noDelay: boolean): unknown;

@@ -1,4 +1,4 @@
-/** How clients' bytes get to their connections: through one buffer for all of them where this Node allows it, else by events. */
+/** Reads from client sockets into one shared buffer if this Node.js version allows it, and otherwise through "data" events. */
 import type { Socket } from "node:net";
 import type { TLSSocket } from "node:tls";
 import type { ByteStream } from "./byte-stream.ts";
@@ -6,12 +6,12 @@ import type { ServerLogger } from "../../../platform/logging/server-logger.ts";
 import { readIntoStaticBuffer } from "./static-read.ts";
 import { readTlsIntoStaticBuffer } from "../../../platform/os/tls-static-read.ts";
 
-/** What takes bytes: they may be overwritten as soon as `receive` returns. */
+/** Consumes input. The bytes may be overwritten as soon as `receive` returns. */
 export interface ByteReceiver {
   receive(bytes: Buffer, length: number): void;
 }
 
-/** Bytes read from a socket at a time, by all connections of the server in turn. */
+/** The size of the read buffer that all connections share. */
 const READ_BUFFER_BYTES = 64 * 1024;
 
 export class ClientReader {
@@ -20,14 +20,14 @@ export class ClientReader {
   #isStatic: boolean;
   #isTlsStatic: boolean;
 
-  /** `isStatic` false: by events only. */
+  /** With `isStatic` false, only "data" events are used. */
   constructor(isStatic: boolean, logger: ServerLogger) {
     this.#isStatic = isStatic;
     this.#isTlsStatic = isStatic;
     this.#logger = logger;
   }
 
-  /** Made for the first socket: who is read by events only does without it. */
+  /** Allocated lazily, because reading through events does not need it. */
   #buffer(): Buffer {
     this.#staticBuffer ??= Buffer.allocUnsafeSlow(READ_BUFFER_BYTES);
     return this.#staticBuffer;
@@ -38,18 +38,18 @@ export class ClientReader {
     return this.#isStatic;
   }
 
-  /** The same of connections over TLS. */
+  /** Whether TLS connections are read into the static buffer. */
   get isTlsStatic(): boolean {
     return this.#isTlsStatic;
   }
 
-  /** Reads an accepted socket that is paused. `add` makes the connection on the stream that stands for it from now on. */
+  /** Starts reading a paused, accepted socket. `add` creates the connection on the stream that replaces the socket. */
   read(accepted: Socket, add: (stream: Socket) => ByteReceiver): void {
     const stream = this.#isStatic ? this.#readStatically(accepted, add) : false;
     if (!stream) this.readByEvents(accepted, add(accepted));
   }
 
-  /** Reads a TLS socket whose handshake has just been done. */
+  /** Starts reading a TLS socket whose handshake has just completed. */
   readTls(socket: TLSSocket, receiver: ByteReceiver): void {
     const buffer = this.#buffer();
     if (this.#isTlsStatic && socket.readableLength === 0) {

@@ -1,10 +1,9 @@
 /**
- * Writing replies through the handle of a socket. On its way through Node's streams a small reply costs more than its system
- * call has to: a request object, a state machine and a turn in the tick queue, to learn that the kernel took it at once.
- * The handle tells that when it returns. What the kernel does not take at once is kept by libuv, here as there.
+ * Writes replies directly to a socket's handle. Node's streams spend a request object, a state machine and a tick on learning that the
+ * kernel accepted a small write immediately, which the handle reports on return. libuv queues any remainder either way.
  *
- * Node does not document the handle. Every step is looked for; a socket without one of them is written to as usual, and
- * a test notices. TLS has no such way: its handle never takes bytes at once.
+ * The handle is undocumented, so every feature is checked. If one is missing, the ordinary stream is used and a test fails. TLS has no such
+ * path, because its handle never completes a write synchronously.
  */
 import type { Socket } from "node:net";
 import { getSystemErrorName } from "node:util";
@@ -12,32 +11,32 @@ import type { ByteStream } from "./byte-stream.ts";
 
 type Done = (error?: Error | null) => void;
 
-/** One write that libuv goes on with after the call. */
+/** A write that libuv completes asynchronously. */
 interface WriteRequest {
-  /** Below 0: an error of the system. */
+  /** A negative status is a system error. */
   oncomplete?: (status: number) => void;
-  /** Held until it is over: libuv reads from it. */
+  /** Keeps the bytes alive while libuv reads them. */
   buffer?: Uint8Array;
 }
 
 interface Handle {
   readonly writeQueueSize?: number;
-  /** Of TLS: that of TCP. */
+  /** For a TLS handle, the underlying TCP handle. */
   readonly _parent?: Handle | null;
-  /** 0, or an error of the system below 0. The request is only used when the kernel did not take everything at once. */
+  /** Returns 0 or a negative system error. The request is used only if the kernel did not accept everything immediately. */
   writeBuffer(request: WriteRequest, bytes: Uint8Array): number;
 }
 
 interface Internals {
   readonly Request: new () => WriteRequest;
   /**
-   * Whether the last write of any handle uses its request. An empty queue would not tell: libuv tries once more before it
-   * comes back, and a write that is done by then still has its request until it says so.
+   * Whether the last write on any handle is still using its request. An empty queue does not prove otherwise: libuv retries once before
+   * returning, and a write that completes then keeps its request until its callback.
    */
   usesRequest(): boolean;
 }
 
-/** A stream that writes to an accepted plain socket the short way; the socket itself where this Node has none. */
+/** Wraps a plaintext socket for direct writes, or returns it unchanged if this Node.js version lacks the internals. */
 export function directSocket(socket: Socket): ByteStream {
   const handle = handleOf(socket);
   const internals = nodeInternals();
@@ -47,8 +46,8 @@ export function directSocket(socket: Socket): ByteStream {
 }
 
 /**
- * What the kernel has not taken of the writes that have begun, under TLS too; `writableLength` counts each whole until it is over.
- * That stands in where there is no handle to ask.
+ * The bytes that the kernel has not accepted yet, also under TLS. Without a handle it falls back to `writableLength`, which counts each
+ * write in full until it completes.
  */
 export function unsentBytesOf(stream: ByteStream): number {
   const socket = stream instanceof DirectSocket ? stream.socket : stream;
@@ -60,9 +59,9 @@ class DirectSocket implements ByteStream {
   readonly socket: Socket;
   readonly #handle: Handle;
   readonly #internals: Internals;
-  /** For the next write. It can be used again as long as the kernel takes everything. */
+  /** Reused for as long as the kernel accepts every write immediately. */
   #request: WriteRequest;
-  /** Of a direct write that the kernel has not taken whole. */
+  /** The size of the incomplete direct write, if any. */
   #waitingBytes = 0;
 
   constructor(socket: Socket, handle: Handle, internals: Internals) {
@@ -83,7 +82,7 @@ class DirectSocket implements ByteStream {
 
   write(bytes: Uint8Array, done: Done): void {
     const socket = this.socket;
-    // Behind what waits the usual way keeps the order; and it knows what to say of a socket that takes nothing any more.
+    // The ordinary stream keeps the order behind pending writes, and reports the right error for a socket that is no longer writable.
     if (this.#waitingBytes > 0 || socket.writableLength > 0 || !socket.writable) {
       socket.write(bytes, done);
       return;
@@ -114,7 +113,7 @@ class DirectSocket implements ByteStream {
   }
 
   end(): void {
-    // Behind what libuv still has.
+    // libuv shuts the socket down after its pending writes.
     this.socket.end();
   }
 
@@ -140,7 +139,7 @@ function handleOf(socket: ByteStream): Handle | null {
   return typeof handle?.writeBuffer === "function" ? (handle as Handle) : null;
 }
 
-/** Undefined before they were looked for. */
+/** Undefined until the first lookup. */
 let found: Internals | null | undefined;
 
 function nodeInternals(): Internals | null {
@@ -161,7 +160,7 @@ function findInternals(): Internals | null {
       usesRequest: () => state[kLastWriteWasAsync] !== 0,
     };
   } catch {
-    // Not with Node's permission model, nor in a version that has taken it away.
+    // The binding is unavailable under Node's permission model, and in any version that removes it.
     return null;
   }
 }

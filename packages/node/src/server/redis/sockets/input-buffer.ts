@@ -5,8 +5,8 @@
  *   | consumed | waiting to be decoded | room |
  *   0        start                    end    capacity
  *
- * An idle client holds none: the memory goes with the last byte. A few large buffers are kept for the next clients that need them, because
- * V8 collects the whole heap whenever buffers have grown by 64 MB.
+ * An idle client holds no buffer. A few large buffers are kept for reuse, because V8 runs a full collection whenever buffers have grown by
+ * 64 MB.
  */
 export class InputBuffer {
   bytes: Buffer = EMPTY;
@@ -23,8 +23,8 @@ export class InputBuffer {
   }
 
   /**
-   * Copies `buffer[from, to)` to the end. `expectedBytes` is what the unfinished request will need at least: the memory is
-   * sized for it at once as far as bytes really sent justify it, so that a claim alone costs nothing.
+   * Appends `buffer[from, to)`. `expectedBytes` is the minimum size of the unfinished request. The buffer grows towards it only in
+   * proportion to the bytes actually received, so a declared length alone costs almost nothing.
    */
   append(buffer: Buffer, range: { from: number; to: number }, expectedBytes: number): void {
     const added = range.to - range.from;
@@ -37,7 +37,7 @@ export class InputBuffer {
   consumeTo(position: number): void {
     this.start = position;
     if (position !== this.end) return;
-    // Not in `clear`, which may be called while the bytes are being decoded.
+    // This is not part of `clear`, which may be called while the bytes are being decoded.
     const { length } = this.bytes;
     if (length > EXPECTED_BYTES_TRUSTED && length <= SPARE_BYTES_MAX) keepSpare(this.bytes);
     this.clear();
@@ -65,8 +65,8 @@ export class InputBuffer {
 }
 
 /**
- * Doubling, up to what is expected, and at once to that when it is small. Only the argument that is on its way is expected, and nothing
- * behind a command that waits: without room for half as much again, all that is kept would be copied at every read.
+ * Doubles the size up to the expected one, or jumps to it if it is small. That covers only the current argument, and nothing after a
+ * stalled command. So the buffer also grows by at least half, or every read would copy all its contents.
  */
 function grownSize(keptBytes: number, neededBytes: number, expectedBytes: number): number {
   const trusted = Math.min(expectedBytes, Math.max(neededBytes * 2, EXPECTED_BYTES_TRUSTED));
@@ -100,5 +100,5 @@ export const SPARE_BUFFERS_MAX = 4;
 /** Oldest first. */
 const spares: Buffer[] = [];
 const CAPACITY_BYTES_MIN = 512;
-/** Up to here memory is given on a client's word. */
+/** Up to this size, memory is allocated for a declared length before the bytes arrive. */
 const EXPECTED_BYTES_TRUSTED = 32 * 1024;

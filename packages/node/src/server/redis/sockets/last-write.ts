@@ -1,8 +1,7 @@
 /**
- * The write behind which a connection ends. A client that has its reply before it sees the end sends its next request in vain, so both
- * should arrive in one segment. Node has neither `TCP_CORK` nor `MSG_MORE`, but Nagle's algorithm keeps a last byte until the bytes before
- * it are acknowledged, and the end takes it along. That leaves a round trip to close the socket, and the 40 ms by which the kernel of
- * a busy client delays its acknowledgement.
+ * Sends the last write of a connection. A client that sees its reply before the FIN would send its next request in vain, so both should
+ * arrive in one segment. Node has neither `TCP_CORK` nor `MSG_MORE`, but Nagle's algorithm holds the last byte until the earlier ones are
+ * acknowledged, and the FIN then carries it. The socket must be closed within a round trip plus the 40 ms of a busy client's delayed ACK.
  */
 import type { ByteStream } from "./byte-stream.ts";
 
@@ -15,9 +14,9 @@ export function writeLast(
     stream.write(bytes, done);
     return;
   }
-  // A socket passes only changes on, and one that was made around the handle of another does not know that this is set.
+  // A Socket forwards only changes of this option, and one that wraps another's handle does not know that it is set.
   stream.setNoDelay(true);
-  // If this fails, so does the next.
+  // If this write fails, so does the next one, which reports the error.
   stream.write(bytes.subarray(0, -1), () => undefined);
   stream.setNoDelay(false);
   stream.write(bytes.subarray(-1), done);

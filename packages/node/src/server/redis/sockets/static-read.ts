@@ -2,9 +2,8 @@
  * Reading into one static buffer. A Node socket normally gets a fresh buffer for every read; with `onread` the kernel
  * writes into a buffer of ours, one for all clients, which saves an allocation per read.
  *
- * `onread` is documented for sockets that connect. For accepted ones there is a way that Node does not document: a new
- * `Socket` around the accepted one's handle. So every step is checked, `null` means that the way is closed, and the
- * caller reads by "data" events instead. A test notices when that happens.
+ * `onread` is documented only for outgoing sockets. For accepted ones, this wraps the handle in a new `Socket`, which is undocumented. So
+ * every step is checked, and on `null` the caller falls back to "data" events. A test fails when that happens.
  */
 import { Socket } from "node:net";
 import type { Server } from "node:net";

@@ -1,6 +1,6 @@
 /**
- * Looks again at the certificates of connections that are open, after authorities or revocations have changed (S33, S35).
- * Thousands of them are looked at in slices, so that others are served in between; equal certificates once.
+ * Rechecks the certificates of open connections after CAs or revocation lists have changed (S33, S35). It works in time slices so that
+ * clients are served meanwhile, and verifies each distinct certificate once.
  */
 import type { CertificateRefusal } from "../../../platform/tls/live-credentials.ts";
 import type { ClientTls } from "../../../platform/tls/client-tls.ts";
@@ -13,23 +13,23 @@ export interface ReviewedConnection {
 export interface ReviewParts<T extends ReviewedConnection> {
   readonly connections: () => Iterable<T>;
   readonly examine: (tls: ClientTls) => CertificateRefusal | null;
-  /** Called for connections that have closed meanwhile, too. */
+  /** May be called for a connection that has closed in the meantime. */
   readonly refuse: (connection: T, refusal: CertificateRefusal) => void;
-  /** How long others wait at most. */
+  /** The length of a time slice. */
   readonly sliceMs: number;
   readonly monotonicNowMs: () => number;
 }
 
 export class CertificateReview<T extends ReviewedConnection> {
   readonly #parts: ReviewParts<T>;
-  /** The number of the review that runs: an older one gives up. */
+  /** The generation of the running review. An older review stops when this changes. */
   #current = 0;
 
   constructor(parts: ReviewParts<T>) {
     this.#parts = parts;
   }
 
-  /** Begins; what is under way already begins anew, with what is true now. */
+  /** Starts a review, and abandons any that is in progress. */
   start(): void {
     const number = ++this.#current;
     const waiting = [...this.#parts.connections()].filter((each) => each.tls !== null);
@@ -37,7 +37,7 @@ export class CertificateReview<T extends ReviewedConnection> {
     const { monotonicNowMs, sliceMs } = this.#parts;
     const slice = (): void => {
       const endMs = monotonicNowMs() + sliceMs;
-      // The clock is asked after a look, so that a machine that stands still for the whole slice gets on as well.
+      // The clock is read after a check, so the review progresses even if the machine stalls for a whole slice.
       while (number === this.#current && waiting.length > 0) {
         this.#look(waiting.pop() as T, known);
         if (monotonicNowMs() >= endMs) return void setImmediate(slice);

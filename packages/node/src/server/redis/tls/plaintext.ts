@@ -1,4 +1,4 @@
-/** What is answered without TLS when TLS is required (require-tls): what health checks ask, and nothing that matters. */
+/** With require-tls, plaintext connections may run only the commands that health checks use. */
 import type { RunnableCommand } from "../../../engine/commands/command.ts";
 import type { Argv } from "../../../engine/resp/argv.ts";
 
@@ -6,19 +6,19 @@ export const TLS_REQUIRED = "ERR TLS required: plaintext connections are not per
 
 const ANSWERED: ReadonlySet<string> = new Set(["ping", "hello", "quit"]);
 
-/** HELLO with a password is not: the password has been sent in the clear, and must not be worth it. */
+/** HELLO with AUTH is rejected, so that sending a password in plaintext never succeeds. */
 export function isAnsweredInPlaintext(command: RunnableCommand, argv: Argv): boolean {
   if (!ANSWERED.has(command.name)) return false;
   for (let index = 2; index < argv.count; index++) if (argv.isWord(index, "AUTH")) return false;
   return true;
 }
 
-/** Of a handshake record: content type 22, major version 3. */
+/** A TLS handshake record starts with content type 22 and major version 3. */
 const HANDSHAKE = 0x16;
 const VERSION_MAJOR = 0x03;
 export const NOT_TLS_HERE = "ERR Protocol error: this port does not use TLS";
 
-/** Whether bytes that are no request begin as a ClientHello does (S38). */
+/** Whether bytes that are not a valid request begin like a ClientHello (S38). */
 export function looksLikeTls(buffer: Buffer, at: number, end: number): boolean {
   return end - at >= 2 && buffer[at] === HANDSHAKE && buffer[at + 1] === VERSION_MAJOR;
 }

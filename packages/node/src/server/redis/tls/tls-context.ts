@@ -1,8 +1,8 @@
 /**
- * How TLS is spoken to clients (S36): versions, ciphers, sessions. One place for the RESP and the HTTP port.
+ * The TLS versions, ciphers and session settings for clients (S36), shared by the RESP and HTTP ports.
  *
- * Never: versions below 1.2, renegotiation, compression (OpenSSL 3 has none unless asked), ciphers without forward secrecy
- * unless somebody names them.
+ * Versions below 1.2, renegotiation and compression (off by default in OpenSSL 3) are never enabled. Ciphers without forward secrecy must
+ * be configured explicitly.
  */
 import { constants } from "node:crypto";
 import type { SecureContextOptions } from "node:tls";
@@ -20,7 +20,7 @@ const DEFAULT_CIPHERS: string = [
 ].join(":");
 const DEFAULT_CIPHERSUITES =
   "TLS_AES_128_GCM_SHA256:TLS_AES_256_GCM_SHA384:TLS_CHACHA20_POLY1305_SHA256";
-/** Sessions of another port or program that has the same ticket keys by mistake are not taken. */
+/** Rejects sessions of another port or program that accidentally has the same ticket keys. */
 const SESSION_CONTEXT = "ferrite-clients";
 
 /** Settings that change how new connections are made. */
@@ -42,7 +42,7 @@ export function asksForCertificates(
   return credentials.hasAuthorities && config.tlsAuthClients !== "no";
 }
 
-/** The same for RESP and HTTP: own certificate, versions and ciphers. No authorities, no sessions. */
+/** The options common to RESP and HTTP: the node's certificate, versions and ciphers. They include no CAs or sessions. */
 export function serverContextOptions(
   config: TlsConfig,
   credentials: LoadedCredentials,
@@ -62,7 +62,7 @@ export function serverContextOptions(
   };
 }
 
-/** For the RESP port, with authorities where clients are asked, and sessions that `ticketKeys` (48 bytes) can open again. */
+/** The options of the RESP port. They add the CAs for client certificates, and session tickets under `ticketKeys` (48 bytes). */
 export function clientContextOptions(
   config: TlsConfig,
   credentials: LoadedCredentials,

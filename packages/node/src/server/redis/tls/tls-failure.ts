@@ -1,16 +1,16 @@
-/** Why a handshake came to nothing: a word for metrics, a sentence for logs and the trail. */
+/** Classifies failed handshakes, with a label for metrics and a sentence for the logs. */
 import type { CertificateRefusal } from "../../../platform/tls/live-credentials.ts";
 
 export type HandshakeFailureReason =
   | CertificateRefusal["reason"]
-  /** Only versions of TLS that are not spoken here. */
+  /** The client offered no allowed TLS version. */
   | "protocolVersion"
-  /** No cipher that both sides have. */
+  /** The two sides have no cipher in common. */
   | "cipher"
   /** Bytes that are not TLS. */
   | "notTls"
   | "timeout"
-  /** More handshakes at once than a node takes part in, or as many clients as there may be. */
+  /** A limit on handshakes or clients was reached. */
   | "tooMany"
   /** The client left, or refused this node's certificate. */
   | "client"
@@ -21,7 +21,7 @@ export interface HandshakeFailure {
   readonly text: string;
 }
 
-/** Every reason, so that each has its number from the start, 0. */
+/** Lists every reason, so that each counter exists from the start. */
 export const HANDSHAKE_FAILURE_REASONS: readonly HandshakeFailureReason[] = [
   "missing",
   "untrusted",
@@ -40,7 +40,7 @@ export const HANDSHAKE_FAILURE_REASONS: readonly HandshakeFailureReason[] = [
   "other",
 ];
 
-/** Whether it was for the client's certificate. */
+/** Whether the client's certificate caused the failure. */
 export function isCertificateReason(reason: HandshakeFailureReason): boolean {
   return CERTIFICATE_REASONS.has(reason);
 }
@@ -49,7 +49,7 @@ const CERTIFICATE_REASONS: ReadonlySet<HandshakeFailureReason> = new Set(
   HANDSHAKE_FAILURE_REASONS.slice(0, HANDSHAKE_FAILURE_REASONS.indexOf("protocolVersion")),
 );
 
-/** What OpenSSL says of the other side's certificate (`authorizationError`). */
+/** Maps OpenSSL's verification errors (`authorizationError`) to reasons. */
 const VERIFICATION: ReadonlyMap<string, HandshakeFailureReason> = new Map([
   ["CERT_HAS_EXPIRED", "expired"],
   ["CERT_NOT_YET_VALID", "notYetValid"],
@@ -82,7 +82,7 @@ const BY_CODE: readonly (readonly [RegExp, HandshakeFailureReason, string])[] = 
   [/ECONNRESET|EPIPE|ECONNABORTED/, "client", "the client disconnected"],
 ];
 
-/** What went wrong, of an error of a TLS socket whose handshake is not done. Texts of Node hold no secrets. */
+/** Classifies an error that occurred during a handshake. Node's error texts contain no secrets. */
 export function handshakeFailure(
   error: Error & { readonly code?: string },
   authorizationError: unknown,

@@ -1,12 +1,12 @@
 /**
- * Handshakes in progress: from an accepted TCP connection to one that can be served. Strangers cause them and they cost
- * a signature each, so there are limits to their number and time (S23, S36).
+ * Tracks TLS handshakes in progress. Unauthenticated peers start them and each costs a signature, so their number and duration are limited
+ * (S23, S36).
  *
  *   begin --> in progress --> onSecure
  *                 '--> failed, overdue, left --> onFailed
  *
- * A server of `node:tls` that does not listen itself makes the handshakes: it takes accepted sockets by its documented
- * "connection" event and works on their handles, without a layer of JavaScript streams between.
+ * A `node:tls` server that does not listen performs the handshakes. It receives accepted sockets through its documented "connection" event
+ * and works directly on their handles, without a layer of JavaScript streams.
  */
 import type { Socket } from "node:net";
 import { createServer } from "node:tls";
@@ -20,19 +20,16 @@ import { placeOf, tcpEnds, type ClientEnds } from "../../../security/authenticat
 import { handshakeFailure, type HandshakeFailure } from "./tls-failure.ts";
 
 export interface HandshakeParts {
-  /** timeoutMs is tls-handshake-timeout-ms. Asked every time. */
+  /** Read on every use. `timeoutMs` is tls-handshake-timeout-ms. */
   readonly limits: () => PreAuthLimits;
   readonly nowMs: () => number;
-  /** The handshake is done; nothing has been read of what the client sent behind it. */
+  /** Called when the handshake is complete, before any application data has been read. */
   readonly onSecure: (socket: TLSSocket, ends: ClientEnds) => void;
   /** The connection is closed, or will be. */
   readonly onFailed: (failure: HandshakeFailure, ends: ClientEnds) => void;
 }
 
-/**
- * The longest that Node.js can wait. Its own limit to a handshake, two minutes unless it is told otherwise, would come before
- * a longer one of ours, and `closeOverdue` keeps to that.
- */
+/** The longest timeout that Node.js accepts. Its default of two minutes would preempt a longer limit, which `closeOverdue` enforces. */
 const TIMER_MS_MAX = 2 ** 31 - 1;
 
 interface Handshake {
@@ -45,11 +42,11 @@ export class TlsHandshakes {
   readonly #parts: HandshakeParts;
   readonly #registry: PreAuthRegistry;
   readonly #pace = new HandshakePace();
-  /** By both addresses, which tell connections apart. */
+  /** Keyed by the remote and local addresses, which identify a connection. */
   readonly #inProgress = new Map<string, Handshake>();
   readonly #ids = new Map<number, Handshake>();
   #server: Server | null = null;
-  /** Whose TCP connection is closing just now: the TLS server tells right behind it what was wrong. */
+  /** The handshake whose TCP connection is closing now. The TLS server reports the cause immediately afterwards. */
   #closing: Handshake | null = null;
   #nextId = 1;
 
@@ -62,7 +59,7 @@ export class TlsHandshakes {
     return this.#inProgress.size;
   }
 
-  /** From now on handshakes are made so; those in progress go on as they began. @throws Error when OpenSSL does not take it */
+  /** Sets the options for new handshakes; those in progress keep theirs. @throws Error if OpenSSL rejects the options */
   use(options: TlsOptions): void {
     const server = createServer({ ...options, handshakeTimeout: TIMER_MS_MAX });
     server.on("secureConnection", (socket) => this.#succeeded(socket));
@@ -82,7 +79,7 @@ export class TlsHandshakes {
     this.#inProgress.set(keyOf(ends), handshake);
     this.#ids.set(handshake.id, handshake);
     this.#registry.add(handshake.id, placeOf(ends), this.#parts.nowMs());
-    // What becomes of it is told by the TLS socket and by "close".
+    // The outcome is reported by the TLS socket and by "close".
     socket.on("close", () => {
       this.#closing = handshake;
       process.nextTick(() => {
@@ -90,7 +87,7 @@ export class TlsHandshakes {
         this.#fail(handshake, { reason: "client", text: "the client disconnected" });
       });
     });
-    // Half a connection makes no handshake.
+    // A half-closed connection cannot complete a handshake.
     socket.allowHalfOpen = false;
     const admit = (): void =>
       this.#pace.admit(socket, () => this.#server?.emit("connection", socket));
@@ -111,7 +108,7 @@ export class TlsHandshakes {
     }
   }
 
-  /** Ends all of them. */
+  /** Aborts all handshakes. */
   stop(): void {
     this.#server = null;
     for (const handshake of this.#ids.values()) {
@@ -132,7 +129,7 @@ export class TlsHandshakes {
   }
 
   #broke(error: Error, socket: TLSSocket): void {
-    // A certificate that was not verified ends the connection first, and a closed one has no addresses.
+    // After a failed verification, Node closes the connection first, and a closed socket has no addresses.
     const handshake = this.#of(socket) ?? this.#closing ?? this.#destroyed();
     if (handshake === null) return;
     this.#fail(handshake, handshakeFailure(error, socket.authorizationError));
@@ -144,7 +141,7 @@ export class TlsHandshakes {
     return ends === null ? null : (this.#inProgress.get(keyOf(ends)) ?? null);
   }
 
-  /** Of an error inside of OpenSSL Node tells when the connection is destroyed and not closed yet. */
+  /** Node reports an error inside OpenSSL when the connection is destroyed but not yet closed. */
   #destroyed(): Handshake | null {
     for (const handshake of this.#ids.values()) if (handshake.socket.destroyed) return handshake;
     return null;
@@ -154,7 +151,7 @@ export class TlsHandshakes {
     if (this.#remove(handshake)) this.#parts.onFailed(failure, handshake.ends);
   }
 
-  /** Whether it was in progress still. */
+  /** Returns whether the handshake was still in progress. */
   #remove(handshake: Handshake): boolean {
     if (!this.#ids.delete(handshake.id)) return false;
     const key = keyOf(handshake.ends);

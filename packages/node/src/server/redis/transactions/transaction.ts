@@ -1,6 +1,6 @@
 /**
- * What one client has begun with MULTI, and what it watches. Requests are queued in the form in which EXEC hands them to the log, so that
- * they are copied once (engine/state-machine/transaction-record.ts).
+ * One client's open transaction and watched keys. Requests are queued in the format of the log record, so they are copied only once
+ * (engine/state-machine/transaction-record.ts).
  */
 import type { RunnableCommand } from "../../../engine/commands/command.ts";
 import type { TransactionView } from "../../../engine/commands/views/transaction-view.ts";
@@ -13,7 +13,7 @@ import {
 import type { Watch, WatchedKeys } from "./watched-keys.ts";
 
 export interface TransactionLimits {
-  /** Queued requests and watched keys of one client. */
+  /** The total size of one client's queued requests and watched keys. */
   readonly transactionBytesMax: number;
   /** Keys that one client watches. */
   readonly watchedKeysMax: number;
@@ -21,18 +21,18 @@ export interface TransactionLimits {
 
 export class Transaction implements TransactionView {
   isOpen = false;
-  /** Something could not be queued: EXEC will run nothing. */
+  /** Set when a command could not be queued. EXEC then runs nothing. */
   isFailed = false;
-  /** What is among the queued commands, as who queues them says. */
+  /** This flag and the following ones describe the queued commands. `TransactionHandler` sets them. */
   hasWrites = false;
-  /** One of the writes may change something: it is no script that says that it does not. */
+  /** Whether a queued write may change keys, which a script declared read-only cannot. */
   changesKeys = false;
   hasReads = false;
   needsMemory = false;
   changesConnection = false;
-  /** A command that has to be in the audit trail; else a script, which may give one. */
+  /** A queued command that must be audited, or else a script, which may run such a command. */
   forTrail: RunnableCommand | null = null;
-  /** Nothing is queued that may take long. */
+  /** Whether all queued commands are brief. */
   isBrief = true;
   readonly #watchedKeys: WatchedKeys;
   readonly #limits: TransactionLimits;
@@ -41,7 +41,7 @@ export class Transaction implements TransactionView {
   #bytes: Buffer = EMPTY;
   #used = TRANSACTION_HEADER_BYTES;
   #count = 0;
-  /** Of the users under which all of it was allowed; -1: under several. */
+  /** The ACL revision under which all commands were authorized, or -1 if it changed in between. */
   #aclRevision = 0;
 
   constructor(watchedKeys: WatchedKeys, limits: TransactionLimits) {
@@ -69,7 +69,7 @@ export class Transaction implements TransactionView {
     return this.#watch.isOvertaken;
   }
 
-  /** Whether a watched key is there no more, or again, because of the time alone. */
+  /** Whether time alone has changed the existence of a watched key. */
   hasExpired(): boolean {
     return this.isWatching && this.#watchedKeys.hasExpired(this.#watch);
   }
@@ -92,8 +92,8 @@ export class Transaction implements TransactionView {
   }
 
   /**
-   * The record of all of it, up to the length that is returned; `bytes` has it until the next change. `changes`: how many changes
-   * of keys this node has applied. `database`: in which it begins.
+   * Completes the log record in `bytes`, valid until the next change, and returns its length. `changes` is the number of key changes that
+   * this node has applied, and `database` is the one in which the transaction starts.
    */
   write(changes: number, database: number): number {
     const { keys } = this.#watch;
@@ -160,7 +160,7 @@ export class Transaction implements TransactionView {
   }
 }
 
-/** The error of who queues or watches more than is kept for one client. */
+/** The error for a transaction that exceeds its size limit. */
 export const TOO_LARGE = (bytesMax: number): string =>
   `ERR a transaction can have ${bytesMax} bytes, watched keys included`;
 

@@ -1,6 +1,6 @@
 /**
- * The keys that clients of this node watch, by their hash. A change that is applied here marks who watches the key. What else may have
- * changed it on the way of EXEC through the log is found where that is applied (engine/state-machine/DESIGN.md, "Transactions").
+ * The keys that this node's clients watch, by hash. A change applied here marks the key's watchers. Changes that happen while EXEC is in
+ * flight are detected in apply (engine/state-machine/DESIGN.md).
  */
 import type { KeyspaceApi } from "@ferrite/storage";
 import { withDatabase } from "../../../engine/commands/arguments/database.ts";
@@ -13,22 +13,22 @@ export interface WatchedKey {
   readonly key: Buffer;
   readonly database: number;
   readonly hash: number;
-  /** Whether it was there, its time not being up. */
+  /** Whether the key existed and was unexpired when it was watched. */
   readonly wasThere: boolean;
   readonly watch: Watch;
-  /** Among those of its hash. */
+  /** The index among the watched keys with the same hash. */
   place: number;
 }
 
 /** What one client watches. */
 export interface Watch {
   keys: WatchedKey[];
-  /** One of them has changed; then none is kept. */
+  /** Whether one of the keys has changed. `keys` is then empty. */
   isOvertaken: boolean;
 }
 
 export interface WatchedState {
-  /** Of the state that serves now. */
+  /** The current keyspace. */
   readonly keyspace: KeyspaceApi;
   logicalNowMs(): number;
 }
@@ -43,7 +43,7 @@ export class WatchedKeys implements KeyListener {
     this.#state = state;
   }
 
-  /** `watch` is told of changes of `key`, which is not copied, from now on. */
+  /** Adds a key to a watch. The key is not copied. */
   add(watch: Watch, key: Buffer, database: number): void {
     const hash = keyHash(key, 0, key.length, database);
     const others = this.#byHash.get(hash) ?? [];
@@ -52,7 +52,7 @@ export class WatchedKeys implements KeyListener {
       other.hash === hash &&
       other.database === database &&
       other.key.equals(key);
-    // Thousands may watch one key, and one may watch thousands.
+    // Search the shorter list, because thousands of clients may watch one key, and one client may watch thousands.
     if ((others.length < watch.keys.length ? others : watch.keys).some(isSame)) return;
     const wasThere = this.#isThere({ key, database });
     const watched = { key, database, hash, wasThere, watch, place: others.length };
@@ -62,7 +62,7 @@ export class WatchedKeys implements KeyListener {
     this.#news.listen(this);
   }
 
-  /** Nobody wants to know of the keys of `watch` any more. */
+  /** Stops watching all keys of `watch`. */
   remove(watch: Watch): void {
     for (const { hash, place } of watch.keys) {
       const all = this.#byHash.get(hash)!;
@@ -75,7 +75,7 @@ export class WatchedKeys implements KeyListener {
     if (this.#byHash.size === 0) this.#news.leave(this);
   }
 
-  /** Whether a key that was there has gone because its time was up, or the other way round. */
+  /** Whether a watched key's existence differs from when it was watched, as after an expiry. */
   hasExpired({ keys }: Watch): boolean {
     return keys.some((watched) => this.#isThere(watched) !== watched.wasThere);
   }
@@ -91,7 +91,7 @@ export class WatchedKeys implements KeyListener {
     if (watched === undefined) return;
     for (const { key, database: keyDatabase, wasThere, watch } of watched.slice()) {
       if (keyDatabase !== database) continue;
-      // What was gone already is removed now.
+      // Removing a key that had already expired when it was watched is not a change.
       if (kind === KeyEvent.Expired && !wasThere) continue;
       if (key.length === end - start && key.compare(buffer, start, end) === 0)
         this.#overtake(watch);
@@ -99,7 +99,7 @@ export class WatchedKeys implements KeyListener {
   }
 
   keyEvent(): void {
-    // Those that change a key are told of it above.
+    // `keyChanged` already receives every event that changes a key.
   }
 
   allChanged(database: number | null): void {
