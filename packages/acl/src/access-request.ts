@@ -1,17 +1,17 @@
 /**
- * What one request wants, for the check. The caller fills one object anew for every request, so that a check allocates
- * nothing. Bytes stay where they arrived.
+ * The input of an access check. The caller refills one object for every request, and arguments are referenced by offset, so a check
+ * allocates nothing.
  */
 
-/** What a request does to a key, as Redis 7 tells it from the key specification: access reads, the rest writes. */
+/** The access that a request needs to a key. As in Redis 7, the key specification's `access` flag means read, and the others write. */
 export const KeyAccess = {
   None: 0,
   Read: 1,
   Write: 2,
   ReadWrite: 3,
-  /** Nobody can say which keys are meant (S07): no pattern is enough, only who may use all keys may do this. */
+  /** The keys cannot be determined (S07). No pattern is enough, so the user must have access to all keys. */
   Unknown: 4,
-  /** All keys there are, as a backup reads them: a pattern is enough that allows to read every key. */
+  /** Reads every key, as a backup does. It needs a pattern that allows reading all keys. */
   ReadAll: 5,
 } as const;
 export type KeyAccess = (typeof KeyAccess)[keyof typeof KeyAccess];
@@ -21,27 +21,27 @@ export const DATABASE_COUNT = 16;
 export const ALL_DATABASES: number = 2 ** DATABASE_COUNT - 1;
 
 export interface AccessRequest {
-  /** Of the command that runs: the sub-command's when there is one. */
+  /** The ID of the command, or of the sub-command if there is one. */
   commandId: number;
-  /** Holds the arguments. */
+  /** The buffer that holds the arguments. */
   buffer: Uint8Array;
-  /** Of argument 1 (for rules like `+select|0`); both 0 when the request has no argument. */
+  /** The range of argument 1, for rules like `+select|0`. Both offsets are 0 if the request has no argument. */
   firstArgumentStart: number;
   firstArgumentEnd: number;
-  /** The databases that it uses; 0 for a command that touches no data. */
+  /** The mask of the databases that the request uses, or 0 if it touches no data. */
   databases: number;
   keyCount: number;
-  /** Range of each key in `buffer`, and what is done to it (KeyAccess). At least `keyCount` long. */
+  /** The range of each key in `buffer`, and its `KeyAccess`. Each array has at least `keyCount` elements. */
   keyStarts: Int32Array;
   keyEnds: Int32Array;
   keyAccess: Uint8Array;
   channelCount: number;
   channelStarts: Int32Array;
   channelEnds: Int32Array;
-  /** PSUBSCRIBE: the channels are patterns, to be allowed only literally. */
+  /** Set for PSUBSCRIBE, whose patterns must equal an allowed pattern literally. */
   channelsArePatterns: boolean;
 }
 
-/** What a check says. Denials rank as in Redis: over several selectors the highest one is reported. */
+/** The result of a check. As in Redis, the highest denial of all selectors is reported. */
 export const Verdict = { Allowed: 0, Command: 1, Key: 2, Channel: 3, Database: 4 } as const;
 export type Verdict = (typeof Verdict)[keyof typeof Verdict];

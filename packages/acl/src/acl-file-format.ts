@@ -1,4 +1,4 @@
-/** Writes the ACL file: what parseAclFile reads back to the same users, and a Redis user recognises. */
+/** Writes the ACL file in a Redis-like format that `parseAclFile` reads back to the same users. */
 import type { User } from "./api.ts";
 import { mergeSelectorArguments } from "./selector-arguments.ts";
 import { quoteWord } from "./tokens.ts";
@@ -31,7 +31,7 @@ function fileLine(line: string): string {
   return [keyword, name, ...merged.rules].map(fileWord).join(" ");
 }
 
-/** As it is when that can be read back and survives an editor, else in quotes. */
+/** Quotes a word only if it would not otherwise survive parsing or a text editor. */
 function fileWord(word: string): string {
   const isSelector = word.startsWith("(");
   const holdsQuotes = isSelector ? /["']/.test(word) : /^["']/.test(word);

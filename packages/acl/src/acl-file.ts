@@ -1,7 +1,6 @@
 /**
- * The ACL file: one `user <name> <rules...>` a line, as Redis 7 writes it, and what people add to it: blank lines, comments
- * (#), more than one space, quotes. Everything is read before anything is believed: all lines are right, or all that are
- * wrong are named. Which encoding an editor used is for whoever reads the file.
+ * Parses the ACL file: one `user <name> <rules...>` per line, as Redis 7 writes it. It also accepts blank lines, comments (#), repeated
+ * spaces and quotes. The result is all users or the errors, never a part of the file. The caller handles the text encoding.
  */
 import type { CommandCatalogue } from "./catalogue.ts";
 import { CatalogueIndex } from "./catalogue-index.ts";
@@ -15,19 +14,19 @@ import { hasSpaceOrNul, splitFileWords } from "./tokens.ts";
 import { DEFAULT_USER_NAME, UserDefinition } from "./user-definition.ts";
 import { applyRules, RefusedRule } from "./user-line.ts";
 
-/** One user of a file that is right. */
+/** One user of a valid file. */
 export interface AclFileUser {
-  /** From 1. */
+  /** Starts at 1. */
   readonly lineNumber: number;
   readonly name: string;
-  /** Selectors in one piece. To be prepared (prepareRules) when `needsHashing`, and then joined by `formatUserLine`. */
+  /** Each selector is one rule. If `needsHashing` is set, pass the rules through `prepareRules` before `formatUserLine`. */
   readonly rules: readonly string[];
-  /** Holds passwords as Redis keeps them (`#` and 64 digits), which are not yet safe to keep. */
+  /** Whether the rules contain Redis-style SHA-256 hashes (`#` and 64 digits), which are too weak to store. */
   readonly needsHashing: boolean;
 }
 
 export interface AclFileError {
-  /** From 1; 0 when it is about the file as a whole. */
+  /** Starts at 1. It is 0 for an error about the whole file. */
   readonly lineNumber: number;
   /** One sentence without secrets. */
   readonly message: string;
@@ -37,19 +36,19 @@ export type ParsedAclFile =
   | { readonly ok: true; readonly users: readonly AclFileUser[] }
   | { readonly ok: false; readonly errors: readonly AclFileError[] };
 
-/** Twice what all users may have, for comments and escapes. */
+/** Twice the limit for all users, to allow for comments and escapes. */
 export const ACL_FILE_BYTES_MAX: number = 2 * DEFAULT_ACL_LIMITS.tableBytesMax;
-/** Four times what one user may have: every byte could be an escape. */
+/** Four times the limit for one user, because every byte could be an escape. */
 export const ACL_LINE_BYTES_MAX: number = 4 * DEFAULT_ACL_LIMITS.userBytesMax;
-/** Errors told at once. */
+/** The most errors that are reported for one file. */
 export const ACL_FILE_ERRORS_MAX = 100;
 
-/** In UTF-8. It looks like a space and is part of a word. */
+/** The UTF-8 bytes of a no-break space, which looks like a separator but is part of a word. */
 const NO_BREAK_SPACE = "\xc2\xa0";
 const NO_BREAK_HINT = "; the line has a no-break space, as web pages and word processors put it";
 const FAST_HASH = /^#[0-9a-f]{64}$/;
 
-/** Reads a file as far as that is possible without hashing. */
+/** Parses and validates a file, without hashing any password. */
 export function parseAclFile(
   bytes: Uint8Array,
   catalogue: CommandCatalogue,
@@ -98,7 +97,7 @@ class FileReader {
 
   finish(): ParsedAclFile {
     if (this.#errors.length > 0) return failure(this.#errors);
-    // Redis would bring its default user back here, which lets everybody in: say what is meant instead.
+    // Redis would restore its default user, which allows every client. Require an explicit choice instead.
     if (!this.#users.has(DEFAULT_USER_NAME)) {
       return failure([
         wholeFile(
@@ -132,7 +131,7 @@ class FileReader {
   }
 
   #check(name: string, rules: readonly string[]): void {
-    // Told first and without the rule, whatever else is wrong with the line.
+    // Report a plaintext password before any other error, and without quoting the rule.
     if (rules.some((rule) => /^[<>]/.test(rule))) throw wrong(PLAINTEXT_IN_FILE);
     const definition = new UserDefinition(name, {
       index: this.#index,
@@ -147,7 +146,7 @@ class FileReader {
   }
 }
 
-/** Without spaces at its ends, in linear time: an expression for those at the end looks at each run of spaces from each of its places. */
+/** Trims in linear time. A regular expression for trailing spaces would take quadratic time. */
 function trimmed(line: string): string {
   let start = 0;
   let end = line.length;
@@ -156,7 +155,7 @@ function trimmed(line: string): string {
   return line.slice(start, end);
 }
 
-/** As C's isspace, in bytes: what `String.trim` takes for a space may be the end of a UTF-8 character. */
+/** C's isspace, on bytes. `String.trim` could remove the last byte of a UTF-8 character. */
 function isSpace(code: number): boolean {
   return code === 0x20 || (code >= 0x09 && code <= 0x0d);
 }

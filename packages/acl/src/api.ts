@@ -1,12 +1,12 @@
 /**
- * What the server uses of this package. Names, patterns and rules are byte strings: one character is one byte (latin1),
- * so that nothing a client can send is lost or changed.
+ * This package's interface to the server. Names, patterns and rules are byte strings (latin1, one character per byte), so that any
+ * bytes a client sends are preserved.
  */
 import type { AccessRequest, KeyAccess, Verdict } from "./access-request.ts";
 
-/** One user as of one revision. Never changes: a change makes a new object. */
+/** An immutable user at one revision. A change creates a new object. */
 export interface User {
-  /** Never used again, also not for a later user of the same name. The default user is 0. */
+  /** Never reused, even for a later user of the same name. The default user has ID 0. */
   readonly id: number;
   readonly name: string;
   readonly isEnabled: boolean;
@@ -17,23 +17,23 @@ export interface User {
   readonly sanitizesPayload: boolean;
   /** Unix ms at which the cluster removes the user; 0 = never. */
   readonly expiresAtMs: number;
-  /** Connections at once on one node, 0 = no limit. */
+  /** The most concurrent connections per node; 0 = no limit. */
   readonly clientsMax: number;
   /** Commands per second on one node, 0 = no limit. */
   readonly operationsPerSecondMax: number;
-  /** Everything is allowed: the check can be left out. */
+  /** Whether everything is allowed, so that the check can be skipped. */
   readonly isUnrestricted: boolean;
-  /** Where the first `Verdict` other than Allowed was found by the last `check` (for ACL LOG): index of key or channel. */
+  /** The index of the key or channel that the last denying `check` rejected, for ACL LOG. */
   readonly deniedIndex: number;
   /** As ACL GETUSER lists them, in Redis' order: "on" or "off", "nopass", "skip-sanitize-payload" or "sanitize-payload". */
   flags(): readonly string[];
   /** As ACL GETUSER prints them: first the user's own rules, then each selector in its order. */
   selectors(): readonly SelectorDescription[];
-  /** The user's line in ACL LIST and in the file, from "user" on; without line end. */
+  /** The user's line in ACL LIST and in the file, starting with "user" and without a line ending. */
   describe(): string;
-  /** In nanoseconds, without allocation. */
+  /** Runs for every request, so it must not allocate. */
   check(request: AccessRequest): Verdict;
-  /** Whether the command may be run with some arguments at all (its bit is set in some selector). */
+  /** Whether any selector allows the command, at least with some arguments. */
   mayRun(commandId: number): boolean;
   /** Whether one selector allows the command and this access to every possible key of database 0 with one of these prefixes. */
   mayUsePrefixes(commandId: number, prefixes: readonly string[], access: KeyAccess): boolean;
@@ -50,22 +50,21 @@ export interface SelectorDescription {
   readonly databases?: string;
 }
 
-/** The change that applying an entry made, for closing connections and for the audit trail. */
+/** The effect of applying an entry, used to close connections and to write the audit log. */
 export interface UsersChange {
   readonly revision: number;
   readonly kind: "set" | "delete" | "replace" | "expire" | "seed" | "policy";
-  /** Users that are there now and were not, or are different (by name), with the object of before. */
+  /** The added and modified users, each with its previous object. */
   readonly changed: readonly { readonly before: User | null; readonly after: User }[];
-  /** Users that are not there any more. */
   readonly removed: readonly User[];
 }
 
-/** The outcome of applying a change: what changed, or the error its client gets (Redis' words with the code word). */
+/** The result of applying a change: its effect, or the error reply in Redis' wording, including the error code. */
 export type ApplyOutcome =
   | { readonly ok: true; readonly change: UsersChange | null; readonly count: number }
   | { readonly ok: false; readonly errorText: string };
 
-/** Plain data for snapshots: survives msgpack. */
+/** Plain data for snapshots, which MessagePack can encode. */
 export interface UserTableRecord {
   readonly format: 1;
   readonly revision: number;
@@ -76,11 +75,11 @@ export interface UserTableRecord {
   readonly commands?: KnownCommands;
 }
 
-/** What becomes of commands that a later version adds (S10). */
+/** How rules treat commands that a later release adds (S10). */
 export type NewCommandsPolicy =
-  /** They count at once wherever `+@all` or their category does. */
+  /** `+@all` and category rules grant them immediately. */
   | "allow"
-  /** They are granted by name only, until they are known. */
+  /** Only rules that name them grant them, until they are added to the known commands. */
   | "deny";
 
 export interface KnownCommands {
@@ -90,45 +89,45 @@ export interface KnownCommands {
 }
 
 /**
- * All users: a part of the replicated state. Deterministic; time comes with the entry. Rules that arrive here have their
- * passwords hashed: plaintext (`>`, `<`) and fast hashes (`#` with 64 digits) are refused.
+ * All users, as part of the replicated state. It is deterministic, and the time comes from the log entry. Passwords must already be
+ * hashed: plaintext (`>`, `<`) and SHA-256 hashes (`#` with 64 digits) are refused.
  */
 export interface UserTable {
-  /** 0: nobody has ever changed a rule in this cluster. Raised by every change. */
+  /** Incremented by every change. It is 0 if the cluster's users have never been changed. */
   readonly revision: number;
   readonly size: number;
   get(name: string): User | undefined;
   byId(id: number): User | undefined;
-  /** In the order of names' bytes. */
+  /** Sorted bytewise by name. */
   all(): readonly User[];
   /** The earliest `expiresAtMs` of all users, Infinity when none expires. */
   readonly nextExpiryMs: number;
   /**
-   * The error that ACL SETUSER with these rules would be answered with, null when there is none. Takes what a client
-   * sends, plaintext and all: nothing is hashed or kept, and passwords are looked at for their form only.
+   * The error that ACL SETUSER would return for these rules, or null. It accepts plaintext passwords, but checks only their form, and
+   * neither hashes nor stores anything.
    */
   checkRules(name: string, rules: readonly string[], nowMs: number): string | null;
-  /** ACL SETUSER: all rules or none. Creates the user when there is none. */
+  /** ACL SETUSER: applies all rules or none, and creates the user if necessary. */
   setUser(name: string, rules: readonly string[], nowMs: number): ApplyOutcome;
-  /** ACL DELUSER: `count` is how many there were. The default user is refused. */
+  /** ACL DELUSER: `count` is the number of users deleted. Deleting the default user is an error. */
   deleteUsers(names: readonly string[]): ApplyOutcome;
-  /** ACL LOAD: the lines of a checked file become all there is; users of the same name keep their id. */
+  /** ACL LOAD: replaces all users with the lines of a validated file. Existing names keep their IDs. */
   replaceAll(lines: readonly string[], nowMs: number): ApplyOutcome;
-  /** Like replaceAll, but does nothing (change null) when the revision is not 0: a file never overrules a living cluster. */
+  /** Like `replaceAll`, but only at revision 0, so that a file never overrides a cluster's own users. */
   seed(lines: readonly string[], nowMs: number): ApplyOutcome;
-  /** Removes users whose time is up; `change` null when there is none. */
+  /** Removes expired users. `change` is null if there are none. */
   expire(nowMs: number): ApplyOutcome;
-  /** Null until `setCommandPolicy` was called: all commands count. */
+  /** Null until `setCommandPolicy` is called, in which case no command is withheld. */
   readonly knownCommands: KnownCommands | null;
   /**
-   * Says which commands are known and what becomes of others, for all users at once. The names travel in the entry, as
-   * nodes of two versions have two catalogues. Also how new commands are accepted: by the same policy with their names.
+   * Sets the known commands and the policy for all others. The names are in the log entry, because nodes on different releases have
+   * different catalogues. To accept new commands, call it again with their names included.
    */
   setCommandPolicy(commands: KnownCommands): ApplyOutcome;
-  /** Commands of this version that are not known, for a warning at the start; none while nothing is known. */
+  /** This release's commands that are not among the known ones, for a startup warning. Empty if no policy is set. */
   newCommands(): readonly string[];
   record(): UserTableRecord;
-  /** @throws AclError MALFORMED_USERS when the record is none of ours */
+  /** @throws AclError MALFORMED_USERS if the record is invalid */
   restore(record: unknown): void;
   /** Equal on all nodes that hold the same users. */
   stateHash(): string;

@@ -1,4 +1,4 @@
-/** What rules ask of the catalogue, computed once for each: which commands a category takes in, and who is whose parent. */
+/** Precomputed lookups on a command catalogue: the commands of each category, and the parent of each sub-command. */
 import type { CommandCatalogue, CommandEntry } from "./catalogue.ts";
 
 /** One bit for each command: bit `id & 31` of word `id >>> 5`. */
@@ -18,7 +18,7 @@ export class CatalogueIndex {
   readonly #all: ReadonlySet<number>;
   static readonly #plain = new WeakMap<CommandCatalogue, CatalogueIndex>();
 
-  /** The one of this catalogue from which nothing is withheld: made once, however many tables of users there are. */
+  /** The cached index of a catalogue with no commands withheld, which all user tables share. */
   static of(catalogue: CommandCatalogue): CatalogueIndex {
     let index = CatalogueIndex.#plain.get(catalogue);
     if (index === undefined) {
@@ -72,7 +72,7 @@ export class CatalogueIndex {
     return this.#all;
   }
 
-  /** The set as a mask; of the sets above only, which are few: computed once for each. */
+  /** Converts a set to a mask. The result is cached by identity, so pass only sets from this index. */
   maskOf(ids: ReadonlySet<number>): CommandMask {
     const known = this.#masks.get(ids);
     if (known !== undefined) return known;

@@ -1,6 +1,6 @@
 /**
- * The commands that rules speak of. The server builds the catalogue from its command table; this package knows no
- * command by name. Ids are dense and mean something only within one process: what is stored or sent are names.
+ * The commands that rules can name. The server builds the catalogue from its command table, so this package hard-codes none. IDs are
+ * dense and local to one process; only names are stored or sent.
  */
 
 export interface CommandEntry {
@@ -14,9 +14,9 @@ export interface CommandEntry {
   readonly subcommands: readonly CommandEntry[];
   /** Redis' flag no_auth: AUTH, HELLO, QUIT, RESET. */
   readonly isNoAuth: boolean;
-  /** Rules may name it, nobody can run it: it comes with a later version (an ACL file of Redis names it today). */
+  /** Rules may name the command, as Redis ACL files do, but this release does not implement it. */
   readonly isForeseen?: boolean;
-  /** The server's: from which version of a cluster on rules should name it. Nothing here goes by it. */
+  /** The feature level from which rules may name the command. Only the server uses it. */
   readonly needsLevel?: number;
 }
 
@@ -24,7 +24,7 @@ export interface CommandCatalogue {
   readonly size: number;
   /** Top level, in the order that COMMAND lists them. */
   readonly commands: readonly CommandEntry[];
-  /** All categories, in Redis' order, also those that no command is in. */
+  /** All categories in Redis' order, including empty ones. */
   readonly categories: readonly string[];
   /** By full name in any case: "get", "client", "client|kill". */
   find(name: string): CommandEntry | undefined;

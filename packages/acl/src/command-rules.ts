@@ -1,14 +1,14 @@
 /**
- * The `+` and `-` rules of one selector: a base (`+@all` or `-@all`) and what was said after it, in order. Categories
- * stay categories, so that a later version's commands fall under what was meant.
+ * The `+` and `-` rules of one selector: a base (`+@all` or `-@all`) and the rules after it, in order. Categories are not expanded, so
+ * that they also cover the commands of later releases.
  *
- * A rule that a later one makes void is dropped as soon as that is certain:
- *   - `+@all` and `-@all` void everything before;
- *   - a rule about a command voids earlier ones about it and its sub-commands, a rule about a category voids earlier
- *     ones about that category and about single commands in it;
+ * A rule is dropped as soon as it is certain to have no effect:
+ *   - `+@all` and `-@all` override everything before them;
+ *   - a command rule overrides earlier ones for it and its sub-commands, and a category rule overrides earlier
+ *     ones for that category and for single commands in it;
  *   - a rule about a command that changes nothing is not kept;
  *   - `-...` before anything was granted, and `+...` before anything was taken away, is not kept.
- * What depends on which commands are in two categories is kept: it may come to matter with a later command.
+ * A rule that is redundant only because two categories overlap is kept, because a future command may make it matter.
  */
 import type { CommandEntry } from "./catalogue.ts";
 import type { CatalogueIndex, CommandMask } from "./catalogue-index.ts";
@@ -23,7 +23,7 @@ export class CommandRules {
   #allowsByDefault = false;
   #rules: readonly CommandRule[] = [];
 
-  /** With `isVerbatim` nothing is dropped: for state that is read back, whatever this version's catalogue is. */
+  /** Disables simplification, so that restored state does not depend on this release's catalogue. */
   readonly #isVerbatim: boolean;
 
   constructor(index: CatalogueIndex, isVerbatim: boolean) {
@@ -59,7 +59,7 @@ export class CommandRules {
     const ids = this.#index.idsOfCategory(category, isAllowed);
     const kept = this.#rules.filter((earlier) => {
       if (earlier.kind === "category") return earlier.category !== category;
-      // A category does not speak of AUTH by name: what did, stays.
+      // Denying a category does not deny AUTH and the like, so a denial by name must stay.
       if (isExplicitDenialOfNoAuth(earlier) && !isAllowed) return true;
       return !this.#speaksOnlyOf(earlier, ids);
     });
@@ -79,7 +79,7 @@ export class CommandRules {
     this.#keep(isVoid ? kept : [...kept, rule]);
   }
 
-  /** `+command|argument` for a command without sub-commands. Nothing when all of the command is allowed. */
+  /** `+command|argument`, for a command without sub-commands. It has no effect if the whole command is allowed. */
   addFirstArgument(entry: CommandEntry, argument: string): void {
     const rule: CommandRule = { kind: "firstArgument", entry, argument };
     if (this.#append(rule)) return;
@@ -94,9 +94,7 @@ export class CommandRules {
     if (!isThere) this.#rules = [...this.#rules, rule];
   }
 
-  /**
-   * Drops what became void only because a rule was dropped between, so that what is printed reads back to itself.
-   */
+  /** Simplifies to a fixed point, because dropping one rule can make another redundant. The printed rules then parse to themselves. */
   settle(): void {
     if (this.#isVerbatim) return;
     for (let before = -1; before !== this.#rules.length;) {
@@ -132,7 +130,7 @@ export class CommandRules {
     return mask;
   }
 
-  /** Whether the command is denied by its own name: that holds also for AUTH, HELLO, QUIT and RESET (S05). */
+  /** Whether the command is denied by name, which is the only way to deny AUTH, HELLO, QUIT and RESET (S05). */
   deniesByName(id: number): boolean {
     for (const rule of this.#rules.toReversed()) {
       if (!this.#covers(rule, id)) continue;
@@ -142,7 +140,7 @@ export class CommandRules {
     return false;
   }
 
-  /** The rule that decides about the command; undefined when it is the base. */
+  /** The last rule that covers the command, or undefined if the base decides. */
   decidingRule(id: number): CommandRule | undefined {
     return this.#rules.findLast((rule) => this.#covers(rule, id));
   }
@@ -163,7 +161,7 @@ export class CommandRules {
     return this.#isVerbatim;
   }
 
-  /** Whether a rule about a command speaks of nothing but these ids. */
+  /** Whether a command rule affects only these IDs. */
   #speaksOnlyOf(
     rule: Exclude<CommandRule, { kind: "category" }>,
     ids: ReadonlySet<number>,
@@ -189,7 +187,7 @@ export class CommandRules {
     return this.#index.idsOf(rule.entry).has(id);
   }
 
-  /** Takes the rules over without those that stand before anything they could change. */
+  /** Stores the rules, except for leading ones that only repeat the base. */
   #keep(rules: readonly CommandRule[]): void {
     let hasOpposite = false;
     this.#rules = rules.filter((rule) => {
@@ -199,7 +197,7 @@ export class CommandRules {
     });
   }
 
-  /** `+command` that says more than `+@all` does, as the command is granted by name only (S10). */
+  /** Whether the rule grants a withheld command by name, which `+@all` does not (S10). */
   #grantsWithheld(rule: CommandRule): boolean {
     if (rule.kind !== "command" || !rule.isAllowed || this.#index.withheld.size === 0) return false;
     for (const id of this.#index.idsOf(rule.entry)) if (this.#index.withheld.has(id)) return true;

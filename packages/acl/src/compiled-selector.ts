@@ -1,4 +1,4 @@
-/** A selector as the check uses it: a bit for each command, patterns ready to be matched. Nothing here allocates. */
+/** A selector compiled for checking: a bit for each command, and prepared glob patterns. `check` does not allocate. */
 import { KeyAccess, Verdict, ALL_DATABASES } from "./access-request.ts";
 import type { AccessRequest } from "./access-request.ts";
 import type { CatalogueIndex, CommandMask } from "./catalogue-index.ts";
@@ -16,7 +16,7 @@ export class CompiledSelector {
   readonly #keyAccess: Uint8Array;
   /** Whether each key pattern ends in a wildcard, so that it also matches every extension of a key that it matches. */
   readonly #isOpenEnded: readonly boolean[];
-  /** The first pattern by which every key may be read; -1 when there is none. */
+  /** The index of the first pattern that allows reading every key, or -1. */
   readonly #readAllRule: number;
   readonly #allowsAllChannels: boolean;
   readonly #channels: readonly Glob[];
@@ -103,9 +103,8 @@ export class CompiledSelector {
   }
 
   /**
-   * The first key pattern that allows what the request does to its key of this index; -1 when there is none. One
-   * pattern has to allow all of it: `%R~a %W~a` do not add up unless they are one rule. A key of which neither content
-   * is read nor written may match any pattern.
+   * The index of the first key pattern that allows the request's access to key `index`, or -1. One pattern must allow the whole access;
+   * a read pattern and a different write pattern do not combine. A key whose value is neither read nor written may match any pattern.
    */
   keyRule(request: AccessRequest, index: number): number {
     const access = request.keyAccess[index];
@@ -121,7 +120,7 @@ export class CompiledSelector {
     return -1;
   }
 
-  /** The first channel pattern that allows this channel, or this very pattern; -1 when there is none. */
+  /** The index of the first channel pattern that matches the channel, or that equals the requested pattern. Otherwise -1. */
   channelRule(bytes: Uint8Array, start: number, end: number, isPattern: boolean): number {
     for (let rule = 0; rule < this.#channels.length; rule++) {
       const matches = isPattern
@@ -182,7 +181,7 @@ function equals(text: Uint8Array, bytes: Uint8Array, start: number, end: number)
   return true;
 }
 
-/** `folded` has no capital letters of ASCII. */
+/** Compares without ASCII case. `folded` must be in lower case. */
 function equalsFolded(folded: Uint8Array, bytes: Uint8Array, start: number, end: number): boolean {
   if (folded.length !== end - start) return false;
   for (let index = 0; index < folded.length; index++) {

@@ -1,4 +1,4 @@
-/** A user as the server sees it: what it is, and the check. */
+/** The implementation of `User`, with its selectors compiled for checking. */
 import { Verdict } from "./access-request.ts";
 import type { AccessRequest, KeyAccess } from "./access-request.ts";
 import type { SelectorDescription, User } from "./api.ts";
@@ -19,7 +19,7 @@ export class CompiledUser implements User {
   readonly clientsMax: number;
   readonly operationsPerSecondMax: number;
   readonly isUnrestricted: boolean;
-  /** What the user was compiled from; not to be changed. */
+  /** The definition that the user was compiled from. It must not be modified. */
   readonly definition: UserDefinition;
   /** The user's own rules first, then the selectors. */
   readonly compiled: readonly CompiledSelector[];
@@ -61,7 +61,7 @@ export class CompiledUser implements User {
     return this.#line;
   }
 
-  /** One selector has to allow the whole request. Of several denials the highest is told, then the furthest key. */
+  /** One selector must allow the whole request. Otherwise the highest denial is reported, and among equal ones the highest index. */
   check(request: AccessRequest): Verdict {
     if (this.isUnrestricted) return Verdict.Allowed;
     let verdict: Verdict = Verdict.Command;

@@ -1,10 +1,10 @@
 /** What can go wrong with rules and credentials. */
 export type AclErrorCode =
-  /** A stored password hash could not be read: the file or state that holds it is damaged or foreign. */
+  /** A stored password hash is corrupt or in an unknown format. */
   | "MALFORMED_PASSWORD_HASH"
-  /** A rule is refused; the message is the reason as Redis words it, without the rule. */
+  /** A rule is invalid. The message is the reason in Redis' wording, and does not include the rule. */
   | "INVALID_RULE"
-  /** Stored users could not be read: they are damaged, foreign, or of a version that knows other commands. */
+  /** The stored users are corrupt, in an unknown format, or from a release with other commands. */
   | "MALFORMED_USERS";
 
 export class AclError extends Error {

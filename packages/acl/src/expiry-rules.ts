@@ -1,7 +1,6 @@
 /**
- * The rules for short-lived users as clients write them: `expire-at <unix seconds>` and `expire-in <seconds>`, in two
- * arguments or with "=". What is replicated is always `expire-at=<unix seconds>`, as the time of a change is not the
- * time at which it is applied. 0 clears.
+ * Normalises the expiry rules `expire-at <unix seconds>` and `expire-in <seconds>`, given as two arguments or with "=". Only
+ * `expire-at=<unix seconds>` is replicated, because a change is applied later than it is made. A value of 0 clears the expiry.
  */
 import { modifierError } from "./rule-errors.ts";
 import { NOT_A_NUMBER } from "./rule-reasons.ts";
@@ -31,7 +30,7 @@ export function expandExpiry(rules: readonly string[], nowMs: number): ExpandedR
   return { ok: true, rules: expanded };
 }
 
-/** Rounded up: a user never lives shorter than was asked for. */
+/** Rounds up, so that a user never expires earlier than requested. */
 function secondsOf(keyword: string, value: number, nowMs: number): number {
   const isRelative = keyword.toLowerCase() === "expire-in" && value > 0;
   return isRelative ? Math.ceil(nowMs / MS_PER_SECOND) + value : value;

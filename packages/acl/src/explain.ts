@@ -1,4 +1,4 @@
-/** ACL EXPLAIN: which rule decides about a request, and why each of the user's selectors says what it says. */
+/** ACL EXPLAIN: reports, for each of a user's selectors, the rules that allow or deny a request. */
 import { KeyAccess, Verdict, ALL_DATABASES } from "./access-request.ts";
 import type { AccessRequest } from "./access-request.ts";
 import type { User } from "./api.ts";
@@ -7,30 +7,30 @@ import type { CompiledSelector } from "./compiled-selector.ts";
 import { CompiledUser } from "./compiled-user.ts";
 import type { SelectorDefinition } from "./selector-definition.ts";
 
-/** What one rule says about one part of the request. */
+/** The decision for one part of the request. */
 export interface AccessFinding {
   readonly part: "command" | "database" | "key" | "channel";
   /** Index of the key or channel; 0 for the command. */
   readonly index: number;
   readonly isAllowed: boolean;
-  /** The rule that decides; null when no rule of the selector speaks of it. */
+  /** The deciding rule, or null if no rule of the selector applies. */
   readonly rule: string | null;
   /** One sentence; a byte string. */
   readonly text: string;
 }
 
 export interface SelectorExplanation {
-  /** 0: the user's own rules; from 1 the selectors in their order. */
+  /** 0 for the user's own rules, and 1 or more for its selectors in order. */
   readonly selector: number;
   readonly isAllowed: boolean;
   readonly findings: readonly AccessFinding[];
 }
 
 export interface AccessExplanation {
-  /** What the check says. */
+  /** The result of the ordinary access check. */
   readonly verdict: Verdict;
   readonly selectors: readonly SelectorExplanation[];
-  /** All of it as lines for people: the verdict first. Byte strings. */
+  /** The explanation as readable byte strings, starting with the verdict. */
   readonly lines: readonly string[];
 }
 
@@ -44,7 +44,7 @@ const VERDICTS: Readonly<Record<Verdict, string>> = {
 
 const ACCESS_WORDS = ["touch", "read", "write", "read and write"] as const;
 
-/** @param user one of a table of this package */
+/** @param user must come from this package's `UserTable` */
 export function explainAccess(user: User, request: AccessRequest): AccessExplanation {
   if (!(user instanceof CompiledUser)) throw new Error("invariant: a user of another making");
   const verdict = user.check(request);
@@ -162,7 +162,7 @@ function finding(
   return { part, index, isAllowed: rule !== null, rule, text: `${what} ${why}` };
 }
 
-/** Keys can be anything: bytes that are no printable ASCII are escaped, and what is long is cut. */
+/** Keys are arbitrary bytes, so this escapes everything but printable ASCII and truncates long ones. */
 function printable(request: AccessRequest, start: number, end: number): string {
   const SHOWN_BYTES_MAX = 128;
   const cut = end - start > SHOWN_BYTES_MAX;

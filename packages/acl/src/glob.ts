@@ -5,8 +5,8 @@
  *   [abc]    one of                      [a-z]   one of a range (either way round)
  *   [^a]     none of                     \x      x itself
  *
- * A bracket that is not closed ends with the pattern. Only the last `*` is ever tried again, so a pattern costs at
- * most its length times the length of the text, where the recursive matcher took exponential time (CVE-2022-36021).
+ * An unclosed bracket extends to the end of the pattern. Only the last `*` backtracks, so a match costs at most the pattern's length
+ * times the text's. Redis' recursive matcher took exponential time (CVE-2022-36021).
  */
 const STAR = 0x2a;
 const QUESTION = 0x3f;
@@ -16,7 +16,7 @@ const CARET = 0x5e;
 const DASH = 0x2d;
 const BACKSLASH = 0x5c;
 
-/** Bytes a pattern may have: with a key of any length, that many steps per byte of the key at most. */
+/** The longest pattern, which also bounds the steps per byte of the text. */
 export const GLOB_BYTES_MAX: number = 4096;
 
 export const PATTERN_TOO_LONG: string = `ERR pattern is too long (at most ${GLOB_BYTES_MAX} bytes)`;
@@ -30,15 +30,15 @@ export interface GlobOptions {
 }
 
 export class Glob {
-  /** Bytes of the pattern that the last match has looked at. Scripts are charged for them, so the count must not change between versions. */
+  /** The pattern bytes that the last match examined. Scripts are charged for them, so the count must not change between releases. */
   looks = 0;
   readonly #pattern: Uint8Array;
   readonly #ignoreCase: boolean;
-  /** The number of bytes at the start of the pattern that stand for themselves. */
+  /** The length of the pattern's literal prefix. */
   readonly #headBytes: number;
-  /** The offset from which all bytes of the pattern stand for themselves; -1 if looks are counted or case is ignored. */
+  /** The offset of the pattern's literal suffix, or -1 if `looks` is counted or case is ignored. */
   readonly #tailStart: number;
-  /** Where the pattern goes on after the element just matched. */
+  /** The pattern offset after the element just matched. */
   #next = 0;
 
   /** The bytes must not change while the glob is in use. Throws RangeError beyond GLOB_BYTES_MAX. */
@@ -65,7 +65,7 @@ export class Glob {
     return this.#pattern.length + (this.#pattern.length - this.#headBytes) * textBytes;
   }
 
-  /** Does the whole of `text[start, end)` match? An empty text matches an empty pattern only, as in Redis. */
+  /** Whether all of `text[start, end)` matches. As in Redis, an empty text matches only an empty pattern. */
   matches(text: Uint8Array, start: number, end: number): boolean {
     const pattern = this.#pattern;
     this.looks = 0;
@@ -121,7 +121,7 @@ export class Glob {
     return at;
   }
 
-  /** Matches one byte against the element at `at`, which is no star, and sets `#next`. */
+  /** Matches one byte against the element at `at`, which must not be a star, and sets `#next`. */
   #matchesOne(at: number, byte: number): boolean {
     const pattern = this.#pattern;
     const element = pattern[at];
@@ -142,7 +142,7 @@ export class Glob {
     let isIn = false;
     while (at < length && pattern[at] !== CLOSE) {
       if (pattern[at] === BACKSLASH && at + 1 < length) {
-        // Redis does not fold an escaped byte in a set, also when case does not matter.
+        // Redis compares an escaped byte in a set exactly, even when ignoring case.
         if (pattern[at + 1] === byte) isIn = true;
         at += 2;
       } else if (at + 2 < length && pattern[at + 1] === DASH) {

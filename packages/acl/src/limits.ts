@@ -1,22 +1,22 @@
 /**
- * What users may cost. The limits take part in deciding whether a change is applied, so they have to be equal on all
- * nodes: they are part of the version, not of the configuration.
+ * The size limits of users. They decide whether a change is applied, so they must be equal on all nodes. They are therefore constants
+ * of the release, not settings.
  */
 export interface AclLimits {
-  /** Users at once, the default user among them. */
+  /** Includes the default user. */
   readonly usersMax: number;
-  /** Bytes of a user's name: certificates name users by URIs and DNS names, which may be long. */
+  /** Generous, because certificates identify users by URIs and DNS names, which can be long. */
   readonly nameBytesMax: number;
   /** Command rules, key patterns and channel patterns of one user, over all its selectors. */
   readonly rulesPerUserMax: number;
-  /** Bytes of one key or channel pattern: what one key can cost is its length times this. */
+  /** The length of one key or channel pattern. Matching a key costs at most its length times this. */
   readonly patternBytesMax: number;
   readonly selectorsPerUserMax: number;
-  /** Each costs one slow hash at a failed login (20 ms), so few. */
+  /** Small, because a failed login computes one slow hash per password. */
   readonly passwordsPerUserMax: number;
   /** Bytes of a user's line. */
   readonly userBytesMax: number;
-  /** Bytes of all lines: they have to fit into the header of a snapshot (32 MiB) with room to spare. */
+  /** The total size of all users' lines, which must fit easily into a snapshot's header (32 MiB). */
   readonly tableBytesMax: number;
 }
 
@@ -33,7 +33,7 @@ export const DEFAULT_ACL_LIMITS: AclLimits = {
   tableBytesMax: 8 * KIB * KIB,
 };
 
-/** Where nothing is limited: state that was accepted once is never refused when it is read back. */
+/** Used for restoring, because state that was once accepted must never be refused. */
 export const NO_LIMITS: AclLimits = {
   usersMax: Infinity,
   nameBytesMax: Infinity,

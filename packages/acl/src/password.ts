@@ -1,19 +1,19 @@
 /**
- * How passwords are kept: a slow hash over the fast one.
+ * The stored form of a password is a slow hash of its SHA-256:
  *
  *   pbkdf2-sha256$600000$<salt, hex>$<hash, hex>        hash = PBKDF2(SHA-256(password), salt, iterations)
  *
- * The inner SHA-256 is what Redis' `#<sha256>` rules hold, so that such rules can be taken over without knowing the
- * password. Salts come from the caller: this package draws no random numbers.
+ * Redis' `#<sha256>` rules hold the inner hash, so they can be imported without knowing the password. The caller supplies the salts,
+ * because this package uses no randomness.
  */
 import { createHash, pbkdf2, pbkdf2Sync, timingSafeEqual } from "node:crypto";
 import { AclError } from "./errors.ts";
 
 const SCHEME = "pbkdf2-sha256";
 const HASH_BYTES = 32;
-/** What new hashes cost: what OWASP advises for PBKDF2 with SHA-256. */
+/** OWASP's recommendation for PBKDF2 with SHA-256. */
 export const DEFAULT_ITERATIONS = 600_000;
-/** Bounds of what is believed of a stored hash: a hostile one must not stop the node. */
+/** Bounds on a stored hash's parameters, so that a hostile one cannot stall the node. */
 const ITERATIONS_MAX = 10_000_000;
 const SALT_BYTES_MIN = 8;
 const SALT_BYTES_MAX = 64;
@@ -24,7 +24,7 @@ export interface HashOptions {
   readonly iterations: number;
 }
 
-/** What a stored form says. */
+/** A parsed stored form. */
 export interface StoredPassword extends HashOptions {
   /** 32 bytes. */
   readonly hash: Uint8Array;
@@ -40,17 +40,17 @@ export function hashPassword(password: Uint8Array, options: HashOptions): Promis
   return hashDigest(fastDigest(password), options);
 }
 
-/** The stored form of the password with this SHA-256, which need not be known (S15). */
+/** The stored form of a password, given only its SHA-256 (S15). */
 export async function hashDigest(digest: Uint8Array, options: HashOptions): Promise<string> {
   return formatStoredPassword({ ...options, hash: await stretch(digest, options) });
 }
 
-/** Like `hashDigest`, for a thread that has nothing else to do. */
+/** Like `hashDigest`, but blocking, for a dedicated thread. */
 export function hashDigestSync(digest: Uint8Array, options: HashOptions): string {
   return formatStoredPassword({ ...options, hash: stretchSync(digest, options) });
 }
 
-/** The stored form of a hash that was computed elsewhere (the server has a thread of its own for it). */
+/** Formats a hash that was computed elsewhere, such as on the server's hashing thread. */
 export function formatStoredPassword(parts: StoredPassword): string {
   const salt = Buffer.from(parts.salt).toString("hex");
   const hash = Buffer.from(parts.hash).toString("hex");
@@ -58,8 +58,8 @@ export function formatStoredPassword(parts: StoredPassword): string {
 }
 
 /**
- * Whether `password` is the one that was stored; the time taken does not depend on where they differ. Throws AclError
- * MALFORMED_PASSWORD_HASH when `stored` is not a stored form.
+ * Whether `password` matches the stored form, using a constant-time comparison. Throws AclError MALFORMED_PASSWORD_HASH if `stored` is
+ * malformed.
  */
 export function verifyPassword(password: Uint8Array, stored: string): Promise<boolean> {
   return verifyDigest(fastDigest(password), stored);
@@ -71,21 +71,21 @@ export async function verifyDigest(digest: Uint8Array, stored: string): Promise<
   return timingSafeEqual(await stretch(digest, options), hash);
 }
 
-/** Like `verifyDigest`, for a thread that has nothing else to do. */
+/** Like `verifyDigest`, but blocking, for a dedicated thread. */
 export function verifyDigestSync(digest: Uint8Array, stored: string): boolean {
   const { hash, ...options } = parseStoredPassword(stored);
   return timingSafeEqual(stretchSync(digest, options), hash);
 }
 
 /**
- * Whether a stored form is weaker than what new ones are made with, and should be made anew at the next login. Throws
- * AclError MALFORMED_PASSWORD_HASH when it is none.
+ * Whether a stored form has fewer iterations than the policy, and should be rehashed at the next login. Throws AclError
+ * MALFORMED_PASSWORD_HASH if it is malformed.
  */
 export function needsRehash(stored: string, policy: { readonly iterations: number }): boolean {
   return parseStoredPassword(stored).iterations < policy.iterations;
 }
 
-/** The parts of a stored form. Throws AclError MALFORMED_PASSWORD_HASH when it is none. */
+/** Throws AclError MALFORMED_PASSWORD_HASH if `stored` is malformed. */
 export function parseStoredPassword(stored: string): StoredPassword {
   const [scheme, iterationsText = "", saltText = "", hashText = "", ...more] = stored.split("$");
   const iterations = Number(iterationsText);

@@ -1,6 +1,6 @@
 /**
- * Turns what a client sent to ACL SETUSER into rules that may be replicated: every password as a slow hash, every time
- * as a point in time. Left to right as the rules themselves are: `>a <a` adds and takes away, `resetpass >a` starts anew.
+ * Converts the arguments of ACL SETUSER into rules that can be replicated, with slow password hashes and absolute times. It works from
+ * left to right, because order matters: `>a <a` adds and then removes a password, and `resetpass >a` replaces all.
  */
 import type { User } from "./api.ts";
 import { AclError } from "./errors.ts";
@@ -12,27 +12,27 @@ import { modifierError, unmatchedParenthesis } from "./rule-errors.ts";
 import { isSelectorRule, mergeSelectorArguments } from "./selector-arguments.ts";
 import { splitSelectorWords } from "./tokens.ts";
 
-/** What preparing takes that is slow or not the same everywhere. Rejections pass through `prepareRules`. */
+/** The slow or non-deterministic operations of `prepareRules`, which propagates their rejections. */
 export interface PasswordWork {
-  /** The stored form, with a salt of its own, of the password with this SHA-256. The digest may be wiped. */
+  /** Returns a freshly salted stored form for the password with this SHA-256. It may wipe the digest. */
   hash(sha256Digest: Buffer): Promise<string>;
-  /** Whether the stored form is of the password with this SHA-256. The digest may be wiped. */
+  /** Whether the stored form matches the password with this SHA-256. It may wipe the digest. */
   verify(sha256Digest: Buffer, stored: string): Promise<boolean>;
-  /** Unix ms: what `expire-in` counts from. */
+  /** The current time in Unix ms, from which `expire-in` counts. */
   nowMs(): number;
 }
 
 export type PreparedRules =
   | { readonly ok: true; readonly rules: readonly string[] }
-  /** With the code word, as `UserTable.setUser` words it. */
+  /** The error reply, with the same code and wording as from `UserTable.setUser`. */
   | { readonly ok: false; readonly errorText: string };
 
-/** Bytes of a password, as of any argument before authentication. */
+/** The longest password, which equals the limit for any argument before authentication. */
 export const PASSWORD_BYTES_MAX: number = 64 * 1024;
-/** Password rules of one change: each costs a slow hash or several. */
+/** The most password rules in one change. Each costs at least one slow hash. */
 export const PASSWORD_RULES_MAX = 64;
 
-/** What both a user and a selector take, as far as can be told without the commands' names. */
+/** The syntax of the rules that both users and selectors accept. Command names are not checked here. */
 const ACCESS_RULE =
   /^(?:(?:all|no)commands|(?:all|reset)(?:keys|channels|dbs)|db=[\d,-]*|(?:~|&|%[rw]{1,2}~)[^\0\t-\r ]*|[+-]@?[\w.-]+(?:\|[^\0\t-\r ]*)?)$/i;
 const USER_RULE =
@@ -41,8 +41,8 @@ const PASSWORD_RULE = /^[><#!]/;
 const FORGETS_PASSWORDS = /^(?:nopass|resetpass|reset)$/i;
 
 /**
- * @param rules as they arrived, one argument each
- * @param currentUser the user they are for; undefined when there is none yet, or for the lines of a file
+ * @param rules the client's arguments, unmodified
+ * @param currentUser the user to change, or undefined for a new user or the lines of a file
  */
 export async function prepareRules(
   rules: readonly string[],
@@ -71,7 +71,7 @@ export async function prepareRules(
 
 class Preparation {
   readonly #work: PasswordWork;
-  /** Stored forms that the user would have by now. */
+  /** The stored forms that the user would have after the rules so far. */
   #stored: readonly string[];
 
   constructor(stored: readonly string[], work: PasswordWork) {
@@ -84,7 +84,7 @@ class Preparation {
     if (FORGETS_PASSWORDS.test(rule)) this.#stored = [];
     else if (PASSWORD_RULE.test(rule)) return this.#preparePassword(rule);
     else if (isSelectorRule(rule)) refuseSecretsInside(rule);
-    // Nothing else may pass: it could be a password whose sign was forgotten, or have one behind a blank.
+    // Reject anything unrecognised before it is replicated. It could be a password without its `>`, or have one after a space.
     else if (rule !== "" && !USER_RULE.test(rule) && !ACCESS_RULE.test(rule)) {
       throw refuse(SYNTAX_ERROR);
     }
@@ -109,7 +109,7 @@ class Preparation {
     return `#${stored}`;
   }
 
-  /** The form that the rule names; undefined when it is to be removed and not there. */
+  /** The normalised stored form in the rule, or undefined if the rule removes one that the user does not have. */
   #storedForm(text: string, isAdded: boolean): string | undefined {
     try {
       const stored = formatStoredPassword(parseStoredPassword(text));
@@ -128,7 +128,7 @@ class Preparation {
   }
 }
 
-/** Of `>password` and `<password`, or what `#` and `!` with 64 digits hold (S15). */
+/** The SHA-256 of the password in a `>` or `<` rule, or the digest in a `#` or `!` rule (S15). */
 function digestOf(rule: string): Buffer {
   const text = rule.slice(1);
   if (rule[0] === "#" || rule[0] === "!") {
@@ -141,7 +141,7 @@ function digestOf(rule: string): Buffer {
   return fastDigest(Buffer.from(text, "latin1"));
 }
 
-/** Passwords do not belong into selectors; refused here, so that they do not reach the log on their way to be refused. */
+/** Rejects anything but access rules in a selector, so that a misplaced password never reaches the Raft log. */
 function refuseSecretsInside(rule: string): void {
   const words = splitSelectorWords(rule.slice(1, -1));
   if (words === undefined || !words.every((word) => ACCESS_RULE.test(word))) {

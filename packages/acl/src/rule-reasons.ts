@@ -1,4 +1,4 @@
-/** Why a rule is refused. The first block are Redis 7.0's words, which clients may know. */
+/** The reasons for refusing a rule. The first group uses Redis 7.0's wording, which clients may depend on. */
 import { AclError } from "./errors.ts";
 
 export const SYNTAX_ERROR: string = "Syntax error";
@@ -27,7 +27,6 @@ export function tooManyRules(rulesPerUserMax: number): string {
   return `A user has at most ${rulesPerUserMax} rules`;
 }
 
-/** The reason as an error. */
 export function refuse(reason: string): AclError {
   return new AclError("INVALID_RULE", reason);
 }

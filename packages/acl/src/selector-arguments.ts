@@ -1,11 +1,11 @@
 /**
- * Selectors arrive as one argument or split over several at their spaces: what lies from an argument that begins with
- * "(" to one that ends with ")" is one rule again, as in Redis 7.
+ * A selector may arrive as one argument or split at its spaces. As in Redis 7, the arguments from one that starts with "(" to one that
+ * ends with ")" are merged into one rule.
  */
 
 export type MergedRules =
   | { readonly ok: true; readonly rules: readonly string[] }
-  /** The argument that opens a selector which nobody closes. */
+  /** `unmatched` is the argument that opens an unclosed selector. */
   | { readonly ok: false; readonly unmatched: string };
 
 export function mergeSelectorArguments(rules: readonly string[]): MergedRules {
@@ -13,7 +13,7 @@ export function mergeSelectorArguments(rules: readonly string[]): MergedRules {
   let open: string[] | null = null;
   let opener = "";
   for (const rule of rules) {
-    // Redis names the last one that opens.
+    // Redis reports the last opening argument.
     if (rule.startsWith("(") && !rule.endsWith(")")) opener = rule;
     if (open !== null) {
       open.push(rule);

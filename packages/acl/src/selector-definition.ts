@@ -1,4 +1,4 @@
-/** What one selector says, before it is compiled; rules are applied to it from left to right. */
+/** A selector before compilation. Rules are applied to it from left to right. */
 import type { CatalogueIndex } from "./catalogue-index.ts";
 import type { CommandEntry } from "./catalogue.ts";
 import type { CommandRules } from "./command-rules.ts";
@@ -63,7 +63,7 @@ export class SelectorDefinition {
     else if (rule[1] === "@") this.#setCategory(rule.slice(2), sign === "+");
     else if (sign === "+") this.#allow(rule.slice(1));
     else this.commands.setCommand(this.#find(rule.slice(1)), false);
-    // At every rule and not behind the last: adding one costs as much as there are.
+    // Check after every rule, not just the last, because adding a rule takes time proportional to their number.
     if (this.ruleCount > this.#limits.rulesPerUserMax) {
       throw refuse(tooManyRules(this.#limits.rulesPerUserMax));
     }
@@ -97,7 +97,7 @@ export class SelectorDefinition {
     return allowed.length === 0 ? "resetdbs" : `db=${allowed.join(",")}`;
   }
 
-  /** Words of ACL LIST, for the user's own rules. */
+  /** The words that ACL LIST prints for these rules. */
   words(): readonly string[] {
     const channels = this.channels.map((pattern) => `&${pattern}`);
     return [
@@ -108,7 +108,7 @@ export class SelectorDefinition {
     ];
   }
 
-  /** As a rule in parentheses. Words that would not be read back are quoted, which Redis forgets. */
+  /** The selector as one rule in parentheses. Unlike Redis, it quotes words that would not parse back unchanged. */
   selectorRule(): string {
     const isPlain = (word: string): boolean => !/["']|\)$/.test(word);
     return `(${this.words()
@@ -120,7 +120,7 @@ export class SelectorDefinition {
   keyWords(): readonly string[] {
     if (this.allowsAllKeys) return ["~*"];
     return this.keys.map(({ pattern, access }) => {
-      // One pattern among others, as `%RW~*` made it: `~*` would be read back as all there is to say about keys.
+      // Print `%RW~*` as given, because `~*` would parse as `allkeys` and replace the other patterns.
       if (access === KeyAccess.ReadWrite) return pattern === "*" ? "%RW~*" : `~${pattern}`;
       return `${access === KeyAccess.Read ? "%R" : "%W"}~${pattern}`;
     });
@@ -163,7 +163,7 @@ export class SelectorDefinition {
 
   #addKeyPattern(rule: string): void {
     if (this.allowsAllKeys) throw refuse(PATTERN_AFTER_ALL_KEYS);
-    // Redis takes "%R" without a "~" for a pattern and once crashed on it (S06): every part has to be there.
+    // Redis accepts "%R" without "~" as a pattern, and once crashed on it (S06). Require the full syntax.
     const parts = /^(?:%(?<access>[RW]|RW|WR))?~/i.exec(rule);
     if (parts === null) throw refuse(SYNTAX_ERROR);
     const pattern = this.#checkPattern(rule.slice(parts[0].length));

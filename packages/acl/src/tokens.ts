@@ -1,10 +1,13 @@
 /**
- * Words of a line, with quotes. Two dialects:
- *   - inside a selector, as Redis splits it: a quote may begin anywhere in a word and needs a space behind its end;
- *   - in the ACL file: a word is quoted when it begins with a quote, so that lines of Redis' own files, which know no
- *     quotes, are read as they were meant. No rule begins with one; a name may, and is only quoted in double quotes, as
- *     ACL SAVE does it here: the user 'bob' of a file of Redis is not bob.
- * In double quotes \n \r \t \b \a \xHH and \ before any other byte are escapes, in single quotes only \'.
+ * Splits text into words, with two quoting dialects.
+ *
+ * Inside a selector, as in Redis, a quote may start anywhere in a word, and its end must be followed by a space.
+ *
+ * In the ACL file, a word is quoted only if it starts with a quote, so that Redis' own files, which have no quoting, keep their
+ * meaning. No rule starts with a quote, but a name may. A name is therefore quoted only by double quotes, as our ACL SAVE writes it:
+ * the user 'bob' in a Redis file is not bob.
+ *
+ * In double quotes, \n \r \t \b \a \xHH and \ before any other byte are escapes. In single quotes, only \' is.
  */
 
 const ESCAPES: Readonly<Record<string, string>> = {
@@ -21,7 +24,7 @@ const NAME_AT = 1;
 
 interface Quoted {
   readonly text: string;
-  /** Behind the closing quote. */
+  /** The offset after the closing quote. */
   readonly end: number;
 }
 
@@ -58,7 +61,7 @@ function splitWords(text: string, quotesAnywhere: boolean): string[] | undefined
       if (at < text.length && !isSpace(text[at])) return undefined;
     }
     words.push(word);
-    // Quotes inside a selector of a file are left to the selector. A name is none, whatever it begins with.
+    // Quotes inside a selector are left for the selector's own parser. A name that starts with "(" is not a selector.
     if (text[start] === "(" && words.length > NAME_WORDS) isInSelector = true;
     if (word.endsWith(")")) isInSelector = false;
   }
@@ -96,7 +99,7 @@ export function quoteWord(word: string): string {
   return `"${escaped}"`;
 }
 
-/** Redis' isspace: what neither names nor patterns may hold, besides NUL. */
+/** Whether the text contains NUL or a character of C's isspace, which names and patterns must not. */
 export function hasSpaceOrNul(text: string): boolean {
   return /[\0\t-\r ]/.test(text);
 }

@@ -1,4 +1,4 @@
-/** What a user is, before it is compiled. Rules are applied to it from left to right; the first wrong one throws. */
+/** A user before compilation. Rules are applied to it from left to right, and the first invalid one throws. */
 import type { CatalogueIndex } from "./catalogue-index.ts";
 import { CommandRules } from "./command-rules.ts";
 import { AclError } from "./errors.ts";
@@ -21,8 +21,8 @@ import { splitSelectorWords } from "./tokens.ts";
 export const DEFAULT_USER_NAME = "default";
 
 /**
- * Which passwords rules may speak of. stored: slow hashes only, as in the log. file: also `#` with 64 digits, which is
- * hashed later. client: also plaintext; it is looked at for its form only and not kept.
+ * The password forms that rules may use. "stored" allows only slow hashes, as in the Raft log. "file" also allows `#` with 64 digits,
+ * which is hashed later. "client" also allows plaintext, which is checked for its form but not kept.
  */
 export type PasswordForms = "stored" | "file" | "client";
 
@@ -30,7 +30,7 @@ export interface DefinitionOptions {
   readonly index: CatalogueIndex;
   readonly limits: AclLimits;
   readonly passwordForms: PasswordForms;
-  /** For state that is read back: rules are kept as they are, also where this version would drop one. */
+  /** Set when restoring state, to keep even the rules that this release would drop as redundant. */
   readonly isVerbatim: boolean;
 }
 
@@ -53,7 +53,7 @@ export class UserDefinition {
   root: SelectorDefinition;
   selectors: readonly SelectorDefinition[] = [];
 
-  /** Redis 7's new user: off, without a password, nothing allowed. */
+  /** Creates a user with Redis 7's defaults: disabled, without a password, and with no permissions. */
   constructor(name: string, options: DefinitionOptions) {
     this.name = name;
     this.#options = options;
@@ -86,7 +86,7 @@ export class UserDefinition {
     this.#checkLimits();
   }
 
-  /** To be called behind the last rule. */
+  /** Must be called after the last rule. */
   settle(): void {
     this.root.commands.settle();
     for (const selector of this.selectors) selector.commands.settle();
@@ -101,7 +101,7 @@ export class UserDefinition {
     return flags;
   }
 
-  /** The line of ACL LIST. Our own rules stand behind the passwords, where they are set. */
+  /** The line that ACL LIST prints. Ferrite's own rules follow the passwords, and appear only if they are set. */
   line(): string {
     const limits: string[] = [];
     if (this.expiresAtSeconds > 0) limits.push(`expire-at=${this.expiresAtSeconds}`);
@@ -163,7 +163,7 @@ export class UserDefinition {
 
   #addSelector(text: string): void {
     const words = splitSelectorWords(text);
-    // Redis takes unbalanced quotes for a selector without rules; that is never what was meant.
+    // Redis treats unbalanced quotes as an empty selector, which is never the intent.
     if (words === undefined) throw refuse(SYNTAX_ERROR);
     const selector = this.#newSelector();
     for (const word of words) selector.apply(word);
@@ -184,7 +184,7 @@ export class UserDefinition {
     }
   }
 
-  /** What is kept of a password rule; null when nothing is, because it is yet to be hashed. */
+  /** The value to store for a password rule, or null if the password is not hashed yet and must not be kept. */
   #storedForm(rule: string): string | null {
     const forms = this.#options.passwordForms;
     if (STORED_RULE.test(rule)) {

@@ -1,4 +1,4 @@
-/** A user as one line: "user", the name, the rules, one space between; what ACL LIST prints and state is kept as. */
+/** A user as one line: "user", the name and the rules, separated by single spaces. ACL LIST and the stored state use this form. */
 import { AclError } from "./errors.ts";
 import { refuse } from "./rule-reasons.ts";
 import { mergeSelectorArguments } from "./selector-arguments.ts";

@@ -1,4 +1,4 @@
-/** Reads the plain data that a table was recorded as, and believes none of it. */
+/** Validates a stored `UserTableRecord`, treating it as untrusted input. */
 import type { KnownCommands, UserTableRecord } from "./api.ts";
 import { AclError } from "./errors.ts";
 

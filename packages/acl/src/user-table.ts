@@ -1,4 +1,4 @@
-/** All users. Every method is deterministic: the same calls on another node leave the same users there. */
+/** The user table. Every method is deterministic, so the same calls produce the same users on every node. */
 import type {
   ApplyOutcome,
   KnownCommands,
@@ -29,7 +29,7 @@ import type { DefinitionOptions, PasswordForms } from "./user-definition.ts";
 import { applyRules, parseUserLine, RefusedRule } from "./user-line.ts";
 import { parseUserTableRecord } from "./user-table-record.ts";
 
-/** Redis' default user: whoever connects may do everything, until somebody changes it. */
+/** As in Redis, the default user initially allows every client to do everything. */
 export const DEFAULT_USER_RULES: readonly string[] = ["on", "nopass", "~*", "&*", "+@all"];
 
 const DEFAULT_USER_ID = 0;
@@ -37,7 +37,7 @@ const MS_PER_SECOND = 1_000;
 
 /**
  * A table that holds the default user only, at revision 0.
- * @param limits what differs from DEFAULT_ACL_LIMITS; equal on all nodes, as they decide what is applied
+ * @param limits overrides of DEFAULT_ACL_LIMITS, which must be equal on all nodes because they decide what is applied
  */
 export function createUserTable(
   catalogue: CommandCatalogue,
@@ -212,7 +212,7 @@ class Users implements UserTable {
     return { index: this.#index, limits: this.#limits, passwordForms, isVerbatim: false };
   }
 
-  /** For lines that were accepted once and are read back. */
+  /** The options for restoring lines that were already accepted. */
   #verbatim(): DefinitionOptions {
     const index = this.#index;
     return { index, limits: NO_LIMITS, passwordForms: "stored", isVerbatim: true };
@@ -223,7 +223,7 @@ class Users implements UserTable {
     this.#index = indexFor(this.#index.catalogue, this.#knownCommands);
   }
 
-  /** The user as it would be with these rules. */
+  /** Returns the definition that these rules would produce, without changing the table. */
   #define(
     name: string,
     rules: readonly string[],
@@ -280,7 +280,7 @@ class Users implements UserTable {
     return this.#changed(kind, changed, removed, next.size);
   }
 
-  /** All users of the lines, ids given out, nothing changed yet. */
+  /** Compiles the lines and assigns IDs, without changing the table. */
   #compileLines(lines: readonly string[], nowMs: number): Map<string, CompiledUser> | Refusal {
     const users = new Map<string, CompiledUser>();
     let nextId = this.#nextId;
@@ -353,7 +353,7 @@ class Users implements UserTable {
   }
 }
 
-/** The catalogue with those commands withheld that are new and not to be granted by category. */
+/** The catalogue's index, with unknown commands withheld if the policy is "deny". */
 function indexFor(catalogue: CommandCatalogue, commands: KnownCommands | null): CatalogueIndex {
   const plain = CatalogueIndex.of(catalogue);
   if (commands === null || commands.policy === "allow") return plain;
