@@ -1,9 +1,8 @@
 /**
- * The edge's half of access control: may this connection run this request, now, as whom? The other half is in apply,
- * where a write is judged again when rules have changed since (replica/). Every denial is in ACL LOG, in the counters and
- * in the audit trail; nothing here waits.
+ * Authorizes a request on the node that received it. Apply checks a write again if the rules have changed since (cluster/replica/).
+ * Denials by the rules go to ACL LOG, the counters and the audit log. All checks are synchronous.
  *
- *   request --> nobody? --> credentials honoured? --> expired? --> commands, keys, channels --> rate --> run
+ *   request --> authenticated? --> ACL state current? --> user expired? --> commands, keys, channels --> rate limit --> run
  */
 import { KeyAccess, Verdict } from "@ferrite/acl";
 import type { AccessRequest, User, UserTable } from "@ferrite/acl";
@@ -33,7 +32,7 @@ import { AccessRequestFiller, newAccessRequest } from "./request-filler.ts";
 import type { EarlyLogins } from "./early-logins.ts";
 import { isServedWithoutCredentials, reachesSubscribers } from "./without-credentials.ts";
 
-/** Redis' words for a client that has to authenticate first. */
+/** The error that Redis returns to an unauthenticated client. */
 export const NOAUTH = "NOAUTH Authentication required.";
 
 /** A connection, as access control sees it. */
@@ -41,7 +40,6 @@ export interface AccessSubject extends ClientView {
   readonly access: ClientAccess;
 }
 
-/** What the rules have denied to whom, and the error that says so. */
 interface Denial {
   readonly verdict: Verdict;
   readonly command: CommandSpec;
@@ -53,7 +51,7 @@ export interface DenialCounters {
   deniedCommands: number;
   deniedKeys: number;
   deniedChannels: number;
-  /** Certificates that named no user that may be used. */
+  /** Certificate logins that were refused. */
   deniedCertificates: number;
 }
 
@@ -63,10 +61,10 @@ export interface AccessControlParts {
   readonly catalogue: NumberedCatalogue;
   readonly log: AclLogView;
   readonly audit: AuditTrail;
-  /** This node's view of the leader's clock: users expire by it. */
+  /** This node's view of the leader's clock, which determines when users expire. */
   logicalNowMs(): number;
   nowMs(): number;
-  /** CLIENT INFO's line of a client, for ACL LOG. */
+  /** Returns the client's CLIENT INFO line, for ACL LOG. */
   describeClient(client: ClientView): string;
 }
 
@@ -96,7 +94,7 @@ export class AccessControl {
     return this.#parts.state.credentialsRefusal();
   }
 
-  /** Resolves when a request that got `refusal` is to be judged anew; null: that is its answer. */
+  /** Resolves when a request that was refused with `refusal` should be checked again. Returns null if the refusal is final. */
   secondChance(command: CommandSpec, refusal: string, sizeBytes: number): Promise<void> | null {
     const isEarly = refusal.startsWith("LOADING ") && reachesSubscribers(command);
     if (!isEarly && !refusal.startsWith("CLUSTERDOWN ")) return null;
@@ -104,8 +102,8 @@ export class AccessControl {
   }
 
   /**
-   * The error of a client that may not run this request now, or null. `wording`: of what the rules deny. `followsWrite`: the request was
-   * allowed when it arrived, and runs now at the log position of its client's write.
+   * Returns the error reply if the client may not run this request now, or null. `wording` formats a denial by the rules.
+   * `followsWrite` means that the request was allowed on arrival and now runs at the log position of its client's write.
    */
   refusal(
     command: CommandSpec,
@@ -119,7 +117,7 @@ export class AccessControl {
     if (user === null) return this.#withoutLogin(command, client);
     const refusal = this.#parts.state.credentialsRefusal();
     if (refusal !== null && !isServedWithoutCredentials(command, refusal)) {
-      // Like a read inside a script, it sees the keys and the users of that log position, however slow the write was.
+      // Like a read inside a script, this request sees the keys and users of the write's log position, however slow the write was.
       const isPartOfWrite = followsWrite && (command.kind === "read" || command.name === "ping");
       if (!isPartOfWrite || (this.#parts.state.credentialsDelay?.() ?? null) === null)
         return refusal;
@@ -140,7 +138,7 @@ export class AccessControl {
     );
   }
 
-  /** The error of a client that may not run this command with any arguments, or null: most of them are not here yet. */
+  /** Checks only the command name, before most arguments have arrived. Returns an error if no arguments could make it allowed. */
   nameRefusal(command: CommandSpec, client: AccessSubject): string | null {
     const user = client.access.userIn(this.#parts.state.users());
     if (user === null) return this.#withoutLogin(command, client);
@@ -148,7 +146,7 @@ export class AccessControl {
     return this.#denied(Verdict.Command, command, client, user);
   }
 
-  /** Whether the client may run this command with some arguments. Nothing is noted of the question. */
+  /** Whether the client may run this command with some arguments. A negative result is not counted or logged. */
   mayGive(command: CommandSpec, client: AccessSubject): boolean {
     const user = client.access.userIn(this.#parts.state.users());
     if (user === null) return false;
@@ -177,7 +175,7 @@ export class AccessControl {
     return allows("", KeyAccess.ReadAll) ? null : (key) => allows(key, KeyAccess.Read);
   }
 
-  /** The user for whom another node asks for a part of a read, or the error. That node has counted and logged the request. */
+  /** Authorizes part of a read that another node requests for a user. That node has already counted and logged the request. */
   userOfActor(actor: ShardActor, command: CommandSpec, argv: Argv): User | string {
     const { state } = this.#parts;
     const refusal = state.credentialsRefusal();
@@ -192,14 +190,14 @@ export class AccessControl {
     return verdict === Verdict.Allowed ? user : denialText(verdict, command.name);
   }
 
-  /** The same of a user, by the command's own name. */
+  /** Whether the user may run the named command with some arguments. */
   allows(user: User, command: string): boolean {
     if (user.isUnrestricted) return true;
     const entry = this.#parts.catalogue.find(command);
     return entry !== undefined && user.mayRun(entry.id);
   }
 
-  /** See AccessView. `spec`: null for a command that is only foreseen. */
+  /** See AccessView. `spec` is null for a command that the ACL catalogue lists but this version does not implement. */
   refusalOf(name: string, command: string, spec: CommandSpec | null): UserRefusal | null {
     const { state } = this.#parts;
     const nowMs = this.#parts.logicalNowMs();
@@ -220,7 +218,7 @@ export class AccessControl {
     return tooFast === null ? null : { kind: "tooFast", errorText: tooFast };
   }
 
-  /** A write that was allowed when it came was refused when its turn in the log came: it is told like any denial. */
+  /** Records the denial of a write that was allowed on arrival but refused when its log entry was applied. */
   deniedLate(
     command: CommandSpec,
     errorText: string,
@@ -248,7 +246,7 @@ export class AccessControl {
     );
   }
 
-  /** The same for a command that a script of this client has given. */
+  /** Records the denial of a command that this client's script called. */
   deniedInScript(denial: Denial, argv: Argv, client: AccessSubject): void {
     this.verdictOn(denial.user, denial.command, argv, client.database);
     this.#tell(denial, client, "lua");
@@ -260,7 +258,7 @@ export class AccessControl {
     else this.counters.deniedCommands++;
   }
 
-  /** The error of a user that has run as many commands in this second as it may, or null. Counts the command. */
+  /** Counts one command against the user's `ops-per-sec` limit. Returns the error reply if the limit is exceeded, or null. */
   rateRefusal(client: AccessSubject): string | null {
     const { user } = client.access;
     return user === null ? null : this.#rateRefusalOf(user);
@@ -272,7 +270,7 @@ export class AccessControl {
     return `ERR this user may run ${user.operationsPerSecondMax} commands per second (ops-per-sec); this one was not run`;
   }
 
-  /** What the rules say, without consequences: real requests, ACL DRYRUN and EXPLAIN come through here. */
+  /** Evaluates the rules without recording a denial. Real requests, ACL DRYRUN and ACL EXPLAIN all use this method. */
   verdictOn(user: User, command: CommandSpec, argv: Argv, database: number): Verdict {
     this.#filler.fill(command, argv, database, this.#request);
     return user.check(this.#request);
@@ -301,7 +299,7 @@ export class AccessControl {
     return NOAUTH;
   }
 
-  /** `argv`: of the request, unless its command was denied whatever its arguments. */
+  /** `argv` is omitted if the command was denied by name alone. */
   #denied(
     verdict: Verdict,
     command: CommandSpec,
@@ -319,7 +317,7 @@ export class AccessControl {
     return text;
   }
 
-  /** Of the last `verdictOn`. */
+  /** Records a denial. The denied key or channel comes from the last `verdictOn` call. */
   #tell(
     { verdict, command, user, text }: Denial,
     client: AccessSubject,

@@ -1,4 +1,4 @@
-/** AccessView, put together: what commands ask of access control, spread over the parts that know. */
+/** Implements AccessView, the interface through which commands use access control. */
 import { explainAccess, prepareRules, Verdict, type PasswordWork } from "@ferrite/acl";
 import type { NewCommandsPolicy, User, UserTable } from "@ferrite/acl";
 import type { AuditTrail } from "../audit/audit-trail.ts";
@@ -47,7 +47,7 @@ export interface AccessServiceParts {
   readonly passwords: PasswordWork;
   readonly audit: AuditTrail;
   readonly logger: ServerLogger;
-  /** Of security/: how logins end and what waits. */
+  /** Returns authentication statistics: login outcomes and pending work. */
   readonly loginFacts: () => AccessFacts;
 }
 
@@ -79,7 +79,7 @@ export class AccessService implements AccessView {
       ["acl_access_denied_cmd", guard.counters.deniedCommands],
       ["acl_access_denied_key", guard.counters.deniedKeys],
       ["acl_access_denied_channel", guard.counters.deniedChannels],
-      // Valkey's name.
+      // Valkey uses the same field name.
       ["acl_access_denied_tls_cert", guard.counters.deniedCertificates],
       ...loginFacts(),
       ...(audit.log === undefined ? [] : auditInfo(audit.log.status())),
@@ -147,7 +147,7 @@ export class AccessService implements AccessView {
     policy: NewCommandsPolicy,
     client: ClientView | null,
   ): Promise<string | null> {
-    // What is only foreseen is new when it comes.
+    // A command that is listed but not implemented yet must count as new once a later version implements it.
     const known = this.catalogue.commands
       .flatMap((command) => [command, ...command.subcommands])
       .filter(({ isForeseen }) => isForeseen !== true)
@@ -189,14 +189,14 @@ export class AccessService implements AccessView {
     return { kind: "explained", explanation, denied: judgement.denied };
   }
 
-  /** Undefined when the client's user is not there any more. */
+  /** Returns undefined if the client's user no longer exists. */
   #actorOf(client: ClientView): User | undefined {
     return client.user === null ? undefined : this.users().get(client.user);
   }
 
   /**
-   * Hashing and reading files take time, in which the actor may have lost the right that was looked at when its command came
-   * (S03). Apply looks again only when the users change after this step.
+   * Checks the permission again, because the actor may have lost it while passwords were hashed or a file was read (S03).
+   * Apply repeats the check only if the users change after this step.
    */
   #actorRefusal(actor: User | undefined, command: string): string | null {
     if (actor === undefined) return "NOPERM your user was deleted; nothing was changed";
@@ -206,7 +206,7 @@ export class AccessService implements AccessView {
   }
 }
 
-/** What Redis makes of requirepass: the one password of the default user, or none needed. */
+/** As in Redis, `requirepass` becomes the only password of the default user, and an empty value means `nopass`. */
 export function requirepassRules(password: string): readonly string[] {
   const bytes = Buffer.from(password, "utf8").toString("latin1");
   return password === "" ? ["resetpass", "nopass"] : ["resetpass", `>${bytes}`];

@@ -1,6 +1,6 @@
 /**
- * The ACL file of this node: what ACL SAVE writes, ACL LOAD reads and a new cluster gets its first users from. It is a
- * copy for people and for other clusters; the users of a living one are in the replicated state.
+ * This node's ACL file. ACL SAVE writes it, ACL LOAD reads it, and a new cluster takes its initial users from it.
+ * The file is only a copy: the replicated state is the source of truth for a running cluster.
  */
 import {
   ACL_FILE_BYTES_MAX,
@@ -21,29 +21,28 @@ import type { FileSealing } from "./file-sealing.ts";
 import { HashingUnavailable } from "./password-work.ts";
 import { readTrustedFile } from "./trusted-file.ts";
 
-/** Redis writes patterns of any bytes as they are. */
+/** A hint for encoding errors. Redis writes binary patterns unescaped, so its files may not be valid UTF-8. */
 const ESCAPES = String.raw` (bytes that are meant are written in double quotes: "~\xff*")`;
-/** Of the wrong lines of a file, as many as an error reply names. */
+/** The maximum number of invalid lines that an error reply lists. */
 const ERRORS_TOLD_MAX = 5;
 
 export interface AclFileParts {
-  /** Absolute: `aclfile`, or acl.conf in the data directory. */
+  /** The absolute path of `aclfile`, or of acl.conf in the data directory. */
   readonly path: string;
   readonly catalogue: CommandCatalogue;
-  /** The users as of now, for SAVE. */
   readonly users: () => UserTable;
-  /** What hashes the `#` rules of files that Redis wrote. */
+  /** Hashes the `#` rules in files that Redis wrote. */
   readonly passwords: PasswordWork;
   readonly nowMs: () => number;
   readonly sealing: FileSealing;
-  /** Of Ferrite, for the header. */
+  /** The Ferrite version, for the file header. */
   readonly version: string;
 }
 
 export class AclFile implements AclFileView {
   readonly path: string;
   readonly #parts: AclFileParts;
-  /** The last SAVE that was asked for: one is written after the other, so that the newest users are what stays. */
+  /** The most recent save. Saves run in sequence, so that an older one cannot overwrite newer users. */
   #saved: Promise<unknown> = Promise.resolve();
 
   constructor(parts: AclFileParts) {
@@ -71,8 +70,8 @@ export class AclFile implements AclFileView {
   }
 
   /**
-   * The users of the file as they stand there, all lines checked; null when there is no file.
-   * @throws AccessError ACL_FILE_REFUSED that names the file, the lines and what to do
+   * Validates every line and returns the users as written, or null if the file does not exist.
+   * @throws AccessError ACL_FILE_REFUSED, naming the file, the lines and the fix
    */
   async parse(): Promise<readonly AclFileUser[] | null> {
     const { sealing } = this.#parts;
@@ -84,8 +83,8 @@ export class AclFile implements AclFileView {
   }
 
   /**
-   * Lines that may be replicated. Passwords that Redis kept are hashed, each taking as long as a login.
-   * @throws AccessError ACL_FILE_REFUSED when the hashing thread does not do it
+   * Returns lines that are safe to replicate. Redis password digests are hashed, and each one costs as much as a login.
+   * @throws AccessError ACL_FILE_REFUSED if hashing fails
    */
   async hashed(users: readonly AclFileUser[]): Promise<readonly string[]> {
     const lines: string[] = [];
@@ -115,7 +114,7 @@ export class AclFile implements AclFileView {
     }
   }
 
-  /** As an editor saved it, in the one form that the parser knows: UTF-8 and line feeds. */
+  /** Normalizes the text to UTF-8 with line feeds, the only form that the parser accepts. */
   #plain(contents: Uint8Array): Uint8Array {
     try {
       return Buffer.from(decodeText(contents, this.path));
@@ -147,7 +146,7 @@ export class AclFile implements AclFileView {
     }
   }
 
-  /** `/data/acl.conf:3: ...` as compilers write it, so that editors find the place. */
+  /** Uses the compiler format `/data/acl.conf:3: ...`, so that editors can jump to the line. */
   #describe(errors: readonly AclFileError[]): string {
     const told = errors.slice(0, ERRORS_TOLD_MAX).map(({ lineNumber, message: bytes }) => {
       const message = Buffer.from(bytes, "latin1").toString("utf8");
@@ -160,7 +159,7 @@ export class AclFile implements AclFileView {
   }
 }
 
-/** Replies are bytes, one a character: the names of files and users in them are UTF-8. */
+/** Replies are byte strings (one character per byte), so file and user names must be encoded as UTF-8 first. */
 function wireError(text: string): string {
   return `ERR ${Buffer.from(text).toString("latin1")}`;
 }

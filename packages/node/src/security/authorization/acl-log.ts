@@ -1,4 +1,4 @@
-/** ACL LOG: what was denied on this node lately. It is told to clients, and gone with the process. */
+/** ACL LOG: recent denials on this node, kept in memory only. */
 import type {
   AclLogEntry,
   AclLogReason,
@@ -7,14 +7,14 @@ import type {
 
 /** How many of the newest entries are compared with a new one, as in Redis. */
 const GROUPED_ENTRIES_MAX = 10;
-/** Equal denials further apart than this are entries of their own, as in Redis. */
+/** Equal denials further apart than this get separate entries, as in Redis. */
 const GROUPED_WITHIN_MS = 60_000;
-/** Of each text of an entry (object, user name, client): what was sent may be as large as a request. */
+/** Limits each text field of an entry (object, user name, client), which could otherwise be as large as a request. */
 export const ACL_LOG_TEXT_BYTES_MAX = 512;
 
 export interface Denial {
   readonly reason: AclLogReason;
-  /** A request of its own when it is absent. */
+  /** Defaults to "toplevel". */
   readonly context?: AclLogEntry["context"];
   readonly object: string;
   readonly username: string;
@@ -22,14 +22,14 @@ export interface Denial {
 }
 
 /**
- * Newest first. A denial like one of the newest (reason, object and user are the same, within a minute) raises that one's count,
- * takes its client over and moves it to the front. Texts are cut after ACL_LOG_TEXT_BYTES_MAX bytes, so that the log holds
- * no more than `lengthMax` times three of them; what is beyond the cut does not tell entries apart.
+ * Lists entries newest first. A denial that matches a recent entry (same reason, context, object and user, within a minute)
+ * increments that entry's count, replaces its client and moves it to the front. Texts are truncated to ACL_LOG_TEXT_BYTES_MAX
+ * before the comparison, which also bounds memory at three such texts per entry.
  */
 export class AclLog implements AclLogView {
-  /** acllog-max-len: asked at every denial, as CONFIG SET may change it. */
+  /** Returns `acllog-max-len`. It is not cached, because CONFIG SET may change it. */
   readonly #lengthMax: () => number;
-  /** Newest last: adding and moving touch the end only. */
+  /** Stored newest last, so that adding and moving entries only touch the end of the array. */
   readonly #entries: AclLogEntry[] = [];
   #nextId = 0;
 
@@ -89,7 +89,7 @@ function isEqual(entry: AclLogEntry, denial: Denial, nowMs: number): boolean {
   );
 }
 
-/** Byte strings: one character is one byte. The copy keeps the request that the text was cut from out of memory. */
+/** Truncates a byte string. It makes a copy, because a slice would keep the whole original string in memory. */
 function capped(text: string): string {
   if (text.length <= ACL_LOG_TEXT_BYTES_MAX) return text;
   return Buffer.from(text.slice(0, ACL_LOG_TEXT_BYTES_MAX), "latin1").toString("latin1");

@@ -1,8 +1,8 @@
-/** Which commands are in the audit trail whenever they run: those that Redis calls dangerous or for administrators. */
+/** Selects the commands that are audited on every call: those in the @dangerous and @admin categories. */
 import type { RunnableCommand } from "../../engine/commands/command.ts";
 import type { CommandTable } from "../../engine/commands/registry/table.ts";
 
-/** They have events of their own that say more, or are asked every few seconds by monitoring. */
+/** Exempt commands. They have more detailed audit events of their own, or monitoring tools poll them every few seconds. */
 const NOT_BY_CATEGORY: ReadonlySet<string> = new Set([
   "acl|setuser",
   "acl|deluser",
@@ -15,7 +15,7 @@ const NOT_BY_CATEGORY: ReadonlySet<string> = new Set([
   "role",
   "slowlog|get",
   "slowlog|len",
-  // Each would make the record that the next one returns: who follows the trail would only read itself.
+  // Each call would create a record for the next call to return, so a client that follows the audit log would read its own calls.
   "ferrite.audit|follow",
   "ferrite.audit|recent",
   "ferrite.audit|since",
@@ -23,7 +23,7 @@ const NOT_BY_CATEGORY: ReadonlySet<string> = new Set([
   "ferrite.atrest|rewrap",
   "ferrite.atrest|rotate",
   "ferrite.atrest|status",
-  // A backup is one record, that of its beginning, however many parts it is read in.
+  // Only the start of a backup is recorded, however many parts the client reads.
   "ferrite.backup|read",
   "ferrite.backup|stored",
   "ferrite.backup|end",

@@ -1,10 +1,10 @@
 /**
- * Users at the start of a node. A cluster whose users nobody has ever changed gets its first ones from the ACL file or from
- * the settings; in a living one the replicated state is what counts, and what differs from it is only reported.
+ * Sets up users at node startup. A cluster whose users have never changed takes its initial users from the ACL file or the
+ * settings. Otherwise the replicated state wins, and differences are only reported.
  *
- *   file wrong --------------------------------------------> the start fails (F64, D6)
- *   revision 0, file or settings --> propose them (seed) --> done when applied
- *   revision > 0 ------------------------------------------> compare, warn
+ *   invalid file --------------------------------------------> startup fails (F64, D6)
+ *   revision 0, file or settings --> propose users (seed) ---> done when applied
+ *   revision > 0 --------------------------------------------> compare, warn
  */
 import type { AclFileUser, PasswordWork } from "@ferrite/acl";
 import {
@@ -19,7 +19,7 @@ import { AccessError } from "./errors.ts";
 import { linesOfSettings } from "./settings-users.ts";
 
 const RETRY_DELAY_MS = 100;
-/** Clients are answered LOADING for as long. */
+/** The polling interval for the ACL state. It is short because clients receive LOADING in the meantime. */
 const STATE_LOOK_MS = 10;
 
 export interface BootUsersParts extends Omit<ComparisonParts, "fileUsers"> {
@@ -27,13 +27,13 @@ export interface BootUsersParts extends Omit<ComparisonParts, "fileUsers"> {
   readonly file: AclFile;
   readonly passwords: PasswordWork;
   readonly logger: ServerLogger;
-  /** Aborted when the node stops: waiting ends. */
+  /** Aborted when the node stops, which cancels all waiting. */
   readonly signal: AbortSignal;
 }
 
 /**
- * Resolves when users may be served: to be awaited before the first credential is honoured. Waits for a leader when the
- * cluster has no users yet and this node brings some.
+ * Must be awaited before the node accepts any credentials. Waits for a leader if the cluster has no users yet and this node
+ * has some to propose.
  * @throws AccessError ACL_FILE_REFUSED or USERS_NOT_SEEDED; the reason of `signal` when it is aborted
  */
 export async function bootUsers(parts: BootUsersParts): Promise<void> {
@@ -41,16 +41,16 @@ export async function bootUsers(parts: BootUsersParts): Promise<void> {
   await stateKnown(parts);
   const isSeeded = parts.state.users().revision === 0 && (await seedUsers(parts, fileUsers));
   if (isSeeded || parts.state.users().revision === 0) return;
-  // Checking passwords takes time, and nothing depends on the outcome.
+  // The comparison runs in the background: verifying passwords is slow, and nothing depends on the result.
   void reportDifferences({ ...parts, fileUsers });
 }
 
-/** Waits until this node knows the users of the cluster as they are now. */
+/** Waits until this node's ACL state is current. */
 async function stateKnown({ state, signal }: BootUsersParts): Promise<void> {
   while (state.credentialsRefusal() !== null) await pause(STATE_LOOK_MS, signal);
 }
 
-/** Whether the first users of this node have become those of the cluster: other nodes bring theirs at the same time. */
+/** Returns whether this node's initial users were adopted. Other nodes may propose theirs concurrently. */
 async function seedUsers(
   parts: BootUsersParts,
   fileUsers: readonly AclFileUser[] | null,
@@ -59,7 +59,7 @@ async function seedUsers(
   if (lines === null) return false;
   for (;;) {
     parts.signal.throwIfAborted();
-    // Other shards may be waiting for this node to start.
+    // The commit is enough. Waiting for other shards could block, because they may be waiting for this node to start.
     const outcome = committedOutcome(await propose(parts.state, lines));
     if (outcome.ok) return outcome.count > 0;
     if (/^(?:ERR|NOPERM) /.test(outcome.errorText)) {
@@ -80,7 +80,7 @@ function propose(state: AccessState, lines: readonly string[]): Promise<UsersOut
   });
 }
 
-/** What a new cluster begins with, null when this node brings nothing. The file says more than the settings and so wins. */
+/** Returns the initial users, or null if this node defines none. The ACL file takes precedence over the settings. */
 async function firstLines(
   parts: BootUsersParts,
   fileUsers: readonly AclFileUser[] | null,
@@ -90,7 +90,7 @@ async function firstLines(
   return parts.file.hashed(fileUsers);
 }
 
-/** Whoever sets a password does not want everybody let in: which of the two is meant has to be said. */
+/** Warns about settings that the file overrides. `requirepass` with a `nopass` default user is an error, as the intent is unclear. */
 function checkContradiction(
   { settings: { requirepass, userLines }, file, logger }: BootUsersParts,
   users: readonly AclFileUser[],

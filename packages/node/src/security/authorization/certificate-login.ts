@@ -1,6 +1,6 @@
 /**
- * Users by certificate (S30): a client whose certificate was found good is the user that it names, from its first command
- * on. Who can not be that user is told so and goes; nobody ever becomes the default user instead.
+ * Certificate authentication (S30). A client with a verified certificate acts as the user that it names, from the first command.
+ * If that user is unavailable, the client gets an error and is disconnected. It never falls back to the default user.
  */
 import type { User, UserTable } from "@ferrite/acl";
 import type { AuditTrail } from "../audit/audit-trail.ts";
@@ -16,7 +16,7 @@ import { namedUser, type NamedUser } from "./certificate-user.ts";
 import type { EarlyLogins } from "./early-logins.ts";
 import { clientsMaxRefusal } from "./login.ts";
 
-/** tls-auth-clients-user and its rules, in force now. */
+/** The current values of `tls-auth-clients-user` and its mapping rules. */
 export type CertificateUserSettings = Pick<
   TlsConfig,
   "tlsAuthClientsUser" | "tlsAuthClientsUserMap"
@@ -30,7 +30,7 @@ export interface CertificateClient extends ClientView {
 export interface CertificateLoginParts {
   readonly settings: () => CertificateUserSettings;
   readonly users: () => UserTable;
-  /** Why nobody is honoured now, or null (a node that starts, or has lost its leader). */
+  /** Returns an error while the ACL state is not current (the node is starting or has lost its leader), or null. */
   readonly credentialsRefusal: () => string | null;
   readonly early: EarlyLogins | null;
   readonly counters: DenialCounters;
@@ -40,14 +40,14 @@ export interface CertificateLoginParts {
   readonly clusterNowMs: () => number;
   readonly nowMs: () => number;
   readonly describeClient: (client: ClientView) => string;
-  /** How many connections of this node act as that user. */
+  /** Counts this node's connections that act as the named user. */
   readonly clientsOf: (name: string) => number;
 }
 
-/** The same for a user that is missing, disabled or expired: users are not to be guessed (S14). */
+/** Missing, disabled and expired users get the same error, to prevent user enumeration (S14). */
 const NO_SUCH_USER =
   "NOAUTH the user of this client's certificate does not exist or may not be used";
-/** ACL LOG's object, as AUTH and HELLO have theirs. */
+/** The `object` field in ACL LOG. Password logins use AUTH or HELLO there. */
 const LOG_OBJECT = "tls-cert";
 
 export class CertificateLogins {
@@ -57,17 +57,17 @@ export class CertificateLogins {
     this.#parts = parts;
   }
 
-  /** Whether certificates decide who their clients are. */
+  /** Whether certificates determine the user of a connection. */
   get isOn(): boolean {
     return this.#parts.settings().tlsAuthClientsUser !== "off";
   }
 
-  /** What a handshake waits for, as its end is a login; null: for nothing. */
+  /** A TLS handshake ends in a login, so it waits as other early logins do. Returns null if it need not wait. */
   turn(): Promise<void> | null {
     return this.isOn ? (this.#parts.early?.turnOf("certificate") ?? null) : null;
   }
 
-  /** Makes `client` the user that `certificate` names, or says why not: an error text, and the client has to go. */
+  /** Logs `client` in as the user that `certificate` names. If this returns an error text, the caller must close the connection. */
   logIn(client: CertificateClient, certificate: ClientCertificate): string | null {
     const { tlsAuthClientsUser: field, tlsAuthClientsUserMap: rules } = this.#parts.settings();
     if (field === "off") return null;

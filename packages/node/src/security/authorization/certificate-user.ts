@@ -1,6 +1,6 @@
 /**
- * Which user a certificate names (S30): exactly one name of the kind that was asked for, taken from the certificate's own
- * bytes. What is ambiguous names nobody; nothing here falls back to another name or to the default user.
+ * Maps a certificate to a user name (S30). The certificate's DER must contain exactly one name of the configured kind.
+ * An ambiguous certificate is refused, with no fallback to another name or to the default user.
  */
 import type { CertificateNames } from "../../platform/tls/certificate-names.ts";
 import type { CertificateUserField } from "../../config/node-config.ts";
@@ -9,15 +9,15 @@ import { isBrokenSpiffeId } from "./spiffe-id.ts";
 
 export type NamedUser =
   | { readonly ok: true; readonly user: string }
-  /** For logs and the trail. */
+  /** `reason` appears in the server log and the audit log. */
   | { readonly ok: false; readonly reason: string };
 
-/** What no name may hold: it would be cut off, or look like two, somewhere. */
+/** Names may not contain control characters, which could truncate a name or make it look like two. */
 // oxlint-disable-next-line no-control-regex -- those are meant
 const CONTROL = /[\u0000-\u001f\u007f]/;
 const URI = /^[A-Za-z][A-Za-z0-9+.-]*:[!-~]+$/;
 
-/** The user's name as a byte string, after `rules`. */
+/** Returns the user name as a byte string, after applying the mapping `rules`. */
 export function namedUser(
   names: CertificateNames,
   field: Exclude<CertificateUserField, "off">,

@@ -1,14 +1,14 @@
 /**
- * As whom a connection acts, followed through every change of the users:
+ * Tracks the user of a connection across ACL changes:
  *
- *   nobody --AUTH, certificate--> a user, by id --user gone, disabled or expired--> revoked (the connection is closed)
- *     '--> the default user, implicitly, as long as it needs no password and the connection may (protected mode)
+ *   unauthenticated --AUTH, certificate--> a user, by ID --user deleted, disabled or expired--> revoked (the connection is closed)
+ *     '--> implicitly the default user, while that user needs no password and protected mode allows it
  *
- * AUTH makes it somebody else; RESET makes it what it was when it was made: whom its certificate names, or nobody.
+ * AUTH switches the user. RESET restores the initial state: the certificate's user, or unauthenticated.
  *
- * Rights that were lent (a token with scopes) are of no user: no change of the users concerns them.
+ * The permissions of a scoped token belong to no ACL user, so ACL changes do not affect them.
  *
- * Who never logged in is treated as a new connection would be: it loses the default user when that gets a password.
+ * A connection that never logged in is treated like a new one: it loses the default user when that user gets a password.
  */
 import type { User, UserTable } from "@ferrite/acl";
 
@@ -19,9 +19,9 @@ const DEFAULT_USER = "default";
 
 export class ClientAccess {
   readonly #isImplicitDefault: ImplicitDefault;
-  /** Of the user that the connection's certificate names; null without one. */
+  /** The ID of the user that the connection's certificate names, or null. */
   #certificateId: number | null = null;
-  /** Of the user that logged in; null when nobody did. */
+  /** The ID of the logged-in user, or null before a login. */
   #loginId: number | null = null;
   #lent: User | null = null;
   #user: User | null = null;
@@ -32,47 +32,46 @@ export class ClientAccess {
     this.#isImplicitDefault = isImplicitDefault;
   }
 
-  /** The user as of the present revision, or null: nobody. A number compare, unless a rule was changed. */
+  /** Returns the user at the current ACL revision, or null if there is none. The result is cached until the revision changes. */
   userIn(users: UserTable): User | null {
     if (users.revision !== this.#revision || users !== this.#table) this.refresh(users);
     return this.#user;
   }
 
-  /** The user as of the last look. */
+  /** The user as of the last refresh. */
   get user(): User | null {
     return this.#user;
   }
 
-  /** It logged in, and that user is not there any more or may not be used: the connection has to end. */
+  /** Whether the logged-in user has been deleted or disabled. Such a connection must be closed. */
   get isRevoked(): boolean {
     return this.#loginId !== null && this.#user === null;
   }
 
-  /** Somebody proved to be `user`. */
+  /** The caller must already have authenticated the client as `user`. */
   logIn(user: User, users: UserTable): void {
     this.#loginId = user.id;
     this.refresh(users);
   }
 
-  /** It has these rights from now on, whatever becomes of the users. */
+  /** Gives the connection fixed permissions that later ACL changes do not affect. */
   lend(rights: User, users: UserTable): void {
     this.#lent = rights;
     this.refresh(users);
   }
 
-  /** The connection's certificate names `user`. */
   logInByCertificate(user: User, users: UserTable): void {
     this.#certificateId = user.id;
     this.logIn(user, users);
   }
 
-  /** As new (RESET): whom the certificate names, or nobody. */
+  /** Implements RESET: the connection returns to its certificate's user, or becomes unauthenticated. */
   logOut(users: UserTable): void {
     this.#loginId = this.#certificateId;
     this.refresh(users);
   }
 
-  /** Looks the user up anew: also needed when what makes a client implicit has changed (protected-mode). */
+  /** Looks the user up again. It must also be called when `protected-mode` changes, which affects the implicit default user. */
   refresh(users: UserTable): void {
     this.#table = users;
     this.#revision = users.revision;

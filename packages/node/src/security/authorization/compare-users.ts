@@ -1,4 +1,4 @@
-/** What the configuration of this node says of users, compared with the users of the living cluster, which overrule it. */
+/** Compares the users in this node's configuration with those of the running cluster, which take precedence. */
 import {
   createUserTable,
   fastDigest,
@@ -16,9 +16,9 @@ import type { ServerLogger } from "../../platform/logging/server-logger.ts";
 import { HashingUnavailable } from "./password-work.ts";
 import { namedUsers, type SettingsUsers } from "./settings-users.ts";
 
-/** Names that one warning lists of each kind. */
+/** The maximum number of names that a warning lists for each kind of difference. */
 const NAMES_TOLD_MAX = 10;
-/** Stands for a password that the cluster's user does not have. */
+/** A placeholder for a password that the cluster's user does not have. */
 const UNKNOWN_PASSWORD: string = formatStoredPassword({
   salt: new Uint8Array(8),
   iterations: 1,
@@ -41,7 +41,7 @@ export interface UserDifferences {
   readonly onlyInCluster: readonly string[];
 }
 
-/** Warns of what differs: names, no rules and no passwords. Never rejects. */
+/** Logs the names of users that differ, but never their rules or passwords. The promise never rejects. */
 export async function reportDifferences(parts: ComparisonParts): Promise<void> {
   const { logger, fileUsers, settings } = parts;
   const { requirepass, userLines } = settings;
@@ -69,7 +69,7 @@ export async function reportDifferences(parts: ComparisonParts): Promise<void> {
       );
     }
   } catch (error) {
-    // The node stops, or is too busy with logins: the comparison is made again at the next start.
+    // The node is stopping or busy with logins. The comparison runs again at the next start.
     if (error instanceof HashingUnavailable) return;
     logger.error({ err: error }, "comparing the ACL file with the users of the cluster failed");
   }
@@ -107,7 +107,7 @@ async function compareUsers(
   return { different, onlyInFile, onlyInCluster };
 }
 
-/** As a table of their own would hold them, so that two ways to write the same rules are equal. */
+/** Loads the users into a scratch table, which normalizes equivalent spellings of the same rules. */
 async function usersOfFile(
   { catalogue, passwords }: ComparisonParts,
   users: UserTable,
@@ -124,7 +124,7 @@ async function usersOfFile(
   return new Map(scratch.all().map((user) => [user.name, user]));
 }
 
-/** Instead of hashing anew, with a salt that can not be compared, it looks for the password among those that are stored. */
+/** A fresh hash would have a new salt and never compare equal, so `hash` returns the stored hash that matches the password. */
 function findingWork(passwords: PasswordWork, stored: readonly string[]): PasswordWork {
   return {
     nowMs: () => passwords.nowMs(),
@@ -150,7 +150,7 @@ async function isPasswordOfDefault({
   return false;
 }
 
-/** Names are byte strings; the log shows them as text, and not too many. */
+/** Decodes the names from byte strings and truncates each list for the log. */
 function told(differences: UserDifferences): Record<string, readonly string[]> {
   return Object.fromEntries(
     Object.entries(differences).map(([kind, names]: [string, readonly string[]]) => {

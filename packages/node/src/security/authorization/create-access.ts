@@ -1,4 +1,4 @@
-/** Puts access control together from its parts: for a node, and for tests of a server without one. */
+/** Assembles access control, both for a node and for tests that run a server without a node. */
 import type { UserTable } from "@ferrite/acl";
 import type { AuditTrail } from "../audit/audit-trail.ts";
 import type { NumberedCatalogue } from "../../engine/commands/registry/catalogue.ts";
@@ -26,7 +26,7 @@ export interface AccessOptions {
   readonly table: CommandTable;
   readonly catalogue: NumberedCatalogue;
   readonly authenticator: Authenticator;
-  /** Left out: no login waits for the users. */
+  /** If omitted, logins never wait for the ACL state. */
   readonly earlyLogins?: EarlyLogins;
   readonly hasher: PasswordHasher;
   readonly log: AclLogView;
@@ -35,12 +35,12 @@ export interface AccessOptions {
   readonly logger: ServerLogger;
   /** This node's connections, for `max-clients=`. */
   readonly clients: () => Iterable<ClientView>;
-  /** Who clients with a certificate are. */
+  /** Returns the settings that map client certificates to users. */
   readonly certificateUser: () => CertificateUserSettings;
   readonly loginFacts: () => AccessFacts;
   /** See LoginParts.checking. */
   readonly checking: (client: ClientView, begins: boolean) => void;
-  /** This node's view of the cluster's clock, Unix ms: users expire by it. */
+  /** This node's view of the cluster clock in Unix milliseconds, which determines when users expire. */
   readonly clusterNowMs: () => number;
   readonly nowMs: () => number;
 }

@@ -1,25 +1,24 @@
 /**
- * Logins that come before a node that starts knows the users. Redis takes them while it loads, and libraries count on that: when
- * AUTH is refused they fail all that they have queued for the reconnection. So these wait, in the first seconds of a start.
- * So does PUBLISH, which Redis takes as well.
+ * Delays logins during the first seconds of startup, until the node knows the users. Redis accepts AUTH while it loads, and client
+ * libraries rely on that: a refused AUTH fails every command that they queued for the reconnection. PUBLISH waits for the same reason.
  *
- * Later, logins and all other requests wait in the same way while slow commands delay the confirmation of the users.
+ * After startup, logins and all other requests wait in the same way while slow commands delay confirmation of the ACL state.
  */
 import type { Login } from "../../engine/commands/views/access-view.ts";
 
-/** Longer than an election. A node that needs more lacks its majority or much data, and says so at once from then on. */
+/** Longer than an election. A node that needs more time has no quorum or much data to load, and then refuses logins immediately. */
 export const EARLY_LOGINS_MS = 5000;
-/** Of all that wait, also where the client has left. Further ones do not wait. */
+/** Limits the total size of waiting requests, including those of disconnected clients. Requests over the limit do not wait. */
 export const EARLY_LOGINS_BYTES_MAX: number = 16 * 1024 * 1024;
-/** What one counts beside its name and password. */
+/** The fixed overhead charged for each waiting login or request. */
 const LOGIN_BYTES = 4096;
 
 export class EarlyLogins {
-  /** Null: the time is over. */
+  /** Null once the startup period has ended. */
   #over: PromiseWithResolvers<void> | null = Promise.withResolvers();
   readonly #timer = setTimeout(() => this.end(), EARLY_LOGINS_MS).unref();
   readonly #delay: () => Promise<void> | null;
-  /** What the requests that count in `#sizeBytes` wait for. */
+  /** The promise that the requests counted in `#sizeBytes` are waiting for. */
   #turn: Promise<void> | null = null;
   #sizeBytes = 0;
 
@@ -28,7 +27,7 @@ export class EarlyLogins {
     this.#delay = delay;
   }
 
-  /** Resolves when it is to be checked; null: now. A number is the size of a request, in bytes. */
+  /** Resolves when the login or request should be checked, or returns null to check it now. A number is a request size in bytes. */
   turnOf(waiting: Login | "certificate" | number): Promise<void> | null {
     const turn = this.#over?.promise ?? this.#delay();
     const sizeBytes = (turn === this.#turn ? this.#sizeBytes : 0) + LOGIN_BYTES + bytesOf(waiting);
@@ -38,7 +37,7 @@ export class EarlyLogins {
     return turn;
   }
 
-  /** The users are known, or the node stops. */
+  /** Called when the users are known or the node stops. */
   end(): void {
     clearTimeout(this.#timer);
     this.#over?.resolve();

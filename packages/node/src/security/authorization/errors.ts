@@ -1,12 +1,12 @@
-/** What goes wrong with access control outside of requests. The message names the file, the line and the fix. */
+/** Access control failures outside request handling. The message names the file, the line and the fix. */
 export type AccessErrorCode =
-  /** The ACL file can not be read, may not be trusted, or holds a line that is wrong. */
+  /** The ACL file is unreadable, untrusted or contains an invalid line. */
   | "ACL_FILE_REFUSED"
-  /** A `user` line of the settings is wrong, or says something else than another setting. */
+  /** A `user` line in the settings is invalid or contradicts another setting. */
   | "SETTINGS_REFUSED"
   /** A request of `ferrite user recover` cannot be made or is invalid. */
   | "RECOVERY_REFUSED"
-  /** The first users could not be brought into the cluster. */
+  /** The cluster did not accept the initial users. */
   | "USERS_NOT_SEEDED";
 
 export class AccessError extends Error {

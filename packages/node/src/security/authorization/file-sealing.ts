@@ -1,6 +1,6 @@
 /**
- * How the ACL file stands on disk: sealed where the node encrypts what it keeps, as it is elsewhere. A file in plain text is
- * read in both cases, because people write them by hand; a sealed one is read with its keys only.
+ * Encrypts (seals) the ACL file if encryption at rest is on. A plaintext file is always accepted, because operators write these
+ * by hand. An encrypted file can be read only with its keys.
  */
 import { isSealed, openSealedBytes, sealBytes, type AtRestKeys } from "@ferrite/storage";
 import { AccessError } from "./errors.ts";
@@ -8,11 +8,11 @@ import type { ServerLogger } from "../../platform/logging/server-logger.ts";
 import { isLink } from "../../platform/files/index.ts";
 
 const SEALED_HEADER_BYTES = 512;
-/** The file is bound to what it is, not to where it stands: `aclfile` may be moved. */
+/** The ciphertext is bound to a fixed name rather than to the path, so that `aclfile` can be moved. */
 const SEALED_AS = { kind: "acl", name: "acl.conf" } as const;
 
 export interface FileSealing {
-  /** What `seal` adds. */
+  /** The number of bytes that `seal` adds. */
   readonly headerBytes: number;
   seal(contents: Uint8Array): Uint8Array;
   /** @throws an error whose message names the file and says what to do */
@@ -25,7 +25,7 @@ export interface SealingKeys {
   keys(): AtRestKeys;
 }
 
-/** Without keys nothing is sealed, and what is sealed is refused. */
+/** If `atRest` is null, files are written as plaintext and encrypted files are refused. */
 export function fileSealing(
   atRest: SealingKeys | null,
   logger: Pick<ServerLogger, "warn">,
@@ -56,7 +56,7 @@ function sealed(atRest: SealingKeys, logger: Pick<ServerLogger, "warn">): FileSe
       if (isSealed(stored)) {
         return openSealedBytes(atRest.keys(), { ...SEALED_AS, clusterId, path }, stored);
       }
-      // Nothing is written through a link: whoever keeps the file elsewhere sees to it there.
+      // ACL SAVE never writes through a symbolic link, so the warning's advice would not apply.
       if (isLink(path)) return stored;
       logger.warn(
         { file: path },

@@ -1,9 +1,9 @@
-/** Whether a client may go on listening once the rules of its user have changed: it gives no command that could be denied. */
+/** Rechecks a listening client after its user's rules change. Such a client sends no further command that could be denied. */
 import type { User } from "@ferrite/acl";
 import type { ClientSubscriptions } from "../../engine/commands/views/client-subscriptions.ts";
 import type { ClientView } from "../../engine/commands/views/client-view.ts";
 
-/** The commands by which it is sent what others do. */
+/** Returns the commands through which the client is still receiving the activity of other clients. */
 export function standingCommandsOf({
   subscriptions,
   tracking,

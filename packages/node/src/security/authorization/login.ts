@@ -1,6 +1,6 @@
 /**
- * AUTH and HELLO from the client's side: checks who it says it is (security/), gives it its rights, and tells ACL LOG and
- * the trail. A failed attempt leaves the client as it was (F10).
+ * Handles AUTH and HELLO logins: verifies the credentials (security/authentication/), sets the client's user, and records the result
+ * in ACL LOG and the audit log. A failed attempt leaves the client unchanged (F10).
  */
 import type { User, UserTable } from "@ferrite/acl";
 import type { AuditTrail } from "../audit/audit-trail.ts";
@@ -18,7 +18,7 @@ const NO_PASSWORD_SET =
   "ERR AUTH <password> called without any password configured for the default user. " +
   "Are you sure your configuration is correct?";
 
-/** What checks passwords: see Authenticator. */
+/** Verifies passwords. See Authenticator. */
 export interface LoginCheck {
   authenticate(attempt: LoginAttempt): AuthenticationResult | Promise<AuthenticationResult>;
 }
@@ -32,9 +32,9 @@ export interface LoginParts {
   credentialsRefusal(): string | null;
   nowMs(): number;
   describeClient(client: ClientView): string;
-  /** How many connections of this node act as that user. */
+  /** Counts this node's connections that act as the named user. */
   readonly clientsOf: (name: string) => number;
-  /** Told when a check begins that takes time, and when it ends: the client waits for us, not we for it. */
+  /** Called at the start and end of an asynchronous check, during which the client is waiting for the server and is not idle. */
   checking(client: ClientView, begins: boolean): void;
 }
 
@@ -45,7 +45,7 @@ export class Logins {
     this.#parts = parts;
   }
 
-  /** Logs `client` in, or says why not. Wipes the password. */
+  /** Logs `client` in, or returns the error reply. Zeroes the password buffer. */
   logIn(login: Login, client: ClientView): string | null | Promise<string | null> {
     const turn = this.#parts.early?.turnOf(login) ?? null;
     if (turn === null) return this.#check(login, client);
@@ -77,7 +77,7 @@ export class Logins {
     });
   }
 
-  /** Only by users that are known to be those of now: a library that is told so goes on without logging in. */
+  /** Reports that no password is set only if the ACL state is current, because client libraries then continue without logging in. */
   #isNeedless({ user, isNameless = false }: Login): boolean {
     if (!isNameless || this.#parts.credentialsRefusal() !== null) return false;
     return this.#parts.users().get(user)?.hasNoPassword === true;
@@ -122,7 +122,7 @@ export class Logins {
   }
 }
 
-/** The error of a client that would be one connection of `user` too many (`max-clients=`), or null. */
+/** Returns the error reply if this client would exceed the user's `max-clients=` limit, or null. */
 export function clientsMaxRefusal(
   user: User,
   client: ClientView,

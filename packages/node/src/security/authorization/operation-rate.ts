@@ -1,21 +1,21 @@
 /**
- * The `ops-per-sec=` limit of users, on this node: a bucket of one second's worth of commands per user, shared by all its
- * connections. It protects the others from one user's burst; it is no accounting.
+ * Enforces `ops-per-sec=` on this node. All connections of a user share a token bucket that holds one second's worth of commands.
+ * The limit protects other users from bursts and is not meant for accounting.
  */
 import type { User } from "@ferrite/acl";
 import { TokenBucket } from "../../platform/os/token-bucket.ts";
 
-/** A bucket that nobody has used for so long is full, as a new one is: only such are forgotten. */
+/** A bucket that is unused for this long is full, like a new one, so it can be discarded safely. */
 const FILLING_MS = 1000;
 
 export class OperationRate {
-  /** Used since `#turnedAtMs`. */
+  /** Buckets used since `#turnedAtMs`. */
   #buckets = new Map<number, TokenBucket>();
-  /** Used in the turn before. */
+  /** Buckets used in the previous period. */
   #older = new Map<number, TokenBucket>();
   #turnedAtMs = -Infinity;
 
-  /** Whether one more command of `user` is within its limit at `nowMs` (any clock that only goes forward). */
+  /** Takes one token and returns whether the command is within the limit. `nowMs` may come from any monotonic clock. */
   take(user: Pick<User, "id" | "operationsPerSecondMax">, nowMs: number): boolean {
     const rate = user.operationsPerSecondMax;
     if (rate === 0) return true;

@@ -1,8 +1,8 @@
-/** The hashing thread as the rule engine asks for it. */
+/** Adapts the hashing thread to the PasswordWork interface of the ACL engine. */
 import type { PasswordWork } from "@ferrite/acl";
 import type { PasswordHasher } from "../authentication/password-hasher.ts";
 
-/** The hashing thread did not do it; the message is for the client. */
+/** The hashing thread was busy or failed. The message is an error reply for the client. */
 export class HashingUnavailable extends Error {
   constructor(kind: "busy" | "failed") {
     super(
@@ -14,10 +14,10 @@ export class HashingUnavailable extends Error {
   }
 }
 
-/** Under which changes of users are counted: they come from people who are logged in. */
+/** The hashing queue is fair per address. ACL changes come from authenticated clients and share this pseudo-address. */
 const ADDRESS = "rules";
 
-/** Rejects with HashingUnavailable when the thread is busy or lost. */
+/** The returned methods reject with HashingUnavailable if the thread is busy or has failed. */
 export function passwordWork(hasher: PasswordHasher, nowMs: () => number): PasswordWork {
   return {
     nowMs,

@@ -1,7 +1,7 @@
 /**
- * Tells the check what a request wants: its command's number, its keys with what is done to them. It reads the same key
- * specifications that COMMAND GETKEYS does, so that what is checked is what is touched (S01). Nothing is allocated for
- * commands whose keys stand at fixed places, which are nearly all.
+ * Describes a request for the ACL check: its command ID, its keys and the access to each. It uses the same key specifications as
+ * COMMAND GETKEYS, so that the checked keys are the accessed keys (S01). It allocates nothing for commands with fixed key positions,
+ * which are nearly all commands.
  */
 import { KeyAccess, ALL_DATABASES } from "@ferrite/acl";
 import type { AccessRequest } from "@ferrite/acl";
@@ -10,7 +10,7 @@ import type { CommandSpec, KeyFlag, KeySpec } from "../../engine/commands/comman
 import { extractKeys, hasKeys } from "../../engine/commands/registry/key-extraction.ts";
 import type { Argv } from "../../engine/resp/argv.ts";
 
-/** Keys at fixed places: from `first` to `last` (negative: from the end), every `step`-th. */
+/** Keys at fixed positions: every `step`-th argument from `first` to `last`. A negative `last` counts from the end. */
 interface FixedKeys {
   readonly first: number;
   readonly last: number;
@@ -25,7 +25,7 @@ interface Plan {
   readonly fixed: readonly FixedKeys[] | null;
 }
 
-/** An empty request, to be filled again and again. */
+/** Creates an empty request that is meant to be reused. */
 export function newAccessRequest(): AccessRequest {
   return {
     commandId: 0,
@@ -52,7 +52,7 @@ export class AccessRequestFiller {
     this.#catalogue = catalogue;
   }
 
-  /** Describes the request in `argv`, which means `command`, to the check. */
+  /** Overwrites `request` with the description of `argv`, which must already have been resolved to `command`. */
   fill(command: CommandSpec, argv: Argv, database: number, request: AccessRequest): void {
     const plan = this.#planOf(command);
     request.commandId = plan.commandId;
@@ -90,8 +90,8 @@ export class AccessRequestFiller {
   }
 
   /**
-   * A request whose arguments contradict its key specifications (a number of keys that is none, S07) touches nobody
-   * knows what: only a user of all keys may send it.
+   * If the arguments contradict the key specifications (such as an invalid key count, S07), the accessed keys are unknown.
+   * Only a user with access to all keys may send such a request.
    */
   #search(command: CommandSpec, argv: Argv, request: AccessRequest): void {
     if (command.readsAllKeys === true) return addRange(request, 0, 0, KeyAccess.ReadAll);
@@ -107,7 +107,7 @@ export class AccessRequestFiller {
   }
 }
 
-/** What the flags of a key specification ask for, as in Redis: access reads; insert, update and delete write. */
+/** Maps key specification flags to permissions as Redis does: `access` needs read; `insert`, `update` and `delete` need write. */
 export function keyAccess(flags: readonly KeyFlag[]): KeyAccess {
   const reads = flags.includes("access");
   const writes = flags.includes("insert") || flags.includes("update") || flags.includes("delete");

@@ -1,11 +1,11 @@
 /**
- * Somebody who is no user of the cluster and has rights of his own here: a token with scopes, which the settings of this node
- * name. Rules are read and kept as those of users are.
+ * Builds the permissions of a scoped token from this node's settings. The token is not a user of the cluster, but its rules are
+ * parsed and stored like a user's.
  */
 import { createUserTable, type CommandCatalogue, type User } from "@ferrite/acl";
 import { NODE_ACTOR_ID } from "../../engine/state-machine/batch.ts";
 
-/** `name` is what lists of clients and denials show. */
+/** `name` appears in client lists and denials. */
 export function scopedUser(
   catalogue: CommandCatalogue,
   name: string,
@@ -15,7 +15,7 @@ export function scopedUser(
   const outcome = table.setUser(name, ["on", "nopass", "resetkeys", "-@all", ...rules], 0);
   if (!outcome.ok) throw new Error(`invariant: ${outcome.errorText}`);
   const lineOf = (user: string): string => table.get(user)!.describe();
-  // What it writes is of this node: no user has that id.
+  // The token's writes are attributed to the node itself. No real user has NODE_ACTOR_ID.
   const users = [[0, lineOf("default")] as const, [NODE_ACTOR_ID, lineOf(name)] as const];
   table.restore({ format: 1, revision: 1, nextId: NODE_ACTOR_ID + 1, users });
   return table.byId(NODE_ACTOR_ID)!;

@@ -1,6 +1,6 @@
 /**
- * The first users of a cluster as the settings name them: `user` lines, as a redis.conf has them, and `requirepass`. Unlike
- * those of an ACL file they may hold passwords as they are, which are hashed before they go anywhere.
+ * The initial users from the settings: `user` lines as in redis.conf, and `requirepass`. Unlike an ACL file, the settings may
+ * contain plaintext passwords, which are hashed before they are stored or replicated.
  */
 import {
   createUserTable,
@@ -15,7 +15,7 @@ import { requirepassRules } from "./access-service.ts";
 import { AccessError } from "./errors.ts";
 
 export interface SettingsUsers {
-  /** Empty: none. */
+  /** Empty if not set. */
   readonly requirepass: string;
   readonly userLines: readonly UserLine[];
 }
@@ -23,15 +23,15 @@ export interface SettingsUsers {
 export interface NamedUser {
   readonly name: string;
   readonly rules: readonly string[];
-  /** For errors. */
+  /** Where the user was defined, for error messages. */
   readonly source: string;
 }
 
 const DEFAULT_USER = "default";
 
 /**
- * Before anybody is served: lines that are wrong stop the start, also where the cluster has its users already.
- * @throws AccessError SETTINGS_REFUSED that names the line
+ * Runs before the node serves clients. An invalid line fails startup, even if the cluster already has its users.
+ * @throws AccessError SETTINGS_REFUSED, naming the line
  */
 export function checkUserLines(
   { requirepass, userLines }: SettingsUsers,
@@ -52,7 +52,7 @@ export function checkUserLines(
   }
 }
 
-/** All users that the settings name, in bytes as users are kept; none when they say nothing. */
+/** Returns all users that the settings define, with names and rules as byte strings. */
 export function namedUsers({ requirepass, userLines }: SettingsUsers): readonly NamedUser[] {
   if (requirepass === "" && userLines.length === 0) return [];
   const users = userLines.map((line) => ({
@@ -61,13 +61,13 @@ export function namedUsers({ requirepass, userLines }: SettingsUsers): readonly 
     source: line.source,
   }));
   if (users.some(({ name }) => name === DEFAULT_USER)) return users;
-  // As in Redis: a line for the default user says all about it, and requirepass only its password where there is none.
+  // As in Redis, `requirepass` applies only if no `user` line defines the default user.
   const rules = [...DEFAULT_USER_RULES, ...requirepassRules(requirepass)];
   return [...users, { name: DEFAULT_USER, rules, source: "requirepass" }];
 }
 
 /**
- * The lines that a new cluster begins with; null when the settings name no users.
+ * Returns the initial ACL lines of a new cluster, or null if the settings define no users.
  * @throws AccessError USERS_NOT_SEEDED
  */
 export async function linesOfSettings(
@@ -86,7 +86,7 @@ export async function linesOfSettings(
   return lines.length === 0 ? null : lines;
 }
 
-/** The default user is there before its line, and loses by it what it could do. */
+/** The default user already exists with permissions of its own, so its line starts with `reset`. */
 function freshRules({ name, rules }: UserLine): string[] {
   const bytes = rules.map(byteString);
   return name === DEFAULT_USER ? ["reset", ...bytes] : bytes;
@@ -97,7 +97,7 @@ function needsNoPassword({ rules }: UserLine): boolean {
   return last?.toLowerCase() === "nopass";
 }
 
-/** Rules and names are kept as their bytes. */
+/** The ACL engine stores rules and names as byte strings. */
 function byteString(text: string): string {
   return Buffer.from(text, "utf8").toString("latin1");
 }

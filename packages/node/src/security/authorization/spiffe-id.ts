@@ -1,14 +1,14 @@
-/** SPIFFE ids (SPIFFE-ID specification, 2): `spiffe://trust-domain/path`. Node checks URIs of certificates nowhere (S30). */
+/** Validates SPIFFE IDs, `spiffe://trust-domain/path` (SPIFFE-ID specification, 2). Node.js does not check certificate URIs (S30). */
 
-/** Of the whole id, as the specification has it. */
+/** The specification's limit for the whole ID. */
 const ID_BYTES_MAX = 2048;
 const TRUST_DOMAIN = /^[a-z0-9._-]{1,255}$/;
 const SEGMENT = /^[A-Za-z0-9._-]+$/;
 const SCHEME = "spiffe://";
 
 /**
- * Whether `uri` claims to be a SPIFFE id and is none: no port, no user, no query, no escapes, no dots for segments, no
- * empty segment. Two spellings of one id would be two users, or one user too many.
+ * Whether `uri` has the SPIFFE scheme but is invalid. Ports, user info, queries, escapes, dot segments and empty segments are
+ * forbidden, because two spellings of one ID could map to different users.
  */
 export function isBrokenSpiffeId(uri: string): boolean {
   if (!/^spiffe:/i.test(uri)) return false;

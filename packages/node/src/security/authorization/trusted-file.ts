@@ -1,22 +1,22 @@
 /**
- * Reading a file that decides who may do what: only when nobody but this user (or root) can have written it. All checks
- * are made on the open file, so that it can not be exchanged between check and use.
+ * Reads a file that grants permissions, provided that only the process's user or root can have written it. Owner and mode are
+ * checked on the open file, so that it cannot be replaced between check and use.
  */
 import type { Stats } from "node:fs";
 import { readFileBytes, TextFileError } from "../../platform/files/index.ts";
 import { AccessError } from "./errors.ts";
 import { followTrustedLink } from "./trusted-link.ts";
 
-/** Whoever is root can do what they like anyway; files that a container is given are often root's. */
+/** Root is trusted because it can do anything anyway, and often owns the files mounted into a container. */
 const ROOT = 0;
 const GROUP_OR_OTHERS_WRITE = 0o022;
-/** A link may be turned between looking and opening, and what it led to be gone: then it leads elsewhere now. */
+/** Limits retries. A link may be retargeted, and its old target deleted, between resolving and opening it. */
 const TURNS_MAX = 5;
 
 /**
  * The bytes of the file at `path`, or null when there is none.
- * @throws AccessError ACL_FILE_REFUSED: a link that others can turn, a foreign owner, others may write it, no regular file, more than
- * `bytesMax`, or it can not be read
+ * @throws AccessError ACL_FILE_REFUSED if other users can retarget the link, or if the file has another owner, is writable by others,
+ * is not a regular file, exceeds `bytesMax` or is unreadable
  */
 export async function readTrustedFile(path: string, bytesMax: number): Promise<Buffer | null> {
   const check = (stats: Stats): void => {
@@ -41,7 +41,7 @@ export async function readTrustedFile(path: string, bytesMax: number): Promise<B
   }
 }
 
-/** Why what an open file says of itself does not do, or null. */
+/** Returns the reason why the file's owner or mode is unsafe, or null. */
 function distrust(stats: Stats): string | null {
   const self = process.geteuid?.();
   if (self !== undefined && stats.uid !== self && stats.uid !== ROOT) {

@@ -1,6 +1,6 @@
 /**
- * Where a symbolic link leads, followed only when nobody but this user (or root) can have made it or can turn it. Kubernetes
- * mounts Secrets and ConfigMaps as such links, and exchanges all files of a folder by turning one of them:
+ * Resolves a symbolic link, provided that only the process's user or root can have created it or can retarget it. Kubernetes mounts
+ * Secrets and ConfigMaps as such links, and replaces all files of a directory by retargeting one link:
  *
  *   /etc/ferrite/users.acl -> ..data/users.acl,  ..data -> ..2026_01_01
  */
@@ -8,23 +8,23 @@ import type { Stats } from "node:fs";
 import { access, constants, lstat, readlink } from "node:fs/promises";
 import { dirname, join, parse, resolve, sep } from "node:path";
 
-/** Links that are followed from a path to its file. */
+/** The maximum number of links followed for one path. */
 export const TRUSTED_LINKS_MAX = 32;
 
 const ROOT = 0;
 const GROUP_OR_OTHERS_WRITE = 0o022;
-/** In such a directory only the owner of a name can exchange it. */
+/** In a sticky directory, other users cannot replace an entry that they do not own. */
 const STICKY = 0o1000;
 
 export type LinkEnd =
-  /** `isLink`: the path is a link itself, and this is where it leads. */
+  /** `isLink` means that the original path was a link and `path` is its target. */
   | { readonly path: string; readonly isLink: boolean }
-  /** Behind "it is a symbolic link". */
+  /** `problem` completes the sentence "it is a symbolic link ...". */
   | { readonly problem: string };
 
 /**
- * Links among the directories above `path` are the system's own business, as for every file; from a link at its end on, each
- * one is looked at. What is not there is left for the reader to find out.
+ * Links in the parent directories of `path` are left to the operating system, as for any file. If the last component is a link,
+ * every link from there on is checked. The caller detects a missing target when it opens the file.
  */
 export async function followTrustedLink(path: string): Promise<LinkEnd> {
   const first = await linkTarget(path);
@@ -53,7 +53,7 @@ export async function followTrustedLink(path: string): Promise<LinkEnd> {
   return { path: place, isLink: true };
 }
 
-/** Null: no link, or nothing that can be looked at. */
+/** Returns null if the path is not a link or cannot be read. */
 async function linkTarget(path: string): Promise<string | null> {
   try {
     return await readlink(path);
@@ -62,7 +62,7 @@ async function linkTarget(path: string): Promise<string | null> {
   }
 }
 
-/** Who else could have made this link, or could turn it; "gone" when it was turned just now. */
+/** Describes how another user could have created or could retarget this link. Returns "gone" if the link has just disappeared. */
 async function distrust(link: string): Promise<string | null> {
   const directory = dirname(link);
   const found = await Promise.all([lstat(link), lstat(directory)]).catch(() => null);
@@ -80,7 +80,7 @@ function isTrustedOwner({ uid }: Stats): boolean {
   return self === undefined || uid === self || uid === ROOT;
 }
 
-/** The kubelet's folders may be open to everybody, and are mounted so that nobody here writes to them. */
+/** The kubelet's directories may be world-writable, but are safe because they are mounted read-only. */
 async function isReadOnly(directory: string): Promise<boolean> {
   try {
     await access(directory, constants.W_OK);

@@ -1,4 +1,4 @@
-/** What the audit trail is told of changes of the users. */
+/** Builds the audit events for ACL changes. */
 import type { UsersChange } from "@ferrite/acl";
 import type { AuditClient, AuditEvent } from "../audit/audit-trail.ts";
 import { usersChanged, type UsersAction } from "../audit/events.ts";
@@ -12,7 +12,7 @@ const ACTIONS: Readonly<Record<UsersProposal["kind"], UsersAction>> = {
   policy: "policy",
 };
 
-/** On the node that has proposed it: who asked, and what came of it. */
+/** Returns the events for the proposing node, which name the client and the outcome. */
 export function recordsOfProposal(
   proposal: UsersProposal,
   client: AuditClient | null,
@@ -30,8 +30,8 @@ export function recordsOfProposal(
 }
 
 /**
- * On every node that applies it. What the cluster does by itself has no client whose node could tell; and the node of a client may die
- * first, or never learn the outcome.
+ * Returns the events for every node that applies the change. The proposer's events are not enough: automatic changes have no client,
+ * and a client's node may crash or never learn the outcome.
  */
 export function recordsOfApplied(change: UsersChange, index: number): AuditEvent[] {
   const { kind } = change;
@@ -39,7 +39,6 @@ export function recordsOfApplied(change: UsersChange, index: number): AuditEvent
   return recordsOfUsers({ action, position: { index } }, change);
 }
 
-/** One for each user. */
 function recordsOfUsers(
   facts: Parameters<typeof usersChanged>[0],
   { changed, removed }: UsersChange,
@@ -53,7 +52,7 @@ function recordsOfUsers(
   ];
 }
 
-/** Names only: a rule that is refused may be a password without its `>`. */
+/** Records only user names, because a refused rule may be a password that lacks its `>` prefix. */
 function aboutWhom(proposal: UsersProposal): string {
   if (proposal.kind === "set") return ` (about ${proposal.name})`;
   return proposal.kind === "delete" ? ` (about ${proposal.names.join(" ")})` : "";
