@@ -1,17 +1,16 @@
 /**
- * Slows down guessing (S26). Failures are counted twice: per user and address, against guessing one password, and per
- * address over all users, against trying one password on everybody. Further attempts are delayed until their slot, and
- * refused when too many wait already.
+ * Slows down password guessing (S26). Failures are counted per user and address (against brute force), and per address across all
+ * users (against password spraying). Further attempts wait for a time slot, and are refused if too many are already waiting.
  *
- * What it must not be is a way to lock somebody out, or to learn something:
- * - connections that are logged in are never affected;
- * - clients on this machine are never delayed (the administrator's way in), nor are logins by certificate, which never
- *   come here; wrong guesses of theirs still cost the hashing thread's time;
- * - the right password waits like any other, or the throttle would answer guesses at full speed; it is never refused
- *   for failures of another address;
- * - names that belong to nobody are counted like those that do.
+ * The throttle must not lock out legitimate clients or leak information:
+ * - Authenticated connections are never affected.
+ * - Local clients, which give the administrator a way in, and certificate logins are never delayed. Wrong local guesses still use
+ *   the hashing thread.
+ * - A correct password waits like any other, or the delay itself would reveal wrong guesses at full speed. It is never refused
+ *   because of failures from another address.
+ * - Unknown user names are counted like existing ones.
  *
- * Time comes from the caller, in ms from any origin, never going back.
+ * The caller supplies the time, in milliseconds from a monotonic clock.
  */
 import { hash } from "node:crypto";
 import { countFailure, delayAfter, forget, nextSlot } from "./throttle-record.ts";
@@ -20,7 +19,7 @@ import { ThrottleTable } from "./throttle-table.ts";
 
 export interface ThrottleSettings {
   readonly isEnabled: boolean;
-  /** Longest delay between two attempts for one user from one address; over all users of an address a tenth of it. */
+  /** The longest delay between attempts for one user from one address. The delay per address is limited to a tenth of this. */
   readonly maxDelayMs: number;
 }
 
@@ -34,7 +33,7 @@ export interface ThrottleLimits {
   readonly waitingPerUserMax: number;
   readonly waitingPerAddressMax: number;
   readonly forgetAfterMs: number;
-  /** Records of each kind. */
+  /** The maximum number of records in each of the two tables. */
   readonly entriesMax: number;
 }
 
@@ -48,7 +47,7 @@ export const THROTTLE_LIMITS_DEFAULT: ThrottleLimits = {
   entriesMax: 10_000,
 };
 
-/** One attempt that was let in; to be given back by `settle`. */
+/** An admitted attempt. The caller must pass the ticket to `settle`. */
 export interface ThrottleTicket {
   readonly userKey: string;
   readonly addressKey: string;
@@ -61,7 +60,7 @@ export type ThrottleAdmission =
   | { readonly kind: "admitted"; readonly waitMs: number; readonly ticket: ThrottleTicket }
   | { readonly kind: "refused"; readonly retryAfterMs: number };
 
-/** Longer names are counted by their hash: what is remembered of a client must not depend on what it sends. */
+/** Longer names are replaced by their hash, so that a client cannot control the size of a record. */
 const NAME_BYTES_PLAIN_MAX = 64;
 const ADDRESS_DELAY_DIVISOR = 10;
 
@@ -81,7 +80,7 @@ export class AuthThrottle {
     this.configure(settings);
   }
 
-  /** Takes over changed settings (CONFIG SET). Switching it off forgets everything. */
+  /** Applies changed settings (CONFIG SET). Disabling the throttle clears all records. */
   configure(settings: ThrottleSettings): void {
     const limits = this.#limits;
     this.#isEnabled = settings.isEnabled;
@@ -98,7 +97,7 @@ export class AuthThrottle {
       baseDelayMs: limits.baseDelayMs,
       maxDelayMs: Math.max(Math.floor(settings.maxDelayMs / ADDRESS_DELAY_DIVISOR), 1),
       waitingMax: limits.waitingPerAddressMax,
-      // Many people can share an address: a failure now and then by one of them never adds up.
+      // Many clients can share an address, so their occasional failures must not accumulate.
       forgetOneAfterMs: Math.floor(limits.forgetAfterMs / limits.freeFailuresPerAddress),
       forgetAllAfterMs: limits.forgetAfterMs,
     };
@@ -107,7 +106,7 @@ export class AuthThrottle {
     this.#addresses.clear();
   }
 
-  /** Whether an attempt from there (addressGroup) may be checked, and when. Null: nothing is counted. */
+  /** Decides whether and when an attempt may be checked. `address` comes from `addressGroup`. Returns null if the throttle is off. */
   admit(name: string, address: string, nowMs: number): ThrottleAdmission | null {
     if (!this.#isEnabled) return null;
     const userKey = throttleKey(name, address);
@@ -128,7 +127,7 @@ export class AuthThrottle {
     return { kind: "admitted", waitMs: slotMs - nowMs, ticket };
   }
 
-  /** The wait is over, the attempt is being checked. */
+  /** Marks the end of the attempt's wait and the start of its check. */
   begin(ticket: ThrottleTicket): void {
     if (!ticket.isWaiting) return;
     ticket.isWaiting = false;
@@ -136,7 +135,7 @@ export class AuthThrottle {
     ticket.address.waiting--;
   }
 
-  /** What came of it. `unknown`: it was not checked after all. */
+  /** Records the outcome of an attempt. "unknown" means that the check gave no verdict. */
   settle(ticket: ThrottleTicket, outcome: "success" | "failure" | "unknown", nowMs: number): void {
     this.begin(ticket);
     ticket.user.inFlight--;
@@ -145,7 +144,7 @@ export class AuthThrottle {
       countFailure(ticket.user, this.#userRule, nowMs);
       countFailure(ticket.address, this.#addressRule, nowMs);
     }
-    // Somebody there knows this user's password. The address is not forgiven: an attacker may have a user, too.
+    // Success clears only the user's record. The address keeps its failures, because an attacker may have a valid account too.
     if (outcome === "success") {
       ticket.user.failures = 0;
       ticket.user.nextSlotMs = nowMs;
@@ -155,7 +154,7 @@ export class AuthThrottle {
     this.#put(this.#addresses, ticket.addressKey, ticket.address);
   }
 
-  /** Pairs of user and address whose attempts are delayed. */
+  /** The number of user and address pairs whose attempts are delayed. */
   get delayedUsers(): number {
     return this.#users.delayedCount;
   }
@@ -164,12 +163,11 @@ export class AuthThrottle {
     return this.#addresses.delayedCount;
   }
 
-  /** Records held, for the bound on memory. */
   get entries(): number {
     return this.#users.size + this.#addresses.size;
   }
 
-  /** Each kind of record keeps its own rhythm: waiting for one does not use up slots of the other. */
+  /** The two records advance independently: waiting for a slot of one does not use up slots of the other. */
   #reserve(ticket: ThrottleTicket, userSlotMs: number, addressSlotMs: number): void {
     const { user, address } = ticket;
     user.inFlight++;
@@ -178,14 +176,14 @@ export class AuthThrottle {
       user.waiting++;
       address.waiting++;
     }
-    // As if all that are being checked were wrong: else any number of guesses could be made at the same time. Not so
-    // for the address, where many users may log in at once after a restart; the hashing queue bounds those.
+    // In-flight attempts count as failures of the user, or concurrent guesses would be unlimited. They do not count for the address,
+    // from which many users may log in at once after a restart; the hashing queue bounds those.
     user.nextSlotMs = userSlotMs + delayAfter(user.failures + user.inFlight, this.#userRule);
     address.nextSlotMs = addressSlotMs + delayAfter(address.failures, this.#addressRule);
   }
 
   #put(table: ThrottleTable, key: string, record: ThrottleRecord): void {
-    // Nobody's failures need no memory. A record that was pushed out meanwhile comes back with what it has counted.
+    // A record without failures need not be kept. A record that was evicted in the meantime is reinserted with its counts.
     if (record.failures === 0 && record.inFlight === 0) table.drop(key);
     else table.settle(key, record);
   }

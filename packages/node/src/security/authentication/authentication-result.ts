@@ -1,7 +1,7 @@
-/** What comes of checking a password, and what the client is told of it. */
+/** The outcomes of a password check and their error replies. */
 import type { User } from "@ferrite/acl";
 
-/** For the audit trail and ACL LOG only: clients are never told which it was (S14). */
+/** For internal records only. The error reply never reveals the reason (S14). */
 export type RefusalReason =
   | "no-such-user"
   | "disabled"
@@ -10,19 +10,19 @@ export type RefusalReason =
   | "wrong-password";
 
 export type AuthenticationResult =
-  /** As of now; look it up again for every later use. */
+  /** `user` is a snapshot. Look the user up again for any later use. */
   | { readonly kind: "accepted"; readonly user: User }
   | { readonly kind: "refused"; readonly reason: RefusalReason }
-  /** Too many passwords wait to be hashed: nothing is said about this one. */
+  /** The hashing queue is full, so the password was not checked. */
   | { readonly kind: "busy" }
-  /** The check itself went wrong. */
+  /** An internal error prevented the check. */
   | { readonly kind: "failed" }
-  /** Too many wrong ones from there. */
+  /** The address has had too many failed attempts. */
   | { readonly kind: "throttled"; readonly retryAfterMs: number }
-  /** This node honours no credentials now (AccessState.credentialsRefusal). */
+  /** This node's ACL state is not current (AccessState.credentialsRefusal). */
   | { readonly kind: "unavailable"; readonly errorText: string };
 
-/** The error for the client, or null when it is let in. Redis' words where Redis has them. */
+/** Returns the error reply, or null if the login was accepted. The text matches Redis where Redis has an equivalent. */
 export function authenticationError(result: AuthenticationResult): string | null {
   switch (result.kind) {
     case "refused":

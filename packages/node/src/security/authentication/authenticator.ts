@@ -1,15 +1,15 @@
 /**
- * Checks a name and a password against the users of the cluster. The one way in: AUTH, HELLO and later HTTP come here.
+ * Verifies a user name and password against the cluster's users. All password logins pass through here.
  *
- *   nopass -------------------------------------------------> accepted at once
- *   equal check on its way ---------------------------------> same outcome
+ *   nopass user ---------------------------------------------> accepted immediately
+ *   identical check in flight -------------------------------> same outcome
  *   throttle: refuse, or wait for a slot
- *   found right lately -------------------------------------> accepted at once
- *   hashing thread: the user's passwords, or nothing at equal cost
- *   users changed meanwhile: look again ---------------------> accepted, refused, or check against the new ones
+ *   password in the credential cache ------------------------> accepted immediately
+ *   hashing thread: the user's passwords, or padding of equal cost
+ *   users changed meanwhile: look the user up again ---------> accepted, refused, or checked against the new passwords
  *
- * Equal time and equal text for an unknown user, a disabled one, one without passwords and a wrong password (S14, F14,
- * D5): each costs the same number of iterations, in one job of the hashing thread (equal-work.ts).
+ * An unknown user, a disabled user, a user without passwords and a wrong password get the same error after the same time (S14, F14,
+ * D5): each costs the same number of iterations in a single hashing job (equal-work.ts).
  */
 import { hash, randomBytes } from "node:crypto";
 import { formatStoredPassword } from "@ferrite/acl";
@@ -27,14 +27,14 @@ import { isOpenTo } from "./protected-mode.ts";
 export interface LoginAttempt {
   /** Byte string (latin1), as in the user table. */
   readonly name: string;
-  /** Used up before `authenticate` returns; not kept. */
+  /** Read before `authenticate` returns and never retained. */
   readonly password: Uint8Array;
   readonly origin: ClientOrigin;
-  /** Of the client, without port; null for a Unix socket. */
+  /** The client's address without the port, or null for a Unix socket. */
   readonly address: string | null;
 }
 
-/** A stored password to be replaced by a more expensive one: ACL SETUSER name !old #new, in our stored forms. */
+/** Replaces a password hash with a stronger one. It is equivalent to `ACL SETUSER name !old #new` with salted hashes. */
 export interface RehashProposal {
   readonly name: string;
   readonly userId: number;
@@ -44,28 +44,27 @@ export interface RehashProposal {
 
 export interface AuthenticatorOptions {
   readonly users: () => UserTable;
-  /** Null, or why no credential counts now. */
+  /** Returns an error while this node's ACL state is not current, or null. */
   readonly credentialsRefusal: () => string | null;
   readonly credentialsDelay?: () => Promise<void> | null;
   /** protected-mode */
   readonly isProtected: () => boolean;
   /** password-hash-iterations */
   readonly policyIterations: () => number;
-  /** The cluster's clock, Unix ms: when users expire. */
+  /** The cluster clock in Unix milliseconds, which determines when users expire. */
   readonly clusterNowMs: () => number;
   readonly hashing: Hashing;
   readonly throttle: AuthThrottle;
-  /** ms from any origin, never going back. */
   readonly monotonicNowMs: () => number;
   readonly sleep: (ms: number) => Promise<void>;
-  /** Resolves when it is known what came of it: until then the next login with that password proposes nothing. */
+  /** Resolves when the proposal's outcome is known. Until then, further logins with that password propose no rehash. */
   readonly onRehash: (proposal: RehashProposal) => Promise<void>;
   readonly logger: ServerLogger;
-  /** Passwords remembered as right; default 10,000. */
+  /** The capacity of the credential cache. Defaults to 10,000. */
   readonly cacheEntriesMax?: number;
 }
 
-/** Since start, for INFO and metrics. */
+/** Totals since startup, for INFO and metrics. */
 export interface AuthenticationCounters {
   accepted: number;
   /** auth_failures_total */
@@ -79,7 +78,7 @@ export interface AuthenticationCounters {
   rehashed: number;
 }
 
-/** One check, shared by all that ask the same at the same time. */
+/** One password check, shared by concurrent identical attempts. */
 interface Check {
   readonly attempt: { readonly name: string; readonly origin: ClientOrigin };
   readonly digest: Uint8Array;
@@ -88,10 +87,10 @@ interface Check {
 }
 
 const CACHE_ENTRIES_MAX_DEFAULT = 10_000;
-/** A password that fitted a form which was replaced meanwhile (by a re-hash on another node) is checked once more. */
+/** Limits the checks of a password whose matching hash was replaced in the meantime, for example by a rehash on another node. */
 const CHECKS_PER_ATTEMPT_MAX = 3;
 const SALT_BYTES = 16;
-/** Before "busy" and "try again" are said: a connection can ask for no more than a few of these a second. */
+/** Delays "busy" and "throttled" replies, so that a connection can trigger only a few of them per second. */
 const TURNED_AWAY_PAUSE_MS = 250;
 
 export class Authenticator {
@@ -108,7 +107,7 @@ export class Authenticator {
   readonly #cache: CredentialCache;
   readonly #equalWork = new EqualWork();
   readonly #inFlight = new Map<string, Promise<AuthenticationResult>>();
-  /** Stored forms whose better ones are on their way. */
+  /** Stored hashes for which a rehash is in progress. */
   readonly #rehashing = new Set<string>();
 
   constructor(options: AuthenticatorOptions) {
@@ -117,8 +116,8 @@ export class Authenticator {
   }
 
   /**
-   * Checks one attempt. At once when the answer is known, else later; the promise is never rejected. What the client
-   * did meanwhile (left, was closed) is the caller's concern.
+   * Checks one attempt, synchronously if the outcome is already known. The promise never rejects.
+   * The caller must handle a client that disconnects in the meantime.
    */
   authenticate(attempt: LoginAttempt): AuthenticationResult | Promise<AuthenticationResult> {
     const result = this.#begin(attempt);
@@ -126,17 +125,17 @@ export class Authenticator {
     return result;
   }
 
-  /** To be called when the policy changed: the next login of each client then finds out about its hash. */
+  /** Call this when the hashing policy changes, so that the next login with each password is verified again. */
   forgetVerified(): void {
     this.#cache.clear();
   }
 
-  /** Checks that are on their way, those that wait for a slot included. */
+  /** Includes checks that are waiting for a throttle slot. */
   get checksInFlight(): number {
     return this.#inFlight.size;
   }
 
-  /** Nothing was checked. Answered late, so that whoever tries again at once does not keep the event loop at it (S25). */
+  /** Delays the refusal of an unchecked attempt, so that immediate retries cannot saturate the event loop (S25). */
   async #turnedAway(result: AuthenticationResult): Promise<AuthenticationResult> {
     await this.#options.sleep(TURNED_AWAY_PAUSE_MS);
     return this.#counted(result);
@@ -151,7 +150,7 @@ export class Authenticator {
     const digest = hash("sha256", attempt.password, "buffer");
     const isLocal = isLocalOrigin(attempt.origin);
     const address = loginAddress(attempt);
-    // Only what comes from one address is shared, so that each address pays for its own failures.
+    // Only attempts from the same address share a check, so that each address is charged for its own failures.
     const key = this.#cache.key(`${address} ${attempt.name}`, digest);
     const same = this.#inFlight.get(key);
     if (same !== undefined) {
@@ -226,7 +225,7 @@ export class Authenticator {
     return { kind: "refused", reason: "wrong-password" };
   }
 
-  /** The users may have changed while the hash was made. Null: the user has other passwords now. */
+  /** The users may have changed during hashing. Returns null if the user no longer has the hash that matched. */
   #acceptIfStillStored(check: Check, stored: string): AuthenticationResult | null {
     const errorText = this.#options.credentialsRefusal();
     if (errorText !== null) return { kind: "unavailable", errorText };
@@ -240,11 +239,11 @@ export class Authenticator {
     return { kind: "accepted", user: user! };
   }
 
-  /** The answer without hashing, when the password was found right lately. */
+  /** Returns the outcome without hashing if the password was verified recently, or null. */
   #fromCache(check: Check): AuthenticationResult | null {
     const known = this.#known(check);
     if (known === null) return null;
-    // It may have waited for its turn since this was looked at.
+    // The ACL state may have become stale while the attempt was waiting.
     const errorText = this.#options.credentialsRefusal();
     if (errorText !== null) return { kind: "unavailable", errorText };
     this.counters.fromCache++;
@@ -265,7 +264,7 @@ export class Authenticator {
     return isOpenTo(user, attempt.origin, this.#options.isProtected()) ? user : null;
   }
 
-  /** Why no password of this user can be right; null when one may be. */
+  /** Returns the reason why this user cannot log in with any password, or null. */
   #unusable(user: User | undefined): RefusalReason | null {
     if (user === undefined) return "no-such-user";
     if (!user.isEnabled) return "disabled";
@@ -296,7 +295,7 @@ export class Authenticator {
     if (result.kind !== "unavailable") this.counters[result.kind]++;
   }
 
-  /** The one moment in which a better hash can be made is when the password is here. */
+  /** Upgrades a hash that is weaker than the policy. That is possible only during a login, when the password is available. */
   #rehashWhenCheap(user: User, stored: string, check: Check): void {
     const iterations = this.#options.policyIterations();
     const position = user.passwords.indexOf(stored);
@@ -324,7 +323,7 @@ export class Authenticator {
     const order: HashingOrder = {
       lane: "background",
       address: work.order.address,
-      // Another node was faster, or the password is gone.
+      // Skip the job if another node has rehashed the password or it was removed.
       isAnswered: () => !this.#options.users().get(user.name)?.passwords.includes(oldStored),
     };
     const outcome = await this.#options.hashing.run(
@@ -336,7 +335,7 @@ export class Authenticator {
       this.counters.rehashed++;
       await this.#options.onRehash({ name: user.name, userId: user.id, oldStored, newStored });
     }
-    // When nothing came of it the next login tries again.
+    // If the rehash failed, the next login tries again.
     this.#rehashing.delete(oldStored);
   }
 }

@@ -1,17 +1,16 @@
-/** Both ends of a client's connection, as CLIENT LIST, logs and the trail print them. */
+/** The two endpoints of a client connection, formatted for CLIENT LIST, the server log and the audit log. */
 import type { Socket } from "node:net";
 import type { ClientOrigin } from "../../engine/commands/views/client-view.ts";
 import { originOfAddress } from "./client-origin.ts";
 import type { ClientPlace } from "./pre-auth-registry.ts";
 
-/** Both ends of a client's connection, and where from it comes. */
 export interface ClientEnds {
   readonly address: string;
   readonly localAddress: string;
   readonly origin: ClientOrigin;
 }
 
-/** Of a TCP connection, also under TLS. Null when the client is gone already. */
+/** Works for plain TCP and TLS sockets. Returns null if the client has already disconnected. */
 export function tcpEnds(socket: Socket): ClientEnds | null {
   if (socket.remoteAddress === undefined) return null;
   return {
@@ -21,7 +20,6 @@ export function tcpEnds(socket: Socket): ClientEnds | null {
   };
 }
 
-/** Of a client of the Unix socket at `path`. */
 export function unixEnds(path: string): ClientEnds {
   return { address: `${path}:0`, localAddress: `${path}:0`, origin: "unix" };
 }
@@ -32,18 +30,18 @@ function printAddress(host: string | undefined, port: number | undefined): strin
   return plain.includes(":") ? `[${plain}]:${port ?? 0}` : `${plain}:${port ?? 0}`;
 }
 
-/** Without the port: `127.0.0.1:6379`, `[::1]:6379`. */
+/** Strips the port from an address such as `127.0.0.1:6379` or `[::1]:6379`. */
 export function hostOf(address: string): string {
   const host = address.slice(0, address.lastIndexOf(":"));
   return host.startsWith("[") ? host.slice(1, -1) : host;
 }
 
-/** Under what a connection is counted. */
+/** Returns the origin and host under which a connection counts toward the limits. */
 export function placeOf({ origin, address }: Pick<ClientEnds, "origin" | "address">): ClientPlace {
   return { origin, address: origin === "unix" ? null : hostOf(address) };
 }
 
-/** Says why and closes, whether the client listens or not. */
+/** Sends the error reply and closes the socket without waiting for the client to close its side. */
 export function refuseSocket(socket: Socket, answer: Buffer): void {
   socket.on("error", () => socket.destroy());
   socket.end(answer, () => socket.destroy());

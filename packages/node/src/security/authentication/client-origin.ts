@@ -1,21 +1,21 @@
 /**
- * Where a connection comes from, as far as it decides what the client may do before it has said who it is (S24): from
- * this machine, or from anywhere else. What can not be told is "anywhere else".
+ * Classifies a connection as local or remote, which determines what it may do before it authenticates (S24).
+ * An unknown origin counts as remote.
  */
 import { isIPv4, isIPv6 } from "node:net";
 
 import type { ClientOrigin } from "../../engine/commands/views/client-view.ts";
 
-/** How addresses of Unix socket clients are written where an address is asked for. */
+/** Stands in for the address of a Unix socket client. */
 export const UNIX_SOCKET_ADDRESS = "unix";
 
-/** Groups of 16 bits in an IPv6 address, and those of its network part: what one subscriber usually has. */
+/** The number of 16-bit groups in an IPv6 address and in its /64 prefix, which usually belongs to one subscriber. */
 const IPV6_GROUPS = 8;
 const IPV6_NETWORK_GROUPS = 4;
 
 /**
- * Loopback is 127.0.0.0/8, ::1 and ::ffff:127.0.0.0/104, in any spelling. An address that is missing (the client left
- * already) or is none counts as remote, and so do the bridge of a container and a proxy: they speak for others.
+ * Loopback is 127.0.0.0/8, ::1 and ::ffff:127.0.0.0/104, in any spelling. A missing address (the client has disconnected) or an invalid
+ * one counts as remote. So does the address of a container bridge or a proxy, because these forward other clients' traffic.
  */
 export function originOfAddress(address: string | null | undefined): ClientOrigin {
   if (address === null || address === undefined) return "remote";
@@ -27,14 +27,14 @@ export function originOfAddress(address: string | null | undefined): ClientOrigi
   return isLoopback ? "loopback" : "remote";
 }
 
-/** From this machine: whoever can connect so has an account here. */
+/** A local client already has an account on this machine. */
 export function isLocalOrigin(origin: ClientOrigin): boolean {
   return origin !== "remote";
 }
 
 /**
- * Under which name an address is counted. Somebody who has one IPv6 address has the 2^64 beside it, so that those count
- * as one; an IPv4 address counts as itself, also in its IPv6 form.
+ * Returns the key under which an address is counted. IPv6 addresses are grouped by /64, because one client usually controls the
+ * whole prefix. IPv4 addresses count individually, including IPv4-mapped ones.
  */
 export function addressGroup(address: string | null | undefined): string {
   if (address === null || address === undefined) return "unknown";
@@ -45,7 +45,7 @@ export function addressGroup(address: string | null | undefined): string {
   return `${network.join(":")}::/64`;
 }
 
-/** Without a zone (`%eth0`), and as IPv4 where it is an IPv4 address in IPv6 form. */
+/** Strips the zone (`%eth0`) and converts an IPv4-mapped address to IPv4. */
 function plainAddress(address: string): string {
   const zone = address.indexOf("%");
   const bare = zone < 0 ? address : address.slice(0, zone);

@@ -1,10 +1,9 @@
 /**
- * Passwords that were found right lately, so that a client that comes again costs microseconds. What is remembered is
- * a digest keyed with a secret of this process: worthless in a memory dump without the secret, and elsewhere with it
- * unless the password's SHA-256 is guessed.
+ * Caches recently verified passwords, so that a repeated login costs microseconds. Each key is an HMAC of the password's SHA-256
+ * under a per-process secret. An entry is useless without the secret, and even with it an attacker must still guess the password.
  *
- * An entry names the stored form that fitted, whose salt is random, and counts as long as the user has that form: it goes
- * with the password (S09), and a change of somebody else does not make everybody's next login slow.
+ * An entry refers to the randomly salted hash that matched and is valid while the user has that hash. Removing the password therefore
+ * invalidates the entry (S09), while changes to other users do not.
  */
 import { createHmac, randomBytes } from "node:crypto";
 import type { User } from "@ferrite/acl";
@@ -14,10 +13,10 @@ const SECRET_BYTES = 32;
 export class CredentialCache {
   readonly #secret = randomBytes(SECRET_BYTES);
   readonly #entriesMax: number;
-  /** Keyed digest to the stored form that fitted, in the order of their last use, oldest first. */
+  /** Maps an HMAC to the stored hash that matched, least recently used first. */
   readonly #entries = new Map<string, string>();
 
-  /** `entriesMax`: 0 remembers nothing. */
+  /** An `entriesMax` of 0 disables the cache. */
   constructor(entriesMax: number) {
     this.#entriesMax = entriesMax;
   }
@@ -30,7 +29,7 @@ export class CredentialCache {
     this.#entries.clear();
   }
 
-  /** The stored form that this was found to fit, if the user still has it. */
+  /** Returns the stored hash that this digest matched earlier, if the user still has it. */
   find(user: User, digest: Uint8Array): string | undefined {
     const key = this.key(String(user.id), digest);
     const stored = this.#entries.get(key);
@@ -48,7 +47,7 @@ export class CredentialCache {
     if (oldest.done !== true) this.#entries.delete(oldest.value);
   }
 
-  /** A name for "this password for that", which says nothing about the password. */
+  /** Identifies a password within `scope` without revealing anything about it. */
   key(scope: string, digest: Uint8Array): string {
     const hmac = createHmac("sha256", this.#secret).update(digest).update(scope, "latin1");
     return hmac.digest("base64");

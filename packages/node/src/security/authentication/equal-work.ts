@@ -1,26 +1,25 @@
 /**
- * How many iterations a refusal costs, whoever is refused (S14). Users can have several passwords, and hashes from
- * before the policy rose are cheaper: a refusal that took as long as the user's own hashes would tell who exists.
- * So all of them take as long as the most expensive user's, up to a bound.
+ * Makes every failed login cost the same number of iterations (S14). Users can have several passwords, or cheaper hashes from an
+ * older policy, so the time of a refusal could reveal which users exist. All refusals are therefore padded to the cost of the most
+ * expensive user, up to a limit.
  */
 import { parseStoredPassword } from "@ferrite/acl";
 import type { StoredPassword, User, UserTable } from "@ferrite/acl";
 
 /**
- * In units of the policy's iterations: what all refusals are raised to at most. A user whose passwords cost more than
- * this together (five at once, a foreign file with a huge number) can be told apart by time; raising everybody to it
- * would let one such user make every login slow.
+ * The padding limit, as a multiple of the policy's iterations. A user whose passwords cost more in total (five passwords, or an
+ * imported hash with a huge count) can be identified by timing. Without the limit, one such user would slow down every refusal.
  */
 const EQUAL_WORK_POLICIES_MAX = 4;
 
 export class EqualWork {
-  /** Users never change: what their passwords cost is found out once. */
+  /** User objects are immutable, so their hashes are parsed only once. */
   readonly #candidates = new WeakMap<User, readonly StoredPassword[]>();
   #table: UserTable | null = null;
   #revision = -1;
   #mostIterations = 0;
 
-  /** What a user's passwords are. Throws AclError MALFORMED_PASSWORD_HASH. */
+  /** Returns the user's parsed password hashes. Throws AclError MALFORMED_PASSWORD_HASH. */
   candidatesOf(user: User): readonly StoredPassword[] {
     let candidates = this.#candidates.get(user);
     if (candidates === undefined) {
@@ -30,7 +29,7 @@ export class EqualWork {
     return candidates;
   }
 
-  /** Iterations to spend on nothing after these candidates did not fit. */
+  /** Returns the number of dummy iterations to run if none of the candidates matches. */
   paddingFor(
     candidates: readonly StoredPassword[],
     table: UserTable,

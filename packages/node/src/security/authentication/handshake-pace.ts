@@ -1,6 +1,6 @@
 /**
- * TLS handshakes take turns. Each costs the node a signature, and a stranger a hello that it has recorded: a thousand at the same
- * moment would keep heartbeats waiting until another node is elected.
+ * Limits TLS handshakes per event loop tick. Each costs the node a signature, while an attacker only has to replay a ClientHello.
+ * A thousand at once would delay heartbeats long enough to trigger an election.
  */
 import type { Socket } from "node:net";
 import { TurnQueue } from "../../platform/os/turn-queue.ts";
@@ -10,7 +10,7 @@ export const HANDSHAKES_PER_TURN_MAX = 8;
 export class HandshakePace {
   readonly #turns = new TurnQueue(HANDSHAKES_PER_TURN_MAX);
 
-  /** Calls `begin` when the client has said something, which is still to be read, and has its turn. One that leaves before is ended. */
+  /** Calls `begin` once the client has sent data, which stays unread, and its turn has come. A client that sends none is closed at EOF. */
   admit(socket: Socket, begin: () => void): void {
     const giveTurn = (): void => {
       if (!socket.destroyed) begin();

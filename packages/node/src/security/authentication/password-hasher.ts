@@ -1,6 +1,6 @@
 /**
- * Hashes for rules: what ACL SETUSER's `>password`, `<password`, `#sha256` and `!sha256` become before they are
- * proposed. The hashing thread takes these before logins.
+ * Converts the ACL SETUSER rules `>password`, `<password`, `#sha256` and `!sha256` to salted hashes before they are proposed.
+ * The hashing thread runs these jobs ahead of logins.
  */
 import { randomBytes } from "node:crypto";
 import { formatStoredPassword, parseStoredPassword } from "@ferrite/acl";
@@ -12,7 +12,7 @@ export type StoredPasswordOutcome =
   | { readonly kind: "failed" };
 
 export type FindPasswordOutcome =
-  /** The one of the stored forms that fits, or null. */
+  /** `stored` is the hash that matches, or null. */
   | { readonly kind: "found"; readonly stored: string | null }
   | { readonly kind: "busy" }
   | { readonly kind: "failed" };
@@ -29,8 +29,8 @@ export class PasswordHasher {
   }
 
   /**
-   * The stored form of a password given by its SHA-256 (which is wiped), with a salt of its own. `address` is that of
-   * whoever asks (addressGroup).
+   * Hashes a password's SHA-256 `digest` with a fresh salt, and zeroes the digest.
+   * `address` identifies the requester for fair queuing (see `addressGroup`).
    */
   async store(digest: Uint8Array, address: string): Promise<StoredPasswordOutcome> {
     const salt = randomBytes(SALT_BYTES);
@@ -45,8 +45,8 @@ export class PasswordHasher {
   }
 
   /**
-   * Which of some stored forms is of the password with this SHA-256 (which is wiped). Throws AclError
-   * MALFORMED_PASSWORD_HASH when one of them is none.
+   * Finds the stored hash that matches a password's SHA-256 `digest`, and zeroes the digest.
+   * Throws AclError MALFORMED_PASSWORD_HASH if a stored hash is invalid.
    */
   async find(
     digest: Uint8Array,

@@ -1,7 +1,6 @@
 /**
- * Connections that have to log in and have not yet (S23): how many there may be, and for how long. Strangers must not
- * take the places of those who have a password. Clients on this machine have their deadline but take no places, so that
- * the administrator gets in while strangers hold all of them.
+ * Limits the number and lifetime of unauthenticated connections (S23), so that they cannot use up the slots of legitimate clients.
+ * Local clients have the same deadline but use no slot, so that an administrator can connect even when all slots are taken.
  */
 import type { ClientOrigin } from "../../engine/commands/views/client-view.ts";
 import { addressGroup, isLocalOrigin } from "./client-origin.ts";
@@ -15,18 +14,18 @@ export interface PreAuthLimits {
   readonly timeoutMs: number;
 }
 
-/** Where a client is; `address` without port, null for a Unix socket. */
+/** A client's location. `address` has no port and is null for a Unix socket. */
 export interface ClientPlace {
   readonly origin: ClientOrigin;
   readonly address: string | null;
 }
 
 interface Stranger {
-  /** Null for a client that takes no place. */
+  /** The address group, or null for a local client, which uses no slot. */
   readonly group: string | null;
-  /** Time used up, without that of checks. */
+  /** Time already counted toward the deadline, excluding password checks. */
   usedMs: number;
-  /** Since when time counts; null while a password is checked. */
+  /** The start of the current counted period, or null during a password check. */
   sinceMs: number | null;
 }
 
@@ -36,7 +35,7 @@ export class PreAuthRegistry {
   readonly #perGroup = new Map<string, number>();
   #placesTaken = 0;
 
-  /** `limits` is asked every time, so that changed settings hold at once. */
+  /** `limits` is called on every use, so that changed settings apply immediately. */
   constructor(limits: () => PreAuthLimits) {
     this.#limits = limits;
   }
@@ -46,7 +45,7 @@ export class PreAuthRegistry {
     return this.#strangers.size;
   }
 
-  /** Which limit a new connection from there would cross, or null. */
+  /** Returns the limit that a new connection from `place` would exceed, or null. */
   refusal(place: ClientPlace): "total" | "address" | null {
     const group = groupOf(place);
     if (group === null) return null;
@@ -55,7 +54,7 @@ export class PreAuthRegistry {
     return (this.#perGroup.get(group) ?? 0) >= clientsPerAddressMax ? "address" : null;
   }
 
-  /** A client has to log in: a new one, or one that has lost what it was (RESET, a password for the default user). */
+  /** Registers a client that must log in: a new one, or one that lost its user (RESET, or a new password for the default user). */
   add(id: number, place: ClientPlace, nowMs: number): void {
     if (this.#strangers.has(id)) return;
     const group = groupOf(place);
@@ -65,7 +64,7 @@ export class PreAuthRegistry {
     this.#perGroup.set(group, (this.#perGroup.get(group) ?? 0) + 1);
   }
 
-  /** A client has logged in, or has left. */
+  /** Called when a client logs in or disconnects. */
   remove(id: number): void {
     const stranger = this.#strangers.get(id);
     if (stranger === undefined) return;
@@ -78,7 +77,7 @@ export class PreAuthRegistry {
     else this.#perGroup.delete(group);
   }
 
-  /** The client's password is being checked, or waits for it: that is the node's time, not the client's. */
+  /** Pauses the deadline while the client's password is queued or being checked, because the node causes that delay. */
   beginCheck(id: number, nowMs: number): void {
     const stranger = this.#strangers.get(id);
     if (stranger === undefined || stranger.sinceMs === null) return;
@@ -91,7 +90,7 @@ export class PreAuthRegistry {
     if (stranger !== undefined && stranger.sinceMs === null) stranger.sinceMs = nowMs;
   }
 
-  /** Those whose time is up. They stay until `remove`. */
+  /** Returns the IDs of clients past their deadline. They stay registered until `remove`. */
   overdue(nowMs: number): number[] {
     const { timeoutMs } = this.#limits();
     if (timeoutMs === 0) return [];

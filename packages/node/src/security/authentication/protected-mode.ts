@@ -1,18 +1,17 @@
 /**
- * Protected mode (S24, F66 to F73): a node that nobody has set a password on does not talk to the network. Other than
- * elsewhere, making some user with a password does not hand the passwordless default user to everybody: it stays a
- * matter of this machine, and everyone else has to say who they are.
+ * Protected mode (S24, F66 to F73): a node without any password refuses remote clients. Creating a user with a password does not
+ * open the passwordless default user to the network. That user stays local-only, and remote clients must authenticate.
  */
 import type { User, UserTable } from "@ferrite/acl";
 import type { ClientOrigin } from "../../engine/commands/views/client-view.ts";
 import { isLocalOrigin } from "./client-origin.ts";
 
-/** refuse: say why and close. unauthenticated: AUTH is needed. implicitDefault: is the default user from the start. */
+/** refuse: send an error and close. unauthenticated: AUTH is required. implicitDefault: the client starts as the default user. */
 export type Admission = "refuse" | "unauthenticated" | "implicitDefault";
 
 export const DEFAULT_USER_NAME = "default";
 
-/** What a refused client is told before it is closed, as an error for `Reply.error`. */
+/** The error, in the form for `Reply.error`, that a refused client receives before it is disconnected. */
 export const PROTECTED_MODE_REFUSAL: string = [
   "DENIED Ferrite is running in protected mode: no user has a password, so only clients on this machine are served",
   "(loopback or Unix socket). To open it to the network, connect from the machine itself and either",
@@ -22,7 +21,7 @@ export const PROTECTED_MODE_REFUSAL: string = [
     "protected-mode no.",
 ].join(" ");
 
-/** How a new connection begins. Costs nothing but in a cluster without any password. */
+/** Returns the initial state of a new connection. It scans the users only for a remote client while the default user is `nopass`. */
 export function admission(origin: ClientOrigin, users: UserTable, isProtected: boolean): Admission {
   const defaultUser = users.get(DEFAULT_USER_NAME);
   if (defaultUser === undefined || !isOpen(defaultUser)) return "unauthenticated";
@@ -31,9 +30,9 @@ export function admission(origin: ClientOrigin, users: UserTable, isProtected: b
 }
 
 /**
- * Whether this user may be entered without knowing a password from there: by connecting, or by AUTH with any password.
- * The default user is not while the node is protected and the client is elsewhere, or `AUTH default x` would be the way
- * around protection. Other users that have `nopass` have it because somebody wanted them open.
+ * Whether a client from `origin` may act as this user without knowing a password, by connecting or by AUTH with any password.
+ * In protected mode the default user is closed to remote clients, or `AUTH default x` would bypass the protection.
+ * Other `nopass` users stay open, because an operator configured them that way on purpose.
  */
 export function isOpenTo(user: User, origin: ClientOrigin, isProtected: boolean): boolean {
   if (!isOpen(user)) return false;

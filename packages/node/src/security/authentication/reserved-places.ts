@@ -1,45 +1,45 @@
 /**
- * Places beyond maxclients (maxclients-reserved), so that an administrator gets in when all others are taken:
+ * Connection slots beyond `maxclients` (`maxclients-reserved`), so that an administrator can connect when all others are taken:
  *
- *   comes in --a command of the category admin--> keeps its place
- *      '--somebody else comes and no place is free--> makes room, who has been there longest first
+ *   connects --runs an @admin command--> keeps its slot
+ *      '--another client arrives and no slot is free--> evicted, oldest first
  *
- * So neither strangers nor a program's idle connections hold them for good. Clients on this machine and those from
- * elsewhere have as many each: no flood from the network keeps out who sits at the machine.
+ * Neither unauthenticated clients nor an application's idle connections can therefore hold the slots permanently. Local and remote
+ * clients have separate pools of equal size, so that a flood from the network cannot lock out a local administrator.
  */
 import type { ClientOrigin } from "../../engine/commands/views/client-view.ts";
 import { isLocalOrigin } from "./client-origin.ts";
 import { FixedWindowCounter } from "../../platform/os/fixed-window-counter.ts";
 
-/** One that is taken. */
+/** An occupied slot. */
 interface Place {
-  /** It has shown that it came to administer. */
+  /** The client has run an @admin command. */
   isProven: boolean;
-  /** Its password is being checked, which takes as long as the node likes. */
+  /** The client's password is being checked. It is not evicted meanwhile, because the node causes that delay. */
   isChecked: boolean;
 }
 
-/** By the client's id; who has been there longest is first. */
+/** Keyed by client ID, oldest first. */
 type Places = Map<number, Place>;
 
 export class ReservedPlaces {
   readonly #placesMax: () => number;
   readonly #fromHere: Places = new Map();
   readonly #fromElsewhere: Places = new Map();
-  /** Handshakes of clients from elsewhere in this second. */
+  /** Counts the handshakes of remote clients in the current second. */
   readonly #handshakes = new FixedWindowCounter();
 
-  /** `placesMax` is asked every time, so that a changed setting holds at once. */
+  /** `placesMax` is called on every use, so that a changed setting applies immediately. */
   constructor(placesMax: () => number) {
     this.#placesMax = placesMax;
   }
 
-  /** Places that are taken. */
+  /** The number of occupied slots. */
   get count(): number {
     return this.#fromHere.size + this.#fromElsewhere.size;
   }
 
-  /** Whether there is a place for a newcomer from there: a free one, or that of somebody who makes room. */
+  /** Whether a new client from `origin` can get a slot, either a free one or by eviction. */
   hasRoom(origin: ClientOrigin): boolean {
     const places = this.#placesFrom(origin);
     const placesMax = this.#placesMax();
@@ -47,8 +47,8 @@ export class ReservedPlaces {
   }
 
   /**
-   * Whether a client from there may make a TLS handshake to get a place. Each costs this node a signature, and programs that
-   * are sent away come again at once: from elsewhere as many a second are heard as there are places.
+   * Whether a client may start a TLS handshake to get a slot. Each handshake costs a signature, and refused applications reconnect
+   * immediately, so remote clients are limited to one handshake per slot per second.
    */
   mayShakeHands(origin: ClientOrigin, nowMs: number): boolean {
     if (!this.hasRoom(origin)) return false;
@@ -56,7 +56,7 @@ export class ReservedPlaces {
     return this.#handshakes.take(this.#placesMax(), nowMs);
   }
 
-  /** Gives `id` a place. Only where there is room; returns who has to go for it, or null. */
+  /** Assigns a slot to `id`; `hasRoom` must be true. Returns the ID of the client that the caller must evict, or null. */
   take(id: number, origin: ClientOrigin): number | null {
     const places = this.#placesFrom(origin);
     const leaving = places.size < this.#placesMax() ? null : whoMakesRoom(places);
@@ -65,24 +65,24 @@ export class ReservedPlaces {
     return leaving;
   }
 
-  /** The client has run a command of the category admin. */
+  /** Called when the client has run an @admin command. */
   prove(id: number): void {
     const place = this.#of(id);
     if (place !== undefined) place.isProven = true;
   }
 
-  /** The check of the client's password begins or has ended. */
+  /** Called at the start and end of the client's password check. */
   checking(id: number, begins: boolean): void {
     const place = this.#of(id);
     if (place !== undefined) place.isChecked = begins;
   }
 
-  /** The client has left, or has an ordinary place now. */
+  /** Called when the client disconnects or moves to an ordinary slot. */
   leave(id: number): void {
     if (!this.#fromHere.delete(id)) this.#fromElsewhere.delete(id);
   }
 
-  /** Who gets an ordinary place next, or null. */
+  /** Returns the ID of the client that gets the next ordinary slot, or null. */
   next(): number | null {
     for (const id of this.#fromHere.keys()) return id;
     for (const id of this.#fromElsewhere.keys()) return id;

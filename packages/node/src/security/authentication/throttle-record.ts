@@ -1,22 +1,22 @@
 /**
- * What is remembered of failures under one key, and what follows from it: attempts get slots, and each failure beyond
- * the free ones doubles the distance between them.
+ * The failure count of one throttle key and its exponential backoff. Attempts get time slots, and each failure beyond the free ones
+ * doubles the interval between slots.
  *
  *   failures   1  2  3  4      5      6       ...
  *   attempts   x--x--x--x------x------------x-------------------------x
  *              free     100 ms  200 ms        400 ms
  */
 export interface ThrottleRule {
-  /** Failures without consequences: people mistype. */
+  /** Failures that cause no delay, to allow for typing mistakes. */
   readonly freeFailures: number;
-  /** Between two attempts after one failure more than that; doubles with each further one. */
+  /** The delay after the first failure beyond the free ones. It doubles with each further failure. */
   readonly baseDelayMs: number;
   readonly maxDelayMs: number;
   /** Attempts that may wait for their slot; more are refused. */
   readonly waitingMax: number;
-  /** After this long without a failure one is forgotten... */
+  /** Each period of this length without a failure reduces the count by one. */
   readonly forgetOneAfterMs: number;
-  /** ... and after this long all of them. */
+  /** A period of this length without a failure resets the count. */
   readonly forgetAllAfterMs: number;
 }
 
@@ -27,7 +27,7 @@ export interface ThrottleRecord {
   waiting: number;
   /** The earliest time of the next attempt. */
   nextSlotMs: number;
-  /** Of the last failure, moved on when failures are forgotten. */
+  /** The time of the last failure, advanced as the count decays. */
   failedAtMs: number;
 }
 
@@ -35,14 +35,14 @@ export function newThrottleRecord(): ThrottleRecord {
   return { failures: 0, inFlight: 0, waiting: 0, nextSlotMs: 0, failedAtMs: 0 };
 }
 
-/** Time between two attempts after so many failures. */
+/** Returns the interval between attempts, in milliseconds. */
 export function delayAfter(failures: number, rule: ThrottleRule): number {
   const counted = failures - rule.freeFailures;
   if (counted <= 0) return 0;
   return Math.min(rule.baseDelayMs * 2 ** Math.min(counted - 1, 30), rule.maxDelayMs);
 }
 
-/** Forgets what is old. */
+/** Reduces the failure count according to the time since the last failure. */
 export function forget(record: ThrottleRecord, rule: ThrottleRule, nowMs: number): void {
   if (record.failures === 0) return;
   const silentMs = nowMs - record.failedAtMs;
@@ -55,14 +55,14 @@ export function forget(record: ThrottleRecord, rule: ThrottleRule, nowMs: number
   record.failedAtMs += forgotten * rule.forgetOneAfterMs;
 }
 
-/** When an attempt that comes now may be checked: now, later, or (null) not at all. */
+/** Returns the time at which a new attempt may be checked, or null if too many attempts are already waiting. */
 export function nextSlot(record: ThrottleRecord, rule: ThrottleRule, nowMs: number): number | null {
   const slotMs = Math.max(record.nextSlotMs, nowMs);
   return slotMs > nowMs && record.waiting >= rule.waitingMax ? null : slotMs;
 }
 
 export function countFailure(record: ThrottleRecord, rule: ThrottleRule, nowMs: number): void {
-  // More than it takes to reach the longest delay is not counted, or a long attack would be remembered for days.
+  // The count stops where it reaches the longest delay. Otherwise it would take days to decay after a long attack.
   const doublings = Math.ceil(Math.log2(rule.maxDelayMs / rule.baseDelayMs));
   const failuresMax = rule.freeFailures + Math.max(doublings, 0) + 1;
   record.failures = Math.min(record.failures + 1, failuresMax);

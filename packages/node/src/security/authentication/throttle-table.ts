@@ -1,19 +1,18 @@
 /**
- * Records of failures in bounded memory. Somebody who may choose keys (any user name, many addresses) must not be able
- * to push out what is held against them: records that delay nobody yet go first, as long as there are many, and among
- * those that do the one whose last use is longest ago. Making a record that delays takes as many failures as being
- * delayed does.
+ * A bounded table of failure records. An attacker who can choose keys (any user name, many addresses) must not be able to evict
+ * the records that delay them. Records that cause no delay are therefore evicted first, down to a minimum share, and then the least
+ * recently used delaying record. Creating a delaying record takes as many failures as being delayed does.
  */
 import { newThrottleRecord } from "./throttle-record.ts";
 import type { ThrottleRecord } from "./throttle-record.ts";
 
-/** A quarter of the table. */
+/** Records that cause no delay keep at least a quarter of the table. */
 const HARMLESS_SHARE_DIVISOR = 4;
 
 export class ThrottleTable {
   readonly #entriesMax: number;
   readonly #freeFailures: number;
-  /** Both in the order of their last use, oldest first. */
+  /** Both maps are ordered least recently used first. */
   readonly #harmless = new Map<string, ThrottleRecord>();
   readonly #delayed = new Map<string, ThrottleRecord>();
 
@@ -35,14 +34,14 @@ export class ThrottleTable {
     return this.#delayed.get(key) ?? this.#harmless.get(key);
   }
 
-  /** The record of a key, made when there is none. */
+  /** Returns the key's record, creating it if necessary. */
   obtain(key: string): ThrottleRecord {
     const record = this.find(key) ?? newThrottleRecord();
     this.settle(key, record);
     return record;
   }
 
-  /** To be called after a record was used or has changed: puts it where it belongs, or drops it when it says nothing. */
+  /** Call this after using or changing a record. It moves the record to the end of the right map and evicts any excess. */
   settle(key: string, record: ThrottleRecord): void {
     this.#harmless.delete(key);
     this.#delayed.delete(key);
@@ -62,7 +61,7 @@ export class ThrottleTable {
   }
 
   #evict(): void {
-    // Harmless ones keep a share, or a table full of delays would remember nothing new.
+    // Without the minimum share, a table full of delaying records could never start counting a new key.
     const share = Math.ceil(this.#entriesMax / HARMLESS_SHARE_DIVISOR);
     const from = this.#harmless.size > share ? this.#harmless : this.#delayed;
     const oldest = from.keys().next();

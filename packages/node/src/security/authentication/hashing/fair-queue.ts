@@ -1,20 +1,20 @@
 /**
- * A bounded queue that serves addresses in turn: what one of them sends delays its own, not the others'.
+ * A bounded queue that serves addresses round-robin, so that a flood from one address mainly delays that address.
  *
- *   addresses in turn    what waits, oldest first
+ *   address              waiting items, oldest first
  *        10.0.0.9        [a1 a2 a3 a4 ...]         next: a1, b1, c1, a2, a3 ...
  *        10.0.0.7        [b1]
  *        10.1.2.3        [c1]
  *
- * When it is full, an address that has less waiting than the one with the most takes the last place of that one.
+ * When the queue is full, an item from an address with a shorter list displaces the newest item of the longest list.
  */
 export class FairQueue<Item> {
   readonly #sizeMax: number;
-  /** Never holds an empty list. The order of the map is the order of turns. */
+  /** Never holds an empty list. The map's order is the round-robin order. */
   readonly #byAddress = new Map<string, Item[]>();
   #size = 0;
 
-  /** `sizeMax`: items that may wait, at least 1. */
+  /** `sizeMax` must be at least 1. */
   constructor(sizeMax: number) {
     this.#sizeMax = sizeMax;
   }
@@ -23,7 +23,7 @@ export class FairQueue<Item> {
     return this.#size;
   }
 
-  /** Takes an item in. Returns the one that is turned away for it, which may be itself; null when there was room. */
+  /** Adds an item. If the queue is full, returns the rejected item, which may be the new one. Otherwise returns null. */
   push(address: string, item: Item): Item | null {
     if (this.#size < this.#sizeMax) {
       this.#append(address, item);
@@ -32,27 +32,25 @@ export class FairQueue<Item> {
     const own = this.#byAddress.get(address)?.length ?? 0;
     const longest = this.#longest();
     if (longest === null || own + 1 >= longest.items.length) return item;
-    // It keeps at least one: it had two more than we have.
+    // The longest list cannot become empty, because it has at least two items more than this address's list.
     const displaced = longest.items.pop()!;
     this.#size--;
     this.#append(address, item);
     return displaced;
   }
 
-  /** The next one in turn; undefined when nothing waits. */
   shift(): Item | undefined {
     const next = this.#byAddress.entries().next();
     if (next.done === true) return undefined;
     const [address, items] = next.value;
     const item = items.shift();
     this.#size--;
-    // To the end of the turns.
+    // Reinserting moves the address to the end of the round-robin order.
     this.#byAddress.delete(address);
     if (items.length > 0) this.#byAddress.set(address, items);
     return item;
   }
 
-  /** Takes everything out. */
   drain(): Item[] {
     const all = [...this.#byAddress.values()].flat();
     this.#byAddress.clear();
@@ -67,7 +65,7 @@ export class FairQueue<Item> {
     this.#size++;
   }
 
-  /** Looked for only when the queue is full; there are at most as many addresses as places. */
+  /** A linear scan is acceptable: it runs only when the queue is full, and there are at most `sizeMax` addresses. */
   #longest(): { readonly items: Item[] } | null {
     let longest: Item[] | null = null;
     for (const items of this.#byAddress.values()) {

@@ -1,21 +1,21 @@
-/** The work of the hashing thread: what is asked, what is answered, and how it is done. Synchronous on purpose. */
+/** The jobs of the hashing thread and their results. They are synchronous so that they stay out of libuv's thread pool. */
 import { pbkdf2Sync, timingSafeEqual } from "node:crypto";
 import type { StoredPassword } from "@ferrite/acl";
 
 const HASH_BYTES = 32;
-/** What is hashed to pass the time; which one does not matter. */
+/** The salt for dummy iterations. Its value does not matter. */
 const PADDING_SALT: Uint8Array = new Uint8Array(16);
 
-/** Which of some stored passwords has this digest? Never the password itself comes here, only its SHA-256. */
+/** Finds the stored hash that matches `digest`. The thread receives only the password's SHA-256, never the password. */
 export interface VerifyJob {
   readonly kind: "verify";
   readonly digest: Uint8Array;
   readonly candidates: readonly StoredPassword[];
-  /** When none fits: iterations spent on nothing, so that all refusals take equally long (S14). */
+  /** Dummy iterations to run if no candidate matches, so that all refusals take equally long (S14). */
   readonly paddingIterations: number;
 }
 
-/** The hash of a password that is to be stored. */
+/** Computes the hash to store for a password. */
 export interface DeriveJob {
   readonly kind: "derive";
   readonly digest: Uint8Array;
@@ -26,11 +26,11 @@ export interface DeriveJob {
 export type HashingJob = VerifyJob | DeriveJob;
 
 export type HashingAnswer =
-  /** Of the candidate that fits, or -1. */
+  /** `index` identifies the matching candidate, or is -1. */
   | { readonly kind: "verified"; readonly index: number }
   | { readonly kind: "derived"; readonly hash: Uint8Array };
 
-/** Does a job and wipes its digest. Takes a few tenths of a second with 600,000 iterations. */
+/** Runs a job and zeroes its digest. 600,000 iterations take a few tenths of a second. */
 export function runHashingJob(job: HashingJob): HashingAnswer {
   try {
     if (job.kind === "derive") {

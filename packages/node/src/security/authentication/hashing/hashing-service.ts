@@ -1,14 +1,14 @@
 /**
- * Hashing in a thread of its own, behind bounded queues (S25): a flood of wrong passwords takes neither the event loop nor
- * the thread pool, which carries the log's file system calls elsewhere.
+ * Hashes passwords in a dedicated thread behind bounded queues (S25), so that a flood of wrong passwords blocks neither the event loop
+ * nor libuv's thread pool, which other file system calls need.
  *
- * While passwords are guessed the thread has the lowest priority, and only then: with it, a login on a machine without an idle
- * core takes half a minute. A thread can not raise its priority again, so a new one takes its place afterwards.
+ * The thread drops to the lowest priority only while passwords are being guessed, because at that priority a login takes half a minute
+ * on a machine without an idle core. A thread cannot raise its priority again, so it is replaced afterwards.
  *
- *   change      ACL SETUSER with a password: somebody who is logged in waits        first
- *   local       logins from this machine                                           \ in turn
- *   remote      all other logins, fair between addresses                           /
- *   background  new hashes for passwords whose old ones have become too cheap       when nothing else waits
+ *   change      ACL SETUSER with a password, for an authenticated client    first
+ *   local       logins from this machine                                    \ alternating
+ *   remote      all other logins, round-robin by address                    /
+ *   background  rehashes of passwords that are weaker than the policy       when the other lanes are empty
  */
 import { Worker } from "node:worker_threads";
 import type { ServerLogger } from "../../../platform/logging/server-logger.ts";
@@ -21,22 +21,21 @@ export type HashingLane = "change" | "local" | "remote" | "background";
 
 export interface HashingOrder {
   readonly lane: HashingLane;
-  /** Under which the job is counted (addressGroup). */
+  /** The key for fair queuing (see `addressGroup`). */
   readonly address: string;
-  /** Asked when its turn comes: whether the hash is not needed any more, as another one has told what it would. */
+  /** Called before the job runs. If it returns true, another job has made this one unnecessary and it is skipped. */
   readonly isAnswered?: () => boolean;
 }
 
-/** answered: see `isAnswered`. busy: too much waits already. failed: the thread was lost, or the service is closed. */
+/** answered: see `isAnswered`. busy: the lane is full. failed: the thread crashed, or the service is closed. */
 export type HashingOutcome =
   | HashingAnswer
   | { readonly kind: "answered" }
   | { readonly kind: "busy" }
   | { readonly kind: "failed" };
 
-/** What users of the service see of it. */
 export interface Hashing {
-  /** Does a job. Takes the digest over: it is wiped, whatever the outcome. Never rejects. */
+  /** Runs a job. It takes ownership of the digest and zeroes it whatever the outcome. The promise never rejects. */
   run(job: HashingJob, order: HashingOrder): Promise<HashingOutcome>;
 }
 
@@ -44,12 +43,12 @@ export interface HashingOptions {
   readonly logger: ServerLogger;
   /** Jobs that may wait in one lane; default 256. */
   readonly queueMax?: number;
-  /** Pause before a lost thread is started anew; doubles up to the second one. Default 100 and 10,000. */
+  /** The delay before a crashed thread restarts. It doubles up to `restartDelayMsMax`. The defaults are 100 and 10,000. */
   readonly restartDelayMs?: number;
   readonly restartDelayMsMax?: number;
-  /** Makes the thread; tests give other ones. */
+  /** Lets tests substitute the worker. */
   readonly startWorker?: () => Worker;
-  /** A clock that is never set back. */
+  /** A monotonic clock. */
   readonly nowMs?: () => number;
 }
 
@@ -62,9 +61,9 @@ interface Pending {
 const QUEUE_MAX_DEFAULT = 256;
 const RESTART_DELAY_MS_DEFAULT = 100;
 const RESTART_DELAY_MS_MAX_DEFAULT = 10_000;
-/** Jobs that the thread holds: the second is there when the first is done, however busy the event loop is. */
+/** The thread holds a second job, so that it can continue even while the event loop is busy. */
 const JOBS_AT_ONCE_MAX = 2;
-/** So many wrong passwords without a pause of `CALM_MS` between two of them are guesses. */
+/** This many wrong passwords, with no pause of `CALM_MS` between them, count as a guessing attack. */
 export const GUESSES_MIN = 3;
 export const CALM_MS = 10_000;
 /** The thread takes about 7 MiB, so it exits after this long without a job. The next job starts another. */
@@ -82,7 +81,7 @@ export class HashingService implements Hashing {
   #localIsNext = true;
   #isClosed = false;
   #restarts = 0;
-  /** Since the last pause. */
+  /** Counted since the last pause of `CALM_MS`. */
   #wrongPasswords = 0;
   #lastWrongAtMs = 0;
   #hasLowPriority = false;
@@ -100,7 +99,7 @@ export class HashingService implements Hashing {
     this.#restartDelayMs = options.restartDelayMs ?? RESTART_DELAY_MS_DEFAULT;
   }
 
-  /** Starts the thread before there is work for it; else the first job does. */
+  /** Starts the thread ahead of time. Otherwise the first job starts it. */
   start(): void {
     if (this.#isClosed || this.#worker !== null || this.#restart !== null) return;
     const worker = (this.#options.startWorker ?? startHashingWorker)();
@@ -113,7 +112,7 @@ export class HashingService implements Hashing {
   }
 
   run(job: HashingJob, order: HashingOrder): Promise<HashingOutcome> {
-    // In memory that both threads see, so that no copy is made on the way which nobody could wipe.
+    // Shared memory prevents `postMessage` from making a copy of the digest that could not be zeroed.
     const own = { ...job, digest: new Uint8Array(new SharedArrayBuffer(job.digest.length)) };
     own.digest.set(job.digest);
     job.digest.fill(0);
@@ -137,18 +136,18 @@ export class HashingService implements Hashing {
     });
   }
 
-  /** Jobs that wait or are being done. */
+  /** The number of queued and running jobs. */
   get waiting(): number {
     const lanes = Object.values(this.#lanes);
     return lanes.reduce((sum, lane) => sum + lane.size, this.#inWorker.size);
   }
 
-  /** How often the thread was lost and started anew. */
+  /** The number of restarts after a crash. */
   get restarts(): number {
     return this.#restarts;
   }
 
-  /** Ends the thread; what waits is answered "failed". */
+  /** Terminates the thread. Pending jobs resolve as "failed". */
   async close(): Promise<void> {
     this.#isClosed = true;
     if (this.#restart !== null) clearTimeout(this.#restart);
@@ -195,7 +194,7 @@ export class HashingService implements Hashing {
       // oxlint-disable-next-line unicorn/require-post-message-target-origin -- a thread has no origin
       worker.postMessage(request);
     }
-    // The process does not end while somebody waits for an answer, and is not held by an idle thread.
+    // A pending job keeps the process alive, but an idle thread does not.
     if (this.#inWorker.size > 0) worker.ref();
     else worker.unref();
     if (this.#idle !== null) clearTimeout(this.#idle);
@@ -232,7 +231,7 @@ export class HashingService implements Hashing {
     this.#feed();
   }
 
-  /** An error is followed by an exit; the first of them counts. */
+  /** A crash emits both "error" and "exit". Only the first event is handled. */
   #onLost(worker: Worker, reason: string): void {
     if (worker !== this.#worker) return;
     this.#worker = null;
@@ -261,11 +260,11 @@ export class HashingService implements Hashing {
 }
 
 function startHashingWorker(): Worker {
-  // The same file kind as this one: source when run from source, build when run from the build.
+  // The worker has this file's extension, so that it is found both in the source tree and in the build.
   const file = import.meta.url.endsWith(".ts") ? "./hashing-worker.ts" : "./hashing-worker.js";
   return new Worker(new URL(file, import.meta.url), {
     execArgv: [],
-    // Passwords can be given by the environment; this thread has no use for it.
+    // The environment may contain passwords, and this thread does not need it.
     env: {},
     name: "ferrite-hashing",
     resourceLimits: SMALL_THREAD_LIMITS,

@@ -1,10 +1,9 @@
-/** The hashing thread: one job after the other. Started by hashing-service.ts only. */
+/** The hashing thread, which runs jobs in sequence. Only hashing-service.ts starts it. */
 import { parentPort } from "node:worker_threads";
 import { runHashingJob } from "./hashing-job.ts";
 import type { HashingAnswer, HashingJob } from "./hashing-job.ts";
 import { lowerThreadPriority } from "../../../platform/os/thread-priority.ts";
 
-/** From the service. */
 export interface HashingRequest {
   readonly id: number;
   readonly job: HashingJob;
@@ -12,7 +11,6 @@ export interface HashingRequest {
   readonly lowersPriority: boolean;
 }
 
-/** To the service. */
 export type HashingReport =
   | { readonly kind: "priorityKept"; readonly reason: string }
   | { readonly kind: "done"; readonly id: number; readonly answer: HashingAnswer };
