@@ -1,8 +1,8 @@
 /**
- * Encryption at rest of a running node: holds the keys, changes them, and sees to it that every file follows.
+ * Manages encryption at rest on a running node: holds the keys, rotates them, and brings every file under the current key.
  *
- * The order of a rotation: a new key is in the keyring, durably, before anything is encrypted with it; an old one leaves
- * the keyring after the last file that needs it was seen to be gone.
+ * A new key is durable in the keyring before anything is encrypted with it. An old key is removed only after a scan has found
+ * no file that needs it.
  */
 import type { AtRestKeys } from "@ferrite/storage";
 import { auditClient } from "../audit/audit-client.ts";
@@ -21,14 +21,14 @@ import type { ServerLogger } from "../../platform/logging/server-logger.ts";
 
 export interface AtRestServiceParts {
   readonly keyring: OpenKeyring;
-  /** The keyring was made just now. */
+  /** The keyring was created during this startup. */
   readonly isNew: boolean;
-  /** As the settings name it now. @throws AtRestError */
+  /** Returns the key source that the current settings name. @throws AtRestError */
   readonly source: () => KeySource;
   readonly logger: ServerLogger;
 }
 
-/** What is there once the node has its disk and its trail. */
+/** Dependencies that become available once the node has opened its storage and its audit log. */
 export interface AttachedParts {
   readonly disk: DiskFiles;
   readonly audit: AuditTrail;
@@ -41,7 +41,7 @@ export class AtRestService implements AtRestView {
   #failure: string | null = null;
   #rewraps = 0;
   #rewrapFailures = 0;
-  /** One change of the keyring after the other. */
+  /** Serializes changes to the keyring. */
   #turn: Promise<unknown> = Promise.resolve();
   #sourceKind: AtRestStatus["source"];
   #isClosed = false;
@@ -53,7 +53,7 @@ export class AtRestService implements AtRestView {
     this.#watch = new KeyWatch({ ...parts, rewrap: () => this.#rewrap(null) });
   }
 
-  /** For log, snapshots and sealed files, as they are now. */
+  /** Returns the current keys for the log, snapshots and sealed files. */
   keys(): AtRestKeys {
     return storageKeys(this.#parts.keyring.contents);
   }
@@ -62,7 +62,7 @@ export class AtRestService implements AtRestView {
     return this.#parts.keyring.contents.clusterId;
   }
 
-  /** From now on files follow the keys. What an earlier process left unfinished goes on. */
+  /** Starts keeping the files under the current key, and resumes any rewrite that an earlier process left unfinished. */
   attach(attached: AttachedParts): void {
     const { logger, isNew, keyring } = this.#parts;
     const rewriting = new Rewriting(attached.disk, () => this.keys(), {
@@ -121,7 +121,7 @@ export class AtRestService implements AtRestView {
     }
   }
 
-  /** A signal asks to look at the files that others put there. What is wrong is logged. */
+  /** Rechecks the key-encryption key when a signal requests a reload. Failures are logged. */
   async lookAtKey(): Promise<void> {
     if (this.#parts.keyring.wrappedBy === "vault") await this.rewrap(null);
     await this.#watch.look();
@@ -166,7 +166,7 @@ export class AtRestService implements AtRestView {
     });
   }
 
-  /** Rewriting ends where it is; the next start goes on. */
+  /** Stops any rewrite in progress. The next startup resumes it. */
   close(): void {
     this.#isClosed = true;
     this.#attached?.rewriting.stop();
@@ -182,7 +182,7 @@ export class AtRestService implements AtRestView {
     if (this.#attached !== null) this.#files = this.#attached.disk.list();
   }
 
-  /** Every file is encrypted with the current key: what is not is refused from now on. Throws when the disk does. */
+  /** Called once every file uses the current key. Drops older keys and refuses plaintext from now on. Throws on a disk error. */
   #settle(): void {
     if (!this.#isUnsettled() || this.#isClosed) return;
     const { keyring, logger } = this.#parts;

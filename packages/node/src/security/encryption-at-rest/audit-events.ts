@@ -1,9 +1,9 @@
-/** What the audit trail is told of keys at rest. No key is in it, only their names and numbers. */
+/** Audit events for encryption at rest. They contain key names and IDs, never key material. */
 import type { AuditClient, AuditEvent } from "../audit/audit-trail.ts";
 
 /**
- * created: a first keyring. rewrap: by another key-encryption key. rotate: a new node key. settled: older node keys are
- * gone, and files that are not encrypted are not read any more.
+ * created: the first keyring was written. rewrap: the keyring was wrapped with the current key-encryption key.
+ * rotate: a node key was added. settled: older node keys were dropped, and plaintext files are no longer accepted.
  */
 export type AtRestAction = "created" | "rewrap" | "rotate" | "settled";
 
@@ -12,7 +12,7 @@ export function atRestChanged(change: {
   readonly client?: AuditClient | null;
   readonly before?: string;
   readonly after?: string;
-  /** Why it was not done; then the outcome is a failure. */
+  /** The reason for a failure. Omitted on success. */
   readonly refusal?: string;
 }): AuditEvent {
   const { action, client, before, after, refusal } = change;

@@ -1,4 +1,4 @@
-/** The source that the settings name, and patience with one that is not there yet. */
+/** Creates the configured key source, and retries while Vault is unavailable. */
 import { setTimeout as sleep } from "node:timers/promises";
 import type { AtRestConfig } from "../../config/node-config.ts";
 import { AtRestError } from "./errors.ts";
@@ -7,7 +7,7 @@ import { KeyFile } from "./key-file.ts";
 import type { KeySource } from "./key-source.ts";
 import { VaultTransit } from "./vault-transit.ts";
 
-/** @throws AtRestError when no source is named, or the key in the settings is none */
+/** @throws AtRestError if no source is configured or the configured key is invalid */
 export function configuredSource(config: AtRestConfig, warn: (message: string) => void): KeySource {
   if (config.atRestKeyFile !== null) return new KeyFile(config.atRestKeyFile, warn);
   if (config.atRestKey !== "") return new GivenKey(config.atRestKey);
@@ -30,9 +30,9 @@ const FIRST_PAUSE_MS = 250;
 const PAUSE_MS_MAX = 5000;
 
 /**
- * Runs until it succeeds, fails for good, or `waitMs` are over: a node that boots together with its Vault waits for it to
- * be unsealed. `onWait` hears of each failure that is waited out.
- * @throws what `run` throws, with what to do when the patience is over
+ * Retries `run` until it succeeds, fails permanently or `waitMs` has passed, so that a node that boots together with Vault can wait
+ * for it to be unsealed. `onWait` is called before each retry.
+ * @throws the error from `run`, with advice added if the time ran out
  */
 export async function patiently<T>(
   run: () => Promise<T>,

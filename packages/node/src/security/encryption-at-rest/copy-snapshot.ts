@@ -1,6 +1,5 @@
 /**
- * Writes a snapshot again in its own place, byte for byte: encrypted now, where it was not. A follower that is being sent
- * it goes on with the copy, as the body is the same.
+ * Replaces a plaintext snapshot with an encrypted copy. The body is identical, so a transfer to a follower can continue from the copy.
  */
 import type { SnapshotMeta } from "@ferrite/raft";
 import type { SnapshotSink, SnapshotStore } from "@ferrite/storage";
@@ -8,7 +7,7 @@ import type { SnapshotSink, SnapshotStore } from "@ferrite/storage";
 /** Four blocks of the file. */
 const PIECE_BYTES: number = 1024 * 1024;
 
-/** @throws what the disk says; the snapshot is as it was then */
+/** @throws the disk error, leaving the snapshot unchanged */
 export async function copySnapshot(store: SnapshotStore, meta: SnapshotMeta): Promise<void> {
   const sink = store.create(meta);
   try {

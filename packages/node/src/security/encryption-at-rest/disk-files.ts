@@ -1,4 +1,4 @@
-/** What rewriting needs of the disk below a node (node-disk.ts). */
+/** The storage operations that rewriting needs. node-disk.ts implements them. */
 import type { AtRestKeys } from "@ferrite/storage";
 import type { AtRestStatus, FileCount } from "../../engine/commands/views/at-rest-view.ts";
 
@@ -7,24 +7,24 @@ export interface DiskFile {
   readonly path: string;
   readonly sizeBytes: number;
   readonly encrypted: boolean;
-  /** Node keys that its data key is wrapped with: two while it is wrapped anew. */
+  /** The node keys that wrap the file's data key. There are two during a rewrap. */
   readonly nodeKeyIds: readonly number[];
 }
 
 export interface DiskFiles {
-  /** What begins from now on is made with the newest key. */
+  /** Files that are started after this call use the newest key. */
   useKeys(keys: AtRestKeys): void;
-  /** Resolves once the log goes on in a new segment. */
+  /** Resolves once the log has started a new segment. */
   roll(): Promise<void>;
-  /** All of them, those that are being written too. Throws the system's errors. */
+  /** Lists all files, including those being written. Throws file system errors. */
   list(): readonly DiskFile[];
-  /** Something is still being written that was begun before the last `useKeys`, and may not be in the list yet. */
+  /** Whether a write that began before the last `useKeys` is still in progress. Its file may not be listed yet. */
   hasEarlierWork(): boolean;
-  /** Wraps the data keys of encrypted files anew; their contents stay. Rejects with what the first failure was. */
+  /** Rewraps the data keys of encrypted files without changing their contents. Rejects with the first failure. */
   rewrap(files: readonly DiskFile[], keys: AtRestKeys): Promise<void>;
   /**
-   * Has what is not encrypted written again, as far as that is possible now: a snapshot, after which the log and the
-   * snapshots before it go. Returns before that is done, and is called until nothing is left.
+   * Starts replacing plaintext files by taking a snapshot and then deleting the older log segments and snapshots.
+   * It does not wait for completion; the caller repeats it until no plaintext file remains.
    */
   renew(plain: readonly DiskFile[]): void;
 }

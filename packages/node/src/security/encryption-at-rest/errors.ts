@@ -1,22 +1,22 @@
-/** Why encryption at rest can not go on. The message names file or place and says what to do; nothing was changed. */
+/** Failures of encryption at rest. The message names the file or key source and the fix. Nothing has been changed. */
 export type AtRestErrorCode =
-  /** The key-encryption key can not be read, or is none. */
+  /** The key-encryption key is unreadable or invalid. */
   | "KEY_UNREADABLE"
-  /** There is a key-encryption key, and it is not the one the keyring was wrapped with. */
+  /** The key-encryption key is not the one that wrapped the keyring. */
   | "WRONG_KEY"
-  /** Vault answered, and the answer was no: token, policy, name. Asking again does not help. */
+  /** Vault refused the request because of the token, a policy or a name. Retrying does not help. */
   | "VAULT_REFUSED"
-  /** Vault is sealed, busy, or can not be reached. Asking again may help. */
+  /** Vault is sealed, busy or unreachable. Retrying may help. */
   | "VAULT_UNAVAILABLE"
-  /** Files are encrypted and the keyring that opens them is not there. */
+  /** Encrypted files exist, but the keyring does not. */
   | "KEYRING_MISSING"
-  /** The keyring is not what was written: damaged, or changed by somebody without the key. */
+  /** The keyring is corrupt or has been tampered with. */
   | "KEYRING_DAMAGED"
   /** The keyring belongs to another node or cluster. */
   | "KEYRING_FOREIGN"
   /** Something is encrypted, and at-rest-encryption is no. */
   | "SWITCHED_OFF"
-  /** A rotation is under way, or there is nothing to rotate with. */
+  /** A rotation is not possible yet: the node is starting, or the keyring is full. */
   | "NOT_NOW";
 
 export class AtRestError extends Error {

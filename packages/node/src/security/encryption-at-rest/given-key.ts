@@ -1,4 +1,4 @@
-/** The key-encryption key that stands in a setting: meant for FERRITE_AT_REST_KEY. */
+/** A key-encryption key taken from a setting, normally through FERRITE_AT_REST_KEY. */
 import { parseKeyText, type LocalKey } from "../../config/key-text.ts";
 import { AtRestError } from "./errors.ts";
 import { keyIdOf, unwrapLocally, wrapLocally } from "./local-wrap.ts";
@@ -34,8 +34,8 @@ export class GivenKey implements KeySource {
 }
 
 /**
- * Takes the key out of the environment: no program and no thread that this one starts inherits it. What the system keeps of
- * the environment that the process began with (/proc/<pid>/environ, for the same user and root) can not be changed.
+ * Removes the key from the environment, so that child processes and threads do not inherit it. The initial environment remains
+ * visible to the same user and to root in /proc/<pid>/environ.
  */
 export function forgetKeyVariable(environment: Record<string, string | undefined>): void {
   delete environment[KEY_VARIABLE];

@@ -1,6 +1,6 @@
 /**
- * A file of key-encryption keys, read at each use. The first key wraps, all of them open: a key is changed by a line put on
- * top. What is wrong in it is told by line, never by content.
+ * A file of key-encryption keys, read on every use. The first key wraps and any key can unwrap, so an operator rotates by adding a
+ * line at the top. Errors give line numbers and never quote the contents.
  */
 import { AtRestError } from "./errors.ts";
 import { parseKeyText, rawKey, type LocalKey } from "../../config/key-text.ts";
@@ -19,7 +19,7 @@ export class KeyFile implements KeySource {
   readonly #path: string;
   readonly #warn: (message: string) => void;
 
-  /** `warn` is told that others may read the file. */
+  /** `warn` is called if other users can read the file. */
   constructor(path: string, warn: (message: string) => void) {
     this.#path = path;
     this.place = `${SETTING} ${path}`;

@@ -1,18 +1,18 @@
 /**
- * Where key-encryption keys are. A source wraps one small secret (the keyring's key) and unwraps it again; what it wrapped
- * with stays with it. All that is kept of the key is its name.
+ * A provider of key-encryption keys. It wraps and unwraps one small secret, the keyring's key. The key-encryption key stays inside
+ * the source, and only its ID is stored.
  */
 
-/** What a wrapped secret is bound to: it does not open as another's. */
+/** The identity to which a wrapped secret is bound. Unwrapping fails under any other. */
 export interface WrapContext {
   readonly nodeId: string;
   readonly clusterId: string;
 }
 
 export interface WrappedSecret {
-  /** local: with a key that this node was given (file or environment). vault: inside Vault. */
+  /** local: wrapped with a key from a file or the environment. vault: wrapped inside Vault. */
   readonly by: "local" | "vault";
-  /** Says which key, and nothing about it: a fingerprint, or Vault's name and version. */
+  /** Identifies the key without revealing it: a fingerprint, or the name and version in Vault. */
   readonly keyId: string;
   /** Base64, or Vault's own text. */
   readonly text: string;
@@ -22,15 +22,15 @@ export interface KeySource {
   readonly kind: "file" | "environment" | "vault";
   /** For messages: the path, the variable's name, or the address and key in Vault. */
   readonly place: string;
-  /** Names the key that is current now; null where only wrapping tells. @throws AtRestError */
+  /** Returns the ID of the current key, or null if only a wrap would reveal it. @throws AtRestError */
   currentKeyId(): Promise<string | null>;
-  /** With the key that is current now. @throws AtRestError */
+  /** Wraps `secret` with the current key. @throws AtRestError */
   wrap(secret: Uint8Array, context: WrapContext): Promise<WrappedSecret>;
   /** @throws AtRestError; `WRONG_KEY` when the source does not have the key it was wrapped with. */
   unwrap(wrapped: WrappedSecret, context: WrapContext): Promise<Uint8Array>;
 }
 
-/** The associated data of every wrap. No id holds a zero byte. */
+/** The associated data of every wrap. The separators are unambiguous because IDs never contain a zero byte. */
 export function contextBytes(context: WrapContext): Buffer {
   return Buffer.from(`ferrite at rest keyring 1\0${context.clusterId}\0${context.nodeId}`);
 }

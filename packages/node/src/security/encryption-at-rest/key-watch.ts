@@ -1,13 +1,13 @@
 /**
- * Looks from time to time whether the key-encryption key is still where the settings say: a key file with another first key
- * is taken up, and a key that is gone, or a token that has expired, is told while the node runs. The next start would fail.
+ * Checks the key-encryption key periodically. A new first key in the key file triggers a rewrap. A missing key or an expired token
+ * is reported while the node is still running, because the next startup would fail.
  */
 import type { OpenKeyring } from "./keyring-file.ts";
 import type { KeySource } from "./key-source.ts";
 import type { ServerLogger } from "../../platform/logging/server-logger.ts";
 
 export const KEY_WATCH_MS = 60_000;
-/** Each look is a request to Vault, and a line in its audit log. */
+/** Vault is checked less often, because each check is a request that appears in Vault's audit log. */
 export const VAULT_WATCH_MS = 600_000;
 
 export interface KeyWatchParts {
@@ -28,7 +28,7 @@ export class KeyWatch {
     this.#parts = parts;
   }
 
-  /** Why the key-encryption key can not be used now; null when it can, as far as is known. */
+  /** The error from the last check, or null. */
   get failure(): string | null {
     return this.#failure;
   }
@@ -50,7 +50,7 @@ export class KeyWatch {
     if (this.#timer !== null) clearTimeout(this.#timer);
   }
 
-  /** Never rejects: what is wrong is told. */
+  /** Logs failures and never rejects. */
   async look(): Promise<void> {
     const { keyring, source, rewrap, logger } = this.#parts;
     try {

@@ -1,4 +1,4 @@
-/** `at-rest.json` in the data directory: read, replaced, and wrapped by the key-encryption key. */
+/** Reads, replaces and rewraps `at-rest.json` in the data directory. */
 import { writeFileDurably, type FileSystem } from "@ferrite/storage";
 import { AtRestError } from "./errors.ts";
 import {
@@ -12,19 +12,19 @@ import {
 import type { KeySource, WrapContext, WrappedSecret } from "./key-source.ts";
 
 export const KEYRING_FILE_NAME = "at-rest.json";
-/** A keyring of `NODE_KEYS_MAX` keys has some kilobytes. */
+/** A keyring with `NODE_KEYS_MAX` keys takes only a few kilobytes. */
 const FILE_BYTES_MAX: number = 64 * 1024;
 
 export function keyringPath(dataDirectory: string): string {
   return `${dataDirectory}/${KEYRING_FILE_NAME}`;
 }
 
-/** The file as it stands there, nothing of it proven; null when there is none. @throws AtRestError `KEYRING_DAMAGED` */
+/** Parses the file without authenticating it. Returns null if it does not exist. @throws AtRestError `KEYRING_DAMAGED` */
 export function readKeyringFile(fileSystem: FileSystem, path: string): KeyringFile | null {
   if (!fileSystem.exists(path)) return null;
   const handle = fileSystem.open(path, "read");
   try {
-    // Cut off at the limit it is no JSON any more.
+    // An oversized file is truncated here and then fails to parse as JSON.
     const bytes = Buffer.alloc(Math.min(handle.sizeBytes(), FILE_BYTES_MAX));
     handle.read(bytes, 0);
     return parseKeyringFile(bytes, path);
@@ -34,8 +34,8 @@ export function readKeyringFile(fileSystem: FileSystem, path: string): KeyringFi
 }
 
 /**
- * A keyring in use. Changes of its contents are sealed under the key it has, which needs no key-encryption key: a Vault
- * that is down keeps nobody from finishing a rotation.
+ * An unlocked keyring. Changes are encrypted with the keyring's own key and need no key-encryption key, so a rotation can finish
+ * while Vault is down.
  */
 export class OpenKeyring {
   readonly #fileSystem: FileSystem;
@@ -59,7 +59,7 @@ export class OpenKeyring {
     this.#wrapping = parts.wrapping;
   }
 
-  /** Wraps a new keyring and writes it. @throws AtRestError; then there is no file */
+  /** Wraps a new keyring and writes it. @throws AtRestError, in which case no file is created */
   static async create(
     at: { readonly fileSystem: FileSystem; readonly path: string },
     keyring: Keyring,
@@ -87,7 +87,7 @@ export class OpenKeyring {
     return this.#keyring;
   }
 
-  /** The key-encryption key that wraps it now. */
+  /** The ID of the key-encryption key that currently wraps the keyring. */
   get wrappingKeyId(): string {
     return this.#wrapping.keyId;
   }
@@ -96,13 +96,13 @@ export class OpenKeyring {
     return this.#wrapping.by;
   }
 
-  /** @throws AtRestError when the source does not open it as it stands */
+  /** @throws AtRestError if `source` cannot unwrap the keyring's current key */
   async prove(source: KeySource): Promise<void> {
     const { contents: context } = this;
     await proveOpens(source, { keyringKey: this.#keyringKey, wrapping: this.#wrapping, context });
   }
 
-  /** Durable when it returns. Throws the system's error; then the old contents stay, on disk and here. */
+  /** The change is durable on return. A file system error is thrown and leaves the old contents, on disk and in memory. */
   replace(keyring: Keyring): void {
     const before = this.#keyring;
     this.#keyring = keyring;
@@ -115,9 +115,9 @@ export class OpenKeyring {
   }
 
   /**
-   * Wraps anew with the key-encryption key that is current now, under a fresh key of the keyring: with a key-encryption
-   * key that was taken out of use, only copies of the file from before open.
-   * @throws AtRestError, or the system's error; then all is as before
+   * Generates a new keyring key and wraps it with the current key-encryption key. A retired key-encryption key can then open only
+   * older copies of the file.
+   * @throws AtRestError or a file system error, leaving the keyring unchanged
    */
   async rewrap(source: KeySource): Promise<void> {
     const keyringKey = newKeyringKey();
@@ -153,7 +153,7 @@ async function unwrapped(path: string, file: KeyringFile, source: KeySource): Pr
   }
 }
 
-/** A source that can wrap and not unwrap (a policy of Vault, say) would only be noticed at the next start. */
+/** Detects a source that can wrap but not unwrap (such as through a Vault policy), which would otherwise fail the next startup. */
 async function proveOpens(
   source: KeySource,
   wrapped: {
@@ -171,7 +171,7 @@ async function proveOpens(
   }
 }
 
-/** Wraps and unwraps something of no worth: whether this source will do, before anything is made with it. */
+/** Tests the source by wrapping and unwrapping a throwaway key, before anything depends on it. */
 export async function probeSource(source: KeySource): Promise<void> {
   const context = { nodeId: "probe", clusterId: "probe" };
   const keyringKey = newKeyringKey();

@@ -1,5 +1,5 @@
 /**
- * The keys of one node, and how they stand in `at-rest.json`:
+ * The keys of one node, and their format in `at-rest.json`:
  *
  *   { "format": 1, "nodeId", "clusterId",
  *     "wrapping": { "by", "keyId", "text" },      the keyring's key, wrapped by the key-encryption key (key-source.ts)
@@ -7,10 +7,9 @@
  *
  *   sealed: { "revision", "acceptsPlainFiles", "lastKeyId", "keys": [{ "id", "bytes" }, ...] }   newest key first
  *
- * One tag holds the whole: everything outside `sealed` is its associated data. Who does not have the key-encryption key
- * can neither read a node key, nor switch `acceptsPlainFiles` on again, nor put this file into another node's directory.
- * An older copy of the whole file is whole too: it opens with keys that were since taken away, and files that were since
- * made do not open with it.
+ * One tag authenticates the whole file, because everything outside `sealed` is associated data. Without the key-encryption key, an
+ * attacker cannot read a node key, re-enable `acceptsPlainFiles` or move the file to another node. An older copy of the file is still
+ * valid: it opens with keys that have since been retired, but cannot decrypt files created under newer node keys.
  */
 import { createCipheriv, createDecipheriv, randomBytes } from "node:crypto";
 import { atRestKeyBytes, type AtRestKey, type AtRestKeys } from "@ferrite/storage";
@@ -19,26 +18,26 @@ import { decodeText, TextFileError } from "../../platform/files/index.ts";
 import { AtRestError } from "./errors.ts";
 import type { WrapContext, WrappedSecret } from "./key-source.ts";
 
-/** What the node works with. */
+/** The decrypted contents of the keyring. */
 export interface Keyring {
   readonly nodeId: string;
   readonly clusterId: string;
-  /** Counts changes: for people who compare copies. */
+  /** Counts changes, so that operators can compare copies. */
   readonly revision: number;
   readonly acceptsPlainFiles: boolean;
-  /** Ids are never used again, also not that of a key that is gone. */
+  /** Key IDs are never reused, even after a key is dropped. */
   readonly lastKeyId: number;
-  /** Newest first: that one is current. */
+  /** Newest first. The first key is the current one. */
   readonly keys: readonly [AtRestKey, ...AtRestKey[]];
 }
 
 const CIPHER = "aes-256-gcm";
 const NONCE_BYTES = 12;
 const TAG_BYTES = 16;
-/** Node keys that files are still encrypted with; each rotation ends by dropping the older ones. */
+/** Limits the node keys that files may still need. Each completed rotation drops the older ones. */
 export const NODE_KEYS_MAX = 16;
 
-/** The file, of which nothing is proven yet. */
+/** The parsed file, not yet authenticated. */
 export interface KeyringFile extends WrapContext {
   readonly format: 1;
   readonly wrapping: WrappedSecret;
@@ -75,7 +74,6 @@ function newKeyBytes(): Uint8Array {
   return Uint8Array.from(randomBytes(atRestKeyBytes));
 }
 
-/** A first keyring, with one key. */
 export function newKeyring(context: WrapContext, acceptsPlainFiles: boolean): Keyring {
   const first = { id: 1, bytes: newKeyBytes() };
   return { ...context, revision: 1, acceptsPlainFiles, lastKeyId: 1, keys: [first] };
@@ -87,12 +85,12 @@ export function storageKeys({ nodeId, keys, acceptsPlainFiles }: Keyring): AtRes
   return { nodeId, current, older, acceptsPlainFiles };
 }
 
-/** A key of the keyring itself. */
+/** Generates the key that encrypts the keyring itself. */
 export function newKeyringKey(): Buffer {
   return randomBytes(atRestKeyBytes);
 }
 
-/** The file's text, readable for its owner alone. */
+/** Encrypts the keyring and returns the contents of the file. */
 export function sealKeyring(
   keyring: Keyring,
   keyringKey: Uint8Array,
@@ -119,7 +117,7 @@ export function sealKeyring(
   return Buffer.from(`${JSON.stringify(file, null, 2)}\n`);
 }
 
-/** The outside of a keyring, of which nothing is proven yet. @throws AtRestError `KEYRING_DAMAGED` */
+/** Parses the outer structure without authenticating it. @throws AtRestError `KEYRING_DAMAGED` */
 export function parseKeyringFile(bytes: Buffer, path: string): KeyringFile {
   let value: unknown;
   try {
@@ -153,7 +151,7 @@ export function openKeyring(file: KeyringFile, keyringKey: Uint8Array, path: str
   if (!checked.success) throw damaged(path, "what it holds is not what this version writes");
   const { keys, ...rest } = checked.data;
   const [first, ...others] = keys.map(
-    // Memory of its own: what goes to the log's thread takes all of the memory it lies in with it.
+    // Each key gets its own ArrayBuffer, because sending a view to the log thread copies the whole underlying buffer.
     ({ id, bytes }): AtRestKey => ({ id, bytes: Uint8Array.from(Buffer.from(bytes, "base64")) }),
   );
   if (first === undefined) throw damaged(path, "it holds no key");
@@ -174,7 +172,7 @@ function open(
     const head = decipher.update(sealed.subarray(0, sealed.length - TAG_BYTES));
     return Buffer.concat([head, decipher.final()]);
   } catch {
-    // The tag does not fit: the one thing that can be said about such a file.
+    // Authentication failed, and GCM gives no further detail.
     return null;
   }
 }
@@ -193,7 +191,7 @@ function damaged(path: string, why: string): AtRestError {
   );
 }
 
-/** With a new key in front. @throws AtRestError `NOT_NOW` when older keys have to go first */
+/** Returns the keyring with a new current key. @throws AtRestError `NOT_NOW` if the keyring is full */
 export function withNewKey(keyring: Keyring): Keyring {
   if (keyring.keys.length >= NODE_KEYS_MAX) {
     throw new AtRestError(
@@ -211,7 +209,7 @@ export function withNewKey(keyring: Keyring): Keyring {
   };
 }
 
-/** Once everything is encrypted with the current key: older keys are gone, and plain files are not read any more. */
+/** Drops the older keys and stops accepting plaintext files. Every file must already use the current key. */
 export function settled(keyring: Keyring): Keyring {
   const [current] = keyring.keys;
   return {

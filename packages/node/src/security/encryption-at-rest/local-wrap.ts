@@ -1,10 +1,10 @@
 /**
- * Wrapping with a key that this node was given.
+ * Wraps secrets with a local key-encryption key. Sizes are in bytes:
  *
  *   16 salt | 12 nonce | n encrypted secret | 16 tag
  *
- * The key itself encrypts nothing: each wrap has a key of its own, derived from it with a random salt. So one key may
- * wrap for many nodes without anybody counting nonces, and its fingerprint (config/key-text.ts) shares nothing with it.
+ * Each wrap derives its own key with a random salt, so the key-encryption key never encrypts anything directly. Many nodes can therefore
+ * share it without coordinating nonces, and its fingerprint (config/key-text.ts) is independent of the derived keys.
  */
 import { createCipheriv, createDecipheriv, hkdfSync, randomBytes } from "node:crypto";
 import { AtRestError } from "./errors.ts";
@@ -16,7 +16,7 @@ const NONCE_BYTES = 12;
 const TAG_BYTES = 16;
 const CIPHER = "aes-256-gcm";
 
-/** What is shown of a key: its fingerprint, after the name that a person gave it. */
+/** Returns the key's public ID: its optional label, followed by its fingerprint. */
 export function keyIdOf(key: LocalKey): string {
   return key.label === null ? key.fingerprint : `${key.label}:${key.fingerprint}`;
 }
@@ -35,8 +35,8 @@ export function wrapLocally(
 }
 
 /**
- * Opens with whichever of the keys it was wrapped with; the fingerprint says which.
- * @throws AtRestError `WRONG_KEY` when that is none of them, `KEYRING_DAMAGED` when the bytes are not what was written
+ * Unwraps with the key whose fingerprint matches.
+ * @throws AtRestError `WRONG_KEY` if no key matches, or `KEYRING_DAMAGED` if authentication fails
  */
 export function unwrapLocally(
   wrapped: WrappedSecret,

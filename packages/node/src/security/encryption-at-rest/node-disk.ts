@@ -1,4 +1,4 @@
-/** Log, snapshots and sealed files of a running node, as rewriting sees them. */
+/** Implements DiskFiles for the log, snapshots and sealed files of a running node. */
 import { atRestInventory, type AtRestKeys, type FileSystem } from "@ferrite/storage";
 import { copySnapshot } from "./copy-snapshot.ts";
 import type { DiskFile, DiskFiles } from "./disk-files.ts";
@@ -20,10 +20,10 @@ export interface NodeDiskParts {
     /** The last entry of the log. */
     lastIndex(): number;
     appliedIndex(): number;
-    /** Begins a snapshot of now, unless one is on its way. */
+    /** Starts a snapshot unless one is in progress. */
     takeSnapshot(): void;
   };
-  /** A copy of a snapshot failed; it is tried again. */
+  /** Called when copying a snapshot fails. The copy is retried. */
   readonly onFailed: (error: Error) => void;
 }
 
@@ -31,7 +31,7 @@ export class NodeDisk implements DiskFiles {
   readonly #parts: NodeDiskParts;
   /** The last entry that may be in a segment from before the last roll. */
   #rolledAt = 0;
-  /** Of the snapshot that the log was asked to begin behind. */
+  /** The snapshot index of the last log compaction request. */
   #compactedAt = 0;
   #isCopying = false;
 
@@ -54,7 +54,7 @@ export class NodeDisk implements DiskFiles {
   list(): readonly DiskFile[] {
     const { fileSystem, dataDirectory, sealedFiles } = this.#parts;
     const { files } = atRestInventory(fileSystem, { ...placesIn(dataDirectory), sealedFiles });
-    // One that a person wrote by hand is theirs: it is read, and sealed when the node writes it the next time.
+    // A hand-written plaintext ACL file is left alone. The node encrypts it the next time it writes the file.
     return files.filter(({ kind, encrypted }) => kind !== "sealed" || encrypted);
   }
 
@@ -73,7 +73,7 @@ export class NodeDisk implements DiskFiles {
     const { snapshots, log, state } = this.#parts;
     const latest = snapshots.latest();
     if (latest === null || latest.index < this.#rolledAt) {
-      // Entries that are not agreed yet are not in a snapshot: their segment has to stay so long.
+      // A snapshot cannot contain uncommitted entries, so their segment must stay until they are applied.
       if (state.appliedIndex() >= this.#rolledAt) state.takeSnapshot();
       return;
     }
@@ -81,8 +81,8 @@ export class NodeDisk implements DiskFiles {
     const isIn = (directory: string) => (file: DiskFile) => file.path.startsWith(`${directory}/`);
     const { logDirectory, snapshotDirectory } = placesIn(dataDirectory);
     if (this.#compactedAt === latest.index && plain.some(isIn(logDirectory))) {
-      // A segment stays until a snapshot is behind all that was ever in it: entries, too, that were taken back before
-      // the roll, and had higher indexes than the last one then.
+      // A segment stays until a snapshot covers every index that it ever held. That includes entries truncated before the roll,
+      // whose indexes may exceed the last index at that time.
       if (state.appliedIndex() > latest.index) state.takeSnapshot();
     }
     log.compact(latest.index);
@@ -91,7 +91,7 @@ export class NodeDisk implements DiskFiles {
     if (plain.some(isIn(snapshotDirectory)) && !this.#isCopying) void this.#copyLatest();
   }
 
-  /** Nothing was written since the newest snapshot, so that there is no newer one to be had. */
+  /** Encrypts the latest snapshot by copying it. Without further writes, no newer snapshot would replace it. */
   async #copyLatest(): Promise<void> {
     const { snapshots, onFailed } = this.#parts;
     const latest = snapshots.latest();
@@ -100,7 +100,7 @@ export class NodeDisk implements DiskFiles {
     try {
       await copySnapshot(snapshots, latest);
     } catch (error) {
-      // One that a newer one has replaced meanwhile needs no copy.
+      // The failure does not matter if a newer snapshot has replaced this one.
       if (snapshots.latest()?.index === latest.index) onFailed(error as Error);
     } finally {
       this.#isCopying = false;

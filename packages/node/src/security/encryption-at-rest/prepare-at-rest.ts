@@ -1,10 +1,10 @@
 /**
- * Encryption at rest in the boot of a node. What can be refused is refused before anything is made or changed: the
- * keyring opens, or the key-encryption key was tried, before the node takes its identity.
+ * Sets up encryption at rest during startup. The keyring is opened, or the key-encryption key is tested, before the node takes its
+ * identity, so that a refused startup changes nothing.
  *
- *   prepareAtRest      settings, keyring, what is on disk: do they fit?       nothing is written
+ *   prepareAtRest      checks that settings, keyring and files agree          writes nothing
  *   (identity, cluster)
- *   begin              the keyring is this node's; a first one is written     before log and snapshots are opened
+ *   begin              checks the keyring's owner, or creates a keyring       before the log and snapshots are opened
  */
 import type { FileSystem } from "@ferrite/storage";
 import type { AtRestConfig } from "../../config/node-config.ts";
@@ -20,16 +20,16 @@ import type { ServerLogger } from "../../platform/logging/server-logger.ts";
 export interface AtRestBoot {
   readonly fileSystem: FileSystem;
   readonly dataDirectory: string;
-  /** In force now: CONFIG SET may move the key-encryption key. */
+  /** Returns the current settings, because CONFIG SET may change the key source. */
   readonly config: () => AtRestConfig;
-  /** What is found in the data directory, by its first bytes. */
+  /** Classifies the files in the data directory by their headers. */
   readonly findFiles: () => {
-    /** Path of a file that is encrypted; null when none is. */
+    /** The path of any one encrypted file, or null. */
     readonly encrypted: string | null;
-    /** There is a log or a snapshot that is not. */
+    /** Whether a plaintext log segment or snapshot exists. */
     readonly hasPlain: boolean;
   };
-  /** The id of the node whose directory it is; null when it is nobody's yet. */
+  /** Returns the ID of the node that owns the directory, or null for a new directory. */
   readonly storedNodeId: () => string | null;
   readonly logger: ServerLogger;
 }
@@ -40,8 +40,8 @@ export interface PreparedAtRest {
 }
 
 /**
- * Null when nothing is encrypted.
- * @throws AtRestError; nothing was changed, and nothing made
+ * Returns null if encryption at rest is off.
+ * @throws AtRestError before anything is created or changed
  */
 export async function prepareAtRest(boot: AtRestBoot): Promise<PreparedAtRest | null> {
   const path = keyringPath(boot.dataDirectory);
@@ -93,7 +93,7 @@ async function createKeyring(
   return new AtRestService({ keyring, isNew: true, source, logger: boot.logger });
 }
 
-/** The source that the settings name at each use. A warning is given once. */
+/** Returns a function that creates the key source from the current settings. Each distinct warning is logged only once. */
 function rememberingSource(boot: AtRestBoot): () => KeySource {
   const told = new Set<string>();
   const warn = (message: string): void => {

@@ -1,11 +1,11 @@
-/** Wraps the data keys of files anew, on a thread of its own that lives as long as that takes. */
+/** Rewraps the data keys of files in a short-lived worker thread. */
 import { Worker } from "node:worker_threads";
 import type { AtRestKeys } from "@ferrite/storage";
 import type { RewrapWork } from "./rewrap-worker.ts";
 
 /** Rejects with the first failure; files that were not reached stay as they are. */
 export function rewrapFiles(paths: readonly string[], keys: AtRestKeys): Promise<void> {
-  // The same file kind as this one: source when run from source, build when run from the build.
+  // The worker has this file's extension, so that it is found both in the source tree and in the build.
   const file = import.meta.url.endsWith(".ts") ? "./rewrap-worker.ts" : "./rewrap-worker.js";
   const work: RewrapWork = { paths, keys };
   const worker = new Worker(new URL(file, import.meta.url), {

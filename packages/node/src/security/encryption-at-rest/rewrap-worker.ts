@@ -1,8 +1,7 @@
-/** The thread that wraps data keys anew: each file is synced twice, which the event loop must not wait for. */
+/** Rewraps data keys in a worker thread, because each file needs two syncs, which must not block the event loop. */
 import { parentPort, workerData } from "node:worker_threads";
 import { NodeFileSystem, rewrapFile, type AtRestKeys } from "@ferrite/storage";
 
-/** What the thread is given. */
 export interface RewrapWork {
   readonly paths: readonly string[];
   readonly keys: AtRestKeys;

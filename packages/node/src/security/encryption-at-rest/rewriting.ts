@@ -1,24 +1,23 @@
 /**
- * Brings every file under the newest node key, in the background, beside the traffic: those of an older key by wrapping
- * their data key anew, those that are not encrypted by a snapshot after which they go.
+ * Brings every file under the newest node key in the background. Files under an older key get their data key rewrapped.
+ * Plaintext files are replaced by a snapshot and then deleted.
  *
- *   new keys, new segment -> look -> all current? -> settled
- *                             ^          no -> wrap anew what is encrypted; have the rest renewed -> wait -'
+ *   new keys, new segment -> scan -> all current? -> settled
+ *                             ^          no -> rewrap encrypted files, replace plaintext files -> wait -'
  *
- * Nothing is lost by stopping at any point: the keyring keeps every key that a file may need until all are seen to be
- * current, and the next start goes on.
+ * Stopping is safe at any point: the keyring keeps every key until a scan finds all files current, and the next startup resumes.
  */
 import type { AtRestKeys } from "@ferrite/storage";
 import { isCurrent, type DiskFile, type DiskFiles } from "./disk-files.ts";
 
 const PAUSE_MS = 200;
-/** After a failure: a full disk has to be emptied by somebody first. */
+/** The pause after a failure is longer, because a cause such as a full disk needs an operator. */
 const FAILURE_PAUSE_MS = 5000;
 
 export interface RewritingEvents {
-  /** What was found, each time it is looked. */
+  /** Called with the result of every scan. */
   onLooked(files: readonly DiskFile[]): void;
-  /** Every file is current. What it throws is a failed step: it is called again. */
+  /** Called when every file is current. If it throws, the step counts as failed and is retried. */
   onSettled(): void;
   /** A step failed; it is tried again. */
   onFailed(error: Error): void;
@@ -30,7 +29,7 @@ export class Rewriting {
   readonly #events: RewritingEvents;
   #timer: NodeJS.Timeout | null = null;
   #state: "idle" | "running" | "stopped" = "idle";
-  /** Of the keys that the disk is not told of yet, or whose first segment has not begun. */
+  /** True while there are keys that storage has not received, or for which starting a segment failed. */
   #hasNewKeys = false;
 
   constructor(disk: DiskFiles, keys: () => AtRestKeys, events: RewritingEvents) {
@@ -39,7 +38,7 @@ export class Rewriting {
     this.#events = events;
   }
 
-  /** There are new keys, or files of earlier ones: goes on until all is current. */
+  /** Starts or continues rewriting until all files use the current key. */
   begin(): void {
     if (this.#state === "stopped") return;
     this.#hasNewKeys = true;
@@ -77,7 +76,7 @@ export class Rewriting {
     }
   }
 
-  /** Whether nothing is left to do. */
+  /** Runs one pass and returns whether the work is complete. */
   async #work(): Promise<boolean> {
     const keys = this.#keys();
     if (this.#hasNewKeys) await this.#announce(keys);

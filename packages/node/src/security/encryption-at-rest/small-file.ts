@@ -1,4 +1,4 @@
-/** Reading the small files that others put there for us: keys and tokens. They may be links (Kubernetes makes them so). */
+/** Reads externally provided key and token files. They may be symbolic links, as in Kubernetes. */
 import { decodeText, readFileBytes, TextFileError } from "../../platform/files/index.ts";
 import { AtRestError } from "./errors.ts";
 
@@ -6,7 +6,7 @@ const OTHERS_READ = 0o077;
 
 export interface SmallFile {
   readonly bytes: Buffer;
-  /** Others than its owner may read (or write) it. */
+  /** Whether the file's mode grants any access to its group or to others. */
   readonly isOpenToOthers: boolean;
 }
 
@@ -25,7 +25,7 @@ export async function readSmallFile(
   throw new AtRestError("KEY_UNREADABLE", `${name} cannot be read: it is empty`);
 }
 
-/** The text of a small file, whose bytes are wiped. @throws AtRestError `KEY_UNREADABLE` */
+/** Decodes the text and zeroes `bytes`. @throws AtRestError `KEY_UNREADABLE` */
 export function smallText(bytes: Buffer, name: string): string {
   try {
     return decodeText(bytes, name);

@@ -1,6 +1,5 @@
 /**
- * Snapshots of a node whose keys change: knows which are being written. One that began under an earlier key may not be
- * there as a file yet, and will still need that key when it is.
+ * Tracks the snapshots that are being written. One that began under an earlier key may not exist as a file yet, but will need that key.
  */
 import type { SnapshotMeta } from "@ferrite/raft";
 import type { AtRestKeys, SnapshotSink, SnapshotStore } from "@ferrite/storage";
@@ -24,7 +23,7 @@ export class TrackedSnapshots implements SnapshotStore {
     this.#earlier = new Set(this.#open);
   }
 
-  /** Whether one is still being written that began before the last `useKeys`. */
+  /** Whether a snapshot that began before the last `useKeys` is still being written. */
   hasEarlier(): boolean {
     for (const mark of this.#earlier) if (this.#open.has(mark)) return true;
     return false;

@@ -1,32 +1,32 @@
 /**
- * One request to Vault over HTTP. Neither token nor secret is in an error, whatever the other side sends back. Redirects
- * are not followed: the token would go where somebody else says.
+ * Sends one HTTP request to Vault. Errors never contain the token or a secret, whatever the response says.
+ * Redirects are not followed, because they could send the token to another server.
  */
 import type { IncomingMessage } from "node:http";
 import { request as requestTls } from "node:https";
 import { plainHttp } from "../../platform/os/plain-http.ts";
 import { AtRestError } from "./errors.ts";
 
-/** Transit's answers have some hundred bytes. */
+/** Responses of the transit engine take a few hundred bytes. */
 const ANSWER_BYTES_MAX: number = 64 * 1024;
 const TOLD_CHARACTERS_MAX = 200;
 
 export interface VaultRequest {
   readonly url: string;
   readonly token: string;
-  /** Empty: none. */
+  /** Empty if no namespace is used. */
   readonly namespace: string;
-  /** PEM; null: the authorities that Node.js brings along. */
+  /** PEM certificates, or null to use the CAs bundled with Node.js. */
   readonly ca: readonly string[] | null;
   readonly timeoutMs: number;
   readonly body: Readonly<Record<string, string>>;
-  /** Texts of the request that may be in no error. */
+  /** Strings from the request that must not appear in any error. */
   readonly secrets: readonly string[];
 }
 
 /**
- * The `data` of the answer.
- * @throws AtRestError `VAULT_UNAVAILABLE` when asking again may help, else `VAULT_REFUSED`
+ * Returns the `data` field of the response.
+ * @throws AtRestError `VAULT_UNAVAILABLE` if retrying may help, otherwise `VAULT_REFUSED`
  */
 export async function askVault(ask: VaultRequest): Promise<Readonly<Record<string, unknown>>> {
   const { status, text } = await send(ask);
@@ -52,7 +52,7 @@ function send(ask: VaultRequest): Promise<{ readonly status: number; readonly te
       "content-type": "application/json",
       "content-length": body.length,
       "x-vault-token": ask.token,
-      // Vault refuses requests without it where an agent in front of it wants to be sure of its clients.
+      // A Vault agent can be configured to refuse requests without this header.
       "x-vault-request": "true",
       ...(ask.namespace === "" ? {} : { "x-vault-namespace": ask.namespace }),
     },
@@ -70,7 +70,7 @@ function send(ask: VaultRequest): Promise<{ readonly status: number; readonly te
           {
             ...options,
             minVersion: "TLSv1.2",
-            // Whatever NODE_TLS_REJECT_UNAUTHORIZED says: who answers gets the token and the node's key.
+            // This overrides NODE_TLS_REJECT_UNAUTHORIZED, because the server receives the token and the keyring's key.
             rejectUnauthorized: true,
             allowPartialTrustChain: true,
             ...(ask.ca === null ? {} : { ca: [...ask.ca] }),
@@ -135,7 +135,7 @@ function refusal(ask: VaultRequest, status: number, text: string): AtRestError {
       );
     case 503:
       return new AtRestError("VAULT_UNAVAILABLE", `Vault is sealed or in maintenance${said}`);
-    // Too many requests, and what standbys of Vault answer while they can not pass on.
+    // These statuses mean rate limiting, or a standby that cannot forward the request.
     case 412:
     case 429:
     case 472:
@@ -155,7 +155,7 @@ function refusal(ask: VaultRequest, status: number, text: string): AtRestError {
   return refused("Vault considers the request invalid");
 }
 
-/** What Vault says itself, made fit for a log line; nothing when it repeats what is secret. */
+/** Returns Vault's error text, sanitized for a log line. Returns an empty string if the text contains a secret. */
 function toldBy(ask: VaultRequest, text: string): string {
   const errors = readJson(text)?.["errors"];
   if (!Array.isArray(errors) || errors.length === 0) return "";

@@ -1,8 +1,7 @@
 /**
- * The transit engine of HashiCorp Vault (or OpenBao) as a source: the key-encryption key never leaves it. Wrapped secrets
- * are bound to node and cluster by transit's `associated_data`, which it knows for AEAD keys since version 1.13. Its
- * `rewrap` does not know them (hashicorp/vault issue 29532), so that a new version of the key is taken up by wrapping
- * anew: this node has the secret in memory anyway.
+ * A key source backed by the transit engine of HashiCorp Vault or OpenBao. The key-encryption key never leaves Vault. Secrets are bound
+ * to the node and cluster through `associated_data`, which transit supports for AEAD keys since version 1.13. Transit's `rewrap` does
+ * not support it (hashicorp/vault issue 29532), so the node adopts a new key version by wrapping again. It has the secret in memory anyway.
  */
 import { readAuthorityFile } from "../../platform/tls/connection-files.ts";
 import { CertificateError } from "../../platform/tls/errors.ts";
@@ -19,7 +18,7 @@ import { askVault } from "./vault-request.ts";
 const TOKEN_BYTES_MAX: number = 16 * 1024;
 
 export interface VaultTransitOptions {
-  /** Without a slash at its end. */
+  /** The base URL, without a trailing slash. */
   readonly address: string;
   readonly mount: string;
   readonly key: string;
@@ -85,7 +84,7 @@ export class VaultTransit implements KeySource {
     });
   }
 
-  /** Read each time: an agent renews it. */
+  /** Reads the token on every request, because an agent may have renewed it. */
   async #token(): Promise<string> {
     const path = this.#options.tokenFile;
     const name = `at-rest-vault-token-file ${path}`;
@@ -94,7 +93,7 @@ export class VaultTransit implements KeySource {
     const token = smallText(bytes, name)
       .trim()
       .replace(/^"(.*)"$/, "$1");
-    // Anything else would break the header apart.
+    // Other characters would corrupt the HTTP header.
     if (/^[\x21-\x7e]+$/.test(token)) return token;
     throw new AtRestError(
       "KEY_UNREADABLE",
@@ -119,7 +118,7 @@ async function readAuthorities(path: string): Promise<readonly string[]> {
   }
 }
 
-/** `vault:v3:...` is of version 3. */
+/** Returns the key version of a ciphertext, such as 3 for `vault:v3:...`. */
 function versionOf(ciphertext: string): number | null {
   const match = /^vault:v(\d{1,9}):./.exec(ciphertext);
   return match === null ? null : Number(match[1]);
