@@ -1,9 +1,8 @@
 /**
- * Lets the cluster witness this node's chain: the head is put into the Raft log from time to time, after it is durable
- * here. From then on whoever rewrites or cuts this node's files would have to rewrite the log of a majority too.
+ * Periodically commits the head of this node's hash chain to the Raft log as an anchor, once the head is durable locally. An attacker
+ * who then alters or truncates the audit files would also have to rewrite the Raft log on a majority of nodes.
  *
- * It also looks the other way: what the cluster has witnessed has to be in this node's trail. After a start that is how a
- * trail that was cut or replaced while the node was down is noticed, by the node itself.
+ * The node also verifies its files against the committed anchor, which detects changes made while it was down.
  */
 import type { AuditAnchors } from "../../engine/commands/views/access-state.ts";
 import type { ChainHead } from "../../engine/commands/views/chain-head.ts";
@@ -11,11 +10,11 @@ import type { ChainHead } from "../../engine/commands/views/chain-head.ts";
 export interface AnchoringParts {
   readonly nodeId: string;
   readonly intervalMs: number;
-  /** The newest durable record, after making all of them durable. */
+  /** Syncs all records and returns the newest durable one. */
   makeDurable(): Promise<ChainHead | null>;
-  /** The hash of one record of this node's trail; null when it is not there, undefined when that can not be told. */
+  /** Returns the hash of a local record: null if the record is missing, or undefined if the files cannot be read. */
   hashAt(sequence: number): Promise<string | null | undefined>;
-  /** The cluster witnessed something else than what stands here. `found` is null when nothing stands there. */
+  /** Called when the local record differs from the anchor. `found` is null if the record is missing. */
   mismatch(anchor: ChainHead, found: string | null): void;
   failed(error: Error): void;
 }
@@ -26,7 +25,7 @@ export class Anchoring {
   #isCaughtUp: () => boolean = () => false;
   #nextMs = 0;
   #isBusy = false;
-  /** Sequences that this process has proposed and need not check. */
+  /** The highest sequence that this process has anchored. Anchors up to it need no check. */
   #proposed = 0;
   #checked = 0;
 
@@ -34,13 +33,13 @@ export class Anchoring {
     this.#parts = parts;
   }
 
-  /** `isCaughtUp`: this node has applied what it may have proposed before. Earlier an anchor could be overlooked. */
+  /** `isCaughtUp` tells whether the node has applied its earlier proposals. Before that, the check could miss an anchor. */
   attach(anchors: AuditAnchors, isCaughtUp: () => boolean): void {
     this.#anchors = anchors;
     this.#isCaughtUp = isCaughtUp;
   }
 
-  /** Of this node, or null. */
+  /** Returns this node's latest anchor, or null. */
   anchored(): ChainHead | null {
     return toHead(this.#anchors?.latest().get(this.#parts.nodeId));
   }
@@ -50,7 +49,7 @@ export class Anchoring {
     return latest.map(([nodeId, { sequence, head }]) => [nodeId, { sequence, hash: head }]);
   }
 
-  /** To be called often; does something every interval, when there are records above the last anchor. */
+  /** Call this frequently. Once per interval, it proposes an anchor if there are new records. */
   tick(nowMs: number): void {
     const anchors = this.#anchors;
     if (anchors === null || this.#isBusy || nowMs < this.#nextMs || !this.#isCaughtUp()) return;
@@ -78,7 +77,7 @@ export class Anchoring {
     if (isIn) this.#proposed = head.sequence;
   }
 
-  /** Each anchor of an earlier process is compared once. */
+  /** Verifies each anchor from an earlier process once. */
   async #check(): Promise<void> {
     const anchor = this.anchored();
     if (anchor === null || anchor.sequence <= Math.max(this.#checked, this.#proposed)) return;

@@ -16,7 +16,7 @@ export function auditClient(client: ClientView): AuditClient {
   };
 }
 
-/** A connection that never became a client. */
+/** Describes a connection that was refused before it became a client. */
 export function auditEnds(
   { address, localAddress }: ClientEnds,
   tls: ClientTls | null,

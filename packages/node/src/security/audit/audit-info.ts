@@ -1,4 +1,4 @@
-/** The trail in INFO: pairs in the order they are printed. */
+/** The audit fields of INFO, in output order. */
 import type { AuditStatus } from "../../engine/commands/views/audit-log-view.ts";
 
 export function auditInfo(status: AuditStatus): readonly (readonly [string, string | number])[] {

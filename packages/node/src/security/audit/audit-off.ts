@@ -1,4 +1,4 @@
-/** The trail of a node with `audit no`: takes everything and keeps nothing (F88). */
+/** The audit service for `audit no`, which discards all events (F88). */
 import { NO_HASH } from "./record.ts";
 import type {
   AuditLogView,

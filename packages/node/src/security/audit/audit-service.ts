@@ -1,4 +1,4 @@
-/** What the rest of the node holds of the trail, kept or off. */
+/** The node's interface to the audit log, whether it is enabled or not. */
 import type { AuditAnchors } from "../../engine/commands/views/access-state.ts";
 import type { AuditLogView } from "../../engine/commands/views/audit-log-view.ts";
 import type { AuditSettings } from "../../config/audit-config.ts";
@@ -6,20 +6,17 @@ import type { AuditClient, AuditTrail } from "./audit-trail.ts";
 
 export interface AuditService extends AuditTrail, AuditLogView {
   readonly log: AuditLogView;
-  /** Like `readBy`, for a reader that is no connection of Redis' protocol. */
+  /** Like `readBy`, for a reader that is not a RESP connection. */
   readAs(reader: AuditClient): void;
   /**
-   * Opens the files and goes on with the chain. Events recorded before are kept for it.
-   * @throws AuditError when files or settings can not be used: a node must not start with a trail that is none
+   * Opens the files and resumes the chain. Events recorded before this call are buffered until then.
+   * @throws AuditError if the files or settings are unusable, because a node must not start without a working audit log
    */
   start(): Promise<void>;
-  /**
-   * Lets the cluster witness the chain, from when `isCaughtUp` says that this node has applied what it may have proposed
-   * in an earlier process.
-   */
+  /** Starts anchoring the chain once `isCaughtUp` reports that the node has applied the proposals of its earlier processes. */
   attachAnchors(anchors: AuditAnchors, isCaughtUp: () => boolean): void;
-  /** After CONFIG SET: takes what is live of it. */
+  /** Applies the settings that CONFIG SET can change at run time. */
   applySettings(settings: Pick<AuditSettings, "auditKeys" | "auditOnFailure">): void;
-  /** Writes and delivers what is queued, for a few seconds at most. Later events are not recorded. */
+  /** Flushes queued records for at most a few seconds. Later events are dropped. */
   close(): Promise<void>;
 }

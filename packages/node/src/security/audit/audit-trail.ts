@@ -1,9 +1,8 @@
 /**
- * What the rest of the node knows of the audit trail: one call. Secrets never come here; the caller leaves them out
- * (events.ts has a function for each kind of event that does).
+ * The interface for recording audit events. Callers must omit secrets; the functions in events.ts do that for each kind of event.
  *
- * Texts that came from a client (user, name, command, keys) are byte strings as `Argv.latin1` gives them; the trail turns
- * them into readable text itself and caps their length (readable-text.ts, limits.ts).
+ * Texts from a client (user, name, command, keys) are byte strings, as `Argv.latin1` returns them. The audit log decodes and
+ * truncates them (readable-text.ts, limits.ts).
  */
 
 import type { AuditView } from "../../engine/commands/views/audit-log-view.ts";
@@ -17,9 +16,9 @@ export const AUDIT_CATEGORIES = [
   "membership",
   "connection",
   "node",
-  // Those of this node: reloaded, refused, near their end.
+  // This node's certificates: reloaded, refused or expiring.
   "certificate",
-  // The trail about itself: begun anew, torn, dropped, a sink that failed.
+  // Events about the audit log itself: a new chain, a torn record, dropped events or a failed sink.
   "audit",
 ] as const;
 
@@ -27,42 +26,42 @@ export type AuditCategory = (typeof AUDIT_CATEGORIES)[number];
 
 export type AuditSeverity = "info" | "notice" | "warning" | "alert";
 
-/** Who was at the other end, as far as there was one. */
+/** The client that caused an event. */
 export interface AuditClient {
   readonly id: number;
   readonly address: string;
   readonly localAddress: string;
   readonly name: string;
-  /** Which it has selected; 0 when it is absent. */
+  /** The selected database. Defaults to 0. */
   readonly database?: number;
   /** Null before authentication. */
   readonly user: string | null;
   readonly isTls: boolean;
   /** SHA-256 of the client's certificate, hex; null without one. */
   readonly certificateFingerprint: string | null;
-  /** Of the same: serial number in hex, and subject for people. */
+  /** The certificate's serial number in hex. The subject below is for display. */
   readonly certificateSerial?: string | null;
   readonly certificateSubject?: string | null;
 }
 
 export interface AuditEvent {
   readonly category: AuditCategory;
-  /** What happened, in a word with dots: "auth.accepted", "acl.setuser", "connection.refused.protected-mode". */
+  /** A dotted event name, such as "auth.accepted", "acl.setuser" or "connection.refused.protected-mode". */
   readonly action: string;
   readonly severity: AuditSeverity;
   readonly outcome: "success" | "failure";
   readonly client?: AuditClient;
-  /** The user that tried, where it is not the client's (a failed AUTH). */
+  /** Overrides the client's user, for example with the name tried in a failed AUTH. */
   readonly user?: string;
   /** "password", "certificate", "implicit". */
   readonly method?: string;
   /** Full name of the command, lower case. */
   readonly command?: string;
-  /** Names of keys, when the configuration lets them in; never values. */
+  /** Key names, recorded as `audit-keys` allows. Values are never recorded. */
   readonly keys?: readonly string[];
-  /** Why, in words, without secrets. */
+  /** A readable explanation, without secrets. */
   readonly reason?: string;
-  /** For changes: what was and what is, without secrets. */
+  /** The state before and after a change, without secrets. */
   readonly before?: string;
   readonly after?: string;
   /** Log position of the change. */

@@ -1,4 +1,4 @@
-/** What the trail records of the certificates of this node. No keys, no passphrases: names, numbers, dates and reasons. */
+/** Audit events for this node's certificates. They contain names, numbers, dates and reasons, never keys or passphrases. */
 import type { CredentialEvent } from "../../platform/tls/credential-events.ts";
 import type { AuditEvent } from "./audit-trail.ts";
 

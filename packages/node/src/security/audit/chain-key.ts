@@ -1,7 +1,6 @@
 /**
- * The optional key of a trail. With one the chain is an HMAC: whoever can write the files but does not have the key can
- * not make a chain that verifies, even where no anchor witnesses it. The file's bytes are never used as they are: one
- * key for the chain and one for the names of keys are derived from them, so that neither tells about the other.
+ * The optional audit key, which turns the chain's hashes into HMACs. Without the key, an attacker who can write the files cannot forge
+ * a valid chain, even for records that have no anchor. Independent subkeys are derived for the chain and for hashing key names.
  */
 import { createHmac, hash } from "node:crypto";
 import type { Stats } from "node:fs";
@@ -14,13 +13,13 @@ export interface ChainKey {
   readonly keyNames: Buffer;
 }
 
-/** 256 bits written in hexadecimal; and what no key is larger than. */
+/** Limits on the size of the key and of its file. */
 const KEY_BYTES_MIN = 16;
 const KEY_BYTES_MAX = 4096;
 const OTHERS = 0o007;
 
 /**
- * Reads audit-key-file; blanks and line ends around the key do not count.
+ * Reads `audit-key-file`, ignoring whitespace around the key.
  * @throws AuditError keyFile
  */
 export async function readChainKey(path: string): Promise<ChainKey> {
@@ -49,8 +48,8 @@ async function readKey(path: string, name: string): Promise<Buffer> {
 }
 
 /**
- * The key is whatever bytes the file has, random ones too. Only a text that an editor has put into another form is brought
- * back from it: after a look with Notepad the chain has to go on with the same key.
+ * The key may be arbitrary bytes. Only printable text that an editor has re-encoded is converted back, so that saving the file in
+ * Notepad does not change the key.
  */
 function withoutForm(bytes: Buffer, name: string): Buffer {
   const text = bytes.every((byte) => byte > 0 && byte < 0x80) ? null : textOf(bytes, name);

@@ -1,4 +1,4 @@
-/** The chain of one node: gives every event its sequence, binds it to the record before, and seals it. */
+/** A node's hash chain. It gives each event a sequence number, links it to the previous record and hashes it. */
 import type { AuditEvent } from "./audit-trail.ts";
 import type { ChainHead } from "../../engine/commands/views/chain-head.ts";
 import { algorithmOf, hashBody, type ChainKey } from "./chain-key.ts";
@@ -8,11 +8,11 @@ import { TEXT_LIMITS } from "./limits.ts";
 import { readableText } from "./readable-text.ts";
 import { NO_HASH, recordBody, recordLine, type AuditRecord, type RecordClient } from "./record.ts";
 
-/** A record that can not change any more. */
+/** A record that has been hashed and can no longer change. */
 export interface SealedRecord {
   readonly record: AuditRecord;
   readonly hash: string;
-  /** With its line end. */
+  /** Includes the trailing newline. */
   readonly line: Buffer;
 }
 
@@ -34,7 +34,7 @@ export class Chain {
   #chain: string;
   #head: ChainHead;
 
-  /** `start` is what the next record follows. */
+  /** `start` is the head that the next record links to. */
   constructor(parts: {
     readonly identity: ChainIdentity;
     readonly key: ChainKey | null;
@@ -58,13 +58,13 @@ export class Chain {
     return this.#chain;
   }
 
-  /** What comes next begins a chain of its own, above `sequence`. */
+  /** Starts a new chain whose sequence numbers continue above both `sequence` and the current head. */
   restart(chain: string, sequence: number): void {
     this.#chain = chain;
     this.#head = { sequence: Math.max(sequence, this.#head.sequence), hash: NO_HASH };
   }
 
-  /** `count`: of how many equal events the record speaks. */
+  /** `count` is the number of equal events that the record represents. */
   seal(event: AuditEvent, count = 1): SealedRecord {
     const record = this.#toRecord(event, count);
     const body = recordBody(record, algorithmOf(this.#key), this.#head.hash);

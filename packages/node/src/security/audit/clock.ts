@@ -1,19 +1,18 @@
-/** Time as the trail needs it. Tests bring their own. */
+/** The audit log's clock, which tests can replace. */
 export interface AuditClock {
-  /** Unix time in nanoseconds, as fine as the machine tells. May go back when the clock of the machine is set. */
+  /** Unix time in nanoseconds, at the best available resolution. It goes backward if the system clock is set back. */
   nowNanoseconds(): bigint;
-  /** Never goes back; for intervals. */
   monotonicMs(): number;
-  /** Runs once, later. Returns what cancels it. Does not keep the process alive. */
+  /** Schedules `run` once and returns a cancel function. The timer does not keep the process alive. */
   after(delayMs: number, run: () => void): () => void;
 }
 
-/** A wall clock that was set differs from the running one by more than rounding and slewing explain. */
+/** A larger difference between the wall clock and the counter means that the clock was stepped, not rounded or slewed. */
 const STEP_NANOSECONDS = 20_000_000n;
 
-/** The machine's clock: the fine counter since start, put right again whenever the wall clock was set. */
+/** Uses the high-resolution counter, and resynchronizes it whenever the wall clock is stepped. */
 export class SystemAuditClock implements AuditClock {
-  /** What the counter is behind the time of day. */
+  /** Unix time minus the counter, in nanoseconds. */
   #offset: bigint = nowByOrigin() - process.hrtime.bigint();
 
   nowNanoseconds(): bigint {
@@ -36,7 +35,7 @@ export class SystemAuditClock implements AuditClock {
   }
 }
 
-/** To the microsecond: the wall clock alone tells milliseconds. */
+/** Returns Unix nanoseconds with microsecond resolution. `Date.now()` has only milliseconds. */
 function nowByOrigin(): bigint {
   return BigInt(Math.round((performance.timeOrigin + performance.now()) * 1000)) * 1000n;
 }

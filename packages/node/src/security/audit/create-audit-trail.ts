@@ -1,4 +1,4 @@
-/** Puts the trail of a node together from its settings. */
+/** Creates a node's audit service from its settings. */
 import { AuditOff } from "./audit-off.ts";
 import type { AuditService } from "./audit-service.ts";
 import type { AuditSettings } from "../../config/audit-config.ts";
@@ -22,7 +22,7 @@ export interface CreateAuditTrailOptions extends ChainIdentity {
   readonly dataDirectory: string;
   readonly version: string;
   readonly logger: Pick<ServerLogger, "warn" | "error">;
-  /** Tests bring their own time and disk. */
+  /** Tests can replace the clock and the file system. */
   readonly clock?: AuditClock;
   readonly fileSystem?: AuditFileSystem;
 }
@@ -50,8 +50,8 @@ export function createAuditTrail(options: CreateAuditTrailOptions): AuditService
 }
 
 /**
- * The files by which a syslog server is known. They are read at each connection; that they are there is asked before the
- * node starts, as a trail that goes nowhere would only show when somebody looks for it.
+ * Checks the syslog TLS files before the node starts. They are otherwise read only on each connection, so a missing file could
+ * prevent delivery without being noticed.
  * @throws CertificateError or AuditError that names the setting and the file
  */
 export async function checkSyslogFiles(settings: AuditSettings): Promise<void> {

@@ -1,14 +1,14 @@
-/** Why the trail can not be kept or read. The message names the file or the setting. */
+/** Failures to write or read the audit log. The message names the file or the setting. */
 export type AuditErrorCode =
-  /** The directory or a file of the trail is a link, belongs to somebody else, or is no file. */
+  /** The audit directory or one of its files is a link, has another owner, or has the wrong file type. */
   | "unsafePath"
-  /** audit-key-file can not be read or is too short. */
+  /** `audit-key-file` is unreadable or too short. */
   | "keyFile"
-  /** A setting of a sink can not be used. */
+  /** A sink's setting is invalid. */
   | "badSink"
-  /** The receiver of a sink did not take what it was sent. */
+  /** A sink's receiver did not accept the records. */
   | "delivery"
-  /** Files to verify are missing or are no trail. */
+  /** The files to verify are missing or are not an audit log. */
   | "notATrail";
 
 export class AuditError extends Error {

@@ -1,6 +1,5 @@
 /**
- * The events of a node, one function for each kind: what belongs into it and what must not. Secrets are taken out here, so
- * that whoever raises an event can not forget to.
+ * One constructor for each kind of audit event. Secrets are redacted here, so that callers cannot forget to do it.
  */
 import { fieldOfName, SETTINGS, type Setting } from "../../config/schema.ts";
 import type { AuditClient, AuditEvent, AuditSeverity } from "./audit-trail.ts";
@@ -14,7 +13,7 @@ export interface ChangePosition {
   readonly term?: number;
 }
 
-/** S50, F87: somebody is now `user`. */
+/** A client has logged in as `user` (S50, F87). */
 export function authenticationAccepted(
   client: AuditClient,
   user: string,
@@ -31,7 +30,7 @@ export function authenticationAccepted(
   };
 }
 
-/** `user` is the name that was tried. The reason is for the trail only: the client is never told which it was (S14). */
+/** `user` is the name that was tried. The reason appears only in the audit log, never in the reply (S14). */
 export function authenticationRefused(
   client: AuditClient,
   attempt: {
@@ -50,7 +49,7 @@ export function authenticationRefused(
   };
 }
 
-/** F92: what a user was not allowed to do. `kind` is ACL LOG's reason; "auth" is a command before authentication. */
+/** A request was denied (F92). `kind` is the ACL LOG reason, where "auth" means a command sent before authentication. */
 export function commandDenied(
   client: AuditClient,
   denial: {
@@ -82,8 +81,8 @@ export type UsersAction =
   | "applied";
 
 /**
- * F94: a change of users, made or refused. Lines are redacted here; `before` is absent for a new user, `after` for one that
- * is gone. Without a client the cluster itself did it (a seed, an expiry), or this node only says that it has applied it.
+ * An ACL change was made or refused (F94). Rules are redacted here. `before` is absent for a new user, and `after` for a deleted one.
+ * `client` is absent for automatic changes (seeding, expiry) and for events that only report that this node applied a change.
  */
 export function usersChanged(change: {
   readonly action: UsersAction;
@@ -91,7 +90,7 @@ export function usersChanged(change: {
   readonly before?: string;
   readonly after?: string;
   readonly position?: ChangePosition;
-  /** Why it was refused; then the outcome is a failure. */
+  /** The reason for a refusal. Omitted on success. */
   readonly refusal?: string;
 }): AuditEvent {
   const { client, before, after, position, refusal } = change;
@@ -131,7 +130,7 @@ export function settingChanged(
     readonly name: string;
     readonly before: string;
     readonly after: string;
-    /** Why it was refused; then the outcome is a failure. */
+    /** The reason for a refusal. Omitted on success. */
     readonly refusal?: string;
   },
 ): AuditEvent {
@@ -153,11 +152,11 @@ export function settingChanged(
   };
 }
 
-/** Who may ask over HTTP, as names and rights of the tokens; never a token. */
+/** The HTTP tokens changed. The event lists their names and permissions, never the tokens themselves. */
 export function tokensChanged(change: {
   readonly before: string;
   readonly after: string;
-  /** Why the file was refused; then the outcome is a failure. */
+  /** The reason why the file was refused. Omitted on success. */
   readonly refusal?: string;
 }): AuditEvent {
   const { before, after, refusal } = change;
@@ -172,19 +171,19 @@ export function tokensChanged(change: {
   };
 }
 
-/** A name that is no setting may be a mistyped secret one. */
+/** An unknown name counts as secret, because it may be a mistyped secret setting. */
 function isSecretSetting(name: string): boolean {
   const field = fieldOfName(name);
   return field === undefined || (SETTINGS[field] as Setting<unknown>).secret === true;
 }
 
-/** F91: a command of the categories dangerous or admin was let run (FLUSHALL, KEYS, SHUTDOWN, CLIENT KILL). */
+/** A @dangerous or @admin command, such as FLUSHALL, KEYS, SHUTDOWN or CLIENT KILL, was allowed to run (F91). */
 export function dangerousCommand(
   client: AuditClient,
   run: {
     readonly command: string;
     readonly keys?: readonly string[];
-    /** Why it failed; then the outcome is a failure. */
+    /** The reason for a failure. Omitted on success. */
     readonly failure?: string;
     readonly position?: ChangePosition;
   },
@@ -203,7 +202,7 @@ export function dangerousCommand(
   };
 }
 
-/** One that was recorded as it began was answered with an error. Only its code word is kept: the rest may quote arguments. */
+/** A command that was recorded at its start has failed. Only the error code is kept, because the message may quote arguments. */
 export function dangerousCommandFailed(
   client: AuditClient,
   { command, code }: { readonly command: string; readonly code: string },
@@ -221,14 +220,14 @@ export type MembershipAction =
   | "replaced"
   | "removed";
 
-/** Who belongs to the cluster, before and after, as names and ids. */
+/** The cluster membership changed. `before` and `after` list member names and IDs. */
 export function membershipChanged(change: {
   readonly action: MembershipAction;
   readonly before?: string;
   readonly after: string;
   readonly position?: ChangePosition;
   readonly client?: AuditClient;
-  /** Why it was refused or given up; then the outcome is a failure. */
+  /** The reason why the change was refused or abandoned. Omitted on success. */
   readonly refusal?: string;
 }): AuditEvent {
   const { action, position, refusal, ...facts } = change;
@@ -243,7 +242,7 @@ export function membershipChanged(change: {
   };
 }
 
-/** F95. limit: of unauthenticated connections, arguments or bytes. cross-protocol: HTTP where Redis' protocol is spoken. */
+/** F95. unauthenticated-limit covers connections, arguments and bytes. cross-protocol is an HTTP request on a RESP port. */
 export type ConnectionRefusal =
   | "protected-mode"
   | "tls"
@@ -255,7 +254,7 @@ export type ConnectionRefusal =
   | "credentials-stale"
   | "user-limit";
 
-/** A connection was turned away, or closed before it was anybody's. */
+/** A connection was refused, or closed before it authenticated. */
 export function connectionRefused(
   client: AuditClient,
   refusal: { readonly kind: ConnectionRefusal; readonly reason: string },
@@ -270,7 +269,7 @@ export function connectionRefused(
   };
 }
 
-/** The cluster closed a connection whose user was removed, disabled or narrowed. */
+/** A connection was closed because its user was deleted, was disabled or lost permissions. */
 export function connectionRevoked(client: AuditClient, reason: string): AuditEvent {
   return {
     category: "connection",
@@ -298,7 +297,7 @@ export function nodeStarted(facts: {
   };
 }
 
-/** `cause` is what ended the node, null for a stop that was asked for. */
+/** `cause` is the fatal error, or null for a requested shutdown. */
 export function nodeStopped(cause: Error | null): AuditEvent {
   const severity: AuditSeverity = cause === null ? "notice" : "alert";
   return {

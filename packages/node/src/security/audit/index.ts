@@ -1,4 +1,4 @@
-/** What programs need to search and verify a trail without a node. */
+/** The exports for searching and verifying an audit log without a running node. */
 export { AUDIT_CATEGORIES } from "./audit-trail.ts";
 export { readChainKey, type ChainKey } from "./chain-key.ts";
 export { AuditError, type AuditErrorCode } from "./errors.ts";

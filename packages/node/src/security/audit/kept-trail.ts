@@ -1,6 +1,6 @@
 /**
- * The trail that is kept. An event becomes a record at once, in memory: its place in the chain is decided when it happens
- * and not when a disk has time. From there it goes to the ring, the files and the other sinks, each at its own speed.
+ * The enabled audit log. An event is chained in memory immediately, so its order does not depend on disk speed. The record then goes
+ * to the ring buffer, the files and the other sinks, each at its own pace.
  */
 import { auditClient } from "./audit-client.ts";
 import type { AuditAnchors } from "../../engine/commands/views/access-state.ts";
@@ -52,7 +52,7 @@ import { msToSharedWake } from "../../platform/os/shared-wakes.ts";
 
 export interface KeptTrailParts {
   readonly settings: AuditSettings;
-  /** The node's data directory; the trail lives in `audit` below it. */
+  /** The directory of the audit files: `audit` in the node's data directory. */
   readonly directory: string;
   readonly identity: ChainIdentity;
   readonly clock: AuditClock;
@@ -154,7 +154,7 @@ export class KeptTrail implements AuditService {
       else if (this.#repeats.admit(event, this.#parts.clock.monotonicMs())) this.#admit(event);
       else this.#repeated++;
     } catch (error) {
-      // Whoever records an event has something else to do; a defect here must not become theirs.
+      // A bug in the audit log must not fail the caller's operation.
       this.#drop();
       this.#parts.logger.error({ err: error }, "an event could not be recorded: this is a defect");
     }
@@ -248,7 +248,7 @@ export class KeptTrail implements AuditService {
     this.#untoldDrops++;
   }
 
-  /** Into the chain and everywhere, if there is room. Once it is in the chain it can not be left out any more. */
+  /** Records the event, or drops it if the file queue is full. It must be dropped before chaining, or the files would have a gap. */
   #admit(event: AuditEvent, count = 1): void {
     const chain = this.#chain;
     if (chain === null || this.#isClosed) return;
@@ -269,7 +269,7 @@ export class KeptTrail implements AuditService {
     this.#pages.added(sealed.record.sequence);
   }
 
-  /** Says how much is missing before anything else is recorded, once half of the queue is free again. */
+  /** Records the number of dropped events, once half of the queue is free again. */
   #tellDrops(): void {
     const { settings } = this.#parts;
     if (this.#chain === null || this.#untoldDrops === 0) return;
@@ -279,9 +279,7 @@ export class KeptTrail implements AuditService {
     this.#seal(this.#chain, eventsDropped(count), count);
   }
 
-  /**
-   * Half of the queue is left for what can not be refused: a failed login happens whether it is written or not.
-   */
+  /** Blocking starts at half of the queue. The rest is reserved for events that cannot be refused, such as failed logins. */
   #obstacle(): string | null {
     const full = this.#parts.settings.auditQueueBytesMax / 2;
     if (this.#files.failure !== null) {
@@ -311,7 +309,7 @@ export class KeptTrail implements AuditService {
     });
   }
 
-  /** Only what survives a power cut may be witnessed, or the cut would look like tampering. */
+  /** Only durable records may be anchored. Otherwise a power loss would look like tampering. */
   async #makeDurable(): Promise<ChainHead | null> {
     await this.#files.sync();
     return this.#files.durable;
@@ -337,7 +335,7 @@ export class KeptTrail implements AuditService {
     );
     this.#admit(anchorMismatch(anchor, found));
     if (chain.head.sequence > anchor.sequence) return;
-    // Sequences that were used once are not used again, or two records would have one name.
+    // The new chain starts above the anchor, so that no sequence number is used twice.
     this.#beginAnew(
       chain,
       "records that the cluster has anchored are missing on this node",

@@ -1,11 +1,10 @@
 /**
- * How the names of keys appear in a record. Names can hold what should not be copied around (mail addresses, session
- * ids), so by default they are hashed: equal names look equal, on all nodes, and somebody who asks for one key finds it.
+ * Formats key names for audit records. Names can contain sensitive data such as email addresses or session IDs, so they are hashed by
+ * default. Equal names have equal hashes on all nodes, which allows searching for a key.
  *
- * The hash is an HMAC, not a bare SHA-256: bare hashes of guessable names ("user:1", "user:2") can be looked up in a table
- * made once for everybody. It is keyed by audit-key-file where there is one, and then names can not be guessed without
- * that key. Otherwise by the cluster's id, which is no secret: it only makes such a table worthless for other clusters.
- * 128 bits are kept: no two names of a cluster will ever share them, and a record stays short.
+ * The hash is an HMAC, because plain SHA-256 hashes of guessable names ("user:1") can be precomputed. With `audit-key-file`, guessing
+ * requires that key. Otherwise the HMAC key comes from the public cluster ID, which only prevents reusing a table across clusters.
+ * Truncating to 128 bits keeps records short and collisions negligible.
  */
 import { createHmac } from "node:crypto";
 import type { AuditKeyPolicy } from "../../config/audit-config.ts";
@@ -36,7 +35,7 @@ export class KeyNames {
     return { keys, moreKeys: names.length - keys.length };
   }
 
-  /** The form in which `name` (a byte string) stands in records under the policy "hash". */
+  /** Returns the form of `name`, a byte string, that records contain under the "hash" policy. */
   hash(name: string): string {
     const digest = createHmac("sha256", this.#secret).update(Buffer.from(name, "latin1"));
     return `hmac:${digest.digest("hex").slice(0, HASH_DIGITS)}`;

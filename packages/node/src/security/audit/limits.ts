@@ -1,6 +1,5 @@
 /**
- * Every limit of the trail that is no setting. Lengths of texts are in UTF-16 units, which is what a string counts; each
- * takes at most six bytes in a line.
+ * The fixed limits of the audit log. Text lengths are in UTF-16 code units, each of which takes at most six bytes in a line.
  */
 export const TEXT_LIMITS = {
   action: 128,
@@ -18,53 +17,53 @@ export const TEXT_LIMITS = {
   change: 4096,
 } as const;
 
-/** Keys of one command that are written down; the number of the others is. */
+/** The number of keys listed per record. Further keys are only counted. */
 export const KEYS_PER_RECORD_MAX = 32;
 
-/** No line is longer: the sum of all texts at six bytes a unit, and the frame around them. */
+/** An upper bound for a line: all texts at six bytes per code unit, plus the JSON around them. */
 export const LINE_BYTES_MAX: number = 128 * 1024;
 
-/** Records that come before the trail is open. */
+/** The number of events buffered before the audit log is open. */
 export const EARLY_EVENTS_MAX = 1024;
 
-/** Bytes and records that one write to a file or one delivery to a sink takes at most. */
+/** Limits for one file write or one delivery to a sink. */
 export const BATCH_BYTES_MAX: number = 256 * 1024;
 export const BATCH_RECORDS_MAX = 512;
 
-/** A failed write or delivery is tried again after this long, then twice as long, up to the maximum. */
+/** The exponential backoff for failed writes and deliveries. */
 export const RETRY_DELAY_MS_MIN = 100;
 export const RETRY_DELAY_MS_MAX = 10_000;
 
-/** How often the trail looks after itself: repeated failures, drops, syncs, anchors. */
+/** The interval of maintenance: summaries of repeated failures, drop reports, syncs and anchors. */
 export const HOUSEKEEPING_INTERVAL_MS = 250;
 
-/** audit-fsync interval: how long a record may wait for the disk. */
+/** The sync interval for `audit-fsync interval`. */
 export const SYNC_INTERVAL_MS = 1000;
 
 /** S52: equal failures are counted within a window of this length. */
 export const REPEAT_WINDOW_MS = 10_000;
-/** Pairs of address and action that are watched at the same time; the longest watched one makes room. */
+/** The number of address and action pairs tracked at once. The oldest is evicted first. */
 export const REPEAT_KEYS_MAX = 4096;
 
-/** How long a connection to a sink may take to be made, and a delivery to be taken. */
+/** The timeout for connecting to a sink and for each delivery. */
 export const SINK_TIMEOUT_MS = 10_000;
 /**
- * Syslog confirms nothing. What was written counts as delivered when its connection has lived for so long behind it; when
- * it ends sooner, all of that time is sent again.
+ * Syslog has no acknowledgements. A record counts as delivered if its connection stays open this long after the write.
+ * If the connection closes sooner, the records of that period are sent again.
  */
 export const SYSLOG_SETTLES_MS = 5000;
 /**
- * With TLS 1.3 a client is done before the server has judged its certificate: the refusal comes behind the handshake, and
- * looks like an ordinary end to who has just ended the connection himself.
+ * In TLS 1.3 the client finishes the handshake before the server validates its certificate. A refusal therefore arrives later, and
+ * looks like a normal close to a client that has just closed the connection itself.
  */
 export const SYSLOG_REFUSES_WITHIN_MS = 1000;
-/** How long `close` waits for files and sinks to take what is queued. */
+/** How long `close` waits for files and sinks to drain their queues. */
 export const CLOSE_TIMEOUT_MS = 3000;
 
-/** What one answer of FERRITE.AUDIT holds at most. */
+/** Limits for one FERRITE.AUDIT reply. */
 export const PAGE_RECORDS_MAX = 1000;
 export const PAGE_BYTES_MAX: number = 512 * 1024;
-/** Connections that are known to have read the trail. */
+/** The number of readers remembered, so that only their first read is recorded. */
 export const READERS_MAX = 1024;
-/** Connections that wait in FERRITE.AUDIT FOLLOW at the same time. */
+/** The number of connections that may block in FERRITE.AUDIT FOLLOW at once. */
 export const FOLLOWERS_MAX = 64;

@@ -1,4 +1,4 @@
-/** From what was found on disk to where the chain goes on, and what it says first. */
+/** Derives the chain's starting point and first events from the result of recovery. */
 import { randomBytes } from "node:crypto";
 import type { AuditEvent } from "./audit-trail.ts";
 import type { ChainStart } from "./chain.ts";
@@ -10,14 +10,14 @@ export function newChainId(): string {
   return randomBytes(8).toString("hex");
 }
 
-/** What the next record follows. */
+/** Returns the head that the next record links to. */
 export function startOf(recovered: Recovered): ChainStart {
   if (recovered.kind === "resumed") return recovered.start;
   const sequence = recovered.kind === "damaged" ? recovered.sequence : 0;
   return { sequence, hash: NO_HASH, chain: newChainId() };
 }
 
-/** The records that say how the trail was found; none when all was well. */
+/** Returns the events that report what recovery found. A clean resume produces none. */
 export function openingEvents(recovered: Recovered): AuditEvent[] {
   if (recovered.kind === "empty") return [chainStarted("the first record of this node", null)];
   if (recovered.kind === "damaged") {

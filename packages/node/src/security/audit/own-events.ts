@@ -1,4 +1,4 @@
-/** What the trail records about itself. */
+/** Events about the audit log itself. */
 import type { AuditClient, AuditEvent } from "./audit-trail.ts";
 import type { ChainHead } from "../../engine/commands/views/chain-head.ts";
 import { CHAIN_STARTED, NO_HASH } from "./record.ts";
@@ -7,7 +7,7 @@ function own(event: Omit<AuditEvent, "category" | "outcome">, failed = true): Au
   return { ...event, category: "audit", outcome: failed ? "failure" : "success" };
 }
 
-/** The first record of a chain. `follows` is where the one before it ended, if there was one. */
+/** The first record of a chain. `follows` is the head of the previous chain, if there was one. */
 export function chainStarted(reason: string, follows: Partial<ChainHead> | null): AuditEvent {
   const hash = follows?.hash === undefined || follows.hash === NO_HASH ? "unknown" : follows.hash;
   return follows === null
@@ -53,12 +53,11 @@ export function fileRemoved(file: string): AuditEvent {
   return own({ action: "audit.file.removed", severity: "info", reason }, false);
 }
 
-/** The trail itself was looked at. */
 export function trailRead(client: AuditClient): AuditEvent {
   return { ...own({ action: "audit.read", severity: "notice" }, false), client };
 }
 
-/** What the cluster witnessed of this node is not what stands in its trail. */
+/** The local record does not match the anchor that the cluster committed. */
 export function anchorMismatch(anchor: ChainHead, found: string | null): AuditEvent {
   return own({
     action: "audit.anchor.mismatch",

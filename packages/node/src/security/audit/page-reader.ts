@@ -1,4 +1,4 @@
-/** Answers FERRITE.AUDIT: from memory where the records are there, from the files where they are not. */
+/** Serves FERRITE.AUDIT from the ring buffer, or from the files for older records. */
 import type { AuditPage } from "../../engine/commands/views/audit-log-view.ts";
 import type { AuditClock } from "./clock.ts";
 import type { FileReader } from "./files/file-reader.ts";
@@ -25,18 +25,18 @@ export class PageReader {
     this.#clock = clock;
   }
 
-  /** The newest records up to `head`, newest first. Of more than a page holds, the oldest are left out. */
+  /** Returns the newest records up to `head`, newest first. If they exceed a page, the oldest are omitted. */
   newest(head: number, count: number, done: Done): void {
     this.#readUpTo(head, head - Math.min(count, PAGE_RECORDS_MAX), [], done);
   }
 
-  /** A page may end early: at its size, or where the files do. */
+  /** Reads repeatedly, because a page may end early at its size limit or at the end of the files. */
   #readUpTo(head: number, after: number, found: readonly Buffer[], done: Done): void {
     this.since(after, head - after, (page) => {
       if (!page.ok) return done(page);
       const lines = pageOf([...page.lines.toReversed(), ...found]);
       const reached = page.lines.length === 0 ? head : (sequenceOfLine(lines[0]) ?? head);
-      // Each page has to get on: a file that somebody has changed may have any sequences.
+      // Each page must make progress, because a tampered file may contain arbitrary sequence numbers.
       return reached > after && reached < head
         ? this.#readUpTo(head, reached, lines, done)
         : done({ ok: true, lines });
@@ -59,7 +59,7 @@ export class PageReader {
   async #fromFiles(after: number, count: number): Promise<AuditPage> {
     try {
       const lines = await this.#files.above(after, count);
-      // What is not in a file yet is in memory.
+      // Records that have not been written yet are in the ring buffer.
       return { ok: true, lines: lines.length > 0 ? lines : this.#fromRing(after, count) };
     } catch (error) {
       const { message } = error as Error;
@@ -92,12 +92,10 @@ export class PageReader {
     return this.#wait(query, done);
   }
 
-  /** A record was added. */
   added(sequence: number): void {
     for (const follower of this.#followers) if (follower.after < sequence) follower.wake();
   }
 
-  /** Nobody waits any longer. */
   close(): void {
     for (const follower of this.#followers) follower.wake();
   }
@@ -126,7 +124,7 @@ export class PageReader {
   }
 }
 
-/** As many of the first as an answer holds; one at least. */
+/** Returns the leading lines that fit in one reply, including the first even if it is too large. */
 function pageOf(lines: readonly Buffer[]): Buffer[] {
   let bytes = 0;
   const end = lines.findIndex((line, at) => (bytes += line.length) > PAGE_BYTES_MAX && at > 0);

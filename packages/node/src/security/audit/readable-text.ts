@@ -1,7 +1,7 @@
 /**
- * Byte strings from clients as text that a person can read and no reader chokes on. Valid UTF-8 is shown as what it is.
- * Anything else keeps its bytes as `\xHH`: lone surrogates would keep them too, but strict readers of JSON refuse a line
- * with one, and then a client could choose a name that keeps its own records out of the collector.
+ * Converts client byte strings to readable text that any JSON parser accepts. Valid UTF-8 is decoded, and other bytes become `\xHH`.
+ * Lone surrogates could also preserve those bytes, but strict parsers reject them, so a client could choose a name that keeps its own
+ * records out of the log collector.
  */
 import { Buffer, isUtf8 } from "node:buffer";
 
@@ -9,19 +9,19 @@ const PLAIN = /^[\x20-\x7e]*$/;
 const LOOKS_ESCAPED = /\\x[0-9a-f]{2}/;
 
 /**
- * Two different byte strings never look the same: a text that holds a byte that is no UTF-8, or that looks as if it did,
- * has its backslashes doubled. Longer than `unitsMax` it is cut, and says by how many characters of its source.
+ * The encoding is unambiguous: backslashes are doubled in any text that contains an invalid byte or looks like an escape.
+ * Text longer than `unitsMax` is truncated, with a note of its original length.
  */
 export function readableText(text: string, unitsMax: number): string {
   if (text.length <= unitsMax && PLAIN.test(text) && !text.includes("\\x")) return text;
-  // A unit takes at most four bytes, so this holds all that can be shown. The rest may be hundreds of megabytes.
+  // A code unit takes at most four bytes, so this window covers all that can be shown. The rest may be hundreds of megabytes.
   const window = text.length > unitsMax * 4 ? text.slice(0, unitsMax * 4) : text;
   const decoded = isWide(window) ? window.toWellFormed() : decodeBytes(window);
   if (decoded.length <= unitsMax && window.length === text.length) return decoded;
   return `${cut(decoded, unitsMax)}...(cut, ${text.length} long)`;
 }
 
-/** Already decoded by its caller: no byte string has such characters. */
+/** A character above 0xff means that the caller has already decoded the text. */
 function isWide(text: string): boolean {
   for (let at = 0; at < text.length; at++) if (text.charCodeAt(at) > 0xff) return true;
   return false;
@@ -60,7 +60,7 @@ function escapeInvalid(bytes: Buffer): string {
   return out;
 }
 
-/** 0 when no valid character begins there. */
+/** Returns 0 if no valid UTF-8 character starts at `at`. */
 function characterLength(bytes: Buffer, at: number): number {
   const lead = bytes[at];
   if (lead < 0x80) return 1;
@@ -72,7 +72,7 @@ function escapeBytes(bytes: Buffer): string {
   return [...bytes].map((byte) => `\\x${byte.toString(16).padStart(2, "0")}`).join("");
 }
 
-/** Not in the middle of a pair. */
+/** Truncates without splitting a surrogate pair. */
 function cut(text: string, unitsMax: number): string {
   const last = text.charCodeAt(unitsMax - 1);
   return text.slice(0, last >= 0xd800 && last <= 0xdbff ? unitsMax - 1 : unitsMax);
@@ -80,12 +80,12 @@ function cut(text: string, unitsMax: number): string {
 
 const NEEDS_ESCAPE = /[\u007f-\u009f\u061c\u200b-\u200f\u2028-\u202e\u2060-\u206f\ufeff]/g;
 
-/** Printable ASCII without quotes and backslashes: nearly everything there is. */
+/** The common case: printable ASCII without quotes or backslashes. */
 const NEEDS_NOTHING = /^[\x20\x21\x23-\x5b\x5d-\x7e]*$/;
 
 /**
- * A JSON string, quotes included. Beyond what JSON asks for, it escapes what moves a terminal's cursor, ends a line or
- * turns the direction of text: a name must not be able to make a record look like another one.
+ * Returns a quoted JSON string. It also escapes terminal controls, line separators and bidirectional controls, so that a name cannot
+ * make one record look like another.
  */
 export function jsonText(text: string): string {
   if (NEEDS_NOTHING.test(text)) return `"${text}"`;

@@ -1,6 +1,6 @@
 /**
- * Who reads the trail is worth knowing, but not for every page: a record of each reading would be the next thing to read,
- * and whoever follows the trail would follow only itself.
+ * Remembers the readers of the audit log, so that only their first read is recorded. If every read were recorded, a client that
+ * follows the log would keep reading records of its own reads.
  */
 import { hostOf } from "../authentication/client-ends.ts";
 import type { AuditClient } from "./audit-trail.ts";
@@ -9,9 +9,9 @@ import { READERS_MAX } from "./limits.ts";
 export class Readers {
   readonly #known = new Set<string>();
 
-  /** True for the first reading of a connection as a user; the longest known are forgotten. */
+  /** Whether this is the first read by this connection and user. The oldest readers are forgotten when the set is full. */
   isNew({ id, user, name, address }: AuditClient): boolean {
-    // Over HTTP each page may come on a connection of its own: there it is the token, from that address.
+    // HTTP may use a new connection for each page, so its readers are identified by token name and host.
     const who = id === 0 ? `${name} ${hostOf(address)}` : id;
     const key = `${who} ${user ?? ""}`;
     if (this.#known.has(key)) return false;

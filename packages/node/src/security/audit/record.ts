@@ -1,11 +1,11 @@
 /**
- * One record as a line of JSON, the only form there is: what is hashed, stored, sent and verified are the same bytes.
+ * A record is one line of JSON. The same bytes are hashed, stored, sent and verified.
  *
  *   {"v":1,"seq":7,"ts":"...", ... ,"alg":"sha256","prev":"<64 hex>","hash":"<64 hex>"}\n
  *   |<------------------------ body, which is hashed ------------->||<- 75 bytes ->|
  *
- * `prev` is the hash of the record before, so the hash covers it. Fields always stand in the same order and are always
- * there, null where they say nothing: readers need no special cases, and a field can not be left out to change a meaning.
+ * `prev` is the hash of the previous record and is part of the hashed body. All fields are always present, in a fixed order, and null if
+ * unused. Readers therefore need no special cases, and omitting a field cannot change a record's meaning.
  */
 import { Buffer } from "node:buffer";
 import type { AuditCategory, AuditSeverity } from "./audit-trail.ts";
@@ -14,10 +14,10 @@ import { jsonText } from "./readable-text.ts";
 
 export const RECORD_FORMAT_VERSION = 1;
 
-/** Before the first record there is none to be hashed. */
+/** The `prev` value of a chain's first record. */
 export const NO_HASH: string = "0".repeat(64);
 
-/** Begins a chain of records: at the first start, or anew when what is there can not be gone on with. */
+/** The action that starts a chain, at the first startup or when the existing chain cannot be continued. */
 export const CHAIN_STARTED = "audit.chain.started";
 
 export interface RecordClient {
@@ -25,7 +25,7 @@ export interface RecordClient {
   readonly address: string;
   readonly localAddress: string;
   readonly name: string;
-  /** Which it has selected; 0 when it is absent. */
+  /** The selected database. Defaults to 0. */
   readonly database?: number;
   readonly isTls: boolean;
   readonly certificateFingerprint: string | null;
@@ -33,11 +33,11 @@ export interface RecordClient {
   readonly certificateSubject: string | null;
 }
 
-/** An event with its place in the trail; all texts are readable and capped. */
+/** An event with its position in the chain. All texts are decoded and truncated. */
 export interface AuditRecord {
   readonly sequence: number;
   readonly timestampNanoseconds: bigint;
-  /** Random, 16 hex digits: together with the sequence it names a record for good. */
+  /** The chain ID: 16 random hex digits. Together with the sequence, it identifies a record permanently. */
   readonly chain: string;
   readonly nodeId: string;
   readonly nodeName: string;
@@ -51,14 +51,14 @@ export interface AuditRecord {
   readonly client: RecordClient | null;
   readonly command: string | null;
   readonly keys: readonly string[] | null;
-  /** Keys of the command that are not in `keys`. */
+  /** The number of the command's keys that `keys` omits. */
   readonly moreKeys: number;
   readonly reason: string | null;
   readonly index: number | null;
   readonly term: number | null;
   readonly before: string | null;
   readonly after: string | null;
-  /** Of how many equal events this record speaks. */
+  /** The number of equal events that this record represents. */
   readonly count: number;
 }
 
@@ -105,10 +105,9 @@ function clientJson(client: RecordClient | null): string {
 const SUFFIX_HEAD = ',"hash":"';
 const SUFFIX_TAIL = '"}';
 const HASH_LENGTH = 64;
-/** What stands behind the body, without the line's end. */
+/** The length of the text after the body, excluding the newline. */
 const SUFFIX_LENGTH = SUFFIX_HEAD.length + HASH_LENGTH + SUFFIX_TAIL.length;
 
-/** The whole line with its end. */
 export function recordLine(body: string, hash: string): Buffer {
   return Buffer.from(`${body}${SUFFIX_HEAD}${hash}${SUFFIX_TAIL}\n`);
 }
@@ -118,7 +117,7 @@ export interface SplitLine {
   readonly hash: string;
 }
 
-/** Takes a line (without its end) apart; null when it does not end as a record does. */
+/** Splits a line, without its newline, into body and hash. Returns null if it has no valid hash suffix. */
 export function splitLine(line: Buffer): SplitLine | null {
   const at = line.length - SUFFIX_LENGTH;
   if (at <= 0) return null;
@@ -128,13 +127,13 @@ export function splitLine(line: Buffer): SplitLine | null {
   return { body: line.subarray(0, at), hash };
 }
 
-/** The sequence of a line from its first bytes alone; null when it is no record. */
+/** Reads the sequence from the line's first bytes without parsing the JSON. Returns null if the line is not a record. */
 export function sequenceOfLine(line: Buffer): number | null {
   const match = /^\{"v":\d{1,4},"seq":(\d{1,16}),/.exec(line.toString("latin1", 0, 64));
   return match === null ? null : Number(match[1]);
 }
 
-/** What the chain is checked by. */
+/** The fields that chain verification needs. */
 export interface ChainFields {
   readonly sequence: number;
   readonly chain: string;
@@ -144,7 +143,7 @@ export interface ChainFields {
   readonly prev: string;
 }
 
-/** Reads a line (without its end); null when it is no record of this version. */
+/** Parses a line without its newline. Returns null if it is not a record of this format version. */
 export function readChainFields(line: Buffer): ChainFields | null {
   let value: unknown;
   try {

@@ -1,8 +1,8 @@
-/** Takes secrets out of what is written down about changes. */
+/** Redacts secrets from the ACL rules in audit records. */
 
 /**
- * What begins with `#`, `!`, `>` or `<` is a password or the hash of one; quoted as in acl.conf or bare. A user whose name
- * begins so loses it too: rather that than a password that a clever line makes look like a name.
+ * Matches a password or hash: a bare or quoted word that starts with `#`, `!`, `>` or `<`. A user name that starts that way is redacted
+ * too, which is safer than leaking a password that a crafted line disguises as a name.
  */
 const SECRET_WORD =
   /(?<=^|\s)(?:"([#!><])(?:\\[\s\S]|[^"\\])*"?|'([#!><])(?:\\[\s\S]|[^'\\])*'?|([#!><])\S*)/g;

@@ -1,13 +1,12 @@
 /**
- * S52: somebody who guesses passwords must not be able to push everything else out of the trail. Of equal failures of one
- * address the first few in each window are recorded one by one; the others are counted, and one record at the end of the
- * window says how many they were.
+ * Prevents a password guesser from flooding the audit log (S52). In each window, the first few equal failures from an address are
+ * recorded individually. The rest are counted and summarized in one record when the window ends.
  */
 import { LogLimiter } from "../../platform/logging/log-limiter.ts";
 import type { AuditEvent } from "./audit-trail.ts";
 import { REPEAT_KEYS_MAX, REPEAT_WINDOW_MS } from "./limits.ts";
 
-/** Takes a summary: the event, and of how many it speaks. */
+/** Receives a summary event and the number of events that it represents. */
 export type Summarize = (event: AuditEvent, count: number) => void;
 
 export class RepeatLimiter {
@@ -35,13 +34,13 @@ export class RepeatLimiter {
     return this.#limiter.pass(key, nowMs, event) !== null;
   }
 
-  /** Ends the windows whose time is over; all of them when `nowMs` is Infinity. */
+  /** Closes expired windows, or all windows if `nowMs` is Infinity. */
   expire(nowMs: number): void {
     this.#limiter.expire(nowMs);
   }
 }
 
-/** Ports differ from connection to connection. */
+/** Strips the port, which differs for each connection. */
 function hostOf(address: string): string {
   const colon = address.lastIndexOf(":");
   return colon < 0 ? address : address.slice(0, colon);

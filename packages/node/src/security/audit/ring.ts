@@ -1,7 +1,7 @@
-/** The newest records in memory, so that looking at them costs no disk. */
+/** A ring buffer of the newest records, so that reading them needs no disk access. */
 export interface RingEntry {
   readonly sequence: number;
-  /** With its line end. */
+  /** Includes the trailing newline. */
   readonly line: Buffer;
 }
 
