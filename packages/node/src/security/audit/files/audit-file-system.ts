@@ -1,6 +1,6 @@
 /**
- * The disk as the trail sees it: asynchronous, so that a slow disk delays records and never commands. A seam, so that
- * tests can fill the disk.
+ * The audit log's file system interface. It is asynchronous, so that a slow disk delays records but never commands.
+ * Tests replace it to simulate a full disk.
  */
 import { constants } from "node:fs";
 import { chmod, lstat, open, readdir, stat, unlink, type FileHandle } from "node:fs/promises";
@@ -17,19 +17,19 @@ export interface AuditFile {
   sync(): Promise<void>;
   truncate(sizeBytes: number): Promise<void>;
   sizeBytes(): Promise<number>;
-  /** Whether this file is still the one of its name: it may have been removed or replaced from outside. */
+  /** Whether the path still refers to this file, which another process may have removed or replaced. */
   isInPlace(): Promise<boolean>;
   close(): Promise<void>;
 }
 
 export interface AuditFileSystem {
-  /** Makes the directory with mode 0700. @throws AuditError unsafePath for a link or what belongs to somebody else */
+  /** Creates the directory with mode 0700. @throws AuditError unsafePath if it is a link or has another owner */
   prepareDirectory(directory: string): Promise<void>;
   list(directory: string): Promise<string[]>;
   /** `create` fails when the file exists (mode 0600). Links are never followed. */
   open(path: string, mode: "create" | "read" | "readWrite"): Promise<AuditFile>;
   remove(path: string): Promise<void>;
-  /** Makes new names in it durable. */
+  /** Makes new directory entries durable. */
   syncDirectory(directory: string): Promise<void>;
 }
 
@@ -118,7 +118,7 @@ class DiskAuditFile implements AuditFile {
   }
 
   async write(bytes: Uint8Array, position: number): Promise<void> {
-    // The kernel may take less than asked (a nearly full disk): go on until all is written or it says why not.
+    // A write may be short, for example on a nearly full disk. Continue until it completes or fails.
     let done = 0;
     while (done < bytes.length) {
       const { bytesWritten } = await this.#handle.write(

@@ -1,4 +1,4 @@
-/** `audit-<sequence of the first record>.jsonl`: the name says where to look for a record without opening anything. */
+/** Files are named `audit-<sequence of the first record>.jsonl`, so that a record's file can be found without opening any. */
 export interface TrailFile {
   readonly name: string;
   readonly firstSequence: number;
@@ -10,7 +10,7 @@ export function fileName(firstSequence: number): string {
   return `audit-${String(firstSequence).padStart(16, "0")}.jsonl`;
 }
 
-/** Those of `names` that are files of a trail, oldest first. */
+/** Selects the audit files among `names`, oldest first. */
 export function trailFiles(names: readonly string[]): TrailFile[] {
   return names
     .flatMap((name) => {

@@ -1,4 +1,4 @@
-/** Reads records back from the files of a running trail: those that are not in memory any more. */
+/** Reads records that are no longer in memory from the audit files of a running node. */
 import { LINE_BYTES_MAX, PAGE_BYTES_MAX } from "../limits.ts";
 import { sequenceOfLine } from "../record.ts";
 import type { AuditFile, AuditFileSystem } from "./audit-file-system.ts";
@@ -15,7 +15,7 @@ export class FileReader {
     this.#directory = directory;
   }
 
-  /** The oldest lines (with their ends) above `after`: at most `count`, and at most PAGE_BYTES_MAX after the first. */
+  /** Returns up to `count` lines, with newlines, after sequence `after`. Only the first line may exceed PAGE_BYTES_MAX. */
   async above(after: number, count: number): Promise<Buffer[]> {
     const files = trailFiles(await this.#fileSystem.list(this.#directory));
     const lines: Buffer[] = [];
@@ -76,8 +76,7 @@ export class FileReader {
 }
 
 /**
- * Where to begin to read for records above `after`: bisected, because a file can be a gigabyte and its lines are in
- * order. At most one block before the first such record.
+ * Returns an offset at most one block before the first record after `after`. It uses binary search, because a file can be a gigabyte.
  */
 async function findStart(file: AuditFile, after: number): Promise<number> {
   const block = Buffer.alloc(LINE_BYTES_MAX + 64);
@@ -94,7 +93,7 @@ async function findStart(file: AuditFile, after: number): Promise<number> {
   return low;
 }
 
-/** Each with its end. */
+/** Each line includes its newline. */
 function* splitLines(bytes: Buffer): Generator<Buffer> {
   let start = 0;
   for (let end = bytes.indexOf(NEWLINE); end >= 0; end = bytes.indexOf(NEWLINE, start)) {

@@ -1,7 +1,6 @@
 /**
- * The trail on disk. Records are taken at once and written later, in order, many at a time; nothing waits for the disk.
- * A write that fails is tried again with the same records at the same place, so that half a line that a full disk left
- * is overwritten by the whole one.
+ * Queues records and writes them to the audit files in order, in batches. A failed write is retried with the same records at the same
+ * offset, which overwrites any partial line that a full disk left behind.
  */
 import type { AuditSyncPolicy } from "../../../config/audit-config.ts";
 import type { ChainHead } from "../../../engine/commands/views/chain-head.ts";
@@ -24,12 +23,12 @@ export interface FileSinkOptions {
 }
 
 export interface FileSinkEvents {
-  /** Writing or syncing failed; told for the first failure of a row. */
+  /** Called for the first of a series of failed writes or syncs. */
   failed(error: Error): void;
   recovered(): void;
-  /** A file was given up because it is not what was written: removed, replaced or cut from outside. */
+  /** The current file was abandoned because another process removed, replaced or truncated it. */
   tampered(name: string): void;
-  /** The oldest file made room. */
+  /** Retention deleted an old file. */
   removed(name: string): void;
 }
 
@@ -37,7 +36,7 @@ interface OpenFile {
   readonly handle: AuditFile;
   readonly name: string;
   sizeBytes: number;
-  /** A sync of it failed. Another one could say yes although what the first should have kept is gone. */
+  /** A sync has failed. A later sync could report success even though the earlier data is lost. */
   isSuspect: boolean;
 }
 
@@ -56,7 +55,7 @@ export class FileSink {
   #failure: Error | null = null;
   #failures = 0;
   #records = 0;
-  /** Work on the file, one thing after the other. */
+  /** Serializes file operations. */
   #work: Promise<void> = Promise.resolve();
   #syncing: Promise<void> | null = null;
   #pumping = false;
@@ -74,7 +73,7 @@ export class FileSink {
     this.#events = events;
   }
 
-  /** Goes on at the end of a file of the process before. */
+  /** Continues appending to a file from the previous process. */
   async resume(
     file: { readonly name: string; readonly sizeBytes: number },
     head: ChainHead,
@@ -105,12 +104,12 @@ export class FileSink {
     return this.#failures;
   }
 
-  /** Why nothing is written now, or null. */
+  /** The error that currently prevents writing, or null. */
   get failure(): Error | null {
     return this.#failure;
   }
 
-  /** The newest record that a power cut can not take away, as far as the disk keeps its word. */
+  /** The newest synced record. */
   get durable(): ChainHead | null {
     return this.#durable;
   }
@@ -122,8 +121,8 @@ export class FileSink {
   }
 
   /**
-   * Makes what is written durable and looks whether the file is still in its place. Resolves also when that failed. While
-   * one goes on, a further call waits for it: on a disk that hangs they would pile up.
+   * Syncs the file and checks that it is still in place. The promise resolves even on failure. Concurrent calls share one sync,
+   * so that they do not pile up on a stalled disk.
    */
   sync(): Promise<void> {
     this.#syncing ??= this.#exclusive(() => this.#syncAndCheck()).finally(() => {
@@ -143,7 +142,7 @@ export class FileSink {
     }
   }
 
-  /** Writes what is queued, unless that takes longer than `timeoutMs`; resolves with the records that were left. */
+  /** Flushes the queue for at most `timeoutMs`, and resolves with the number of unwritten records. */
   async close(timeoutMs: number): Promise<number> {
     this.#closing = true;
     const timeIsUp = Promise.withResolvers<void>();
@@ -178,7 +177,7 @@ export class FileSink {
 
   #exclusive(work: () => Promise<void>): Promise<void> {
     const done = this.#work.then(work);
-    // The caller gets the error; who comes next only waits for the end.
+    // Only the caller receives the error. The next operation just waits for completion.
     this.#work = done.catch(() => undefined);
     return done;
   }
@@ -203,7 +202,7 @@ export class FileSink {
         delayMs = Math.min(delayMs * 2, RETRY_DELAY_MS_MAX);
       }
     }
-    // In the same step as the look at the queue: a record that comes later must find that nobody writes.
+    // This must run in the same tick as the queue check, so that a later record starts a new drain.
     this.#pumping = false;
   }
 
@@ -291,7 +290,7 @@ export class FileSink {
     return { handle, name, sizeBytes: 0, isSuspect: false };
   }
 
-  /** Made by an attempt that failed after that, or put there by somebody else: then it is not empty. */
+  /** Reuses an empty file left by a failed attempt. A file with contents came from elsewhere and is refused. */
   async #openEmpty(path: string): Promise<AuditFile> {
     const handle = await this.#fileSystem.open(path, "readWrite");
     const size = await handle.sizeBytes();
@@ -316,7 +315,7 @@ export class FileSink {
     try {
       await file.handle.sync();
     } catch (error) {
-      // What the kernel still has of this file after a failed sync is not defined: the next records get another one.
+      // After a failed sync the file's contents are undefined, so later records go to a new file.
       file.isSuspect = true;
       this.#wantsNewFile = true;
       throw error;
@@ -326,7 +325,7 @@ export class FileSink {
 
   async #checkFile(file: OpenFile): Promise<void> {
     if (this.#wantsNewFile) return;
-    // While a write fails there may be more bytes than counted; fewer are never ours.
+    // A failed write can leave the file longer than expected, but only another process can make it shorter.
     const isWhole = (await file.handle.sizeBytes()) >= file.sizeBytes;
     if (isWhole && (await file.handle.isInPlace())) return;
     this.#wantsNewFile = true;

@@ -1,6 +1,6 @@
 /**
- * Finds where a trail ended, so that the next record follows the last one of the process before. Only the tail is looked
- * at: a start must not take as long as reading a gigabyte. `ferrite audit verify` looks at everything.
+ * Finds the last record of the previous process, so that the chain can continue. It reads only the tail, to keep startup fast.
+ * `ferrite audit verify` checks everything.
  */
 import { algorithmOf, hashBody, type ChainKey } from "../chain-key.ts";
 import { LINE_BYTES_MAX } from "../limits.ts";
@@ -10,25 +10,24 @@ import type { AuditFile, AuditFileSystem } from "./audit-file-system.ts";
 import { trailFiles } from "./file-names.ts";
 
 export type Recovered =
-  /** No trail yet. */
   | { readonly kind: "empty" }
-  /** Goes on behind `start`; `tornBytes` of an unfinished write were cut off. */
+  /** The chain continues after `start`. `tornBytes` of an unfinished write were truncated. */
   | {
       readonly kind: "resumed";
       readonly start: ChainStart;
       readonly file: { readonly name: string; readonly sizeBytes: number };
       readonly tornBytes: number;
     }
-  /** Can not be gone on with: a new chain begins above `sequence`, in a file of its own. The old one is left as it is. */
+  /** The chain cannot continue. A new one starts above `sequence` in a new file, and the old file is kept. */
   | {
       readonly kind: "damaged";
       readonly problem: string;
       readonly sequence: number;
-      /** The last hash that stands there, for whoever looks into it. */
+      /** The last hash in the file, for investigation. */
       readonly lastHash: string | null;
     };
 
-/** A tail can hold one line that was written and one that was not. */
+/** Enough for one complete line followed by a torn one. */
 const TAIL_BYTES: number = 2 * LINE_BYTES_MAX;
 const NEWLINE = 0x0a;
 
@@ -46,7 +45,7 @@ export async function recoverTrail(
       const tail = await readTail(file);
       tornBytes += tail.tornBytes;
       if (tail.tornBytes > 0) await file.truncate(tail.sizeBytes);
-      // A file that was begun and got no record: the one before has the last.
+      // This file has no complete record, so the last record is in an earlier file.
       if (tail.sizeBytes === 0) continue;
       return judge({ name, sizeBytes: tail.sizeBytes, line: tail.lastLine, tornBytes, floor }, key);
     } finally {
@@ -59,14 +58,14 @@ export async function recoverTrail(
 }
 
 interface Tail {
-  /** Without what was torn. */
+  /** Excludes the torn bytes. */
   readonly sizeBytes: number;
   readonly tornBytes: number;
-  /** Without its end; null when it is longer than a line can be. */
+  /** The last line without its newline, or null if it is missing or too long. */
   readonly lastLine: Buffer | null;
 }
 
-/** A line counts as written when its end is there: writes go in order, so what is behind the last end is torn. */
+/** Writes are sequential, so a line with a newline is complete and anything after the last newline is torn. */
 async function readTail(file: AuditFile): Promise<Tail> {
   const sizeBytes = await file.sizeBytes();
   const start = Math.max(0, sizeBytes - TAIL_BYTES);
@@ -91,7 +90,7 @@ interface LastLine {
   readonly sizeBytes: number;
   readonly line: Buffer | null;
   readonly tornBytes: number;
-  /** Sequences up to here are taken by the names of files. */
+  /** File names already use the sequence numbers up to this one. */
   readonly floor: number;
 }
 

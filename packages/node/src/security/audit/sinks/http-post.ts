@@ -1,4 +1,4 @@
-/** One POST of JSON with everything that a sink wants of it: a deadline, no redirects, an answer of bounded size. */
+/** Posts JSON for a sink, with a deadline, no redirects and a bounded response size. */
 import type { IncomingMessage } from "node:http";
 import { request as requestTls } from "node:https";
 import { plainHttp } from "../../../platform/os/plain-http.ts";
@@ -12,7 +12,7 @@ export interface HttpTarget {
   readonly timeoutMs: number;
 }
 
-/** Answers with which a receiver says that this batch will never be right. Everything else is tried again. */
+/** Statuses that reject a batch permanently. All other failures are retried. */
 const REFUSALS: ReadonlySet<number> = new Set([400, 413, 422]);
 const ANSWER_BYTES_MAX: number = 64 * 1024;
 
@@ -31,7 +31,7 @@ export function checkTarget(setting: string, target: HttpTarget): void {
       `${setting} must not hold a password; there is a setting for it`,
     );
   }
-  // Whoever sets it means all connections; a trail that anybody in between can read and answer for is none.
+  // This variable disables certificate checks process-wide, which would expose the audit log to a man in the middle.
   if (url.protocol === "https:" && process.env["NODE_TLS_REJECT_UNAUTHORIZED"] === "0") {
     throw new AuditError(
       "badSink",
@@ -40,7 +40,7 @@ export function checkTarget(setting: string, target: HttpTarget): void {
   }
 }
 
-/** Resolves with the beginning of the answer. @throws BatchRefused, AuditError delivery */
+/** Resolves with the start of the response body. @throws BatchRefused, AuditError delivery */
 export async function postJson(target: HttpTarget, body: string | Buffer): Promise<string> {
   const signal = AbortSignal.timeout(target.timeoutMs);
   let status: number;
@@ -55,7 +55,7 @@ export async function postJson(target: HttpTarget, body: string | Buffer): Promi
     throw new AuditError("delivery", reason, { cause: error });
   }
   if (status >= 200 && status < 300) return text;
-  // It could carry records and credentials to another host.
+  // Following a redirect could send records and credentials to another host.
   const isRedirect = status >= 300 && status < 400;
   const what =
     "the receiver responds with " +
@@ -79,7 +79,7 @@ function send(target: HttpTarget, body: Buffer, signal: AbortSignal): Promise<In
   return new Promise((resolve, reject) => {
     const request =
       url.protocol === "https:"
-        ? // What NODE_EXTRA_CA_CERTS names as an authority is one, also when it is an intermediate one.
+        ? // Trust the CAs in NODE_EXTRA_CA_CERTS even if they are intermediates.
           requestTls(url, { ...options, rejectUnauthorized: true, allowPartialTrustChain: true })
         : plainHttp().request(url, options);
     request.on("response", resolve);

@@ -44,7 +44,7 @@ function logRecord({ record, line }: SealedRecord): unknown {
     severityNumber: SEVERITY_NUMBERS[record.severity],
     severityText: record.severity,
     eventName: record.action,
-    // The line as it is: a collector's copy can be verified.
+    // The line is sent unchanged, so that a collector's copy can be verified.
     body: { stringValue: line.toString("utf8", 0, line.length - 1) },
     attributes: recordAttributes(record),
   };

@@ -16,7 +16,7 @@ export class OtlpSink implements Receiver {
     this.#serviceVersion = serviceVersion;
   }
 
-  /** A partly successful batch must not be sent again, says OTLP: what was rejected in it is lost, and counted. */
+  /** OTLP forbids resending a partially accepted batch, so its rejected records are counted as dropped. */
   async deliver(batch: readonly SealedRecord[]): Promise<number> {
     const answer = await postJson(this.#target, otlpRequest(batch, this.#serviceVersion));
     return Math.min(rejectedRecords(answer), batch.length);
@@ -27,14 +27,14 @@ export class OtlpSink implements Receiver {
   }
 }
 
-/** `{"partialSuccess":{"rejectedLogRecords":"1"}}`: an answer of 200 can hold a refusal. */
+/** A 200 response can still reject records: `{"partialSuccess":{"rejectedLogRecords":"1"}}`. */
 function rejectedRecords(answer: string): number {
   if (!answer.includes("rejectedLogRecords")) return 0;
   let value: unknown;
   try {
     value = JSON.parse(answer);
   } catch {
-    // Said with status 200: the records were taken, whatever else the collector had to say.
+    // Status 200 means that the records were accepted, even if the body is not JSON.
     return 0;
   }
   const partial = (

@@ -1,7 +1,6 @@
 /**
- * The queue in front of one receiver: bounded, in order, tried again with growing pauses. A receiver that is slow or gone
- * costs its own records and nothing else. What was sent and not confirmed is sent again: records may arrive twice (their
- * `id` tells), but none is left out without being counted.
+ * A bounded, ordered queue for one receiver, with exponential backoff. A slow or unreachable receiver loses only its own records.
+ * Unconfirmed records are resent, so duplicates (with the same `id`) are possible. Every dropped record is counted.
  *
  *   queue --> deliver --> delivered
  *     ^          '------> unsettled --> delivered       a receiver that confirms nothing (sink.ts)
@@ -25,7 +24,7 @@ export interface SinkCounters {
   dropped: number;
 }
 
-/** Was sent, and may not have arrived. */
+/** A batch that was sent but may not have arrived. */
 interface SentBatch {
   readonly records: readonly SealedRecord[];
   readonly cancelSettling: () => void;
@@ -39,9 +38,9 @@ export class SinkQueue {
   #queue: SealedRecord[] = [];
   /** Oldest first. */
   #unsettled: SentBatch[] = [];
-  /** Why the connection ended on which they were sent, until that is taken care of. */
+  /** The error that closed the connection of the unsettled batches, until they are requeued. */
   #lost: Error | null = null;
-  /** Of both. */
+  /** The total size of queued and unsettled records. */
   #queuedBytes = 0;
   #delayMs = RETRY_DELAY_MS_MIN;
   #untoldDrops = 0;
@@ -91,7 +90,7 @@ export class SinkQueue {
     this.#start();
   }
 
-  /** Drops nobody was told of, once the receiver takes records again; then they count as told. */
+  /** Returns and resets the count of unreported drops. Returns 0 until the receiver accepts records again. */
   takeDrops(): number {
     if (this.#untoldDrops === 0 || this.#failure !== null) return 0;
     if (this.#queuedBytes > this.#bytesMax / 2) return 0;
@@ -150,7 +149,7 @@ export class SinkQueue {
           countMax = this.#halve(batch.length);
           continue;
         }
-        // It was the connection of those before as well.
+        // The unsettled batches used the same connection, so they must be resent too.
         this.#takeBack();
         if (!(await this.#mayRetry(error as Error))) break;
       }
@@ -176,7 +175,7 @@ export class SinkQueue {
     this.#unsettled.push({ records, cancelSettling });
   }
 
-  /** What may not have arrived comes first again. Whether there was any. */
+  /** Moves unsettled records back to the front of the queue, and returns whether there were any. */
   #takeBack(): boolean {
     this.#lost = null;
     const sent = this.#unsettled.splice(0);
@@ -190,7 +189,7 @@ export class SinkQueue {
     this.counters.failures++;
   }
 
-  /** After a pause, unless there is no time left. */
+  /** Waits for the backoff and returns true, or returns false if the queue is closing. */
   async #mayRetry(error: Error): Promise<boolean> {
     this.#failed(error);
     if (this.#closing) return false;
@@ -199,7 +198,7 @@ export class SinkQueue {
     return true;
   }
 
-  /** One record in a batch may be what is wrong: it is found by halves and left out, the others arrive. */
+  /** Bisects a refused batch, so that only the offending record is dropped. */
   #halve(count: number): number {
     if (count > 1) return Math.ceil(count / 2);
     this.#forget(this.#queue.splice(0, 1));

@@ -11,18 +11,18 @@ export interface Receiver {
   deliver(batch: readonly SealedRecord[]): Promise<number>;
   /** Rejects when what was delivered last may not have arrived. */
   close(): Promise<void>;
-  /** Of a receiver that confirms nothing: `deliver` resolves when the connection has taken the batch. */
+  /** Set for a receiver without acknowledgements, whose `deliver` resolves once the batch is written to the connection. */
   readonly settling?: Settling;
 }
 
 export interface Settling {
-  /** A batch has arrived when its connection has lived for so long behind it. */
+  /** A batch counts as delivered if its connection stays open this long after the write. */
   readonly settlesMs: number;
-  /** Calls back whenever a connection ends that nobody closed here. */
+  /** Registers a listener for connections that close unexpectedly. */
   onLost(listener: (error: Error) => void): void;
 }
 
-/** The receiver understood the batch and does not want it: sending it again changes nothing. */
+/** The receiver has rejected the batch permanently. */
 export class BatchRefused extends Error {
   constructor(message: string) {
     super(message);

@@ -1,4 +1,4 @@
-/** Records as lines on standard output, for those who collect what a container prints. */
+/** Writes records to standard output, for container log collectors. */
 import type { SealedRecord } from "../chain.ts";
 import type { Receiver } from "./sink.ts";
 

@@ -1,7 +1,6 @@
 /**
- * Sends records to a syslog server over TCP or TLS, on one connection that is made when there is something to send and
- * made again when it is lost. Syslog confirms nothing. All there is to go by is whether the connection lives on: a server
- * that refuses this node's certificate, or goes away, ends it (see SYSLOG_SETTLES_MS).
+ * Sends records to a syslog server over one TCP or TLS connection, opened on demand. Syslog has no acknowledgements, so the only sign
+ * of delivery is that the connection stays open. A server that refuses this node's certificate closes it (see SYSLOG_SETTLES_MS).
  */
 import { connect as connectTcp, type Socket } from "node:net";
 import { connect as connectTls } from "node:tls";
@@ -21,7 +20,7 @@ export interface SyslogOptions extends SyslogTlsFiles {
   readonly monotonicNowMs?: () => number;
 }
 
-/** How often it is looked at whether the files of a connection have been renewed. */
+/** How often the TLS files are checked for changes. */
 export const FILES_LOOK_INTERVAL_MS = 10_000;
 
 /** RFC 6587 names no port for TCP; 601 is registered. 6514 is that of RFC 5425. */
@@ -41,7 +40,7 @@ export class SyslogSink implements Receiver {
   #onLost: (error: Error) => void = () => undefined;
   #socket: Socket | null = null;
   #connectedAtMs = 0;
-  /** Of the files that the connection was made with, and when they were looked at. */
+  /** The digest of the TLS files that the connection uses. */
   #digest = "";
   #lookedAtMs = 0;
 
@@ -66,7 +65,7 @@ export class SyslogSink implements Receiver {
     return 0;
   }
 
-  /** When the server closes in answer to the end, it has read everything before it. */
+  /** A server that closes its side in response has read all earlier data. */
   close(): Promise<void> {
     const socket = this.#socket;
     this.#socket = null;
@@ -93,8 +92,7 @@ export class SyslogSink implements Receiver {
   }
 
   /**
-   * A connection can last for months: with new files it is made anew between two deliveries. Files that are not good leave
-   * the one that there is.
+   * A connection can last for months, so it is reopened between deliveries if the TLS files change. Invalid files leave it open.
    */
   async #isRenewed(): Promise<boolean> {
     const isDue = this.#nowMs() - this.#lookedAtMs >= FILES_LOOK_INTERVAL_MS;
@@ -154,7 +152,7 @@ export class SyslogSink implements Receiver {
     socket.on("error", forget);
     socket.on("close", () => forget(closedByServer()));
     socket.on("end", () => socket.destroy());
-    // Servers have nothing to say; what they say all the same must not fill memory.
+    // Discard anything that the server sends, so that it cannot fill memory.
     socket.resume();
     socket.unref();
     socket.setKeepAlive(true, 30_000);

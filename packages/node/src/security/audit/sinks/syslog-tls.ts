@@ -1,4 +1,4 @@
-/** The files by which a syslog server and this node know each other. Read at each connection, so that they can be renewed. */
+/** The TLS files for syslog. They are read on each connection, so that they can be renewed. */
 import { createHash } from "node:crypto";
 import { createSecureContext, type SecureContext } from "node:tls";
 import {
@@ -13,7 +13,7 @@ import { AuditError } from "../errors.ts";
 export interface SyslogTlsFiles {
   /** Authorities that may have signed the server's certificate; null: those that Node.js trusts. */
   readonly caCertFile: string | null;
-  /** What this node shows, where the server asks for it; both or none. */
+  /** The client certificate and its key. Set both or neither. */
   readonly certFile?: string | null;
   readonly keyFile?: string | null;
 }
@@ -36,7 +36,7 @@ export async function readSyslogTls(files: SyslogTlsFiles): Promise<SyslogContex
     cert,
     key,
     minVersion: "TLSv1.2",
-    // What is named as an authority is one, also when it is an intermediate one.
+    // Trust the configured CAs even if they are intermediates.
     allowPartialTrustChain: true,
   });
   const digest = createHash("sha256")

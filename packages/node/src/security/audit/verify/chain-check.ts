@@ -1,4 +1,4 @@
-/** Holds one record after the other against the chain. Pure: lines in, the first problem out. */
+/** Checks records against the hash chain one at a time, without I/O, and reports the first problem. */
 import { algorithmOf, hashBody, type ChainKey } from "../chain-key.ts";
 import { CHAIN_STARTED, NO_HASH, readChainFields, splitLine, type ChainFields } from "../record.ts";
 import type { Problem, ProblemKind } from "./findings.ts";
@@ -12,7 +12,7 @@ export interface Anchor {
 export interface ChainCheckOptions {
   readonly key: ChainKey | null;
   readonly anchor: Anchor | null;
-  /** A chain that was begun anew is a notice and no problem. */
+  /** Reports a restarted chain as a notice instead of a problem. */
   readonly allowRestarts: boolean;
 }
 
@@ -56,7 +56,7 @@ export class ChainCheck {
     return null;
   }
 
-  /** After the last line: whether the trail reaches what the cluster has witnessed. */
+  /** Call this after the last line. It reports a problem if the anchored record was not found. */
   finish(): Problem | null {
     const { anchor } = this.#options;
     if (anchor === null || this.#anchorSeen) return null;
@@ -119,7 +119,7 @@ export class ChainCheck {
     );
   }
 
-  /** The first of the files need not be the first of the trail: retention removes old ones. */
+  /** The first record need not start the chain, because retention deletes old files. */
   #checkFirst(line: SourceLine, fields: ChainFields): Problem | null {
     const isBeginning = fields.action === CHAIN_STARTED && fields.prev === NO_HASH;
     if (isBeginning && fields.sequence === 1) return null;
@@ -159,7 +159,7 @@ export class ChainCheck {
 
 const CARRIAGE_RETURN = 0x0d;
 
-/** Hashes are of bytes: a trail that was saved by an editor is no proof any more, though every word may be there. */
+/** Hashes cover exact bytes, so a file that an editor has re-encoded fails verification even if its text is intact. */
 function malformedText(bytes: Buffer | null): string {
   const isSaved = bytes?.at(-1) === CARRIAGE_RETURN || /^(?:efbbbf|fffe|feff)/.test(startOf(bytes));
   return isSaved

@@ -1,6 +1,6 @@
-/** What a verification says. */
+/** The results of verification. */
 export type ProblemKind =
-  /** A record's bytes do not have the hash that stands behind them. */
+  /** A record does not match its hash. */
   | "changed"
   /** A line that is no record. */
   | "malformed"
@@ -10,15 +10,15 @@ export type ProblemKind =
   | "order"
   /** A record does not follow the one before it, which was replaced. */
   | "chain"
-  /** The chain was begun anew: what was before can not be proved to be complete. */
+  /** The chain was restarted, so the earlier records cannot be proved complete. */
   | "restart"
   /** A record of another node. */
   | "foreign"
-  /** The cluster witnessed another record at this place. */
+  /** The cluster anchored a different record at this sequence. */
   | "anchor"
-  /** The trail ends before what the cluster has witnessed. */
+  /** The anchored record is not in the files. */
   | "cut"
-  /** The trail was made with a key, and none or another one was given. */
+  /** The given key, or its absence, does not match the records. */
   | "key";
 
 export interface Problem {
@@ -31,15 +31,15 @@ export interface Problem {
 }
 
 export interface VerificationReport {
-  /** Null when nothing is wrong. Verification ends at the first problem: behind it nothing can be believed. */
+  /** The first problem, or null. Verification stops there, because later records cannot be trusted. */
   readonly problem: Problem | null;
   readonly files: number;
   readonly records: number;
   readonly nodeId: string | null;
   readonly firstSequence: number | null;
   readonly last: { readonly sequence: number; readonly hash: string } | null;
-  /** The anchor the trail was held against, or null. */
+  /** The anchor that was checked, or null. */
   readonly anchor: { readonly sequence: number; readonly hash: string } | null;
-  /** What is no proof of anything but should be known. */
+  /** Findings that are worth reporting but do not indicate tampering. */
   readonly notices: readonly string[];
 }

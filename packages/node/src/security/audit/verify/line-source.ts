@@ -6,9 +6,9 @@ export interface SourceLine {
   readonly file: string;
   /** From 1. */
   readonly number: number;
-  /** Without its end. Null: longer than any record, the rest of the file is not looked at. */
+  /** The line without its newline. Null if it is longer than any record, in which case the rest of the file is skipped. */
   readonly bytes: Buffer | null;
-  /** False for what stands behind the last line end of a file. */
+  /** False for bytes after the file's last newline. */
   readonly isComplete: boolean;
 }
 

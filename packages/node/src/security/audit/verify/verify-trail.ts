@@ -28,7 +28,7 @@ async function firstProblem(files: readonly string[], check: ChainCheck): Promis
   for (const [at, file] of files.entries()) {
     for await (const line of linesOf(file)) {
       if (!line.isComplete && at === files.length - 1) {
-        // A node that runs may be writing it just now; one that was killed cuts it off when it starts.
+        // A running node may still be writing this record. A node that crashed truncates it at the next startup.
         check.notices.push(`${file}:${line.number}: an unfinished record, not verified`);
         continue;
       }
