@@ -31,7 +31,7 @@ export function checkTarget(setting: string, target: HttpTarget): void {
       `${setting} must not hold a password; there is a setting for it`,
     );
   }
-  // This variable disables certificate checks process-wide, which would expose the audit log to a man in the middle.
+  // This is only a precaution, because the sink requests certificate checks explicitly.
   if (url.protocol === "https:" && process.env["NODE_TLS_REJECT_UNAUTHORIZED"] === "0") {
     throw new AuditError(
       "badSink",
