@@ -232,7 +232,7 @@ const SOURCES_AT = 3;
 
 function runMerge(context: WriteContext): void {
   const { argv, reply } = context;
-  // Before any key: the rules can not name them where their number is wrong.
+  // The arguments are validated before any key is read, because the ACL check cannot find the keys if their count is wrong.
   const count = readInteger(argv, 2);
   const weightsAt = placeOf(argv, "WEIGHTS", SOURCES_AT);
   const refusal = refuse(argv.count, count, weightsAt);

@@ -126,7 +126,7 @@ function runResult(context: WriteContext): void {
   reply.ok();
 }
 
-/** It is answered to each who waits, and kept until somebody computes anew. */
+/** The message is sent to every waiting client, and is stored until the next computation. */
 const ERROR_BYTES_MAX = 1024;
 
 /** FETCH_OR_COMPUTE_ERROR key message */

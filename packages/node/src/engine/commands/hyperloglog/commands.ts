@@ -128,8 +128,8 @@ function runPfcount(context: KeyContext): void {
 }
 
 /**
- * Redis writes the estimate into the value here. A read changes nothing in Ferrite, so it is made anew until the value comes
- * with one.
+ * Redis caches the estimate in the value here. A read changes nothing in Ferrite, so the estimate is computed each time unless the
+ * value already has one.
  */
 function countOne(context: KeyContext): void {
   const { reply } = context;

@@ -6,9 +6,9 @@ import { keyRange } from "../key-specs.ts";
 import { runSubscribe, runUnsubscribe } from "./subscriptions.ts";
 
 /**
- * Behind the answers of the writes before it, as every command that is no write: who is told finds what they have written. The
- * others' answers are waited for, and the connection goes on meanwhile. In a transaction the answer counts the receivers at this
- * node: the others get the message all the same.
+ * It runs after the connection's earlier writes are acknowledged, so a subscriber can read what they wrote. The reply waits for the
+ * other nodes' receiver counts without blocking the connection. In a transaction, the reply counts only this node's receivers,
+ * although the other nodes get the message too.
  */
 function runPublish(context: EdgeContext, isShard: boolean): void {
   const { argv, reply, client, server } = context;

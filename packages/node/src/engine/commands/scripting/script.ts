@@ -134,7 +134,7 @@ const scriptKill: EdgeCommand = {
 const NO_DEBUGGER =
   "ERR there is no debugger: scripts run on every node; try them with `redis-cli --ldb` on a Redis";
 
-/** SCRIPT DEBUG YES | SYNC | NO: a script that runs on every node can not be stopped on one. */
+/** SCRIPT DEBUG YES | SYNC | NO: a script runs on every node, so a debugger cannot pause it on one. */
 const scriptDebug: EdgeCommand = {
   kind: "edge",
   name: "script|debug",

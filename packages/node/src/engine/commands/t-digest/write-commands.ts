@@ -178,7 +178,7 @@ interface Options {
 
 function runMerge(context: WriteContext): void {
   const { argv, reply } = context;
-  // Before any key: the rules can not name them where their number is wrong.
+  // The arguments are validated before any key is read, because the ACL check cannot find the keys if their count is wrong.
   const options = readOptions(argv);
   if (typeof options === "string") {
     reply.error(options);

@@ -96,7 +96,7 @@ const atRestRotate: EdgeCommand = {
   run: (context) => changeKeys(context, (atRest) => atRest.rotate(context.client)),
 };
 
-/** FERRITE.ATREST REWRAP: the keyring is wrapped anew, by the first key of the file or the newest version in Vault (S40). */
+/** FERRITE.ATREST REWRAP: rewraps the keyring with the first key of the file or the newest version in Vault (S40). */
 const atRestRewrap: EdgeCommand = {
   kind: "edge",
   answersLater: true,

@@ -149,8 +149,8 @@ const TIMEOUT_MS_DEFAULT = 30_000;
 const TIMEOUT_RANGE = { min: 1, max: 300_000 } as const;
 
 /**
- * FERRITE.AUDIT FOLLOW sequence [timeout-ms]: like SINCE, but waits until there is a record. Whoever follows asks again
- * with the sequence of the last record it got: nothing is missed when the connection breaks, as it would be in a stream.
+ * FERRITE.AUDIT FOLLOW sequence [timeout-ms]: like SINCE, but waits until there is a record. The client repeats it
+ * with the sequence of the last record it received, so a broken connection loses no record.
  */
 const auditFollow: EdgeCommand = {
   kind: "edge",

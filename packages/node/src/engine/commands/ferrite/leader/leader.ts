@@ -75,7 +75,7 @@ function memberNamed(
   return server.replica.members().find((member) => member.name === name);
 }
 
-/** FERRITE.LEADER STEPDOWN: the leader gives up at once, whoever comes next; writes wait for the election. */
+/** FERRITE.LEADER STEPDOWN: the leader steps down at once, for any successor. Writes wait for the election. */
 const leaderStepdown: EdgeCommand = {
   kind: "edge",
   answersLater: true,
