@@ -4,59 +4,38 @@
  */
 import { encodeRequest } from "../../../engine/resp/multibulk.ts";
 import { HttpError } from "../http-error.ts";
-import { InnerStream } from "./inner-stream.ts";
-import { ReplyReader, type ReplyValue } from "../../../engine/resp/reply-reader.ts";
+import { InnerConnection } from "./inner-connection.ts";
+import type { ReplyValue } from "../../../engine/resp/reply-reader.ts";
 
 /** Of one reply. */
-export const SHOWN_BYTES_MAX: number = 256 * 1024;
+const SHOWN_BYTES_MAX: number = 256 * 1024;
 /** Longer than any write waits for its outcome. WAIT may take longer: its answer is not shown then. */
-export const COMMAND_TIMEOUT_MS = 30_000;
-
-interface Request {
-  readonly resolve: (reply: ReplyValue) => void;
-  readonly reject: (error: Error) => void;
-}
+const COMMAND_TIMEOUT_MS = 30_000;
 
 const GONE = "the node has closed this connection: log in again";
 
-export class InnerClient {
-  readonly stream: InnerStream;
-  #request: Request | null = null;
+export class InnerClient extends InnerConnection {
+  readonly #onUnasked: (reply: ReplyValue) => void;
 
   /** `onUnasked`: what the server says by itself. */
   constructor(onUnasked: (reply: ReplyValue) => void) {
-    const reader = new ReplyReader(SHOWN_BYTES_MAX, (reply) => {
-      const request = this.#request;
-      this.#request = null;
-      if (request === null) onUnasked(reply);
-      else request.resolve(reply);
-    });
-    this.stream = new InnerStream((bytes) => reader.feed(bytes));
-    this.stream.on("close", () => {
-      this.#request?.reject(new HttpError(401, GONE));
-    });
-  }
-
-  /** The node has closed it, or we have. */
-  get isGone(): boolean {
-    return this.stream.isClosed;
+    super(SHOWN_BYTES_MAX, () => new HttpError(401, GONE));
+    this.#onUnasked = onUnasked;
   }
 
   /** @throws HttpError */
   async ask(words: readonly Buffer[]): Promise<ReplyValue> {
     if (this.isGone) throw new HttpError(401, GONE);
-    if (this.#request !== null) {
+    if (this.pending.length > 0) {
       throw new HttpError(409, "the previous command is still running; log out to abandon it");
     }
-    const { promise, resolve, reject } = Promise.withResolvers<ReplyValue>();
-    this.#request = { resolve, reject };
+    const request = encodeRequest(words);
+    const { promise, reject } = this.send(request);
     const timer = setTimeout(() => {
       const seconds = COMMAND_TIMEOUT_MS / 1000;
       reject(new HttpError(504, `no reply within ${seconds} s; the command may still be executed`));
     }, COMMAND_TIMEOUT_MS);
-    const request = encodeRequest(words);
     try {
-      this.stream.say(request);
       return await promise;
     } finally {
       // There may have been a password in it.
@@ -73,5 +52,9 @@ export class InnerClient {
   /** As when a socket breaks. */
   close(): void {
     this.stream.destroy();
+  }
+
+  protected onReply(reply: ReplyValue, wasRequested: boolean): void {
+    if (!wasRequested) this.#onUnasked(reply);
   }
 }

@@ -8,8 +8,8 @@ import type {
   WriteConditions,
 } from "../../../engine/state-machine/conditional-write.ts";
 import { ReleasingMap } from "../../../engine/state-machine/releasing-map.ts";
-import { InnerStream } from "../console/inner-stream.ts";
-import { ReplyReader, type ReplyValue } from "../../../engine/resp/reply-reader.ts";
+import { InnerConnection } from "../console/inner-connection.ts";
+import type { ReplyValue } from "../../../engine/resp/reply-reader.ts";
 import { HttpError } from "../http-error.ts";
 
 /** Of one reply. The largest answer that is taken has less; who writes a larger one by hand gets it by hand. */
@@ -24,24 +24,12 @@ const LOST: Readonly<Record<Use, readonly [status: number, text: string]>> = {
 /** What its commands do. */
 export type Use = "reads" | "writes";
 
-interface Waiting {
-  readonly resolve: (reply: ReplyValue) => void;
-  readonly reject: (error: Error) => void;
-}
-
-export class CommandClient {
-  readonly stream: InnerStream;
-  readonly #waiting: Waiting[] = [];
+export class CommandClient extends InnerConnection {
   readonly #conditions = new ReleasingMap<string, WriteCondition>();
   #isLeaving = false;
 
   constructor(use: Use) {
-    // What nobody has asked for says why it is not let in, or closed.
-    const reader = new ReplyReader(REPLY_BYTES_MAX, (reply) => this.#answered(reply));
-    this.stream = new InnerStream((bytes) => reader.feed(bytes));
-    this.stream.on("close", () => {
-      for (const { reject } of this.#waiting.splice(0)) reject(new HttpError(...LOST[use]));
-    });
+    super(REPLY_BYTES_MAX, () => new HttpError(...LOST[use]));
   }
 
   /** Of the writes that are under way. */
@@ -49,21 +37,10 @@ export class CommandClient {
     return this.#conditions;
   }
 
-  /** The node has closed it, or we have. */
-  get isGone(): boolean {
-    return this.stream.isClosed;
-  }
-
   /** Strings are UTF-8. Rejects with an HttpError when there is no answer. */
   ask(words: readonly (string | Uint8Array)[]): Promise<ReplyValue> {
-    const { promise, resolve, reject } = Promise.withResolvers<ReplyValue>();
-    if (this.isGone) {
-      reject(new HttpError(503, CLOSED));
-      return promise;
-    }
-    this.#waiting.push({ resolve, reject });
-    this.stream.say(encodeRequest(words));
-    return promise;
+    if (this.isGone) return Promise.reject(new HttpError(503, CLOSED));
+    return this.send(encodeRequest(words)).promise;
   }
 
   /**
@@ -87,11 +64,10 @@ export class CommandClient {
   /** Closes it when it has answered what it was asked. */
   leave(): void {
     this.#isLeaving = true;
-    if (this.#waiting.length === 0) this.stream.destroy();
+    if (this.pending.length === 0) this.stream.destroy();
   }
 
-  #answered(reply: ReplyValue): void {
-    this.#waiting.shift()?.resolve(reply);
+  protected onReply(): void {
     if (this.#isLeaving) this.leave();
   }
 }

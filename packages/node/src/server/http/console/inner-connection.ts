@@ -1,0 +1,37 @@
+/** The base of RESP clients inside this process. The server treats them like clients on a socket, so all its checks apply. */
+import { ReplyReader, type ReplyValue } from "../../../engine/resp/reply-reader.ts";
+import type { HttpError } from "../http-error.ts";
+import { InnerStream } from "./inner-stream.ts";
+
+export abstract class InnerConnection {
+  readonly stream: InnerStream;
+  /** Requests without a reply, oldest first. */
+  protected readonly pending: PromiseWithResolvers<ReplyValue>[] = [];
+
+  /** `lost` creates the error for requests that are pending when the connection closes. */
+  constructor(replyBytesMax: number, lost: () => HttpError) {
+    const reader = new ReplyReader(replyBytesMax, (reply) => {
+      const request = this.pending.shift();
+      request?.resolve(reply);
+      this.onReply(reply, request !== undefined);
+    });
+    this.stream = new InnerStream((bytes) => reader.feed(bytes));
+    this.stream.on("close", () => {
+      for (const { reject } of this.pending.splice(0)) reject(lost());
+    });
+  }
+
+  /** True once either side has closed the connection. */
+  get isGone(): boolean {
+    return this.stream.isClosed;
+  }
+
+  protected send(bytes: Buffer): PromiseWithResolvers<ReplyValue> {
+    const request = Promise.withResolvers<ReplyValue>();
+    this.pending.push(request);
+    this.stream.say(bytes);
+    return request;
+  }
+
+  protected abstract onReply(reply: ReplyValue, wasRequested: boolean): void;
+}
