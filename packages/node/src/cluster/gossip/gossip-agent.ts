@@ -7,7 +7,7 @@
  */
 import type { NodeId } from "@ferrite/raft";
 import type { MemberFacts } from "../../engine/commands/views/gossip-view.ts";
-import type { IntroducedMember } from "../../engine/membership/gossip-ports.ts";
+import type { IntroducedMember } from "../../engine/membership/membership-ports.ts";
 import { TokenBucket } from "../../platform/os/token-bucket.ts";
 import { AUTHOR_MESSAGES, PAYLOAD_BYTES_MAX } from "./limits.ts";
 import { neighboursOf, type Speaker } from "./neighbours.ts";

@@ -5,7 +5,7 @@ import type {
   GossipState,
   MemberFacts,
 } from "../../engine/commands/views/gossip-view.ts";
-import type { IntroducedMember } from "../../engine/membership/gossip-ports.ts";
+import type { IntroducedMember } from "../../engine/membership/membership-ports.ts";
 import type { NodeIdentity } from "../../engine/membership/member.ts";
 import { paceOf } from "./pace.ts";
 import type { GossipReport } from "./thread-messages.ts";

@@ -14,7 +14,7 @@ import type { ServerLogger } from "../../platform/logging/server-logger.ts";
 import type {
   GossipIntroductions,
   IntroducedMember,
-} from "../../engine/membership/gossip-ports.ts";
+} from "../../engine/membership/membership-ports.ts";
 import type { NodeIdentity } from "../../engine/membership/member.ts";
 import { gossipRows } from "./gossip-rows.ts";
 import type { Suspicion } from "./news.ts";

@@ -4,7 +4,7 @@
  */
 import { createPublicKey, verify } from "node:crypto";
 import type { NodeId } from "@ferrite/raft";
-import type { IntroducedMember } from "../../engine/membership/gossip-ports.ts";
+import type { IntroducedMember } from "../../engine/membership/membership-ports.ts";
 
 /** The beginning keeps it apart from all that libp2p signs with the same key. */
 export function provenText(id: NodeId): Buffer {

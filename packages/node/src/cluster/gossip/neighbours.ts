@@ -4,7 +4,7 @@
  * without a word. Pure.
  */
 import type { NodeId } from "@ferrite/raft";
-import type { GossipIntroduction } from "../../engine/membership/gossip-ports.ts";
+import type { GossipIntroduction } from "../../engine/membership/membership-ports.ts";
 import type { Neighbour } from "./network.ts";
 
 export interface Speaker extends GossipIntroduction {

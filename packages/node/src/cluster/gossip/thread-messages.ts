@@ -3,7 +3,7 @@
  * that comes again and again waits for an answer to the one before, and what it tells is as much as there are members.
  */
 import type { MemberFacts } from "../../engine/commands/views/gossip-view.ts";
-import type { IntroducedMember } from "../../engine/membership/gossip-ports.ts";
+import type { IntroducedMember } from "../../engine/membership/membership-ports.ts";
 import type { DropReason, HeardMember } from "./gossip-agent.ts";
 import type { NetworkCounters } from "./network.ts";
 import type { Suspicion } from "./news.ts";

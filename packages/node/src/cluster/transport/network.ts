@@ -15,6 +15,9 @@ import type {
   JoinRequest,
   LinkedMembers,
   MemberLinks,
+  GossipIntroduction,
+  GossipIntroductions,
+  IntroducedMember,
 } from "../../engine/membership/membership-ports.ts";
 import type { ProbeContact, ProbeKey, ProbeLinks } from "../../engine/membership/probe-links.ts";
 import type { PeerPayload, Transport, TransportEvents } from "../replica/transport.ts";
@@ -30,11 +33,6 @@ import type { Hello, HintedMember, SentinelPorts } from "./codec/hello.ts";
 import { Introductions } from "./bootstrap/introductions.ts";
 import type { LinkServices, PeerLink } from "./link/link.ts";
 import { DialTargets } from "./dialing/dial-targets.ts";
-import type {
-  GossipIntroduction,
-  GossipIntroductions,
-  IntroducedMember,
-} from "../../engine/membership/gossip-ports.ts";
 import type { Genesis, Member } from "../../engine/membership/member.ts";
 import { checkPeerNetworkOptions, needsOthers } from "./options.ts";
 import type { PeerNetworkOptions } from "./options.ts";

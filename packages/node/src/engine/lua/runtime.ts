@@ -8,7 +8,6 @@ import {
   resetJsonSettings,
   type JsonSettings,
 } from "./library/json-settings.ts";
-import { libraryTable } from "./library/library.ts";
 import { mathFunctions } from "./library/math.ts";
 import { protectedCalls } from "./library/protected-calls.ts";
 import { FIRST_SEED, ScriptRandom } from "./library/random.ts";
@@ -16,7 +15,7 @@ import { stringFunctions } from "./library/string.ts";
 import { structFunctions } from "./library/struct.ts";
 import { tableFunctions } from "./library/table.ts";
 import { Interpreter } from "./machine/interpreter.ts";
-import { nativeFunction, type LuaFunction } from "./values/function.ts";
+import { nativeFunction, type LuaFunction, type NativeFunction } from "./values/function.ts";
 import { DEFAULT_LIMITS, type LuaLimits, WORK_PER_STEP } from "./values/limits.ts";
 import { meter, spendBytes, stopMeter } from "./values/meter.ts";
 import { LuaTable } from "./values/table.ts";
@@ -149,4 +148,12 @@ function protectTable(table: LuaTable): void {
     if (value instanceof LuaTable) protectTable(value);
   }
   if (table.metatable !== null) protectTable(table.metatable);
+}
+
+/** A table of functions, with places for just so many as Lua makes: the order of `pairs` follows from it. */
+function libraryTable(functions: Readonly<Record<string, NativeFunction>>): LuaTable {
+  const names = Object.keys(functions);
+  const table = new LuaTable(0, names.length);
+  for (const name of names) table.set(name, nativeFunction(functions[name]));
+  return table;
 }

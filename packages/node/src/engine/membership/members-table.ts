@@ -12,11 +12,9 @@
 import type { Configuration, NodeId } from "@ferrite/raft";
 import type { Member } from "./member.ts";
 import { isLearnerIn, isVoterIn, namedIn } from "./configuration-roles.ts";
-import { MembersError } from "./errors.ts";
 import { FEATURE_LEVEL_MIN } from "../feature-level.ts";
 import { ALARMS_MAX, MEMBERS_MAX, PRIORITY_DEFAULT } from "./limits.ts";
-import { underWay, type MemberAlarm, type MemberChange } from "./member-record.ts";
-import type { MemberRole } from "./member-record.ts";
+import { underWay, type MemberAlarm, type MemberChange, type MemberRole } from "./member-record.ts";
 import { snapshotSchema, type Joiner, type MembersSnapshot, type Seat } from "./member-schema.ts";
 import type {
   AlarmWrite,
@@ -431,4 +429,21 @@ function isLastVoter({ voters }: Configuration, id: NodeId): boolean {
 
 function refuse(reason: string): AskOutcome {
   return { ok: false, errorText: `REFUSED ${reason}` };
+}
+
+/** What the membership of a snapshot or an entry may be wrong about. */
+type MembersErrorCode =
+  /** The membership in a snapshot can not be read. */
+  | "BAD_MEMBERS"
+  /** The cluster has reached a feature level that this version does not know. */
+  | "FEATURE_LEVEL";
+
+class MembersError extends Error {
+  readonly code: MembersErrorCode;
+
+  constructor(code: MembersErrorCode, message: string, options?: ErrorOptions) {
+    super(message, options);
+    this.name = "MembersError";
+    this.code = code;
+  }
 }

@@ -3,7 +3,22 @@
  * that is needed. Strings are written as they are; Redis finds out by itself which of them are integers.
  */
 import { Crc64 } from "./crc64.ts";
-import { Part } from "./file-parts.ts";
+
+/** The first byte of what is no key in an RDB file (`RDB_OPCODE_...` in Redis). */
+export const Part = {
+  SlotSizes: 244,
+  Function: 245,
+  EarlyFunction: 246,
+  ModuleFacts: 247,
+  IdleSeconds: 248,
+  Frequency: 249,
+  Fact: 250,
+  Sizes: 251,
+  ExpiryMs: 252,
+  ExpirySeconds: 253,
+  Database: 254,
+  End: 255,
+} as const;
 
 const STRING_TYPE = 0;
 const VERSION = "0009";

@@ -11,5 +11,5 @@ export { contentsOf } from "./value-contents.ts";
 export { ValueInput } from "./value-input.ts";
 export { isKnownValueType, readValue } from "./value-reader.ts";
 export type { ValueVisitor, VectorElement, VectorSetFacts } from "./value-visitor.ts";
-export { Part } from "./file-parts.ts";
+export { Part } from "./file-writer.ts";
 export { rdbPieces, type WrittenKey } from "./file-writer.ts";

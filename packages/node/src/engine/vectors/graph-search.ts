@@ -8,9 +8,20 @@ import type { GraphLinks } from "./graph-links.ts";
 import { type GraphRows, LIVING } from "./graph-rows.ts";
 import { GraphWalk } from "./graph-walk.ts";
 import { NOWHERE } from "./id-table.ts";
-import type { Landmarks } from "./landmarks.ts";
 import { mixedNumber } from "./mixed-number.ts";
 import { NearestFew } from "./nearest-few.ts";
+
+/** A few vectors of a graph, by which the way into it is found. */
+export interface Landmarks {
+  readonly size: number;
+  readonly usedBytes: number;
+  add(id: number, vector: CompactVector): void;
+  remove(id: number): boolean;
+  /** `held`: how many of the best a walk holds, where they are a graph. */
+  nearest(query: CompactQuery, found: NearestFew, held: number): void;
+  work(): boolean;
+  review(): boolean;
+}
 
 const LANDMARK_SHARE = 128;
 /** Landmarks that a search begins at. */

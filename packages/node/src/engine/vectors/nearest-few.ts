@@ -1,6 +1,12 @@
 /** The most similar of all that are offered. */
 import { LeastHeap } from "./least-heap.ts";
 
+export interface Neighbour {
+  readonly id: number;
+  /** Cosine of the angle between the two, about. */
+  readonly similarity: number;
+}
+
 export class NearestFew {
   /** What is not more similar is not taken. */
   worst: number = -Infinity;

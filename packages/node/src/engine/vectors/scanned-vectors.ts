@@ -2,13 +2,13 @@
 import type { CompactQuery } from "./compact-query.ts";
 import type { CompactVector } from "./compact-vector.ts";
 import { IdTable, NOWHERE } from "./id-table.ts";
-import { LISTED_MAX } from "./memory-map.ts";
-import type { NearestFew } from "./nearest-few.ts";
-import type { Neighbour } from "./neighbour.ts";
+import { LISTED_MAX, ROWS_AT } from "./memory-map.ts";
+import type { NearestFew, Neighbour } from "./nearest-few.ts";
 import type { Reach } from "./reach.ts";
-import { type RowForm, WORD_BYTES } from "./row-form.ts";
-import { CHUNK_BYTES, forgetRows, loadRows } from "./scan-memory.ts";
-import type { VectorMemory } from "./vector-memory.ts";
+import { WORD_BYTES, type RowForm } from "./row-form.ts";
+import { VectorMemory } from "./vector-memory.ts";
+import { similarityKernel } from "./similarity-kernel.ts";
+import { PAGE_BYTES } from "./web-assembly.ts";
 
 const GROWTH = 1.25;
 /** With fewer rows in use than this share the rest is given back. */
@@ -151,4 +151,33 @@ export class ScannedVectors {
     this.#words = words;
     this.#floats = new Float32Array(words.buffer);
   }
+}
+
+/** Copied at once: still in the processor's nearer memories when it is scored. */
+const CHUNK_BYTES: number = 1024 * 1024;
+/** It never grows, which would count as memory that was moved. */
+const PAGES = Math.ceil((ROWS_AT + CHUNK_BYTES) / PAGE_BYTES);
+
+let memory: VectorMemory | undefined;
+/** Whose rows are there, all of them and unchanged. */
+let holder: object | null = null;
+
+/**
+ * Where rows are copied to be scored, one memory for all spaces of a thread: the addresses of a process suffice for some 13,000
+ * memories, and there may be a space for each of many tenants.
+ * @param rows up to CHUNK_BYTES
+ * @param owner has these rows only; null: it has more
+ */
+function loadRows(form: RowForm, rows: Uint32Array, owner: object | null): VectorMemory {
+  memory ??= new VectorMemory(similarityKernel(PAGES));
+  if (owner !== null && owner === holder) return memory;
+  memory.shape(form.blocks, form.words);
+  memory.setRows(rows);
+  holder = owner;
+  return memory;
+}
+
+/** For an owner whose rows change. */
+function forgetRows(owner: object): void {
+  if (owner === holder) holder = null;
 }

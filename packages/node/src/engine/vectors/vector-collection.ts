@@ -4,9 +4,8 @@
  */
 import type { CompactQuery } from "./compact-query.ts";
 import { CompactVector } from "./compact-vector.ts";
-import type { Landmarks } from "./landmarks.ts";
-import type { NearestFew } from "./nearest-few.ts";
-import type { Neighbour } from "./neighbour.ts";
+import type { Landmarks } from "./graph-search.ts";
+import type { NearestFew, Neighbour } from "./nearest-few.ts";
 import type { Reach } from "./reach.ts";
 import { type RowForm, WORD_BYTES } from "./row-form.ts";
 import { ScannedVectors } from "./scanned-vectors.ts";

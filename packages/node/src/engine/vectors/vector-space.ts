@@ -1,12 +1,12 @@
 /** Vectors of one number of dimensions, and which of them are nearest to another. */
 import { DIMENSIONS_MAX } from "./memory-map.ts";
-import type { Neighbour } from "./neighbour.ts";
+import type { Neighbour } from "./nearest-few.ts";
 import { Reach } from "./reach.ts";
 import { WORD_BYTES } from "./row-form.ts";
 import { VectorCollection } from "./vector-collection.ts";
 import { workbenchFor, type Workbench } from "./workbench.ts";
 
-export type { Neighbour } from "./neighbour.ts";
+export type { Neighbour } from "./nearest-few.ts";
 
 /** Vectors of so many bytes are looked through in less time than a search in a graph takes. */
 const SCANNED_BYTES = 512 * 1024;

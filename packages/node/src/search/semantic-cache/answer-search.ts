@@ -7,13 +7,12 @@ import type { EventLoop } from "../../platform/os/event-loop.ts";
 import { Turns } from "../../platform/os/turns.ts";
 import { escapedId, placePrefix, type AnswerPlace } from "./answer-place.ts";
 import { copyEmbedding, DIMENSIONS_MAX } from "./answer-record.ts";
-import type { AnswerSpace } from "./answer-space.ts";
+import type { AnswerSpace } from "./answer-spaces.ts";
 import type { AnswerTable } from "./answer-table.ts";
 import type { FoundAnswer } from "./answers-view.ts";
 import { AnswersError } from "./errors.ts";
 import type { KeyFollower } from "../follower/key-follower.ts";
 import type { AnswerLimits } from "./limits.ts";
-import { SearchLimit, type Deadline } from "./search-limit.ts";
 import { cosine, hasDirection } from "./similarity.ts";
 import type { StoredAnswers } from "./stored-answers.ts";
 import type { VectorFeeder } from "./vector-feeder.ts";
@@ -245,5 +244,56 @@ export class AnswerSearch {
       `this node is still indexing its semantic cache, ${count} entries so far; try again in a ` +
       "moment";
     return new AnswersError("STILL_READING", text);
+  }
+}
+
+/** Both throw when the search is given up. */
+interface Deadline {
+  readonly check: () => void;
+  /** It has all its time again. */
+  readonly renew: () => void;
+}
+
+/** So many searches at a time, each for so long. One that is given up counts until it has noticed. */
+class SearchLimit {
+  readonly #limits: AnswerLimits;
+  readonly #loop: EventLoop;
+  readonly #lateError: () => AnswersError;
+  #underWay = 0;
+
+  constructor(limits: AnswerLimits, loop: EventLoop, lateError: () => AnswersError) {
+    this.#limits = limits;
+    this.#loop = loop;
+    this.#lateError = lateError;
+  }
+
+  async run<Found>(search: (deadline: Deadline) => Promise<Found>): Promise<Found> {
+    const { searchMsMax, searchesMax } = this.#limits;
+    if (this.#underWay >= searchesMax) {
+      const text =
+        `${searchesMax} semantic cache searches are already running on this node; try again in ` +
+        "a moment";
+      throw new AnswersError("BUSY", text);
+    }
+    this.#underWay++;
+    const { promise: late, reject } = Promise.withResolvers<never>();
+    let lateness: AnswersError | null = null;
+    const end = this.#loop.after(searchMsMax, () => {
+      lateness = this.#lateError();
+      reject(lateness);
+    });
+    const check = (): void => {
+      if (lateness !== null) throw lateness;
+    };
+    const renew = (): void => {
+      check();
+      end.refresh();
+    };
+    const done = search({ check, renew }).finally(() => this.#underWay--);
+    try {
+      return await Promise.race([done, late]);
+    } finally {
+      end.close();
+    }
   }
 }

@@ -1,10 +1,33 @@
 /** Where there are answers. A place has a space for each number of dimensions, which is nearly always one. */
 import { readAnswerKey, type AnswerPlace } from "./answer-place.ts";
-import type { AnswerSpace } from "./answer-space.ts";
 import type { PlaceFacts } from "./answers-view.ts";
-import { DividedMap } from "./divided-map.ts";
 import { NO_ROW } from "./word-rows.ts";
-import { SpacesBySize } from "./spaces-by-size.ts";
+import { ReleasingMap } from "../../engine/state-machine/releasing-map.ts";
+
+/** Answers that can be compared with each other: those of a place with as many dimensions. */
+export interface AnswerSpace {
+  /** From 1 on. Another space may get it when this one is empty. */
+  readonly number: number;
+  /** What the keys of its place begin with; see `placePrefix`. */
+  readonly prefix: string;
+  readonly dimensions: number;
+  count: number;
+  /** Another one of the same place. */
+  other: AnswerSpace | null;
+  /** The oldest and the youngest of its answers, as rows of the table; see SpaceRows. */
+  first: number;
+  last: number;
+  /** Others with as many answers; see SpacesBySize. */
+  nextOfSize: AnswerSpace | null;
+  previousOfSize: AnswerSpace | null;
+  /** The oldest answer whose vector the thread is still to be sent, or NO_ROW; see VectorFeeder. */
+  unsent: number;
+  /** Which thread was sent the older ones. */
+  thread: number;
+  /** It stands in line to be sent, and who comes next. */
+  isInLine: boolean;
+  nextInLine: AnswerSpace | null;
+}
 
 export class AnswerSpaces {
   /** None is empty. */
@@ -121,4 +144,85 @@ function largestOf(spaces: readonly AnswerSpace[]): AnswerSpace {
 
 function placeOf(prefix: string): AnswerPlace {
   return readAnswerKey(prefix)!.place;
+}
+
+const PARTS = 1024;
+
+/** A map by texts that grows a part at a time. One with a million entries that grows at once holds up everybody for a tenth of a second. */
+class DividedMap<Value> {
+  readonly #parts: (Map<string, Value> | undefined)[] = Array.from({ length: PARTS });
+  #size = 0;
+
+  get size(): number {
+    return this.#size;
+  }
+
+  get(key: string): Value | undefined {
+    return this.#parts[partOf(key)]?.get(key);
+  }
+
+  set(key: string, value: Value): void {
+    const part = (this.#parts[partOf(key)] ??= new Map<string, Value>());
+    this.#size -= part.size;
+    part.set(key, value);
+    this.#size += part.size;
+  }
+
+  delete(key: string): void {
+    if (this.#parts[partOf(key)]?.delete(key) === true) this.#size--;
+  }
+}
+
+/** Names of places differ near their end, if anywhere. */
+function partOf(key: string): number {
+  let hash = key.length;
+  for (let at = Math.max(0, key.length - HASHED_LENGTH); at < key.length; at++) {
+    hash = (Math.imul(hash, 31) + key.charCodeAt(at)) | 0;
+  }
+  return (hash ^ (hash >>> 15)) & (PARTS - 1);
+}
+
+const HASHED_LENGTH = 24;
+
+/**
+ * Spaces in the order of how many answers they have. They are never sorted: there can be a million spaces, and then there are few sizes.
+ * Those of one size are linked with each other, as a set of a million takes long to grow.
+ */
+class SpacesBySize {
+  /** The one that came last to each size. */
+  readonly #bySize = new ReleasingMap<number, AnswerSpace>();
+
+  /** `space` had `before` answers, and has another number now; 0 is none. */
+  changed(space: AnswerSpace, before: number): void {
+    if (before > 0) this.#unlink(space, before);
+    if (space.count > 0) this.#link(space);
+  }
+
+  /** The largest first. */
+  *[Symbol.iterator](): Generator<AnswerSpace> {
+    const sizes = [...this.#bySize.keys()].sort((one, other) => other - one);
+    for (const size of sizes) {
+      let space = this.#bySize.get(size) ?? null;
+      while (space !== null) {
+        yield space;
+        space = space.nextOfSize;
+      }
+    }
+  }
+
+  #link(space: AnswerSpace): void {
+    const next = this.#bySize.get(space.count) ?? null;
+    if (next !== null) next.previousOfSize = space;
+    space.nextOfSize = next;
+    space.previousOfSize = null;
+    this.#bySize.set(space.count, space);
+  }
+
+  #unlink(space: AnswerSpace, size: number): void {
+    const { nextOfSize: next, previousOfSize: previous } = space;
+    if (next !== null) next.previousOfSize = previous;
+    if (previous !== null) previous.nextOfSize = next;
+    else if (next !== null) this.#bySize.set(size, next);
+    else this.#bySize.delete(size);
+  }
 }

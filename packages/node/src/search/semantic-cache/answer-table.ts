@@ -6,12 +6,10 @@
  * The number of the row is also that of the vector. A row is used again when its answer is gone.
  */
 import { escapedId, placePrefix, type AnswerPlace } from "./answer-place.ts";
-import type { AnswerSpace } from "./answer-space.ts";
-import { AnswerSpaces } from "./answer-spaces.ts";
+import { AnswerSpaces, type AnswerSpace } from "./answer-spaces.ts";
 import { textHash } from "./question.ts";
 import { compareTexts, ID_WORDS, idHash, RowIds } from "./row-ids.ts";
 import { RowTrees } from "./row-trees.ts";
-import { SpaceRows } from "./space-rows.ts";
 import { NO_ROW, WordRows } from "./word-rows.ts";
 
 /** 0: the row is free. */
@@ -146,5 +144,44 @@ export class AnswerTable {
     if (row === NO_ROW) return this.#count;
     this.#firstFree = this.#rows.get(row, SINCE);
     return row;
+  }
+}
+
+/**
+ * The answers of each space, the oldest first: a chain through the rows of the table.
+ *
+ *   words of a row, from `first` on:   next row | row before
+ */
+class SpaceRows {
+  readonly #rows: WordRows;
+  readonly #next: number;
+  readonly #previous: number;
+
+  constructor(rows: WordRows, first: number) {
+    this.#rows = rows;
+    this.#next = first;
+    this.#previous = first + 1;
+  }
+
+  append(space: AnswerSpace, row: number): void {
+    this.#rows.set(row, this.#next, NO_ROW);
+    this.#rows.set(row, this.#previous, space.last);
+    if (space.last === NO_ROW) space.first = row;
+    else this.#rows.set(space.last, this.#next, row);
+    space.last = row;
+  }
+
+  remove(space: AnswerSpace, row: number): void {
+    const next = this.after(row);
+    const previous = this.#rows.get(row, this.#previous);
+    if (previous === NO_ROW) space.first = next;
+    else this.#rows.set(previous, this.#next, next);
+    if (next === NO_ROW) space.last = previous;
+    else this.#rows.set(next, this.#previous, previous);
+  }
+
+  /** The next younger one of its space, or NO_ROW. */
+  after(row: number): number {
+    return this.#rows.get(row, this.#next);
   }
 }

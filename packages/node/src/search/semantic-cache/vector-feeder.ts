@@ -4,7 +4,7 @@
  */
 import type { EventLoop } from "../../platform/os/event-loop.ts";
 import { copyEmbedding, DIMENSIONS_MAX } from "./answer-record.ts";
-import type { AnswerSpace } from "./answer-space.ts";
+import type { AnswerSpace } from "./answer-spaces.ts";
 import type { AnswerTable } from "./answer-table.ts";
 import { AnswersError } from "./errors.ts";
 import type { AnswerLimits } from "./limits.ts";

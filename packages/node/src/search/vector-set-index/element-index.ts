@@ -19,11 +19,9 @@ import type { KeyEvents } from "../follower/key-follower.ts";
 import { VectorsThread } from "../worker/vectors-thread.ts";
 import { DIMENSIONS_MAX } from "../../engine/vectors/memory-map.ts";
 import { ElementSearch, type AskedQuestion, type FoundElements } from "./element-search.ts";
-import type { IndexedSet } from "./indexed-set.ts";
-import { IndexedSets } from "./indexed-sets.ts";
+import { IndexedSets, type IndexedSet } from "./indexed-sets.ts";
 import { DEFAULT_ELEMENT_INDEX_LIMITS, type ElementIndexLimits } from "./limits.ts";
-import { hasDirection } from "./row-direction.ts";
-import { StoredSets, type StoredState } from "./stored-sets.ts";
+import { hasDirection, StoredSets, type StoredState } from "./stored-sets.ts";
 import { Turns } from "../../platform/os/turns.ts";
 
 export type { FoundElements } from "./element-search.ts";

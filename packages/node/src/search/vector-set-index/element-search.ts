@@ -7,9 +7,10 @@ import { BestElements } from "../../engine/commands/vector-set/best-elements.ts"
 import type { ElementQuestion } from "../../engine/commands/views/element-search-view.ts";
 import type { VectorsThread } from "../worker/vectors-thread.ts";
 import { leadsClearly } from "../../engine/vectors/rough-order.ts";
-import type { IndexedSet } from "./indexed-set.ts";
-import { scanSet, type ScanPorts } from "./set-scan.ts";
+import type { IndexedSet } from "./indexed-sets.ts";
 import type { StoredSets } from "./stored-sets.ts";
+import type { EventLoop } from "../../platform/os/event-loop.ts";
+import type { Turns } from "../../platform/os/turns.ts";
 
 export interface AskedQuestion extends ElementQuestion {
   /** Of its key. */
@@ -124,4 +125,47 @@ function reopen(stored: StoredSets, question: AskedQuestion): VectorSets | null 
   const sets = stored.open(question);
   if (sets !== null) question.renew();
   return sets;
+}
+
+/** Elements that are looked at without looking at the clock. */
+const ELEMENTS_AT_ONCE = 16;
+
+interface ScanPorts {
+  readonly stored: StoredSets;
+  readonly loop: EventLoop;
+  readonly turns: Turns;
+  readonly sliceMs: number;
+}
+
+/**
+ * Looks at elements one by one, in slices of time: the set may change between them.
+ * Ids of the `count` nearest elements that match, from `fromId` on. What comes meanwhile has a higher id, and is looked at too. Null: the
+ * key has another set now.
+ */
+async function scanSet(
+  { stored, loop, turns, sliceMs }: ScanPorts,
+  question: ElementQuestion & { readonly uid: number; readonly database: number },
+  { fromId, count }: { readonly fromId: number; readonly count: number },
+): Promise<Iterable<number> | null> {
+  const best = new BestElements(count);
+  for (let from = fromId; ;) {
+    const sets = stored.open(question);
+    if (sets === null) return null;
+    if (sets.newestId < from) return idsOf(best);
+    const endsAtMs = loop.nowMs() + sliceMs;
+    question.renew();
+    sets.begin(from);
+    do {
+      for (let looked = 0; looked < ELEMENTS_AT_ONCE; looked++) {
+        if (!sets.next()) return idsOf(best);
+        if (question.matches()) best.offer(question.distance(), sets.id);
+      }
+    } while (loop.nowMs() < endsAtMs);
+    from = sets.id + 1;
+    await turns.next();
+  }
+}
+
+function idsOf(best: BestElements): Iterable<number> {
+  return best.ids.subarray(0, best.size);
 }

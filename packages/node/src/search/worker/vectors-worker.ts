@@ -1,7 +1,6 @@
 /** A thread with vectors. Started by vectors-thread.ts only; it waits for what it is told. */
 import { parentPort } from "node:worker_threads";
-import { LinkingPace } from "./linking-pace.ts";
-import { OthersLoad } from "./others-load.ts";
+import { LinkingPace, OthersLoad } from "./linking-pace.ts";
 import type { VectorReport, VectorRequest } from "./vector-messages.ts";
 import { VectorSpaces } from "./vector-spaces.ts";
 

@@ -7,8 +7,7 @@ import type { HandleRequest } from "./api/api-server.ts";
 import { FERROCACHE_STATS_PATH } from "./semantic-cache/stats-path.ts";
 import { handOver } from "./late-api.ts";
 import { createListener, listen, type HttpServerHandle, type ListenOptions } from "./listener.ts";
-import { metricsText } from "./metrics-text.ts";
-import { SharedScrape } from "./shared-scrape.ts";
+import { metricsText, SharedScrape } from "./metrics-text.ts";
 
 export interface FerrocacheServerOptions extends ListenOptions {
   readonly nodeId: string;

@@ -6,12 +6,11 @@ import type { SecureContextOptions } from "node:tls";
 import { fastify, type FastifyInstance, type FastifyReply } from "fastify";
 import type { HostPort } from "../../config/host-port.ts";
 import { sendText } from "./answer.ts";
-import { ConnectionPlaces, type PlacesOptions } from "./connection-places.ts";
-import { paceHandshakes } from "./handshakes.ts";
+import { ConnectionPlaces, endsOf, type PlacesOptions } from "./connection-places.ts";
 import { HTTP_LIMITS } from "./limits.ts";
 import { LOG_WORKER_ANSWER_MS_MAX } from "./liveness.ts";
-import { NO_COMPILERS } from "./no-compilers.ts";
 import { RequestPace } from "./request-pace.ts";
+import { HandshakePace } from "../../security/authentication/handshake-pace.ts";
 
 /** http-tls: with which certificate, and when that changes. */
 export interface HttpTls {
@@ -163,4 +162,38 @@ function addErrorHandling(server: FastifyInstance, onError?: (error: Error) => v
     onError?.(error);
     return sendText(reply, 500, "internal error\n");
   });
+}
+
+/**
+ * Handshakes of a port with TLS take turns, and their time counts from the connection on.
+ * Before anything else listens for connections.
+ */
+function paceHandshakes(server: HttpsServer, timeoutMs: number): void {
+  const pace = new HandshakePace();
+  const deadlines = new Map<string, NodeJS.Timeout>();
+  const [shakeHands] = server.listeners("connection") as ((socket: Socket) => void)[];
+  server.off("connection", shakeHands);
+  server.on("connection", (socket: Socket) => {
+    const ends = endsOf(socket);
+    const deadline = setTimeout(() => socket.destroy(), timeoutMs).unref();
+    deadlines.set(ends, deadline);
+    socket.once("close", () => {
+      clearTimeout(deadline);
+      if (deadlines.get(ends) === deadline) deadlines.delete(ends);
+    });
+    pace.admit(socket, () => shakeHands.call(server, socket));
+  });
+  server.on("secureConnection", (socket) => clearTimeout(deadlines.get(endsOf(socket))));
+}
+
+/**
+ * Fastify's own compilers of schemas are never loaded: at a start they would take most of the time from an open log to a node
+ * that leads. The probes have no schemas; those of the other routes are Zod's.
+ */
+export const NO_COMPILERS: {
+  readonly compilersFactory: Record<"buildValidator" | "buildSerializer", () => never>;
+} = { compilersFactory: { buildValidator: refuseSchema, buildSerializer: refuseSchema } };
+
+function refuseSchema(): never {
+  throw new Error("schemas of this server are not Fastify's");
 }

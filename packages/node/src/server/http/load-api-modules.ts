@@ -20,7 +20,7 @@ const STEPS = [
   () => import("./api/console.ts"),
   () => import("./api/log-level.ts"),
   () => import("./api/stats.ts"),
-  () => import("./api/openapi-route.ts"),
+  () => import("./api/openapi.ts"),
   () => import("./api/routes.ts"),
 ];
 

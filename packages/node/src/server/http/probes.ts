@@ -1,12 +1,9 @@
 /** What orchestrators and monitoring ask. Open to everybody who reaches the port: no answer holds keys, values or credentials. */
 import type { FastifyInstance } from "fastify";
 import type { Registry } from "prom-client";
-import type { Readiness } from "../../cluster/replica/readiness.ts";
+import type { Readiness, Check } from "../../cluster/replica/readiness.ts";
 import { sendText } from "./answer.ts";
-import { formatChecks } from "./format-checks.ts";
-import { metricsText } from "./metrics-text.ts";
-import { SharedScrape } from "./shared-scrape.ts";
-import { addStartupProbe } from "./startup-probe.ts";
+import { metricsText, SharedScrape } from "./metrics-text.ts";
 import { checkLiveness, LOG_WORKER_ANSWER_MS_MAX, type LivenessSource } from "./liveness.ts";
 
 export interface ProbesOptions {
@@ -46,5 +43,26 @@ export function addProbes(server: FastifyInstance, options: ProbesOptions): void
       .header("content-type", registry.contentType)
       .header("cache-control", "no-store")
       .send(text);
+  });
+}
+
+/** The list as Kubernetes' own endpoints print it. */
+export function formatChecks(endpoint: string, checks: readonly Check[]): string {
+  const lines = checks.map(({ name, failure, warning }) => {
+    if (failure !== null) return `[-]${name} failed: ${failure}`;
+    return warning === undefined ? `[+]${name} ok` : `[+]${name} ok, with a warning: ${warning}`;
+  });
+  const passed = checks.every(({ failure }) => failure === null);
+  return [...lines, `${endpoint} check ${passed ? "passed" : "failed"}`, ""].join("\n");
+}
+
+/**
+ * `/startupz`: whether a node is still busy with its own start, which an orchestrator should leave alone.
+ * `problem`: what the node is doing, with how far it has come; null when its start is over.
+ */
+export function addStartupProbe(server: FastifyInstance, problem: () => string | null): void {
+  server.get("/startupz", (_request, reply) => {
+    const text = problem();
+    return text === null ? sendText(reply, 200, "ok\n") : sendText(reply, 503, `${text}\n`);
   });
 }

@@ -1,7 +1,6 @@
 /** What a node answers over HTTP that has no cluster yet, or is busy with its disk. */
 import { sendText } from "./answer.ts";
-import { formatChecks } from "./format-checks.ts";
-import { addStartupProbe } from "./startup-probe.ts";
+import { formatChecks, addStartupProbe } from "./probes.ts";
 import { createListener, listen, type HttpServerHandle, type ListenOptions } from "./listener.ts";
 
 export interface WaitingServerOptions extends ListenOptions {

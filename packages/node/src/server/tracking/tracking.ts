@@ -14,7 +14,7 @@ import type { Argv } from "../../engine/resp/argv.ts";
 import { asBuffer } from "../../engine/state-machine/batch.ts";
 import { Invalidation, redirectionBroken } from "./invalidation.ts";
 import { Prefixes } from "./prefixes.ts";
-import { ReadKeys } from "./read-keys.ts";
+import { OldestEntries } from "../../platform/os/oldest-entries.ts";
 
 /** EVAL script numkeys key ... */
 const FIRST_KEY_OF_SCRIPT = 3;
@@ -240,4 +240,48 @@ function remembers({ tracking }: ClientView): boolean {
   return tracking.isOptIn
     ? tracking.isCachingGiven
     : !tracking.isOptOut || !tracking.isCachingGiven;
+}
+
+const NOBODY: ReadonlySet<number> = new Set();
+
+/** Which clients may have which keys in their caches, by the clients' ids: those of clients that are gone stay until the key changes. */
+class ReadKeys {
+  readonly #readers = new NameMap<Set<number>>();
+  readonly #oldest = new OldestEntries(this.#readers);
+  #itemCount = 0;
+
+  get keyCount(): number {
+    return this.#readers.size;
+  }
+
+  get itemCount(): number {
+    return this.#itemCount;
+  }
+
+  add(key: string, clientId: number): void {
+    let readers = this.#readers.get(key);
+    if (readers === undefined) this.#readers.set(key, (readers = new Set()));
+    const before = readers.size;
+    readers.add(clientId);
+    this.#itemCount += readers.size - before;
+  }
+
+  /** Who has read the key; nobody has it from now on. */
+  take(key: string): ReadonlySet<number> {
+    const readers = this.#readers.get(key);
+    if (readers === undefined) return NOBODY;
+    this.#readers.delete(key);
+    this.#itemCount -= readers.size;
+    return readers;
+  }
+
+  /** The key that was first read longest ago. */
+  oldest(): string | undefined {
+    return this.#oldest.key();
+  }
+
+  clear(): void {
+    this.#readers.clear();
+    this.#itemCount = 0;
+  }
 }

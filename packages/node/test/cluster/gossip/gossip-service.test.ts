@@ -10,7 +10,7 @@ import type {
   GossipIntroduction,
   GossipIntroductions,
   IntroducedMember,
-} from "../../../src/engine/membership/gossip-ports.ts";
+} from "../../../src/engine/membership/membership-ports.ts";
 import type { NodeIdentity } from "../../../src/engine/membership/member.ts";
 import { factsOf } from "./support/simulated-cluster.ts";
 

@@ -1,7 +1,7 @@
 import { generateKeyPairSync, sign, type KeyObject } from "node:crypto";
 import { expect, it } from "vitest";
 import { IntroductionProofs, provenText } from "../../../src/cluster/gossip/introduction-proof.ts";
-import type { IntroducedMember } from "../../../src/engine/membership/gossip-ports.ts";
+import type { IntroducedMember } from "../../../src/engine/membership/membership-ports.ts";
 
 const HONEST = { id: "0a1b2c3d-0000-4000-8000-00000000000b", name: "n1" };
 const LIAR = { id: "0a1b2c3d-0000-4000-8000-00000000000c", name: "n2" };

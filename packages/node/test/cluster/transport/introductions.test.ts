@@ -2,7 +2,7 @@ import { describe, expect, it } from "vitest";
 import type {
   GossipIntroduction,
   IntroducedMember,
-} from "../../../src/engine/membership/gossip-ports.ts";
+} from "../../../src/engine/membership/membership-ports.ts";
 import { Introductions } from "../../../src/cluster/transport/bootstrap/introductions.ts";
 
 const SELF = { id: "id-1", name: "node-1" };

@@ -2,9 +2,13 @@ import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { scaled } from "../../../../../test/depth.ts";
 import { Argv } from "../../../src/engine/resp/argv.ts";
-import { Decoder, NEED_MORE, PROTOCOL_ERROR } from "../../../src/engine/resp/decoder.ts";
+import {
+  Decoder,
+  NEED_MORE,
+  PROTOCOL_ERROR,
+  type RequestGate,
+} from "../../../src/engine/resp/decoder.ts";
 import { DEFAULT_LIMITS } from "../../../src/engine/resp/limits.ts";
-import type { RequestGate } from "../../../src/engine/resp/request-gate.ts";
 
 const LARGE = DEFAULT_LIMITS.unjudgedBytesMax;
 

@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 
 import { scaled } from "../../../../../test/depth.ts";
-import { RowSieve } from "../../../src/engine/vectors/row-sieve.ts";
+import { RowSieve } from "../../../src/engine/vectors/graph-walk.ts";
 import { similarityKernel } from "../../../src/engine/vectors/similarity-kernel.ts";
 import { VectorMemory } from "../../../src/engine/vectors/vector-memory.ts";
 import { Workbench } from "../../../src/engine/vectors/workbench.ts";

@@ -4,7 +4,7 @@ import { Gauge, Registry } from "prom-client";
 import { expect, it } from "vitest";
 import { startFerrocacheServer } from "../../../src/server/http/ferrocache-server.ts";
 import { HTTP_LIMITS } from "../../../src/server/http/limits.ts";
-import { SharedScrape } from "../../../src/server/http/shared-scrape.ts";
+import { SharedScrape } from "../../../src/server/http/metrics-text.ts";
 import { FakeNode } from "./fakes.ts";
 
 it("who asks during a gathering shares the next, which begins after a rest, also when that one has failed", async () => {

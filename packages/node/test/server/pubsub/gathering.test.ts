@@ -1,13 +1,12 @@
 /** Waiting for those who are about to publish again. */
 import { expect, it } from "vitest";
-import { Gathering } from "../../../src/server/pubsub/gathering.ts";
+import { Gathering, Outbox } from "../../../src/server/pubsub/outbox.ts";
 import {
   GATHER_MESSAGES_MIN,
   GATHER_MS_MAX,
   GATHER_PAUSE_BATCHES,
 } from "../../../src/server/pubsub/limits.ts";
 import { readMessages } from "../../../src/server/pubsub/message-batch.ts";
-import { Outbox } from "../../../src/server/pubsub/outbox.ts";
 import { PeerQuestions } from "../../../src/server/pubsub/peer-questions.ts";
 import { postOfNobody, type Post } from "../../../src/server/pubsub/post.ts";
 

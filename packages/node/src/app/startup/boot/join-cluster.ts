@@ -11,8 +11,10 @@ import type { HostPort } from "../../../config/host-port.ts";
 import type { NodeConfig } from "../../../config/node-config.ts";
 import { SeedFinder } from "../../../cluster/discovery/seed-finder.ts";
 import { FEATURE_LEVEL_MAX } from "../../../engine/feature-level.ts";
-import type { GossipIntroductions } from "../../../engine/membership/gossip-ports.ts";
-import type { MemberLinks } from "../../../engine/membership/membership-ports.ts";
+import type {
+  GossipIntroductions,
+  MemberLinks,
+} from "../../../engine/membership/membership-ports.ts";
 import type { ProbeLinks } from "../../../engine/membership/probe-links.ts";
 import { parseHostPort, formatHostPort } from "../../../config/host-port.ts";
 import type { PeerRefusal } from "../../../cluster/transport/connection-refusal.ts";

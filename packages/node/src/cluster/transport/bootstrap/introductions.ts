@@ -3,7 +3,7 @@ import type { NodeId } from "@ferrite/raft";
 import type {
   GossipIntroduction,
   IntroducedMember,
-} from "../../../engine/membership/gossip-ports.ts";
+} from "../../../engine/membership/membership-ports.ts";
 import type { NodeIdentity } from "../../../engine/membership/member.ts";
 
 /** The most names that are remembered, which is more than a node can have peers. */

@@ -16,7 +16,7 @@ import { PROTOCOL_VERSION } from "./frame.ts";
 import { malformed } from "./frame-reader.ts";
 import type { FrameReader } from "./frame-reader.ts";
 import type { FrameWriter } from "./frame-writer.ts";
-import type { GossipIntroduction } from "../../../engine/membership/gossip-ports.ts";
+import type { GossipIntroduction } from "../../../engine/membership/membership-ports.ts";
 import type { Genesis, Member } from "../../../engine/membership/member.ts";
 import { isNodeId } from "../../../engine/membership/node-id.ts";
 import type { ProbeContact } from "../../../engine/membership/probe-links.ts";

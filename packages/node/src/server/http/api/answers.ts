@@ -9,7 +9,6 @@ import {
 } from "../semantic-cache/answer-requests.ts";
 import type { Hit } from "../semantic-cache/answer-service.ts";
 import type { Asker } from "../semantic-cache/semantic-cache-backend.ts";
-import { invalidatedJson } from "../semantic-cache/invalidated-json.ts";
 import { NAME_BYTES_MAX } from "../semantic-cache/request-fields.ts";
 import { parseBody } from "../semantic-cache/parse-body.ts";
 import { usedAnswers } from "../semantic-cache/used-answers.ts";
@@ -229,4 +228,18 @@ function described({ id, answer, similarity, isExact }: Hit) {
 
 function scopeOf({ place }: Hit): "conversation" | "global" {
   return place.conversation === "" ? "global" : "conversation";
+}
+
+const PART_IDS = 5_000;
+
+/** What an invalidation answers, `{"invalidated_count":1,"uuids":["..."]}`, written a part at a time: there can be a million ids. */
+async function invalidatedJson(ids: readonly string[]): Promise<Buffer> {
+  const parts = [Buffer.from(`{"invalidated_count":${ids.length},"uuids":[`)];
+  for (let at = 0; at < ids.length; at += PART_IDS) {
+    const text = JSON.stringify(ids.slice(at, at + PART_IDS)).slice(1, -1);
+    parts.push(Buffer.from(at === 0 ? text : `,${text}`));
+    await new Promise((resolve) => setImmediate(resolve));
+  }
+  parts.push(Buffer.from("]}"));
+  return Buffer.concat(parts);
 }

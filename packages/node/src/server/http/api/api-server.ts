@@ -8,7 +8,7 @@ import { fastify, type FastifyInstance, type FastifyReply, type FastifyRequest }
 import type { ZodType } from "zod";
 import { dangerousCommand } from "../../../security/audit/events.ts";
 import { HTTP_LIMITS } from "../limits.ts";
-import { NO_COMPILERS } from "../no-compilers.ts";
+import { NO_COMPILERS } from "../listener.ts";
 import { addConsolePage } from "../console/page-files.ts";
 import type { Caller } from "./caller.ts";
 import { Gate, type GateOptions } from "./gate.ts";
@@ -16,7 +16,7 @@ import { DirectRoutes } from "./direct-routes.ts";
 import { spellingProblem } from "./field-spelling.ts";
 import { HttpError } from "../http-error.ts";
 import type { HttpNode } from "./http-node.ts";
-import { PROBES } from "./probe-documents.ts";
+import { PROBES } from "./openapi.ts";
 import { readBody } from "./read-body.ts";
 import { inputProblem, jsonProblem, parsedBody, utf8Body } from "./request-problem.ts";
 import type { HttpRoute } from "./route.ts";

@@ -1,8 +1,7 @@
 import { z } from "zod";
 import type { AuditPage } from "../../../engine/commands/views/audit-log-view.ts";
 import { HttpError } from "../http-error.ts";
-import { JsonBytes, route, type Call, type HttpRoute } from "./route.ts";
-import { wholeNumber } from "./whole-number.ts";
+import { JsonBytes, route, wholeNumber, type Call, type HttpRoute } from "./route.ts";
 
 const COUNT_DEFAULT = 100;
 const COUNT_MAX = 1000;

@@ -1,7 +1,6 @@
 import { z } from "zod";
 import type { ClientView } from "../../../engine/commands/views/client-view.ts";
-import { route, type HttpRoute } from "./route.ts";
-import { wholeNumber } from "./whole-number.ts";
+import { route, wholeNumber, type HttpRoute } from "./route.ts";
 
 const COUNT_DEFAULT = 100;
 const COUNT_MAX = 1000;

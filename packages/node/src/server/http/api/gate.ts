@@ -15,7 +15,11 @@ import type { AuditTrail } from "../../../security/audit/audit-trail.ts";
 import { auditEnds } from "../../../security/audit/audit-client.ts";
 import { authenticationRefused, commandDenied } from "../../../security/audit/events.ts";
 import type { AccessView } from "../../../engine/commands/views/access-view.ts";
-import { addressGroup, isLocalOrigin } from "../../../security/authentication/client-origin.ts";
+import {
+  addressGroup,
+  isLocalOrigin,
+  originOfAddress,
+} from "../../../security/authentication/client-origin.ts";
 import { hostOf, tcpEnds, type ClientEnds } from "../../../security/authentication/client-ends.ts";
 import { admission, DEFAULT_USER_NAME } from "../../../security/authentication/protected-mode.ts";
 import { keepConnection } from "../connection-places.ts";
@@ -23,7 +27,6 @@ import type { HttpRefusals } from "../counters.ts";
 import { digestOf, type Token, type TokenRights } from "../tokens/token.ts";
 import { passwordProof, type Proof } from "../console/login.ts";
 import type { SessionBook } from "../console/session-book.ts";
-import { isMeantForThisMachine, isOfForeignPage, isOfOwnPage } from "./browser-checks.ts";
 import type { Caller } from "./caller.ts";
 import { HttpError } from "../http-error.ts";
 import { FixedWindowCounter } from "../../../platform/os/fixed-window-counter.ts";
@@ -253,4 +256,52 @@ function rateKey({ client, proof }: Caller): string {
 /** The path as we know it, and nothing else that was sent: a token may stand there by mistake. */
 function requestOf({ method }: IncomingMessage, route: { readonly path: string } | null): string {
   return route === null ? `${method} (no route)` : `${method} ${route.path}`;
+}
+
+/** Set by proxies that speak for somebody else. */
+const FORWARDED = ["forwarded", "via", "x-forwarded-for", "x-real-ip"] as const;
+
+/**
+ * What a page in somebody's browser could do here, and may not. Browsers say by whose page a request was made (Origin), and by
+ * which name they came to this address (Host): a page whose name leads here (DNS rebinding) can choose neither.
+ * The page that made it was not served by this address.
+ */
+function isOfForeignPage({ origin, host }: IncomingHttpHeaders): boolean {
+  return (
+    origin !== undefined && (host === undefined || URL.parse(origin)?.host !== urlOf(host)?.host)
+  );
+}
+
+/**
+ * Whether a page of this very address made it, as far as the browser tells. Another port of the same machine is the same site,
+ * so that cookies come along: browsers that say so (Sec-Fetch-Site) are believed, and what changes something has an Origin.
+ */
+function isOfOwnPage(headers: IncomingHttpHeaders, method: string | undefined): boolean {
+  const site = headers["sec-fetch-site"];
+  if (site !== undefined && site !== "same-origin") return false;
+  return method === "GET" || method === "HEAD" || headers.origin !== undefined;
+}
+
+/**
+ * Whether whoever is at the other end of a loopback connection asks for himself, and meant this machine. Else the rights that
+ * only this machine has would go to whom a proxy, or a web page with a name of its own, speaks for.
+ */
+function isMeantForThisMachine(headers: IncomingHttpHeaders): boolean {
+  if (FORWARDED.some((name) => headers[name] !== undefined)) return false;
+  const host = headers.host ?? "";
+  if (host !== lastHost.text) lastHost = { text: host, isThisMachine: isThisMachine(host) };
+  return lastHost.isThisMachine;
+}
+
+/** Clients give the same one all the time. */
+let lastHost = { text: "", isThisMachine: false };
+
+function isThisMachine(host: string): boolean {
+  const name = urlOf(host)?.hostname ?? "";
+  const isLocalName = name === "localhost" || name.endsWith(".localhost");
+  return isLocalName || originOfAddress(name.replace(/^\[(.*)\]$/, "$1")) === "loopback";
+}
+
+function urlOf(host: string): URL | null {
+  return URL.parse(`http://${host}`);
 }

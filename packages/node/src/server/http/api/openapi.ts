@@ -1,8 +1,58 @@
 /** The OpenAPI 3.1 document, written from the same definitions that requests are checked by. */
 import { z, type ZodType } from "zod";
 import { HTTP_LIMITS } from "../limits.ts";
-import { PROBES, type ProbeDocument } from "./probe-documents.ts";
-import type { HttpRoute } from "./route.ts";
+import { route, type HttpRoute } from "./route.ts";
+
+/** What the document says of the routes that the listener answers by itself (probes.ts). */
+interface ProbeDocument {
+  readonly method: "GET";
+  readonly path: string;
+  readonly summary: string;
+  /** What its status codes mean. */
+  readonly answers: Readonly<Record<number, string>>;
+}
+
+export const PROBES: readonly ProbeDocument[] = [
+  {
+    method: "GET",
+    path: "/health",
+    summary: "Check that the process serves HTTP",
+    answers: { 200: "The process is running." },
+  },
+  {
+    method: "GET",
+    path: "/startupz",
+    summary: "Check that this node has finished its own part of startup",
+    answers: {
+      200: "Startup is complete.",
+      503: "Startup is in progress; the body shows its stage.",
+    },
+  },
+  {
+    method: "GET",
+    path: "/livez",
+    summary: "Check that the node is alive",
+    answers: {
+      200: "The node is alive.",
+      503: "The event loop or the log worker does not respond; restart the node.",
+    },
+  },
+  {
+    method: "GET",
+    path: "/readyz",
+    summary: "Check that the node is ready for clients; ?verbose lists every check",
+    answers: {
+      200: "The node is ready.",
+      503: "The node is not ready; the body gives the reason.",
+    },
+  },
+  {
+    method: "GET",
+    path: "/metrics",
+    summary: "Get Prometheus metrics",
+    answers: { 200: "Metrics in the Prometheus text format." },
+  },
+];
 
 type Json = Readonly<Record<string, unknown>>;
 
@@ -124,4 +174,21 @@ function schemaOf(schema: ZodType, io: "input" | "output"): Json {
 function withoutBounds({ jsonSchema }: { readonly jsonSchema: Record<string, unknown> }): void {
   if (jsonSchema["minimum"] === Number.MIN_SAFE_INTEGER) delete jsonSchema["minimum"];
   if (jsonSchema["maximum"] === Number.MAX_SAFE_INTEGER) delete jsonSchema["maximum"];
+}
+
+/** The document of these routes, itself included. */
+export function openApiRoute(routes: readonly HttpRoute[]): HttpRoute {
+  // It takes 20 ms to write.
+  let document: ReturnType<typeof openApiDocument> | undefined;
+  const own: HttpRoute = route({
+    method: "GET",
+    path: "/openapi.json",
+    summary: "Get this API description",
+    description: "The document uses OpenAPI 3.1.",
+    scopes: [],
+    command: "ping",
+    answer: z.record(z.string(), z.unknown()),
+    run: ({ node }) => (document ??= openApiDocument([...routes, own], node.server.ferriteVersion)),
+  });
+  return own;
 }

@@ -3,10 +3,10 @@ import { isUtf8 } from "node:buffer";
 import type { ZodError } from "zod";
 import { AnswersError } from "../../../search/semantic-cache/errors.ts";
 import { HttpError } from "../http-error.ts";
-import { checkShape } from "./body-shape.ts";
 import { spellingProblem } from "./field-spelling.ts";
 import { jsonErrorPosition } from "./json-error.ts";
 import type { BodyByHand } from "./route.ts";
+import { HTTP_LIMITS } from "../limits.ts";
 
 const NOT_UTF8 = "the body has to be JSON in UTF-8, not compressed";
 const BYTE_ORDER_MARK = Buffer.from("\u{feff}");
@@ -75,4 +75,28 @@ export function utf8Body(bytes: Buffer): Buffer {
   }
   const hasMark = bytes.subarray(0, BYTE_ORDER_MARK.length).equals(BYTE_ORDER_MARK);
   return hasMark ? bytes.subarray(BYTE_ORDER_MARK.length) : bytes;
+}
+
+const [QUOTE, BACKSLASH, COLON, LIST_BEGINS, OBJECT_BEGINS] = Buffer.from('"\\:[{');
+
+/**
+ * JSON.parse can not be interrupted, and takes over half a second for a body of nothing but brackets.
+ * @throws HttpError for a large body that has very many lists, objects and fields
+ */
+function checkShape(json: Buffer): void {
+  const { uncountedBodyBytesMax, bodyStructuresMax } = HTTP_LIMITS;
+  if (json.length <= uncountedBodyBytesMax || structuresIn(json) <= bodyStructuresMax) return;
+  throw new HttpError(400, `the body has more than ${bodyStructuresMax} lists, objects and fields`);
+}
+
+function structuresIn(json: Buffer): number {
+  let count = 0;
+  let isInText = false;
+  for (let at = 0; at < json.length; at++) {
+    const byte = json[at];
+    if (byte === QUOTE) isInText = !isInText;
+    else if (isInText) at += byte === BACKSLASH ? 1 : 0;
+    else if (byte === COLON || byte === LIST_BEGINS || byte === OBJECT_BEGINS) count++;
+  }
+  return count;
 }

@@ -2,7 +2,7 @@
  * What a route is: where it stands, who may use it, what it takes and gives. From this the server checks requests, and the
  * OpenAPI document is written, so that neither can say something else.
  */
-import type { z } from "zod";
+import { z } from "zod";
 import type { TokenScope } from "../tokens/token.ts";
 import type { HttpNode } from "./http-node.ts";
 import type { Caller } from "./caller.ts";
@@ -97,4 +97,17 @@ export function route<Query = undefined, Body = undefined, Answer = never>(
   definition: RouteDefinition<Query, Body, Answer>,
 ): HttpRoute {
   return definition;
+}
+
+/** A whole number of a query, which is text there. */
+export function wholeNumber(range: {
+  readonly min: number;
+  readonly max: number;
+}): z.ZodType<number> {
+  const number = z.int().min(range.min).max(range.max);
+  return z.preprocess((text) => (isDigits(text) ? Number(text) : text), number);
+}
+
+function isDigits(text: unknown): boolean {
+  return typeof text === "string" && /^\d{1,16}$/.test(text);
 }

@@ -11,15 +11,18 @@ import { auditRoute } from "./audit.ts";
 import { clusterStatusRoute } from "./cluster-status.ts";
 import { clientsRoute } from "./clients.ts";
 import { commandRoute, loginRoute, logoutRoute, sessionRoute } from "./console.ts";
-import { drainRoute } from "./drain.ts";
+import {
+  drainRoute,
+  compactRoute,
+  snapshotRoute,
+  reloadCertificatesRoute,
+  transferLeadershipRoute,
+} from "./admin.ts";
 import { logLevelRoute, setLogLevelRoute } from "./log-level.ts";
-import { reloadCertificatesRoute } from "./reload-certificates.ts";
-import { openApiRoute } from "./openapi-route.ts";
+import { openApiRoute } from "./openapi.ts";
 import type { HttpRoute } from "./route.ts";
 import { statsRoute } from "./stats.ts";
-import { compactRoute, snapshotRoute } from "./take-snapshot.ts";
 import { thresholdReportRoute } from "./threshold-report.ts";
-import { transferLeadershipRoute } from "./transfer-leadership.ts";
 
 const ASKED_AND_STEERED: readonly HttpRoute[] = [
   clusterStatusRoute,

@@ -10,7 +10,7 @@ import type { ReplyValue } from "../../../engine/resp/reply-reader.ts";
 /** Of one reply. */
 const SHOWN_BYTES_MAX: number = 256 * 1024;
 /** Longer than any write waits for its outcome. WAIT may take longer: its answer is not shown then. */
-const COMMAND_TIMEOUT_MS = 30_000;
+export const COMMAND_TIMEOUT_MS = 30_000;
 
 const GONE = "the node has closed this connection: log in again";
 

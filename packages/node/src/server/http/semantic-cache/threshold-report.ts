@@ -3,8 +3,7 @@ import type { AnswerPlace } from "../../../search/semantic-cache/answer-place.ts
 import { HTTP_LIMITS } from "../limits.ts";
 import type { AnswerService } from "./answer-service.ts";
 import type { Asker } from "./semantic-cache-backend.ts";
-import { AskedPlace } from "./asked-places.ts";
-import { SimilarityCounts, type SimilarityCount } from "./similarity-counts.ts";
+import { AskedPlace, SimilarityCounts, type SimilarityCount } from "./asked-places.ts";
 import { suggestion, THRESHOLDS, type Suggestion } from "./threshold-suggestion.ts";
 
 interface Distribution {

@@ -2,8 +2,7 @@
  * Which threshold the data speak for. Each stored answer was to a question of its own. As many of them as have a different one so near,
  * as many new questions would get a wrong answer.
  */
-import type { AskedPlace } from "./asked-places.ts";
-import type { SimilarityCounts } from "./similarity-counts.ts";
+import type { AskedPlace, SimilarityCounts } from "./asked-places.ts";
 
 export interface Suggestion {
   /** Null: none; the reason says why. */

@@ -3,13 +3,12 @@
  * and a second has gone by: a node that nobody asks does nothing. A file that is not good, or gone, leaves the tokens of
  * before in force and is told: it neither opens the node nor locks everybody out because of a typing error.
  */
-import { timingSafeEqual } from "node:crypto";
+import { timingSafeEqual, hash, randomBytes } from "node:crypto";
 import type { AuditTrail } from "../../../security/audit/audit-trail.ts";
 import { tokensChanged } from "../../../security/audit/events.ts";
 import type { NodeConfig } from "../../../config/node-config.ts";
 import type { ServerLogger } from "../../../platform/logging/server-logger.ts";
 import { describeTokens, readTokenFile, SETTING_TOKEN_NAME, type TokenFile } from "./token-file.ts";
-import { TokenSet } from "./token-set.ts";
 import { digestOf, TOKEN_SCOPES, type Token } from "./token.ts";
 
 /** How old what is known of the file may be. */
@@ -162,4 +161,25 @@ function isSame(before: readonly Token[], after: readonly Token[]): boolean {
   const print = (tokens: readonly Token[]): string =>
     JSON.stringify([describeTokens(tokens), tokens.map(({ digest }) => Buffer.from(digest))]);
   return before === after || print(before) === print(after);
+}
+
+/**
+ * Finds a token by its digest, as quickly among a thousand as among two. They are filed by a hash with a secret of this set: how
+ * long the search takes says nothing of how near a guess was.
+ */
+class TokenSet {
+  readonly #secret = randomBytes(16);
+  readonly #tokens: ReadonlyMap<string, Token>;
+
+  constructor(tokens: readonly Token[]) {
+    this.#tokens = new Map(tokens.map((token) => [this.#keyOf(token.digest), token]));
+  }
+
+  find(digest: Uint8Array): Token | null {
+    return this.#tokens.size === 0 ? null : (this.#tokens.get(this.#keyOf(digest)) ?? null);
+  }
+
+  #keyOf(digest: Uint8Array): string {
+    return hash("sha256", Buffer.concat([this.#secret, digest]), "base64");
+  }
 }

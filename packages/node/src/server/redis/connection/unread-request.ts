@@ -7,7 +7,7 @@ import type { CommandSpec } from "../../../engine/commands/command.ts";
 import { wrongArityText } from "../../../engine/commands/registry/refusal.ts";
 import type { CommandTable } from "../../../engine/commands/registry/table.ts";
 import type { Argv } from "../../../engine/resp/argv.ts";
-import type { RequestGate } from "../../../engine/resp/request-gate.ts";
+import type { RequestGate } from "../../../engine/resp/decoder.ts";
 
 export class UnreadRequestGate implements RequestGate {
   readonly #table: CommandTable;

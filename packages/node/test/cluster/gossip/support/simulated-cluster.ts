@@ -1,7 +1,7 @@
 /** So many members in one process, under virtual time, each with its own agent on the twin of the network. */
 import { GossipAgent } from "../../../../src/cluster/gossip/gossip-agent.ts";
 import type { MemberFacts } from "../../../../src/engine/commands/views/gossip-view.ts";
-import type { IntroducedMember } from "../../../../src/engine/membership/gossip-ports.ts";
+import type { IntroducedMember } from "../../../../src/engine/membership/membership-ports.ts";
 import { MemoryHub, type MemoryNetwork } from "./memory-network.ts";
 import { seededRandom } from "./seeded-random.ts";
 import { VirtualClock } from "./virtual-clock.ts";

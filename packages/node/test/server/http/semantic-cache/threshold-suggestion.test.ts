@@ -2,8 +2,8 @@ import { expect, it } from "vitest";
 import {
   AskedPlace,
   AskedPlaces,
+  SimilarityCounts,
 } from "../../../../src/server/http/semantic-cache/asked-places.ts";
-import { SimilarityCounts } from "../../../../src/server/http/semantic-cache/similarity-counts.ts";
 import { suggestion } from "../../../../src/server/http/semantic-cache/threshold-suggestion.ts";
 import { HTTP_LIMITS } from "../../../../src/server/http/limits.ts";
 
