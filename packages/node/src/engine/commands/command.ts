@@ -43,30 +43,34 @@ export type CommandFlag =
   | "allow_busy"
   | "no_async_loading";
 
-export type AclCategory =
-  | "keyspace"
-  | "read"
-  | "write"
-  | "set"
-  | "sortedset"
-  | "list"
-  | "hash"
-  | "string"
-  | "bitmap"
-  | "hyperloglog"
-  | "geo"
-  | "stream"
-  | "pubsub"
-  | "admin"
-  | "fast"
-  | "slow"
-  | "blocking"
-  | "dangerous"
-  | "connection"
-  | "transaction"
-  | "scripting"
-  | "json"
-  | "search";
+/** In the order in which ACL CAT and COMMAND INFO list them. */
+export const ACL_CATEGORIES = [
+  "keyspace",
+  "read",
+  "write",
+  "set",
+  "sortedset",
+  "list",
+  "hash",
+  "string",
+  "bitmap",
+  "hyperloglog",
+  "geo",
+  "stream",
+  "pubsub",
+  "admin",
+  "fast",
+  "slow",
+  "blocking",
+  "dangerous",
+  "connection",
+  "transaction",
+  "scripting",
+  "json",
+  "search",
+] as const;
+
+export type AclCategory = (typeof ACL_CATEGORIES)[number];
 
 /** What is done to a key. */
 export type KeyFlag =

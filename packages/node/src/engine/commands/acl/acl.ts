@@ -2,7 +2,8 @@
 import type { CommandCatalogue, CommandEntry } from "@ferrite/acl";
 import { BASE_LEVEL } from "../../feature-level.ts";
 import { parseInteger } from "../arguments/integer.ts";
-import type { ContainerCommand, EdgeCommand, EdgeContext } from "../command.ts";
+import { arg, container, edge, optional } from "../builders.ts";
+import type { ContainerCommand, EdgeCommand } from "../command.ts";
 import { NOT_AN_INTEGER } from "../error-texts.ts";
 import { replyHelp } from "../registry/help.ts";
 import { quotedArgument } from "../registry/refusal.ts";
@@ -20,32 +21,25 @@ import { aclDryrun, aclExplain, aclLog } from "./permission-commands.ts";
 import { replyBytes, replyByteStrings } from "./byte-string.ts";
 
 /** ACL CAT [categoryname] */
-const aclCat: EdgeCommand = {
-  kind: "edge",
-  name: "acl|cat",
+const aclCat: EdgeCommand = edge("acl|cat", "server", {
   summary: "Lists the categories of commands, or the commands of one",
   complexity: "O(1): their number is fixed",
   since: "6.0.0",
-  group: "server",
   arity: -2,
   needsLevel: BASE_LEVEL,
   flags: ["noscript", "loading", "stale"],
-  categories: ["slow"],
-  keySpecs: [],
-  arguments: [{ name: "categoryname", type: "string", flags: ["optional"] }],
-  run: runCat,
-};
-
-function runCat({ argv, reply, server }: EdgeContext): void {
-  const { catalogue } = server.access;
-  if (argv.count === 2) return replyByteStrings(reply, catalogue.categories);
-  if (argv.count > 3) return reply.error(subcommandSyntaxText(argv, "ACL"));
-  const category = argv.latin1(2).toLowerCase();
-  if (!catalogue.categories.includes(category)) {
-    return reply.error(`ERR Unknown category '${quotedArgument(argv, 2)}'`);
-  }
-  return replyByteStrings(reply, commandsIn(catalogue, category));
-}
+  arguments: [optional(arg("categoryname", "string"))],
+  run({ argv, reply, server }) {
+    const { catalogue } = server.access;
+    if (argv.count === 2) return replyByteStrings(reply, catalogue.categories);
+    if (argv.count > 3) return reply.error(subcommandSyntaxText(argv, "ACL"));
+    const category = argv.latin1(2).toLowerCase();
+    if (!catalogue.categories.includes(category)) {
+      return reply.error(`ERR Unknown category '${quotedArgument(argv, 2)}'`);
+    }
+    return replyByteStrings(reply, commandsIn(catalogue, category));
+  },
+});
 
 /** Sub-commands follow their container, which may be of another category. */
 function commandsIn(catalogue: CommandCatalogue, category: string): string[] {
@@ -65,55 +59,42 @@ const OUT_OF_RANGE =
   `a positive number up to ${BITS_MAX}`;
 
 /** ACL GENPASS [bits]: random hexadecimal digits, as many as hold that many bits. */
-const aclGenpass: EdgeCommand = {
-  kind: "edge",
-  name: "acl|genpass",
+const aclGenpass: EdgeCommand = edge("acl|genpass", "server", {
   summary: "Generates a random password",
   complexity: "O(1)",
   since: "6.0.0",
-  group: "server",
   arity: -2,
   needsLevel: BASE_LEVEL,
   flags: ["noscript", "loading", "stale"],
-  categories: ["slow"],
-  keySpecs: [],
-  arguments: [{ name: "bits", type: "integer", flags: ["optional"] }],
-  run: runGenpass,
-};
-
-function runGenpass({ argv, reply, server }: EdgeContext): void {
-  if (argv.count > 3) return reply.error(subcommandSyntaxText(argv, "ACL"));
-  let bits: number | bigint = BITS_DEFAULT;
-  if (argv.count === 3) {
-    const given = parseInteger(argv.buffer, argv.starts[2], argv.ends[2]);
-    if (given === null) return reply.error(NOT_AN_INTEGER);
-    if (given < 1 || given > BITS_MAX) return reply.error(OUT_OF_RANGE);
-    bits = given;
-  }
-  const digits = Math.ceil(Number(bits) / BITS_PER_DIGIT);
-  const random = server.randomBytes(Math.ceil(digits / 2));
-  return reply.bulkText(random.toString("hex").slice(0, digits));
-}
+  arguments: [optional(arg("bits", "integer"))],
+  run({ argv, reply, server }) {
+    if (argv.count > 3) return reply.error(subcommandSyntaxText(argv, "ACL"));
+    let bits: number | bigint = BITS_DEFAULT;
+    if (argv.count === 3) {
+      const given = parseInteger(argv.buffer, argv.starts[2], argv.ends[2]);
+      if (given === null) return reply.error(NOT_AN_INTEGER);
+      if (given < 1 || given > BITS_MAX) return reply.error(OUT_OF_RANGE);
+      bits = given;
+    }
+    const digits = Math.ceil(Number(bits) / BITS_PER_DIGIT);
+    const random = server.randomBytes(Math.ceil(digits / 2));
+    return reply.bulkText(random.toString("hex").slice(0, digits));
+  },
+});
 
 /** ACL WHOAMI: the user this connection acts as. */
-const aclWhoami: EdgeCommand = {
-  kind: "edge",
-  name: "acl|whoami",
+const aclWhoami: EdgeCommand = edge("acl|whoami", "server", {
   summary: "Returns the username of the connection",
   complexity: "O(1)",
   since: "6.0.0",
-  group: "server",
   arity: 2,
   needsLevel: BASE_LEVEL,
   flags: ["noscript", "loading", "stale"],
-  categories: ["slow"],
-  keySpecs: [],
-  arguments: [],
   run: ({ reply, client }) => {
     if (client.user === null) reply.nullBulk();
     else replyBytes(reply, client.user);
   },
-};
+});
 
 const LINES: readonly string[] = [
   "CAT [<category>]",
@@ -147,36 +128,23 @@ const LINES: readonly string[] = [
 ];
 
 /** ACL HELP: Redis' text, and EXPLAIN, which Redis does not have. */
-const aclHelp: EdgeCommand = {
-  kind: "edge",
-  name: "acl|help",
+const aclHelp: EdgeCommand = edge("acl|help", "server", {
   summary: "Returns help text for the subcommands",
   complexity: "O(1)",
   since: "6.0.0",
-  group: "server",
   arity: 2,
   needsLevel: BASE_LEVEL,
   flags: ["loading", "stale"],
-  categories: ["slow"],
-  keySpecs: [],
-  arguments: [],
   run: (context) => replyHelp(context, "ACL", LINES),
-};
+});
 
 /** ACL */
-export const acl: ContainerCommand = {
-  kind: "container",
-  name: "acl",
+export const acl: ContainerCommand = container("acl", "server", {
   summary: "A container for commands that manage users and their rules",
   complexity: "Depends on the subcommand",
   since: "6.0.0",
-  group: "server",
   arity: -2,
   needsLevel: BASE_LEVEL,
-  flags: [],
-  categories: ["slow"],
-  keySpecs: [],
-  arguments: [],
   subcommands: [
     aclCat,
     aclDeluser,
@@ -193,4 +161,4 @@ export const acl: ContainerCommand = {
     aclUsers,
     aclWhoami,
   ],
-};
+});

@@ -4,7 +4,8 @@ import { BASE_LEVEL } from "../../feature-level.ts";
 import type { Argv } from "../../resp/argv.ts";
 import type { Reply } from "../../resp/reply.ts";
 import { parseInteger } from "../arguments/integer.ts";
-import type { EdgeCommand, EdgeContext } from "../command.ts";
+import { arg, edge, multiple, oneOf, optional, word } from "../builders.ts";
+import type { EdgeCommand } from "../command.ts";
 import { NOT_AN_INTEGER } from "../error-texts.ts";
 import { asCString, quotedArgument } from "../registry/refusal.ts";
 import { subcommandSyntaxText } from "../registry/subcommand-syntax.ts";
@@ -27,38 +28,31 @@ function commandName(catalogue: CommandCatalogue, words: readonly Buffer[]): str
 }
 
 /** ACL DRYRUN username command [arg ...]: OK, or why not; nothing is run. */
-export const aclDryrun: EdgeCommand = {
-  kind: "edge",
-  name: "acl|dryrun",
+export const aclDryrun: EdgeCommand = edge("acl|dryrun", "server", {
   summary: "Checks whether a user may run a command, without running it",
   complexity: "O(1)",
   since: "7.0.0",
-  group: "server",
   arity: -4,
   needsLevel: BASE_LEVEL,
   flags: ["admin", "noscript", "loading", "stale"],
-  categories: ["admin", "slow", "dangerous"],
-  keySpecs: [],
   arguments: [
-    { name: "username", type: "string" },
-    { name: "command", type: "string" },
-    { name: "arg", type: "string", flags: ["optional", "multiple"] },
+    arg("username", "string"),
+    arg("command", "string"),
+    optional(multiple(arg("arg", "string"))),
   ],
   secretsOf: secretsOfQuoted(3),
-  run: runDryrun,
-};
-
-function runDryrun({ argv, reply, server, client }: EdgeContext): void {
-  const { access } = server;
-  const user = access.users().get(argv.latin1(2));
-  if (user === undefined) return reply.error(`ERR User '${quotedArgument(argv, 2)}' not found`);
-  const words = requestWords(argv);
-  const judgement = access.judge(user, words, client.database);
-  if (judgement.kind === "notACommand") return reply.error(judgement.errorText);
-  const { verdict, denied } = judgement;
-  if (verdict === Verdict.Allowed) return reply.ok();
-  return replyBytes(reply, refusalOf(verdict, denied ?? commandName(access.catalogue, words)));
-}
+  run({ argv, reply, server, client }) {
+    const { access } = server;
+    const user = access.users().get(argv.latin1(2));
+    if (user === undefined) return reply.error(`ERR User '${quotedArgument(argv, 2)}' not found`);
+    const words = requestWords(argv);
+    const judgement = access.judge(user, words, client.database);
+    if (judgement.kind === "notACommand") return reply.error(judgement.errorText);
+    const { verdict, denied } = judgement;
+    if (verdict === Verdict.Allowed) return reply.ok();
+    return replyBytes(reply, refusalOf(verdict, denied ?? commandName(access.catalogue, words)));
+  },
+});
 
 /** `what` is the command, key or channel. */
 function refusalOf(verdict: Verdict, what: string): string {
@@ -75,26 +69,44 @@ function refusalOf(verdict: Verdict, what: string): string {
  * map: allowed, denied-part and denied-object (null when it is allowed), findings. A request is allowed when one selector
  * allows all its parts; selector 0 are the user's own rules.
  */
-export const aclExplain: EdgeCommand = {
-  kind: "edge",
-  name: "acl|explain",
+export const aclExplain: EdgeCommand = edge("acl|explain", "ferrite", {
   summary: "Returns the ACL rule that allows or denies a command for a user",
   complexity: "O(N) where N is the number of rules of the user",
   since: "0.1.0",
-  group: "ferrite",
   arity: -4,
   needsLevel: BASE_LEVEL,
   flags: ["admin", "noscript", "loading", "stale"],
-  categories: ["admin", "slow", "dangerous"],
-  keySpecs: [],
   arguments: [
-    { name: "username", type: "string" },
-    { name: "command", type: "string" },
-    { name: "arg", type: "string", flags: ["optional", "multiple"] },
+    arg("username", "string"),
+    arg("command", "string"),
+    optional(multiple(arg("arg", "string"))),
   ],
   secretsOf: secretsOfQuoted(3),
-  run: runExplain,
-};
+  run({ argv, reply, server, client }) {
+    const { access } = server;
+    const user = access.users().get(argv.latin1(2));
+    if (user === undefined) return reply.error(`ERR User '${quotedArgument(argv, 2)}' not found`);
+    const words = requestWords(argv);
+    const explained = access.explain(user, words, client.database);
+    if (explained.kind === "notACommand") return reply.error(explained.errorText);
+    const { verdict, selectors } = explained.explanation;
+    const part = DENIED_PARTS[verdict];
+    const command = verdict === Verdict.Command ? commandName(access.catalogue, words) : null;
+    reply.map(4);
+    reply.bulkText("allowed");
+    reply.boolean(verdict === Verdict.Allowed);
+    reply.bulkText("denied-part");
+    replyOptional(reply, part);
+    reply.bulkText("denied-object");
+    replyOptional(reply, explained.denied ?? command);
+    reply.bulkText("findings");
+    const findings = selectors.flatMap((selector) =>
+      selector.findings.map((finding) => [selector.selector, finding] as const),
+    );
+    reply.array(findings.length);
+    for (const [selector, finding] of findings) replyFinding(reply, selector, finding);
+  },
+});
 
 const DENIED_PARTS: Readonly<Record<Verdict, string | null>> = {
   [Verdict.Allowed]: null,
@@ -103,31 +115,6 @@ const DENIED_PARTS: Readonly<Record<Verdict, string | null>> = {
   [Verdict.Channel]: "channel",
   [Verdict.Database]: "database",
 };
-
-function runExplain({ argv, reply, server, client }: EdgeContext): void {
-  const { access } = server;
-  const user = access.users().get(argv.latin1(2));
-  if (user === undefined) return reply.error(`ERR User '${quotedArgument(argv, 2)}' not found`);
-  const words = requestWords(argv);
-  const explained = access.explain(user, words, client.database);
-  if (explained.kind === "notACommand") return reply.error(explained.errorText);
-  const { verdict, selectors } = explained.explanation;
-  const part = DENIED_PARTS[verdict];
-  const command = verdict === Verdict.Command ? commandName(access.catalogue, words) : null;
-  reply.map(4);
-  reply.bulkText("allowed");
-  reply.boolean(verdict === Verdict.Allowed);
-  reply.bulkText("denied-part");
-  replyOptional(reply, part);
-  reply.bulkText("denied-object");
-  replyOptional(reply, explained.denied ?? command);
-  reply.bulkText("findings");
-  const findings = selectors.flatMap((selector) =>
-    selector.findings.map((finding) => [selector.selector, finding] as const),
-  );
-  reply.array(findings.length);
-  for (const [selector, finding] of findings) replyFinding(reply, selector, finding);
-}
 
 function replyFinding(reply: Reply, selector: number, finding: AccessFinding): void {
   reply.map(5);
@@ -151,51 +138,34 @@ function replyOptional(reply: Reply, text: string | null): void {
 const COUNT_DEFAULT = 10;
 
 /** ACL LOG [count | RESET]: what was denied on this node, newest first. */
-export const aclLog: EdgeCommand = {
-  kind: "edge",
-  name: "acl|log",
+export const aclLog: EdgeCommand = edge("acl|log", "server", {
   summary: "Lists recently denied requests, or clears the list",
   complexity: "O(N) where N is the number of entries returned",
   since: "6.0.0",
-  group: "server",
   arity: -2,
   needsLevel: BASE_LEVEL,
   flags: ["admin", "noscript", "loading", "stale"],
-  categories: ["admin", "slow", "dangerous"],
-  keySpecs: [],
-  arguments: [
-    {
-      name: "operation",
-      type: "oneof",
-      flags: ["optional"],
-      arguments: [
-        { name: "count", type: "integer" },
-        { name: "reset", type: "pure-token", token: "RESET" },
-      ],
-    },
-  ],
-  run: runLog,
-};
-
-function runLog({ argv, reply, server }: EdgeContext): void {
-  const { log } = server.access;
-  if (argv.count > 3) return reply.error(subcommandSyntaxText(argv, "ACL"));
-  if (argv.count === 3 && argv.isWord(2, "RESET")) {
-    log.reset();
-    return reply.ok();
-  }
-  let count: number | bigint = COUNT_DEFAULT;
-  if (argv.count === 3) {
-    const given = parseInteger(argv.buffer, argv.starts[2], argv.ends[2]);
-    if (given === null) return reply.error(NOT_AN_INTEGER);
-    // As in Redis, a negative number is none.
-    count = given < 0 ? 0 : given;
-  }
-  const entries = log.entries().slice(0, Number(count));
-  const nowMs = server.nowMs();
-  reply.array(entries.length);
-  for (const entry of entries) replyEntry(reply, entry, nowMs);
-}
+  arguments: [optional(oneOf("operation", arg("count", "integer"), word("RESET")))],
+  run({ argv, reply, server }) {
+    const { log } = server.access;
+    if (argv.count > 3) return reply.error(subcommandSyntaxText(argv, "ACL"));
+    if (argv.count === 3 && argv.isWord(2, "RESET")) {
+      log.reset();
+      return reply.ok();
+    }
+    let count: number | bigint = COUNT_DEFAULT;
+    if (argv.count === 3) {
+      const given = parseInteger(argv.buffer, argv.starts[2], argv.ends[2]);
+      if (given === null) return reply.error(NOT_AN_INTEGER);
+      // As in Redis, a negative number is none.
+      count = given < 0 ? 0 : given;
+    }
+    const entries = log.entries().slice(0, Number(count));
+    const nowMs = server.nowMs();
+    reply.array(entries.length);
+    for (const entry of entries) replyEntry(reply, entry, nowMs);
+  },
+});
 
 /** The seven fields of Redis 7.0. */
 function replyEntry(reply: Reply, entry: AclLogEntry, nowMs: number): void {

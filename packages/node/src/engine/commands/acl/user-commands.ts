@@ -2,7 +2,8 @@
 import type { SelectorDescription, User } from "@ferrite/acl";
 import { BASE_LEVEL } from "../../feature-level.ts";
 import type { Reply } from "../../resp/reply.ts";
-import type { EdgeCommand, EdgeContext, LaterContext } from "../command.ts";
+import { arg, edge, multiple, optional } from "../builders.ts";
+import type { EdgeCommand } from "../command.ts";
 import { secretsFrom } from "../secret-arguments.ts";
 import { answerLater } from "./answer-later.ts";
 import { replyBytes, replyByteStrings } from "./byte-string.ts";
@@ -16,10 +17,8 @@ const NOT_IN_A_NAME = /[\0\t-\r ]/;
  * ACL SETUSER username [rule ...]: all rules or none. Passwords are hashed before anything leaves this node; OK means
  * that the rules hold on every node that is in contact.
  */
-export const aclSetuser: EdgeCommand = {
-  kind: "edge",
+export const aclSetuser: EdgeCommand = edge("acl|setuser", "server", {
   answersLater: true,
-  name: "acl|setuser",
   summary: "Creates a user or modifies its rules",
   differs:
     "the change applies cluster-wide before the reply is sent; accepts additional rules " +
@@ -27,131 +26,109 @@ export const aclSetuser: EdgeCommand = {
     "unintended way",
   complexity: "O(N) where N is the number of rules given",
   since: "6.0.0",
-  group: "server",
   arity: -3,
   needsLevel: BASE_LEVEL,
   flags: ["admin", "noscript", "loading", "stale"],
-  categories: ["admin", "slow", "dangerous"],
-  keySpecs: [],
-  arguments: [
-    { name: "username", type: "string" },
-    { name: "rule", type: "string", flags: ["optional", "multiple"] },
-  ],
+  arguments: [arg("username", "string"), optional(multiple(arg("rule", "string")))],
   history: [
     ["6.2.0", "Added channel patterns."],
     ["7.0.0", "Added selectors and separate read and write permissions."],
   ],
   secretsOf: secretsFrom(2),
-  run: runSetuser,
-};
-
-function runSetuser(context: LaterContext): void {
-  const { argv, reply, server, client } = context;
-  const name = argv.latin1(2);
-  if (NOT_IN_A_NAME.test(name)) return reply.error(MALFORMED_NAME);
-  const rules: string[] = [];
-  for (let index = 3; index < argv.count; index++) rules.push(argv.latin1(index));
-  const { access } = server;
-  // Before passwords are hashed and the cluster is bothered; what was in force then is checked when it is applied.
-  const problem = access.users().checkRules(name, rules, server.nowMs());
-  if (problem !== null) return reply.error(problem);
-  const answer = answerLater(context);
-  void access.prepareRules(rules, access.users().get(name)).then((prepared) => {
-    if (!prepared.ok) return answer((later) => later.error(prepared.errorText));
-    return proposeWith(
-      { server, client },
-      { kind: "set", name, rules: prepared.rules },
-      { answer, write: (later) => later.ok() },
-    );
-  });
-}
+  run(context) {
+    const { argv, reply, server, client } = context;
+    const name = argv.latin1(2);
+    if (NOT_IN_A_NAME.test(name)) return reply.error(MALFORMED_NAME);
+    const rules: string[] = [];
+    for (let index = 3; index < argv.count; index++) rules.push(argv.latin1(index));
+    const { access } = server;
+    // Before passwords are hashed and the cluster is bothered; what was in force then is checked when it is applied.
+    const problem = access.users().checkRules(name, rules, server.nowMs());
+    if (problem !== null) return reply.error(problem);
+    const answer = answerLater(context);
+    void access.prepareRules(rules, access.users().get(name)).then((prepared) => {
+      if (!prepared.ok) return answer((later) => later.error(prepared.errorText));
+      return proposeWith(
+        { server, client },
+        { kind: "set", name, rules: prepared.rules },
+        { answer, write: (later) => later.ok() },
+      );
+    });
+  },
+});
 
 /**
  * ACL DELUSER username [username ...]: the number of users there were. Their connections are closed on every node
  * before the answer is given.
  */
-export const aclDeluser: EdgeCommand = {
-  kind: "edge",
+export const aclDeluser: EdgeCommand = edge("acl|deluser", "server", {
   answersLater: true,
-  name: "acl|deluser",
   summary: "Removes users",
   differs:
     "the change applies cluster-wide, and the user's connections are closed, before the reply " +
     "is sent",
   complexity: "O(1) for each user",
   since: "6.0.0",
-  group: "server",
   arity: -3,
   needsLevel: BASE_LEVEL,
   flags: ["admin", "noscript", "loading", "stale"],
-  categories: ["admin", "slow", "dangerous"],
-  keySpecs: [],
-  arguments: [{ name: "username", type: "string", flags: ["multiple"] }],
-  run: runDeluser,
-};
-
-function runDeluser(context: LaterContext): void {
-  const { argv, reply } = context;
-  const names: string[] = [];
-  for (let index = 2; index < argv.count; index++) {
-    const name = argv.latin1(index);
-    if (name === "default") return reply.error("ERR The 'default' user cannot be removed");
-    names.push(name);
-  }
-  return proposeUsers(context, { kind: "delete", names }, (later, count) => later.integer(count));
-}
+  arguments: [multiple(arg("username", "string"))],
+  run(context) {
+    const { argv, reply } = context;
+    const names: string[] = [];
+    for (let index = 2; index < argv.count; index++) {
+      const name = argv.latin1(index);
+      if (name === "default") return reply.error("ERR The 'default' user cannot be removed");
+      names.push(name);
+    }
+    return proposeUsers(context, { kind: "delete", names }, (later, count) => later.integer(count));
+  },
+});
 
 /**
  * ACL GETUSER username: Redis' map. Limits that Redis does not know (expire-at, max-clients, ops-per-sec) follow behind
  * its fields, and only where the user has them.
  */
-export const aclGetuser: EdgeCommand = {
-  kind: "edge",
-  name: "acl|getuser",
+export const aclGetuser: EdgeCommand = edge("acl|getuser", "server", {
   summary: "Returns information about the rules of a user",
   differs:
     "returns command rules as they were entered, slow password hashes, and limits that Redis " +
     "does not have",
   complexity: "O(N) where N is the number of rules and passwords of the user",
   since: "6.0.0",
-  group: "server",
   arity: 3,
   needsLevel: BASE_LEVEL,
   flags: ["admin", "noscript", "loading", "stale"],
-  categories: ["admin", "slow", "dangerous"],
-  keySpecs: [],
-  arguments: [{ name: "username", type: "string" }],
+  arguments: [arg("username", "string")],
   history: [
     ["6.2.0", "Added channel patterns."],
     ["7.0.0", "Added selectors; patterns are returned in rule syntax."],
   ],
-  run: runGetuser,
-};
+  run({ argv, reply, server }) {
+    const user = server.access.users().get(argv.latin1(2));
+    if (user === undefined) return reply.nullBulk();
+    const [own, ...selectors] = user.selectors();
+    const limits = limitsOf(user);
+    reply.map(REDIS_FIELDS + limits.length + Number(own.databases !== undefined));
+    replyFlags(reply, user.flags());
+    reply.bulkText("passwords");
+    replyByteStrings(reply, user.passwords);
+    replySelector(reply, own);
+    reply.bulkText("selectors");
+    reply.array(selectors.length);
+    for (const selector of selectors) {
+      reply.map(3 + Number(selector.databases !== undefined));
+      replySelector(reply, selector);
+    }
+    for (const [name, value] of limits) {
+      reply.bulkText(name);
+      reply.integer(value);
+    }
+  },
+});
 
 /** Its fields; each of `selectors` is a map of three. */
 const REDIS_FIELDS = 6;
-
-function runGetuser({ argv, reply, server }: EdgeContext): void {
-  const user = server.access.users().get(argv.latin1(2));
-  if (user === undefined) return reply.nullBulk();
-  const [own, ...selectors] = user.selectors();
-  const limits = limitsOf(user);
-  reply.map(REDIS_FIELDS + limits.length + Number(own.databases !== undefined));
-  replyFlags(reply, user.flags());
-  reply.bulkText("passwords");
-  replyByteStrings(reply, user.passwords);
-  replySelector(reply, own);
-  reply.bulkText("selectors");
-  reply.array(selectors.length);
-  for (const selector of selectors) {
-    reply.map(3 + Number(selector.databases !== undefined));
-    replySelector(reply, selector);
-  }
-  for (const [name, value] of limits) {
-    reply.bulkText(name);
-    reply.integer(value);
-  }
-}
 
 function replyFlags(reply: Reply, flags: readonly string[]): void {
   reply.bulkText("flags");
@@ -186,20 +163,14 @@ function limitsOf(user: User): readonly (readonly [string, number])[] {
 }
 
 /** ACL LIST: the users as lines of the ACL file, in the order of their names. */
-export const aclList: EdgeCommand = {
-  kind: "edge",
-  name: "acl|list",
+export const aclList: EdgeCommand = edge("acl|list", "server", {
   summary: "Lists all users in ACL file format",
   differs: "returns command rules as they were entered, and slow password hashes",
   complexity: "O(N) where N is the number of users",
   since: "6.0.0",
-  group: "server",
   arity: 2,
   needsLevel: BASE_LEVEL,
   flags: ["admin", "noscript", "loading", "stale"],
-  categories: ["admin", "slow", "dangerous"],
-  keySpecs: [],
-  arguments: [],
   run: ({ reply, server }) => {
     const users = server.access.users().all();
     replyByteStrings(
@@ -207,22 +178,16 @@ export const aclList: EdgeCommand = {
       users.map((user) => user.describe()),
     );
   },
-};
+});
 
 /** ACL USERS: names, in the order of their bytes. */
-export const aclUsers: EdgeCommand = {
-  kind: "edge",
-  name: "acl|users",
+export const aclUsers: EdgeCommand = edge("acl|users", "server", {
   summary: "Lists the names of all users",
   complexity: "O(N) where N is the number of users",
   since: "6.0.0",
-  group: "server",
   arity: 2,
   needsLevel: BASE_LEVEL,
   flags: ["admin", "noscript", "loading", "stale"],
-  categories: ["admin", "slow", "dangerous"],
-  keySpecs: [],
-  arguments: [],
   run: ({ reply, server }) => {
     const users = server.access.users().all();
     replyByteStrings(
@@ -230,60 +195,46 @@ export const aclUsers: EdgeCommand = {
       users.map((user) => user.name),
     );
   },
-};
+});
 
 /**
  * ACL LOAD: the users of this node's ACL file become the users of the whole cluster, all of them or, when a line is
  * wrong, none.
  */
-export const aclLoad: EdgeCommand = {
-  kind: "edge",
+export const aclLoad: EdgeCommand = edge("acl|load", "server", {
   answersLater: true,
-  name: "acl|load",
   summary: "Reloads all users from the ACL file",
   differs:
     "replaces the users of the whole cluster; without `aclfile` it reads `acl.conf` in the data directory",
   complexity: "O(N) where N is the number of users",
   since: "6.0.0",
-  group: "server",
   arity: 2,
   needsLevel: BASE_LEVEL,
   flags: ["admin", "noscript", "loading", "stale"],
-  categories: ["admin", "slow", "dangerous"],
-  keySpecs: [],
-  arguments: [],
-  run: runLoad,
-};
-
-function runLoad(context: LaterContext): void {
-  const { server, client } = context;
-  const answer = answerLater(context);
-  void server.access.file.read().then((file) => {
-    if (!file.ok) return answer((reply) => reply.error(file.errorText));
-    return proposeWith(
-      { server, client },
-      { kind: "replace", lines: file.lines },
-      { answer, write: (reply) => reply.ok() },
-    );
-  });
-}
+  run(context) {
+    const { server, client } = context;
+    const answer = answerLater(context);
+    void server.access.file.read().then((file) => {
+      if (!file.ok) return answer((reply) => reply.error(file.errorText));
+      return proposeWith(
+        { server, client },
+        { kind: "replace", lines: file.lines },
+        { answer, write: (reply) => reply.ok() },
+      );
+    });
+  },
+});
 
 /** ACL SAVE: writes all users into the ACL file of this node. */
-export const aclSave: EdgeCommand = {
-  kind: "edge",
+export const aclSave: EdgeCommand = edge("acl|save", "server", {
   answersLater: true,
-  name: "acl|save",
   summary: "Writes all users to the ACL file",
   differs: "without `aclfile` it writes `acl.conf` in the data directory",
   complexity: "O(N) where N is the number of users",
   since: "6.0.0",
-  group: "server",
   arity: 2,
   needsLevel: BASE_LEVEL,
   flags: ["admin", "noscript", "loading", "stale"],
-  categories: ["admin", "slow", "dangerous"],
-  keySpecs: [],
-  arguments: [],
   run: (context) => {
     const answer = answerLater(context);
     void context.server.access.file.save().then((errorText) => {
@@ -293,4 +244,4 @@ export const aclSave: EdgeCommand = {
       });
     });
   },
-};
+});

@@ -1,4 +1,5 @@
 import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
+import { arg, block, KEY, keyAt, oneOf, optional, read, word } from "../builders.ts";
 import type { KeyContext, ReadCommand } from "../command.ts";
 import { NOT_AN_INTEGER, SYNTAX_ERROR } from "../error-texts.ts";
 import { parseInteger } from "../arguments/integer.ts";
@@ -6,62 +7,42 @@ import { findStringToRead, NOT_A_STRING } from "../string/value.ts";
 import { spanEnd, spanStart } from "./bit-span.ts";
 import { countOnes, onesOf } from "./ones.ts";
 import { bitScanCost } from "./costs.ts";
-import { KEY, keyAt } from "../key-specs.ts";
 
 /** BITCOUNT key [start end [BYTE | BIT]] */
-export const bitcount: ReadCommand = {
-  kind: "read",
-  name: "bitcount",
+export const bitcount: ReadCommand = read("bitcount", "bitmap", {
   summary: "Returns the number of bits that are 1 in a string or in a part of it",
   complexity: "O(N) where N is the number of bytes scanned",
   since: "2.6.0",
-  group: "bitmap",
   arity: -2,
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["readonly"],
-  categories: ["read", "bitmap", "slow"],
   keySpecs: [keyAt(1, "RO", "access")],
   arguments: [
     KEY,
-    {
-      name: "index",
-      type: "block",
-      flags: ["optional"],
-      arguments: [
-        { name: "start", type: "integer" },
-        { name: "end", type: "integer" },
-        {
-          name: "index_unit",
-          type: "oneof",
-          since: "7.0.0",
-          flags: ["optional"],
-          arguments: [
-            { name: "byte", type: "pure-token", token: "BYTE" },
-            { name: "bit", type: "pure-token", token: "BIT" },
-          ],
-        },
-      ],
-    },
+    optional(
+      block("index", arg("start", "integer"), arg("end", "integer"), {
+        ...optional(oneOf("index_unit", word("BYTE"), word("BIT"))),
+        since: "7.0.0",
+      }),
+    ),
   ],
   history: [["7.0.0", "Added the `BIT` and `BYTE` range units."]],
   cost: bitScanCost(2),
-  run: runBitcount,
-};
-
-function runBitcount(context: KeyContext): void {
-  const { argv, keyspace, reply } = context;
-  const ref = findStringToRead(context, 1);
-  if (ref === NOT_A_STRING) return;
-  if (ref === 0) {
-    reply.integer(0);
-    return;
-  }
-  if (argv.count === 2) {
-    const start = keyspace.valueStart(ref);
-    reply.integer(countOnes(keyspace.valueBuffer(ref), start, start + keyspace.valueLength(ref)));
-  } else if (argv.count === 4 || argv.count === 5) countInSpan(context, ref);
-  else reply.error(SYNTAX_ERROR);
-}
+  run(context) {
+    const { argv, keyspace, reply } = context;
+    const ref = findStringToRead(context, 1);
+    if (ref === NOT_A_STRING) return;
+    if (ref === 0) {
+      reply.integer(0);
+      return;
+    }
+    if (argv.count === 2) {
+      const start = keyspace.valueStart(ref);
+      reply.integer(countOnes(keyspace.valueBuffer(ref), start, start + keyspace.valueLength(ref)));
+    } else if (argv.count === 4 || argv.count === 5) countInSpan(context, ref);
+    else reply.error(SYNTAX_ERROR);
+  },
+});
 
 function countInSpan(context: KeyContext, ref: number): void {
   const { argv, keyspace, reply } = context;

@@ -1,11 +1,22 @@
 /** BITFIELD and BITFIELD_RO. */
 import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
 import type { Argv } from "../../resp/argv.ts";
-import type { KeyContext, KeyFlag, ReadCommand, WriteCommand, WriteContext } from "../command.ts";
+import {
+  arg,
+  block,
+  KEY,
+  keyAt,
+  multiple,
+  oneOf,
+  optional,
+  read,
+  word,
+  write,
+} from "../builders.ts";
+import type { KeyFlag, ReadCommand, WriteCommand } from "../command.ts";
 import { basicCost } from "../costs.ts";
 import { STRING_TOO_LONG } from "../error-texts.ts";
 import { KeyEvent } from "../key-event.ts";
-import { KEY, keyAt } from "../key-specs.ts";
 import { growthCost } from "../string/costs.ts";
 import {
   findString,
@@ -18,20 +29,16 @@ import { runFieldOperations } from "./field-changes.ts";
 import { farthestChangedByte, readFieldOperations } from "./field-operations.ts";
 
 /** BITFIELD key [GET encoding offset | [OVERFLOW <WRAP | SAT | FAIL>] <SET encoding offset value | INCRBY encoding offset increment> [GET encoding offset | [OVERFLOW <WRAP | SAT | FAIL>] <SET encoding offset value | INCRBY encoding offset increment> ...]] */
-export const bitfield: WriteCommand = {
-  kind: "write",
-  name: "bitfield",
+export const bitfield: WriteCommand = write("bitfield", "bitmap", {
   summary: "Reads, sets and increments integers of any width inside a string",
   differs:
     "accepts strings up to 512 MiB regardless of `proto-max-bulk-len`, even for a field that " +
     "starts in the last byte",
   complexity: "O(1) for each operation",
   since: "3.2.0",
-  group: "bitmap",
   arity: -2,
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["write", "denyoom"],
-  categories: ["write", "bitmap", "slow"],
   keySpecs: [
     {
       flags: ["RW", "access", "update", "variable_flags"],
@@ -42,91 +49,69 @@ export const bitfield: WriteCommand = {
   ],
   arguments: [
     KEY,
-    {
-      name: "operation",
-      type: "oneof",
-      flags: ["optional", "multiple"],
-      arguments: [
-        {
-          name: "encoding_offset",
-          type: "block",
-          token: "GET",
-          arguments: [
-            { name: "encoding", type: "string" },
-            { name: "offset", type: "integer" },
-          ],
-        },
-        {
-          name: "write",
-          type: "block",
-          arguments: [
+    optional(
+      multiple(
+        oneOf(
+          "operation",
+          {
+            ...block("encoding_offset", arg("encoding", "string"), arg("offset", "integer")),
+            token: "GET",
+          },
+          block(
+            "write",
             {
-              name: "wrap_sat_fail",
-              type: "oneof",
+              ...optional(oneOf("wrap_sat_fail", word("WRAP"), word("SAT"), word("FAIL"))),
               token: "OVERFLOW",
-              flags: ["optional"],
-              arguments: [
-                { name: "wrap", type: "pure-token", token: "WRAP" },
-                { name: "sat", type: "pure-token", token: "SAT" },
-                { name: "fail", type: "pure-token", token: "FAIL" },
-              ],
             },
-            {
-              name: "write_operation",
-              type: "oneof",
-              arguments: [
-                {
-                  name: "encoding_offset_value",
-                  type: "block",
-                  token: "SET",
-                  arguments: [
-                    { name: "encoding", type: "string" },
-                    { name: "offset", type: "integer" },
-                    { name: "value", type: "integer" },
-                  ],
-                },
-                {
-                  name: "encoding_offset_increment",
-                  type: "block",
-                  token: "INCRBY",
-                  arguments: [
-                    { name: "encoding", type: "string" },
-                    { name: "offset", type: "integer" },
-                    { name: "increment", type: "integer" },
-                  ],
-                },
-              ],
-            },
-          ],
-        },
-      ],
-    },
+            oneOf(
+              "write_operation",
+              {
+                ...block(
+                  "encoding_offset_value",
+                  arg("encoding", "string"),
+                  arg("offset", "integer"),
+                  arg("value", "integer"),
+                ),
+                token: "SET",
+              },
+              {
+                ...block(
+                  "encoding_offset_increment",
+                  arg("encoding", "string"),
+                  arg("offset", "integer"),
+                  arg("increment", "integer"),
+                ),
+                token: "INCRBY",
+              },
+            ),
+          ),
+        ),
+      ),
+    ),
   ],
   keyFlagsOf: keyFlags,
   grows: { lengthOf: farthestChangedByte },
   cost: growthCost(farthestChangedByte),
-  run: runBitfield,
-};
-
-function runBitfield(context: WriteContext): void {
-  const operations = readFieldOperations(context);
-  if (operations === null) return;
-  // The string grows for all operations at once, also for those that then leave it as it is.
-  let length = 0;
-  for (const { kind, offset, type } of operations) {
-    if (kind !== "get") length = Math.max(length, Math.ceil((offset + type.width) / 8));
-  }
-  const ref = length === 0 ? findStringToRead(context, 1) : findString(context, 1);
-  if (ref === NOT_A_STRING) return;
-  if (length > STRING_BYTES_MAX) {
-    context.reply.error(STRING_TOO_LONG);
-    return;
-  }
-  const old = ref === 0 ? 0 : context.keyspace.valueLength(ref);
-  const entry = length === 0 ? ref : resizeValue(context, 1, ref, Math.max(old, length));
-  const isChanged = runFieldOperations(context, entry, operations);
-  if (isChanged || length > old) context.changed(1, KeyEvent.String, "setbit");
-}
+  run(context) {
+    const operations = readFieldOperations(context);
+    if (operations === null) return;
+    // The string grows for all operations at once, also for those that then leave it as it is.
+    let length = 0;
+    for (const { kind, offset, type } of operations) {
+      if (kind !== "get") length = Math.max(length, Math.ceil((offset + type.width) / 8));
+    }
+    const ref = length === 0 ? findStringToRead(context, 1) : findString(context, 1);
+    if (ref === NOT_A_STRING) return;
+    if (length > STRING_BYTES_MAX) {
+      context.reply.error(STRING_TOO_LONG);
+      return;
+    }
+    const old = ref === 0 ? 0 : context.keyspace.valueLength(ref);
+    const entry = length === 0 ? ref : resizeValue(context, 1, ref, Math.max(old, length));
+    const isChanged = runFieldOperations(context, entry, operations);
+    if (isChanged || length > old) context.changed(1, KeyEvent.String, "setbit");
+  },
+});
 
 const READS: readonly KeyFlag[] = ["RO", "access"];
 const WRITES: readonly KeyFlag[] = ["RW", "access", "update"];
@@ -144,42 +129,31 @@ function keyFlags(argv: Argv): readonly KeyFlag[] {
 }
 
 /** BITFIELD_RO key [GET encoding offset [GET encoding offset ...]] */
-export const bitfieldRo: ReadCommand = {
-  kind: "read",
-  name: "bitfield_ro",
+export const bitfieldRo: ReadCommand = read("bitfield_ro", "bitmap", {
   summary: "Returns integers of any width inside a string",
   complexity: "O(1) for each operation",
   since: "6.0.0",
-  group: "bitmap",
   arity: -2,
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["readonly", "fast"],
-  categories: ["read", "bitmap", "fast"],
   keySpecs: [keyAt(1, "RO", "access")],
   arguments: [
     KEY,
     {
-      name: "encoding_offset",
-      type: "block",
+      ...block("encoding_offset", arg("encoding", "string"), arg("offset", "integer")),
       token: "GET",
       flags: ["optional", "multiple", "multiple_token"],
-      arguments: [
-        { name: "encoding", type: "string" },
-        { name: "offset", type: "integer" },
-      ],
     },
   ],
   cost: basicCost,
-  run: runBitfieldRo,
-};
-
-function runBitfieldRo(context: KeyContext): void {
-  const operations = readFieldOperations(context);
-  if (operations === null) return;
-  if (operations.some(({ kind }) => kind !== "get")) {
-    context.reply.error("ERR BITFIELD_RO only supports the GET subcommand");
-    return;
-  }
-  const ref = findStringToRead(context, 1);
-  if (ref !== NOT_A_STRING) runFieldOperations(context, ref, operations);
-}
+  run(context) {
+    const operations = readFieldOperations(context);
+    if (operations === null) return;
+    if (operations.some(({ kind }) => kind !== "get")) {
+      context.reply.error("ERR BITFIELD_RO only supports the GET subcommand");
+      return;
+    }
+    const ref = findStringToRead(context, 1);
+    if (ref !== NOT_A_STRING) runFieldOperations(context, ref, operations);
+  },
+});

@@ -1,11 +1,11 @@
 import { COLLECTIONS_LEVEL, REDIS_8_LEVEL } from "../../feature-level.ts";
+import { arg, keyAt, keyRange, write } from "../builders.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
 import { KeyEvent } from "../key-event.ts";
 import { SYNTAX_ERROR } from "../error-texts.ts";
 import { findStringToRead, NOT_A_STRING } from "../string/value.ts";
 import { combineBits, invertBits, keepSingleBits } from "./combined-bits.ts";
 import { bitopCost } from "./costs.ts";
-import { keyAt, keyRange } from "../key-specs.ts";
 
 const OPERATIONS = ["and", "or", "xor", "not"] as const;
 const ALL_OPERATIONS = [...OPERATIONS, "diff", "diff1", "andor", "one"] as const;
@@ -14,28 +14,24 @@ type Operation = (typeof ALL_OPERATIONS)[number];
 const AGAINST_OTHERS: ReadonlySet<Operation> = new Set(["diff", "diff1", "andor"]);
 
 /** BITOP operation destkey key [key ...] */
-export const bitop: WriteCommand = {
-  kind: "write",
-  name: "bitop",
+export const bitop: WriteCommand = write("bitop", "bitmap", {
   summary: "Combines strings bit by bit with AND, OR, XOR or NOT and stores the result",
   differs: "also accepts `DIFF`, `DIFF1`, `ANDOR` and `ONE` of Redis 8.2",
   complexity: "O(N) where N is the number of bytes in the longest string",
   since: "2.6.0",
-  group: "bitmap",
   arity: -4,
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["write", "denyoom"],
-  categories: ["write", "bitmap", "slow"],
   keySpecs: [keyAt(2, "OW", "update"), keyRange(3, -1, "RO", "access")],
   arguments: [
-    { name: "operation", type: "string" },
+    arg("operation", "string"),
     { name: "destkey", type: "key", keySpecIndex: 0 },
     { name: "key", type: "key", keySpecIndex: 1, flags: ["multiple"] },
   ],
   grows: "byCopies",
   cost: bitopCost,
   run: runBitop,
-};
+});
 
 function runBitop(context: WriteContext): void {
   const { argv, keyspace, nowMs, reply } = context;

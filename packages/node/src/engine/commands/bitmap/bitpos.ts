@@ -1,4 +1,5 @@
 import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
+import { arg, block, KEY, keyAt, oneOf, optional, read, word } from "../builders.ts";
 import type { KeyContext, ReadCommand } from "../command.ts";
 import { NOT_AN_INTEGER, SYNTAX_ERROR } from "../error-texts.ts";
 import { parseInteger } from "../arguments/integer.ts";
@@ -6,73 +7,52 @@ import { findStringToRead, NOT_A_STRING } from "../string/value.ts";
 import { spanEnd, spanStart } from "./bit-span.ts";
 import { findBit } from "./first-bit.ts";
 import { bitScanCost } from "./costs.ts";
-import { KEY, keyAt } from "../key-specs.ts";
 
 /** BITPOS key bit [start [end [BYTE | BIT]]] */
-export const bitpos: ReadCommand = {
-  kind: "read",
-  name: "bitpos",
+export const bitpos: ReadCommand = read("bitpos", "bitmap", {
   summary: "Finds the first bit that is 0 or 1",
   complexity: "O(N) where N is the number of bytes scanned",
   since: "2.8.7",
-  group: "bitmap",
   arity: -3,
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["readonly"],
-  categories: ["read", "bitmap", "slow"],
   keySpecs: [keyAt(1, "RO", "access")],
   arguments: [
     KEY,
-    { name: "bit", type: "integer" },
-    {
-      name: "index",
-      type: "block",
-      flags: ["optional"],
-      arguments: [
-        { name: "start", type: "integer" },
-        {
-          name: "end_index",
-          type: "block",
-          flags: ["optional"],
-          arguments: [
-            { name: "end", type: "integer" },
-            {
-              name: "index_unit",
-              type: "oneof",
-              since: "7.0.0",
-              flags: ["optional"],
-              arguments: [
-                { name: "byte", type: "pure-token", token: "BYTE" },
-                { name: "bit", type: "pure-token", token: "BIT" },
-              ],
-            },
-          ],
-        },
-      ],
-    },
+    arg("bit", "integer"),
+    optional(
+      block(
+        "index",
+        arg("start", "integer"),
+        optional(
+          block("end_index", arg("end", "integer"), {
+            ...optional(oneOf("index_unit", word("BYTE"), word("BIT"))),
+            since: "7.0.0",
+          }),
+        ),
+      ),
+    ),
   ],
   history: [["7.0.0", "Added the `BIT` and `BYTE` range units."]],
   cost: bitScanCost(3),
-  run: runBitpos,
-};
-
-function runBitpos(context: KeyContext): void {
-  const { argv, reply } = context;
-  const bit = parseInteger(argv.buffer, argv.starts[2], argv.ends[2]);
-  if (bit === null) {
-    reply.error(NOT_AN_INTEGER);
-    return;
-  }
-  if (bit !== 0 && bit !== 1) {
-    reply.error("ERR The bit argument must be 1 or 0.");
-    return;
-  }
-  const ref = findStringToRead(context, 1);
-  if (ref === NOT_A_STRING) return;
-  // What is not there is as good as zeros without end.
-  if (ref === 0) reply.integer(bit === 1 ? -1 : 0);
-  else searchString(context, ref, bit);
-}
+  run(context) {
+    const { argv, reply } = context;
+    const bit = parseInteger(argv.buffer, argv.starts[2], argv.ends[2]);
+    if (bit === null) {
+      reply.error(NOT_AN_INTEGER);
+      return;
+    }
+    if (bit !== 0 && bit !== 1) {
+      reply.error("ERR The bit argument must be 1 or 0.");
+      return;
+    }
+    const ref = findStringToRead(context, 1);
+    if (ref === NOT_A_STRING) return;
+    // What is not there is as good as zeros without end.
+    if (ref === 0) reply.integer(bit === 1 ? -1 : 0);
+    else searchString(context, ref, bit);
+  },
+});
 
 function searchString(context: KeyContext, ref: number, bit: 0 | 1): void {
   const { argv, keyspace, reply } = context;

@@ -1,92 +1,80 @@
 /** GETBIT and SETBIT. */
 import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
 import { parseSmallInteger } from "../arguments/integer.ts";
-import type { KeyContext, ReadCommand, WriteCommand, WriteContext } from "../command.ts";
+import { arg, KEY, keyAt, read, write } from "../builders.ts";
+import type { ReadCommand, WriteCommand } from "../command.ts";
 import { basicCost, integerAt } from "../costs.ts";
 import { KeyEvent } from "../key-event.ts";
-import { KEY, keyAt } from "../key-specs.ts";
 import { growthCost } from "../string/costs.ts";
 import { findString, findStringToRead, NOT_A_STRING, resizeValue } from "../string/value.ts";
 import { NO_OFFSET, readBitOffset } from "./bit-offset.ts";
 
 /** GETBIT key offset */
-export const getbit: ReadCommand = {
-  kind: "read",
-  name: "getbit",
+export const getbit: ReadCommand = read("getbit", "bitmap", {
   summary: "Returns one bit of a string",
   complexity: "O(1)",
   since: "2.2.0",
-  group: "bitmap",
   arity: 3,
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["readonly", "fast"],
-  categories: ["read", "bitmap", "fast"],
   keySpecs: [keyAt(1, "RO", "access")],
-  arguments: [KEY, { name: "offset", type: "integer" }],
+  arguments: [KEY, arg("offset", "integer")],
   cost: basicCost,
-  run: runGetbit,
-};
-
-function runGetbit(context: KeyContext): void {
-  const offset = readBitOffset(context, 2);
-  if (offset === NO_OFFSET) return;
-  const ref = findStringToRead(context, 1);
-  if (ref === NOT_A_STRING) return;
-  const { keyspace, reply } = context;
-  const byte = offset >>> 3;
-  if (ref === 0 || byte >= keyspace.valueLength(ref)) {
-    reply.integer(0);
-    return;
-  }
-  const value = keyspace.valueBuffer(ref)[keyspace.valueStart(ref) + byte];
-  reply.integer((value >>> (7 - (offset & 7))) & 1);
-}
+  run(context) {
+    const offset = readBitOffset(context, 2);
+    if (offset === NO_OFFSET) return;
+    const ref = findStringToRead(context, 1);
+    if (ref === NOT_A_STRING) return;
+    const { keyspace, reply } = context;
+    const byte = offset >>> 3;
+    if (ref === 0 || byte >= keyspace.valueLength(ref)) {
+      reply.integer(0);
+      return;
+    }
+    const value = keyspace.valueBuffer(ref)[keyspace.valueStart(ref) + byte];
+    reply.integer((value >>> (7 - (offset & 7))) & 1);
+  },
+});
 
 /** SETBIT key offset value */
-export const setbit: WriteCommand = {
-  kind: "write",
-  name: "setbit",
+export const setbit: WriteCommand = write("setbit", "bitmap", {
   summary: "Sets one bit of a string and returns its previous value",
   differs:
     "accepts strings up to 512 MiB regardless of `proto-max-bulk-len`, so that a write has the " +
     "same result on every node",
   complexity: "O(1)",
   since: "2.2.0",
-  group: "bitmap",
   arity: 4,
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["write", "denyoom"],
-  categories: ["write", "bitmap", "slow"],
   keySpecs: [keyAt(1, "RW", "access", "update")],
-  arguments: [KEY, { name: "offset", type: "integer" }, { name: "value", type: "integer" }],
+  arguments: [KEY, arg("offset", "integer"), arg("value", "integer")],
   grows: { lengthOf: (argv) => parseSmallInteger(argv.buffer, argv.starts[2], argv.ends[2]) >>> 3 },
   cost: growthCost((argv) => integerAt(argv, 2) / 8),
-  run: runSetbit,
-};
-
-function runSetbit(context: WriteContext): void {
-  const offset = readBitOffset(context, 2);
-  if (offset === NO_OFFSET) return;
-  const { argv, keyspace, reply } = context;
-  const bit = parseSmallInteger(argv.buffer, argv.starts[3], argv.ends[3]);
-  if (bit !== 0 && bit !== 1) {
-    reply.error("ERR bit is not an integer or out of range");
-    return;
-  }
-  const ref = findString(context, 1);
-  if (ref === NOT_A_STRING) return;
-  const byte = offset >>> 3;
-  const shift = 7 - (offset & 7);
-  const length = ref === 0 ? 0 : keyspace.valueLength(ref);
-  let old = 0;
-  if (byte < length) {
-    old = (keyspace.valueBuffer(ref)[keyspace.valueStart(ref) + byte] >>> shift) & 1;
-  }
-  // A bit that is so already changes nothing, unless the string has to grow for it.
-  if (byte >= length || old !== bit) {
-    const entry = resizeValue(context, 1, ref, Math.max(length, byte + 1));
-    keyspace.valueBuffer(entry)[keyspace.valueStart(entry) + byte] ^= (old ^ bit) << shift;
-    context.changed(1, KeyEvent.String, "setbit");
-  }
-  reply.integer(old);
-}
+  run(context) {
+    const offset = readBitOffset(context, 2);
+    if (offset === NO_OFFSET) return;
+    const { argv, keyspace, reply } = context;
+    const bit = parseSmallInteger(argv.buffer, argv.starts[3], argv.ends[3]);
+    if (bit !== 0 && bit !== 1) {
+      reply.error("ERR bit is not an integer or out of range");
+      return;
+    }
+    const ref = findString(context, 1);
+    if (ref === NOT_A_STRING) return;
+    const byte = offset >>> 3;
+    const shift = 7 - (offset & 7);
+    const length = ref === 0 ? 0 : keyspace.valueLength(ref);
+    let old = 0;
+    if (byte < length) {
+      old = (keyspace.valueBuffer(ref)[keyspace.valueStart(ref) + byte] >>> shift) & 1;
+    }
+    // A bit that is so already changes nothing, unless the string has to grow for it.
+    if (byte >= length || old !== bit) {
+      const entry = resizeValue(context, 1, ref, Math.max(length, byte + 1));
+      keyspace.valueBuffer(entry)[keyspace.valueStart(entry) + byte] ^= (old ^ bit) << shift;
+      context.changed(1, KeyEvent.String, "setbit");
+    }
+    reply.integer(old);
+  },
+});

@@ -1,9 +1,9 @@
 /** BF.SCANDUMP and BF.LOADCHUNK, which copy a Bloom filter in chunks. */
 import { ValueType } from "@ferrite/storage";
 import { APPLICATIONS_LEVEL } from "../../feature-level.ts";
-import type { KeyContext, ReadCommand, WriteCommand, WriteContext } from "../command.ts";
+import { arg, KEY, read, write } from "../builders.ts";
+import type { ReadCommand, WriteCommand, WriteContext } from "../command.ts";
 import { KeyEvent } from "../key-event.ts";
-import { KEY } from "../key-specs.ts";
 import { findOfType, OTHER_TYPE } from "../lookup.ts";
 import { loadChunkCost } from "../sketch/costs.ts";
 import { GROWN_KEY, READ_KEY } from "../sketch/key-specs.ts";
@@ -14,85 +14,74 @@ import { bloomCost } from "./costs.ts";
 import { NOT_FOUND, requireFilter } from "./found-filter.ts";
 
 /** BF.SCANDUMP key iterator */
-export const bfScandump: ReadCommand = {
-  kind: "read",
-  name: "bf.scandump",
+export const bfScandump: ReadCommand = read("bf.scandump", "probabilistic", {
   summary: "Serializes a Bloom filter in chunks for BF.LOADCHUNK",
   complexity: "O(N) for N bytes in the chunk",
   since: "1.0.0",
-  group: "probabilistic",
   arity: 3,
   flags: ["readonly", "fast"],
-  categories: ["read", "slow"],
+  categories: ["slow"],
   keySpecs: READ_KEY,
   needsLevel: APPLICATIONS_LEVEL,
-  arguments: [KEY, { name: "iterator", type: "integer" }],
+  arguments: [KEY, arg("iterator", "integer")],
   cost: bloomCost,
-  run: runScandump,
-};
+  /** The iterator is 0 for the head, and then one more than the bytes of bits that were given. */
+  run(context) {
+    const { argv, reply } = context;
+    const filter = requireFilter(context);
+    if (filter === null) return;
+    const iterator = readInteger(argv, 2);
+    if (Number.isNaN(iterator)) {
+      reply.error("Second argument must be numeric");
+      return;
+    }
+    reply.array(2);
+    if (iterator === 0) {
+      reply.integer(1);
+      reply.bulk(dumpHead(filter));
+      return;
+    }
+    const place = iterator < 0 ? null : filter.locate(iterator - 1);
+    const length = place === null ? 0 : Math.min(place.bytesLeft, PIECE_BYTES_MAX);
+    const start = place === null ? 0 : place.at;
+    reply.integer(place === null ? 0 : iterator + length);
+    reply.bulkRange(filter.value.bytes, start, start + length);
+  },
+});
 
 const PIECE_BYTES_MAX = 16 * 1024 * 1024;
 
-/** The iterator is 0 for the head, and then one more than the bytes of bits that were given. */
-function runScandump(context: KeyContext): void {
-  const { argv, reply } = context;
-  const filter = requireFilter(context);
-  if (filter === null) return;
-  const iterator = readInteger(argv, 2);
-  if (Number.isNaN(iterator)) {
-    reply.error("Second argument must be numeric");
-    return;
-  }
-  reply.array(2);
-  if (iterator === 0) {
-    reply.integer(1);
-    reply.bulk(dumpHead(filter));
-    return;
-  }
-  const place = iterator < 0 ? null : filter.locate(iterator - 1);
-  const length = place === null ? 0 : Math.min(place.bytesLeft, PIECE_BYTES_MAX);
-  const start = place === null ? 0 : place.at;
-  reply.integer(place === null ? 0 : iterator + length);
-  reply.bulkRange(filter.value.bytes, start, start + length);
-}
-
 /** BF.LOADCHUNK key iterator data */
-export const bfLoadchunk: WriteCommand = {
-  kind: "write",
-  name: "bf.loadchunk",
+export const bfLoadchunk: WriteCommand = write("bf.loadchunk", "probabilistic", {
   summary: "Restores a Bloom filter chunk returned by BF.SCANDUMP",
   complexity: "O(N) for N bytes in the chunk",
   since: "1.0.0",
-  group: "probabilistic",
   arity: 4,
   flags: ["write", "denyoom"],
-  categories: ["write", "slow"],
   keySpecs: GROWN_KEY,
   needsLevel: APPLICATIONS_LEVEL,
-  arguments: [KEY, { name: "iterator", type: "integer" }, { name: "data", type: "string" }],
+  arguments: [KEY, arg("iterator", "integer"), arg("data", "string")],
   cost: loadChunkCost,
-  run: runLoadchunk,
-};
+  run(context) {
+    const { argv, reply } = context;
+    const iterator = readInteger(argv, 2);
+    if (Number.isNaN(iterator)) {
+      reply.error("ERR Second argument must be numeric");
+      return;
+    }
+    const ref = findOfType(context, 1, ValueType.Bloom);
+    if (ref === OTHER_TYPE) return;
+    const refusal = ref === 0 ? loadFirst(context, iterator) : loadPiece(context, ref, iterator);
+    if (refusal !== null) {
+      reply.error(refusal);
+      return;
+    }
+    context.changed(1, KeyEvent.Module, "bf.loadchunk");
+    reply.ok();
+  },
+});
 
 const BAD_DATA = "ERR received bad data";
-
-function runLoadchunk(context: WriteContext): void {
-  const { argv, reply } = context;
-  const iterator = readInteger(argv, 2);
-  if (Number.isNaN(iterator)) {
-    reply.error("ERR Second argument must be numeric");
-    return;
-  }
-  const ref = findOfType(context, 1, ValueType.Bloom);
-  if (ref === OTHER_TYPE) return;
-  const refusal = ref === 0 ? loadFirst(context, iterator) : loadPiece(context, ref, iterator);
-  if (refusal !== null) {
-    reply.error(refusal);
-    return;
-  }
-  context.changed(1, KeyEvent.Module, "bf.loadchunk");
-  reply.ok();
-}
 
 function loadFirst(context: WriteContext, iterator: number): string | null {
   if (iterator !== 1) return NOT_FOUND;

@@ -4,9 +4,9 @@ import { APPLICATIONS_LEVEL } from "../../feature-level.ts";
 import { formatGeneral } from "../../lua/numbers/format-number.ts";
 import type { Argv } from "../../resp/argv.ts";
 import type { Reply } from "../../resp/reply.ts";
-import type { KeyContext, ReadCommand, WriteCommand, WriteContext } from "../command.ts";
+import { arg, KEY, oneOf, optional, read, word, write } from "../builders.ts";
+import type { ReadCommand, WriteCommand } from "../command.ts";
 import { KeyEvent } from "../key-event.ts";
-import { KEY } from "../key-specs.ts";
 import { findOfType, findOfTypeToRead, OTHER_TYPE } from "../lookup.ts";
 import { wrongArityText } from "../registry/refusal.ts";
 import { GROWN_KEY, READ_KEY } from "../sketch/key-specs.ts";
@@ -19,48 +19,43 @@ const ARGUMENTS_MAX = 7;
 const OPTIONS_AT = 4;
 
 /** BF.RESERVE key error_rate capacity [EXPANSION expansion] [NONSCALING] */
-export const bfReserve: WriteCommand = {
-  kind: "write",
-  name: "bf.reserve",
+export const bfReserve: WriteCommand = write("bf.reserve", "probabilistic", {
   summary: "Creates an empty Bloom filter",
   differs: "a filter is limited to 64 MiB",
   complexity: "O(1)",
   since: "1.0.0",
-  group: "probabilistic",
   arity: -4,
   flags: ["write", "denyoom"],
-  categories: ["write", "fast"],
+  categories: ["fast"],
   keySpecs: GROWN_KEY,
   needsLevel: APPLICATIONS_LEVEL,
   arguments: [
     KEY,
-    { name: "error_rate", type: "double" },
-    { name: "capacity", type: "integer" },
-    { name: "expansion", type: "integer", token: "EXPANSION", flags: ["optional"] },
-    { name: "nonscaling", type: "pure-token", token: "NONSCALING", flags: ["optional"] },
+    arg("error_rate", "double"),
+    arg("capacity", "integer"),
+    optional(arg("expansion", "integer", "EXPANSION")),
+    optional(word("NONSCALING")),
   ],
   grows: "anyhow",
   cost: bloomReserveCost,
-  run: runReserve,
-};
-
-function runReserve(context: WriteContext): void {
-  const { argv, reply } = context;
-  const settings = readSettings(argv);
-  if (typeof settings === "string") {
-    reply.error(settings);
-    return;
-  }
-  const ref = findOfType(context, 1, ValueType.Bloom);
-  if (ref === OTHER_TYPE) return;
-  if (ref !== 0) {
-    reply.error("ERR item exists");
-    return;
-  }
-  if (makeFilter(context, settings) === null) return;
-  context.changed(1, KeyEvent.Module, "bf.reserve");
-  reply.ok();
-}
+  run(context) {
+    const { argv, reply } = context;
+    const settings = readSettings(argv);
+    if (typeof settings === "string") {
+      reply.error(settings);
+      return;
+    }
+    const ref = findOfType(context, 1, ValueType.Bloom);
+    if (ref === OTHER_TYPE) return;
+    if (ref !== 0) {
+      reply.error("ERR item exists");
+      return;
+    }
+    if (makeFilter(context, settings) === null) return;
+    context.changed(1, KeyEvent.Module, "bf.reserve");
+    reply.ok();
+  },
+});
 
 /** Or an error text. */
 function readSettings(argv: Argv): BloomSettings | string {
@@ -82,60 +77,70 @@ function readSettings(argv: Argv): BloomSettings | string {
 }
 
 /** BF.CARD key */
-export const bfCard: ReadCommand = {
-  kind: "read",
-  name: "bf.card",
+export const bfCard: ReadCommand = read("bf.card", "probabilistic", {
   summary: "Returns the number of unique items added to a Bloom filter",
   complexity: "O(1)",
   since: "2.4.4",
-  group: "probabilistic",
   arity: 2,
   flags: ["readonly", "fast"],
-  categories: ["read", "fast"],
   keySpecs: READ_KEY,
   needsLevel: APPLICATIONS_LEVEL,
   arguments: [KEY],
   cost: bloomCost,
-  run: runCard,
-};
-
-function runCard(context: KeyContext): void {
-  const ref = findOfTypeToRead(context, 1, ValueType.Bloom);
-  if (ref === OTHER_TYPE) return;
-  context.reply.integer(ref === 0 ? 0 : BloomFilter.at(context.keyspace, ref).items);
-}
+  run(context) {
+    const ref = findOfTypeToRead(context, 1, ValueType.Bloom);
+    if (ref === OTHER_TYPE) return;
+    context.reply.integer(ref === 0 ? 0 : BloomFilter.at(context.keyspace, ref).items);
+  },
+});
 
 /** BF.INFO key [CAPACITY | SIZE | FILTERS | ITEMS | EXPANSION] */
-export const bfInfo: ReadCommand = {
-  kind: "read",
-  name: "bf.info",
+export const bfInfo: ReadCommand = read("bf.info", "probabilistic", {
   summary: "Returns information about a Bloom filter",
   complexity: "O(1)",
   since: "1.0.0",
-  group: "probabilistic",
   arity: -2,
   flags: ["readonly", "fast"],
-  categories: ["read", "fast"],
   keySpecs: READ_KEY,
   needsLevel: APPLICATIONS_LEVEL,
   arguments: [
     KEY,
-    {
-      name: "single_value",
-      type: "oneof",
-      flags: ["optional"],
-      arguments: [
-        { name: "capacity", type: "pure-token", token: "CAPACITY" },
-        { name: "size", type: "pure-token", token: "SIZE" },
-        { name: "filters", type: "pure-token", token: "FILTERS" },
-        { name: "items", type: "pure-token", token: "ITEMS" },
-        { name: "expansion", type: "pure-token", token: "EXPANSION" },
-      ],
-    },
+    optional(
+      oneOf(
+        "single_value",
+        word("CAPACITY"),
+        word("SIZE"),
+        word("FILTERS"),
+        word("ITEMS"),
+        word("EXPANSION"),
+      ),
+    ),
   ],
   cost: bloomCost,
-  run: runInfo,
-};
+  run(context) {
+    const { argv, reply } = context;
+    if (argv.count > 3) {
+      reply.error(wrongArityText(bfInfo));
+      return;
+    }
+    const filter = requireFilter(context);
+    if (filter === null) return;
+    if (argv.count === 2) {
+      reply.map(FIELDS.length);
+      for (const field of FIELDS) replyField(reply, field, filter);
+      return;
+    }
+    const field = FIELDS.find(({ word }) => argv.isWord(2, word));
+    if (field === undefined) reply.error("Invalid information value");
+    else if (reply.protocol === 3) {
+      reply.map(1);
+      replyField(reply, field, filter);
+    } else {
+      reply.array(1);
+      replyValue(reply, field.read(filter));
+    }
+  },
+});
 
 /** What RedisBloom takes besides the bits: for a filter, and for each part. */
 const FILTER_BYTES = 32;
@@ -168,30 +173,6 @@ const FIELDS: readonly Field[] = [
   },
 ];
 
-function runInfo(context: KeyContext): void {
-  const { argv, reply } = context;
-  if (argv.count > 3) {
-    reply.error(wrongArityText(bfInfo));
-    return;
-  }
-  const filter = requireFilter(context);
-  if (filter === null) return;
-  if (argv.count === 2) {
-    reply.map(FIELDS.length);
-    for (const field of FIELDS) replyField(reply, field, filter);
-    return;
-  }
-  const field = FIELDS.find(({ word }) => argv.isWord(2, word));
-  if (field === undefined) reply.error("Invalid information value");
-  else if (reply.protocol === 3) {
-    reply.map(1);
-    replyField(reply, field, filter);
-  } else {
-    reply.array(1);
-    replyValue(reply, field.read(filter));
-  }
-}
-
 function replyField(reply: Reply, field: Field, filter: BloomFilter): void {
   reply.simple(field.name);
   replyValue(reply, field.read(filter));
@@ -203,35 +184,29 @@ function replyValue(reply: Reply, value: number | null): void {
 }
 
 /** BF.DEBUG key: what RedisBloom's documentation does not name, and tests of clients compare filters by. */
-export const bfDebug: ReadCommand = {
-  kind: "read",
-  name: "bf.debug",
+export const bfDebug: ReadCommand = read("bf.debug", "probabilistic", {
   summary: "Returns information about each part of a Bloom filter",
   complexity: "O(N) where N is the number of parts",
   since: "1.0.0",
-  group: "probabilistic",
   arity: 2,
   flags: ["readonly", "fast"],
-  categories: ["read", "fast"],
   keySpecs: READ_KEY,
   needsLevel: APPLICATIONS_LEVEL,
   arguments: [KEY],
   cost: bloomCost,
-  run: runDebug,
-};
+  run(context) {
+    const { reply } = context;
+    const filter = requireFilter(context);
+    if (filter === null) return;
+    const { items, parts } = filter;
+    reply.array(1 + parts.length);
+    reply.bulkText(`size:${items}`);
+    for (const part of parts) reply.bulkText(describePart(part));
+  },
+});
 
 /** Of C's %g. */
 const RATIO_DIGITS = 6;
-
-function runDebug(context: KeyContext): void {
-  const { reply } = context;
-  const filter = requireFilter(context);
-  if (filter === null) return;
-  const { items, parts } = filter;
-  reply.array(1 + parts.length);
-  reply.bulkText(`size:${items}`);
-  for (const part of parts) reply.bulkText(describePart(part));
-}
 
 function describePart({ bytes, hashes, capacity, items, errorRate }: BloomPart): string {
   const ratio = formatGeneral(errorRate, RATIO_DIGITS, false);

@@ -2,9 +2,9 @@
 import { APPLICATIONS_LEVEL } from "../../feature-level.ts";
 import type { Argv } from "../../resp/argv.ts";
 import type { Reply } from "../../resp/reply.ts";
-import type { KeyContext, ReadCommand, WriteCommand, WriteContext } from "../command.ts";
+import { arg, KEY, multiple, optional, read, word, write } from "../builders.ts";
+import type { ReadCommand, WriteCommand, WriteContext } from "../command.ts";
 import { KeyEvent } from "../key-event.ts";
-import { KEY } from "../key-specs.ts";
 import { wrongArityText } from "../registry/refusal.ts";
 import { GROWN_KEY, READ_KEY } from "../sketch/key-specs.ts";
 import { readInteger, readNumber } from "../sketch/options.ts";
@@ -35,97 +35,81 @@ function replyOutcome(reply: Reply, outcome: BloomOutcome): void {
 }
 
 /** BF.ADD key item */
-export const bfAdd: WriteCommand = {
-  kind: "write",
-  name: "bf.add",
+export const bfAdd: WriteCommand = write("bf.add", "probabilistic", {
   summary: "Adds an item to a Bloom filter, creating the filter if needed",
   complexity: "O(K) for K hashes",
   since: "1.0.0",
-  group: "probabilistic",
   arity: 3,
   flags: ["write", "denyoom"],
-  categories: ["write", "fast"],
+  categories: ["fast"],
   keySpecs: GROWN_KEY,
   needsLevel: APPLICATIONS_LEVEL,
-  arguments: [KEY, { name: "item", type: "string" }],
+  arguments: [KEY, arg("item", "string")],
   cost: bloomCost,
-  run: runAdd,
-};
-
-function runAdd(context: WriteContext): void {
-  const { argv, reply } = context;
-  const filter = filterToFill(context, DEFAULTS);
-  if (filter === null) return;
-  const outcome = filter.add(argv.buffer, argv.starts[2], argv.ends[2]);
-  if (outcome === true) context.changed(1, KeyEvent.Module, "bf.add");
-  replyOutcome(reply, outcome);
-}
+  run(context) {
+    const { argv, reply } = context;
+    const filter = filterToFill(context, DEFAULTS);
+    if (filter === null) return;
+    const outcome = filter.add(argv.buffer, argv.starts[2], argv.ends[2]);
+    if (outcome === true) context.changed(1, KeyEvent.Module, "bf.add");
+    replyOutcome(reply, outcome);
+  },
+});
 
 /** BF.MADD key item [item ...] */
-export const bfMadd: WriteCommand = {
-  kind: "write",
-  name: "bf.madd",
+export const bfMadd: WriteCommand = write("bf.madd", "probabilistic", {
   summary: "Adds items to a Bloom filter, creating the filter if needed",
   complexity: "O(K*N) for K hashes, N items",
   since: "1.0.0",
-  group: "probabilistic",
   arity: -3,
   flags: ["write", "denyoom"],
-  categories: ["write", "fast"],
+  categories: ["fast"],
   keySpecs: GROWN_KEY,
   needsLevel: APPLICATIONS_LEVEL,
-  arguments: [KEY, { name: "item", type: "string", flags: ["multiple"] }],
+  arguments: [KEY, multiple(arg("item", "string"))],
   cost: bloomCost,
-  run: runMadd,
-};
-
-function runMadd(context: WriteContext): void {
-  const filter = filterToFill(context, DEFAULTS);
-  if (filter !== null) addItems(context, filter, 2, "bf.madd");
-}
+  run(context) {
+    const filter = filterToFill(context, DEFAULTS);
+    if (filter !== null) addItems(context, filter, 2, "bf.madd");
+  },
+});
 
 /** BF.INSERT key [CAPACITY capacity] [ERROR error] [EXPANSION expansion] [NOCREATE] [NONSCALING] ITEMS item [item ...] */
-export const bfInsert: WriteCommand = {
-  kind: "write",
-  name: "bf.insert",
+export const bfInsert: WriteCommand = write("bf.insert", "probabilistic", {
   summary: "Adds items to a Bloom filter, creating it with the given options if needed",
   complexity: "O(K*N) for K hashes, N items",
   since: "1.0.0",
-  group: "probabilistic",
   arity: -4,
   flags: ["write", "denyoom"],
-  categories: ["write", "slow"],
   keySpecs: GROWN_KEY,
   needsLevel: APPLICATIONS_LEVEL,
   arguments: [
     KEY,
-    { name: "capacity", type: "integer", token: "CAPACITY", flags: ["optional"] },
-    { name: "error", type: "double", token: "ERROR", flags: ["optional"] },
-    { name: "expansion", type: "integer", token: "EXPANSION", flags: ["optional"] },
-    { name: "nocreate", type: "pure-token", token: "NOCREATE", flags: ["optional"] },
-    { name: "nonscaling", type: "pure-token", token: "NONSCALING", flags: ["optional"] },
-    { name: "items", type: "pure-token", token: "ITEMS" },
-    { name: "item", type: "string", flags: ["multiple"] },
+    optional(arg("capacity", "integer", "CAPACITY")),
+    optional(arg("error", "double", "ERROR")),
+    optional(arg("expansion", "integer", "EXPANSION")),
+    optional(word("NOCREATE")),
+    optional(word("NONSCALING")),
+    word("ITEMS"),
+    multiple(arg("item", "string")),
   ],
   grows: "whenNew",
   cost: bloomInsertCost,
-  run: runInsert,
-};
+  run(context) {
+    const { argv, reply } = context;
+    const options = readOptions(argv);
+    if (typeof options === "string") {
+      reply.error(options);
+      return;
+    }
+    const filter = filterToFill(context, options.mayCreate ? options : null);
+    if (filter !== null) addItems(context, filter, options.itemsAt, "bf.insert");
+  },
+});
 
 interface Options extends BloomSettings {
   readonly mayCreate: boolean;
   readonly itemsAt: number;
-}
-
-function runInsert(context: WriteContext): void {
-  const { argv, reply } = context;
-  const options = readOptions(argv);
-  if (typeof options === "string") {
-    reply.error(options);
-    return;
-  }
-  const filter = filterToFill(context, options.mayCreate ? options : null);
-  if (filter !== null) addItems(context, filter, options.itemsAt, "bf.insert");
 }
 
 /** Or an error text. */
@@ -168,52 +152,42 @@ function readValue(
 }
 
 /** BF.EXISTS key item */
-export const bfExists: ReadCommand = {
-  kind: "read",
-  name: "bf.exists",
+export const bfExists: ReadCommand = read("bf.exists", "probabilistic", {
   summary: "Checks whether an item may have been added to a Bloom filter",
   complexity: "O(K) for K hashes",
   since: "1.0.0",
-  group: "probabilistic",
   arity: 3,
   flags: ["readonly", "fast"],
-  categories: ["read", "fast"],
   keySpecs: READ_KEY,
   needsLevel: APPLICATIONS_LEVEL,
-  arguments: [KEY, { name: "item", type: "string" }],
+  arguments: [KEY, arg("item", "string")],
   cost: bloomCost,
-  run: runExists,
-};
-
-function runExists(context: KeyContext): void {
-  const { argv, reply } = context;
-  const filter = findFilter(context);
-  reply.boolean(filter !== null && filter.has(argv.buffer, argv.starts[2], argv.ends[2]));
-}
+  run(context) {
+    const { argv, reply } = context;
+    const filter = findFilter(context);
+    reply.boolean(filter !== null && filter.has(argv.buffer, argv.starts[2], argv.ends[2]));
+  },
+});
 
 /** BF.MEXISTS key item [item ...] */
-export const bfMexists: ReadCommand = {
-  kind: "read",
-  name: "bf.mexists",
+export const bfMexists: ReadCommand = read("bf.mexists", "probabilistic", {
   summary: "Checks whether each item may have been added to a Bloom filter",
   complexity: "O(K*N) for K hashes, N items",
   since: "1.0.0",
-  group: "probabilistic",
   arity: -3,
   flags: ["readonly", "fast"],
-  categories: ["read", "fast"],
   keySpecs: READ_KEY,
   needsLevel: APPLICATIONS_LEVEL,
-  arguments: [KEY, { name: "item", type: "string", flags: ["multiple"] }],
+  arguments: [KEY, multiple(arg("item", "string"))],
   cost: bloomCost,
-  run: runMexists,
-};
-
-function runMexists(context: KeyContext): void {
-  const { argv, reply } = context;
-  const filter = findFilter(context);
-  reply.array(argv.count - 2);
-  for (let index = 2; index < argv.count; index++) {
-    reply.boolean(filter !== null && filter.has(argv.buffer, argv.starts[index], argv.ends[index]));
-  }
-}
+  run(context) {
+    const { argv, reply } = context;
+    const filter = findFilter(context);
+    reply.array(argv.count - 2);
+    for (let index = 2; index < argv.count; index++) {
+      reply.boolean(
+        filter !== null && filter.has(argv.buffer, argv.starts[index], argv.ends[index]),
+      );
+    }
+  },
+});

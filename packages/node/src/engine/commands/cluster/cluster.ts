@@ -1,5 +1,6 @@
 /** CLUSTER and its help. */
 import { BASE_LEVEL } from "../../feature-level.ts";
+import { container, edge } from "../builders.ts";
 import type { ContainerCommand, EdgeCommand } from "../command.ts";
 import { replyHelp } from "../registry/help.ts";
 import {
@@ -37,36 +38,23 @@ const LINES: readonly string[] = [
 ];
 
 /** CLUSTER HELP */
-const clusterHelp: EdgeCommand = {
-  kind: "edge",
-  name: "cluster|help",
+const clusterHelp: EdgeCommand = edge("cluster|help", "cluster", {
   summary: "Returns help text for the subcommands",
   complexity: "O(1)",
   since: "5.0.0",
-  group: "cluster",
   arity: 2,
   needsLevel: BASE_LEVEL,
   flags: ["loading", "stale"],
-  categories: ["slow"],
-  keySpecs: [],
-  arguments: [],
   run: (context) => replyHelp(context, "CLUSTER", LINES),
-};
+});
 
 /** CLUSTER: the topology for cluster clients and tools. Without shards INFO says cluster_enabled:0, so that clients do not look for slots. */
-export const cluster: ContainerCommand = {
-  kind: "container",
-  name: "cluster",
+export const cluster: ContainerCommand = container("cluster", "cluster", {
   summary: "A container for commands that describe the cluster",
   complexity: "Depends on the subcommand",
   since: "3.0.0",
-  group: "cluster",
   arity: -2,
   needsLevel: BASE_LEVEL,
-  flags: [],
-  categories: ["slow"],
-  keySpecs: [],
-  arguments: [],
   subcommands: [
     clusterHelp,
     clusterInfo,
@@ -80,4 +68,4 @@ export const cluster: ContainerCommand = {
     clusterSlaves,
     clusterSlots,
   ],
-};
+});

@@ -1,58 +1,44 @@
 /** ASKING, READONLY and READWRITE, which cluster clients send. */
 import { BASE_LEVEL } from "../../feature-level.ts";
+import { edge } from "../builders.ts";
 import type { EdgeCommand } from "../command.ts";
 
 /** ASKING: slots move atomically and no ASK is ever sent, so cluster clients just go on. */
-export const asking: EdgeCommand = {
-  kind: "edge",
-  name: "asking",
+export const asking: EdgeCommand = edge("asking", "cluster", {
   summary: "Signals that the next command follows an ASK redirect",
   differs:
     "has no effect and always returns `OK`, because slots move atomically and no `ASK` is ever sent",
   complexity: "O(1)",
   since: "3.0.0",
-  group: "cluster",
   arity: 1,
   needsLevel: BASE_LEVEL,
   flags: ["fast"],
-  categories: ["fast", "connection"],
-  keySpecs: [],
-  arguments: [],
+  categories: ["connection"],
   run: ({ reply }) => reply.ok(),
-};
+});
 
 /** READONLY: every node serves all keys of its shard, so cluster clients just go on. */
-export const readonly: EdgeCommand = {
-  kind: "edge",
-  name: "readonly",
+export const readonly: EdgeCommand = edge("readonly", "cluster", {
   summary: "Allows reads from a replica",
   differs: "has no effect and always returns `OK`, because every node serves all keys of its shard",
   complexity: "O(1)",
   since: "3.0.0",
-  group: "cluster",
   arity: 1,
   needsLevel: BASE_LEVEL,
   flags: ["loading", "stale", "fast"],
-  categories: ["fast", "connection"],
-  keySpecs: [],
-  arguments: [],
+  categories: ["connection"],
   run: ({ reply }) => reply.ok(),
-};
+});
 
 /** READWRITE: every node serves all keys of its shard, so cluster clients just go on. */
-export const readwrite: EdgeCommand = {
-  kind: "edge",
-  name: "readwrite",
+export const readwrite: EdgeCommand = edge("readwrite", "cluster", {
   summary: "Reverts READONLY for the connection",
   differs: "has no effect and always returns `OK`, because every node serves all keys of its shard",
   complexity: "O(1)",
   since: "3.0.0",
-  group: "cluster",
   arity: 1,
   needsLevel: BASE_LEVEL,
   flags: ["loading", "stale", "fast"],
-  categories: ["fast", "connection"],
-  keySpecs: [],
-  arguments: [],
+  categories: ["connection"],
   run: ({ reply }) => reply.ok(),
-};
+});

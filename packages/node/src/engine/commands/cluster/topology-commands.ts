@@ -3,6 +3,7 @@ import { BASE_LEVEL, REDIS_8_LEVEL } from "../../feature-level.ts";
 import type { Reply } from "../../resp/reply.ts";
 import { countSlots, slotOf } from "../../shards/slots.ts";
 import { splitAddress } from "../arguments/host-and-port.ts";
+import { arg, edge } from "../builders.ts";
 import type { EdgeCommand, EdgeContext } from "../command.ts";
 import { nodeLine } from "./node-line.ts";
 import { replyReplicas } from "./reply-replicas.ts";
@@ -10,28 +11,22 @@ import { toolNodeId } from "./tool-node-id.ts";
 import { listShards, type ListedNode, type ListedShard } from "./topology.ts";
 
 /** CLUSTER INFO: as with `cluster-require-full-coverage no`, the failure of another shard leaves the state `ok`. */
-export const clusterInfo: EdgeCommand = {
-  kind: "edge",
-  name: "cluster|info",
+export const clusterInfo: EdgeCommand = edge("cluster|info", "cluster", {
   summary: "Returns information about the state of the cluster",
   differs:
     "`cluster_state` says whether this node's shard accepts writes; an unsharded cluster is " +
     "reported as one shard that owns every slot",
   complexity: "O(1)",
   since: "3.0.0",
-  group: "cluster",
   arity: 2,
   needsLevel: BASE_LEVEL,
   flags: ["stale"],
-  categories: ["slow"],
-  keySpecs: [],
-  arguments: [],
   tips: ["nondeterministic_output"],
   run: (context) => {
     const lines = infoLines(context).map(([name, value]) => `${name}:${value}\r\n`);
     context.reply.verbatim("txt", lines.join(""));
   },
-};
+});
 
 function infoLines(context: EdgeContext): readonly (readonly [string, string | number])[] {
   const { replica, shards: view } = context.server;
@@ -60,55 +55,37 @@ function infoLines(context: EdgeContext): readonly (readonly [string, string | n
 }
 
 /** CLUSTER MYID */
-export const clusterMyid: EdgeCommand = {
-  kind: "edge",
-  name: "cluster|myid",
+export const clusterMyid: EdgeCommand = edge("cluster|myid", "cluster", {
   summary: "Returns the ID of this node",
   complexity: "O(1)",
   since: "3.0.0",
-  group: "cluster",
   arity: 2,
   needsLevel: BASE_LEVEL,
   flags: ["stale"],
-  categories: ["slow"],
-  keySpecs: [],
-  arguments: [],
   run: ({ reply, server }) => reply.bulkText(toolNodeId(server.replica.nodeId)),
-};
+});
 
 /** CLUSTER MYSHARDID */
-export const clusterMyshardid: EdgeCommand = {
-  kind: "edge",
-  name: "cluster|myshardid",
+export const clusterMyshardid: EdgeCommand = edge("cluster|myshardid", "cluster", {
   summary: "Returns the ID of this node's shard",
   complexity: "O(1)",
   since: "7.2.0",
-  group: "cluster",
   arity: 2,
   needsLevel: REDIS_8_LEVEL,
   flags: ["stale"],
-  categories: ["slow"],
-  keySpecs: [],
-  arguments: [],
   tips: ["nondeterministic_output"],
   run: ({ reply, server }) => reply.bulkText(toolNodeId(server.replica.clusterId)),
-};
+});
 
 /** CLUSTER NODES: a line per member; the leader of a shard is the master that has its slots. */
-export const clusterNodes: EdgeCommand = {
-  kind: "edge",
-  name: "cluster|nodes",
+export const clusterNodes: EdgeCommand = edge("cluster|nodes", "cluster", {
   summary: "Returns the cluster configuration, one line per node",
   differs: "a shard's leader is the master of its slots, and the other members are its replicas",
   complexity: "O(N) where N is the number of nodes",
   since: "3.0.0",
-  group: "cluster",
   arity: 2,
   needsLevel: BASE_LEVEL,
   flags: ["stale"],
-  categories: ["slow"],
-  keySpecs: [],
-  arguments: [],
   tips: ["nondeterministic_output"],
   run: (context) => {
     const lines = listShards(context).flatMap((shard) =>
@@ -116,64 +93,48 @@ export const clusterNodes: EdgeCommand = {
     );
     context.reply.verbatim("txt", lines.join(""));
   },
-};
+});
 
 /** CLUSTER REPLICAS node-id */
-export const clusterReplicas: EdgeCommand = {
-  kind: "edge",
-  name: "cluster|replicas",
+export const clusterReplicas: EdgeCommand = edge("cluster|replicas", "cluster", {
   summary: "Returns information about the replicas of a node",
   differs: "a shard's other members are the replicas of its leader",
   complexity: "O(N) where N is the number of nodes",
   since: "5.0.0",
-  group: "cluster",
   arity: 3,
   needsLevel: BASE_LEVEL,
   flags: ["admin", "stale"],
-  categories: ["admin", "slow", "dangerous"],
-  keySpecs: [],
-  arguments: [{ name: "node-id", type: "string" }],
+  arguments: [arg("node-id", "string")],
   tips: ["nondeterministic_output"],
   run: replyReplicas,
-};
+});
 
 /** CLUSTER SLAVES node-id: the same. */
-export const clusterSlaves: EdgeCommand = {
-  kind: "edge",
-  name: "cluster|slaves",
+export const clusterSlaves: EdgeCommand = edge("cluster|slaves", "cluster", {
   summary: "Returns information about the replicas of a node",
   differs: "a shard's other members are the replicas of its leader",
   complexity: "O(N) where N is the number of nodes",
   since: "3.0.0",
-  group: "cluster",
   arity: 3,
   needsLevel: BASE_LEVEL,
   flags: ["admin", "stale"],
-  categories: ["admin", "slow", "dangerous"],
-  keySpecs: [],
-  arguments: [{ name: "node-id", type: "string" }],
+  arguments: [arg("node-id", "string")],
   tips: ["nondeterministic_output"],
   docFlags: ["deprecated"],
   deprecatedSince: "5.0.0",
   replacedBy: "`CLUSTER REPLICAS`",
   run: replyReplicas,
-};
+});
 
 /** CLUSTER SHARDS */
-export const clusterShards: EdgeCommand = {
-  kind: "edge",
-  name: "cluster|shards",
+export const clusterShards: EdgeCommand = edge("cluster|shards", "cluster", {
   summary: "Returns the mapping of hash slots to shards",
   differs: "an unsharded cluster is one shard that contains all nodes",
   complexity: "O(N) where N is the number of nodes",
   since: "7.0.0",
-  group: "cluster",
   arity: 2,
   needsLevel: BASE_LEVEL,
   flags: ["stale"],
-  categories: ["slow"],
-  keySpecs: [],
-  arguments: [],
   tips: ["nondeterministic_output"],
   run: (context) => {
     const { reply } = context;
@@ -189,7 +150,7 @@ export const clusterShards: EdgeCommand = {
       for (const node of nodes) replyShardNode(reply, node, node.id === masterId);
     }
   },
-};
+});
 
 function replyShardNode(reply: Reply, node: ListedNode, isMaster: boolean): void {
   const { host, port } = splitAddress(node.clientAddress);
@@ -215,20 +176,14 @@ function replyShardNode(reply: Reply, node: ListedNode, isMaster: boolean): void
 }
 
 /** CLUSTER SLOTS: in an unsharded cluster it is empty while there is no leader. */
-export const clusterSlots: EdgeCommand = {
-  kind: "edge",
-  name: "cluster|slots",
+export const clusterSlots: EdgeCommand = edge("cluster|slots", "cluster", {
   summary: "Returns the mapping of hash slot ranges to nodes",
   differs: "a shard's leader comes first; an unsharded cluster has one range",
   complexity: "O(N) where N is the number of nodes",
   since: "3.0.0",
-  group: "cluster",
   arity: 2,
   needsLevel: BASE_LEVEL,
   flags: ["stale"],
-  categories: ["slow"],
-  keySpecs: [],
-  arguments: [],
   history: [
     ["4.0.0", "Added node IDs."],
     ["7.0.0", "Added networking metadata."],
@@ -256,7 +211,7 @@ export const clusterSlots: EdgeCommand = {
       for (const node of nodes) replySlotNode(reply, node);
     }
   },
-};
+});
 
 function replySlotNode(reply: Reply, node: ListedNode): void {
   const { host, port } = splitAddress(node.address);
@@ -268,18 +223,13 @@ function replySlotNode(reply: Reply, node: ListedNode): void {
 }
 
 /** CLUSTER KEYSLOT key */
-export const clusterKeyslot: EdgeCommand = {
-  kind: "edge",
-  name: "cluster|keyslot",
+export const clusterKeyslot: EdgeCommand = edge("cluster|keyslot", "cluster", {
   summary: "Returns the slot of a key",
   complexity: "O(N) where N is the number of bytes in the key",
   since: "3.0.0",
-  group: "cluster",
   arity: 3,
   needsLevel: BASE_LEVEL,
   flags: ["stale"],
-  categories: ["slow"],
-  keySpecs: [],
-  arguments: [{ name: "key", type: "string" }],
+  arguments: [arg("key", "string")],
   run: ({ argv, reply }) => reply.integer(slotOf(argv.bytes(2))),
-};
+});

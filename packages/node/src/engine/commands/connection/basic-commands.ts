@@ -1,26 +1,22 @@
 /** PING, ECHO, SELECT, RESET and QUIT. */
 import { BASE_LEVEL, DATABASES_LEVEL } from "../../feature-level.ts";
 import { databaseBit, usableDatabase } from "../arguments/database.ts";
-import type { EdgeCommand, EdgeContext, KeyContext, WriteContext } from "../command.ts";
+import { arg, edge, optional } from "../builders.ts";
+import type { EdgeCommand, KeyContext, WriteContext } from "../command.ts";
 import { LOADING } from "../error-texts.ts";
 import { wrongArityText } from "../registry/refusal.ts";
 import { isLoading } from "../server/loading.ts";
 
 /** PING [message]: also how programs ask whether a server is ready, so that it answers with an error where it is not. */
-export const ping: EdgeCommand = {
-  kind: "edge",
-  name: "ping",
+export const ping: EdgeCommand = edge("ping", "connection", {
   summary: "Returns PONG, or the given message",
   differs: "returns an error while the node cannot serve requests, as `/readyz` does",
   complexity: "O(1)",
   since: "1.0.0",
-  group: "connection",
   arity: -1,
   needsLevel: BASE_LEVEL,
   flags: ["fast"],
-  categories: ["fast", "connection"],
-  keySpecs: [],
-  arguments: [{ name: "message", type: "string", flags: ["optional"] }],
+  arguments: [optional(arg("message", "string"))],
   tips: ["request_policy:all_shards", "response_policy:all_succeeded"],
   run: ({ argv, reply, client, server }) => {
     if (argv.count > 2) return reply.error(wrongArityText(ping));
@@ -35,7 +31,7 @@ export const ping: EdgeCommand = {
     answer({ argv, reply });
   },
   runInScript: answer,
-};
+});
 
 function answer({ argv, reply }: Pick<KeyContext, "argv" | "reply">): void {
   if (argv.count > 2) reply.error(wrongArityText(ping));
@@ -44,65 +40,53 @@ function answer({ argv, reply }: Pick<KeyContext, "argv" | "reply">): void {
 }
 
 /** ECHO message */
-export const echo: EdgeCommand = {
-  kind: "edge",
-  name: "echo",
+export const echo: EdgeCommand = edge("echo", "connection", {
   summary: "Returns the given string",
   complexity: "O(1)",
   since: "1.0.0",
-  group: "connection",
   arity: 2,
   needsLevel: BASE_LEVEL,
   flags: ["loading", "stale", "fast"],
-  categories: ["fast", "connection"],
-  keySpecs: [],
-  arguments: [{ name: "message", type: "string" }],
+  arguments: [arg("message", "string")],
   run: runEcho,
   runInScript: runEcho,
-};
+});
 
 function runEcho({ argv, reply }: Pick<KeyContext, "argv" | "reply">): void {
   reply.bulkRange(argv.buffer, argv.starts[1], argv.ends[1]);
 }
 
 /** SELECT index */
-export const select: EdgeCommand = {
-  kind: "edge",
-  name: "select",
+export const select: EdgeCommand = edge("select", "connection", {
   summary: "Selects a database",
   complexity: "O(1)",
   since: "1.0.0",
-  group: "connection",
   arity: 2,
   needsLevel: BASE_LEVEL,
   flags: ["loading", "stale", "fast"],
-  categories: ["fast", "connection"],
   databasesOf: (argv) => databaseBit(argv, 1),
-  keySpecs: [],
-  arguments: [{ name: "index", type: "integer" }],
-  run: runSelect,
+  arguments: [arg("index", "integer")],
+  run({ argv, client, server, reply }) {
+    const featureLevel = server.replica.membership.featureLevel();
+    const database = usableDatabase(argv, 1, featureLevel);
+    if (typeof database === "number") {
+      client.database = database;
+      reply.ok();
+    } else if (typeof usableDatabase(argv, 1, DATABASES_LEVEL) === "number") {
+      if (isLoading(server)) {
+        // The level is not known yet. Some clients do not look at the answer, and would go on in database 0 as soon as they are served.
+        reply.error(LOADING);
+        client.close(true);
+        return;
+      }
+      reply.error(
+        "REFUSED databases other than 0 are unavailable until all members support them: the " +
+          `cluster is at feature level ${featureLevel}, they need ${DATABASES_LEVEL}`,
+      );
+    } else reply.error(database);
+  },
   runInScript: selectInScript,
-};
-
-function runSelect({ argv, client, server, reply }: EdgeContext): void {
-  const featureLevel = server.replica.membership.featureLevel();
-  const database = usableDatabase(argv, 1, featureLevel);
-  if (typeof database === "number") {
-    client.database = database;
-    reply.ok();
-  } else if (typeof usableDatabase(argv, 1, DATABASES_LEVEL) === "number") {
-    if (isLoading(server)) {
-      // The level is not known yet. Some clients do not look at the answer, and would go on in database 0 as soon as they are served.
-      reply.error(LOADING);
-      client.close(true);
-      return;
-    }
-    reply.error(
-      "REFUSED databases other than 0 are unavailable until all members support them: the " +
-        `cluster is at feature level ${featureLevel}, they need ${DATABASES_LEVEL}`,
-    );
-  } else reply.error(database);
-}
+});
 
 /** Until the script ends. */
 function selectInScript({ argv, keyspace, featureLevel, reply }: WriteContext): void {
@@ -113,57 +97,43 @@ function selectInScript({ argv, keyspace, featureLevel, reply }: WriteContext): 
 }
 
 /** RESET: the connection is as it was when it was made; library name and NO-EVICT stay, as in Redis 7.0. */
-export const reset: EdgeCommand = {
-  kind: "edge",
-  name: "reset",
+export const reset: EdgeCommand = edge("reset", "connection", {
   summary: "Resets the connection to its initial state",
   complexity: "O(1)",
   since: "6.2.0",
-  group: "connection",
   arity: 1,
   needsLevel: BASE_LEVEL,
   flags: ["noscript", "loading", "stale", "fast", "no_auth", "allow_busy"],
-  categories: ["fast", "connection"],
-  keySpecs: [],
-  arguments: [],
-  run: runReset,
-};
-
-function runReset(context: EdgeContext): void {
-  const { client, server } = context;
-  client.transaction.discard();
-  client.protocol = 2;
-  client.logOut(server.access.users());
-  client.name = "";
-  client.database = 0;
-  client.isMonitor = false;
-  client.noTouch = false;
-  server.pubsub.forget(client);
-  server.tracking.end(client);
-  client.chooseConsistency(null);
-  // Behind CLIENT REPLY SKIP it is on already, and this answer stays skipped.
-  if (client.replyMode !== "on") client.replyMode = "on";
-  // Read after the mode changed: the answer is given even when replies were off.
-  context.reply.simple("RESET");
-}
+  run(context) {
+    const { client, server } = context;
+    client.transaction.discard();
+    client.protocol = 2;
+    client.logOut(server.access.users());
+    client.name = "";
+    client.database = 0;
+    client.isMonitor = false;
+    client.noTouch = false;
+    server.pubsub.forget(client);
+    server.tracking.end(client);
+    client.chooseConsistency(null);
+    // Behind CLIENT REPLY SKIP it is on already, and this answer stays skipped.
+    if (client.replyMode !== "on") client.replyMode = "on";
+    // Read after the mode changed: the answer is given even when replies were off.
+    context.reply.simple("RESET");
+  },
+});
 
 /** QUIT: answers and closes. */
-export const quit: EdgeCommand = {
-  kind: "edge",
-  name: "quit",
+export const quit: EdgeCommand = edge("quit", "connection", {
   summary: "Closes the connection",
   differs: "closes the connection also after `CLIENT REPLY OFF`; Redis 7.0 leaves it open",
   complexity: "O(1)",
   since: "1.0.0",
-  group: "connection",
   arity: -1,
   needsLevel: BASE_LEVEL,
   flags: ["noscript", "loading", "stale", "fast", "no_auth", "allow_busy"],
-  categories: ["fast", "connection"],
-  keySpecs: [],
-  arguments: [],
   run: ({ reply, client }) => {
     reply.ok();
     client.close(true);
   },
-};
+});

@@ -1,6 +1,7 @@
 /** The CLIENT subcommands that name and describe connections. */
 import { BASE_LEVEL, REDIS_8_LEVEL } from "../../feature-level.ts";
 import { parseInteger } from "../arguments/integer.ts";
+import { arg, block, edge, multiple, oneOf, optional, word } from "../builders.ts";
 import type { EdgeCommand, EdgeContext } from "../command.ts";
 import { SYNTAX_ERROR } from "../error-texts.ts";
 import { quotedArgument } from "../registry/refusal.ts";
@@ -10,56 +11,39 @@ import { INVALID_CLIENT_NAME, isPrintable } from "./client-name.ts";
 import { clientTypeOf, readClientType, unknownClientType } from "./client-type.ts";
 
 /** CLIENT ID */
-export const clientId: EdgeCommand = {
-  kind: "edge",
-  name: "client|id",
+export const clientId: EdgeCommand = edge("client|id", "connection", {
   summary: "Returns the ID of the connection",
   complexity: "O(1)",
   since: "5.0.0",
-  group: "connection",
   arity: 2,
   needsLevel: BASE_LEVEL,
   flags: ["noscript", "loading", "stale"],
-  categories: ["slow", "connection"],
-  keySpecs: [],
-  arguments: [],
   run: ({ reply, client }) => reply.integer(client.id),
-};
+});
 
 /** CLIENT GETNAME */
-export const clientGetname: EdgeCommand = {
-  kind: "edge",
-  name: "client|getname",
+export const clientGetname: EdgeCommand = edge("client|getname", "connection", {
   summary: "Returns the name of this connection",
   complexity: "O(1)",
   since: "2.6.9",
-  group: "connection",
   arity: 2,
   needsLevel: BASE_LEVEL,
   flags: ["noscript", "loading", "stale"],
-  categories: ["slow", "connection"],
-  keySpecs: [],
-  arguments: [],
   run: ({ reply, client }) => {
     if (client.name === "") reply.nullBulk();
     else reply.bulkText(client.name);
   },
-};
+});
 
 /** CLIENT SETNAME connection-name; an empty name takes it away. */
-export const clientSetname: EdgeCommand = {
-  kind: "edge",
-  name: "client|setname",
+export const clientSetname: EdgeCommand = edge("client|setname", "connection", {
   summary: "Sets the name of the connection",
   complexity: "O(1)",
   since: "2.6.9",
-  group: "connection",
   arity: 3,
   needsLevel: BASE_LEVEL,
   flags: ["noscript", "loading", "stale"],
-  categories: ["slow", "connection"],
-  keySpecs: [],
-  arguments: [{ name: "connection-name", type: "string" }],
+  arguments: [arg("connection-name", "string")],
   run: ({ argv, reply, client }) => {
     const name = argv.latin1(2);
     if (!isPrintable(name)) {
@@ -69,125 +53,92 @@ export const clientSetname: EdgeCommand = {
     client.name = name;
     reply.ok();
   },
-};
+});
 
 /** CLIENT SETINFO LIB-NAME libname | LIB-VER libver: from Redis 7.2, as current client libraries send it. */
-export const clientSetinfo: EdgeCommand = {
-  kind: "edge",
-  name: "client|setinfo",
+export const clientSetinfo: EdgeCommand = edge("client|setinfo", "connection", {
   summary: "Sets the name or version of the client library",
   complexity: "O(1)",
   since: "7.2.0",
-  group: "connection",
   arity: 4,
   needsLevel: BASE_LEVEL,
   flags: ["noscript", "loading", "stale"],
-  categories: ["slow", "connection"],
-  keySpecs: [],
   arguments: [
-    {
-      name: "attr",
-      type: "oneof",
-      arguments: [
-        { name: "libname", type: "string", token: "LIB-NAME" },
-        { name: "libver", type: "string", token: "LIB-VER" },
-      ],
-    },
+    oneOf("attr", arg("libname", "string", "LIB-NAME"), arg("libver", "string", "LIB-VER")),
   ],
   tips: ["request_policy:all_nodes", "response_policy:all_succeeded"],
-  run: runSetinfo,
-};
-
-function runSetinfo({ argv, reply, client }: EdgeContext): void {
-  const isName = argv.isWord(2, "LIB-NAME");
-  if (!isName && !argv.isWord(2, "LIB-VER")) {
-    reply.error(`ERR Unrecognized option '${quotedArgument(argv, 2)}'`);
-    return;
-  }
-  const value = argv.latin1(3);
-  if (!isPrintable(value)) {
-    const attribute = argv.latin1(2);
-    reply.error(`ERR ${attribute} cannot contain spaces, newlines or special characters.`);
-    return;
-  }
-  if (isName) client.libraryName = value;
-  else client.libraryVersion = value;
-  reply.ok();
-}
+  run({ argv, reply, client }) {
+    const isName = argv.isWord(2, "LIB-NAME");
+    if (!isName && !argv.isWord(2, "LIB-VER")) {
+      reply.error(`ERR Unrecognized option '${quotedArgument(argv, 2)}'`);
+      return;
+    }
+    const value = argv.latin1(3);
+    if (!isPrintable(value)) {
+      const attribute = argv.latin1(2);
+      reply.error(`ERR ${attribute} cannot contain spaces, newlines or special characters.`);
+      return;
+    }
+    if (isName) client.libraryName = value;
+    else client.libraryVersion = value;
+    reply.ok();
+  },
+});
 
 /** CLIENT CAPA capability [capability ...], from Valkey */
-export const clientCapa: EdgeCommand = {
-  kind: "edge",
-  name: "client|capa",
+export const clientCapa: EdgeCommand = edge("client|capa", "connection", {
   summary: "Declares capabilities of the client, as in Valkey",
   complexity: "O(1)",
   since: "8.0.0",
-  group: "connection",
   arity: -3,
   needsLevel: REDIS_8_LEVEL,
   flags: ["noscript", "loading", "stale", "allow_busy"],
-  categories: ["slow", "connection"],
   differs: "has no effect, because every node accepts writes and none redirects",
-  keySpecs: [],
-  arguments: [{ name: "capability", type: "string", flags: ["multiple"] }],
+  arguments: [multiple(arg("capability", "string"))],
   run: ({ reply }) => reply.ok(),
-};
+});
 
 /** CLIENT INFO */
-export const clientInfo: EdgeCommand = {
-  kind: "edge",
-  name: "client|info",
+export const clientInfo: EdgeCommand = edge("client|info", "connection", {
   summary: "Returns information about this connection",
   differs: "also returns `lib-name` and `lib-ver`, as Redis 7.2 does",
   complexity: "O(1)",
   since: "6.2.0",
-  group: "connection",
   arity: 2,
   needsLevel: BASE_LEVEL,
   flags: ["noscript", "loading", "stale"],
-  categories: ["slow", "connection"],
-  keySpecs: [],
-  arguments: [],
   tips: ["nondeterministic_output"],
   run: ({ reply, client, server }) =>
     reply.verbatim("txt", Buffer.from(`${clientLine(client, server.nowMs())}\n`, "latin1")),
-};
+});
 
 /** CLIENT LIST [TYPE type | ID id [id ...]] */
-export const clientList: EdgeCommand = {
-  kind: "edge",
-  name: "client|list",
+export const clientList: EdgeCommand = edge("client|list", "connection", {
   summary: "Returns information about all connections",
   differs: "also returns `lib-name` and `lib-ver`, as Redis 7.2 does",
   complexity: "O(N) where N is the number of connections",
   since: "2.4.0",
-  group: "connection",
   arity: -2,
   needsLevel: BASE_LEVEL,
   flags: ["admin", "noscript", "loading", "stale"],
-  categories: ["admin", "slow", "dangerous", "connection"],
-  keySpecs: [],
   arguments: [
     {
-      name: "normal_master_replica_pubsub",
-      type: "oneof",
+      ...optional(
+        oneOf(
+          "normal_master_replica_pubsub",
+          word("NORMAL"),
+          word("MASTER"),
+          word("REPLICA"),
+          word("PUBSUB"),
+        ),
+      ),
       token: "TYPE",
       since: "5.0.0",
-      flags: ["optional"],
-      arguments: [
-        { name: "normal", type: "pure-token", token: "NORMAL" },
-        { name: "master", type: "pure-token", token: "MASTER" },
-        { name: "replica", type: "pure-token", token: "REPLICA" },
-        { name: "pubsub", type: "pure-token", token: "PUBSUB" },
-      ],
     },
     {
-      name: "id",
-      type: "block",
+      ...optional(block("id", multiple(arg("client-id", "integer")))),
       token: "ID",
       since: "6.2.0",
-      flags: ["optional"],
-      arguments: [{ name: "client-id", type: "integer", flags: ["multiple"] }],
     },
   ],
   history: [
@@ -199,20 +150,18 @@ export const clientList: EdgeCommand = {
     ["7.0.3", "Added the `ssub` field."],
   ],
   tips: ["nondeterministic_output"],
-  run: runList,
-};
-
-function runList(context: EdgeContext): void {
-  const chosen = chooseClients(context);
-  if (typeof chosen === "string") {
-    context.reply.error(chosen);
-    return;
-  }
-  const nowMs = context.server.nowMs();
-  let text = "";
-  for (const client of chosen) text += `${clientLine(client, nowMs)}\n`;
-  context.reply.verbatim("txt", Buffer.from(text, "latin1"));
-}
+  run(context) {
+    const chosen = chooseClients(context);
+    if (typeof chosen === "string") {
+      context.reply.error(chosen);
+      return;
+    }
+    const nowMs = context.server.nowMs();
+    let text = "";
+    for (const client of chosen) text += `${clientLine(client, nowMs)}\n`;
+    context.reply.verbatim("txt", Buffer.from(text, "latin1"));
+  },
+});
 
 /** The clients asked for, or an error text. */
 function chooseClients({ argv, server }: EdgeContext): Iterable<ClientView> | string {

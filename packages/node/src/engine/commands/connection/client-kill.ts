@@ -1,4 +1,5 @@
 import { BASE_LEVEL } from "../../feature-level.ts";
+import { arg, edge, multiple, oneOf, optional, word } from "../builders.ts";
 import type { EdgeCommand, EdgeContext } from "../command.ts";
 import type { ClientView } from "../views/client-view.ts";
 import { SYNTAX_ERROR } from "../error-texts.ts";
@@ -8,71 +9,43 @@ import { clientTypeOf, readClientType, unknownClientType } from "./client-type.t
 import type { ClientType } from "./client-type.ts";
 
 /** CLIENT KILL ip:port, and CLIENT KILL with filters. */
-export const clientKill: EdgeCommand = {
-  kind: "edge",
-  name: "client|kill",
+export const clientKill: EdgeCommand = edge("client|kill", "connection", {
   summary: "Closes connections",
   complexity: "O(N) where N is the number of connections",
   since: "2.4.0",
-  group: "connection",
   arity: -3,
   needsLevel: BASE_LEVEL,
   flags: ["admin", "noscript", "loading", "stale"],
-  categories: ["admin", "slow", "dangerous", "connection"],
-  keySpecs: [],
   arguments: [
-    {
-      name: "filter",
-      type: "oneof",
-      arguments: [
-        { name: "ip:port", type: "string", deprecatedSince: "2.8.12" },
-        {
-          name: "new-format",
-          type: "oneof",
-          flags: ["multiple"],
-          arguments: [
-            {
-              name: "client-id",
-              type: "integer",
-              token: "ID",
-              since: "2.8.12",
-              flags: ["optional"],
-            },
-            {
-              name: "normal_master_slave_pubsub",
-              type: "oneof",
-              token: "TYPE",
-              since: "2.8.12",
-              flags: ["optional"],
-              arguments: [
-                { name: "normal", type: "pure-token", token: "NORMAL" },
-                { name: "master", type: "pure-token", token: "MASTER", since: "3.2.0" },
-                { name: "slave", type: "pure-token", token: "SLAVE" },
-                { name: "replica", type: "pure-token", token: "REPLICA", since: "5.0.0" },
-                { name: "pubsub", type: "pure-token", token: "PUBSUB" },
-              ],
-            },
-            { name: "username", type: "string", token: "USER", flags: ["optional"] },
-            { name: "ip:port", type: "string", token: "ADDR", flags: ["optional"] },
-            {
-              name: "ip:port",
-              type: "string",
-              token: "LADDR",
-              since: "6.2.0",
-              flags: ["optional"],
-            },
-            { name: "yes/no", type: "string", token: "SKIPME", flags: ["optional"] },
-            {
-              name: "maxage",
-              type: "integer",
-              token: "MAXAGE",
-              since: "7.4.0",
-              flags: ["optional"],
-            },
-          ],
-        },
-      ],
-    },
+    oneOf(
+      "filter",
+      { ...arg("ip:port", "string"), deprecatedSince: "2.8.12" },
+      multiple(
+        oneOf(
+          "new-format",
+          { ...optional(arg("client-id", "integer", "ID")), since: "2.8.12" },
+          {
+            ...optional(
+              oneOf(
+                "normal_master_slave_pubsub",
+                word("NORMAL"),
+                { ...word("MASTER"), since: "3.2.0" },
+                word("SLAVE"),
+                { ...word("REPLICA"), since: "5.0.0" },
+                word("PUBSUB"),
+              ),
+            ),
+            token: "TYPE",
+            since: "2.8.12",
+          },
+          optional(arg("username", "string", "USER")),
+          optional(arg("ip:port", "string", "ADDR")),
+          { ...optional(arg("ip:port", "string", "LADDR")), since: "6.2.0" },
+          optional(arg("yes/no", "string", "SKIPME")),
+          { ...optional(arg("maxage", "integer", "MAXAGE")), since: "7.4.0" },
+        ),
+      ),
+    ),
   ],
   history: [
     ["2.8.12", "Added filters as an alternative to an address."],
@@ -82,8 +55,25 @@ export const clientKill: EdgeCommand = {
     ["6.2.0", "Added the `LADDR` filter."],
     ["7.4.0", "Added the `MAXAGE` filter."],
   ],
-  run: runKill,
-};
+  run(context) {
+    const { argv, reply } = context;
+    if (argv.count === 3) {
+      const killed = killMatching(context, { address: argv.latin1(2), skipSelf: false });
+      if (killed === 0) reply.error("ERR No such client");
+      else reply.ok();
+      return;
+    }
+    const filter: KillFilter = { skipSelf: true };
+    for (let index = 2; index < argv.count; index += 2) {
+      const problem = index + 1 < argv.count ? readFilter(context, index, filter) : SYNTAX_ERROR;
+      if (problem !== null) {
+        reply.error(problem);
+        return;
+      }
+    }
+    reply.integer(killMatching(context, filter));
+  },
+});
 
 interface KillFilter {
   id?: number;
@@ -94,25 +84,6 @@ interface KillFilter {
   /** Those that have been connected for less are spared. */
   leastAgeSeconds?: number;
   skipSelf: boolean;
-}
-
-function runKill(context: EdgeContext): void {
-  const { argv, reply } = context;
-  if (argv.count === 3) {
-    const killed = killMatching(context, { address: argv.latin1(2), skipSelf: false });
-    if (killed === 0) reply.error("ERR No such client");
-    else reply.ok();
-    return;
-  }
-  const filter: KillFilter = { skipSelf: true };
-  for (let index = 2; index < argv.count; index += 2) {
-    const problem = index + 1 < argv.count ? readFilter(context, index, filter) : SYNTAX_ERROR;
-    if (problem !== null) {
-      reply.error(problem);
-      return;
-    }
-  }
-  reply.integer(killMatching(context, filter));
 }
 
 /** Reads the filter at `index` and its value; an error text or null. */

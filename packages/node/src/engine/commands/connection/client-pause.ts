@@ -1,103 +1,69 @@
 /** The CLIENT subcommands that pause and release other clients. */
 import { BASE_LEVEL } from "../../feature-level.ts";
 import { parseInt64, parseInteger } from "../arguments/integer.ts";
-import type { EdgeCommand, EdgeContext, LaterContext } from "../command.ts";
+import { arg, edge, oneOf, optional, word } from "../builders.ts";
+import type { EdgeCommand, LaterContext } from "../command.ts";
 import { NOT_AN_INTEGER } from "../error-texts.ts";
 import { subcommandSyntaxText } from "../registry/subcommand-syntax.ts";
 
 /** CLIENT PAUSE timeout [WRITE | ALL] */
-export const clientPause: EdgeCommand = {
-  kind: "edge",
-  name: "client|pause",
+export const clientPause: EdgeCommand = edge("client|pause", "connection", {
   summary: "Suspends command processing for a given time",
   differs: "pauses only the clients of this node; `CLIENT UNPAUSE` is served during the pause",
   complexity: "O(1)",
   since: "2.9.50",
-  group: "connection",
   arity: -3,
   needsLevel: BASE_LEVEL,
   flags: ["admin", "noscript", "loading", "stale"],
-  categories: ["admin", "slow", "dangerous", "connection"],
-  keySpecs: [],
   arguments: [
-    { name: "timeout", type: "integer" },
-    {
-      name: "mode",
-      type: "oneof",
-      since: "6.2.0",
-      flags: ["optional"],
-      arguments: [
-        { name: "write", type: "pure-token", token: "WRITE" },
-        { name: "all", type: "pure-token", token: "ALL" },
-      ],
-    },
+    arg("timeout", "integer"),
+    { ...optional(oneOf("mode", word("WRITE"), word("ALL"))), since: "6.2.0" },
   ],
   history: [["6.2.0", "Added the `WRITE` mode."]],
-  run: runPause,
-};
-
-function runPause({ argv, reply, server }: EdgeContext): void {
-  if (argv.count > 4) return reply.error(subcommandSyntaxText(argv, "CLIENT"));
-  const isForWrites = argv.count === 4 && argv.isWord(3, "WRITE");
-  if (argv.count === 4 && !isForWrites && !argv.isWord(3, "ALL")) {
-    return reply.error("ERR CLIENT PAUSE mode must be WRITE or ALL");
-  }
-  const milliseconds = parseInt64(argv.buffer, argv.starts[2], argv.ends[2]);
-  if (milliseconds === null) return reply.error("ERR timeout is not an integer or out of range");
-  if (milliseconds < 0n) return reply.error("ERR timeout is negative");
-  server.pause.begin(isForWrites ? "writes" : "all", Number(milliseconds));
-  return reply.ok();
-}
+  run({ argv, reply, server }) {
+    if (argv.count > 4) return reply.error(subcommandSyntaxText(argv, "CLIENT"));
+    const isForWrites = argv.count === 4 && argv.isWord(3, "WRITE");
+    if (argv.count === 4 && !isForWrites && !argv.isWord(3, "ALL")) {
+      return reply.error("ERR CLIENT PAUSE mode must be WRITE or ALL");
+    }
+    const milliseconds = parseInt64(argv.buffer, argv.starts[2], argv.ends[2]);
+    if (milliseconds === null) return reply.error("ERR timeout is not an integer or out of range");
+    if (milliseconds < 0n) return reply.error("ERR timeout is negative");
+    server.pause.begin(isForWrites ? "writes" : "all", Number(milliseconds));
+    return reply.ok();
+  },
+});
 
 /** CLIENT UNPAUSE */
-export const clientUnpause: EdgeCommand = {
-  kind: "edge",
-  name: "client|unpause",
+export const clientUnpause: EdgeCommand = edge("client|unpause", "connection", {
   summary: "Resumes command processing for paused clients",
   differs: "resumes only the clients of this node",
   complexity: "O(N) where N is the number of paused connections",
   since: "6.2.0",
-  group: "connection",
   arity: 2,
   needsLevel: BASE_LEVEL,
   flags: ["admin", "noscript", "loading", "stale"],
-  categories: ["admin", "slow", "dangerous", "connection"],
-  keySpecs: [],
-  arguments: [],
   run: ({ reply, server }) => {
     server.pause.end();
     reply.ok();
   },
-};
+});
 
 /** CLIENT UNBLOCK client-id [TIMEOUT | ERROR] */
-export const clientUnblock: EdgeCommand = {
-  kind: "edge",
+export const clientUnblock: EdgeCommand = edge("client|unblock", "connection", {
   answersLater: false,
-  name: "client|unblock",
   summary: "Unblocks a client that is waiting in a blocking command",
   complexity: "O(1)",
   since: "5.0.0",
-  group: "connection",
   arity: -3,
   needsLevel: BASE_LEVEL,
   flags: ["admin", "noscript", "loading", "stale"],
-  categories: ["admin", "slow", "dangerous", "connection"],
-  keySpecs: [],
   arguments: [
-    { name: "client-id", type: "integer" },
-    {
-      name: "timeout_error",
-      type: "oneof",
-      flags: ["optional"],
-      arguments: [
-        { name: "timeout", type: "pure-token", token: "TIMEOUT" },
-        { name: "error", type: "pure-token", token: "ERROR" },
-      ],
-    },
+    arg("client-id", "integer"),
+    optional(oneOf("timeout_error", word("TIMEOUT"), word("ERROR"))),
   ],
   run: runUnblock,
-};
+});
 
 function runUnblock(context: LaterContext): void {
   const { argv, reply, server } = context;

@@ -2,6 +2,7 @@
 import { BASE_LEVEL } from "../../feature-level.ts";
 import type { Argv } from "../../resp/argv.ts";
 import { parseInt64 } from "../arguments/integer.ts";
+import { arg, edge, oneOf, optional, word } from "../builders.ts";
 import type { EdgeCommand, EdgeContext } from "../command.ts";
 import { NOT_AN_INTEGER, SYNTAX_ERROR } from "../error-texts.ts";
 import { NameSet } from "../registry/name-map.ts";
@@ -9,64 +10,45 @@ import type { ClientTracking, TrackingMode } from "../views/client-tracking.ts";
 import type { ClientView } from "../views/client-view.ts";
 
 /** CLIENT TRACKING ON|OFF [REDIRECT id] [PREFIX prefix ...] [BCAST] [OPTIN] [OPTOUT] [NOLOOP] */
-export const clientTracking: EdgeCommand = {
-  kind: "edge",
-  name: "client|tracking",
+export const clientTracking: EdgeCommand = edge("client|tracking", "connection", {
   summary: "Controls invalidation messages for client-side caching",
   differs:
     "rejects all overlapping prefixes; Redis 7.0 registers some of them despite returning an " +
     "error",
   complexity: "O(1), and O(N) in the prefixes",
   since: "6.0.0",
-  group: "connection",
   arity: -3,
   needsLevel: BASE_LEVEL,
   flags: ["noscript", "loading", "stale"],
-  categories: ["slow", "connection"],
-  keySpecs: [],
   arguments: [
-    {
-      name: "status",
-      type: "oneof",
-      arguments: [
-        { name: "on", type: "pure-token", token: "ON" },
-        { name: "off", type: "pure-token", token: "OFF" },
-      ],
-    },
-    { name: "client-id", type: "integer", token: "REDIRECT", flags: ["optional"] },
-    {
-      name: "prefix",
-      type: "string",
-      token: "PREFIX",
-      flags: ["optional", "multiple", "multiple_token"],
-    },
-    { name: "bcast", type: "pure-token", token: "BCAST", flags: ["optional"] },
-    { name: "optin", type: "pure-token", token: "OPTIN", flags: ["optional"] },
-    { name: "optout", type: "pure-token", token: "OPTOUT", flags: ["optional"] },
-    { name: "noloop", type: "pure-token", token: "NOLOOP", flags: ["optional"] },
+    oneOf("status", word("ON"), word("OFF")),
+    optional(arg("client-id", "integer", "REDIRECT")),
+    { ...arg("prefix", "string", "PREFIX"), flags: ["optional", "multiple", "multiple_token"] },
+    optional(word("BCAST")),
+    optional(word("OPTIN")),
+    optional(word("OPTOUT")),
+    optional(word("NOLOOP")),
   ],
-  run: runTracking,
-};
+  run(context) {
+    const { argv, reply, client, server } = context;
+    const asked = readOptions(context);
+    if (typeof asked === "string") return reply.error(asked);
+    if (argv.isWord(2, "ON")) {
+      const problem = problemOf(asked, client);
+      if (problem !== null) return reply.error(problem);
+      server.tracking.begin(client, asked.mode, asked.prefixes);
+    } else if (argv.isWord(2, "OFF")) {
+      server.tracking.end(client);
+    } else {
+      return reply.error(SYNTAX_ERROR);
+    }
+    reply.ok();
+  },
+});
 
 interface Asked {
   readonly mode: TrackingMode;
   readonly prefixes: readonly string[];
-}
-
-function runTracking(context: EdgeContext): void {
-  const { argv, reply, client, server } = context;
-  const asked = readOptions(context);
-  if (typeof asked === "string") return reply.error(asked);
-  if (argv.isWord(2, "ON")) {
-    const problem = problemOf(asked, client);
-    if (problem !== null) return reply.error(problem);
-    server.tracking.begin(client, asked.mode, asked.prefixes);
-  } else if (argv.isWord(2, "OFF")) {
-    server.tracking.end(client);
-  } else {
-    return reply.error(SYNTAX_ERROR);
-  }
-  reply.ok();
 }
 
 /** What follows ON or OFF; or an error text. */
@@ -164,19 +146,13 @@ function overlapText(prefix: string, other: string): string {
 }
 
 /** CLIENT TRACKINGINFO */
-export const clientTrackinginfo: EdgeCommand = {
-  kind: "edge",
-  name: "client|trackinginfo",
+export const clientTrackinginfo: EdgeCommand = edge("client|trackinginfo", "connection", {
   summary: "Returns the client-side caching settings of the connection",
   complexity: "O(1)",
   since: "6.2.0",
-  group: "connection",
   arity: 2,
   needsLevel: BASE_LEVEL,
   flags: ["noscript", "loading", "stale"],
-  categories: ["slow", "connection"],
-  keySpecs: [],
-  arguments: [],
   run: ({ reply, client: { tracking } }) => {
     const flags = tracking === null ? ["off"] : flagsOf(tracking);
     const prefixes = tracking?.prefixes ?? [];
@@ -190,7 +166,7 @@ export const clientTrackinginfo: EdgeCommand = {
     reply.array(prefixes.length);
     for (const prefix of prefixes) reply.bulk(Buffer.from(prefix, "latin1"));
   },
-};
+});
 
 function flagsOf(tracking: ClientTracking): readonly string[] {
   const { isCachingGiven, isOptIn, isOptOut } = tracking;
@@ -211,28 +187,14 @@ const NOT_TRACKING =
   "ERR CLIENT CACHING can be called only when the client is in tracking mode with OPTIN or OPTOUT mode enabled";
 
 /** CLIENT CACHING YES|NO: about the next command. */
-export const clientCaching: EdgeCommand = {
-  kind: "edge",
-  name: "client|caching",
+export const clientCaching: EdgeCommand = edge("client|caching", "connection", {
   summary: "Sets whether the keys that the next command reads are tracked",
   complexity: "O(1)",
   since: "6.0.0",
-  group: "connection",
   arity: 3,
   needsLevel: BASE_LEVEL,
   flags: ["noscript", "loading", "stale"],
-  categories: ["slow", "connection"],
-  keySpecs: [],
-  arguments: [
-    {
-      name: "mode",
-      type: "oneof",
-      arguments: [
-        { name: "yes", type: "pure-token", token: "YES" },
-        { name: "no", type: "pure-token", token: "NO" },
-      ],
-    },
-  ],
+  arguments: [oneOf("mode", word("YES"), word("NO"))],
   run: ({ argv, reply, client: { tracking } }) => {
     if (tracking === null) return reply.error(NOT_TRACKING);
     const isYes = argv.isWord(2, "YES");
@@ -245,21 +207,15 @@ export const clientCaching: EdgeCommand = {
     tracking.isCachingGiven = true;
     reply.ok();
   },
-};
+});
 
 /** CLIENT GETREDIR */
-export const clientGetredir: EdgeCommand = {
-  kind: "edge",
-  name: "client|getredir",
+export const clientGetredir: EdgeCommand = edge("client|getredir", "connection", {
   summary: "Returns the ID of the client that receives this connection's invalidation messages",
   complexity: "O(1)",
   since: "6.0.0",
-  group: "connection",
   arity: 2,
   needsLevel: BASE_LEVEL,
   flags: ["noscript", "loading", "stale"],
-  categories: ["slow", "connection"],
-  keySpecs: [],
-  arguments: [],
   run: ({ reply, client }) => reply.integer(client.tracking?.redirectsTo ?? -1),
-};
+});

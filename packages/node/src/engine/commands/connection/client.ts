@@ -1,5 +1,6 @@
 /** CLIENT and its help. */
 import { BASE_LEVEL } from "../../feature-level.ts";
+import { container, edge } from "../builders.ts";
 import type { ContainerCommand, EdgeCommand } from "../command.ts";
 import { replyHelp } from "../registry/help.ts";
 import {
@@ -69,36 +70,23 @@ const LINES: readonly string[] = [
 ];
 
 /** CLIENT HELP: Redis' text without the sub-commands that are not there. */
-const clientHelp: EdgeCommand = {
-  kind: "edge",
-  name: "client|help",
+const clientHelp: EdgeCommand = edge("client|help", "connection", {
   summary: "Returns help text for the subcommands",
   complexity: "O(1)",
   since: "5.0.0",
-  group: "connection",
   arity: 2,
   needsLevel: BASE_LEVEL,
   flags: ["loading", "stale"],
-  categories: ["slow", "connection"],
-  keySpecs: [],
-  arguments: [],
   run: (context) => replyHelp(context, "CLIENT", LINES),
-};
+});
 
 /** CLIENT */
-export const client: ContainerCommand = {
-  kind: "container",
-  name: "client",
+export const client: ContainerCommand = container("client", "connection", {
   summary: "A container for commands about connections",
   complexity: "Depends on the subcommand",
   since: "2.4.0",
-  group: "connection",
   arity: -2,
   needsLevel: BASE_LEVEL,
-  flags: [],
-  categories: ["slow"],
-  keySpecs: [],
-  arguments: [],
   subcommands: [
     clientCaching,
     clientCapa,
@@ -120,4 +108,4 @@ export const client: ContainerCommand = {
     clientUnblock,
     clientUnpause,
   ],
-};
+});

@@ -1,4 +1,5 @@
 import { BASE_LEVEL } from "../../feature-level.ts";
+import { arg, block, edge, optional } from "../builders.ts";
 import type { EdgeCommand, LaterContext } from "../command.ts";
 import type { Argv } from "../../resp/argv.ts";
 import type { Reply } from "../../resp/reply.ts";
@@ -20,70 +21,57 @@ const LOGIN_FIRST =
 export const HELLO_LOGINS_MAX = 10_000;
 
 /** HELLO [protover [AUTH username password] [SETNAME clientname]] */
-export const hello: EdgeCommand = {
-  kind: "edge",
+export const hello: EdgeCommand = edge("hello", "connection", {
   // AUTH and its two words, behind the version.
   answersLater: (argv) => argv.count > 4,
-  name: "hello",
   summary: "Selects RESP2 or RESP3, and optionally authenticates and names the connection",
   differs:
     "failed `AUTH` attempts are throttled, as with the `AUTH` command; the option may appear at " +
     "most 10,000 times",
   complexity: "O(1)",
   since: "6.0.0",
-  group: "connection",
   arity: -1,
   needsLevel: BASE_LEVEL,
   flags: ["noscript", "loading", "stale", "fast", "no_auth", "allow_busy"],
-  categories: ["fast", "connection"],
-  keySpecs: [],
   arguments: [
-    {
-      name: "arguments",
-      type: "block",
-      flags: ["optional"],
-      arguments: [
-        { name: "protover", type: "integer" },
+    optional(
+      block(
+        "arguments",
+        arg("protover", "integer"),
         {
-          name: "username_password",
-          type: "block",
+          ...optional(
+            block("username_password", arg("username", "string"), arg("password", "string")),
+          ),
           token: "AUTH",
-          flags: ["optional"],
-          arguments: [
-            { name: "username", type: "string" },
-            { name: "password", type: "string" },
-          ],
         },
-        { name: "clientname", type: "string", token: "SETNAME", flags: ["optional"] },
-      ],
-    },
+        optional(arg("clientname", "string", "SETNAME")),
+      ),
+    ),
   ],
   secretsOf: secretsBehindAuth,
   history: [["6.2.0", "The protocol version became optional."]],
-  run: runHello,
-};
+  run(context: LaterContext) {
+    const { argv, reply } = context;
+    let version: 2 | 3 = context.client.protocol;
+    if (argv.count >= 2) {
+      const asked = parseInteger(argv.buffer, argv.starts[1], argv.ends[1]);
+      if (asked === null) return reply.error(NOT_A_VERSION);
+      if (asked !== 2 && asked !== 3) return reply.error(UNKNOWN_VERSION);
+      version = asked;
+    }
+    const steps = readSteps(argv).toReversed();
+    if (steps.filter(({ kind }) => kind === "auth").length > HELLO_LOGINS_MAX) {
+      return reply.error(`ERR HELLO accepts AUTH at most ${HELLO_LOGINS_MAX} times`);
+    }
+    takeSteps(context, reply, { steps, version });
+  },
+});
 
 /** One option, in the order given: each takes effect before the next is looked at, as in Redis. */
 type Step =
   | { readonly kind: "auth"; readonly login: Login }
   | { readonly kind: "name"; readonly name: string }
   | { readonly kind: "unknown"; readonly text: string };
-
-function runHello(context: LaterContext): void {
-  const { argv, reply } = context;
-  let version: 2 | 3 = context.client.protocol;
-  if (argv.count >= 2) {
-    const asked = parseInteger(argv.buffer, argv.starts[1], argv.ends[1]);
-    if (asked === null) return reply.error(NOT_A_VERSION);
-    if (asked !== 2 && asked !== 3) return reply.error(UNKNOWN_VERSION);
-    version = asked;
-  }
-  const steps = readSteps(argv).toReversed();
-  if (steps.filter(({ kind }) => kind === "auth").length > HELLO_LOGINS_MAX) {
-    return reply.error(`ERR HELLO accepts AUTH at most ${HELLO_LOGINS_MAX} times`);
-  }
-  takeSteps(context, reply, { steps, version });
-}
 
 /** Copies the options: passwords are checked later, when the request's bytes are gone. */
 function readSteps(argv: Argv): Step[] {

@@ -3,10 +3,10 @@ import { APPLICATIONS_LEVEL } from "../../feature-level.ts";
 import { log10 } from "../../lua/numbers/elementary.ts";
 import type { Argv } from "../../resp/argv.ts";
 import { parseInteger } from "../arguments/integer.ts";
-import type { KeyContext, ReadCommand, WriteCommand, WriteContext } from "../command.ts";
+import { arg, block, KEY, multiple, optional, read, write } from "../builders.ts";
+import type { ReadCommand, WriteCommand, WriteContext } from "../command.ts";
 import { basicCost } from "../costs.ts";
 import { KeyEvent } from "../key-event.ts";
-import { KEY } from "../key-specs.ts";
 import { wrongArityText } from "../registry/refusal.ts";
 import { CHANGED_KEY, GROWN_KEY, MERGED_KEYS, READ_KEY } from "../sketch/key-specs.ts";
 import { placeOf, readInteger, readNumber } from "../sketch/options.ts";
@@ -16,65 +16,55 @@ import { requireSketch, requireSketchToChange } from "./found-sketch.ts";
 import { makeCountMinSketch } from "./make-sketch.ts";
 
 /** CMS.INITBYDIM key width depth */
-export const cmsInitbydim: WriteCommand = {
-  kind: "write",
-  name: "cms.initbydim",
+export const cmsInitbydim: WriteCommand = write("cms.initbydim", "probabilistic", {
   summary: "Creates a count-min sketch with the given width and depth",
   differs: "a sketch is limited to 64 MiB",
   complexity: "O(1)",
   since: "2.0.0",
-  group: "probabilistic",
   arity: 4,
   flags: ["write", "denyoom"],
-  categories: ["write", "fast"],
+  categories: ["fast"],
   keySpecs: GROWN_KEY,
   needsLevel: APPLICATIONS_LEVEL,
-  arguments: [KEY, { name: "width", type: "integer" }, { name: "depth", type: "integer" }],
+  arguments: [KEY, arg("width", "integer"), arg("depth", "integer")],
   grows: "anyhow",
   cost: dimensionsCost,
-  run: runInitbydim,
-};
-
-function runInitbydim(context: WriteContext): void {
-  const { argv } = context;
-  makeCountMinSketch(context, "cms.initbydim", () => {
-    const width = readInteger(argv, 2);
-    if (!(width >= 1)) return "CMS: invalid width";
-    const depth = readInteger(argv, 3);
-    return depth >= 1 ? [width, depth] : "CMS: invalid depth";
-  });
-}
+  run(context) {
+    const { argv } = context;
+    makeCountMinSketch(context, "cms.initbydim", () => {
+      const width = readInteger(argv, 2);
+      if (!(width >= 1)) return "CMS: invalid width";
+      const depth = readInteger(argv, 3);
+      return depth >= 1 ? [width, depth] : "CMS: invalid depth";
+    });
+  },
+});
 
 /** CMS.INITBYPROB key error probability */
-export const cmsInitbyprob: WriteCommand = {
-  kind: "write",
-  name: "cms.initbyprob",
+export const cmsInitbyprob: WriteCommand = write("cms.initbyprob", "probabilistic", {
   summary: "Creates a count-min sketch for the given error tolerance",
   differs: "a sketch is limited to 64 MiB",
   complexity: "O(1)",
   since: "2.0.0",
-  group: "probabilistic",
   arity: 4,
   flags: ["write", "denyoom"],
-  categories: ["write", "fast"],
+  categories: ["fast"],
   keySpecs: GROWN_KEY,
   needsLevel: APPLICATIONS_LEVEL,
-  arguments: [KEY, { name: "error", type: "double" }, { name: "probability", type: "double" }],
+  arguments: [KEY, arg("error", "double"), arg("probability", "double")],
   grows: "anyhow",
   cost: probabilityCost,
-  run: runInitbyprob,
-};
-
-function runInitbyprob(context: WriteContext): void {
-  const { argv } = context;
-  makeCountMinSketch(context, "cms.initbyprob", () => {
-    const error = readNumber(argv, 2);
-    if (!(error > 0 && error < 1)) return "CMS: invalid overestimation value";
-    const probability = readNumber(argv, 3);
-    if (!(probability > 0 && probability < 1)) return "CMS: invalid prob value";
-    return [Math.ceil(2 / error), depthFor(probability)];
-  });
-}
+  run(context) {
+    const { argv } = context;
+    makeCountMinSketch(context, "cms.initbyprob", () => {
+      const error = readNumber(argv, 2);
+      if (!(error > 0 && error < 1)) return "CMS: invalid overestimation value";
+      const probability = readNumber(argv, 3);
+      if (!(probability > 0 && probability < 1)) return "CMS: invalid prob value";
+      return [Math.ceil(2 / error), depthFor(probability)];
+    });
+  },
+});
 
 /** In single precision, as RedisBloom counts. */
 function depthFor(probability: number): number {
@@ -83,56 +73,40 @@ function depthFor(probability: number): number {
 }
 
 /** CMS.INCRBY key item increment [item increment ...] */
-export const cmsIncrby: WriteCommand = {
-  kind: "write",
-  name: "cms.incrby",
+export const cmsIncrby: WriteCommand = write("cms.incrby", "probabilistic", {
   summary: "Increments the counts of items",
   complexity: "O(N*D) for N items, D rows",
   since: "2.0.0",
-  group: "probabilistic",
   arity: -4,
   flags: ["write", "denyoom"],
-  categories: ["write", "fast"],
+  categories: ["fast"],
   keySpecs: CHANGED_KEY,
   needsLevel: APPLICATIONS_LEVEL,
-  arguments: [
-    KEY,
-    {
-      name: "items",
-      type: "block",
-      flags: ["multiple"],
-      arguments: [
-        { name: "item", type: "string" },
-        { name: "increment", type: "integer" },
-      ],
-    },
-  ],
+  arguments: [KEY, multiple(block("items", arg("item", "string"), arg("increment", "integer")))],
   cost: countMinCost,
-  run: runIncrby,
-};
-
-function runIncrby(context: WriteContext): void {
-  const { argv, reply } = context;
-  if (argv.count % 2 === 1) {
-    reply.error(wrongArityText(cmsIncrby));
-    return;
-  }
-  const sketch = requireSketchToChange(context);
-  if (sketch === null) return;
-  const increments = readIncrements(argv);
-  if (typeof increments === "string") {
-    reply.error(increments);
-    return;
-  }
-  reply.array(increments.length);
-  for (const [place, increment] of increments.entries()) {
-    const index = 2 + 2 * place;
-    const count = sketch.add(argv.buffer, argv.starts[index], argv.ends[index], increment);
-    if (count === CELL_MAX) reply.error("CMS: INCRBY overflow");
-    else reply.integer(count);
-  }
-  context.changed(1, KeyEvent.Module, "cms.incrby");
-}
+  run(context) {
+    const { argv, reply } = context;
+    if (argv.count % 2 === 1) {
+      reply.error(wrongArityText(cmsIncrby));
+      return;
+    }
+    const sketch = requireSketchToChange(context);
+    if (sketch === null) return;
+    const increments = readIncrements(argv);
+    if (typeof increments === "string") {
+      reply.error(increments);
+      return;
+    }
+    reply.array(increments.length);
+    for (const [place, increment] of increments.entries()) {
+      const index = 2 + 2 * place;
+      const count = sketch.add(argv.buffer, argv.starts[index], argv.ends[index], increment);
+      if (count === CELL_MAX) reply.error("CMS: INCRBY overflow");
+      else reply.integer(count);
+    }
+    context.changed(1, KeyEvent.Module, "cms.incrby");
+  },
+});
 
 /** Or an error text. */
 function readIncrements(argv: Argv): readonly (number | bigint)[] | string {
@@ -147,110 +121,92 @@ function readIncrements(argv: Argv): readonly (number | bigint)[] | string {
 }
 
 /** CMS.QUERY key item [item ...] */
-export const cmsQuery: ReadCommand = {
-  kind: "read",
-  name: "cms.query",
+export const cmsQuery: ReadCommand = read("cms.query", "probabilistic", {
   summary: "Returns the estimated counts of items, which are never below the true counts",
   complexity: "O(N*D) for N items, D rows",
   since: "2.0.0",
-  group: "probabilistic",
   arity: -3,
   flags: ["readonly", "fast"],
-  categories: ["read", "fast"],
   keySpecs: READ_KEY,
   needsLevel: APPLICATIONS_LEVEL,
-  arguments: [KEY, { name: "item", type: "string", flags: ["multiple"] }],
+  arguments: [KEY, multiple(arg("item", "string"))],
   cost: countMinCost,
-  run: runQuery,
-};
-
-function runQuery(context: KeyContext): void {
-  const { argv, reply } = context;
-  const sketch = requireSketch(context, 1);
-  if (sketch === null) return;
-  reply.array(argv.count - 2);
-  for (let index = 2; index < argv.count; index++) {
-    reply.integer(sketch.query(argv.buffer, argv.starts[index], argv.ends[index]));
-  }
-}
+  run(context) {
+    const { argv, reply } = context;
+    const sketch = requireSketch(context, 1);
+    if (sketch === null) return;
+    reply.array(argv.count - 2);
+    for (let index = 2; index < argv.count; index++) {
+      reply.integer(sketch.query(argv.buffer, argv.starts[index], argv.ends[index]));
+    }
+  },
+});
 
 /** CMS.INFO key */
-export const cmsInfo: ReadCommand = {
-  kind: "read",
-  name: "cms.info",
+export const cmsInfo: ReadCommand = read("cms.info", "probabilistic", {
   summary: "Returns information about a count-min sketch",
   complexity: "O(1)",
   since: "2.0.0",
-  group: "probabilistic",
   arity: 2,
   flags: ["readonly", "fast"],
-  categories: ["read", "fast"],
   keySpecs: READ_KEY,
   needsLevel: APPLICATIONS_LEVEL,
   arguments: [KEY],
   cost: basicCost,
-  run: runInfo,
-};
-
-function runInfo(context: KeyContext): void {
-  const { reply } = context;
-  const sketch = requireSketch(context, 1);
-  if (sketch === null) return;
-  reply.map(3);
-  reply.simple("width");
-  reply.integer(sketch.width);
-  reply.simple("depth");
-  reply.integer(sketch.depth);
-  reply.simple("count");
-  reply.integer(sketch.count);
-}
+  run(context) {
+    const { reply } = context;
+    const sketch = requireSketch(context, 1);
+    if (sketch === null) return;
+    reply.map(3);
+    reply.simple("width");
+    reply.integer(sketch.width);
+    reply.simple("depth");
+    reply.integer(sketch.depth);
+    reply.simple("count");
+    reply.integer(sketch.count);
+  },
+});
 
 /** CMS.MERGE destination numkeys source [source ...] [WEIGHTS weight [weight ...]] */
-export const cmsMerge: WriteCommand = {
-  kind: "write",
-  name: "cms.merge",
+export const cmsMerge: WriteCommand = write("cms.merge", "probabilistic", {
   summary: "Merges count-min sketches of equal dimensions into a weighted sum",
   complexity: "O(N*M) for N sketches of M cells",
   since: "2.0.0",
-  group: "probabilistic",
   arity: -4,
   flags: ["write", "denyoom", "movablekeys"],
-  categories: ["write", "slow"],
   keySpecs: MERGED_KEYS,
   needsLevel: APPLICATIONS_LEVEL,
   arguments: [
     { name: "destination", type: "key", keySpecIndex: 0 },
-    { name: "numkeys", type: "integer" },
+    arg("numkeys", "integer"),
     { name: "source", type: "key", keySpecIndex: 1, flags: ["multiple"] },
-    { name: "weight", type: "integer", token: "WEIGHTS", flags: ["optional", "multiple"] },
+    optional(multiple(arg("weight", "integer", "WEIGHTS"))),
   ],
   cost: countMinMergeCost,
-  run: runMerge,
-};
+  run(context) {
+    const { argv, reply } = context;
+    // The arguments are validated before any key is read, because the ACL check cannot find the keys if their count is wrong.
+    const count = readInteger(argv, 2);
+    const weightsAt = placeOf(argv, "WEIGHTS", SOURCES_AT);
+    const refusal = refuse(argv.count, count, weightsAt);
+    if (refusal !== null) {
+      reply.error(refusal);
+      return;
+    }
+    const destination = requireSketchToChange(context);
+    if (destination === null) return;
+    const parts = readParts(context, destination, count, weightsAt);
+    if (parts === null) return;
+    if (!destination.become(parts)) {
+      reply.error("CMS: MERGE overflow");
+      return;
+    }
+    context.changed(1, KeyEvent.Module, "cms.merge");
+    reply.ok();
+  },
+});
 
 const SOURCES_AT = 3;
-
-function runMerge(context: WriteContext): void {
-  const { argv, reply } = context;
-  // The arguments are validated before any key is read, because the ACL check cannot find the keys if their count is wrong.
-  const count = readInteger(argv, 2);
-  const weightsAt = placeOf(argv, "WEIGHTS", SOURCES_AT);
-  const refusal = refuse(argv.count, count, weightsAt);
-  if (refusal !== null) {
-    reply.error(refusal);
-    return;
-  }
-  const destination = requireSketchToChange(context);
-  if (destination === null) return;
-  const parts = readParts(context, destination, count, weightsAt);
-  if (parts === null) return;
-  if (!destination.become(parts)) {
-    reply.error("CMS: MERGE overflow");
-    return;
-  }
-  context.changed(1, KeyEvent.Module, "cms.merge");
-  reply.ok();
-}
 
 function refuse(argumentCount: number, count: number, weightsAt: number): string | null {
   if (Number.isNaN(count)) return "CMS: invalid numkeys";

@@ -1,10 +1,10 @@
 /** CF.SCANDUMP and CF.LOADCHUNK, which copy a cuckoo filter in chunks. */
 import { ValueType } from "@ferrite/storage";
 import { APPLICATIONS_LEVEL } from "../../feature-level.ts";
-import type { KeyContext, ReadCommand, WriteCommand, WriteContext } from "../command.ts";
+import { arg, KEY, read, write } from "../builders.ts";
+import type { ReadCommand, WriteCommand, WriteContext } from "../command.ts";
 import { basicCost } from "../costs.ts";
 import { KeyEvent } from "../key-event.ts";
-import { KEY } from "../key-specs.ts";
 import { findOfType, OTHER_TYPE } from "../lookup.ts";
 import { loadChunkCost } from "../sketch/costs.ts";
 import { GROWN_KEY, READ_KEY } from "../sketch/key-specs.ts";
@@ -14,87 +14,76 @@ import { CuckooFilter } from "./cuckoo-filter.ts";
 import { NOT_FOUND, requireFilter } from "./found-filter.ts";
 
 /** CF.SCANDUMP key iterator */
-export const cfScandump: ReadCommand = {
-  kind: "read",
-  name: "cf.scandump",
+export const cfScandump: ReadCommand = read("cf.scandump", "probabilistic", {
   summary: "Serializes a cuckoo filter in chunks for CF.LOADCHUNK",
   complexity: "O(N) for N bytes in the chunk",
   since: "1.0.0",
-  group: "probabilistic",
   arity: 3,
   flags: ["readonly", "fast"],
-  categories: ["read", "slow"],
+  categories: ["slow"],
   keySpecs: READ_KEY,
   needsLevel: APPLICATIONS_LEVEL,
-  arguments: [KEY, { name: "iterator", type: "integer" }],
+  arguments: [KEY, arg("iterator", "integer")],
   cost: basicCost,
-  run: runScandump,
-};
+  /** The iterator is 0 for the head, and then one more than the slots that were given. */
+  run(context) {
+    const { argv, reply } = context;
+    const iterator = readInteger(argv, 2);
+    if (Number.isNaN(iterator)) {
+      reply.error("Invalid position");
+      return;
+    }
+    const filter = requireFilter(context);
+    if (filter === null) return;
+    reply.array(2);
+    if (iterator === 0 && filter.items > 0) {
+      reply.integer(1);
+      reply.bulk(dumpHead(filter));
+      return;
+    }
+    const place = filter.items === 0 || iterator < 0 ? null : filter.locate(iterator - 1);
+    if (place === null) {
+      reply.integer(0);
+      reply.nullBulk();
+      return;
+    }
+    const length = Math.min(place.bytesLeft, PIECE_BYTES_MAX);
+    reply.integer(iterator + length);
+    reply.bulkRange(filter.value.bytes, place.at, place.at + length);
+  },
+});
 
 const PIECE_BYTES_MAX = 16 * 1024 * 1024;
 
-/** The iterator is 0 for the head, and then one more than the slots that were given. */
-function runScandump(context: KeyContext): void {
-  const { argv, reply } = context;
-  const iterator = readInteger(argv, 2);
-  if (Number.isNaN(iterator)) {
-    reply.error("Invalid position");
-    return;
-  }
-  const filter = requireFilter(context);
-  if (filter === null) return;
-  reply.array(2);
-  if (iterator === 0 && filter.items > 0) {
-    reply.integer(1);
-    reply.bulk(dumpHead(filter));
-    return;
-  }
-  const place = filter.items === 0 || iterator < 0 ? null : filter.locate(iterator - 1);
-  if (place === null) {
-    reply.integer(0);
-    reply.nullBulk();
-    return;
-  }
-  const length = Math.min(place.bytesLeft, PIECE_BYTES_MAX);
-  reply.integer(iterator + length);
-  reply.bulkRange(filter.value.bytes, place.at, place.at + length);
-}
-
 /** CF.LOADCHUNK key iterator data */
-export const cfLoadchunk: WriteCommand = {
-  kind: "write",
-  name: "cf.loadchunk",
+export const cfLoadchunk: WriteCommand = write("cf.loadchunk", "probabilistic", {
   summary: "Restores a cuckoo filter chunk returned by CF.SCANDUMP",
   complexity: "O(N) for N bytes in the chunk",
   since: "1.0.0",
-  group: "probabilistic",
   arity: 4,
   flags: ["write", "denyoom"],
-  categories: ["write", "slow"],
   keySpecs: GROWN_KEY,
   needsLevel: APPLICATIONS_LEVEL,
-  arguments: [KEY, { name: "iterator", type: "integer" }, { name: "data", type: "string" }],
+  arguments: [KEY, arg("iterator", "integer"), arg("data", "string")],
   cost: loadChunkCost,
-  run: runLoadchunk,
-};
-
-function runLoadchunk(context: WriteContext): void {
-  const { argv, reply } = context;
-  const iterator = readInteger(argv, 2);
-  if (Number.isNaN(iterator) || iterator === 0) {
-    reply.error("Invalid position");
-    return;
-  }
-  const ref = findOfType(context, 1, ValueType.Cuckoo);
-  if (ref === OTHER_TYPE) return;
-  const refusal = iterator === 1 ? loadFirst(context, ref) : loadPiece(context, ref, iterator);
-  if (refusal !== null) {
-    reply.error(refusal);
-    return;
-  }
-  context.changed(1, KeyEvent.Module, "cf.loadchunk");
-  reply.ok();
-}
+  run(context) {
+    const { argv, reply } = context;
+    const iterator = readInteger(argv, 2);
+    if (Number.isNaN(iterator) || iterator === 0) {
+      reply.error("Invalid position");
+      return;
+    }
+    const ref = findOfType(context, 1, ValueType.Cuckoo);
+    if (ref === OTHER_TYPE) return;
+    const refusal = iterator === 1 ? loadFirst(context, ref) : loadPiece(context, ref, iterator);
+    if (refusal !== null) {
+      reply.error(refusal);
+      return;
+    }
+    context.changed(1, KeyEvent.Module, "cf.loadchunk");
+    reply.ok();
+  },
+});
 
 function loadFirst(context: WriteContext, ref: number): string | null {
   if (ref !== 0) return "ERR item exists";

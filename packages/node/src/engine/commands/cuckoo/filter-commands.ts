@@ -2,10 +2,10 @@
 import { ValueType } from "@ferrite/storage";
 import { APPLICATIONS_LEVEL } from "../../feature-level.ts";
 import type { Argv } from "../../resp/argv.ts";
-import type { KeyContext, ReadCommand, WriteCommand, WriteContext } from "../command.ts";
+import { arg, KEY, optional, read, write } from "../builders.ts";
+import type { ReadCommand, WriteCommand } from "../command.ts";
 import { basicCost } from "../costs.ts";
 import { KeyEvent } from "../key-event.ts";
-import { KEY } from "../key-specs.ts";
 import { findOfType, OTHER_TYPE } from "../lookup.ts";
 import { wrongArityText } from "../registry/refusal.ts";
 import { GROWN_KEY, READ_KEY } from "../sketch/key-specs.ts";
@@ -17,30 +17,44 @@ import { DEFAULTS, settingsFor } from "./filter-to-fill.ts";
 import { requireFilter } from "./found-filter.ts";
 
 /** CF.RESERVE key capacity [BUCKETSIZE bucketsize] [MAXITERATIONS maxiterations] [EXPANSION expansion] */
-export const cfReserve: WriteCommand = {
-  kind: "write",
-  name: "cf.reserve",
+export const cfReserve: WriteCommand = write("cf.reserve", "probabilistic", {
   summary: "Creates an empty cuckoo filter",
   differs: "a filter is limited to 64 MiB",
   complexity: "O(1)",
   since: "1.0.0",
-  group: "probabilistic",
   arity: -3,
   flags: ["write", "denyoom"],
-  categories: ["write", "fast"],
+  categories: ["fast"],
   keySpecs: GROWN_KEY,
   needsLevel: APPLICATIONS_LEVEL,
   arguments: [
     KEY,
-    { name: "capacity", type: "integer" },
-    { name: "bucketsize", type: "integer", token: "BUCKETSIZE", flags: ["optional"] },
-    { name: "maxiterations", type: "integer", token: "MAXITERATIONS", flags: ["optional"] },
-    { name: "expansion", type: "integer", token: "EXPANSION", flags: ["optional"] },
+    arg("capacity", "integer"),
+    optional(arg("bucketsize", "integer", "BUCKETSIZE")),
+    optional(arg("maxiterations", "integer", "MAXITERATIONS")),
+    optional(arg("expansion", "integer", "EXPANSION")),
   ],
   grows: "anyhow",
   cost: cuckooReserveCost,
-  run: runReserve,
-};
+  run(context) {
+    const { argv, reply } = context;
+    const settings = readSettings(argv);
+    if (typeof settings === "string") {
+      reply.error(settings);
+      return;
+    }
+    const ref = findOfType(context, 1, ValueType.Cuckoo);
+    if (ref === OTHER_TYPE) return;
+    if (ref !== 0) {
+      reply.error("ERR item exists");
+    } else if (CuckooFilter.make(context, settings) === null) {
+      reply.error(`Couldn't create Cuckoo Filter: ${TOO_LARGE}`);
+    } else {
+      context.changed(1, KeyEvent.Module, "cf.reserve");
+      reply.ok();
+    }
+  },
+});
 
 interface Option {
   readonly word: string;
@@ -57,25 +71,6 @@ const ITERATIONS: Option = {
 };
 const BUCKET_SIZE: Option = { word: "BUCKETSIZE", absent: DEFAULTS.bucketSize, min: 1, max: 255 };
 const EXPANSION: Option = { word: "EXPANSION", absent: DEFAULTS.expansion, min: 0, max: 32_768 };
-
-function runReserve(context: WriteContext): void {
-  const { argv, reply } = context;
-  const settings = readSettings(argv);
-  if (typeof settings === "string") {
-    reply.error(settings);
-    return;
-  }
-  const ref = findOfType(context, 1, ValueType.Cuckoo);
-  if (ref === OTHER_TYPE) return;
-  if (ref !== 0) {
-    reply.error("ERR item exists");
-  } else if (CuckooFilter.make(context, settings) === null) {
-    reply.error(`Couldn't create Cuckoo Filter: ${TOO_LARGE}`);
-  } else {
-    context.changed(1, KeyEvent.Module, "cf.reserve");
-    reply.ok();
-  }
-}
 
 /** Or an error text. */
 function readSettings(argv: Argv): CuckooSettings | string {
@@ -104,73 +99,61 @@ function readOption(argv: Argv, { word, absent, min, max }: Option): number | st
 }
 
 /** CF.INFO key */
-export const cfInfo: ReadCommand = {
-  kind: "read",
-  name: "cf.info",
+export const cfInfo: ReadCommand = read("cf.info", "probabilistic", {
   summary: "Returns information about a cuckoo filter",
   complexity: "O(1)",
   since: "1.0.0",
-  group: "probabilistic",
   arity: 2,
   flags: ["readonly", "fast"],
-  categories: ["read", "fast"],
   keySpecs: READ_KEY,
   needsLevel: APPLICATIONS_LEVEL,
   arguments: [KEY],
   cost: basicCost,
-  run: runInfo,
-};
+  run(context) {
+    const { reply } = context;
+    const filter = requireFilter(context);
+    if (filter === null) return;
+    const { settings, partCount, items, deleted } = filter;
+    const facts: readonly (readonly [string, number])[] = [
+      ["Size", FILTER_BYTES + PART_BYTES * partCount + filter.slotBytes],
+      ["Number of buckets", settings.buckets],
+      ["Number of filters", partCount],
+      ["Number of items inserted", items],
+      ["Number of items deleted", deleted],
+      ["Bucket size", settings.bucketSize],
+      ["Expansion rate", settings.expansion],
+      ["Max iterations", settings.iterations],
+    ];
+    reply.map(facts.length);
+    for (const [name, value] of facts) {
+      reply.simple(name);
+      reply.integer(value);
+    }
+  },
+});
 
 /** What RedisBloom takes besides the slots: for a filter, and for each part. */
 const FILTER_BYTES = 40;
 const PART_BYTES = 16;
 
-function runInfo(context: KeyContext): void {
-  const { reply } = context;
-  const filter = requireFilter(context);
-  if (filter === null) return;
-  const { settings, partCount, items, deleted } = filter;
-  const facts: readonly (readonly [string, number])[] = [
-    ["Size", FILTER_BYTES + PART_BYTES * partCount + filter.slotBytes],
-    ["Number of buckets", settings.buckets],
-    ["Number of filters", partCount],
-    ["Number of items inserted", items],
-    ["Number of items deleted", deleted],
-    ["Bucket size", settings.bucketSize],
-    ["Expansion rate", settings.expansion],
-    ["Max iterations", settings.iterations],
-  ];
-  reply.map(facts.length);
-  for (const [name, value] of facts) {
-    reply.simple(name);
-    reply.integer(value);
-  }
-}
-
 /** CF.DEBUG key: CF.INFO in one line, for tests. */
-export const cfDebug: ReadCommand = {
-  kind: "read",
-  name: "cf.debug",
+export const cfDebug: ReadCommand = read("cf.debug", "probabilistic", {
   summary: "Returns information about a cuckoo filter in one line",
   complexity: "O(1)",
   since: "1.0.0",
-  group: "probabilistic",
   arity: 2,
   flags: ["readonly", "fast"],
-  categories: ["read", "fast"],
   keySpecs: READ_KEY,
   needsLevel: APPLICATIONS_LEVEL,
   arguments: [KEY],
   cost: basicCost,
-  run: runDebug,
-};
-
-function runDebug(context: KeyContext): void {
-  const filter = requireFilter(context);
-  if (filter === null) return;
-  const { settings, partCount, items, deleted } = filter;
-  const { bucketSize, buckets, iterations, expansion } = settings;
-  context.reply.bulkText(
-    `bktsize:${bucketSize} buckets:${buckets} items:${items} deletes:${deleted} filters:${partCount} max_iterations:${iterations} expansion:${expansion}`,
-  );
-}
+  run(context) {
+    const filter = requireFilter(context);
+    if (filter === null) return;
+    const { settings, partCount, items, deleted } = filter;
+    const { bucketSize, buckets, iterations, expansion } = settings;
+    context.reply.bulkText(
+      `bktsize:${bucketSize} buckets:${buckets} items:${items} deletes:${deleted} filters:${partCount} max_iterations:${iterations} expansion:${expansion}`,
+    );
+  },
+});

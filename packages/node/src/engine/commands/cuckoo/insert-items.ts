@@ -1,18 +1,18 @@
 /** CF.INSERT and CF.INSERTNX: options, and then items. */
 import type { Argv } from "../../resp/argv.ts";
+import { arg, KEY, multiple, optional, word } from "../builders.ts";
 import type { CommandArgument, CommandSpec, WriteContext } from "../command.ts";
 import { KeyEvent } from "../key-event.ts";
 import { wrongArityText } from "../registry/refusal.ts";
 import { readInteger } from "../sketch/options.ts";
 import { DEFAULT_CAPACITY, DEFAULTS, filterToFill } from "./filter-to-fill.ts";
-import { KEY } from "../key-specs.ts";
 
 export const INSERT_ARGUMENTS: readonly CommandArgument[] = [
   KEY,
-  { name: "capacity", type: "integer", token: "CAPACITY", flags: ["optional"] },
-  { name: "nocreate", type: "pure-token", token: "NOCREATE", flags: ["optional"] },
-  { name: "items", type: "pure-token", token: "ITEMS" },
-  { name: "item", type: "string", flags: ["multiple"] },
+  optional(arg("capacity", "integer", "CAPACITY")),
+  optional(word("NOCREATE")),
+  word("ITEMS"),
+  multiple(arg("item", "string")),
 ];
 
 interface Options {

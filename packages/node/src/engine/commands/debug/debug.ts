@@ -1,5 +1,6 @@
 import { ALL_DATABASES } from "@ferrite/acl";
 import { BASE_LEVEL } from "../../feature-level.ts";
+import { edge } from "../builders.ts";
 import type { EdgeCommand, LaterContext } from "../command.ts";
 import { subcommandSyntaxText } from "../registry/subcommand-syntax.ts";
 import type { ClientView } from "../views/client-view.ts";
@@ -14,37 +15,29 @@ const NOT_ALLOWED =
   'ERR DEBUG command not allowed. If the enable-debug-command option is set to "local", you can run it from a local connection, otherwise you need to set this option in the configuration file, and then restart the server.';
 
 /** DEBUG: what tests of client libraries need of it, where `enable-debug-command` allows it. */
-export const debug: EdgeCommand = {
-  kind: "edge",
+export const debug: EdgeCommand = edge("debug", "server", {
   answersLater: (argv) => argv.isWord(1, "RELOAD") || argv.isWord(1, "LOADAOF"),
-  name: "debug",
   summary: "Provides debugging subcommands for testing clients",
   differs:
     "has `DIGEST`, `DIGEST-VALUE`, `ERROR`, `LOADAOF`, `OBJECT`, `PROTOCOL`, `QUICKLIST-PACKED-THRESHOLD`, `RELOAD`, `SET-ACTIVE-EXPIRE` and `SLEEP`, the last one for up to 10 seconds",
   complexity: "Depends on the subcommand",
   since: "1.0.0",
-  group: "server",
   arity: -2,
   needsLevel: BASE_LEVEL,
   flags: ["admin", "noscript", "loading", "stale"],
-  categories: ["admin", "slow", "dangerous"],
   databasesOf: () => ALL_DATABASES,
-  keySpecs: [],
-  arguments: [],
   docFlags: ["syscmd"],
-  run: runDebug,
-};
-
-function runDebug(context: LaterContext): void {
-  const { argv, reply, server, client } = context;
-  const allowed = server.settings.get("enable-debug-command");
-  const isAllowed = allowed === "yes" || (allowed === "local" && isLocal(client));
-  if (!isAllowed) return reply.error(NOT_ALLOWED);
-  const word = DEBUG_WORDS.find(({ name }) => argv.isWord(1, name));
-  const [least = 0, most = 0] = word?.argumentCounts ?? [];
-  const given = argv.count - 2;
-  if (word === undefined || given < least || given > most) {
-    return reply.error(subcommandSyntaxText(argv, "DEBUG"));
-  }
-  return word.run(context);
-}
+  run(context: LaterContext) {
+    const { argv, reply, server, client } = context;
+    const allowed = server.settings.get("enable-debug-command");
+    const isAllowed = allowed === "yes" || (allowed === "local" && isLocal(client));
+    if (!isAllowed) return reply.error(NOT_ALLOWED);
+    const word = DEBUG_WORDS.find(({ name }) => argv.isWord(1, name));
+    const [least = 0, most = 0] = word?.argumentCounts ?? [];
+    const given = argv.count - 2;
+    if (word === undefined || given < least || given > most) {
+      return reply.error(subcommandSyntaxText(argv, "DEBUG"));
+    }
+    return word.run(context);
+  },
+});

@@ -6,54 +6,49 @@ import {
 } from "../../feature-level.ts";
 import { payloadFooter } from "../../rdb/payload.ts";
 import { ValueOutput } from "../../rdb/value-output.ts";
+import { KEY, keyAt, read } from "../builders.ts";
 import type { KeyContext, ReadCommand } from "../command.ts";
 import { findKeyToRead } from "../lookup.ts";
 import { VALUE_TYPES } from "../value-types.ts";
 import { READ_NS } from "../costs.ts";
 import type { Estimate } from "../views/budget-view.ts";
-import { KEY, keyAt } from "../key-specs.ts";
 
 /** DUMP key */
-export const dump: ReadCommand = {
-  kind: "read",
-  name: "dump",
+export const dump: ReadCommand = read("dump", "generic", {
   summary: "Serializes the value of a key for RESTORE",
   complexity: "O(1) to find the key and O(N*M) to pack it: N elements of M bytes on average",
   since: "2.6.0",
-  group: "generic",
   arity: 2,
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["readonly"],
-  categories: ["keyspace", "read", "slow"],
+  categories: ["keyspace"],
   keySpecs: [keyAt(1, "RO", "access")],
   arguments: [KEY],
   tips: ["nondeterministic_output"],
   cost: dumpCost,
-  run: runDump,
-};
+  run(context) {
+    const { keyspace, nowMs, reply } = context;
+    const ref = findKeyToRead(context, 1);
+    if (ref === 0 || hasNoFieldLeft(context, ref)) {
+      reply.nullBulk();
+      return;
+    }
+    const { name, rdb } = VALUE_TYPES[keyspace.type(ref)];
+    if (rdb === null) {
+      reply.error(`ERR DUMP can not pack a value of the type ${name}`);
+      return;
+    }
+    const output = new ValueOutput();
+    rdb.dump(keyspace, ref, output, nowMs);
+    output.raw(payloadFooter(output.bytes));
+    reply.bulk(output.bytes);
+  },
+});
 
 function dumpCost(estimate: Estimate): void {
   const { elements, bytes } = estimate.size(1);
   estimate.work(elements * 500 + bytes * 3 * READ_NS);
   estimate.temporary(bytes * 2);
-}
-
-function runDump(context: KeyContext): void {
-  const { keyspace, nowMs, reply } = context;
-  const ref = findKeyToRead(context, 1);
-  if (ref === 0 || hasNoFieldLeft(context, ref)) {
-    reply.nullBulk();
-    return;
-  }
-  const { name, rdb } = VALUE_TYPES[keyspace.type(ref)];
-  if (rdb === null) {
-    reply.error(`ERR DUMP can not pack a value of the type ${name}`);
-    return;
-  }
-  const output = new ValueOutput();
-  rdb.dump(keyspace, ref, output, nowMs);
-  output.raw(payloadFooter(output.bytes));
-  reply.bulk(output.bytes);
 }
 
 /** All have expired, and the leader has yet to remove the key. Nobody would restore an empty hash. */

@@ -6,6 +6,7 @@ import { unpackedLengthMax } from "../../rdb/unpacked-length.ts";
 import { ValueInput } from "../../rdb/value-input.ts";
 import { readValue } from "../../rdb/value-reader.ts";
 import type { Argv } from "../../resp/argv.ts";
+import { arg, KEY, keyAt, optional, word, write } from "../builders.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
 import { KeyEvent } from "../key-event.ts";
 import { NOT_AN_INTEGER, SYNTAX_ERROR } from "../error-texts.ts";
@@ -18,30 +19,26 @@ import { payloadVersionMax } from "./payload-version.ts";
 import { RestoredValue } from "./restored-value.ts";
 import { READ_NS, unpackingCharge } from "../costs.ts";
 import { type Estimate, OverBudget } from "../views/budget-view.ts";
-import { KEY, keyAt } from "../key-specs.ts";
 
 /** RESTORE key ttl serialized-value [REPLACE] [ABSTTL] [IDLETIME seconds] [FREQ frequency] */
-export const restore: WriteCommand = {
-  kind: "write",
-  name: "restore",
+export const restore: WriteCommand = write("restore", "generic", {
   summary: "Creates a key from a value serialized by DUMP",
   complexity:
     "O(1) to make the key and O(N*M) to unpack N elements of M bytes on average; O(N*M*log(N)) for a sorted set",
   since: "2.6.0",
-  group: "generic",
   arity: -4,
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["write", "denyoom"],
-  categories: ["keyspace", "write", "slow", "dangerous"],
+  categories: ["keyspace", "dangerous"],
   keySpecs: [keyAt(1, "OW", "update")],
   arguments: [
     KEY,
-    { name: "ttl", type: "integer" },
-    { name: "serialized-value", type: "string" },
-    { name: "replace", type: "pure-token", token: "REPLACE", since: "3.0.0", flags: ["optional"] },
-    { name: "absttl", type: "pure-token", token: "ABSTTL", since: "5.0.0", flags: ["optional"] },
-    { name: "seconds", type: "integer", token: "IDLETIME", since: "5.0.0", flags: ["optional"] },
-    { name: "frequency", type: "integer", token: "FREQ", since: "5.0.0", flags: ["optional"] },
+    arg("ttl", "integer"),
+    arg("serialized-value", "string"),
+    { ...optional(word("REPLACE")), since: "3.0.0" },
+    { ...optional(word("ABSTTL")), since: "5.0.0" },
+    { ...optional(arg("seconds", "integer", "IDLETIME")), since: "5.0.0" },
+    { ...optional(arg("frequency", "integer", "FREQ")), since: "5.0.0" },
   ],
   history: [
     ["3.0.0", "Added the `REPLACE` option."],
@@ -51,7 +48,7 @@ export const restore: WriteCommand = {
   grows: { lengthOf: restoredBytes },
   cost: restoreCost,
   run: runRestore,
-};
+});
 
 const FREQUENCY_MAX = 255;
 const STRING_TYPE = 0;

@@ -1,56 +1,51 @@
 import { APPLICATIONS_LEVEL } from "../../feature-level.ts";
-import type { WriteCommand, WriteContext } from "../command.ts";
+import { arg, KEY, optional, write } from "../builders.ts";
+import type { WriteCommand } from "../command.ts";
 import { SYNTAX_ERROR } from "../error-texts.ts";
 import { KeyEvent } from "../key-event.ts";
 import { findString, NOT_A_STRING, storeArgument } from "../string/value.ts";
 import { firstKey, isArgument, NOT_A_COUNT, positiveArgument } from "./own-key.ts";
 import { basicCost } from "../costs.ts";
-import { KEY } from "../key-specs.ts";
 
 const KEEP_EXPIRY = -1;
 
 /** CAS key expected new [EX seconds] */
-export const cas: WriteCommand = {
-  kind: "write",
-  name: "cas",
+export const cas: WriteCommand = write("cas", "ferrite", {
   summary:
     "Sets a string if it has the expected value. Returns 1 if set, 0 if not, or nil if the key " +
     "does not exist",
   complexity: "O(N) in its bytes",
   since: "1.0.0",
-  group: "ferrite",
   arity: -4,
   flags: ["write", "denyoom", "fast"],
-  categories: ["write", "string", "fast"],
+  categories: ["string"],
   keySpecs: firstKey("RW", "access", "update"),
   arguments: [
     KEY,
-    { name: "expected", type: "string" },
-    { name: "new", type: "string" },
-    { name: "seconds", type: "integer", token: "EX", flags: ["optional"] },
+    arg("expected", "string"),
+    arg("new", "string"),
+    optional(arg("seconds", "integer", "EX")),
   ],
   needsLevel: APPLICATIONS_LEVEL,
   cost: basicCost,
-  run: runCas,
-};
-
-function runCas(context: WriteContext): void {
-  const { argv, reply, nowMs } = context;
-  let expireAtMs = KEEP_EXPIRY;
-  if (argv.count !== 4) {
-    if (argv.count !== 6 || !argv.isWord(4, "EX")) return reply.error(SYNTAX_ERROR);
-    const seconds = positiveArgument(context, 5);
-    if (seconds === null || seconds > Number.MAX_SAFE_INTEGER / 1000 - nowMs) {
-      return reply.error(NOT_A_COUNT);
+  run(context) {
+    const { argv, reply, nowMs } = context;
+    let expireAtMs = KEEP_EXPIRY;
+    if (argv.count !== 4) {
+      if (argv.count !== 6 || !argv.isWord(4, "EX")) return reply.error(SYNTAX_ERROR);
+      const seconds = positiveArgument(context, 5);
+      if (seconds === null || seconds > Number.MAX_SAFE_INTEGER / 1000 - nowMs) {
+        return reply.error(NOT_A_COUNT);
+      }
+      expireAtMs = nowMs + seconds * 1000;
     }
-    expireAtMs = nowMs + seconds * 1000;
-  }
-  const ref = findString(context, 1);
-  if (ref === NOT_A_STRING) return;
-  if (ref === 0) return reply.nullBulk();
-  if (!isArgument(context, ref, 2)) return reply.integer(0);
-  storeArgument(context, { key: 1, value: 3 }, expireAtMs);
-  context.changed(1, KeyEvent.String, "set");
-  if (expireAtMs !== KEEP_EXPIRY) context.happened(1, KeyEvent.Generic, "expire");
-  reply.integer(1);
-}
+    const ref = findString(context, 1);
+    if (ref === NOT_A_STRING) return;
+    if (ref === 0) return reply.nullBulk();
+    if (!isArgument(context, ref, 2)) return reply.integer(0);
+    storeArgument(context, { key: 1, value: 3 }, expireAtMs);
+    context.changed(1, KeyEvent.String, "set");
+    if (expireAtMs !== KEEP_EXPIRY) context.happened(1, KeyEvent.Generic, "expire");
+    reply.integer(1);
+  },
+});

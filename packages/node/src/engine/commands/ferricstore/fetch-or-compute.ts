@@ -3,11 +3,11 @@ import type { EntryRef } from "@ferrite/storage";
 import { APPLICATIONS_LEVEL } from "../../feature-level.ts";
 import { nameIn } from "../arguments/database.ts";
 import { parseSmallInteger } from "../arguments/integer.ts";
+import { arg, KEY, optional, write } from "../builders.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
 import { COMPUTE_MS } from "../computations.ts";
 import { basicCost } from "../costs.ts";
 import { KeyEvent } from "../key-event.ts";
-import { KEY } from "../key-specs.ts";
 import { valueCost } from "../string/costs.ts";
 import { findString, NOT_A_STRING, replyValue, storeArgument } from "../string/value.ts";
 import { firstKey, NOT_A_COUNT, positiveArgument } from "./own-key.ts";
@@ -20,27 +20,30 @@ const COMPUTED_QUEUE = "computed";
  *
  * Nil: who computes has taken COMPUTE_MS. Ask again.
  */
-export const fetchOrCompute: WriteCommand = {
-  kind: "write",
-  name: "fetch_or_compute",
+export const fetchOrCompute: WriteCommand = write("fetch_or_compute", "ferrite", {
   summary:
     "Returns `hit` and the value. On a miss, returns `compute` and the hint to one client in " +
     "the cluster and blocks the others",
   complexity: "O(1)",
   since: "1.0.0",
-  group: "ferrite",
   arity: -3,
   flags: ["write", "noscript", "blocking"],
-  categories: ["write", "string", "slow", "blocking"],
+  categories: ["string"],
   keySpecs: firstKey("RW", "access", "insert"),
-  arguments: [
-    KEY,
-    { name: "milliseconds", type: "integer" },
-    { name: "hint", type: "string", flags: ["optional"] },
-  ],
+  arguments: [KEY, arg("milliseconds", "integer"), optional(arg("hint", "string"))],
   needsLevel: APPLICATIONS_LEVEL,
   cost: valueCost,
-  run: runFetch,
+  run(context) {
+    const { argv, computations, keyspace, line, nowMs, reply } = context;
+    if (positiveArgument(context, 2) === null || argv.count > 4) return reply.error(NOT_A_COUNT);
+    const ref = findString(context, 1);
+    if (ref === NOT_A_STRING) return;
+    if (ref !== 0) replyHit(context, ref);
+    else if (computations.begin(nameIn(keyspace.database, argv.latin1(1)), nowMs)) {
+      replyCompute(context);
+    } else if (line === undefined) reply.nullArray();
+    else line.join({ first: 1, count: 1, queue: COMPUTED_QUEUE });
+  },
   waits: {
     timeoutMsOf: () => COMPUTE_MS,
     stock: (context, index) => {
@@ -57,19 +60,7 @@ export const fetchOrCompute: WriteCommand = {
       if (ref !== NOT_A_STRING) answer(context, ref);
     },
   },
-};
-
-function runFetch(context: WriteContext): void {
-  const { argv, computations, keyspace, line, nowMs, reply } = context;
-  if (positiveArgument(context, 2) === null || argv.count > 4) return reply.error(NOT_A_COUNT);
-  const ref = findString(context, 1);
-  if (ref === NOT_A_STRING) return;
-  if (ref !== 0) replyHit(context, ref);
-  else if (computations.begin(nameIn(keyspace.database, argv.latin1(1)), nowMs)) {
-    replyCompute(context);
-  } else if (line === undefined) reply.nullArray();
-  else line.join({ first: 1, count: 1, queue: COMPUTED_QUEUE });
-}
+});
 
 /** Of who has waited. */
 function answer(context: WriteContext, ref: EntryRef): void {
@@ -96,67 +87,57 @@ function replyCompute({ argv, reply }: WriteContext): void {
 }
 
 /** FETCH_OR_COMPUTE_RESULT key value milliseconds */
-export const fetchOrComputeResult: WriteCommand = {
-  kind: "write",
-  name: "fetch_or_compute_result",
+export const fetchOrComputeResult: WriteCommand = write("fetch_or_compute_result", "ferrite", {
   summary:
     "Stores a computed value with a TTL in milliseconds (0 for none) and unblocks the waiting " +
     "clients",
   complexity: "O(N) where N is the number of blocked clients",
   since: "1.0.0",
-  group: "ferrite",
   arity: 4,
   flags: ["write", "denyoom"],
-  categories: ["write", "string", "slow"],
+  categories: ["string"],
   keySpecs: firstKey("OW", "update"),
-  arguments: [KEY, { name: "value", type: "string" }, { name: "milliseconds", type: "integer" }],
+  arguments: [KEY, arg("value", "string"), arg("milliseconds", "integer")],
   needsLevel: APPLICATIONS_LEVEL,
   cost: basicCost,
-  run: runResult,
-};
-
-function runResult(context: WriteContext): void {
-  const { argv, computations, keyspace, nowMs, reply } = context;
-  const milliseconds = parseSmallInteger(argv.buffer, argv.starts[3], argv.ends[3]);
-  if (!(milliseconds >= 0)) return reply.error(NOT_A_COUNT);
-  storeArgument(context, { key: 1, value: 2 }, milliseconds === 0 ? 0 : nowMs + milliseconds);
-  computations.end(nameIn(keyspace.database, argv.latin1(1)));
-  context.changed(1, KeyEvent.String, "set");
-  if (milliseconds > 0) context.happened(1, KeyEvent.Generic, "expire");
-  reply.ok();
-}
+  run(context) {
+    const { argv, computations, keyspace, nowMs, reply } = context;
+    const milliseconds = parseSmallInteger(argv.buffer, argv.starts[3], argv.ends[3]);
+    if (!(milliseconds >= 0)) return reply.error(NOT_A_COUNT);
+    storeArgument(context, { key: 1, value: 2 }, milliseconds === 0 ? 0 : nowMs + milliseconds);
+    computations.end(nameIn(keyspace.database, argv.latin1(1)));
+    context.changed(1, KeyEvent.String, "set");
+    if (milliseconds > 0) context.happened(1, KeyEvent.Generic, "expire");
+    reply.ok();
+  },
+});
 
 /** The message is sent to every waiting client, and is stored until the next computation. */
 const ERROR_BYTES_MAX = 1024;
 
 /** FETCH_OR_COMPUTE_ERROR key message */
-export const fetchOrComputeError: WriteCommand = {
-  kind: "write",
-  name: "fetch_or_compute_error",
+export const fetchOrComputeError: WriteCommand = write("fetch_or_compute_error", "ferrite", {
   summary: "Reports a failed computation to all clients waiting for the value",
   complexity: "O(N) where N is the number of blocked clients",
   since: "1.0.0",
-  group: "ferrite",
   arity: 3,
   flags: ["write"],
-  categories: ["write", "string", "slow"],
+  categories: ["string"],
   keySpecs: firstKey("OW", "update"),
-  arguments: [KEY, { name: "message", type: "string" }],
+  arguments: [KEY, arg("message", "string")],
   needsLevel: APPLICATIONS_LEVEL,
   cost: basicCost,
-  run: runError,
-};
-
-function runError(context: WriteContext): void {
-  const { argv, computations, keyspace, nowMs, reply } = context;
-  // An error is one line.
-  const text = argv
-    .latin1(2)
-    .slice(0, ERROR_BYTES_MAX)
-    .replace(/[\r\n]+/g, " ");
-  // The key is as it was; but who waits for it has to look.
-  if (computations.fail(nameIn(keyspace.database, argv.latin1(1)), text, nowMs)) {
-    context.changed(1, KeyEvent.Generic, "compute_failed");
-  }
-  reply.ok();
-}
+  run(context) {
+    const { argv, computations, keyspace, nowMs, reply } = context;
+    // An error is one line.
+    const text = argv
+      .latin1(2)
+      .slice(0, ERROR_BYTES_MAX)
+      .replace(/[\r\n]+/g, " ");
+    // The key is as it was; but who waits for it has to look.
+    if (computations.fail(nameIn(keyspace.database, argv.latin1(1)), text, nowMs)) {
+      context.changed(1, KeyEvent.Generic, "compute_failed");
+    }
+    reply.ok();
+  },
+});

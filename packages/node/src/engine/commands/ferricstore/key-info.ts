@@ -1,52 +1,47 @@
 import { ValueType } from "@ferrite/storage";
 import { APPLICATIONS_LEVEL } from "../../feature-level.ts";
-import type { KeyContext, ReadCommand } from "../command.ts";
+import { KEY, read } from "../builders.ts";
+import type { ReadCommand } from "../command.ts";
 import { keyBytes } from "../key-bytes.ts";
 import { findKeyUntouched } from "../lookup.ts";
 import { typeName } from "../value-types.ts";
 import { firstKey } from "./own-key.ts";
 import { measuringCost } from "../generic/costs.ts";
-import { KEY } from "../key-specs.ts";
 
 /** FERRICSTORE.KEY_INFO key, which is also KEYINFO */
 function keyInfoCalled(name: string): ReadCommand {
-  return {
-    kind: "read",
-    name,
+  return read(name, "ferrite", {
     summary: "Returns the type, value size in bytes and TTL in milliseconds of a key",
     complexity: "O(1)",
     since: "1.0.0",
-    group: "ferrite",
     arity: 2,
     flags: ["readonly", "fast"],
-    categories: ["keyspace", "read", "fast"],
+    categories: ["keyspace"],
     keySpecs: firstKey("RO"),
     arguments: [KEY],
     needsLevel: APPLICATIONS_LEVEL,
     cost: measuringCost(1),
-    run: runKeyInfo,
-  };
+    run(context) {
+      const { keyspace, nowMs, reply } = context;
+      const ref = findKeyUntouched(context, 1);
+      const isThere = ref !== 0;
+      const isString = isThere && keyspace.type(ref) === ValueType.String;
+      const sizeBytes = isString ? keyspace.valueLength(ref) : isThere ? keyBytes(context, ref) : 0;
+      const expireAtMs = isThere ? keyspace.expireAtMs(ref) : 0;
+      const livesMs = expireAtMs === 0 ? -1 : Math.max(0, expireAtMs - nowMs);
+      const facts = [
+        ["type", isThere ? typeName(keyspace.type(ref)) : "none"],
+        ["value_size", String(sizeBytes)],
+        ["ttl_ms", String(isThere ? livesMs : -2)],
+        // All keys are in memory, and in one log.
+        ["hot_cache_status", isThere ? "hot" : "cold"],
+        ["last_write_shard", "0"],
+      ].flat();
+      reply.array(facts.length);
+      for (const fact of facts) reply.bulkText(fact);
+    },
+  });
 }
 
 export const ferricstoreKeyInfo: ReadCommand = keyInfoCalled("ferricstore.key_info");
 export const keyInfo: ReadCommand = keyInfoCalled("keyinfo");
-
-function runKeyInfo(context: KeyContext): void {
-  const { keyspace, nowMs, reply } = context;
-  const ref = findKeyUntouched(context, 1);
-  const isThere = ref !== 0;
-  const isString = isThere && keyspace.type(ref) === ValueType.String;
-  const sizeBytes = isString ? keyspace.valueLength(ref) : isThere ? keyBytes(context, ref) : 0;
-  const expireAtMs = isThere ? keyspace.expireAtMs(ref) : 0;
-  const livesMs = expireAtMs === 0 ? -1 : Math.max(0, expireAtMs - nowMs);
-  const facts = [
-    ["type", isThere ? typeName(keyspace.type(ref)) : "none"],
-    ["value_size", String(sizeBytes)],
-    ["ttl_ms", String(isThere ? livesMs : -2)],
-    // All keys are in memory, and in one log.
-    ["hot_cache_status", isThere ? "hot" : "cold"],
-    ["last_write_shard", "0"],
-  ].flat();
-  reply.array(facts.length);
-  for (const fact of facts) reply.bulkText(fact);
-}

@@ -1,11 +1,11 @@
 /** The lock commands of FerricStore. A lock is an expiring string whose value is its owner. */
 import type { EntryRef } from "@ferrite/storage";
 import { APPLICATIONS_LEVEL } from "../../feature-level.ts";
+import { arg, KEY, optional, word, write } from "../builders.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
 import { basicCost } from "../costs.ts";
 import { SYNTAX_ERROR } from "../error-texts.ts";
 import { KeyEvent } from "../key-event.ts";
-import { KEY } from "../key-specs.ts";
 import { findString, NOT_A_STRING, storeArgument } from "../string/value.ts";
 import { firstKey, isArgument, NOT_A_COUNT, positiveArgument } from "./own-key.ts";
 
@@ -28,105 +28,90 @@ function lockEndMs(context: WriteContext, index: number): number | null {
 }
 
 /** LOCK key owner milliseconds [FENCING] */
-export const lock: WriteCommand = {
-  kind: "write",
-  name: "lock",
+export const lock: WriteCommand = write("lock", "ferrite", {
   summary:
     "Acquires or extends a lock with a TTL. With `FENCING`, returns an increasing fencing token",
   complexity: "O(1)",
   since: "1.0.0",
-  group: "ferrite",
   arity: -4,
   flags: ["write", "denyoom", "fast"],
-  categories: ["write", "string", "fast"],
+  categories: ["string"],
   keySpecs: firstKey("RW", "access", "update"),
   arguments: [
     KEY,
-    { name: "owner", type: "string" },
-    { name: "milliseconds", type: "integer" },
-    { name: "fencing", type: "pure-token", token: "FENCING", flags: ["optional"] },
+    arg("owner", "string"),
+    arg("milliseconds", "integer"),
+    optional(word("FENCING")),
   ],
   needsLevel: APPLICATIONS_LEVEL,
   cost: basicCost,
-  run: runLock,
-};
-
-function runLock(context: WriteContext): void {
-  const { argv, reply } = context;
-  const isFenced = argv.count === 5 && argv.isWord(4, "FENCING");
-  if (argv.count > 4 && !isFenced) return reply.error(SYNTAX_ERROR);
-  const endMs = lockEndMs(context, 3);
-  if (endMs === null) return reply.error(NOT_A_COUNT);
-  const ref = findString(context, 1);
-  if (ref === NOT_A_STRING) return;
-  if (ref !== 0 && !isArgument(context, ref, 2)) return reply.error(HELD_BY_ANOTHER);
-  storeArgument(context, { key: 1, value: 2 }, endMs);
-  context.changed(1, KeyEvent.String, "set");
-  context.happened(1, KeyEvent.Generic, "expire");
-  // What changes later has a higher number, whatever becomes of the lock: a store can refuse who comes with a lower one.
-  if (isFenced) reply.integer(context.changeNumber);
-  else reply.ok();
-}
+  run(context) {
+    const { argv, reply } = context;
+    const isFenced = argv.count === 5 && argv.isWord(4, "FENCING");
+    if (argv.count > 4 && !isFenced) return reply.error(SYNTAX_ERROR);
+    const endMs = lockEndMs(context, 3);
+    if (endMs === null) return reply.error(NOT_A_COUNT);
+    const ref = findString(context, 1);
+    if (ref === NOT_A_STRING) return;
+    if (ref !== 0 && !isArgument(context, ref, 2)) return reply.error(HELD_BY_ANOTHER);
+    storeArgument(context, { key: 1, value: 2 }, endMs);
+    context.changed(1, KeyEvent.String, "set");
+    context.happened(1, KeyEvent.Generic, "expire");
+    // What changes later has a higher number, whatever becomes of the lock: a store can refuse who comes with a lower one.
+    if (isFenced) reply.integer(context.changeNumber);
+    else reply.ok();
+  },
+});
 
 /** UNLOCK key owner */
-export const unlock: WriteCommand = {
-  kind: "write",
-  name: "unlock",
+export const unlock: WriteCommand = write("unlock", "ferrite", {
   summary:
     "Releases a lock. Returns 1, even if the lock is not held, or an error if another owner " +
     "holds it",
   complexity: "O(1)",
   since: "1.0.0",
-  group: "ferrite",
   arity: 3,
   flags: ["write", "fast"],
-  categories: ["write", "string", "fast"],
+  categories: ["string"],
   keySpecs: firstKey("RW", "access", "delete"),
-  arguments: [KEY, { name: "owner", type: "string" }],
+  arguments: [KEY, arg("owner", "string")],
   needsLevel: APPLICATIONS_LEVEL,
   cost: basicCost,
-  run: runUnlock,
-};
-
-function runUnlock(context: WriteContext): void {
-  const { argv, keyspace, nowMs, reply } = context;
-  const ref = ownLock(context);
-  if (ref === null) return;
-  if (ref !== 0) {
-    keyspace.remove(argv.buffer, argv.starts[1], argv.ends[1], nowMs);
-    context.changed(1, KeyEvent.Generic, "del");
-  }
-  reply.integer(1);
-}
+  run(context) {
+    const { argv, keyspace, nowMs, reply } = context;
+    const ref = ownLock(context);
+    if (ref === null) return;
+    if (ref !== 0) {
+      keyspace.remove(argv.buffer, argv.starts[1], argv.ends[1], nowMs);
+      context.changed(1, KeyEvent.Generic, "del");
+    }
+    reply.integer(1);
+  },
+});
 
 const NOT_HELD = "DISTLOCK lock does not exist or has expired";
 
 /** EXTEND key owner milliseconds */
-export const extend: WriteCommand = {
-  kind: "write",
-  name: "extend",
+export const extend: WriteCommand = write("extend", "ferrite", {
   summary: "Sets a new time to live on a lock that the caller holds",
   complexity: "O(1)",
   since: "1.0.0",
-  group: "ferrite",
   arity: 4,
   flags: ["write", "fast"],
-  categories: ["write", "string", "fast"],
+  categories: ["string"],
   keySpecs: firstKey("RW", "access", "update"),
-  arguments: [KEY, { name: "owner", type: "string" }, { name: "milliseconds", type: "integer" }],
+  arguments: [KEY, arg("owner", "string"), arg("milliseconds", "integer")],
   needsLevel: APPLICATIONS_LEVEL,
   cost: basicCost,
-  run: runExtend,
-};
-
-function runExtend(context: WriteContext): void {
-  const { keyspace, reply } = context;
-  const endMs = lockEndMs(context, 3);
-  if (endMs === null) return reply.error(NOT_A_COUNT);
-  const ref = ownLock(context);
-  if (ref === null) return;
-  if (ref === 0) return reply.error(NOT_HELD);
-  keyspace.setExpireAt(ref, endMs);
-  context.changed(1, KeyEvent.Generic, "expire");
-  reply.integer(1);
-}
+  run(context) {
+    const { keyspace, reply } = context;
+    const endMs = lockEndMs(context, 3);
+    if (endMs === null) return reply.error(NOT_A_COUNT);
+    const ref = ownLock(context);
+    if (ref === null) return;
+    if (ref === 0) return reply.error(NOT_HELD);
+    keyspace.setExpireAt(ref, endMs);
+    context.changed(1, KeyEvent.Generic, "expire");
+    reply.integer(1);
+  },
+});

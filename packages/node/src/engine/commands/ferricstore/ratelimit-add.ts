@@ -6,12 +6,12 @@
  *               |<---- what counts --->| now
  */
 import { APPLICATIONS_LEVEL } from "../../feature-level.ts";
+import { arg, KEY, optional, write } from "../builders.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
 import { KeyEvent } from "../key-event.ts";
 import { findString, NOT_A_STRING } from "../string/value.ts";
 import { firstKey, NOT_A_COUNT, positiveArgument } from "./own-key.ts";
 import { basicCost } from "../costs.ts";
-import { KEY } from "../key-specs.ts";
 
 const NO_LIMIT = "WRONGTYPE the key holds a string that RATELIMIT.ADD has not written";
 
@@ -22,53 +22,48 @@ interface Windows {
 }
 
 /** RATELIMIT.ADD key window-milliseconds max [count] */
-export const ratelimitAdd: WriteCommand = {
-  kind: "write",
-  name: "ratelimit.add",
+export const ratelimitAdd: WriteCommand = write("ratelimit.add", "ferrite", {
   summary:
     "Applies a sliding-window rate limit. Returns `allowed` or `denied`, the current count, the " +
     "remaining count and the milliseconds until the next window",
   complexity: "O(1)",
   since: "1.0.0",
-  group: "ferrite",
   arity: -4,
   flags: ["write", "denyoom", "fast"],
-  categories: ["write", "string", "fast"],
+  categories: ["string"],
   keySpecs: firstKey("RW", "access", "update"),
   arguments: [
     KEY,
-    { name: "window-milliseconds", type: "integer" },
-    { name: "max", type: "integer" },
-    { name: "count", type: "integer", flags: ["optional"] },
+    arg("window-milliseconds", "integer"),
+    arg("max", "integer"),
+    optional(arg("count", "integer")),
   ],
   needsLevel: APPLICATIONS_LEVEL,
   cost: basicCost,
-  run: runAdd,
-};
-
-function runAdd(context: WriteContext): void {
-  const { argv, reply, nowMs } = context;
-  const windowMs = positiveArgument(context, 2);
-  const max = positiveArgument(context, 3);
-  const count = argv.count > 4 ? positiveArgument(context, 4) : 1;
-  if (windowMs === null || max === null || count === null || argv.count > 5) {
-    return reply.error(NOT_A_COUNT);
-  }
-  const stored = readWindows(context);
-  if (stored === null) return;
-  const windows = moveOn(stored, windowMs, nowMs);
-  const elapsedMs = Math.max(0, nowMs - windows.startMs);
-  const still = Math.round(windows.before * (1 - elapsedMs / windowMs));
-  const used = windows.present + still;
-  const isAllowed = used + count <= max;
-  if (isAllowed) store(context, { ...windows, present: windows.present + count }, windowMs);
-  const counted = isAllowed ? used + count : used;
-  reply.array(4);
-  reply.bulkText(isAllowed ? "allowed" : "denied");
-  reply.integer(counted);
-  reply.integer(Math.max(0, max - counted));
-  reply.integer(windowMs - elapsedMs);
-}
+  run(context) {
+    const { argv, reply, nowMs } = context;
+    const windowMs = positiveArgument(context, 2);
+    const max = positiveArgument(context, 3);
+    const count = argv.count > 4 ? positiveArgument(context, 4) : 1;
+    if (windowMs === null || max === null || count === null || argv.count > 5) {
+      return reply.error(NOT_A_COUNT);
+    }
+    const stored = readWindows(context);
+    if (stored === null) return;
+    const windows = moveOn(stored, windowMs, nowMs);
+    const elapsedMs = Math.max(0, nowMs - windows.startMs);
+    const still = Math.round(windows.before * (1 - elapsedMs / windowMs));
+    const used = windows.present + still;
+    const isAllowed = used + count <= max;
+    if (isAllowed) store(context, { ...windows, present: windows.present + count }, windowMs);
+    const counted = isAllowed ? used + count : used;
+    reply.array(4);
+    reply.bulkText(isAllowed ? "allowed" : "denied");
+    reply.integer(counted);
+    reply.integer(Math.max(0, max - counted));
+    reply.integer(windowMs - elapsedMs);
+  },
+});
 
 function moveOn(windows: Windows, windowMs: number, nowMs: number): Windows {
   const elapsedMs = nowMs - windows.startMs;

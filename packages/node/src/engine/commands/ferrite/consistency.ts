@@ -5,7 +5,8 @@ import {
   READ_BOUND_MS_MAX,
   READ_BOUND_MS_MIN,
 } from "../arguments/consistency-levels.ts";
-import type { EdgeContext, EdgeCommand } from "../command.ts";
+import { arg, block, edge, oneOf, optional, word } from "../builders.ts";
+import type { EdgeCommand } from "../command.ts";
 import { parseSmallInteger } from "../arguments/integer.ts";
 
 const SYNTAX = "ERR consistency must be one of: session, linearizable, lease, bounded <ms>, local";
@@ -14,61 +15,46 @@ const BOUND =
   "milliseconds";
 
 /** FERRITE.CONSISTENCY [session | linearizable | lease | bounded [ms] | local]: of this connection's reads. */
-export const ferriteConsistency: EdgeCommand = {
-  kind: "edge",
-  name: "ferrite.consistency",
+export const ferriteConsistency: EdgeCommand = edge("ferrite.consistency", "ferrite", {
   summary: "Sets or returns the read consistency level of the connection",
   complexity: "O(1)",
   since: "0.1.0",
-  group: "ferrite",
   arity: -1,
   needsLevel: BASE_LEVEL,
   flags: ["loading", "stale", "fast"],
-  categories: ["fast", "connection"],
-  keySpecs: [],
+  categories: ["connection"],
   arguments: [
-    {
-      name: "level",
-      type: "oneof",
-      flags: ["optional"],
-      arguments: [
-        { name: "session", type: "pure-token", token: "SESSION" },
-        { name: "linearizable", type: "pure-token", token: "LINEARIZABLE" },
-        { name: "lease", type: "pure-token", token: "LEASE" },
-        {
-          name: "bounded",
-          type: "block",
-          arguments: [
-            { name: "bounded", type: "pure-token", token: "BOUNDED" },
-            { name: "milliseconds", type: "integer", flags: ["optional"] },
-          ],
-        },
-        { name: "local", type: "pure-token", token: "LOCAL" },
-      ],
-    },
+    optional(
+      oneOf(
+        "level",
+        word("SESSION"),
+        word("LINEARIZABLE"),
+        word("LEASE"),
+        block("bounded", word("BOUNDED"), optional(arg("milliseconds", "integer"))),
+        word("LOCAL"),
+      ),
+    ),
   ],
-  run: runConsistency,
-};
-
-function runConsistency({ argv, reply, client, server }: EdgeContext): void {
-  if (argv.count === 1) {
-    const { consistency, readBoundMs } = client;
-    reply.bulkText(consistency === "bounded" ? `bounded ${readBoundMs}` : consistency);
-    return;
-  }
-  const level = CONSISTENCY_LEVELS.find((word) => argv.isWord(1, word.toUpperCase()));
-  if (level === undefined || argv.count > (level === "bounded" ? 3 : 2)) {
-    reply.error(SYNTAX);
-    return;
-  }
-  const boundMs = argv.count === 3 ? boundIn(argv) : server.defaultReadBoundMs;
-  if (boundMs === null) {
-    reply.error(BOUND);
-    return;
-  }
-  client.chooseConsistency({ level, boundMs });
-  reply.ok();
-}
+  run({ argv, reply, client, server }) {
+    if (argv.count === 1) {
+      const { consistency, readBoundMs } = client;
+      reply.bulkText(consistency === "bounded" ? `bounded ${readBoundMs}` : consistency);
+      return;
+    }
+    const level = CONSISTENCY_LEVELS.find((word) => argv.isWord(1, word.toUpperCase()));
+    if (level === undefined || argv.count > (level === "bounded" ? 3 : 2)) {
+      reply.error(SYNTAX);
+      return;
+    }
+    const boundMs = argv.count === 3 ? boundIn(argv) : server.defaultReadBoundMs;
+    if (boundMs === null) {
+      reply.error(BOUND);
+      return;
+    }
+    client.chooseConsistency({ level, boundMs });
+    reply.ok();
+  },
+});
 
 function boundIn(argv: Argv): number | null {
   const bound = parseSmallInteger(argv.buffer, argv.starts[2], argv.ends[2]);

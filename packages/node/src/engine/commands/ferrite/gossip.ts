@@ -1,46 +1,39 @@
 import { BASE_LEVEL } from "../../feature-level.ts";
-import type { EdgeCommand, EdgeContext } from "../command.ts";
+import { edge } from "../builders.ts";
+import type { EdgeCommand } from "../command.ts";
 import type { GossipRow } from "../views/gossip-view.ts";
 import type { MemberLiveness } from "../views/liveness-view.ts";
 import { replyFacts, type Fact } from "./facts-reply.ts";
 
 /** FERRITE.GOSSIP: what this node has heard of each member. */
-export const ferriteGossip: EdgeCommand = {
-  kind: "edge",
-  name: "ferrite.gossip",
+export const ferriteGossip: EdgeCommand = edge("ferrite.gossip", "ferrite", {
   summary: "Returns the gossip state of each member, including its view of the others",
   complexity: "O(N) where N is the number of members",
   since: "0.1.0",
-  group: "ferrite",
   arity: 1,
   needsLevel: BASE_LEVEL,
   flags: ["loading", "stale"],
-  categories: ["slow"],
-  keySpecs: [],
-  arguments: [],
   tips: ["nondeterministic_output"],
-  run: runGossip,
-};
-
-function runGossip({ reply, server }: EdgeContext): void {
-  const { gossip, liveness } = server.replica;
-  const rows = gossip.rows();
-  reply.map(5);
-  reply.bulkText("address");
-  if (gossip.address === null) reply.nullBulk();
-  else reply.bulkText(gossip.address);
-  reply.bulkText("ping_address");
-  if (liveness.address === null) reply.nullBulk();
-  else reply.bulkText(liveness.address);
-  reply.bulkText("problem");
-  if (gossip.problem === null) reply.nullBulk();
-  else reply.bulkText(gossip.problem);
-  reply.bulkText("neighbours");
-  reply.integer(gossip.neighbours);
-  reply.bulkText("members");
-  reply.array(rows.length);
-  for (const row of rows) replyFacts(reply, factsOf(row, liveness.of(row.id)));
-}
+  run({ reply, server }) {
+    const { gossip, liveness } = server.replica;
+    const rows = gossip.rows();
+    reply.map(5);
+    reply.bulkText("address");
+    if (gossip.address === null) reply.nullBulk();
+    else reply.bulkText(gossip.address);
+    reply.bulkText("ping_address");
+    if (liveness.address === null) reply.nullBulk();
+    else reply.bulkText(liveness.address);
+    reply.bulkText("problem");
+    if (gossip.problem === null) reply.nullBulk();
+    else reply.bulkText(gossip.problem);
+    reply.bulkText("neighbours");
+    reply.integer(gossip.neighbours);
+    reply.bulkText("members");
+    reply.array(rows.length);
+    for (const row of rows) replyFacts(reply, factsOf(row, liveness.of(row.id)));
+  },
+});
 
 /** The same fields for every member: what it has not said is null. */
 function factsOf(row: GossipRow, { health, responseMs }: MemberLiveness): readonly Fact[] {

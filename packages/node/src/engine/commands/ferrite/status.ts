@@ -1,5 +1,6 @@
 import { BASE_LEVEL } from "../../feature-level.ts";
 import type { AtRestStatus } from "../views/at-rest-view.ts";
+import { edge } from "../builders.ts";
 import type { EdgeCommand, EdgeContext } from "../command.ts";
 import type { CredentialHealth } from "../../../platform/tls/live-credentials.ts";
 import type { GossipRow } from "../views/gossip-view.ts";
@@ -10,22 +11,17 @@ import { replyFacts, type Fact } from "./facts-reply.ts";
 import { certificateDaysLeft } from "../certificate-days.ts";
 
 /** FERRITE.STATUS: this node and the cluster as it sees it. */
-export const ferriteStatus: EdgeCommand = {
-  kind: "edge",
-  name: "ferrite.status",
+export const ferriteStatus: EdgeCommand = edge("ferrite.status", "ferrite", {
   summary: "Returns information about this node and the members of its cluster",
   complexity: "O(N) where N is the number of members",
   since: "0.1.0",
-  group: "ferrite",
   arity: 1,
   needsLevel: BASE_LEVEL,
   flags: ["loading", "stale", "fast"],
-  categories: ["fast", "connection"],
-  keySpecs: [],
-  arguments: [],
+  categories: ["connection"],
   tips: ["nondeterministic_output"],
   run: runStatus,
-};
+});
 
 /** Null for a time that has not begun. */
 function wholeMs(durationMs: number): number | null {

@@ -1,11 +1,11 @@
 /** The commands that rename, copy and move a key. */
 import { BASE_LEVEL, DATABASES_LEVEL } from "../../feature-level.ts";
 import { databaseBit, usableDatabase, withDatabase } from "../arguments/database.ts";
+import { arg, KEY, keyAt, optional, word, write } from "../builders.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
 import { addCopyEffort } from "../effort.ts";
 import { NO_SUCH_KEY, SYNTAX_ERROR } from "../error-texts.ts";
 import { KeyEvent } from "../key-event.ts";
-import { KEY, keyAt } from "../key-specs.ts";
 import { findKey, findKeyToRead } from "../lookup.ts";
 import { copyCost, moveCost } from "./costs.ts";
 import { sameArguments } from "./same-arguments.ts";
@@ -35,63 +35,50 @@ function moveKey(
 }
 
 /** RENAME key newkey */
-export const rename: WriteCommand = {
-  kind: "write",
-  name: "rename",
+export const rename: WriteCommand = write("rename", "generic", {
   summary: "Renames a key, overwriting the destination",
   complexity: "O(1)",
   since: "1.0.0",
-  group: "generic",
   arity: 3,
   needsLevel: BASE_LEVEL,
   flags: ["write"],
-  categories: ["keyspace", "write", "slow"],
+  categories: ["keyspace"],
   keySpecs: [keyAt(1, "RW", "access", "delete"), keyAt(2, "OW", "update")],
   arguments: [KEY, { name: "newkey", type: "key", keySpecIndex: 1 }],
   cost: moveCost,
-  run: runRename,
-};
-
-function runRename(context: WriteContext): void {
-  if (moveKey(context, { replace: true }) !== "missing") context.reply.ok();
-}
+  run(context) {
+    if (moveKey(context, { replace: true }) !== "missing") context.reply.ok();
+  },
+});
 
 /** RENAMENX key newkey */
-export const renamenx: WriteCommand = {
-  kind: "write",
-  name: "renamenx",
+export const renamenx: WriteCommand = write("renamenx", "generic", {
   summary: "Renames a key if the new name does not exist",
   complexity: "O(1)",
   since: "1.0.0",
-  group: "generic",
   arity: 3,
   needsLevel: BASE_LEVEL,
   flags: ["write", "fast"],
-  categories: ["keyspace", "write", "fast"],
+  categories: ["keyspace"],
   keySpecs: [keyAt(1, "RW", "access", "delete"), keyAt(2, "OW", "insert")],
   arguments: [KEY, { name: "newkey", type: "key", keySpecIndex: 1 }],
   history: [["3.2.0", "Renaming a key to its own name is no longer an error."]],
   cost: moveCost,
-  run: runRenameNx,
-};
-
-function runRenameNx(context: WriteContext): void {
-  const outcome = moveKey(context, { replace: false });
-  if (outcome !== "missing") context.reply.integer(outcome === "moved" ? 1 : 0);
-}
+  run(context) {
+    const outcome = moveKey(context, { replace: false });
+    if (outcome !== "missing") context.reply.integer(outcome === "moved" ? 1 : 0);
+  },
+});
 
 /** COPY source destination [DB destination-db] [REPLACE] */
-export const copy: WriteCommand = {
-  kind: "write",
-  name: "copy",
+export const copy: WriteCommand = write("copy", "generic", {
   summary: "Copies the value of a key to another key",
   complexity: "O(1) for a string, O(N) for a collection of N elements",
   since: "6.2.0",
-  group: "generic",
   arity: -3,
   needsLevel: BASE_LEVEL,
   flags: ["write", "denyoom"],
-  categories: ["keyspace", "write", "slow"],
+  categories: ["keyspace"],
   databasesOf: (argv, selected) => {
     let used = selected;
     for (let index = 4; index < argv.count; index++) used |= databaseBit(argv, index);
@@ -101,35 +88,33 @@ export const copy: WriteCommand = {
   arguments: [
     { name: "source", type: "key", keySpecIndex: 0 },
     { name: "destination", type: "key", keySpecIndex: 1 },
-    { name: "destination-db", type: "integer", token: "DB", flags: ["optional"] },
-    { name: "replace", type: "pure-token", token: "REPLACE", flags: ["optional"] },
+    optional(arg("destination-db", "integer", "DB")),
+    optional(word("REPLACE")),
   ],
   grows: "byCopies",
   cost: copyCost,
-  run: runCopy,
-};
-
-function runCopy(context: WriteContext): void {
-  const { argv, keyspace, nowMs, reply } = context;
-  const options = parseOptions(context);
-  if (typeof options === "string") {
-    reply.error(options);
-    return;
-  }
-  if (options.database === keyspace.database && sameArguments(argv, 1, 2)) {
-    reply.error("ERR source and destination objects are the same");
-    return;
-  }
-  const source = findKeyToRead(context, 1);
-  const isCopied = withDatabase(keyspace, options.database, () => {
-    if (source === 0 || (!options.replace && findKey(context, 2) !== 0)) return false;
-    const to = { buffer: argv.buffer, start: argv.starts[2], end: argv.ends[2] };
-    keyspace.copyTo(source, to, nowMs);
-    context.changed(2, KeyEvent.Generic, "copy_to");
-    return true;
-  });
-  reply.integer(isCopied ? 1 : 0);
-}
+  run(context) {
+    const { argv, keyspace, nowMs, reply } = context;
+    const options = parseOptions(context);
+    if (typeof options === "string") {
+      reply.error(options);
+      return;
+    }
+    if (options.database === keyspace.database && sameArguments(argv, 1, 2)) {
+      reply.error("ERR source and destination objects are the same");
+      return;
+    }
+    const source = findKeyToRead(context, 1);
+    const isCopied = withDatabase(keyspace, options.database, () => {
+      if (source === 0 || (!options.replace && findKey(context, 2) !== 0)) return false;
+      const to = { buffer: argv.buffer, start: argv.starts[2], end: argv.ends[2] };
+      keyspace.copyTo(source, to, nowMs);
+      context.changed(2, KeyEvent.Generic, "copy_to");
+      return true;
+    });
+    reply.integer(isCopied ? 1 : 0);
+  },
+});
 
 interface CopyOptions {
   readonly replace: boolean;
@@ -155,40 +140,35 @@ function parseOptions({ argv, keyspace, featureLevel }: WriteContext): CopyOptio
 }
 
 /** MOVE key database */
-export const move: WriteCommand = {
-  kind: "write",
-  name: "move",
+export const move: WriteCommand = write("move", "generic", {
   summary: "Moves a key to another database",
   complexity: "O(1)",
   since: "1.0.0",
-  group: "generic",
   arity: 3,
   flags: ["write", "fast"],
-  categories: ["keyspace", "write", "fast"],
+  categories: ["keyspace"],
   databasesOf: (argv, selected) => selected | databaseBit(argv, 2),
   keySpecs: [keyAt(1, "RW", "access", "update")],
-  arguments: [KEY, { name: "db", type: "integer" }],
+  arguments: [KEY, arg("db", "integer")],
   needsLevel: DATABASES_LEVEL,
   wasNotForScripts: true,
   cost: moveCost,
-  run: runMove,
-};
-
-function runMove(context: WriteContext): void {
-  const { argv, keyspace, featureLevel, nowMs, reply } = context;
-  const from = keyspace.database;
-  const to = usableDatabase(argv, 2, featureLevel);
-  if (typeof to === "string") return reply.error(to);
-  if (to === from) return reply.error("ERR source and destination objects are the same");
-  const ref = findKey(context, 1);
-  const isMoved = withDatabase(keyspace, to, () => {
-    if (ref === 0 || findKey(context, 1) !== 0) return false;
-    const key = { buffer: argv.buffer, start: argv.starts[1], end: argv.ends[1] };
-    addCopyEffort(keyspace.valueLength(ref));
-    keyspace.moveTo(ref, key, nowMs);
-    withDatabase(keyspace, from, () => context.changed(1, KeyEvent.Generic, "move_from"));
-    context.changed(1, KeyEvent.Generic, "move_to");
-    return true;
-  });
-  return reply.integer(isMoved ? 1 : 0);
-}
+  run(context) {
+    const { argv, keyspace, featureLevel, nowMs, reply } = context;
+    const from = keyspace.database;
+    const to = usableDatabase(argv, 2, featureLevel);
+    if (typeof to === "string") return reply.error(to);
+    if (to === from) return reply.error("ERR source and destination objects are the same");
+    const ref = findKey(context, 1);
+    const isMoved = withDatabase(keyspace, to, () => {
+      if (ref === 0 || findKey(context, 1) !== 0) return false;
+      const key = { buffer: argv.buffer, start: argv.starts[1], end: argv.ends[1] };
+      addCopyEffort(keyspace.valueLength(ref));
+      keyspace.moveTo(ref, key, nowMs);
+      withDatabase(keyspace, from, () => context.changed(1, KeyEvent.Generic, "move_from"));
+      context.changed(1, KeyEvent.Generic, "move_to");
+      return true;
+    });
+    return reply.integer(isMoved ? 1 : 0);
+  },
+});

@@ -1,205 +1,171 @@
 /** OBJECT and its subcommands. */
 import { BASE_LEVEL } from "../../feature-level.ts";
 import { parseSmallInteger } from "../arguments/integer.ts";
-import type { ContainerCommand, KeyContext, ReadCommand } from "../command.ts";
+import { container, KEY, keyAt, read } from "../builders.ts";
+import type { ContainerCommand, ReadCommand } from "../command.ts";
 import { basicCost } from "../costs.ts";
-import { KEY, keyAt } from "../key-specs.ts";
 import { findKeyUntouched } from "../lookup.ts";
 import { replyHelp } from "../registry/help.ts";
 import { VALUE_TYPES } from "../value-types.ts";
 
 /** OBJECT ENCODING key */
-const objectEncoding: ReadCommand = {
-  kind: "read",
-  name: "object|encoding",
+const objectEncoding: ReadCommand = read("object|encoding", "generic", {
   summary: "Returns the internal encoding of a value",
   differs:
     "a value created by `INCRBYFLOAT`, `BITOP` or `PFMERGE` is reported as if `SET` had " +
     "created it",
   complexity: "O(1)",
   since: "2.2.3",
-  group: "generic",
   arity: 3,
   needsLevel: BASE_LEVEL,
   flags: ["readonly"],
-  categories: ["keyspace", "read", "slow"],
+  categories: ["keyspace"],
   keySpecs: [keyAt(2, "RO")],
   arguments: [KEY],
   tips: ["nondeterministic_output"],
   cost: basicCost,
-  run: runEncoding,
-};
-
-function runEncoding(context: KeyContext): void {
-  const { keyspace, reply } = context;
-  const ref = findKeyUntouched(context, 2);
-  if (ref === 0) reply.nullBulk();
-  else reply.bulkText(VALUE_TYPES[keyspace.type(ref)].encoding(keyspace, ref));
-}
+  run(context) {
+    const { keyspace, reply } = context;
+    const ref = findKeyUntouched(context, 2);
+    if (ref === 0) reply.nullBulk();
+    else reply.bulkText(VALUE_TYPES[keyspace.type(ref)].encoding(keyspace, ref));
+  },
+});
 
 /** What Redis says to who asks for what the policy does not keep. */
 const AFTER_A_CHANGE: string =
   "Please note that when switching between policies at runtime LRU and LFU data will take some time to adjust.";
 
 /** OBJECT IDLETIME key */
-const objectIdletime: ReadCommand = {
-  kind: "read",
-  name: "object|idletime",
+const objectIdletime: ReadCommand = read("object|idletime", "generic", {
   summary: "Returns the number of seconds since a key was last accessed",
   differs:
     "each node counts only the accesses that it has seen, so the command is not allowed in " +
     "scripts",
   complexity: "O(1)",
   since: "2.2.3",
-  group: "generic",
   arity: 3,
   needsLevel: BASE_LEVEL,
   flags: ["readonly"],
-  categories: ["keyspace", "read", "slow"],
+  categories: ["keyspace"],
   keySpecs: [keyAt(2, "RO")],
   arguments: [KEY],
   tips: ["nondeterministic_output"],
   tellsOfNode: true,
   cost: basicCost,
-  run: runIdleTime,
-};
-
-function runIdleTime(context: KeyContext): void {
-  const { keyspace, nowMs, reply } = context;
-  const ref = findKeyUntouched(context, 2);
-  if (ref === 0) reply.nullBulk();
-  else if (!keyspace.countsUses) reply.integer(keyspace.idleSeconds(ref, nowMs));
-  else {
-    reply.error(
-      `ERR An LFU maxmemory policy is selected, idle time not tracked. ${AFTER_A_CHANGE}`,
-    );
-  }
-}
+  run(context) {
+    const { keyspace, nowMs, reply } = context;
+    const ref = findKeyUntouched(context, 2);
+    if (ref === 0) reply.nullBulk();
+    else if (!keyspace.countsUses) reply.integer(keyspace.idleSeconds(ref, nowMs));
+    else {
+      reply.error(
+        `ERR An LFU maxmemory policy is selected, idle time not tracked. ${AFTER_A_CHANGE}`,
+      );
+    }
+  },
+});
 
 /** OBJECT FREQ key */
-const objectFreq: ReadCommand = {
-  kind: "read",
-  name: "object|freq",
+const objectFreq: ReadCommand = read("object|freq", "generic", {
   summary: "Returns the logarithmic access frequency counter of a key",
   differs:
     "each node counts only the accesses that it has seen, so the command is not allowed in " +
     "scripts",
   complexity: "O(1)",
   since: "4.0.0",
-  group: "generic",
   arity: 3,
   needsLevel: BASE_LEVEL,
   flags: ["readonly"],
-  categories: ["keyspace", "read", "slow"],
+  categories: ["keyspace"],
   keySpecs: [keyAt(2, "RO")],
   arguments: [KEY],
   tips: ["nondeterministic_output"],
   tellsOfNode: true,
   cost: basicCost,
-  run: runFreq,
-};
-
-function runFreq(context: KeyContext): void {
-  const { keyspace, nowMs, reply } = context;
-  const ref = findKeyUntouched(context, 2);
-  if (ref === 0) reply.nullBulk();
-  else if (keyspace.countsUses) reply.integer(keyspace.frequency(ref, nowMs));
-  else {
-    reply.error(
-      `ERR An LFU maxmemory policy is not selected, access frequency not tracked. ${AFTER_A_CHANGE}`,
-    );
-  }
-}
+  run(context) {
+    const { keyspace, nowMs, reply } = context;
+    const ref = findKeyUntouched(context, 2);
+    if (ref === 0) reply.nullBulk();
+    else if (keyspace.countsUses) reply.integer(keyspace.frequency(ref, nowMs));
+    else {
+      reply.error(
+        `ERR An LFU maxmemory policy is not selected, access frequency not tracked. ${AFTER_A_CHANGE}`,
+      );
+    }
+  },
+});
 
 /** OBJECT REFCOUNT key */
-const objectRefcount: ReadCommand = {
-  kind: "read",
-  name: "object|refcount",
+const objectRefcount: ReadCommand = read("object|refcount", "generic", {
   summary: "Returns the reference count of a value",
   differs:
     "a value created by `INCRBYFLOAT`, `BITOP` or `PFMERGE` is reported as if `SET` had " +
     "created it",
   complexity: "O(1)",
   since: "2.2.3",
-  group: "generic",
   arity: 3,
   needsLevel: BASE_LEVEL,
   flags: ["readonly"],
-  categories: ["keyspace", "read", "slow"],
+  categories: ["keyspace"],
   keySpecs: [keyAt(2, "RO")],
   arguments: [KEY],
   tips: ["nondeterministic_output"],
   cost: basicCost,
-  run: runRefcount,
-};
+  run(context) {
+    const { keyspace, reply } = context;
+    const ref = findKeyUntouched(context, 2);
+    if (ref === 0) {
+      reply.nullBulk();
+      return;
+    }
+    const start = keyspace.valueStart(ref);
+    const end = start + keyspace.valueLength(ref);
+    const value = keyspace.isInteger(ref)
+      ? parseSmallInteger(keyspace.valueBuffer(ref), start, end)
+      : NaN;
+    reply.integer(value >= 0 && value < SHARED_INTEGERS ? SHARED_COUNT : 1);
+  },
+});
 
 /** Redis shares the objects of the integers below this, and says so by the greatest count there is. */
 const SHARED_INTEGERS = 10_000;
 const SHARED_COUNT = 2_147_483_647;
 
-function runRefcount(context: KeyContext): void {
-  const { keyspace, reply } = context;
-  const ref = findKeyUntouched(context, 2);
-  if (ref === 0) {
-    reply.nullBulk();
-    return;
-  }
-  const start = keyspace.valueStart(ref);
-  const end = start + keyspace.valueLength(ref);
-  const value = keyspace.isInteger(ref)
-    ? parseSmallInteger(keyspace.valueBuffer(ref), start, end)
-    : NaN;
-  reply.integer(value >= 0 && value < SHARED_INTEGERS ? SHARED_COUNT : 1);
-}
-
 /** OBJECT HELP */
-const objectHelp: ReadCommand = {
-  kind: "read",
-  name: "object|help",
+const objectHelp: ReadCommand = read("object|help", "generic", {
   summary: "Returns help text for the subcommands",
   complexity: "O(1)",
   since: "6.2.0",
-  group: "generic",
   arity: 2,
   needsLevel: BASE_LEVEL,
   flags: ["loading", "stale"],
-  categories: ["keyspace", "slow"],
-  keySpecs: [],
-  arguments: [],
+  categories: ["keyspace"],
   cost: basicCost,
-  run: runHelp,
-};
-
-function runHelp(context: KeyContext): void {
-  replyHelp(context, "OBJECT", [
-    "ENCODING <key>",
-    "    Return the kind of internal representation used in order to store the value",
-    "    associated with a <key>.",
-    "FREQ <key>",
-    "    Return the access frequency index of the <key>. The returned integer is",
-    "    proportional to the logarithm of the recent access frequency of the key.",
-    "IDLETIME <key>",
-    "    Return the idle time of the <key>, that is the approximated number of",
-    "    seconds elapsed since the last access to the key.",
-    "REFCOUNT <key>",
-    "    Return the number of references of the value associated with the specified",
-    "    <key>.",
-  ]);
-}
+  run(context) {
+    replyHelp(context, "OBJECT", [
+      "ENCODING <key>",
+      "    Return the kind of internal representation used in order to store the value",
+      "    associated with a <key>.",
+      "FREQ <key>",
+      "    Return the access frequency index of the <key>. The returned integer is",
+      "    proportional to the logarithm of the recent access frequency of the key.",
+      "IDLETIME <key>",
+      "    Return the idle time of the <key>, that is the approximated number of",
+      "    seconds elapsed since the last access to the key.",
+      "REFCOUNT <key>",
+      "    Return the number of references of the value associated with the specified",
+      "    <key>.",
+    ]);
+  },
+});
 
 /** OBJECT ENCODING | FREQ | HELP | IDLETIME | REFCOUNT */
-export const object: ContainerCommand = {
-  kind: "container",
-  name: "object",
+export const object: ContainerCommand = container("object", "generic", {
   summary: "A container for object introspection commands",
   complexity: "Depends on the subcommand",
   since: "2.2.3",
-  group: "generic",
   arity: -2,
   needsLevel: BASE_LEVEL,
-  flags: [],
-  categories: ["slow"],
-  keySpecs: [],
-  arguments: [],
   subcommands: [objectEncoding, objectFreq, objectHelp, objectIdletime, objectRefcount],
-};
+});

@@ -3,6 +3,7 @@ import { Glob, GLOB_BYTES_MAX, PATTERN_TOO_LONG } from "@ferrite/acl";
 import type { EntryRef } from "@ferrite/storage";
 import { BASE_LEVEL } from "../../feature-level.ts";
 import { INVALID_CURSOR, parseCursor, parseScanOptions } from "../arguments/scan-options.ts";
+import { arg, optional, read } from "../builders.ts";
 import type { KeyContext, ReadCommand } from "../command.ts";
 import { WALK_NS } from "../costs.ts";
 import { matchesWithEffort } from "../effort.ts";
@@ -42,9 +43,7 @@ function isHidden({ keyspace, slots }: KeyContext, ref: EntryRef): boolean {
 }
 
 /** KEYS pattern */
-export const keys: ReadCommand = {
-  kind: "read",
-  name: "keys",
+export const keys: ReadCommand = read("keys", "generic", {
   summary: "Lists the keys that match a pattern",
   differs:
     "patterns longer than 4,096 bytes are rejected, because matching time grows with pattern " +
@@ -53,118 +52,101 @@ export const keys: ReadCommand = {
     "O(N) where N is the number of keys of the database, for names and patterns of bounded " +
     "length",
   since: "1.0.0",
-  group: "generic",
   arity: 2,
   needsLevel: BASE_LEVEL,
   flags: ["readonly"],
-  categories: ["keyspace", "read", "slow", "dangerous"],
-  keySpecs: [],
-  arguments: [{ name: "pattern", type: "pattern" }],
+  categories: ["keyspace", "dangerous"],
+  arguments: [arg("pattern", "pattern")],
   tips: ["request_policy:all_shards", "nondeterministic_output_order"],
   cost: keysCost,
-  run: runKeys,
-};
+  run(context) {
+    const { argv, keyspace, nowMs, reply } = context;
+    if (argv.length(1) > GLOB_BYTES_MAX) {
+      reply.error(PATTERN_TOO_LONG);
+      return;
+    }
+    const glob = new Glob(argv.bytes(1));
+    const found: EntryRef[] = [];
+    keyspace.forEach(nowMs, (ref) => {
+      if (isHidden(context, ref)) return;
+      if (!glob.matchesAll && !entryMatches(context, ref, glob)) return;
+      context.budget?.require(WALK_NS, FOUND_BYTES);
+      found.push(ref);
+    });
+    replyKeys(context, found);
+  },
+});
 
 /** For each key in the list of matches, with the garbage of its growth. */
 const FOUND_BYTES = 16;
 
-function runKeys(context: KeyContext): void {
-  const { argv, keyspace, nowMs, reply } = context;
-  if (argv.length(1) > GLOB_BYTES_MAX) {
-    reply.error(PATTERN_TOO_LONG);
-    return;
-  }
-  const glob = new Glob(argv.bytes(1));
-  const found: EntryRef[] = [];
-  keyspace.forEach(nowMs, (ref) => {
-    if (isHidden(context, ref)) return;
-    if (!glob.matchesAll && !entryMatches(context, ref, glob)) return;
-    context.budget?.require(WALK_NS, FOUND_BYTES);
-    found.push(ref);
-  });
-  replyKeys(context, found);
-}
-
 /** SCAN cursor [MATCH pattern] [COUNT count] [TYPE type] */
-export const scan: ReadCommand = {
-  kind: "read",
-  name: "scan",
+export const scan: ReadCommand = read("scan", "generic", {
   summary: "Iterates over keys with a cursor",
   differs:
     "patterns longer than 4,096 bytes are rejected, because matching time grows with pattern " +
     "length",
   complexity: "O(1) per call, O(N) for all keys",
   since: "2.8.0",
-  group: "generic",
   arity: -2,
   needsLevel: BASE_LEVEL,
   flags: ["readonly"],
-  categories: ["keyspace", "read", "slow"],
-  keySpecs: [],
+  categories: ["keyspace"],
   arguments: [
-    { name: "cursor", type: "integer" },
-    { name: "pattern", type: "pattern", token: "MATCH", flags: ["optional"] },
-    { name: "count", type: "integer", token: "COUNT", flags: ["optional"] },
-    { name: "type", type: "string", token: "TYPE", since: "6.0.0", flags: ["optional"] },
+    arg("cursor", "integer"),
+    optional(arg("pattern", "pattern", "MATCH")),
+    optional(arg("count", "integer", "COUNT")),
+    { ...optional(arg("type", "string", "TYPE")), since: "6.0.0" },
   ],
   history: [["6.0.0", "Added the `TYPE` option."]],
   tips: ["nondeterministic_output", "request_policy:special"],
   cost: scanCost,
-  run: runScan,
-};
-
-function runScan(context: KeyContext): void {
-  const { argv, keyspace, nowMs, reply } = context;
-  const cursor = parseCursor(argv.latin1(1));
-  if (cursor === null) {
-    reply.error(INVALID_CURSOR);
-    return;
-  }
-  const options = parseScanOptions(argv, 2, "type");
-  if (typeof options === "string") {
-    reply.error(options);
-    return;
-  }
-  const { count, glob, type } = options;
-  const found: EntryRef[] = [];
-  const next = keyspace.scan(cursor, count, nowMs, (ref) => {
-    if (isHidden(context, ref)) return;
-    if (glob !== null && !entryMatches(context, ref, glob)) return;
-    if (type !== null && typeName(keyspace.type(ref)).toLowerCase() !== type) return;
-    found.push(ref);
-  });
-  reply.array(2);
-  reply.bulkText(next.toString());
-  replyKeys(context, found);
-}
+  run(context) {
+    const { argv, keyspace, nowMs, reply } = context;
+    const cursor = parseCursor(argv.latin1(1));
+    if (cursor === null) {
+      reply.error(INVALID_CURSOR);
+      return;
+    }
+    const options = parseScanOptions(argv, 2, "type");
+    if (typeof options === "string") {
+      reply.error(options);
+      return;
+    }
+    const { count, glob, type } = options;
+    const found: EntryRef[] = [];
+    const next = keyspace.scan(cursor, count, nowMs, (ref) => {
+      if (isHidden(context, ref)) return;
+      if (glob !== null && !entryMatches(context, ref, glob)) return;
+      if (type !== null && typeName(keyspace.type(ref)).toLowerCase() !== type) return;
+      found.push(ref);
+    });
+    reply.array(2);
+    reply.bulkText(next.toString());
+    replyKeys(context, found);
+  },
+});
 
 /** RANDOMKEY */
-export const randomkey: ReadCommand = {
-  kind: "read",
-  name: "randomkey",
+export const randomkey: ReadCommand = read("randomkey", "generic", {
   summary: "Returns a random key",
   complexity: "O(1)",
   since: "1.0.0",
-  group: "generic",
   arity: 1,
   needsLevel: BASE_LEVEL,
   flags: ["readonly"],
-  categories: ["keyspace", "read", "slow"],
-  keySpecs: [],
-  arguments: [],
+  categories: ["keyspace"],
   tips: ["request_policy:all_shards", "nondeterministic_output"],
   cost: randomKeyCost,
-  run: runRandomKey,
-};
+  run(context) {
+    for (let draws = 0; draws < DRAWS_MAX; draws++) {
+      const ref = context.keyspace.randomKey(() => context.random(), context.nowMs);
+      if (ref === 0) break;
+      if (!isHidden(context, ref)) return replyKey(context, ref);
+    }
+    context.reply.nullBulk();
+  },
+});
 
 /** While nearly all keys are hidden because slots are being moved, the reply may be nil. */
 const DRAWS_MAX = 100;
-
-function runRandomKey(context: KeyContext): void {
-  for (let draws = 0; draws < DRAWS_MAX; draws++) {
-    const ref = context.keyspace.randomKey(() => context.random(), context.nowMs);
-    if (ref === 0) break;
-    if (!isHidden(context, ref)) return replyKey(context, ref);
-  }
-  context.reply.nullBulk();
-}

@@ -1,23 +1,20 @@
 /** SORT and SORT_RO. */
 import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
+import { arg, block, KEY, keyAt, oneOf, optional, read, word, write } from "../builders.ts";
 import type { ReadCommand, WriteCommand } from "../command.ts";
-import { KEY, keyAt } from "../key-specs.ts";
 import { sortCost } from "./costs.ts";
 import { sortElements } from "./sort-elements.ts";
 import { sortDestination, unnamedSortKeys } from "./sort-words.ts";
 
 /** SORT key [BY pattern] [LIMIT offset count] [GET pattern [GET pattern ...]] [ASC | DESC] [ALPHA] [STORE destination] */
-export const sort: WriteCommand = {
-  kind: "write",
-  name: "sort",
+export const sort: WriteCommand = write("sort", "generic", {
   summary: "Sorts the elements of a list, set or sorted set, and can store the result",
   complexity: "O(N+M*log(M)) for N elements of which M are returned; O(N) without sorting",
   since: "1.0.0",
-  group: "generic",
   arity: -2,
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["write", "denyoom", "movablekeys"],
-  categories: ["write", "set", "sortedset", "list", "slow", "dangerous"],
+  categories: ["set", "sortedset", "list", "dangerous"],
   keySpecs: [
     keyAt(1, "RO", "access"),
     {
@@ -35,34 +32,18 @@ export const sort: WriteCommand = {
   ],
   arguments: [
     KEY,
-    { name: "pattern", type: "pattern", keySpecIndex: 1, token: "BY", flags: ["optional"] },
+    { ...optional(arg("pattern", "pattern", "BY")), keySpecIndex: 1 },
     {
-      name: "offset_count",
-      type: "block",
+      ...optional(block("offset_count", arg("offset", "integer"), arg("count", "integer"))),
       token: "LIMIT",
-      flags: ["optional"],
-      arguments: [
-        { name: "offset", type: "integer" },
-        { name: "count", type: "integer" },
-      ],
     },
     {
-      name: "pattern",
-      type: "pattern",
+      ...arg("pattern", "pattern", "GET"),
       keySpecIndex: 1,
-      token: "GET",
       flags: ["optional", "multiple", "multiple_token"],
     },
-    {
-      name: "order",
-      type: "oneof",
-      flags: ["optional"],
-      arguments: [
-        { name: "asc", type: "pure-token", token: "ASC" },
-        { name: "desc", type: "pure-token", token: "DESC" },
-      ],
-    },
-    { name: "sorting", type: "pure-token", token: "ALPHA", flags: ["optional"] },
+    optional(oneOf("order", word("ASC"), word("DESC"))),
+    optional(word("ALPHA", "sorting")),
     { name: "destination", type: "key", keySpecIndex: 2, token: "STORE", flags: ["optional"] },
   ],
   furtherKeysOf: sortDestination,
@@ -70,20 +51,17 @@ export const sort: WriteCommand = {
   grows: "byCopies",
   cost: sortCost,
   run: (context) => sortElements(context, context),
-};
+});
 
 /** SORT_RO key [BY pattern] [LIMIT offset count] [GET pattern [GET pattern ...]] [ASC | DESC] [ALPHA] */
-export const sortRo: ReadCommand = {
-  kind: "read",
-  name: "sort_ro",
+export const sortRo: ReadCommand = read("sort_ro", "generic", {
   summary: "Returns the sorted elements of a list, set or sorted set",
   complexity: "O(N+M*log(M)) for N elements of which M are returned; O(N) without sorting",
   since: "7.0.0",
-  group: "generic",
   arity: -2,
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["readonly", "movablekeys"],
-  categories: ["read", "set", "sortedset", "list", "slow", "dangerous"],
+  categories: ["set", "sortedset", "list", "dangerous"],
   keySpecs: [
     keyAt(1, "RO", "access"),
     {
@@ -95,36 +73,20 @@ export const sortRo: ReadCommand = {
   ],
   arguments: [
     KEY,
-    { name: "pattern", type: "pattern", keySpecIndex: 1, token: "BY", flags: ["optional"] },
+    { ...optional(arg("pattern", "pattern", "BY")), keySpecIndex: 1 },
     {
-      name: "offset_count",
-      type: "block",
+      ...optional(block("offset_count", arg("offset", "integer"), arg("count", "integer"))),
       token: "LIMIT",
-      flags: ["optional"],
-      arguments: [
-        { name: "offset", type: "integer" },
-        { name: "count", type: "integer" },
-      ],
     },
     {
-      name: "pattern",
-      type: "pattern",
+      ...arg("pattern", "pattern", "GET"),
       keySpecIndex: 1,
-      token: "GET",
       flags: ["optional", "multiple", "multiple_token"],
     },
-    {
-      name: "order",
-      type: "oneof",
-      flags: ["optional"],
-      arguments: [
-        { name: "asc", type: "pure-token", token: "ASC" },
-        { name: "desc", type: "pure-token", token: "DESC" },
-      ],
-    },
-    { name: "sorting", type: "pure-token", token: "ALPHA", flags: ["optional"] },
+    optional(oneOf("order", word("ASC"), word("DESC"))),
+    optional(word("ALPHA", "sorting")),
   ],
   unnamedKeysOf: unnamedSortKeys,
   cost: sortCost,
   run: (context) => sortElements(context, null),
-};
+});

@@ -1,7 +1,7 @@
 /** GEORADIUS and GEORADIUSBYMEMBER, with their read-only forms. */
 import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
+import { arg, block, KEY, keyAt, oneOf, optional, read, word, write } from "../builders.ts";
 import type { ReadCommand, WriteCommand } from "../command.ts";
-import { KEY, keyAt } from "../key-specs.ts";
 import { searchCost } from "./costs.ts";
 import type { SearchForm } from "./search-request.ts";
 import { searchPlaces } from "./search.ts";
@@ -9,17 +9,13 @@ import { searchPlaces } from "./search.ts";
 const GEORADIUS_FORM: SearchForm = { kind: "radius", mayStore: true };
 
 /** GEORADIUS key longitude latitude radius <M | KM | FT | MI> [WITHCOORD] [WITHDIST] [WITHHASH] [COUNT count [ANY]] [ASC | DESC] [STORE key] [STOREDIST key] */
-export const georadius: WriteCommand = {
-  kind: "write",
-  name: "georadius",
+export const georadius: WriteCommand = write("georadius", "geo", {
   summary: "Finds members within a distance from a point, and can store them",
   complexity: "O(N+log(M)) for N members in the square around the circle and M in the index",
   since: "3.2.0",
-  group: "geo",
   arity: -6,
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["write", "denyoom", "movablekeys"],
-  categories: ["write", "geo", "slow"],
   keySpecs: [
     keyAt(1, "RO", "access"),
     {
@@ -35,40 +31,20 @@ export const georadius: WriteCommand = {
   ],
   arguments: [
     KEY,
-    { name: "longitude", type: "double" },
-    { name: "latitude", type: "double" },
-    { name: "radius", type: "double" },
-    {
-      name: "unit",
-      type: "oneof",
-      arguments: [
-        { name: "m", type: "pure-token", token: "M" },
-        { name: "km", type: "pure-token", token: "KM" },
-        { name: "ft", type: "pure-token", token: "FT" },
-        { name: "mi", type: "pure-token", token: "MI" },
-      ],
-    },
-    { name: "withcoord", type: "pure-token", token: "WITHCOORD", flags: ["optional"] },
-    { name: "withdist", type: "pure-token", token: "WITHDIST", flags: ["optional"] },
-    { name: "withhash", type: "pure-token", token: "WITHHASH", flags: ["optional"] },
-    {
-      name: "count",
-      type: "block",
-      flags: ["optional"],
-      arguments: [
-        { name: "count", type: "integer", token: "COUNT" },
-        { name: "any", type: "pure-token", token: "ANY", since: "6.2.0", flags: ["optional"] },
-      ],
-    },
-    {
-      name: "order",
-      type: "oneof",
-      flags: ["optional"],
-      arguments: [
-        { name: "asc", type: "pure-token", token: "ASC" },
-        { name: "desc", type: "pure-token", token: "DESC" },
-      ],
-    },
+    arg("longitude", "double"),
+    arg("latitude", "double"),
+    arg("radius", "double"),
+    oneOf("unit", word("M"), word("KM"), word("FT"), word("MI")),
+    optional(word("WITHCOORD")),
+    optional(word("WITHDIST")),
+    optional(word("WITHHASH")),
+    optional(
+      block("count", arg("count", "integer", "COUNT"), {
+        ...optional(word("ANY")),
+        since: "6.2.0",
+      }),
+    ),
+    optional(oneOf("order", word("ASC"), word("DESC"))),
     { name: "key", type: "key", keySpecIndex: 1, token: "STORE", flags: ["optional"] },
     { name: "key", type: "key", keySpecIndex: 2, token: "STOREDIST", flags: ["optional"] },
   ],
@@ -82,59 +58,35 @@ export const georadius: WriteCommand = {
   grows: "byCopies",
   cost: searchCost(GEORADIUS_FORM),
   run: (context) => searchPlaces(context, GEORADIUS_FORM, context),
-};
+});
 
 const GEORADIUS_RO_FORM: SearchForm = { kind: "radius", mayStore: false };
 
 /** GEORADIUS_RO key longitude latitude radius <M | KM | FT | MI> [WITHCOORD] [WITHDIST] [WITHHASH] [COUNT count [ANY]] [ASC | DESC] */
-export const georadiusRo: ReadCommand = {
-  kind: "read",
-  name: "georadius_ro",
+export const georadiusRo: ReadCommand = read("georadius_ro", "geo", {
   summary: "Finds members within a distance from a point",
   complexity: "O(N+log(M)) for N members in the square around the circle and M in the index",
   since: "3.2.10",
-  group: "geo",
   arity: -6,
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["readonly"],
-  categories: ["read", "geo", "slow"],
   keySpecs: [keyAt(1, "RO", "access")],
   arguments: [
     KEY,
-    { name: "longitude", type: "double" },
-    { name: "latitude", type: "double" },
-    { name: "radius", type: "double" },
-    {
-      name: "unit",
-      type: "oneof",
-      arguments: [
-        { name: "m", type: "pure-token", token: "M" },
-        { name: "km", type: "pure-token", token: "KM" },
-        { name: "ft", type: "pure-token", token: "FT" },
-        { name: "mi", type: "pure-token", token: "MI" },
-      ],
-    },
-    { name: "withcoord", type: "pure-token", token: "WITHCOORD", flags: ["optional"] },
-    { name: "withdist", type: "pure-token", token: "WITHDIST", flags: ["optional"] },
-    { name: "withhash", type: "pure-token", token: "WITHHASH", flags: ["optional"] },
-    {
-      name: "count",
-      type: "block",
-      flags: ["optional"],
-      arguments: [
-        { name: "count", type: "integer", token: "COUNT" },
-        { name: "any", type: "pure-token", token: "ANY", since: "6.2.0", flags: ["optional"] },
-      ],
-    },
-    {
-      name: "order",
-      type: "oneof",
-      flags: ["optional"],
-      arguments: [
-        { name: "asc", type: "pure-token", token: "ASC" },
-        { name: "desc", type: "pure-token", token: "DESC" },
-      ],
-    },
+    arg("longitude", "double"),
+    arg("latitude", "double"),
+    arg("radius", "double"),
+    oneOf("unit", word("M"), word("KM"), word("FT"), word("MI")),
+    optional(word("WITHCOORD")),
+    optional(word("WITHDIST")),
+    optional(word("WITHHASH")),
+    optional(
+      block("count", arg("count", "integer", "COUNT"), {
+        ...optional(word("ANY")),
+        since: "6.2.0",
+      }),
+    ),
+    optional(oneOf("order", word("ASC"), word("DESC"))),
   ],
   history: [["6.2.0", "Added the `ANY` option for `COUNT`."]],
   docFlags: ["deprecated"],
@@ -142,22 +94,18 @@ export const georadiusRo: ReadCommand = {
   replacedBy: "`GEOSEARCH` with the `BYRADIUS` argument",
   cost: searchCost(GEORADIUS_RO_FORM),
   run: (context) => searchPlaces(context, GEORADIUS_RO_FORM),
-};
+});
 
 const GEORADIUSBYMEMBER_FORM: SearchForm = { kind: "radiusbymember", mayStore: true };
 
 /** GEORADIUSBYMEMBER key member radius <M | KM | FT | MI> [WITHCOORD] [WITHDIST] [WITHHASH] [COUNT count [ANY]] [ASC | DESC] [STORE key] [STOREDIST key] */
-export const georadiusbymember: WriteCommand = {
-  kind: "write",
-  name: "georadiusbymember",
+export const georadiusbymember: WriteCommand = write("georadiusbymember", "geo", {
   summary: "Finds members within a distance from another member, and can store them",
   complexity: "O(N+log(M)) for N members in the square around the circle and M in the index",
   since: "3.2.0",
-  group: "geo",
   arity: -5,
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["write", "denyoom", "movablekeys"],
-  categories: ["write", "geo", "slow"],
   keySpecs: [
     keyAt(1, "RO", "access"),
     {
@@ -173,39 +121,14 @@ export const georadiusbymember: WriteCommand = {
   ],
   arguments: [
     KEY,
-    { name: "member", type: "string" },
-    { name: "radius", type: "double" },
-    {
-      name: "unit",
-      type: "oneof",
-      arguments: [
-        { name: "m", type: "pure-token", token: "M" },
-        { name: "km", type: "pure-token", token: "KM" },
-        { name: "ft", type: "pure-token", token: "FT" },
-        { name: "mi", type: "pure-token", token: "MI" },
-      ],
-    },
-    { name: "withcoord", type: "pure-token", token: "WITHCOORD", flags: ["optional"] },
-    { name: "withdist", type: "pure-token", token: "WITHDIST", flags: ["optional"] },
-    { name: "withhash", type: "pure-token", token: "WITHHASH", flags: ["optional"] },
-    {
-      name: "count",
-      type: "block",
-      flags: ["optional"],
-      arguments: [
-        { name: "count", type: "integer", token: "COUNT" },
-        { name: "any", type: "pure-token", token: "ANY", flags: ["optional"] },
-      ],
-    },
-    {
-      name: "order",
-      type: "oneof",
-      flags: ["optional"],
-      arguments: [
-        { name: "asc", type: "pure-token", token: "ASC" },
-        { name: "desc", type: "pure-token", token: "DESC" },
-      ],
-    },
+    arg("member", "string"),
+    arg("radius", "double"),
+    oneOf("unit", word("M"), word("KM"), word("FT"), word("MI")),
+    optional(word("WITHCOORD")),
+    optional(word("WITHDIST")),
+    optional(word("WITHHASH")),
+    optional(block("count", arg("count", "integer", "COUNT"), optional(word("ANY")))),
+    optional(oneOf("order", word("ASC"), word("DESC"))),
     { name: "key", type: "key", keySpecIndex: 1, token: "STORE", flags: ["optional"] },
     { name: "key", type: "key", keySpecIndex: 2, token: "STOREDIST", flags: ["optional"] },
   ],
@@ -216,62 +139,33 @@ export const georadiusbymember: WriteCommand = {
   grows: "byCopies",
   cost: searchCost(GEORADIUSBYMEMBER_FORM),
   run: (context) => searchPlaces(context, GEORADIUSBYMEMBER_FORM, context),
-};
+});
 
 const GEORADIUSBYMEMBER_RO_FORM: SearchForm = { kind: "radiusbymember", mayStore: false };
 
 /** GEORADIUSBYMEMBER_RO key member radius <M | KM | FT | MI> [WITHCOORD] [WITHDIST] [WITHHASH] [COUNT count [ANY]] [ASC | DESC] */
-export const georadiusbymemberRo: ReadCommand = {
-  kind: "read",
-  name: "georadiusbymember_ro",
+export const georadiusbymemberRo: ReadCommand = read("georadiusbymember_ro", "geo", {
   summary: "Finds members within a distance from another member",
   complexity: "O(N+log(M)) for N members in the square around the circle and M in the index",
   since: "3.2.10",
-  group: "geo",
   arity: -5,
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["readonly"],
-  categories: ["read", "geo", "slow"],
   keySpecs: [keyAt(1, "RO", "access")],
   arguments: [
     KEY,
-    { name: "member", type: "string" },
-    { name: "radius", type: "double" },
-    {
-      name: "unit",
-      type: "oneof",
-      arguments: [
-        { name: "m", type: "pure-token", token: "M" },
-        { name: "km", type: "pure-token", token: "KM" },
-        { name: "ft", type: "pure-token", token: "FT" },
-        { name: "mi", type: "pure-token", token: "MI" },
-      ],
-    },
-    { name: "withcoord", type: "pure-token", token: "WITHCOORD", flags: ["optional"] },
-    { name: "withdist", type: "pure-token", token: "WITHDIST", flags: ["optional"] },
-    { name: "withhash", type: "pure-token", token: "WITHHASH", flags: ["optional"] },
-    {
-      name: "count",
-      type: "block",
-      flags: ["optional"],
-      arguments: [
-        { name: "count", type: "integer", token: "COUNT" },
-        { name: "any", type: "pure-token", token: "ANY", flags: ["optional"] },
-      ],
-    },
-    {
-      name: "order",
-      type: "oneof",
-      flags: ["optional"],
-      arguments: [
-        { name: "asc", type: "pure-token", token: "ASC" },
-        { name: "desc", type: "pure-token", token: "DESC" },
-      ],
-    },
+    arg("member", "string"),
+    arg("radius", "double"),
+    oneOf("unit", word("M"), word("KM"), word("FT"), word("MI")),
+    optional(word("WITHCOORD")),
+    optional(word("WITHDIST")),
+    optional(word("WITHHASH")),
+    optional(block("count", arg("count", "integer", "COUNT"), optional(word("ANY")))),
+    optional(oneOf("order", word("ASC"), word("DESC"))),
   ],
   docFlags: ["deprecated"],
   deprecatedSince: "6.2.0",
   replacedBy: "`GEOSEARCH` with the `BYRADIUS` and `FROMMEMBER` arguments",
   cost: searchCost(GEORADIUSBYMEMBER_RO_FORM),
   run: (context) => searchPlaces(context, GEORADIUSBYMEMBER_RO_FORM),
-};
+});

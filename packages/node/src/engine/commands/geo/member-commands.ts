@@ -2,10 +2,21 @@
 import { ValueType } from "@ferrite/storage";
 import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
 import { formatFixed } from "../../resp/double.ts";
-import type { KeyContext, ReadCommand, WriteCommand, WriteContext } from "../command.ts";
+import {
+  arg,
+  block,
+  KEY,
+  keyAt,
+  multiple,
+  oneOf,
+  optional,
+  read,
+  word,
+  write,
+} from "../builders.ts";
+import type { KeyContext, ReadCommand, WriteCommand } from "../command.ts";
 import { costPerArgument, SEEK_NS } from "../costs.ts";
 import { SYNTAX_ERROR } from "../error-texts.ts";
-import { KEY, keyAt } from "../key-specs.ts";
 import { findOfTypeToRead, OTHER_TYPE } from "../lookup.ts";
 import { putMembers, readOptions } from "../sorted-set/add-members.ts";
 import { cellAt, FINEST_STEP, numberOf, positionOf, scoreAt, type Position } from "./cells.ts";
@@ -30,178 +41,133 @@ function forEachPosition(context: KeyContext, reply: (position: Position | null)
 }
 
 /** GEOADD key [NX | XX] [CH] longitude latitude member [longitude latitude member ...] */
-export const geoadd: WriteCommand = {
-  kind: "write",
-  name: "geoadd",
+export const geoadd: WriteCommand = write("geoadd", "geo", {
   summary: "Adds or updates members of a geospatial index",
   complexity: "O(log(N)) for each member in an index of N",
   since: "3.2.0",
-  group: "geo",
   arity: -5,
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["write", "denyoom"],
-  categories: ["write", "geo", "slow"],
   keySpecs: [keyAt(1, "RW", "update")],
   arguments: [
     KEY,
-    {
-      name: "condition",
-      type: "oneof",
-      since: "6.2.0",
-      flags: ["optional"],
-      arguments: [
-        { name: "nx", type: "pure-token", token: "NX" },
-        { name: "xx", type: "pure-token", token: "XX" },
-      ],
-    },
-    { name: "change", type: "pure-token", token: "CH", since: "6.2.0", flags: ["optional"] },
-    {
-      name: "longitude_latitude_member",
-      type: "block",
-      flags: ["multiple"],
-      arguments: [
-        { name: "longitude", type: "double" },
-        { name: "latitude", type: "double" },
-        { name: "member", type: "string" },
-      ],
-    },
+    { ...optional(oneOf("condition", word("NX"), word("XX"))), since: "6.2.0" },
+    { ...optional(word("CH", "change")), since: "6.2.0" },
+    multiple(
+      block(
+        "longitude_latitude_member",
+        arg("longitude", "double"),
+        arg("latitude", "double"),
+        arg("member", "string"),
+      ),
+    ),
   ],
   history: [["6.2.0", "Added the `NX`, `XX` and `CH` options."]],
   cost: costPerArgument(SEEK_NS),
-  run: runGeoadd,
-};
-
-function runGeoadd(context: WriteContext): void {
-  const { argv, reply } = context;
-  const options = readOptions(argv, ["NX", "XX", "CH"]);
-  const count = (argv.count - options.end) / 3;
-  if (!Number.isInteger(count) || count === 0 || (options.onlyNew && options.onlyThere)) {
-    reply.error(SYNTAX_ERROR);
-    return;
-  }
-  const scores: number[] = [];
-  for (let index = options.end; index < argv.count; index += 3) {
-    const position = readPosition(argv, index);
-    if (typeof position === "string") {
-      reply.error(position);
+  run(context) {
+    const { argv, reply } = context;
+    const options = readOptions(argv, ["NX", "XX", "CH"]);
+    const count = (argv.count - options.end) / 3;
+    if (!Number.isInteger(count) || count === 0 || (options.onlyNew && options.onlyThere)) {
+      reply.error(SYNTAX_ERROR);
       return;
     }
-    scores.push(scoreAt(position));
-  }
-  putMembers(context, options, { scores, first: options.end + 2, step: 3 });
-}
+    const scores: number[] = [];
+    for (let index = options.end; index < argv.count; index += 3) {
+      const position = readPosition(argv, index);
+      if (typeof position === "string") {
+        reply.error(position);
+        return;
+      }
+      scores.push(scoreAt(position));
+    }
+    putMembers(context, options, { scores, first: options.end + 2, step: 3 });
+  },
+});
 
 /** GEOPOS key member [member ...] */
-export const geopos: ReadCommand = {
-  kind: "read",
-  name: "geopos",
+export const geopos: ReadCommand = read("geopos", "geo", {
   summary: "Returns the longitude and latitude of members",
   complexity: "O(N) where N is the number of members given",
   since: "3.2.0",
-  group: "geo",
   arity: -2,
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["readonly"],
-  categories: ["read", "geo", "slow"],
   keySpecs: [keyAt(1, "RO", "access")],
-  arguments: [KEY, { name: "member", type: "string", flags: ["multiple"] }],
+  arguments: [KEY, multiple(arg("member", "string"))],
   cost: costPerArgument(3 * SEEK_NS),
-  run: runGeopos,
-};
-
-function runGeopos(context: KeyContext): void {
-  const { reply } = context;
-  forEachPosition(context, (position) => {
-    if (position === null) reply.nullArray();
-    else replyPosition(reply, position);
-  });
-}
+  run(context) {
+    const { reply } = context;
+    forEachPosition(context, (position) => {
+      if (position === null) reply.nullArray();
+      else replyPosition(reply, position);
+    });
+  },
+});
 
 /** GEODIST key member1 member2 [M | KM | FT | MI] */
-export const geodist: ReadCommand = {
-  kind: "read",
-  name: "geodist",
+export const geodist: ReadCommand = read("geodist", "geo", {
   summary: "Returns the distance between two members",
   complexity: "O(log(N))",
   since: "3.2.0",
-  group: "geo",
   arity: -4,
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["readonly"],
-  categories: ["read", "geo", "slow"],
   keySpecs: [keyAt(1, "RO", "access")],
   arguments: [
     KEY,
-    { name: "member1", type: "string" },
-    { name: "member2", type: "string" },
-    {
-      name: "unit",
-      type: "oneof",
-      flags: ["optional"],
-      arguments: [
-        { name: "m", type: "pure-token", token: "M" },
-        { name: "km", type: "pure-token", token: "KM" },
-        { name: "ft", type: "pure-token", token: "FT" },
-        { name: "mi", type: "pure-token", token: "MI" },
-      ],
-    },
+    arg("member1", "string"),
+    arg("member2", "string"),
+    optional(oneOf("unit", word("M"), word("KM"), word("FT"), word("MI"))),
   ],
   cost: costPerArgument(SEEK_NS),
-  run: runGeodist,
-};
-
-function runGeodist(context: KeyContext): void {
-  const { argv, keyspace, reply } = context;
-  const { sortedSets } = keyspace;
-  const unitMeters = argv.count === 4 ? 1 : metersIn(argv, 4);
-  if (argv.count > 5 || Number.isNaN(unitMeters)) {
-    reply.error(argv.count > 5 ? SYNTAX_ERROR : UNKNOWN_UNIT);
-    return;
-  }
-  const ref = findOfTypeToRead(context, 1, ValueType.SortedSet);
-  if (ref === OTHER_TYPE) return;
-  const [from = NaN, to = NaN] = [2, 3].map((index) =>
-    ref === 0 ? NaN : sortedSets.find(ref, argv.buffer, argv.starts[index], argv.ends[index]),
-  );
-  if (Number.isNaN(from) || Number.isNaN(to)) {
-    reply.nullBulk();
-    return;
-  }
-  const meters = distanceMeters(positionOf(from), positionOf(to));
-  reply.bulkText(formatFixed(meters / unitMeters, DISTANCE_DIGITS));
-}
+  run(context) {
+    const { argv, keyspace, reply } = context;
+    const { sortedSets } = keyspace;
+    const unitMeters = argv.count === 4 ? 1 : metersIn(argv, 4);
+    if (argv.count > 5 || Number.isNaN(unitMeters)) {
+      reply.error(argv.count > 5 ? SYNTAX_ERROR : UNKNOWN_UNIT);
+      return;
+    }
+    const ref = findOfTypeToRead(context, 1, ValueType.SortedSet);
+    if (ref === OTHER_TYPE) return;
+    const [from = NaN, to = NaN] = [2, 3].map((index) =>
+      ref === 0 ? NaN : sortedSets.find(ref, argv.buffer, argv.starts[index], argv.ends[index]),
+    );
+    if (Number.isNaN(from) || Number.isNaN(to)) {
+      reply.nullBulk();
+      return;
+    }
+    const meters = distanceMeters(positionOf(from), positionOf(to));
+    reply.bulkText(formatFixed(meters / unitMeters, DISTANCE_DIGITS));
+  },
+});
 
 /** GEOHASH key member [member ...] */
-export const geohash: ReadCommand = {
-  kind: "read",
-  name: "geohash",
+export const geohash: ReadCommand = read("geohash", "geo", {
   summary: "Returns the geohash strings of members",
   complexity: "O(log(N)) for each member",
   since: "3.2.0",
-  group: "geo",
   arity: -2,
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["readonly"],
-  categories: ["read", "geo", "slow"],
   keySpecs: [keyAt(1, "RO", "access")],
-  arguments: [KEY, { name: "member", type: "string", flags: ["multiple"] }],
+  arguments: [KEY, multiple(arg("member", "string"))],
   cost: costPerArgument(SEEK_NS),
-  run: runGeohash,
-};
+  run(context) {
+    const { reply } = context;
+    forEachPosition(context, (position) => {
+      if (position === null) reply.nullBulk();
+      else reply.bulkText(geohashOf(position));
+    });
+  },
+});
 
 const ALPHABET = "0123456789bcdefghjkmnpqrstuvwxyz";
 const CHARACTERS = 10;
 const BITS_EACH = 5;
 /** Everybody else's geohashes reach up to the poles. */
 const POLE = 90;
-
-function runGeohash(context: KeyContext): void {
-  const { reply } = context;
-  forEachPosition(context, (position) => {
-    if (position === null) reply.nullBulk();
-    else reply.bulkText(geohashOf(position));
-  });
-}
 
 /** 50 of the 52 bits; an eleventh character has always been 0. */
 function geohashOf(position: Position): string {

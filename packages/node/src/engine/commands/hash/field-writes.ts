@@ -2,11 +2,11 @@
 import { COLLECTIONS_LEVEL, LATER_HASH_COMMANDS_LEVEL } from "../../feature-level.ts";
 import { ArgumentRange, textRange } from "../arguments/argument-range.ts";
 import { INT64_MAX, INT64_MIN, parseInteger } from "../arguments/integer.ts";
-import type { WriteCommand, WriteContext } from "../command.ts";
+import { arg, block, KEY, keyAt, multiple, write } from "../builders.ts";
+import type { WriteCommand } from "../command.ts";
 import { costPerArgument, SEEK_NS, seekCost } from "../costs.ts";
 import { NOT_A_FLOAT, NOT_AN_INTEGER } from "../error-texts.ts";
 import { KeyEvent } from "../key-event.ts";
-import { KEY, keyAt } from "../key-specs.ts";
 import { tellRemoval } from "../removal-events.ts";
 import { EXTENDED_ZERO, readExtended } from "../string/extended-float-text.ts";
 import { addExtended, formatHuman, isInfinite } from "../string/extended-float.ts";
@@ -15,226 +15,163 @@ import { openHashToWrite, replyValueOf } from "./open-hash.ts";
 import { setFields } from "./set-fields.ts";
 
 /** HSET key field value [field value ...] */
-export const hset: WriteCommand = {
-  kind: "write",
-  name: "hset",
+export const hset: WriteCommand = write("hset", "hash", {
   summary: "Sets fields of a hash and returns how many are new",
   complexity: "O(1) for each field",
   since: "2.0.0",
-  group: "hash",
   arity: -4,
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["write", "denyoom", "fast"],
-  categories: ["write", "hash", "fast"],
   keySpecs: [keyAt(1, "RW", "update")],
-  arguments: [
-    KEY,
-    {
-      name: "field_value",
-      type: "block",
-      flags: ["multiple"],
-      arguments: [
-        { name: "field", type: "string" },
-        { name: "value", type: "string" },
-      ],
-    },
-  ],
+  arguments: [KEY, multiple(block("field_value", arg("field", "string"), arg("value", "string")))],
   history: [["4.0.0", "Accepts multiple fields with their values."]],
   cost: seekCost,
-  run: runHset,
-};
-
-function runHset(context: WriteContext): void {
-  const added = setFields(context, "hset");
-  if (added !== null) context.reply.integer(added);
-}
+  run(context) {
+    const added = setFields(context, "hset");
+    if (added !== null) context.reply.integer(added);
+  },
+});
 
 /** HMSET key field value [field value ...] */
-export const hmset: WriteCommand = {
-  kind: "write",
-  name: "hmset",
+export const hmset: WriteCommand = write("hmset", "hash", {
   summary: "Sets several fields of a hash and returns OK",
   complexity: "O(N) where N is the number of fields given",
   since: "2.0.0",
-  group: "hash",
   arity: -4,
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["write", "denyoom", "fast"],
-  categories: ["write", "hash", "fast"],
   keySpecs: [keyAt(1, "RW", "update")],
-  arguments: [
-    KEY,
-    {
-      name: "field_value",
-      type: "block",
-      flags: ["multiple"],
-      arguments: [
-        { name: "field", type: "string" },
-        { name: "value", type: "string" },
-      ],
-    },
-  ],
+  arguments: [KEY, multiple(block("field_value", arg("field", "string"), arg("value", "string")))],
   docFlags: ["deprecated"],
   deprecatedSince: "4.0.0",
   replacedBy: "`HSET` with multiple field-value pairs",
   cost: seekCost,
-  run: runHmset,
-};
-
-function runHmset(context: WriteContext): void {
-  if (setFields(context, "hmset") !== null) context.reply.ok();
-}
+  run(context) {
+    if (setFields(context, "hmset") !== null) context.reply.ok();
+  },
+});
 
 /** HSETNX key field value */
-export const hsetnx: WriteCommand = {
-  kind: "write",
-  name: "hsetnx",
+export const hsetnx: WriteCommand = write("hsetnx", "hash", {
   summary: "Sets a field of a hash unless it exists",
   complexity: "O(1)",
   since: "2.0.0",
-  group: "hash",
   arity: 4,
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["write", "denyoom", "fast"],
-  categories: ["write", "hash", "fast"],
   keySpecs: [keyAt(1, "RW", "insert")],
-  arguments: [KEY, { name: "field", type: "string" }, { name: "value", type: "string" }],
+  arguments: [KEY, arg("field", "string"), arg("value", "string")],
   cost: seekCost,
-  run: runHsetnx,
-};
+  run(context) {
+    if (!openHashToWrite(context)) return;
+    const { argv, keyspace, reply } = context;
+    const { hashes } = keyspace;
+    if (hashes.find(argv.buffer, argv.starts[2], argv.ends[2])) {
+      reply.integer(0);
+      return;
+    }
+    hashes.put(field.set(argv, 2), value.set(argv, 3));
+    context.changed(1, KeyEvent.Hash, "hset");
+    reply.integer(1);
+  },
+});
 
 const field = new ArgumentRange();
 const value = new ArgumentRange();
 
-function runHsetnx(context: WriteContext): void {
-  if (!openHashToWrite(context)) return;
-  const { argv, keyspace, reply } = context;
-  const { hashes } = keyspace;
-  if (hashes.find(argv.buffer, argv.starts[2], argv.ends[2])) {
-    reply.integer(0);
-    return;
-  }
-  hashes.put(field.set(argv, 2), value.set(argv, 3));
-  context.changed(1, KeyEvent.Hash, "hset");
-  reply.integer(1);
-}
-
 /** HDEL key field [field ...] */
-export const hdel: WriteCommand = {
-  kind: "write",
-  name: "hdel",
+export const hdel: WriteCommand = write("hdel", "hash", {
   summary: "Removes fields from a hash",
   complexity: "O(N) where N is the number of fields given",
   since: "2.0.0",
-  group: "hash",
   arity: -3,
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["write", "fast"],
-  categories: ["write", "hash", "fast"],
   keySpecs: [keyAt(1, "RW", "delete")],
-  arguments: [KEY, { name: "field", type: "string", flags: ["multiple"] }],
+  arguments: [KEY, multiple(arg("field", "string"))],
   history: [["2.4.0", "Accepts multiple fields."]],
   cost: seekCost,
-  run: runHdel,
-};
-
-function runHdel(context: WriteContext): void {
-  if (!openHashToWrite(context)) return;
-  const { argv, keyspace, reply } = context;
-  let removed = 0;
-  for (let index = 2; index < argv.count; index++) {
-    if (keyspace.hashes.delete(argv.buffer, argv.starts[index], argv.ends[index])) removed++;
-  }
-  if (removed > 0) tellRemoval(context, 1, KeyEvent.Hash, "hdel", keyspace.hashes.isMissing);
-  reply.integer(removed);
-}
+  run(context) {
+    if (!openHashToWrite(context)) return;
+    const { argv, keyspace, reply } = context;
+    let removed = 0;
+    for (let index = 2; index < argv.count; index++) {
+      if (keyspace.hashes.delete(argv.buffer, argv.starts[index], argv.ends[index])) removed++;
+    }
+    if (removed > 0) tellRemoval(context, 1, KeyEvent.Hash, "hdel", keyspace.hashes.isMissing);
+    reply.integer(removed);
+  },
+});
 
 /** HGETDEL key FIELDS numfields field [field ...] */
-export const hgetdel: WriteCommand = {
-  kind: "write",
-  name: "hgetdel",
+export const hgetdel: WriteCommand = write("hgetdel", "hash", {
   summary: "Returns and deletes fields of a hash",
   complexity: "O(N) where N is the number of fields given",
   since: "8.0.0",
-  group: "hash",
   arity: -5,
   flags: ["write", "fast"],
-  categories: ["write", "hash", "fast"],
   keySpecs: [keyAt(1, "RW", "access", "delete")],
   arguments: [
     KEY,
     {
-      name: "fields",
-      type: "block",
+      ...block("fields", arg("numfields", "integer"), multiple(arg("field", "string"))),
       token: "FIELDS",
-      arguments: [
-        { name: "numfields", type: "integer" },
-        { name: "field", type: "string", flags: ["multiple"] },
-      ],
     },
   ],
   needsLevel: LATER_HASH_COMMANDS_LEVEL,
   cost: costPerArgument(2 * SEEK_NS),
-  run: runHgetdel,
-};
-
-function runHgetdel(context: WriteContext): void {
-  if (!openHashToWrite(context)) return;
-  const { argv, keyspace, reply } = context;
-  const first = readNamedFields(context);
-  if (first === null) return;
-  reply.array(argv.count - first);
-  let removed = 0;
-  for (let index = first; index < argv.count; index++) {
-    replyValueOf(context, index);
-    if (keyspace.hashes.delete(argv.buffer, argv.starts[index], argv.ends[index])) removed++;
-  }
-  if (removed > 0) tellRemoval(context, 1, KeyEvent.Hash, "hdel", keyspace.hashes.isMissing);
-}
+  run(context) {
+    if (!openHashToWrite(context)) return;
+    const { argv, keyspace, reply } = context;
+    const first = readNamedFields(context);
+    if (first === null) return;
+    reply.array(argv.count - first);
+    let removed = 0;
+    for (let index = first; index < argv.count; index++) {
+      replyValueOf(context, index);
+      if (keyspace.hashes.delete(argv.buffer, argv.starts[index], argv.ends[index])) removed++;
+    }
+    if (removed > 0) tellRemoval(context, 1, KeyEvent.Hash, "hdel", keyspace.hashes.isMissing);
+  },
+});
 
 /** HINCRBY key field increment */
-export const hincrby: WriteCommand = {
-  kind: "write",
-  name: "hincrby",
+export const hincrby: WriteCommand = write("hincrby", "hash", {
   summary: "Increments a hash field by a given integer",
   complexity: "O(1)",
   since: "2.0.0",
-  group: "hash",
   arity: 4,
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["write", "denyoom", "fast"],
-  categories: ["write", "hash", "fast"],
   keySpecs: [keyAt(1, "RW", "access", "update")],
-  arguments: [KEY, { name: "field", type: "string" }, { name: "increment", type: "integer" }],
+  arguments: [KEY, arg("field", "string"), arg("increment", "integer")],
   cost: seekCost,
-  run: runHincrby,
-};
-
-function runHincrby(context: WriteContext): void {
-  const { argv, keyspace, reply } = context;
-  const by = parseInteger(argv.buffer, argv.starts[3], argv.ends[3]);
-  if (by === null) {
-    reply.error(NOT_AN_INTEGER);
-    return;
-  }
-  if (!openHashToWrite(context)) return;
-  const { hashes } = keyspace;
-  const old = hashes.find(argv.buffer, argv.starts[2], argv.ends[2])
-    ? parseInteger(hashes.buffer, hashes.valueStart, hashes.valueEnd)
-    : 0;
-  if (old === null) {
-    reply.error("ERR hash value is not an integer");
-    return;
-  }
-  const sum = add(old, by);
-  if (sum === null) {
-    reply.error("ERR increment or decrement would overflow");
-    return;
-  }
-  hashes.put(field.set(argv, 2), textRange(String(sum)), true);
-  context.changed(1, KeyEvent.Hash, "hincrby");
-  reply.integer(sum);
-}
+  run(context) {
+    const { argv, keyspace, reply } = context;
+    const by = parseInteger(argv.buffer, argv.starts[3], argv.ends[3]);
+    if (by === null) {
+      reply.error(NOT_AN_INTEGER);
+      return;
+    }
+    if (!openHashToWrite(context)) return;
+    const { hashes } = keyspace;
+    const old = hashes.find(argv.buffer, argv.starts[2], argv.ends[2])
+      ? parseInteger(hashes.buffer, hashes.valueStart, hashes.valueEnd)
+      : 0;
+    if (old === null) {
+      reply.error("ERR hash value is not an integer");
+      return;
+    }
+    const sum = add(old, by);
+    if (sum === null) {
+      reply.error("ERR increment or decrement would overflow");
+      return;
+    }
+    hashes.put(field.set(argv, 2), textRange(String(sum)), true);
+    context.changed(1, KeyEvent.Hash, "hincrby");
+    reply.integer(sum);
+  },
+});
 
 /** Exactly; null beyond 64 bits. */
 function add(left: number | bigint, right: number | bigint): number | bigint | null {
@@ -244,46 +181,40 @@ function add(left: number | bigint, right: number | bigint): number | bigint | n
 }
 
 /** HINCRBYFLOAT key field increment */
-export const hincrbyfloat: WriteCommand = {
-  kind: "write",
-  name: "hincrbyfloat",
+export const hincrbyfloat: WriteCommand = write("hincrbyfloat", "hash", {
   summary: "Increments a hash field by a given decimal number",
   complexity: "O(1)",
   since: "2.6.0",
-  group: "hash",
   arity: 4,
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["write", "denyoom", "fast"],
-  categories: ["write", "hash", "fast"],
   keySpecs: [keyAt(1, "RW", "access", "update")],
-  arguments: [KEY, { name: "field", type: "string" }, { name: "increment", type: "double" }],
+  arguments: [KEY, arg("field", "string"), arg("increment", "double")],
   cost: costPerArgument(3 * SEEK_NS),
-  run: runHincrbyfloat,
-};
-
-function runHincrbyfloat(context: WriteContext): void {
-  const { argv, keyspace, reply } = context;
-  const by = readExtended(argv.buffer, argv.starts[3], argv.ends[3]);
-  if (by === null || isInfinite(by)) {
-    reply.error(by === null ? NOT_A_FLOAT : "ERR value is NaN or Infinity");
-    return;
-  }
-  if (!openHashToWrite(context)) return;
-  const { hashes } = keyspace;
-  const old = hashes.find(argv.buffer, argv.starts[2], argv.ends[2])
-    ? readExtended(hashes.buffer, hashes.valueStart, hashes.valueEnd)
-    : EXTENDED_ZERO;
-  if (old === null) {
-    reply.error("ERR hash value is not a float");
-    return;
-  }
-  const sum = addExtended(old, by);
-  if (sum === null || isInfinite(sum)) {
-    reply.error("ERR increment would produce NaN or Infinity");
-    return;
-  }
-  const text = formatHuman(sum);
-  hashes.put(field.set(argv, 2), textRange(text), true);
-  context.changed(1, KeyEvent.Hash, "hincrbyfloat");
-  reply.bulkText(text);
-}
+  run(context) {
+    const { argv, keyspace, reply } = context;
+    const by = readExtended(argv.buffer, argv.starts[3], argv.ends[3]);
+    if (by === null || isInfinite(by)) {
+      reply.error(by === null ? NOT_A_FLOAT : "ERR value is NaN or Infinity");
+      return;
+    }
+    if (!openHashToWrite(context)) return;
+    const { hashes } = keyspace;
+    const old = hashes.find(argv.buffer, argv.starts[2], argv.ends[2])
+      ? readExtended(hashes.buffer, hashes.valueStart, hashes.valueEnd)
+      : EXTENDED_ZERO;
+    if (old === null) {
+      reply.error("ERR hash value is not a float");
+      return;
+    }
+    const sum = addExtended(old, by);
+    if (sum === null || isInfinite(sum)) {
+      reply.error("ERR increment would produce NaN or Infinity");
+      return;
+    }
+    const text = formatHuman(sum);
+    hashes.put(field.set(argv, 2), textRange(text), true);
+    context.changed(1, KeyEvent.Hash, "hincrbyfloat");
+    reply.bulkText(text);
+  },
+});

@@ -1,70 +1,69 @@
 import { LATER_HASH_COMMANDS_LEVEL } from "../../feature-level.ts";
 import { ArgumentRange } from "../arguments/argument-range.ts";
+import { arg, block, KEY, keyAt, multiple, oneOf, optional, word, write } from "../builders.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
 import { KeyEvent } from "../key-event.ts";
 import { tellRemoval } from "../removal-events.ts";
 import { readFieldOptions, type FieldOptions, type FieldSyntax } from "./field-options.ts";
 import { openHashToWrite } from "./open-hash.ts";
 import { costPerArgument, SEEK_NS } from "../costs.ts";
-import { KEY, keyAt } from "../key-specs.ts";
 
 /** HSETEX key [FNX | FXX] [EX s | PX ms | EXAT s | PXAT ms | KEEPTTL] FIELDS numfields field value [field value ...] */
-export const hsetex: WriteCommand = {
-  kind: "write",
-  name: "hsetex",
+export const hsetex: WriteCommand = write("hsetex", "hash", {
   summary: "Sets fields of a hash and optionally their expiration time",
   complexity: "O(N) where N is the number of fields given",
   since: "8.0.0",
-  group: "hash",
   arity: -6,
   flags: ["write", "denyoom", "fast"],
-  categories: ["write", "hash", "fast"],
   keySpecs: [keyAt(1, "RW", "update")],
   arguments: [
     KEY,
+    optional(oneOf("condition", word("FNX"), word("FXX"))),
+    optional(
+      oneOf(
+        "expiration",
+        arg("seconds", "integer", "EX"),
+        arg("milliseconds", "integer", "PX"),
+        arg("unix-time-seconds", "unix-time", "EXAT"),
+        arg("unix-time-milliseconds", "unix-time", "PXAT"),
+        word("KEEPTTL"),
+      ),
+    ),
     {
-      name: "condition",
-      type: "oneof",
-      flags: ["optional"],
-      arguments: [
-        { name: "fnx", type: "pure-token", token: "FNX" },
-        { name: "fxx", type: "pure-token", token: "FXX" },
-      ],
-    },
-    {
-      name: "expiration",
-      type: "oneof",
-      flags: ["optional"],
-      arguments: [
-        { name: "seconds", type: "integer", token: "EX" },
-        { name: "milliseconds", type: "integer", token: "PX" },
-        { name: "unix-time-seconds", type: "unix-time", token: "EXAT" },
-        { name: "unix-time-milliseconds", type: "unix-time", token: "PXAT" },
-        { name: "keepttl", type: "pure-token", token: "KEEPTTL" },
-      ],
-    },
-    {
-      name: "fields",
-      type: "block",
+      ...block(
+        "fields",
+        arg("numfields", "integer"),
+        multiple(block("data", arg("field", "string"), arg("value", "string"))),
+      ),
       token: "FIELDS",
-      arguments: [
-        { name: "numfields", type: "integer" },
-        {
-          name: "data",
-          type: "block",
-          flags: ["multiple"],
-          arguments: [
-            { name: "field", type: "string" },
-            { name: "value", type: "string" },
-          ],
-        },
-      ],
     },
   ],
   needsLevel: LATER_HASH_COMMANDS_LEVEL,
   cost: costPerArgument(SEEK_NS),
-  run: runHsetex,
-};
+  /** Sets all of the fields, or none when the condition does not hold for one of them. */
+  run(context) {
+    const { argv, keyspace, nowMs, reply } = context;
+    const options = readFieldOptions(argv, nowMs, SYNTAX);
+    if (typeof options === "string") return reply.error(options);
+    if (!openHashToWrite(context)) return;
+    if (!isAllowed(context, options)) return reply.integer(0);
+    const { hashes } = keyspace;
+    const { first, count, deadlineMs, hasWord } = options;
+    const end = first + 2 * count;
+    for (let index = first; index < end; index += 2) {
+      hashes.put(field.set(argv, index), value.set(argv, index + 1), hasWord);
+      if (deadlineMs !== null && deadlineMs > nowMs) hashes.setDeadline(field, deadlineMs);
+    }
+    context.changed(1, KeyEvent.Hash, "hset");
+    if (deadlineMs !== null && deadlineMs <= nowMs) {
+      for (let index = first; index < end; index += 2) {
+        hashes.delete(argv.buffer, argv.starts[index], argv.ends[index]);
+      }
+      tellRemoval(context, 1, KeyEvent.Hash, "hdel", hashes.isMissing);
+    } else if (deadlineMs !== null) context.changed(1, KeyEvent.Hash, "hexpire");
+    reply.integer(1);
+  },
+});
 
 const SYNTAX: FieldSyntax = {
   commandName: "hsetex",
@@ -74,30 +73,6 @@ const SYNTAX: FieldSyntax = {
 };
 const field = new ArgumentRange();
 const value = new ArgumentRange();
-
-/** Sets all of the fields, or none when the condition does not hold for one of them. */
-function runHsetex(context: WriteContext): void {
-  const { argv, keyspace, nowMs, reply } = context;
-  const options = readFieldOptions(argv, nowMs, SYNTAX);
-  if (typeof options === "string") return reply.error(options);
-  if (!openHashToWrite(context)) return;
-  if (!isAllowed(context, options)) return reply.integer(0);
-  const { hashes } = keyspace;
-  const { first, count, deadlineMs, hasWord } = options;
-  const end = first + 2 * count;
-  for (let index = first; index < end; index += 2) {
-    hashes.put(field.set(argv, index), value.set(argv, index + 1), hasWord);
-    if (deadlineMs !== null && deadlineMs > nowMs) hashes.setDeadline(field, deadlineMs);
-  }
-  context.changed(1, KeyEvent.Hash, "hset");
-  if (deadlineMs !== null && deadlineMs <= nowMs) {
-    for (let index = first; index < end; index += 2) {
-      hashes.delete(argv.buffer, argv.starts[index], argv.ends[index]);
-    }
-    tellRemoval(context, 1, KeyEvent.Hash, "hdel", hashes.isMissing);
-  } else if (deadlineMs !== null) context.changed(1, KeyEvent.Hash, "hexpire");
-  reply.integer(1);
-}
 
 function isAllowed({ argv, keyspace }: WriteContext, options: FieldOptions): boolean {
   const { first, count, condition } = options;

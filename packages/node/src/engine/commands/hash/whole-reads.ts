@@ -4,236 +4,186 @@ import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
 import { INT64_MAX } from "../arguments/integer.ts";
 import { BulkRow } from "../bulk-row.ts";
 import { scanCollection } from "../collection-scan.ts";
+import { arg, block, KEY, keyAt, optional, read, word } from "../builders.ts";
 import type { KeyContext, ReadCommand } from "../command.ts";
 import { basicCost, collectionScanCost, costPerElement, drawCost, WALK_NS } from "../costs.ts";
 import { SYNTAX_ERROR } from "../error-texts.ts";
-import { KEY, keyAt } from "../key-specs.ts";
 import { drawRanks, randomRank, readRandomCount } from "../random-ranks.ts";
 import { openHashToRead } from "./open-hash.ts";
 
 /** HLEN key */
-export const hlen: ReadCommand = {
-  kind: "read",
-  name: "hlen",
+export const hlen: ReadCommand = read("hlen", "hash", {
   summary: "Returns the number of fields of a hash",
   complexity: "O(1)",
   since: "2.0.0",
-  group: "hash",
   arity: 2,
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["readonly", "fast"],
-  categories: ["read", "hash", "fast"],
   keySpecs: [keyAt(1, "RO")],
   arguments: [KEY],
   cost: basicCost,
-  run: runHlen,
-};
-
-function runHlen(context: KeyContext): void {
-  if (openHashToRead(context)) context.reply.integer(context.keyspace.hashes.length);
-}
+  run(context) {
+    if (openHashToRead(context)) context.reply.integer(context.keyspace.hashes.length);
+  },
+});
 
 /** HGETALL key */
-export const hgetall: ReadCommand = {
-  kind: "read",
-  name: "hgetall",
+export const hgetall: ReadCommand = read("hgetall", "hash", {
   summary: "Returns all fields of a hash with their values",
   complexity: "O(N) where N is the size of the hash",
   since: "2.0.0",
-  group: "hash",
   arity: 2,
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["readonly"],
-  categories: ["read", "hash", "slow"],
   keySpecs: [keyAt(1, "RO", "access")],
   arguments: [KEY],
   tips: ["nondeterministic_output_order"],
   cost: costPerElement(WALK_NS),
-  run: runHgetall,
-};
+  run(context) {
+    if (!openHashToRead(context)) return;
+    const { keyspace, reply } = context;
+    const { hashes } = keyspace;
+    const { length } = hashes;
+    reply.map(length);
+    if (hashes.readPacked(length, reply)) return;
+    row.begin(reply);
+    while (hashes.next()) {
+      row.add(hashes.buffer, hashes.fieldStart, hashes.fieldEnd);
+      row.add(hashes.buffer, hashes.valueStart, hashes.valueEnd);
+    }
+    row.end();
+  },
+});
 
 const row = new BulkRow();
 
-function runHgetall(context: KeyContext): void {
-  if (!openHashToRead(context)) return;
-  const { keyspace, reply } = context;
-  const { hashes } = keyspace;
-  const { length } = hashes;
-  reply.map(length);
-  if (hashes.readPacked(length, reply)) return;
-  row.begin(reply);
-  while (hashes.next()) {
-    row.add(hashes.buffer, hashes.fieldStart, hashes.fieldEnd);
-    row.add(hashes.buffer, hashes.valueStart, hashes.valueEnd);
-  }
-  row.end();
-}
-
 /** HKEYS key */
-export const hkeys: ReadCommand = {
-  kind: "read",
-  name: "hkeys",
+export const hkeys: ReadCommand = read("hkeys", "hash", {
   summary: "Lists the fields of a hash",
   complexity: "O(N) where N is the size of the hash",
   since: "2.0.0",
-  group: "hash",
   arity: 2,
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["readonly"],
-  categories: ["read", "hash", "slow"],
   keySpecs: [keyAt(1, "RO", "access")],
   arguments: [KEY],
   tips: ["nondeterministic_output_order"],
   cost: costPerElement(WALK_NS),
-  run: runHkeys,
-};
-
-function runHkeys(context: KeyContext): void {
-  if (!openHashToRead(context)) return;
-  const { keyspace, reply } = context;
-  const { hashes } = keyspace;
-  reply.array(hashes.length);
-  row.begin(reply);
-  while (hashes.next()) row.add(hashes.buffer, hashes.fieldStart, hashes.fieldEnd);
-  row.end();
-}
+  run(context) {
+    if (!openHashToRead(context)) return;
+    const { keyspace, reply } = context;
+    const { hashes } = keyspace;
+    reply.array(hashes.length);
+    row.begin(reply);
+    while (hashes.next()) row.add(hashes.buffer, hashes.fieldStart, hashes.fieldEnd);
+    row.end();
+  },
+});
 
 /** HVALS key */
-export const hvals: ReadCommand = {
-  kind: "read",
-  name: "hvals",
+export const hvals: ReadCommand = read("hvals", "hash", {
   summary: "Lists the values of a hash",
   complexity: "O(N) where N is the size of the hash",
   since: "2.0.0",
-  group: "hash",
   arity: 2,
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["readonly"],
-  categories: ["read", "hash", "slow"],
   keySpecs: [keyAt(1, "RO", "access")],
   arguments: [KEY],
   tips: ["nondeterministic_output_order"],
   cost: costPerElement(WALK_NS),
-  run: runHvals,
-};
-
-function runHvals(context: KeyContext): void {
-  if (!openHashToRead(context)) return;
-  const { keyspace, reply } = context;
-  const { hashes } = keyspace;
-  reply.array(hashes.length);
-  row.begin(reply);
-  while (hashes.next()) row.add(hashes.buffer, hashes.valueStart, hashes.valueEnd);
-  row.end();
-}
+  run(context) {
+    if (!openHashToRead(context)) return;
+    const { keyspace, reply } = context;
+    const { hashes } = keyspace;
+    reply.array(hashes.length);
+    row.begin(reply);
+    while (hashes.next()) row.add(hashes.buffer, hashes.valueStart, hashes.valueEnd);
+    row.end();
+  },
+});
 
 /** HSCAN key cursor [MATCH pattern] [COUNT count] [NOVALUES] */
-export const hscan: ReadCommand = {
-  kind: "read",
-  name: "hscan",
+export const hscan: ReadCommand = read("hscan", "hash", {
   summary: "Iterates over the fields of a hash with a cursor",
   differs:
     "patterns longer than 4,096 bytes are rejected, because matching time grows with pattern " +
     "length",
   complexity: "O(1) per call, O(N) for the whole hash",
   since: "2.8.0",
-  group: "hash",
   arity: -3,
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["readonly"],
-  categories: ["read", "hash", "slow"],
   keySpecs: [keyAt(1, "RO", "access")],
   arguments: [
     KEY,
-    { name: "cursor", type: "integer" },
-    { name: "pattern", type: "pattern", token: "MATCH", flags: ["optional"] },
-    { name: "count", type: "integer", token: "COUNT", flags: ["optional"] },
-    {
-      name: "novalues",
-      type: "pure-token",
-      token: "NOVALUES",
-      since: "7.4.0",
-      flags: ["optional"],
-    },
+    arg("cursor", "integer"),
+    optional(arg("pattern", "pattern", "MATCH")),
+    optional(arg("count", "integer", "COUNT")),
+    { ...optional(word("NOVALUES")), since: "7.4.0" },
   ],
   tips: ["nondeterministic_output"],
   cost: collectionScanCost,
-  run: runHscan,
-};
-
-function runHscan(context: KeyContext): void {
-  const { hashes } = context.keyspace;
-  scanCollection(context, ValueType.Hash, (ref, range, add) => {
-    hashes.open(ref, context.nowMs);
-    return hashes.scan(range.cursor, range.count, () => {
-      const { buffer } = hashes;
-      add(
-        buffer.subarray(hashes.fieldStart, hashes.fieldEnd),
-        buffer.subarray(hashes.valueStart, hashes.valueEnd),
-      );
+  run(context) {
+    const { hashes } = context.keyspace;
+    scanCollection(context, ValueType.Hash, (ref, range, add) => {
+      hashes.open(ref, context.nowMs);
+      return hashes.scan(range.cursor, range.count, () => {
+        const { buffer } = hashes;
+        add(
+          buffer.subarray(hashes.fieldStart, hashes.fieldEnd),
+          buffer.subarray(hashes.valueStart, hashes.valueEnd),
+        );
+      });
     });
-  });
-}
+  },
+});
 
 /** So many fields with their values may be asked for: half of what 63 bits count. */
 const PAIRS_MAX = INT64_MAX / 2n;
 
 /** HRANDFIELD key [count [WITHVALUES]] */
-export const hrandfield: ReadCommand = {
-  kind: "read",
-  name: "hrandfield",
+export const hrandfield: ReadCommand = read("hrandfield", "hash", {
   summary: "Returns random fields of a hash",
   differs: "a count below -1,048,576 is rejected to limit the size of the reply",
   complexity: "O(N) where N is the number of fields returned",
   since: "6.2.0",
-  group: "hash",
   arity: -2,
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["readonly"],
-  categories: ["read", "hash", "slow"],
   keySpecs: [keyAt(1, "RO", "access")],
   arguments: [
     KEY,
-    {
-      name: "options",
-      type: "block",
-      flags: ["optional"],
-      arguments: [
-        { name: "count", type: "integer" },
-        { name: "withvalues", type: "pure-token", token: "WITHVALUES", flags: ["optional"] },
-      ],
-    },
+    optional(block("options", arg("count", "integer"), optional(word("WITHVALUES")))),
   ],
   tips: ["nondeterministic_output"],
   cost: drawCost,
-  run: runHrandfield,
-};
-
-function runHrandfield(context: KeyContext): void {
-  const { argv, keyspace, reply } = context;
-  const { hashes } = keyspace;
-  if (argv.count === 2) {
-    if (!openHashToRead(context)) return;
-    if (hashes.length === 0) reply.nullBulk();
-    else {
-      hashes.seek(randomRank(context, hashes.length));
-      reply.bulkRange(hashes.buffer, hashes.fieldStart, hashes.fieldEnd);
+  run(context) {
+    const { argv, keyspace, reply } = context;
+    const { hashes } = keyspace;
+    if (argv.count === 2) {
+      if (!openHashToRead(context)) return;
+      if (hashes.length === 0) reply.nullBulk();
+      else {
+        hashes.seek(randomRank(context, hashes.length));
+        reply.bulkRange(hashes.buffer, hashes.fieldStart, hashes.fieldEnd);
+      }
+      return;
     }
-    return;
-  }
-  const withValues = argv.count > 3;
-  const count = readRandomCount(context, 2);
-  if (count === null) return;
-  if (argv.count > 4 || (withValues && !argv.isWord(3, "WITHVALUES"))) {
-    reply.error(SYNTAX_ERROR);
-    return;
-  }
-  if (withValues && (count > PAIRS_MAX || count < -PAIRS_MAX)) {
-    reply.error("ERR value is out of range");
-    return;
-  }
-  if (openHashToRead(context)) replyRandomFields(context, Number(count), withValues);
-}
+    const withValues = argv.count > 3;
+    const count = readRandomCount(context, 2);
+    if (count === null) return;
+    if (argv.count > 4 || (withValues && !argv.isWord(3, "WITHVALUES"))) {
+      reply.error(SYNTAX_ERROR);
+      return;
+    }
+    if (withValues && (count > PAIRS_MAX || count < -PAIRS_MAX)) {
+      reply.error("ERR value is out of range");
+      return;
+    }
+    if (openHashToRead(context)) replyRandomFields(context, Number(count), withValues);
+  },
+});
 
 /** `count` fields, each once; or so many as `-count` says, each as often as it is drawn. */
 function replyRandomFields(context: KeyContext, count: number, withValues: boolean): void {

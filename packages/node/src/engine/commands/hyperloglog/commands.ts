@@ -1,9 +1,9 @@
 /** PFADD, PFCOUNT and PFMERGE. */
 import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
+import { arg, KEY, keyAt, keyRange, multiple, optional, read, write } from "../builders.ts";
 import type { KeyContext, ReadCommand, WriteCommand, WriteContext } from "../command.ts";
 import { costPerArgument, registersCost, SEEK_NS } from "../costs.ts";
 import { KeyEvent } from "../key-event.ts";
-import { KEY, keyAt, keyRange } from "../key-specs.ts";
 import { findString, findStringToRead } from "../string/value.ts";
 import { readRegister, writeRegister } from "./dense-registers.ts";
 import { DAMAGED, RAISED } from "./draft.ts";
@@ -21,29 +21,23 @@ import {
 } from "./value.ts";
 
 /** PFADD key [element [element ...]] */
-export const pfadd: WriteCommand = {
-  kind: "write",
-  name: "pfadd",
+export const pfadd: WriteCommand = write("pfadd", "hyperloglog", {
   summary: "Adds elements to a HyperLogLog",
   complexity: "O(1) for each element",
   since: "2.8.9",
-  group: "hyperloglog",
   arity: -2,
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["write", "denyoom", "fast"],
-  categories: ["write", "hyperloglog", "fast"],
   keySpecs: [keyAt(1, "RW", "insert")],
-  arguments: [KEY, { name: "element", type: "string", flags: ["optional", "multiple"] }],
+  arguments: [KEY, optional(multiple(arg("element", "string")))],
   cost: costPerArgument(SEEK_NS),
-  run: runPfadd,
-};
-
-function runPfadd(context: WriteContext): void {
-  const ref = requireHyperLogLog(context, findString(context, 1));
-  if (ref === NOT_A_HYPERLOGLOG) return;
-  if (ref !== 0 && isDense(context, ref)) addInPlace(context, ref);
-  else addToDraft(context, ref);
-}
+  run(context) {
+    const ref = requireHyperLogLog(context, findString(context, 1));
+    if (ref === NOT_A_HYPERLOGLOG) return;
+    if (ref !== 0 && isDense(context, ref)) addInPlace(context, ref);
+    else addToDraft(context, ref);
+  },
+});
 
 /** Dense ones keep their length, so only what changes is written. */
 function addInPlace(context: WriteContext, ref: number): void {
@@ -96,19 +90,15 @@ function addToDraft(context: WriteContext, ref: number): void {
 const REGISTER_VALUES = 64;
 
 /** PFCOUNT key [key ...] */
-export const pfcount: ReadCommand = {
-  kind: "read",
-  name: "pfcount",
+export const pfcount: ReadCommand = read("pfcount", "hyperloglog", {
   summary: "Returns the estimated cardinality of the union of HyperLogLogs",
   differs: "does not cache the estimate in the value, because reads never modify data",
   complexity: "O(1) for one key; O(N) for N keys, with a much larger constant",
   since: "2.8.9",
-  group: "hyperloglog",
   arity: -2,
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["readonly"],
   mayReplicate: true,
-  categories: ["read", "hyperloglog", "slow"],
   keySpecs: [
     {
       flags: ["RW", "access"],
@@ -117,15 +107,13 @@ export const pfcount: ReadCommand = {
       findKeys: { kind: "range", lastKey: -1, keyStep: 1, limit: 0 },
     },
   ],
-  arguments: [{ name: "key", type: "key", keySpecIndex: 0, flags: ["multiple"] }],
+  arguments: [multiple(KEY)],
   cost: registersCost,
-  run: runPfcount,
-};
-
-function runPfcount(context: KeyContext): void {
-  if (context.argv.count === 2) countOne(context);
-  else countUnion(context);
-}
+  run(context) {
+    if (context.argv.count === 2) countOne(context);
+    else countUnion(context);
+  },
+});
 
 /**
  * Redis caches the estimate in the value here. A read changes nothing in Ferrite, so the estimate is computed each time unless the
@@ -166,50 +154,44 @@ function countUnion(context: KeyContext): void {
 }
 
 /** PFMERGE destkey sourcekey [sourcekey ...] */
-export const pfmerge: WriteCommand = {
-  kind: "write",
-  name: "pfmerge",
+export const pfmerge: WriteCommand = write("pfmerge", "hyperloglog", {
   summary: "Merges HyperLogLogs into one",
   complexity: "O(N) where N is the number of keys merged, with a large constant",
   since: "2.8.9",
-  group: "hyperloglog",
   arity: -2,
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["write", "denyoom"],
-  categories: ["write", "hyperloglog", "slow"],
   keySpecs: [keyAt(1, "RW", "access", "insert"), keyRange(2, -1, "RO", "access")],
   arguments: [
     { name: "destkey", type: "key", keySpecIndex: 0 },
     { name: "sourcekey", type: "key", keySpecIndex: 1, flags: ["multiple"] },
   ],
   cost: registersCost,
-  run: runPfmerge,
-};
-
-function runPfmerge(context: WriteContext): void {
-  const { argv, reply } = context;
-  const highest = new Uint8Array(REGISTERS);
-  let target = 0;
-  let becomesDense = false;
-  // The target is among the sources: it keeps what it had.
-  for (let index = 1; index < argv.count; index++) {
-    const ref = requireHyperLogLog(context, findStringToRead(context, index));
-    if (ref === NOT_A_HYPERLOGLOG) return;
-    if (index === 1) target = ref;
-    if (ref === 0) continue;
-    becomesDense ||= isDense(context, ref);
-    if (!mergeRegisters(context, ref, highest)) {
-      reply.error(CORRUPTED);
-      return;
+  run(context) {
+    const { argv, reply } = context;
+    const highest = new Uint8Array(REGISTERS);
+    let target = 0;
+    let becomesDense = false;
+    // The target is among the sources: it keeps what it had.
+    for (let index = 1; index < argv.count; index++) {
+      const ref = requireHyperLogLog(context, findStringToRead(context, index));
+      if (ref === NOT_A_HYPERLOGLOG) return;
+      if (index === 1) target = ref;
+      if (ref === 0) continue;
+      becomesDense ||= isDense(context, ref);
+      if (!mergeRegisters(context, ref, highest)) {
+        reply.error(CORRUPTED);
+        return;
+      }
     }
-  }
-  const draft = takeDraft(context, target)!;
-  if (becomesDense) draft.makeDense();
-  for (let index = 0; index < REGISTERS; index++) {
-    if (highest[index] > 0) draft.raise(index, highest[index]);
-  }
-  draft.markStale();
-  storeDraft(context, 1, target);
-  context.changed(1, KeyEvent.String, "pfadd");
-  reply.ok();
-}
+    const draft = takeDraft(context, target)!;
+    if (becomesDense) draft.makeDense();
+    for (let index = 0; index < REGISTERS; index++) {
+      if (highest[index] > 0) draft.raise(index, highest[index]);
+    }
+    draft.markStale();
+    storeDraft(context, 1, target);
+    context.changed(1, KeyEvent.String, "pfadd");
+    reply.ok();
+  },
+});

@@ -1,4 +1,5 @@
 import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
+import { arg, KEY, keyAt, write } from "../builders.ts";
 import type { KeyContext, WriteCommand } from "../command.ts";
 import { findString } from "../string/value.ts";
 import { readRegister } from "./dense-registers.ts";
@@ -8,40 +9,33 @@ import { storeDraft, takeDraft } from "./shared-draft.ts";
 import { runBytes, runLength, runValue } from "./sparse-runs.ts";
 import { isDense, NOT_A_HYPERLOGLOG, requireHyperLogLog } from "./value.ts";
 import { registersCost } from "../costs.ts";
-import { KEY, keyAt } from "../key-specs.ts";
 
 /** PFDEBUG subcommand key */
-export const pfdebug: WriteCommand = {
-  kind: "write",
-  name: "pfdebug",
+export const pfdebug: WriteCommand = write("pfdebug", "hyperloglog", {
   summary: "Inspects the internals of a HyperLogLog",
   complexity: "N/A",
   since: "2.8.9",
-  group: "hyperloglog",
   arity: 3,
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["write", "denyoom", "admin"],
-  categories: ["write", "hyperloglog", "admin", "slow", "dangerous"],
   keySpecs: [keyAt(2, "RW", "access")],
-  arguments: [{ name: "subcommand", type: "string" }, KEY],
+  arguments: [arg("subcommand", "string"), KEY],
   docFlags: ["syscmd"],
   cost: registersCost,
-  run: runPfdebug,
-};
-
-function runPfdebug(context: KeyContext): void {
-  const { argv, reply } = context;
-  const ref = requireHyperLogLog(context, findString(context, 2));
-  if (ref === NOT_A_HYPERLOGLOG) return;
-  if (ref === 0) reply.error("ERR The specified key does not exist");
-  else if (argv.isWord(1, "ENCODING")) reply.simple(isDense(context, ref) ? "dense" : "sparse");
-  else if (argv.isWord(1, "DECODE")) decode(context, ref);
-  else if (argv.isWord(1, "TODENSE")) {
-    const wasSparse = !isDense(context, ref);
-    if (makeDense(context, ref) !== null) reply.integer(wasSparse ? 1 : 0);
-  } else if (argv.isWord(1, "GETREG")) replyRegisters(context, makeDense(context, ref));
-  else reply.error(`ERR Unknown PFDEBUG subcommand '${argv.latin1(1)}'`);
-}
+  run(context) {
+    const { argv, reply } = context;
+    const ref = requireHyperLogLog(context, findString(context, 2));
+    if (ref === NOT_A_HYPERLOGLOG) return;
+    if (ref === 0) reply.error("ERR The specified key does not exist");
+    else if (argv.isWord(1, "ENCODING")) reply.simple(isDense(context, ref) ? "dense" : "sparse");
+    else if (argv.isWord(1, "DECODE")) decode(context, ref);
+    else if (argv.isWord(1, "TODENSE")) {
+      const wasSparse = !isDense(context, ref);
+      if (makeDense(context, ref) !== null) reply.integer(wasSparse ? 1 : 0);
+    } else if (argv.isWord(1, "GETREG")) replyRegisters(context, makeDense(context, ref));
+    else reply.error(`ERR Unknown PFDEBUG subcommand '${argv.latin1(1)}'`);
+  },
+});
 
 /** The value of `ref`, dense from now on, or null after an answer. */
 function makeDense(context: KeyContext, ref: number): HyperLogLogDraft | null {

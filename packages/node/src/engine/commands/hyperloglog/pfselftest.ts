@@ -1,5 +1,6 @@
 import { BASE_LEVEL } from "../../feature-level.ts";
-import type { EdgeCommand, EdgeContext } from "../command.ts";
+import { edge } from "../builders.ts";
+import type { EdgeCommand } from "../command.ts";
 import { DENSE, ENCODING_AT, HEADER_BYTES, REGISTERS } from "./layout.ts";
 import { countDense, readRegister, writeRegister } from "./dense-registers.ts";
 import { HyperLogLogDraft } from "./draft.ts";
@@ -7,35 +8,27 @@ import { hashElement, rankOf, registerOf } from "./element-hash.ts";
 import { estimateFrom } from "./estimate.ts";
 
 /** PFSELFTEST */
-export const pfselftest: EdgeCommand = {
-  kind: "edge",
-  name: "pfselftest",
+export const pfselftest: EdgeCommand = edge("pfselftest", "hyperloglog", {
   summary: "Runs the HyperLogLog self-test",
   differs: "runs a shorter test to avoid blocking other clients",
   complexity: "N/A",
   since: "2.8.9",
-  group: "hyperloglog",
   arity: 1,
   needsLevel: BASE_LEVEL,
   flags: ["admin"],
-  categories: ["hyperloglog", "admin", "slow", "dangerous"],
-  keySpecs: [],
-  arguments: [],
   docFlags: ["syscmd"],
-  run: runPfselftest,
-};
+  /** Redis takes a second for more of the same, in which it serves nobody. */
+  run({ reply }) {
+    const failure = testRegisters() ?? testEstimate();
+    if (failure === null) reply.ok();
+    else reply.error(`ERR TESTFAILED ${failure}`);
+  },
+});
 
 /** Elements of the estimate that is checked: few enough that nobody waits for the answer. */
 const ELEMENTS = 10_000;
 /** Four times the standard error of 16384 registers, 1.04 / sqrt(16384). */
 const ERROR_MAX = 0.0325;
-
-/** Redis takes a second for more of the same, in which it serves nobody. */
-function runPfselftest({ reply }: EdgeContext): void {
-  const failure = testRegisters() ?? testEstimate();
-  if (failure === null) reply.ok();
-  else reply.error(`ERR TESTFAILED ${failure}`);
-}
 
 /** Each register holds what was written, whatever its neighbours hold. */
 function testRegisters(): string | null {

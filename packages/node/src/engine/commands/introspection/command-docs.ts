@@ -1,27 +1,24 @@
 import { BASE_LEVEL } from "../../feature-level.ts";
+import { arg, edge, multiple, optional } from "../builders.ts";
 import type { EdgeCommand, EdgeContext, CommandSpec } from "../command.ts";
 import { replyDocs } from "./reply-docs.ts";
 import type { TableView } from "./table-view.ts";
 
 /** COMMAND DOCS [command-name ...] */
 export function commandDocs(table: TableView): EdgeCommand {
-  return {
-    kind: "edge",
-    name: "command|docs",
+  return edge("command|docs", "server", {
     summary: "Returns the documentation of commands",
     differs: "summaries, notes and histories use Ferrite's own wording",
     complexity: "O(N) where N is the number of commands given",
     since: "7.0.0",
-    group: "server",
     arity: -2,
     needsLevel: BASE_LEVEL,
     flags: ["loading", "stale"],
-    categories: ["slow", "connection"],
-    keySpecs: [],
-    arguments: [{ name: "command-name", type: "string", flags: ["optional", "multiple"] }],
+    categories: ["connection"],
+    arguments: [optional(multiple(arg("command-name", "string")))],
     tips: ["nondeterministic_output_order"],
     run: (context) => runDocs(context, table),
-  };
+  });
 }
 
 /** Names nobody has are left out. */

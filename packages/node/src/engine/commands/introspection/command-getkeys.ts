@@ -1,4 +1,5 @@
 import { BASE_LEVEL } from "../../feature-level.ts";
+import { edge } from "../builders.ts";
 import type { EdgeCommand } from "../command.ts";
 import { secretsOfQuoted } from "../secret-arguments.ts";
 import { replyRequestKeys } from "./request-keys.ts";
@@ -6,20 +7,15 @@ import type { TableView } from "./table-view.ts";
 
 /** COMMAND GETKEYS command [argument ...] */
 export function commandGetkeys(table: TableView): EdgeCommand {
-  return {
-    kind: "edge",
-    name: "command|getkeys",
+  return edge("command|getkeys", "server", {
     summary: "Finds the keys of a request",
     complexity: "O(N) where N is the number of words of the request",
     since: "2.8.13",
-    group: "server",
     arity: -4,
     needsLevel: BASE_LEVEL,
     flags: ["loading", "stale"],
-    categories: ["slow", "connection"],
-    keySpecs: [],
-    arguments: [],
+    categories: ["connection"],
     secretsOf: secretsOfQuoted(2),
     run: (context) => replyRequestKeys(context, table, { withFlags: false }),
-  };
+  });
 }

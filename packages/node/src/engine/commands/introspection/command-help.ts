@@ -1,21 +1,17 @@
 import { BASE_LEVEL } from "../../feature-level.ts";
+import { edge } from "../builders.ts";
 import type { EdgeCommand } from "../command.ts";
 import { replyHelp } from "../registry/help.ts";
 
 /** COMMAND HELP */
-export const commandHelp: EdgeCommand = {
-  kind: "edge",
-  name: "command|help",
+export const commandHelp: EdgeCommand = edge("command|help", "server", {
   summary: "Returns help text for the subcommands",
   complexity: "O(1)",
   since: "5.0.0",
-  group: "server",
   arity: 2,
   needsLevel: BASE_LEVEL,
   flags: ["loading", "stale"],
-  categories: ["slow", "connection"],
-  keySpecs: [],
-  arguments: [],
+  categories: ["connection"],
   run: (context) =>
     replyHelp(context, "COMMAND", [
       "(no subcommand)",
@@ -37,4 +33,4 @@ export const commandHelp: EdgeCommand = {
       "GETKEYSANDFLAGS <full-command>",
       "    Return the keys and the access flags from a full Redis command.",
     ]),
-};
+});

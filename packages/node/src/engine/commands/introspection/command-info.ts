@@ -1,27 +1,24 @@
 import { BASE_LEVEL } from "../../feature-level.ts";
+import { arg, edge, multiple, optional } from "../builders.ts";
 import type { EdgeCommand, EdgeContext } from "../command.ts";
 import { replyAllInfo, replyInfo } from "./reply-info.ts";
 import type { TableView } from "./table-view.ts";
 
 /** COMMAND INFO [command-name ...] */
 export function commandInfo(table: TableView): EdgeCommand {
-  return {
-    kind: "edge",
-    name: "command|info",
+  return edge("command|info", "server", {
     summary: "Returns information about commands",
     complexity: "O(N) where N is the number of commands given",
     since: "2.8.13",
-    group: "server",
     arity: -2,
     needsLevel: BASE_LEVEL,
     flags: ["loading", "stale"],
-    categories: ["slow", "connection"],
-    keySpecs: [],
-    arguments: [{ name: "command-name", type: "string", flags: ["optional", "multiple"] }],
+    categories: ["connection"],
+    arguments: [optional(multiple(arg("command-name", "string")))],
     history: [["7.0.0", "Describes all commands if no name is given."]],
     tips: ["nondeterministic_output_order"],
     run: (context) => runInfo(context, table),
-  };
+  });
 }
 
 function runInfo({ argv, reply }: EdgeContext, table: TableView): void {

@@ -1,42 +1,39 @@
 import { Glob, GLOB_BYTES_MAX, PATTERN_TOO_LONG } from "@ferrite/acl";
 import { BASE_LEVEL } from "../../feature-level.ts";
+import { arg, edge, oneOf, optional } from "../builders.ts";
 import type { EdgeCommand, EdgeContext, CommandSpec } from "../command.ts";
 import { SYNTAX_ERROR } from "../error-texts.ts";
 import type { TableView } from "./table-view.ts";
 
 /** COMMAND LIST [FILTERBY MODULE name | ACLCAT category | PATTERN pattern] */
 export function commandList(table: TableView): EdgeCommand {
-  return {
-    kind: "edge",
-    name: "command|list",
+  return edge("command|list", "server", {
     summary: "Lists the names of commands",
     differs:
       "patterns longer than 4,096 bytes are rejected, because matching time grows with pattern " +
       "length",
     complexity: "O(N) where N is the number of commands",
     since: "7.0.0",
-    group: "server",
     arity: -2,
     needsLevel: BASE_LEVEL,
     flags: ["loading", "stale"],
-    categories: ["slow", "connection"],
-    keySpecs: [],
+    categories: ["connection"],
     arguments: [
       {
-        name: "filterby",
-        type: "oneof",
+        ...optional(
+          oneOf(
+            "filterby",
+            arg("module-name", "string", "MODULE"),
+            arg("category", "string", "ACLCAT"),
+            arg("pattern", "pattern", "PATTERN"),
+          ),
+        ),
         token: "FILTERBY",
-        flags: ["optional"],
-        arguments: [
-          { name: "module-name", type: "string", token: "MODULE" },
-          { name: "category", type: "string", token: "ACLCAT" },
-          { name: "pattern", type: "pattern", token: "PATTERN" },
-        ],
       },
     ],
     tips: ["nondeterministic_output_order"],
     run: (context) => runList(context, table),
-  };
+  });
 }
 
 const FILTERED_COUNT = 5;

@@ -2,18 +2,18 @@
 import { printJson, type JsonValue } from "../../json/index.ts";
 import { clampIndex } from "../../json/select.ts";
 import { isEqual } from "../../json/value.ts";
+import { arg, block, KEY, optional } from "../builders.ts";
 import type { CommandArgument, CommandSpec } from "../command.ts";
 import { JSON_VALUE, jsonRead, jsonWrite, OPTIONAL_PATH, PATH, type Result } from "./definition.ts";
 import { editEach, editResult, readEach, type Kind } from "./matches.ts";
 import { missingPath, Refusal, type JsonWrite } from "./request.ts";
-import { KEY } from "../key-specs.ts";
 
 const ARRAY: Kind<JsonValue[]> = { name: "array", includes: (value) => Array.isArray(value) };
 
 const VALUES: CommandArgument = { ...JSON_VALUE, flags: ["multiple"] };
-const INDEX: CommandArgument = { name: "index", type: "integer" };
-const START: CommandArgument = { name: "start", type: "integer" };
-const STOP: CommandArgument = { name: "stop", type: "integer" };
+const INDEX: CommandArgument = arg("index", "integer");
+const START: CommandArgument = arg("start", "integer");
+const STOP: CommandArgument = arg("stop", "integer");
 
 /** The index of an element: one that is out of range means the nearest end. */
 function nearestIndex(index: number, length: number): number {
@@ -77,15 +77,7 @@ const arrpop = jsonWrite(
     differs: "the FORMAT option is refused",
     arity: -2,
     flags: ["write"],
-    arguments: [
-      KEY,
-      {
-        name: "position",
-        type: "block",
-        flags: ["optional"],
-        arguments: [PATH, { ...INDEX, flags: ["optional"] }],
-      },
-    ],
+    arguments: [KEY, optional(block("position", PATH, { ...INDEX, flags: ["optional"] }))],
   },
   (request) => {
     if (request.argv.count > 3) request.refuseUnsupported(2);
@@ -140,12 +132,7 @@ const arrindex = jsonRead(
       KEY,
       PATH,
       JSON_VALUE,
-      {
-        name: "range",
-        type: "block",
-        flags: ["optional"],
-        arguments: [START, { ...STOP, flags: ["optional"] }],
-      },
+      optional(block("range", START, { ...STOP, flags: ["optional"] })),
     ],
   },
   (request) => {

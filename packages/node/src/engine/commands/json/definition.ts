@@ -7,6 +7,7 @@ import { isInteger, numberOf, type JsonNumber } from "../../json/value.ts";
 import type { Argv } from "../../resp/argv.ts";
 import type { Reply } from "../../resp/reply.ts";
 import { INT64_MAX } from "../arguments/integer.ts";
+import { arg } from "../builders.ts";
 import type { CommandArgument, CommandFacts, ReadCommand, WriteCommand } from "../command.ts";
 import { basicCost } from "../costs.ts";
 import { CHANGED_KEY, READ_KEY } from "../sketch/key-specs.ts";
@@ -24,9 +25,9 @@ export type Result =
 
 export const OK: Result = { simple: "OK" };
 
-export const PATH: CommandArgument = { name: "path", type: "string" };
+export const PATH: CommandArgument = arg("path", "string");
 export const OPTIONAL_PATH: CommandArgument = { ...PATH, flags: ["optional"] };
-export const JSON_VALUE: CommandArgument = { name: "json_value", type: "string" };
+export const JSON_VALUE: CommandArgument = arg("json_value", "string");
 
 type Facts = Pick<CommandFacts, "name" | "summary" | "arity" | "arguments"> & Partial<CommandFacts>;
 

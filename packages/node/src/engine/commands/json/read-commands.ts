@@ -4,6 +4,7 @@ import { printJson, selectValues, type JsonPath, type JsonValue } from "../../js
 import { BYTES_PER_STEP, type Charge } from "../../json/limits.ts";
 import { COMPACT, printReply, type Layout } from "../../json/printer.ts";
 import { isNumber, typeNameOf, type JsonObject } from "../../json/value.ts";
+import { arg, KEY, optional } from "../builders.ts";
 import type { CommandArgument, CommandSpec, ContainerCommand } from "../command.ts";
 import { basicCost } from "../costs.ts";
 import { SYNTAX_ERROR } from "../error-texts.ts";
@@ -14,7 +15,6 @@ import { JSON_FACTS, jsonRead, OPTIONAL_PATH, PATH, type Result } from "./defini
 import { readEach, readValues, REPLY_STEPS, type Kind } from "./matches.ts";
 import { missingPath, Refusal, type JsonRequest } from "./request.ts";
 import { storedText } from "./stored-document.ts";
-import { KEY } from "../key-specs.ts";
 
 const LAYOUT_OPTIONS = ["indent", "newline", "space"] as const;
 const OPEN = Buffer.from("[");
@@ -33,7 +33,7 @@ const get = jsonRead(
     arguments: [
       KEY,
       ...LAYOUT_OPTIONS.map((name): CommandArgument => {
-        return { name, type: "string", token: name.toUpperCase(), flags: ["optional"] };
+        return optional(arg(name, "string", name.toUpperCase()));
       }),
       { ...PATH, flags: ["optional", "multiple"] },
     ],

@@ -9,11 +9,11 @@ import {
   isNumber,
   type JsonNumber,
 } from "../../json/value.ts";
+import { arg, KEY } from "../builders.ts";
 import type { CommandSpec } from "../command.ts";
 import { JSON_VALUE, jsonRead, jsonWrite, OPTIONAL_PATH, PATH, type Result } from "./definition.ts";
 import { editEach, editResult, readEach, type Kind } from "./matches.ts";
 import { missingPath, Refusal, type JsonWrite } from "./request.ts";
-import { KEY } from "../key-specs.ts";
 
 const NUMBER: Kind<JsonNumber> = { name: "number", includes: isNumber };
 const STRING: Kind<string> = { name: "string", includes: (value) => typeof value === "string" };
@@ -55,7 +55,7 @@ function runArithmetic(request: JsonWrite, operation: Operation): Result {
 
 const ARITHMETIC = {
   arity: 4,
-  arguments: [KEY, PATH, { name: "number", type: "double" }],
+  arguments: [KEY, PATH, arg("number", "double")],
 } as const;
 
 const numincrby = jsonWrite(

@@ -1,5 +1,6 @@
 /** The commands that set, merge, delete and clear values of any type. */
 import { numberOf, type JsonPath, type JsonValue } from "../../json/index.ts";
+import { block, KEY, multiple, oneOf, optional, word } from "../builders.ts";
 import type { CommandSpec } from "../command.ts";
 import { wrongArityText } from "../registry/refusal.ts";
 import { CHANGED_KEY } from "../sketch/key-specs.ts";
@@ -15,7 +16,6 @@ import {
   type Result,
 } from "./definition.ts";
 import { Refusal, type JsonWrite } from "./request.ts";
-import { KEY } from "../key-specs.ts";
 
 type Mode = "always" | "NX" | "XX" | "merge";
 
@@ -63,20 +63,7 @@ const set = jsonWrite(
     summary: "Sets the values at a path, or creates a document",
     differs: "the FORMAT and FPHA options are refused",
     arity: -4,
-    arguments: [
-      KEY,
-      PATH,
-      JSON_VALUE,
-      {
-        name: "condition",
-        type: "oneof",
-        flags: ["optional"],
-        arguments: [
-          { name: "nx", type: "pure-token", token: "NX" },
-          { name: "xx", type: "pure-token", token: "XX" },
-        ],
-      },
-    ],
+    arguments: [KEY, PATH, JSON_VALUE, optional(oneOf("condition", word("NX"), word("XX")))],
     cost: (estimate) => addReplacementCost(estimate, 1),
   },
   (request) => {
@@ -97,9 +84,7 @@ const mset: CommandSpec = jsonWrite(
     keySpecs: [
       { ...CHANGED_KEY[0], findKeys: { kind: "range", lastKey: -1, keyStep: 3, limit: 0 } },
     ],
-    arguments: [
-      { name: "triplet", type: "block", flags: ["multiple"], arguments: [KEY, PATH, JSON_VALUE] },
-    ],
+    arguments: [multiple(block("triplet", KEY, PATH, JSON_VALUE))],
     cost: (estimate) => {
       for (let at = 1; at < estimate.argv.count; at += 3) addReplacementCost(estimate, at);
     },

@@ -1,5 +1,6 @@
 /** LATENCY and its subcommands. */
 import { BASE_LEVEL } from "../../feature-level.ts";
+import { arg, container, edge, multiple, optional } from "../builders.ts";
 import type { ContainerCommand, EdgeCommand, EdgeContext } from "../command.ts";
 import { replyHelp } from "../registry/help.ts";
 import { quotedArgument } from "../registry/refusal.ts";
@@ -8,104 +9,82 @@ import { delayGraph } from "./delay-graph.ts";
 import { delayReport } from "./delay-report.ts";
 
 /** LATENCY LATEST */
-const latencyLatest: EdgeCommand = {
-  kind: "edge",
-  name: "latency|latest",
+const latencyLatest: EdgeCommand = edge("latency|latest", "server", {
   summary: "Returns the latest latency sample of each event",
   complexity: "O(1)",
   since: "2.8.13",
-  group: "server",
   arity: 2,
   needsLevel: BASE_LEVEL,
   flags: ["admin", "noscript", "loading", "stale"],
-  categories: ["admin", "slow", "dangerous"],
-  keySpecs: [],
-  arguments: [],
   tips: ["nondeterministic_output", "request_policy:all_nodes", "response_policy:special"],
-  run: runLatest,
-};
-
-function runLatest({ reply, server }: EdgeContext): void {
-  const events = server.latency.events();
-  reply.array(events.length);
-  for (const { name, samples, worstMilliseconds } of events) {
-    const last = samples.at(-1);
-    reply.array(4);
-    reply.bulkText(name);
-    reply.integer(last?.atSeconds ?? 0);
-    reply.integer(last?.milliseconds ?? 0);
-    reply.integer(worstMilliseconds);
-  }
-}
+  run({ reply, server }) {
+    const events = server.latency.events();
+    reply.array(events.length);
+    for (const { name, samples, worstMilliseconds } of events) {
+      const last = samples.at(-1);
+      reply.array(4);
+      reply.bulkText(name);
+      reply.integer(last?.atSeconds ?? 0);
+      reply.integer(last?.milliseconds ?? 0);
+      reply.integer(worstMilliseconds);
+    }
+  },
+});
 
 /** LATENCY HISTORY event */
-const latencyHistory: EdgeCommand = {
-  kind: "edge",
-  name: "latency|history",
+const latencyHistory: EdgeCommand = edge("latency|history", "server", {
   summary: "Returns the latency samples of an event",
   complexity: "O(1)",
   since: "2.8.13",
-  group: "server",
   arity: 3,
   needsLevel: BASE_LEVEL,
   flags: ["admin", "noscript", "loading", "stale"],
-  categories: ["admin", "slow", "dangerous"],
-  keySpecs: [],
-  arguments: [{ name: "event", type: "string" }],
+  arguments: [arg("event", "string")],
   tips: ["nondeterministic_output", "request_policy:all_nodes", "response_policy:special"],
-  run: runHistory,
-};
-
-function runHistory({ argv, reply, server }: EdgeContext): void {
-  const name = argv.latin1(2);
-  const samples = server.latency.events().find((event) => event.name === name)?.samples ?? [];
-  reply.array(samples.length);
-  for (const { atSeconds, milliseconds } of samples) {
-    reply.array(2);
-    reply.integer(atSeconds);
-    reply.integer(milliseconds);
-  }
-}
+  run({ argv, reply, server }) {
+    const name = argv.latin1(2);
+    const samples = server.latency.events().find((event) => event.name === name)?.samples ?? [];
+    reply.array(samples.length);
+    for (const { atSeconds, milliseconds } of samples) {
+      reply.array(2);
+      reply.integer(atSeconds);
+      reply.integer(milliseconds);
+    }
+  },
+});
 
 /** LATENCY HISTOGRAM [command ...] */
-const latencyHistogram: EdgeCommand = {
-  kind: "edge",
-  name: "latency|histogram",
+const latencyHistogram: EdgeCommand = edge("latency|histogram", "server", {
   summary: "Returns the latency distribution of commands",
   differs:
     "`calls` counts all calls, but the distribution is based on the sampled calls (see `SLOWLOG " +
     "GET`)",
   complexity: "O(N) where N is the number of commands shown",
   since: "7.0.0",
-  group: "server",
   arity: -2,
   needsLevel: BASE_LEVEL,
   flags: ["admin", "noscript", "loading", "stale"],
-  categories: ["admin", "slow", "dangerous"],
-  keySpecs: [],
-  arguments: [{ name: "command", type: "string", flags: ["optional", "multiple"] }],
+  arguments: [optional(multiple(arg("command", "string")))],
   tips: ["nondeterministic_output", "request_policy:all_nodes", "response_policy:special"],
-  run: runHistogram,
-};
-
-function runHistogram({ argv, reply, server }: EdgeContext): void {
-  const known = server.statistics.commands().filter(({ latency }) => latency !== null);
-  const chosen = argv.count === 2 ? known : asked(argv, known);
-  reply.map(chosen.length);
-  for (const { name, calls, latency } of chosen) {
-    const shares = latency?.shares() ?? [];
-    reply.bulkText(name);
-    reply.map(2);
-    reply.bulkText("calls");
-    reply.integer(calls);
-    reply.bulkText("histogram_usec");
-    reply.map(shares.length);
-    for (const [microseconds, share] of shares) {
-      reply.integer(microseconds);
-      reply.integer(Math.round(share * calls));
+  run({ argv, reply, server }) {
+    const known = server.statistics.commands().filter(({ latency }) => latency !== null);
+    const chosen = argv.count === 2 ? known : asked(argv, known);
+    reply.map(chosen.length);
+    for (const { name, calls, latency } of chosen) {
+      const shares = latency?.shares() ?? [];
+      reply.bulkText(name);
+      reply.map(2);
+      reply.bulkText("calls");
+      reply.integer(calls);
+      reply.bulkText("histogram_usec");
+      reply.map(shares.length);
+      for (const [microseconds, share] of shares) {
+        reply.integer(microseconds);
+        reply.integer(Math.round(share * calls));
+      }
     }
-  }
-}
+  },
+});
 
 /** In the order they are asked for. A container stands for its sub-commands. */
 function asked(
@@ -121,82 +100,60 @@ function asked(
 }
 
 /** LATENCY GRAPH event */
-const latencyGraph: EdgeCommand = {
-  kind: "edge",
-  name: "latency|graph",
+const latencyGraph: EdgeCommand = edge("latency|graph", "server", {
   summary: "Returns a latency graph for an event",
   complexity: "O(1)",
   since: "2.8.13",
-  group: "server",
   arity: 3,
   needsLevel: BASE_LEVEL,
   flags: ["admin", "noscript", "loading", "stale"],
-  categories: ["admin", "slow", "dangerous"],
-  keySpecs: [],
-  arguments: [{ name: "event", type: "string" }],
+  arguments: [arg("event", "string")],
   tips: ["nondeterministic_output", "request_policy:all_nodes", "response_policy:special"],
-  run: runGraph,
-};
-
-function runGraph({ argv, reply, server }: EdgeContext): void {
-  const name = argv.latin1(2);
-  const event = server.latency.events().find((one) => one.name === name);
-  if (event === undefined) {
-    return reply.error(`ERR No samples available for event '${quotedArgument(argv, 2)}'`);
-  }
-  return reply.verbatim("txt", delayGraph(event, Math.floor(server.nowMs() / 1000)));
-}
+  run({ argv, reply, server }) {
+    const name = argv.latin1(2);
+    const event = server.latency.events().find((one) => one.name === name);
+    if (event === undefined) {
+      return reply.error(`ERR No samples available for event '${quotedArgument(argv, 2)}'`);
+    }
+    return reply.verbatim("txt", delayGraph(event, Math.floor(server.nowMs() / 1000)));
+  },
+});
 
 /** LATENCY DOCTOR */
-const latencyDoctor: EdgeCommand = {
-  kind: "edge",
-  name: "latency|doctor",
+const latencyDoctor: EdgeCommand = edge("latency|doctor", "server", {
   summary: "Returns a human-readable latency analysis report",
   differs: "the report uses Ferrite's own wording",
   complexity: "O(1)",
   since: "2.8.13",
-  group: "server",
   arity: 2,
   needsLevel: BASE_LEVEL,
   flags: ["admin", "noscript", "loading", "stale"],
-  categories: ["admin", "slow", "dangerous"],
-  keySpecs: [],
-  arguments: [],
   tips: ["nondeterministic_output", "request_policy:all_nodes", "response_policy:special"],
-  run: runDoctor,
-};
-
-function runDoctor({ reply, server }: EdgeContext): void {
-  const isOff = server.settings.get("latency-monitor-threshold") === "0";
-  const events = server.latency.events();
-  reply.verbatim("txt", delayReport(events, { isOff, nowSeconds: server.nowMs() / 1000 }));
-}
+  run({ reply, server }) {
+    const isOff = server.settings.get("latency-monitor-threshold") === "0";
+    const events = server.latency.events();
+    reply.verbatim("txt", delayReport(events, { isOff, nowSeconds: server.nowMs() / 1000 }));
+  },
+});
 
 /** LATENCY RESET [event ...] */
-const latencyReset: EdgeCommand = {
-  kind: "edge",
-  name: "latency|reset",
+const latencyReset: EdgeCommand = edge("latency|reset", "server", {
   summary: "Resets the recorded latency samples",
   complexity: "O(1)",
   since: "2.8.13",
-  group: "server",
   arity: -2,
   needsLevel: BASE_LEVEL,
   flags: ["admin", "noscript", "loading", "stale"],
-  categories: ["admin", "slow", "dangerous"],
-  keySpecs: [],
-  arguments: [{ name: "event", type: "string", flags: ["optional", "multiple"] }],
+  arguments: [optional(multiple(arg("event", "string")))],
   tips: ["request_policy:all_nodes", "response_policy:all_succeeded"],
-  run: runReset,
-};
-
-function runReset({ argv, reply, server }: EdgeContext): void {
-  const { latency } = server;
-  if (argv.count === 2) return reply.integer(latency.reset());
-  let count = 0;
-  for (let index = 2; index < argv.count; index++) count += latency.reset(argv.latin1(index));
-  return reply.integer(count);
-}
+  run({ argv, reply, server }) {
+    const { latency } = server;
+    if (argv.count === 2) return reply.integer(latency.reset());
+    let count = 0;
+    for (let index = 2; index < argv.count; index++) count += latency.reset(argv.latin1(index));
+    return reply.integer(count);
+  },
+});
 
 const LINES: readonly string[] = [
   "DOCTOR",
@@ -216,36 +173,23 @@ const LINES: readonly string[] = [
 ];
 
 /** LATENCY HELP */
-const latencyHelp: EdgeCommand = {
-  kind: "edge",
-  name: "latency|help",
+const latencyHelp: EdgeCommand = edge("latency|help", "server", {
   summary: "Returns help text for the subcommands",
   complexity: "O(1)",
   since: "2.8.13",
-  group: "server",
   arity: 2,
   needsLevel: BASE_LEVEL,
   flags: ["loading", "stale"],
-  categories: ["slow"],
-  keySpecs: [],
-  arguments: [],
   run: (context) => replyHelp(context, "LATENCY", LINES),
-};
+});
 
 /** LATENCY DOCTOR | GRAPH | HELP | HISTOGRAM | HISTORY | LATEST | RESET */
-export const latency: ContainerCommand = {
-  kind: "container",
-  name: "latency",
+export const latency: ContainerCommand = container("latency", "server", {
   summary: "A container for latency diagnostics commands",
   complexity: "Depends on the subcommand",
   since: "2.8.13",
-  group: "server",
   arity: -2,
   needsLevel: BASE_LEVEL,
-  flags: [],
-  categories: ["slow"],
-  keySpecs: [],
-  arguments: [],
   subcommands: [
     latencyDoctor,
     latencyGraph,
@@ -255,4 +199,4 @@ export const latency: ContainerCommand = {
     latencyLatest,
     latencyReset,
   ],
-};
+});

@@ -1,112 +1,93 @@
 /** The commands that change the inside of a list. */
 import { ValueType, type EntryRef } from "@ferrite/storage";
 import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
+import { arg, KEY, keyAt, oneOf, word, write } from "../builders.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
 import { seekCost } from "../costs.ts";
 import { NO_SUCH_KEY, NOT_AN_INTEGER, SYNTAX_ERROR } from "../error-texts.ts";
 import { KeyEvent } from "../key-event.ts";
-import { KEY, keyAt } from "../key-specs.ts";
 import { findOfType, OTHER_TYPE } from "../lookup.ts";
 import { tellRemoval } from "../removal-events.ts";
 import { listSearchCost, listTrimCost } from "./costs.ts";
 import { integerArgument, rankOf, spanOf } from "./ranks.ts";
 
 /** LSET key index element */
-export const lset: WriteCommand = {
-  kind: "write",
-  name: "lset",
+export const lset: WriteCommand = write("lset", "list", {
   summary: "Replaces the element at an index of a list",
   complexity: "O(N) where N is the length of the list; O(1) at both ends",
   since: "1.0.0",
-  group: "list",
   arity: 4,
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["write", "denyoom"],
-  categories: ["write", "list", "slow"],
   keySpecs: [keyAt(1, "RW", "update")],
-  arguments: [KEY, { name: "index", type: "integer" }, { name: "element", type: "string" }],
+  arguments: [KEY, arg("index", "integer"), arg("element", "string")],
   cost: seekCost,
-  run: runLset,
-};
-
-function runLset(context: WriteContext): void {
-  const { argv, keyspace, reply } = context;
-  const { lists } = keyspace;
-  const ref = findOfType(context, 1, ValueType.List);
-  if (ref === OTHER_TYPE) return;
-  if (ref === 0) {
-    reply.error(NO_SUCH_KEY);
-    return;
-  }
-  const position = integerArgument(argv, 2);
-  if (Number.isNaN(position)) {
-    reply.error(NOT_AN_INTEGER);
-    return;
-  }
-  const length = lists.length(ref);
-  const rank = rankOf(position, length);
-  if (rank < 0 || rank >= length) {
-    reply.error("ERR index out of range");
-    return;
-  }
-  lists.replace(ref, rank, { buffer: argv.buffer, start: argv.starts[3], end: argv.ends[3] });
-  context.changed(1, KeyEvent.List, "lset");
-  reply.ok();
-}
+  run(context) {
+    const { argv, keyspace, reply } = context;
+    const { lists } = keyspace;
+    const ref = findOfType(context, 1, ValueType.List);
+    if (ref === OTHER_TYPE) return;
+    if (ref === 0) {
+      reply.error(NO_SUCH_KEY);
+      return;
+    }
+    const position = integerArgument(argv, 2);
+    if (Number.isNaN(position)) {
+      reply.error(NOT_AN_INTEGER);
+      return;
+    }
+    const length = lists.length(ref);
+    const rank = rankOf(position, length);
+    if (rank < 0 || rank >= length) {
+      reply.error("ERR index out of range");
+      return;
+    }
+    lists.replace(ref, rank, { buffer: argv.buffer, start: argv.starts[3], end: argv.ends[3] });
+    context.changed(1, KeyEvent.List, "lset");
+    reply.ok();
+  },
+});
 
 /** LINSERT key <BEFORE | AFTER> pivot element */
-export const linsert: WriteCommand = {
-  kind: "write",
-  name: "linsert",
+export const linsert: WriteCommand = write("linsert", "list", {
   summary: "Inserts an element before or after another element of a list",
   complexity: "O(N) where N is the number of elements before the pivot",
   since: "2.2.0",
-  group: "list",
   arity: 5,
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["write", "denyoom"],
-  categories: ["write", "list", "slow"],
   keySpecs: [keyAt(1, "RW", "insert")],
   arguments: [
     KEY,
-    {
-      name: "where",
-      type: "oneof",
-      arguments: [
-        { name: "before", type: "pure-token", token: "BEFORE" },
-        { name: "after", type: "pure-token", token: "AFTER" },
-      ],
-    },
-    { name: "pivot", type: "string" },
-    { name: "element", type: "string" },
+    oneOf("where", word("BEFORE"), word("AFTER")),
+    arg("pivot", "string"),
+    arg("element", "string"),
   ],
   cost: listSearchCost(3),
-  run: runLinsert,
-};
-
-function runLinsert(context: WriteContext): void {
-  const { argv, keyspace, reply } = context;
-  const isBehind = argv.isWord(2, "AFTER");
-  if (!isBehind && !argv.isWord(2, "BEFORE")) {
-    reply.error(SYNTAX_ERROR);
-    return;
-  }
-  const ref = findOfType(context, 1, ValueType.List);
-  if (ref === OTHER_TYPE) return;
-  if (ref === 0) {
-    reply.integer(0);
-    return;
-  }
-  const pivot = rankOfPivot(context, ref);
-  if (pivot === -1) {
-    reply.integer(-1);
-    return;
-  }
-  const element = { buffer: argv.buffer, start: argv.starts[4], end: argv.ends[4] };
-  const list = keyspace.lists.insert(ref, isBehind ? pivot + 1 : pivot, element);
-  context.changed(1, KeyEvent.List, "linsert");
-  reply.integer(keyspace.lists.length(list));
-}
+  run(context) {
+    const { argv, keyspace, reply } = context;
+    const isBehind = argv.isWord(2, "AFTER");
+    if (!isBehind && !argv.isWord(2, "BEFORE")) {
+      reply.error(SYNTAX_ERROR);
+      return;
+    }
+    const ref = findOfType(context, 1, ValueType.List);
+    if (ref === OTHER_TYPE) return;
+    if (ref === 0) {
+      reply.integer(0);
+      return;
+    }
+    const pivot = rankOfPivot(context, ref);
+    if (pivot === -1) {
+      reply.integer(-1);
+      return;
+    }
+    const element = { buffer: argv.buffer, start: argv.starts[4], end: argv.ends[4] };
+    const list = keyspace.lists.insert(ref, isBehind ? pivot + 1 : pivot, element);
+    context.changed(1, KeyEvent.List, "linsert");
+    reply.integer(keyspace.lists.length(list));
+  },
+});
 
 /** Of the first element equal to argument 3, or -1. */
 function rankOfPivot({ argv, keyspace }: WriteContext, ref: EntryRef): number {
@@ -121,79 +102,67 @@ function rankOfPivot({ argv, keyspace }: WriteContext, ref: EntryRef): number {
 }
 
 /** LREM key count element */
-export const lrem: WriteCommand = {
-  kind: "write",
-  name: "lrem",
+export const lrem: WriteCommand = write("lrem", "list", {
   summary: "Removes elements of a list that equal a value",
   complexity: "O(N+M) for a list of N from which M are removed",
   since: "1.0.0",
-  group: "list",
   arity: 4,
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["write"],
-  categories: ["write", "list", "slow"],
   keySpecs: [keyAt(1, "RW", "delete")],
-  arguments: [KEY, { name: "count", type: "integer" }, { name: "element", type: "string" }],
+  arguments: [KEY, arg("count", "integer"), arg("element", "string")],
   cost: listSearchCost(3),
-  run: runLrem,
-};
-
-function runLrem(context: WriteContext): void {
-  const { argv, keyspace, reply } = context;
-  const count = integerArgument(argv, 2);
-  if (Number.isNaN(count)) {
-    reply.error(NOT_AN_INTEGER);
-    return;
-  }
-  const ref = findOfType(context, 1, ValueType.List);
-  if (ref === OTHER_TYPE) return;
-  if (ref === 0) {
-    reply.integer(0);
-    return;
-  }
-  const element = { buffer: argv.buffer, start: argv.starts[3], end: argv.ends[3] };
-  const limit = count === 0 ? Infinity : Math.abs(count);
-  const length = keyspace.lists.length(ref);
-  const removed = keyspace.lists.removeEqual(ref, element, limit, count < 0);
-  if (removed > 0) tellRemoval(context, 1, KeyEvent.List, "lrem", removed === length);
-  reply.integer(removed);
-}
+  run(context) {
+    const { argv, keyspace, reply } = context;
+    const count = integerArgument(argv, 2);
+    if (Number.isNaN(count)) {
+      reply.error(NOT_AN_INTEGER);
+      return;
+    }
+    const ref = findOfType(context, 1, ValueType.List);
+    if (ref === OTHER_TYPE) return;
+    if (ref === 0) {
+      reply.integer(0);
+      return;
+    }
+    const element = { buffer: argv.buffer, start: argv.starts[3], end: argv.ends[3] };
+    const limit = count === 0 ? Infinity : Math.abs(count);
+    const length = keyspace.lists.length(ref);
+    const removed = keyspace.lists.removeEqual(ref, element, limit, count < 0);
+    if (removed > 0) tellRemoval(context, 1, KeyEvent.List, "lrem", removed === length);
+    reply.integer(removed);
+  },
+});
 
 /** LTRIM key start stop */
-export const ltrim: WriteCommand = {
-  kind: "write",
-  name: "ltrim",
+export const ltrim: WriteCommand = write("ltrim", "list", {
   summary: "Keeps the elements between two indexes of a list and removes the rest",
   complexity: "O(N) where N is the number of elements removed",
   since: "1.0.0",
-  group: "list",
   arity: 4,
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["write"],
-  categories: ["write", "list", "slow"],
   keySpecs: [keyAt(1, "RW", "delete")],
-  arguments: [KEY, { name: "start", type: "integer" }, { name: "stop", type: "integer" }],
+  arguments: [KEY, arg("start", "integer"), arg("stop", "integer")],
   cost: listTrimCost,
-  run: runLtrim,
-};
-
-function runLtrim(context: WriteContext): void {
-  const { argv, keyspace, reply } = context;
-  const { lists } = keyspace;
-  const start = integerArgument(argv, 2);
-  const stop = integerArgument(argv, 3);
-  if (Number.isNaN(start + stop)) {
-    reply.error(NOT_AN_INTEGER);
-    return;
-  }
-  const ref = findOfType(context, 1, ValueType.List);
-  if (ref === OTHER_TYPE) return;
-  if (ref !== 0) {
-    const length = lists.length(ref);
-    const { first, count } = spanOf(start, stop, length);
-    if (count === 0) lists.remove(ref, 0, length);
-    else lists.remove(lists.remove(ref, first + count, length - first - count), 0, first);
-    tellRemoval(context, 1, KeyEvent.List, "ltrim", count === 0);
-  }
-  reply.ok();
-}
+  run(context) {
+    const { argv, keyspace, reply } = context;
+    const { lists } = keyspace;
+    const start = integerArgument(argv, 2);
+    const stop = integerArgument(argv, 3);
+    if (Number.isNaN(start + stop)) {
+      reply.error(NOT_AN_INTEGER);
+      return;
+    }
+    const ref = findOfType(context, 1, ValueType.List);
+    if (ref === OTHER_TYPE) return;
+    if (ref !== 0) {
+      const length = lists.length(ref);
+      const { first, count } = spanOf(start, stop, length);
+      if (count === 0) lists.remove(ref, 0, length);
+      else lists.remove(lists.remove(ref, first + count, length - first - count), 0, first);
+      tellRemoval(context, 1, KeyEvent.List, "ltrim", count === 0);
+    }
+    reply.ok();
+  },
+});

@@ -1,10 +1,10 @@
 /** The commands that move an element between lists, with their blocking forms. */
 import { ValueType, type ListSide } from "@ferrite/storage";
 import { APPLICATIONS_LEVEL, COLLECTIONS_LEVEL } from "../../feature-level.ts";
+import { arg, keyAt, oneOf, word, write } from "../builders.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
 import { seekCost } from "../costs.ts";
 import { SYNTAX_ERROR } from "../error-texts.ts";
-import { keyAt } from "../key-specs.ts";
 import { findOfType, OTHER_TYPE } from "../lookup.ts";
 import { secondsArgument } from "../timeout.ts";
 import { LIST_QUEUE } from "../waiting-line.ts";
@@ -28,61 +28,37 @@ function moveOrWait(context: WriteContext, from: ListSide, to: ListSide, timeout
 }
 
 /** LMOVE source destination <LEFT | RIGHT> <LEFT | RIGHT> */
-export const lmove: WriteCommand = {
-  kind: "write",
-  name: "lmove",
+export const lmove: WriteCommand = write("lmove", "list", {
   summary: "Moves an element from an end of one list to an end of another",
   complexity: "O(1)",
   since: "6.2.0",
-  group: "list",
   arity: 5,
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["write", "denyoom"],
-  categories: ["write", "list", "slow"],
   keySpecs: [keyAt(1, "RW", "access", "delete"), keyAt(2, "RW", "insert")],
   arguments: [
     { name: "source", type: "key", keySpecIndex: 0 },
     { name: "destination", type: "key", keySpecIndex: 1 },
-    {
-      name: "wherefrom",
-      type: "oneof",
-      arguments: [
-        { name: "left", type: "pure-token", token: "LEFT" },
-        { name: "right", type: "pure-token", token: "RIGHT" },
-      ],
-    },
-    {
-      name: "whereto",
-      type: "oneof",
-      arguments: [
-        { name: "left", type: "pure-token", token: "LEFT" },
-        { name: "right", type: "pure-token", token: "RIGHT" },
-      ],
-    },
+    oneOf("wherefrom", word("LEFT"), word("RIGHT")),
+    oneOf("whereto", word("LEFT"), word("RIGHT")),
   ],
   cost: seekCost,
-  run: runLmove,
-};
-
-function runLmove(context: WriteContext): void {
-  const from = sideOf(context.argv, 3);
-  const to = sideOf(context.argv, 4);
-  if (from === null || to === null) context.reply.error(SYNTAX_ERROR);
-  else moveElement(context, from, to);
-}
+  run(context) {
+    const from = sideOf(context.argv, 3);
+    const to = sideOf(context.argv, 4);
+    if (from === null || to === null) context.reply.error(SYNTAX_ERROR);
+    else moveElement(context, from, to);
+  },
+});
 
 /** RPOPLPUSH source destination */
-export const rpoplpush: WriteCommand = {
-  kind: "write",
-  name: "rpoplpush",
+export const rpoplpush: WriteCommand = write("rpoplpush", "list", {
   summary: "Moves the last element of a list to the head of another",
   complexity: "O(1)",
   since: "1.2.0",
-  group: "list",
   arity: 3,
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["write", "denyoom"],
-  categories: ["write", "list", "slow"],
   keySpecs: [keyAt(1, "RW", "access", "delete"), keyAt(2, "RW", "insert")],
   arguments: [
     { name: "source", type: "key", keySpecIndex: 0 },
@@ -93,79 +69,55 @@ export const rpoplpush: WriteCommand = {
   replacedBy: "`LMOVE` with the `RIGHT` and `LEFT` arguments",
   cost: seekCost,
   run: (context) => moveElement(context, "end", "start"),
-};
+});
 
 /** BLMOVE source destination <LEFT | RIGHT> <LEFT | RIGHT> timeout */
-export const blmove: WriteCommand = {
-  kind: "write",
-  name: "blmove",
+export const blmove: WriteCommand = write("blmove", "list", {
   summary:
     "Moves an element from an end of one list to an end of another, blocking until one is " +
     "available",
   complexity: "O(1)",
   since: "6.2.0",
-  group: "list",
   arity: 6,
   flags: ["write", "denyoom", "noscript", "blocking"],
-  categories: ["write", "list", "slow", "blocking"],
   keySpecs: [keyAt(1, "RW", "access", "delete"), keyAt(2, "RW", "insert")],
   arguments: [
     { name: "source", type: "key", keySpecIndex: 0 },
     { name: "destination", type: "key", keySpecIndex: 1 },
-    {
-      name: "wherefrom",
-      type: "oneof",
-      arguments: [
-        { name: "left", type: "pure-token", token: "LEFT" },
-        { name: "right", type: "pure-token", token: "RIGHT" },
-      ],
-    },
-    {
-      name: "whereto",
-      type: "oneof",
-      arguments: [
-        { name: "left", type: "pure-token", token: "LEFT" },
-        { name: "right", type: "pure-token", token: "RIGHT" },
-      ],
-    },
-    { name: "timeout", type: "double" },
+    oneOf("wherefrom", word("LEFT"), word("RIGHT")),
+    oneOf("whereto", word("LEFT"), word("RIGHT")),
+    arg("timeout", "double"),
   ],
   needsLevel: APPLICATIONS_LEVEL,
   cost: seekCost,
-  run: runBlmove,
+  run(context) {
+    const from = sideOf(context.argv, 3);
+    const to = sideOf(context.argv, 4);
+    if (from === null || to === null) context.reply.error(SYNTAX_ERROR);
+    else moveOrWait(context, from, to, TIMEOUT_AT);
+  },
   waits: waitsForElements(
     () => TIMEOUT_AT,
     // The sides were read when the client began to wait.
     (context) => moveElement(context, sideOf(context.argv, 3)!, sideOf(context.argv, 4)!),
   ),
-};
+});
 
 const TIMEOUT_AT = 5;
 
-function runBlmove(context: WriteContext): void {
-  const from = sideOf(context.argv, 3);
-  const to = sideOf(context.argv, 4);
-  if (from === null || to === null) context.reply.error(SYNTAX_ERROR);
-  else moveOrWait(context, from, to, TIMEOUT_AT);
-}
-
 /** BRPOPLPUSH source destination timeout */
-export const brpoplpush: WriteCommand = {
-  kind: "write",
-  name: "brpoplpush",
+export const brpoplpush: WriteCommand = write("brpoplpush", "list", {
   summary:
     "Moves the last element of a list to the head of another, blocking until one is available",
   complexity: "O(1)",
   since: "2.2.0",
-  group: "list",
   arity: 4,
   flags: ["write", "denyoom", "noscript", "blocking"],
-  categories: ["write", "list", "slow", "blocking"],
   keySpecs: [keyAt(1, "RW", "access", "delete"), keyAt(2, "RW", "insert")],
   arguments: [
     { name: "source", type: "key", keySpecIndex: 0 },
     { name: "destination", type: "key", keySpecIndex: 1 },
-    { name: "timeout", type: "double" },
+    arg("timeout", "double"),
   ],
   history: [["6.0.0", "The timeout can be fractional."]],
   docFlags: ["deprecated"],
@@ -178,4 +130,4 @@ export const brpoplpush: WriteCommand = {
     () => 3,
     (context) => moveElement(context, "end", "start"),
   ),
-};
+});

@@ -1,10 +1,21 @@
 /** The commands that take elements from an end of a list, with their blocking forms. */
 import { ValueType, type EntryRef, type ListSide } from "@ferrite/storage";
 import { APPLICATIONS_LEVEL, COLLECTIONS_LEVEL } from "../../feature-level.ts";
+import {
+  arg,
+  countedKeys,
+  KEY,
+  keyAt,
+  keyRange,
+  multiple,
+  oneOf,
+  optional,
+  word,
+  write,
+} from "../builders.ts";
 import type { WaitingWrite, WriteCommand, WriteContext } from "../command.ts";
 import { basicCost, multiPopCost, popCost, WALK_NS } from "../costs.ts";
 import { KeyEvent } from "../key-event.ts";
-import { countedKeys, KEY, keyAt, keyRange } from "../key-specs.ts";
 import { findOfType, OTHER_TYPE } from "../lookup.ts";
 import { wrongArityText } from "../registry/refusal.ts";
 import { tellRemoval } from "../removal-events.ts";
@@ -93,171 +104,137 @@ function popSeveral(
 }
 
 /** LPOP key [count] */
-export const lpop: WriteCommand = {
-  kind: "write",
-  name: "lpop",
+export const lpop: WriteCommand = write("lpop", "list", {
   summary: "Removes and returns elements from the head of a list",
   complexity: "O(N) where N is the number of elements popped",
   since: "1.0.0",
-  group: "list",
   arity: -2,
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["write", "fast"],
-  categories: ["write", "list", "fast"],
   keySpecs: [keyAt(1, "RW", "access", "delete")],
-  arguments: [KEY, { name: "count", type: "integer", since: "6.2.0", flags: ["optional"] }],
+  arguments: [KEY, { ...optional(arg("count", "integer")), since: "6.2.0" }],
   history: [["6.2.0", "Added the `count` argument."]],
   cost: popCost(WALK_NS),
   run: (context) => popElements(context, "start"),
-};
+});
 
 /** RPOP key [count] */
-export const rpop: WriteCommand = {
-  kind: "write",
-  name: "rpop",
+export const rpop: WriteCommand = write("rpop", "list", {
   summary: "Removes and returns elements from the tail of a list",
   complexity: "O(N) where N is the number of elements popped",
   since: "1.0.0",
-  group: "list",
   arity: -2,
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["write", "fast"],
-  categories: ["write", "list", "fast"],
   keySpecs: [keyAt(1, "RW", "access", "delete")],
-  arguments: [KEY, { name: "count", type: "integer", since: "6.2.0", flags: ["optional"] }],
+  arguments: [KEY, { ...optional(arg("count", "integer")), since: "6.2.0" }],
   history: [["6.2.0", "Added the `count` argument."]],
   cost: popCost(WALK_NS),
   run: (context) => popElements(context, "end"),
-};
+});
 
 /** LMPOP numkeys key [key ...] <LEFT | RIGHT> [COUNT count] */
-export const lmpop: WriteCommand = {
-  kind: "write",
-  name: "lmpop",
+export const lmpop: WriteCommand = write("lmpop", "list", {
   summary: "Removes and returns elements from the first non-empty list",
   complexity: "O(N+M) for N keys and M elements popped",
   since: "7.0.0",
-  group: "list",
   arity: -4,
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["write", "movablekeys"],
-  categories: ["write", "list", "slow"],
   keySpecs: [countedKeys(1, "RW", "access", "delete")],
   arguments: [
-    { name: "numkeys", type: "integer" },
-    { name: "key", type: "key", keySpecIndex: 0, flags: ["multiple"] },
-    {
-      name: "where",
-      type: "oneof",
-      arguments: [
-        { name: "left", type: "pure-token", token: "LEFT" },
-        { name: "right", type: "pure-token", token: "RIGHT" },
-      ],
-    },
-    { name: "count", type: "integer", token: "COUNT", flags: ["optional"] },
+    arg("numkeys", "integer"),
+    multiple(KEY),
+    oneOf("where", word("LEFT"), word("RIGHT")),
+    optional(arg("count", "integer", "COUNT")),
   ],
   cost: multiPopCost(1, WALK_NS),
-  run: runLmpop,
-};
-
-function runLmpop(context: WriteContext): void {
-  const { argv, reply } = context;
-  const options = multiPopOptions(argv, 1);
-  if (typeof options === "string") {
-    reply.error(options);
-    return;
-  }
-  for (let index = 2; index < 2 + options.keyCount; index++) {
-    const ref = findOfType(context, index, ValueType.List);
-    if (ref === OTHER_TYPE) return;
-    if (ref === 0) continue;
-    popSeveral(context, index, ref, options);
-    return;
-  }
-  reply.nullArray();
-}
+  run(context) {
+    const { argv, reply } = context;
+    const options = multiPopOptions(argv, 1);
+    if (typeof options === "string") {
+      reply.error(options);
+      return;
+    }
+    for (let index = 2; index < 2 + options.keyCount; index++) {
+      const ref = findOfType(context, index, ValueType.List);
+      if (ref === OTHER_TYPE) return;
+      if (ref === 0) continue;
+      popSeveral(context, index, ref, options);
+      return;
+    }
+    reply.nullArray();
+  },
+});
 
 /** BLPOP key [key ...] timeout */
-export const blpop: WriteCommand = {
-  kind: "write",
-  name: "blpop",
+export const blpop: WriteCommand = write("blpop", "list", {
   summary:
     "Removes and returns the first element of the first non-empty list, blocking until one is " +
     "available",
   complexity: "O(N) where N is the number of keys",
   since: "2.0.0",
-  group: "list",
   arity: -3,
   flags: ["write", "noscript", "blocking"],
-  categories: ["write", "list", "slow", "blocking"],
   keySpecs: [keyRange(1, -2, "RW", "access", "delete")],
-  arguments: [
-    { name: "key", type: "key", keySpecIndex: 0, flags: ["multiple"] },
-    { name: "timeout", type: "double" },
-  ],
+  arguments: [multiple(KEY), arg("timeout", "double")],
   history: [["6.0.0", "The timeout can be fractional."]],
   needsLevel: APPLICATIONS_LEVEL,
   cost: basicCost,
   run: (context) => popPairOrWait(context, "start"),
   waits: waitsForPair("start"),
-};
+});
 
 /** BRPOP key [key ...] timeout */
-export const brpop: WriteCommand = {
-  kind: "write",
-  name: "brpop",
+export const brpop: WriteCommand = write("brpop", "list", {
   summary:
     "Removes and returns the last element of the first non-empty list, blocking until one is " +
     "available",
   complexity: "O(N) where N is the number of keys",
   since: "2.0.0",
-  group: "list",
   arity: -3,
   flags: ["write", "noscript", "blocking"],
-  categories: ["write", "list", "slow", "blocking"],
   keySpecs: [keyRange(1, -2, "RW", "access", "delete")],
-  arguments: [
-    { name: "key", type: "key", keySpecIndex: 0, flags: ["multiple"] },
-    { name: "timeout", type: "double" },
-  ],
+  arguments: [multiple(KEY), arg("timeout", "double")],
   history: [["6.0.0", "The timeout can be fractional."]],
   needsLevel: APPLICATIONS_LEVEL,
   cost: basicCost,
   run: (context) => popPairOrWait(context, "end"),
   waits: waitsForPair("end"),
-};
+});
 
 /** BLMPOP timeout numkeys key [key ...] <LEFT | RIGHT> [COUNT count] */
-export const blmpop: WriteCommand = {
-  kind: "write",
-  name: "blmpop",
+export const blmpop: WriteCommand = write("blmpop", "list", {
   summary:
     "Removes and returns elements from the first non-empty list, blocking until one is " +
     "available",
   complexity: "O(N+M) for N keys and M elements popped",
   since: "7.0.0",
-  group: "list",
   arity: -5,
   flags: ["write", "blocking", "movablekeys"],
-  categories: ["write", "list", "slow", "blocking"],
   keySpecs: [countedKeys(2, "RW", "access", "delete")],
   arguments: [
-    { name: "timeout", type: "double" },
-    { name: "numkeys", type: "integer" },
-    { name: "key", type: "key", keySpecIndex: 0, flags: ["multiple"] },
-    {
-      name: "where",
-      type: "oneof",
-      arguments: [
-        { name: "left", type: "pure-token", token: "LEFT" },
-        { name: "right", type: "pure-token", token: "RIGHT" },
-      ],
-    },
-    { name: "count", type: "integer", token: "COUNT", flags: ["optional"] },
+    arg("timeout", "double"),
+    arg("numkeys", "integer"),
+    multiple(KEY),
+    oneOf("where", word("LEFT"), word("RIGHT")),
+    optional(arg("count", "integer", "COUNT")),
   ],
   needsLevel: APPLICATIONS_LEVEL,
   cost: multiPopCost(2, WALK_NS),
-  run: runBlmpop,
+  run(context) {
+    const { argv, reply } = context;
+    const options = multiPopOptions(argv, 2);
+    const timeout = typeof options === "string" ? options : secondsArgument(argv, 1);
+    if (typeof options === "string" || typeof timeout === "string") {
+      reply.error(String(timeout));
+      return;
+    }
+    const place = { first: 3, count: options.keyCount, queue: LIST_QUEUE };
+    popOrWait(context, ValueType.List, place, (_, index, ref) =>
+      popSeveral(context, index, ref, options),
+    );
+  },
   waits: waitsForElements(
     () => 1,
     // They were right when the client began to wait.
@@ -265,18 +242,4 @@ export const blmpop: WriteCommand = {
       popSeveral(context, index, ref, multiPopOptions(context.argv, 2) as MultiPopOptions),
     (argv) => (multiPopOptions(argv, 2) as MultiPopOptions).side,
   ),
-};
-
-function runBlmpop(context: WriteContext): void {
-  const { argv, reply } = context;
-  const options = multiPopOptions(argv, 2);
-  const timeout = typeof options === "string" ? options : secondsArgument(argv, 1);
-  if (typeof options === "string" || typeof timeout === "string") {
-    reply.error(String(timeout));
-    return;
-  }
-  const place = { first: 3, count: options.keyCount, queue: LIST_QUEUE };
-  popOrWait(context, ValueType.List, place, (_, index, ref) =>
-    popSeveral(context, index, ref, options),
-  );
-}
+});

@@ -1,10 +1,10 @@
 /** The commands that add elements at an end of a list. */
 import { ValueType, type ListSide } from "@ferrite/storage";
 import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
+import { arg, KEY, keyAt, multiple, write } from "../builders.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
 import { basicCost } from "../costs.ts";
 import { KeyEvent } from "../key-event.ts";
-import { KEY, keyAt } from "../key-specs.ts";
 import { findOfType, OTHER_TYPE } from "../lookup.ts";
 import { pushEvent } from "./side.ts";
 
@@ -30,77 +30,61 @@ function pushElements(context: WriteContext, side: ListSide, mayMake: boolean): 
 }
 
 /** LPUSH key element [element ...] */
-export const lpush: WriteCommand = {
-  kind: "write",
-  name: "lpush",
+export const lpush: WriteCommand = write("lpush", "list", {
   summary: "Adds elements at the head of a list",
   complexity: "O(1) for each element",
   since: "1.0.0",
-  group: "list",
   arity: -3,
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["write", "denyoom", "fast"],
-  categories: ["write", "list", "fast"],
   keySpecs: [keyAt(1, "RW", "insert")],
-  arguments: [KEY, { name: "element", type: "string", flags: ["multiple"] }],
+  arguments: [KEY, multiple(arg("element", "string"))],
   history: [["2.4.0", "Accepts multiple elements."]],
   cost: basicCost,
   run: (context) => pushElements(context, "start", true),
-};
+});
 
 /** RPUSH key element [element ...] */
-export const rpush: WriteCommand = {
-  kind: "write",
-  name: "rpush",
+export const rpush: WriteCommand = write("rpush", "list", {
   summary: "Adds elements at the tail of a list",
   complexity: "O(1) for each element",
   since: "1.0.0",
-  group: "list",
   arity: -3,
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["write", "denyoom", "fast"],
-  categories: ["write", "list", "fast"],
   keySpecs: [keyAt(1, "RW", "insert")],
-  arguments: [KEY, { name: "element", type: "string", flags: ["multiple"] }],
+  arguments: [KEY, multiple(arg("element", "string"))],
   history: [["2.4.0", "Accepts multiple elements."]],
   cost: basicCost,
   run: (context) => pushElements(context, "end", true),
-};
+});
 
 /** LPUSHX key element [element ...] */
-export const lpushx: WriteCommand = {
-  kind: "write",
-  name: "lpushx",
+export const lpushx: WriteCommand = write("lpushx", "list", {
   summary: "Adds elements at the head of a list only if it exists",
   complexity: "O(1) for each element",
   since: "2.2.0",
-  group: "list",
   arity: -3,
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["write", "denyoom", "fast"],
-  categories: ["write", "list", "fast"],
   keySpecs: [keyAt(1, "RW", "insert")],
-  arguments: [KEY, { name: "element", type: "string", flags: ["multiple"] }],
+  arguments: [KEY, multiple(arg("element", "string"))],
   history: [["4.0.0", "Accepts multiple elements."]],
   cost: basicCost,
   run: (context) => pushElements(context, "start", false),
-};
+});
 
 /** RPUSHX key element [element ...] */
-export const rpushx: WriteCommand = {
-  kind: "write",
-  name: "rpushx",
+export const rpushx: WriteCommand = write("rpushx", "list", {
   summary: "Adds elements at the tail of a list only if it exists",
   complexity: "O(1) for each element",
   since: "2.2.0",
-  group: "list",
   arity: -3,
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["write", "denyoom", "fast"],
-  categories: ["write", "list", "fast"],
   keySpecs: [keyAt(1, "RW", "insert")],
-  arguments: [KEY, { name: "element", type: "string", flags: ["multiple"] }],
+  arguments: [KEY, multiple(arg("element", "string"))],
   history: [["4.0.0", "Accepts multiple elements."]],
   cost: basicCost,
   run: (context) => pushElements(context, "end", false),
-};
+});

@@ -3,137 +3,143 @@ import { ValueType } from "@ferrite/storage";
 import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
 import type { Argv } from "../../resp/argv.ts";
 import { INT64_MIN } from "../arguments/integer.ts";
-import type { KeyContext, ReadCommand } from "../command.ts";
+import { arg, KEY, keyAt, optional, read } from "../builders.ts";
+import type { ReadCommand } from "../command.ts";
 import { basicCost, seekCost } from "../costs.ts";
 import { NOT_AN_INTEGER, SYNTAX_ERROR } from "../error-texts.ts";
-import { KEY, keyAt } from "../key-specs.ts";
 import { findOfTypeToRead, OTHER_TYPE } from "../lookup.ts";
 import { listRangeCost, listSearchCost } from "./costs.ts";
 import { integerArgument, rankOf, spanOf } from "./ranks.ts";
 
 /** LLEN key */
-export const llen: ReadCommand = {
-  kind: "read",
-  name: "llen",
+export const llen: ReadCommand = read("llen", "list", {
   summary: "Returns the number of elements of a list",
   complexity: "O(1)",
   since: "1.0.0",
-  group: "list",
   arity: 2,
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["readonly", "fast"],
-  categories: ["read", "list", "fast"],
   keySpecs: [keyAt(1, "RO")],
   arguments: [KEY],
   cost: basicCost,
-  run: runLlen,
-};
-
-function runLlen(context: KeyContext): void {
-  const { keyspace, reply } = context;
-  const ref = findOfTypeToRead(context, 1, ValueType.List);
-  if (ref !== OTHER_TYPE) reply.integer(ref === 0 ? 0 : keyspace.lists.length(ref));
-}
+  run(context) {
+    const { keyspace, reply } = context;
+    const ref = findOfTypeToRead(context, 1, ValueType.List);
+    if (ref !== OTHER_TYPE) reply.integer(ref === 0 ? 0 : keyspace.lists.length(ref));
+  },
+});
 
 /** LINDEX key index */
-export const lindex: ReadCommand = {
-  kind: "read",
-  name: "lindex",
+export const lindex: ReadCommand = read("lindex", "list", {
   summary: "Returns the element at an index of a list",
   complexity:
     "O(N) where N is the number of elements between it and the nearer end; O(1) at both ends",
   since: "1.0.0",
-  group: "list",
   arity: 3,
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["readonly"],
-  categories: ["read", "list", "slow"],
   keySpecs: [keyAt(1, "RO", "access")],
-  arguments: [KEY, { name: "index", type: "integer" }],
+  arguments: [KEY, arg("index", "integer")],
   cost: seekCost,
-  run: runLindex,
-};
-
-function runLindex(context: KeyContext): void {
-  const { argv, keyspace, reply } = context;
-  const { lists } = keyspace;
-  const ref = findOfTypeToRead(context, 1, ValueType.List);
-  if (ref === OTHER_TYPE) return;
-  if (ref === 0) {
-    reply.nullBulk();
-    return;
-  }
-  const position = integerArgument(argv, 2);
-  if (Number.isNaN(position)) {
-    reply.error(NOT_AN_INTEGER);
-    return;
-  }
-  const length = lists.length(ref);
-  const rank = rankOf(position, length);
-  if (rank < 0 || rank >= length) reply.nullBulk();
-  else lists.read(ref, rank, 1, reply);
-}
+  run(context) {
+    const { argv, keyspace, reply } = context;
+    const { lists } = keyspace;
+    const ref = findOfTypeToRead(context, 1, ValueType.List);
+    if (ref === OTHER_TYPE) return;
+    if (ref === 0) {
+      reply.nullBulk();
+      return;
+    }
+    const position = integerArgument(argv, 2);
+    if (Number.isNaN(position)) {
+      reply.error(NOT_AN_INTEGER);
+      return;
+    }
+    const length = lists.length(ref);
+    const rank = rankOf(position, length);
+    if (rank < 0 || rank >= length) reply.nullBulk();
+    else lists.read(ref, rank, 1, reply);
+  },
+});
 
 /** LRANGE key start stop */
-export const lrange: ReadCommand = {
-  kind: "read",
-  name: "lrange",
+export const lrange: ReadCommand = read("lrange", "list", {
   summary: "Returns the elements between two indexes of a list",
   complexity: "O(S+N) for N elements that begin S away from the nearer end",
   since: "1.0.0",
-  group: "list",
   arity: 4,
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["readonly"],
-  categories: ["read", "list", "slow"],
   keySpecs: [keyAt(1, "RO", "access")],
-  arguments: [KEY, { name: "start", type: "integer" }, { name: "stop", type: "integer" }],
+  arguments: [KEY, arg("start", "integer"), arg("stop", "integer")],
   cost: listRangeCost,
-  run: runLrange,
-};
-
-function runLrange(context: KeyContext): void {
-  const { argv, keyspace, reply } = context;
-  const start = integerArgument(argv, 2);
-  const stop = integerArgument(argv, 3);
-  if (Number.isNaN(start + stop)) {
-    reply.error(NOT_AN_INTEGER);
-    return;
-  }
-  const ref = findOfTypeToRead(context, 1, ValueType.List);
-  if (ref === OTHER_TYPE) return;
-  if (ref === 0) {
-    reply.array(0);
-    return;
-  }
-  const { first, count } = spanOf(start, stop, keyspace.lists.length(ref));
-  reply.array(count);
-  keyspace.lists.read(ref, first, count, reply);
-}
+  run(context) {
+    const { argv, keyspace, reply } = context;
+    const start = integerArgument(argv, 2);
+    const stop = integerArgument(argv, 3);
+    if (Number.isNaN(start + stop)) {
+      reply.error(NOT_AN_INTEGER);
+      return;
+    }
+    const ref = findOfTypeToRead(context, 1, ValueType.List);
+    if (ref === OTHER_TYPE) return;
+    if (ref === 0) {
+      reply.array(0);
+      return;
+    }
+    const { first, count } = spanOf(start, stop, keyspace.lists.length(ref));
+    reply.array(count);
+    keyspace.lists.read(ref, first, count, reply);
+  },
+});
 
 /** LPOS key element [RANK rank] [COUNT num-matches] [MAXLEN len] */
-export const lpos: ReadCommand = {
-  kind: "read",
-  name: "lpos",
+export const lpos: ReadCommand = read("lpos", "list", {
   summary: "Finds the indexes of equal elements in a list",
   complexity: "O(N) where N is the number of elements compared, which `MAXLEN` limits",
   since: "6.0.6",
-  group: "list",
   arity: -3,
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["readonly"],
-  categories: ["read", "list", "slow"],
   keySpecs: [keyAt(1, "RO", "access")],
   arguments: [
     KEY,
-    { name: "element", type: "string" },
-    { name: "rank", type: "integer", token: "RANK", flags: ["optional"] },
-    { name: "num-matches", type: "integer", token: "COUNT", flags: ["optional"] },
-    { name: "len", type: "integer", token: "MAXLEN", flags: ["optional"] },
+    arg("element", "string"),
+    optional(arg("rank", "integer", "RANK")),
+    optional(arg("num-matches", "integer", "COUNT")),
+    optional(arg("len", "integer", "MAXLEN")),
   ],
   cost: listSearchCost(2),
-  run: runLpos,
-};
+  run(context) {
+    const { argv, keyspace, reply } = context;
+    const options = parseOptions(argv);
+    if (typeof options === "string") {
+      reply.error(options);
+      return;
+    }
+    const ref = findOfTypeToRead(context, 1, ValueType.List);
+    if (ref === OTHER_TYPE) return;
+    const { count, rank } = options;
+    const found: number[] = [];
+    if (ref !== 0) {
+      const isBackward = rank < 0;
+      const from = isBackward ? keyspace.lists.length(ref) - 1 : 0;
+      const element = { buffer: argv.buffer, start: argv.starts[2], end: argv.ends[2] };
+      const where = { rank: from, count: options.compared || Infinity, isBackward };
+      let passed = Math.abs(rank) - 1;
+      keyspace.lists.search(ref, element, where, (at) => {
+        if (passed > 0) passed--;
+        else found.push(at);
+        return found.length !== (count ?? 1) || count === 0;
+      });
+    }
+    if (count !== null) {
+      reply.array(found.length);
+      for (const at of found) reply.integer(at);
+    } else if (found.length > 0) reply.integer(found[0]);
+    else reply.nullBulk();
+  },
+});
 
 const RANK_IS_ZERO =
   "ERR RANK can't be zero: use 1 to start from the first match, 2 from the second ... or use negative to start from the end of the list";
@@ -145,36 +151,6 @@ interface LposOptions {
   readonly count: number | null;
   /** Elements compared at most; 0: all. */
   readonly compared: number;
-}
-
-function runLpos(context: KeyContext): void {
-  const { argv, keyspace, reply } = context;
-  const options = parseOptions(argv);
-  if (typeof options === "string") {
-    reply.error(options);
-    return;
-  }
-  const ref = findOfTypeToRead(context, 1, ValueType.List);
-  if (ref === OTHER_TYPE) return;
-  const { count, rank } = options;
-  const found: number[] = [];
-  if (ref !== 0) {
-    const isBackward = rank < 0;
-    const from = isBackward ? keyspace.lists.length(ref) - 1 : 0;
-    const element = { buffer: argv.buffer, start: argv.starts[2], end: argv.ends[2] };
-    const where = { rank: from, count: options.compared || Infinity, isBackward };
-    let passed = Math.abs(rank) - 1;
-    keyspace.lists.search(ref, element, where, (at) => {
-      if (passed > 0) passed--;
-      else found.push(at);
-      return found.length !== (count ?? 1) || count === 0;
-    });
-  }
-  if (count !== null) {
-    reply.array(found.length);
-    for (const at of found) reply.integer(at);
-  } else if (found.length > 0) reply.integer(found[0]);
-  else reply.nullBulk();
 }
 
 /** The options, or an error text. */

@@ -1,5 +1,6 @@
 /** MODULE and its subcommands. */
 import { BASE_LEVEL } from "../../feature-level.ts";
+import { arg, block, container, edge, multiple, optional } from "../builders.ts";
 import type { ContainerCommand, EdgeCommand, EdgeContext } from "../command.ts";
 import { replyHelp } from "../registry/help.ts";
 
@@ -16,20 +17,14 @@ const BUILT_IN_MODULES: readonly (readonly [name: string, version: number])[] = 
 ];
 
 /** MODULE LIST */
-const moduleList: EdgeCommand = {
-  kind: "edge",
-  name: "module|list",
+const moduleList: EdgeCommand = edge("module|list", "server", {
   summary: "Lists the loaded modules",
   differs: "lists `search` and `ReJSON`, which are built in, so that clients detect their commands",
   complexity: "O(1)",
   since: "4.0.0",
-  group: "server",
   arity: 2,
   needsLevel: BASE_LEVEL,
   flags: ["admin", "noscript"],
-  categories: ["admin", "slow", "dangerous"],
-  keySpecs: [],
-  arguments: [],
   tips: ["nondeterministic_output_order"],
   run: ({ reply }) => {
     reply.array(BUILT_IN_MODULES.length);
@@ -45,116 +40,74 @@ const moduleList: EdgeCommand = {
       reply.array(0);
     }
   },
-};
+});
 
 /** MODULE LOAD */
-const moduleLoad: EdgeCommand = {
-  kind: "edge",
-  name: "module|load",
+const moduleLoad: EdgeCommand = edge("module|load", "server", {
   summary: "Loads a module",
   differs: "always returns an error, because Ferrite does not load modules",
   complexity: "O(1)",
   since: "4.0.0",
-  group: "server",
   arity: -3,
   needsLevel: BASE_LEVEL,
   flags: ["admin", "noscript", "no_async_loading"],
-  categories: ["admin", "slow", "dangerous"],
-  keySpecs: [],
-  arguments: [
-    { name: "path", type: "string" },
-    { name: "arg", type: "string", flags: ["optional", "multiple"] },
-  ],
+  arguments: [arg("path", "string"), optional(multiple(arg("arg", "string")))],
   run: refuseModule,
-};
+});
 
 /** MODULE LOADEX */
-const moduleLoadex: EdgeCommand = {
-  kind: "edge",
-  name: "module|loadex",
+const moduleLoadex: EdgeCommand = edge("module|loadex", "server", {
   summary: "Loads a module with its settings",
   differs: "always returns an error, because Ferrite does not load modules",
   complexity: "O(1)",
   since: "7.0.0",
-  group: "server",
   arity: -3,
   needsLevel: BASE_LEVEL,
   flags: ["admin", "noscript", "no_async_loading"],
-  categories: ["admin", "slow", "dangerous"],
-  keySpecs: [],
   arguments: [
-    { name: "path", type: "string" },
+    arg("path", "string"),
     {
-      name: "configs",
-      type: "block",
+      ...block("configs", arg("name", "string"), arg("value", "string")),
       token: "CONFIG",
       flags: ["optional", "multiple", "multiple_token"],
-      arguments: [
-        { name: "name", type: "string" },
-        { name: "value", type: "string" },
-      ],
     },
-    {
-      name: "args",
-      type: "block",
-      token: "ARGS",
-      flags: ["optional", "multiple"],
-      arguments: [{ name: "arg", type: "string" }],
-    },
+    { ...optional(multiple(block("args", arg("arg", "string")))), token: "ARGS" },
   ],
   run: refuseModule,
-};
+});
 
 /** MODULE UNLOAD */
-const moduleUnload: EdgeCommand = {
-  kind: "edge",
-  name: "module|unload",
+const moduleUnload: EdgeCommand = edge("module|unload", "server", {
   summary: "Unloads a module",
   differs: "always returns an error, because Ferrite does not load modules",
   complexity: "O(1)",
   since: "4.0.0",
-  group: "server",
   arity: 3,
   needsLevel: BASE_LEVEL,
   flags: ["admin", "noscript", "no_async_loading"],
-  categories: ["admin", "slow", "dangerous"],
-  keySpecs: [],
-  arguments: [{ name: "name", type: "string" }],
+  arguments: [arg("name", "string")],
   run: ({ reply }) => reply.error("ERR Error unloading module: no such module with that name"),
-};
+});
 
 const LINES: readonly string[] = ["LIST", "    Return a list of loaded modules."];
 
 /** MODULE HELP: Redis' text without the sub-commands that are refused. */
-const moduleHelp: EdgeCommand = {
-  kind: "edge",
-  name: "module|help",
+const moduleHelp: EdgeCommand = edge("module|help", "server", {
   summary: "Returns help text for the subcommands",
   complexity: "O(1)",
   since: "5.0.0",
-  group: "server",
   arity: 2,
   needsLevel: BASE_LEVEL,
   flags: ["loading", "stale"],
-  categories: ["slow"],
-  keySpecs: [],
-  arguments: [],
   run: (context) => replyHelp(context, "MODULE", LINES),
-};
+});
 
 /** MODULE HELP | LIST | LOAD | LOADEX | UNLOAD */
-export const module: ContainerCommand = {
-  kind: "container",
-  name: "module",
+export const module: ContainerCommand = container("module", "server", {
   summary: "A container for commands about modules",
   complexity: "Depends on the subcommand",
   since: "4.0.0",
-  group: "server",
   arity: -2,
   needsLevel: BASE_LEVEL,
-  flags: [],
-  categories: ["slow"],
-  keySpecs: [],
-  arguments: [],
   subcommands: [moduleHelp, moduleList, moduleLoad, moduleLoadex, moduleUnload],
-};
+});

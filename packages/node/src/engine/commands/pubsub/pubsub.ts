@@ -3,6 +3,7 @@ import { GLOB_BYTES_MAX, PATTERN_TOO_LONG } from "@ferrite/acl";
 import { BASE_LEVEL } from "../../feature-level.ts";
 import type { Argv } from "../../resp/argv.ts";
 import type { Reply } from "../../resp/reply.ts";
+import { arg, container, edge, multiple, optional } from "../builders.ts";
 import type { ContainerCommand, EdgeCommand, EdgeContext } from "../command.ts";
 import { replyHelp } from "../registry/help.ts";
 import { quotedArgument } from "../registry/refusal.ts";
@@ -14,21 +15,16 @@ function wrongCountText(argv: Argv): string {
 }
 
 /** PUBSUB CHANNELS [pattern] */
-const pubsubChannels: EdgeCommand = {
-  kind: "edge",
-  name: "pubsub|channels",
+const pubsubChannels: EdgeCommand = edge("pubsub|channels", "pubsub", {
   summary: "Lists the active channels on all nodes",
   complexity: "O(N) where N is the number of channels",
   since: "2.8.0",
-  group: "pubsub",
   arity: -2,
   needsLevel: BASE_LEVEL,
   flags: ["pubsub", "loading", "stale"],
-  categories: ["pubsub", "slow"],
-  keySpecs: [],
-  arguments: [{ name: "pattern", type: "pattern", flags: ["optional"] }],
+  arguments: [optional(arg("pattern", "pattern"))],
   run: (context) => runChannels(context, "channel"),
-};
+});
 
 function runChannels(context: EdgeContext, kind: SubscriptionKind): void {
   const { argv, reply, server } = context;
@@ -46,40 +42,30 @@ function replyNames(reply: Reply, names: readonly string[]): void {
 }
 
 /** PUBSUB SHARDCHANNELS [pattern] */
-const pubsubShardchannels: EdgeCommand = {
-  kind: "edge",
-  name: "pubsub|shardchannels",
+const pubsubShardchannels: EdgeCommand = edge("pubsub|shardchannels", "pubsub", {
   summary: "Lists the active shard channels on all nodes",
   complexity: "O(N) where N is the number of channels",
   since: "7.0.0",
-  group: "pubsub",
   arity: -2,
   needsLevel: BASE_LEVEL,
   flags: ["pubsub", "loading", "stale"],
-  categories: ["pubsub", "slow"],
-  keySpecs: [],
-  arguments: [{ name: "pattern", type: "pattern", flags: ["optional"] }],
+  arguments: [optional(arg("pattern", "pattern"))],
   run: (context) => runChannels(context, "shard"),
-};
+});
 
 /** PUBSUB NUMSUB [channel [channel ...]] */
-const pubsubNumsub: EdgeCommand = {
-  kind: "edge",
-  name: "pubsub|numsub",
+const pubsubNumsub: EdgeCommand = edge("pubsub|numsub", "pubsub", {
   summary:
     "Returns the number of subscribers of each channel on all nodes, excluding pattern " +
     "subscribers",
   complexity: "O(N) where N is the number of channels",
   since: "2.8.0",
-  group: "pubsub",
   arity: -2,
   needsLevel: BASE_LEVEL,
   flags: ["pubsub", "loading", "stale"],
-  categories: ["pubsub", "slow"],
-  keySpecs: [],
-  arguments: [{ name: "channel", type: "string", flags: ["optional", "multiple"] }],
+  arguments: [optional(multiple(arg("channel", "string")))],
   run: (context) => runNumsub(context, "channel"),
-};
+});
 
 function runNumsub(context: EdgeContext, kind: SubscriptionKind): void {
   const { argv, server } = context;
@@ -97,43 +83,32 @@ function runNumsub(context: EdgeContext, kind: SubscriptionKind): void {
 }
 
 /** PUBSUB SHARDNUMSUB [shardchannel [shardchannel ...]] */
-const pubsubShardnumsub: EdgeCommand = {
-  kind: "edge",
-  name: "pubsub|shardnumsub",
+const pubsubShardnumsub: EdgeCommand = edge("pubsub|shardnumsub", "pubsub", {
   summary: "Returns the number of subscribers of each shard channel on all nodes",
   complexity: "O(N) where N is the number of channels",
   since: "7.0.0",
-  group: "pubsub",
   arity: -2,
   needsLevel: BASE_LEVEL,
   flags: ["pubsub", "loading", "stale"],
-  categories: ["pubsub", "slow"],
-  keySpecs: [],
-  arguments: [{ name: "shardchannel", type: "string", flags: ["optional", "multiple"] }],
+  arguments: [optional(multiple(arg("shardchannel", "string")))],
   run: (context) => runNumsub(context, "shard"),
-};
+});
 
 /** PUBSUB NUMPAT */
-const pubsubNumpat: EdgeCommand = {
-  kind: "edge",
-  name: "pubsub|numpat",
+const pubsubNumpat: EdgeCommand = edge("pubsub|numpat", "pubsub", {
   summary: "Returns the number of subscribed patterns on all nodes",
   complexity: "O(N) where N is the number of patterns",
   since: "2.8.0",
-  group: "pubsub",
   arity: 2,
   needsLevel: BASE_LEVEL,
   flags: ["pubsub", "loading", "stale"],
-  categories: ["pubsub", "slow"],
-  keySpecs: [],
-  arguments: [],
   run: (context) => {
     const { pubsub } = context.server;
     if (context.answersNow) return context.reply.integer(pubsub.size("pattern"));
     const answer = context.answerLater();
     pubsub.allNames("pattern", null, (names) => answer((reply) => reply.integer(names.length)));
   },
-};
+});
 
 const LINES: readonly string[] = [
   "CHANNELS [<pattern>]",
@@ -150,36 +125,23 @@ const LINES: readonly string[] = [
 ];
 
 /** PUBSUB HELP */
-const pubsubHelp: EdgeCommand = {
-  kind: "edge",
-  name: "pubsub|help",
+const pubsubHelp: EdgeCommand = edge("pubsub|help", "pubsub", {
   summary: "Returns help text for the subcommands",
   complexity: "O(1)",
   since: "6.2.0",
-  group: "pubsub",
   arity: 2,
   needsLevel: BASE_LEVEL,
   flags: ["loading", "stale"],
-  categories: ["slow"],
-  keySpecs: [],
-  arguments: [],
   run: (context) => replyHelp(context, "PUBSUB", LINES),
-};
+});
 
 /** PUBSUB */
-export const pubsub: ContainerCommand = {
-  kind: "container",
-  name: "pubsub",
+export const pubsub: ContainerCommand = container("pubsub", "pubsub", {
   summary: "A container for Pub/Sub introspection commands",
   complexity: "Depends on the subcommand",
   since: "2.8.0",
-  group: "pubsub",
   arity: -2,
   needsLevel: BASE_LEVEL,
-  flags: [],
-  categories: ["slow"],
-  keySpecs: [],
-  arguments: [],
   subcommands: [
     pubsubChannels,
     pubsubHelp,
@@ -188,4 +150,4 @@ export const pubsub: ContainerCommand = {
     pubsubShardchannels,
     pubsubShardnumsub,
   ],
-};
+});

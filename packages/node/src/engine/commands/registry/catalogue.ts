@@ -1,36 +1,9 @@
 /** The command table as the ACL engine sees it: names, categories and a dense number for each. */
 import type { CommandCatalogue, CommandEntry } from "@ferrite/acl";
-import type { AclCategory, CommandSpec } from "../command.ts";
+import { ACL_CATEGORIES, type CommandSpec } from "../command.ts";
 import { levelInRules } from "./command-level.ts";
 import { FORESEEN_COMMANDS, type ForeseenCommand } from "./foreseen-commands.ts";
 import type { CommandTable } from "./table.ts";
-
-/** Redis' categories in the order of ACL CAT. */
-export const ACL_CATEGORIES: readonly AclCategory[] = [
-  "keyspace",
-  "read",
-  "write",
-  "set",
-  "sortedset",
-  "list",
-  "hash",
-  "string",
-  "bitmap",
-  "hyperloglog",
-  "geo",
-  "stream",
-  "pubsub",
-  "admin",
-  "fast",
-  "slow",
-  "blocking",
-  "dangerous",
-  "connection",
-  "transaction",
-  "scripting",
-  "json",
-  "search",
-];
 
 /** The catalogue with the way back from a command to its number. */
 export interface NumberedCatalogue extends CommandCatalogue {

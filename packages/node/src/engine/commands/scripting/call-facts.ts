@@ -1,4 +1,5 @@
 /** What the commands that run scripts have in common. */
+import { arg, KEY, multiple, optional } from "../builders.ts";
 import type { CommandFacts } from "../command.ts";
 import { APPLICATIONS_LEVEL } from "../../feature-level.ts";
 
@@ -34,10 +35,10 @@ export function callFacts(
       },
     ],
     arguments: [
-      { name: argument, type: "string" },
-      { name: "numkeys", type: "integer" },
-      { name: "key", type: "key", keySpecIndex: 0, flags: ["optional", "multiple"] },
-      { name: "arg", type: "string", flags: ["optional", "multiple"] },
+      arg(argument, "string"),
+      arg("numkeys", "integer"),
+      optional(multiple(KEY)),
+      optional(multiple(arg("arg", "string"))),
     ],
     needsLevel: APPLICATIONS_LEVEL,
   };

@@ -4,13 +4,8 @@ import { APPLICATIONS_LEVEL } from "../../feature-level.ts";
 import { dumpLibraries, readLibraries } from "../../rdb/libraries.ts";
 import type { Argv } from "../../resp/argv.ts";
 import type { Reply } from "../../resp/reply.ts";
-import type {
-  ContainerCommand,
-  EdgeCommand,
-  EdgeContext,
-  WriteCommand,
-  WriteContext,
-} from "../command.ts";
+import { arg, container, edge, oneOf, optional, word, write } from "../builders.ts";
+import type { ContainerCommand, EdgeCommand, WriteCommand } from "../command.ts";
 import { basicCost, scriptCost, unpackingCharge } from "../costs.ts";
 import { payloadVersionMax } from "../dump/payload-version.ts";
 import { replyHelp } from "../registry/help.ts";
@@ -20,21 +15,13 @@ import type { Library, RestorePolicy, ScriptFunction } from "../views/scripts-vi
 import { SCRIPT_FLAGS } from "./script-flags.ts";
 
 /** FUNCTION LOAD [REPLACE] function-code */
-const functionLoad: WriteCommand = {
-  kind: "write",
-  name: "function|load",
+const functionLoad: WriteCommand = write("function|load", "scripting", {
   summary: "Loads a function library",
   complexity: "O(N) where N is the length of the code",
   since: "7.0.0",
-  group: "scripting",
   arity: -3,
   flags: ["write", "denyoom", "noscript"],
-  categories: ["write", "slow", "scripting"],
-  keySpecs: [],
-  arguments: [
-    { name: "replace", type: "pure-token", token: "REPLACE", flags: ["optional"] },
-    { name: "function-code", type: "string" },
-  ],
+  arguments: [optional(word("REPLACE")), arg("function-code", "string")],
   tips: ["request_policy:all_shards", "response_policy:all_succeeded"],
   needsLevel: APPLICATIONS_LEVEL,
   cost: scriptCost,
@@ -52,21 +39,16 @@ const functionLoad: WriteCommand = {
     if (typeof library === "string") reply.error(library);
     else reply.bulkText(library.name);
   },
-};
+});
 
 /** FUNCTION DELETE library-name */
-const functionDelete: WriteCommand = {
-  kind: "write",
-  name: "function|delete",
+const functionDelete: WriteCommand = write("function|delete", "scripting", {
   summary: "Deletes a library with its functions",
   complexity: "O(1)",
   since: "7.0.0",
-  group: "scripting",
   arity: 3,
   flags: ["write", "noscript"],
-  categories: ["write", "slow", "scripting"],
-  keySpecs: [],
-  arguments: [{ name: "library-name", type: "string" }],
+  arguments: [arg("library-name", "string")],
   tips: ["request_policy:all_shards", "response_policy:all_succeeded"],
   needsLevel: APPLICATIONS_LEVEL,
   cost: basicCost,
@@ -75,31 +57,16 @@ const functionDelete: WriteCommand = {
     if (scripts.libraries.delete(argv.latin1(2)) || slots?.isSharded === true) reply.ok();
     else reply.error("ERR Library not found");
   },
-};
+});
 
 /** FUNCTION FLUSH [ASYNC | SYNC]: both mean the same. */
-const functionFlush: WriteCommand = {
-  kind: "write",
-  name: "function|flush",
+const functionFlush: WriteCommand = write("function|flush", "scripting", {
   summary: "Deletes all libraries",
   complexity: "O(N) where N is the number of functions",
   since: "7.0.0",
-  group: "scripting",
   arity: -2,
   flags: ["write", "noscript"],
-  categories: ["write", "slow", "scripting"],
-  keySpecs: [],
-  arguments: [
-    {
-      name: "async",
-      type: "oneof",
-      flags: ["optional"],
-      arguments: [
-        { name: "async", type: "pure-token", token: "ASYNC" },
-        { name: "sync", type: "pure-token", token: "SYNC" },
-      ],
-    },
-  ],
+  arguments: [optional(oneOf("async", word("ASYNC"), word("SYNC")))],
   tips: ["request_policy:all_shards", "response_policy:all_succeeded"],
   needsLevel: APPLICATIONS_LEVEL,
   cost: basicCost,
@@ -111,48 +78,41 @@ const functionFlush: WriteCommand = {
     scripts.libraries.clear();
     reply.ok();
   },
-};
+});
 
 /** FUNCTION LIST [LIBRARYNAME library-name-pattern] [WITHCODE] */
-const functionList: EdgeCommand = {
-  kind: "edge",
-  name: "function|list",
+const functionList: EdgeCommand = edge("function|list", "scripting", {
   summary: "Lists the libraries and their functions",
   complexity: "O(N) where N is the number of functions",
   since: "7.0.0",
-  group: "scripting",
   arity: -2,
   flags: ["noscript"],
-  categories: ["slow", "scripting"],
-  keySpecs: [],
   arguments: [
-    { name: "library-name-pattern", type: "string", token: "LIBRARYNAME", flags: ["optional"] },
-    { name: "withcode", type: "pure-token", token: "WITHCODE", flags: ["optional"] },
+    optional(arg("library-name-pattern", "string", "LIBRARYNAME")),
+    optional(word("WITHCODE")),
   ],
   tips: ["nondeterministic_output_order"],
   needsLevel: APPLICATIONS_LEVEL,
   isConfirmed: true,
-  run: runList,
-};
+  run({ argv, reply, server }) {
+    const options = readOptions(argv);
+    if (typeof options === "string") return reply.error(options);
+    const { patternAt, withCode } = options;
+    if (patternAt > 0 && argv.length(patternAt) > GLOB_BYTES_MAX) {
+      return reply.error(PATTERN_TOO_LONG);
+    }
+    const pattern = patternAt === 0 ? null : new Glob(argv.bytes(patternAt), { ignoreCase: true });
+    const { all } = server.replica.scripts.libraries;
+    const found = pattern === null ? all : all.filter(({ name }) => matches(pattern, name));
+    reply.array(found.length);
+    for (const library of found) replyLibrary(reply, library, withCode);
+  },
+});
 
 interface Options {
   /** Argument with the pattern; 0: all are listed. */
   readonly patternAt: number;
   readonly withCode: boolean;
-}
-
-function runList({ argv, reply, server }: EdgeContext): void {
-  const options = readOptions(argv);
-  if (typeof options === "string") return reply.error(options);
-  const { patternAt, withCode } = options;
-  if (patternAt > 0 && argv.length(patternAt) > GLOB_BYTES_MAX) {
-    return reply.error(PATTERN_TOO_LONG);
-  }
-  const pattern = patternAt === 0 ? null : new Glob(argv.bytes(patternAt), { ignoreCase: true });
-  const { all } = server.replica.scripts.libraries;
-  const found = pattern === null ? all : all.filter(({ name }) => matches(pattern, name));
-  reply.array(found.length);
-  for (const library of found) replyLibrary(reply, library, withCode);
 }
 
 /** Each option once; an error text when there is anything else. */
@@ -203,75 +163,57 @@ function replyFunction(reply: Reply, { name, description, flags }: ScriptFunctio
 }
 
 /** FUNCTION DUMP */
-const functionDump: EdgeCommand = {
-  kind: "edge",
-  name: "function|dump",
+const functionDump: EdgeCommand = edge("function|dump", "scripting", {
   summary: "Serializes all libraries for FUNCTION RESTORE",
   complexity: "O(N) where N is the length of their code",
   since: "7.0.0",
-  group: "scripting",
   arity: 2,
   flags: ["noscript"],
-  categories: ["slow", "scripting"],
-  keySpecs: [],
-  arguments: [],
   needsLevel: APPLICATIONS_LEVEL,
   isConfirmed: true,
   run: ({ reply, server }) => {
     reply.bulk(dumpLibraries(server.replica.scripts.libraries.all.map(({ code }) => code)));
   },
-};
+});
 
 /** FUNCTION RESTORE serialized-value [FLUSH | APPEND | REPLACE] */
-const functionRestore: WriteCommand = {
-  kind: "write",
-  name: "function|restore",
+const functionRestore: WriteCommand = write("function|restore", "scripting", {
   summary: "Restores libraries serialized by FUNCTION DUMP",
   complexity: "O(N) where N is the length of their code",
   since: "7.0.0",
-  group: "scripting",
   arity: -3,
   flags: ["write", "denyoom", "noscript"],
-  categories: ["write", "slow", "scripting"],
-  keySpecs: [],
   arguments: [
-    { name: "serialized-value", type: "string" },
-    {
-      name: "policy",
-      type: "oneof",
-      flags: ["optional"],
-      arguments: [
-        { name: "flush", type: "pure-token", token: "FLUSH" },
-        { name: "append", type: "pure-token", token: "APPEND" },
-        { name: "replace", type: "pure-token", token: "REPLACE" },
-      ],
-    },
+    arg("serialized-value", "string"),
+    optional(oneOf("policy", word("FLUSH"), word("APPEND"), word("REPLACE"))),
   ],
   tips: ["request_policy:all_shards", "response_policy:all_succeeded"],
   needsLevel: APPLICATIONS_LEVEL,
   cost: scriptCost,
-  run: runRestore,
-};
-
-function runRestore(context: WriteContext): void {
-  const { argv, reply, scripts } = context;
-  if (argv.count > 4) return reply.error(subcommandSyntaxText(argv, "FUNCTION"));
-  const policy = argv.count === 4 ? policyOf(argv) : "append";
-  if (policy === null) {
-    return reply.error(
-      "ERR Wrong restore policy given, value should be either FLUSH, APPEND or REPLACE.",
+  run(context) {
+    const { argv, reply, scripts } = context;
+    if (argv.count > 4) return reply.error(subcommandSyntaxText(argv, "FUNCTION"));
+    const policy = argv.count === 4 ? policyOf(argv) : "append";
+    if (policy === null) {
+      return reply.error(
+        "ERR Wrong restore policy given, value should be either FLUSH, APPEND or REPLACE.",
+      );
+    }
+    const codes = readLibraries(
+      argv.bytes(2),
+      payloadVersionMax(context),
+      unpackingCharge(context),
     );
-  }
-  const codes = readLibraries(argv.bytes(2), payloadVersionMax(context), unpackingCharge(context));
-  if (typeof codes === "string") return reply.error(codes);
-  // Cluster clients send the command to every shard, and the first call loads it for all of them.
-  const loaded =
-    context.slots?.isSharded === true && policy === "append" ? scripts.libraries.all : [];
-  const added = codes.filter((code) => !loaded.some((library) => library.code === code));
-  const error = scripts.libraries.restore(added, policy, context.budget);
-  if (error === null) reply.ok();
-  else reply.error(error);
-}
+    if (typeof codes === "string") return reply.error(codes);
+    // Cluster clients send the command to every shard, and the first call loads it for all of them.
+    const loaded =
+      context.slots?.isSharded === true && policy === "append" ? scripts.libraries.all : [];
+    const added = codes.filter((code) => !loaded.some((library) => library.code === code));
+    const error = scripts.libraries.restore(added, policy, context.budget);
+    if (error === null) reply.ok();
+    else reply.error(error);
+  },
+});
 
 function policyOf(argv: Argv): RestorePolicy | null {
   if (argv.isWord(3, "APPEND")) return "append";
@@ -280,18 +222,12 @@ function policyOf(argv: Argv): RestorePolicy | null {
 }
 
 /** FUNCTION STATS: none is ever found running, as nothing else runs meanwhile. */
-const functionStats: EdgeCommand = {
-  kind: "edge",
-  name: "function|stats",
+const functionStats: EdgeCommand = edge("function|stats", "scripting", {
   summary: "Returns the running function and the number of functions",
   complexity: "O(1)",
   since: "7.0.0",
-  group: "scripting",
   arity: 2,
   flags: ["noscript", "allow_busy"],
-  categories: ["slow", "scripting"],
-  keySpecs: [],
-  arguments: [],
   tips: ["nondeterministic_output", "request_policy:all_shards", "response_policy:special"],
   needsLevel: APPLICATIONS_LEVEL,
   run: ({ reply, server }) => {
@@ -308,40 +244,28 @@ const functionStats: EdgeCommand = {
     reply.bulkText("functions_count");
     reply.integer(all.reduce((sum, { functions }) => sum + functions.length, 0));
   },
-};
+});
 
 /** FUNCTION KILL: none is ever found running, as nothing else runs meanwhile. */
-const functionKill: EdgeCommand = {
-  kind: "edge",
-  name: "function|kill",
+const functionKill: EdgeCommand = edge("function|kill", "scripting", {
   summary: "Terminates the running function",
   differs: "never finds anything to terminate; `request-work-limit` aborts code that runs too long",
   complexity: "O(1)",
   since: "7.0.0",
-  group: "scripting",
   arity: 2,
   flags: ["noscript", "allow_busy"],
-  categories: ["slow", "scripting"],
-  keySpecs: [],
-  arguments: [],
   tips: ["request_policy:all_shards", "response_policy:one_succeeded"],
   needsLevel: APPLICATIONS_LEVEL,
   run: ({ reply }) => reply.error("NOTBUSY No scripts in execution right now."),
-};
+});
 
 /** FUNCTION HELP */
-const functionHelp: EdgeCommand = {
-  kind: "edge",
-  name: "function|help",
+const functionHelp: EdgeCommand = edge("function|help", "scripting", {
   summary: "Returns help text for the subcommands",
   complexity: "O(1)",
   since: "7.0.0",
-  group: "scripting",
   arity: 2,
   flags: ["loading", "stale"],
-  categories: ["slow", "scripting"],
-  keySpecs: [],
-  arguments: [],
   needsLevel: APPLICATIONS_LEVEL,
   run: (context) =>
     replyHelp(context, "FUNCTION", [
@@ -383,21 +307,14 @@ const functionHelp: EdgeCommand = {
       "      libraries with the new libraries (notice that even on this option there is a chance of failure",
       "      in case of functions name collision with another library).",
     ]),
-};
+});
 
 /** FUNCTION DELETE | DUMP | FLUSH | HELP | KILL | LIST | LOAD | RESTORE | STATS */
-export const functionCommand: ContainerCommand = {
-  kind: "container",
-  name: "function",
+export const functionCommand: ContainerCommand = container("function", "scripting", {
   summary: "A container for commands about libraries of functions",
   complexity: "Depends on the subcommand",
   since: "7.0.0",
-  group: "scripting",
   arity: -2,
-  flags: [],
-  categories: ["slow"],
-  keySpecs: [],
-  arguments: [],
   needsLevel: APPLICATIONS_LEVEL,
   subcommands: [
     functionDelete,
@@ -410,4 +327,4 @@ export const functionCommand: ContainerCommand = {
     functionRestore,
     functionStats,
   ],
-};
+});

@@ -1,23 +1,19 @@
 /** SCRIPT and its subcommands. */
 import { APPLICATIONS_LEVEL, REDIS_8_LEVEL } from "../../feature-level.ts";
+import { arg, container, edge, multiple, oneOf, optional, word, write } from "../builders.ts";
 import type { ContainerCommand, EdgeCommand, WriteCommand } from "../command.ts";
 import { basicCost, scriptCost } from "../costs.ts";
 import { replyHelp } from "../registry/help.ts";
 import { hashOf } from "./run-script.ts";
 
 /** SCRIPT LOAD script */
-const scriptLoad: WriteCommand = {
-  kind: "write",
-  name: "script|load",
+const scriptLoad: WriteCommand = write("script|load", "scripting", {
   summary: "Loads a script into the cluster's script cache without running it",
   complexity: "O(N) where N is the length of the script",
   since: "2.6.0",
-  group: "scripting",
   arity: 3,
   flags: ["noscript", "stale"],
-  categories: ["slow", "scripting"],
-  keySpecs: [],
-  arguments: [{ name: "script", type: "string" }],
+  arguments: [arg("script", "string")],
   tips: ["request_policy:all_nodes", "response_policy:all_succeeded"],
   needsLevel: APPLICATIONS_LEVEL,
   cost: scriptCost,
@@ -26,21 +22,16 @@ const scriptLoad: WriteCommand = {
     if (typeof script === "string") reply.error(script);
     else reply.bulkText(script.hash);
   },
-};
+});
 
 /** SCRIPT EXISTS sha1 [sha1 ...] */
-const scriptExists: EdgeCommand = {
-  kind: "edge",
-  name: "script|exists",
+const scriptExists: EdgeCommand = edge("script|exists", "scripting", {
   summary: "Checks whether scripts exist in the script cache",
   complexity: "O(N) where N is the number of scripts given",
   since: "2.6.0",
-  group: "scripting",
   arity: -3,
   flags: ["noscript"],
-  categories: ["slow", "scripting"],
-  keySpecs: [],
-  arguments: [{ name: "sha1", type: "string", flags: ["multiple"] }],
+  arguments: [multiple(arg("sha1", "string"))],
   tips: ["request_policy:all_shards", "response_policy:agg_logical_and"],
   needsLevel: APPLICATIONS_LEVEL,
   isConfirmed: true,
@@ -50,54 +41,33 @@ const scriptExists: EdgeCommand = {
       reply.integer(server.replica.scripts.cache.byHash(hashOf(argv, index)) === undefined ? 0 : 1);
     }
   },
-};
+});
 
 /** SCRIPT SHOW sha1, from Valkey */
-const scriptShow: EdgeCommand = {
-  kind: "edge",
-  name: "script|show",
+const scriptShow: EdgeCommand = edge("script|show", "scripting", {
   summary: "Returns the source of a cached script, as in Valkey",
   complexity: "O(N) where N is the length of the script",
   since: "8.0.0",
-  group: "scripting",
   arity: 3,
   needsLevel: REDIS_8_LEVEL,
   flags: ["noscript"],
-  categories: ["slow", "scripting"],
-  keySpecs: [],
-  arguments: [{ name: "sha1", type: "string" }],
+  arguments: [arg("sha1", "string")],
   isConfirmed: true,
   run: ({ argv, reply, server }) => {
     const script = server.replica.scripts.cache.byHash(hashOf(argv, 2));
     if (script === undefined) reply.error("NOSCRIPT No matching script.");
     else reply.bulk(Buffer.from(script.text, "latin1"));
   },
-};
+});
 
 /** SCRIPT FLUSH [ASYNC | SYNC]: both mean the same. */
-const scriptFlush: WriteCommand = {
-  kind: "write",
-  name: "script|flush",
+const scriptFlush: WriteCommand = write("script|flush", "scripting", {
   summary: "Removes all scripts from the script cache",
   complexity: "O(N) where N is the number of scripts",
   since: "2.6.0",
-  group: "scripting",
   arity: -2,
   flags: ["noscript"],
-  categories: ["slow", "scripting"],
-  keySpecs: [],
-  arguments: [
-    {
-      name: "async",
-      type: "oneof",
-      since: "6.2.0",
-      flags: ["optional"],
-      arguments: [
-        { name: "async", type: "pure-token", token: "ASYNC" },
-        { name: "sync", type: "pure-token", token: "SYNC" },
-      ],
-    },
-  ],
+  arguments: [{ ...optional(oneOf("async", word("ASYNC"), word("SYNC"))), since: "6.2.0" }],
   history: [["6.2.0", "Added the `ASYNC` and `SYNC` options."]],
   tips: ["request_policy:all_nodes", "response_policy:all_succeeded"],
   needsLevel: APPLICATIONS_LEVEL,
@@ -110,75 +80,48 @@ const scriptFlush: WriteCommand = {
     scripts.cache.clear();
     reply.ok();
   },
-};
+});
 
 /** SCRIPT KILL: none is ever found running, as nothing else runs meanwhile. */
-const scriptKill: EdgeCommand = {
-  kind: "edge",
-  name: "script|kill",
+const scriptKill: EdgeCommand = edge("script|kill", "scripting", {
   summary: "Terminates the running script",
   differs: "never finds anything to terminate; `request-work-limit` aborts code that runs too long",
   complexity: "O(1)",
   since: "2.6.0",
-  group: "scripting",
   arity: 2,
   flags: ["noscript", "allow_busy"],
-  categories: ["slow", "scripting"],
-  keySpecs: [],
-  arguments: [],
   tips: ["request_policy:all_shards", "response_policy:one_succeeded"],
   needsLevel: APPLICATIONS_LEVEL,
   run: ({ reply }) => reply.error("NOTBUSY No scripts in execution right now."),
-};
+});
 
 const NO_DEBUGGER =
   "ERR there is no debugger: scripts run on every node; try them with `redis-cli --ldb` on a Redis";
 
 /** SCRIPT DEBUG YES | SYNC | NO: a script runs on every node, so a debugger cannot pause it on one. */
-const scriptDebug: EdgeCommand = {
-  kind: "edge",
-  name: "script|debug",
+const scriptDebug: EdgeCommand = edge("script|debug", "scripting", {
   summary: "Sets the script debug mode",
   differs: "there is no debugger: `YES` and `SYNC` are rejected",
   complexity: "O(1)",
   since: "3.2.0",
-  group: "scripting",
   arity: 3,
   flags: ["noscript"],
-  categories: ["slow", "scripting"],
-  keySpecs: [],
-  arguments: [
-    {
-      name: "mode",
-      type: "oneof",
-      arguments: [
-        { name: "yes", type: "pure-token", token: "YES" },
-        { name: "sync", type: "pure-token", token: "SYNC" },
-        { name: "no", type: "pure-token", token: "NO" },
-      ],
-    },
-  ],
+  arguments: [oneOf("mode", word("YES"), word("SYNC"), word("NO"))],
   needsLevel: APPLICATIONS_LEVEL,
   run: ({ argv, reply }) => {
     if (argv.isWord(2, "NO")) reply.ok();
     else if (argv.isWord(2, "YES") || argv.isWord(2, "SYNC")) reply.error(NO_DEBUGGER);
     else reply.error("ERR Use SCRIPT DEBUG YES/SYNC/NO");
   },
-};
+});
 
 /** SCRIPT HELP */
-const scriptHelp: EdgeCommand = {
-  kind: "edge",
-  name: "script|help",
+const scriptHelp: EdgeCommand = edge("script|help", "scripting", {
   summary: "Returns help text for the subcommands",
   complexity: "O(1)",
   since: "5.0.0",
-  group: "scripting",
   arity: 2,
   flags: ["loading", "stale"],
-  categories: ["slow", "scripting"],
-  keySpecs: [],
-  arguments: [],
   needsLevel: APPLICATIONS_LEVEL,
   run: (context) =>
     replyHelp(context, "SCRIPT", [
@@ -197,21 +140,14 @@ const scriptHelp: EdgeCommand = {
       "LOAD <script>",
       "    Load a script into the scripts cache without executing it.",
     ]),
-};
+});
 
 /** SCRIPT DEBUG | EXISTS | FLUSH | HELP | KILL | LOAD */
-export const script: ContainerCommand = {
-  kind: "container",
-  name: "script",
+export const script: ContainerCommand = container("script", "scripting", {
   summary: "A container for script cache commands",
   complexity: "Depends on the subcommand",
   since: "2.6.0",
-  group: "scripting",
   arity: -2,
-  flags: [],
-  categories: ["slow"],
-  keySpecs: [],
-  arguments: [],
   needsLevel: APPLICATIONS_LEVEL,
   subcommands: [
     scriptDebug,
@@ -222,4 +158,4 @@ export const script: ContainerCommand = {
     scriptLoad,
     scriptShow,
   ],
-};
+});

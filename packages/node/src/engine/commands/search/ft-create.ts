@@ -1,6 +1,7 @@
 import { KeyAccess } from "@ferrite/acl";
 import { DEFINITION_BYTES_MAX } from "../../search/definition-parser.ts";
 import { SearchError } from "../../search/errors.ts";
+import { arg, block, multiple, oneOf, optional, word } from "../builders.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
 import {
   argumentBytes,
@@ -25,49 +26,28 @@ export const ftCreate: WriteCommand = {
   categories: ["write", "slow", "search"],
   arguments: [
     INDEX_ARGUMENT,
+    { ...optional(oneOf("data_type", word("HASH"), word("JSON"))), token: "ON" },
     {
-      name: "data_type",
-      type: "oneof",
-      token: "ON",
-      flags: ["optional"],
-      arguments: [
-        { name: "hash", type: "pure-token", token: "HASH" },
-        { name: "json", type: "pure-token", token: "JSON" },
-      ],
-    },
-    {
-      name: "prefixes",
-      type: "block",
+      ...optional(block("prefixes", arg("count", "integer"), multiple(arg("prefix", "string")))),
       token: "PREFIX",
-      flags: ["optional"],
-      arguments: [
-        { name: "count", type: "integer" },
-        { name: "prefix", type: "string", flags: ["multiple"] },
-      ],
     },
-    { name: "default_score", type: "double", token: "SCORE", flags: ["optional"] },
+    optional(arg("default_score", "double", "SCORE")),
     {
-      name: "stopwords",
-      type: "block",
+      ...optional(
+        block("stopwords", arg("count", "integer"), optional(multiple(arg("stopword", "string")))),
+      ),
       token: "STOPWORDS",
-      flags: ["optional"],
-      arguments: [
-        { name: "count", type: "integer" },
-        { name: "stopword", type: "string", flags: ["optional", "multiple"] },
-      ],
     },
-    { name: "schema", type: "pure-token", token: "SCHEMA" },
-    {
-      name: "field",
-      type: "block",
-      flags: ["multiple"],
-      arguments: [
-        { name: "identifier", type: "string" },
-        { name: "alias", type: "string", token: "AS", flags: ["optional"] },
-        { name: "type", type: "string" },
-        { name: "option", type: "string", flags: ["optional", "multiple"] },
-      ],
-    },
+    word("SCHEMA"),
+    multiple(
+      block(
+        "field",
+        arg("identifier", "string"),
+        optional(arg("alias", "string", "AS")),
+        arg("type", "string"),
+        optional(multiple(arg("option", "string"))),
+      ),
+    ),
   ],
   cost: (estimate) => {
     const bytes = argumentBytes(estimate.argv);

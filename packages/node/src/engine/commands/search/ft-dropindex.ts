@@ -4,6 +4,7 @@ import { ValueType } from "@ferrite/storage";
 import { byteString } from "../../resp/byte-strings.ts";
 import { SearchError } from "../../search/errors.ts";
 import type { IndexDefinition } from "../../search/index-definition.ts";
+import { optional, word } from "../builders.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
 import { READ_NS, SEEK_NS } from "../costs.ts";
 import { SYNTAX_ERROR } from "../error-texts.ts";
@@ -33,10 +34,7 @@ export const ftDropindex: WriteCommand = {
   arity: -2,
   flags: ["write", "noscript"],
   categories: ["write", "slow", "dangerous", "search"],
-  arguments: [
-    INDEX_ARGUMENT,
-    { name: "delete_documents", type: "pure-token", token: "DD", flags: ["optional"] },
-  ],
+  arguments: [INDEX_ARGUMENT, optional(word("DD", "delete_documents"))],
   cost: (estimate) => {
     const { argv, keyspace } = estimate;
     estimate.work(10_000);

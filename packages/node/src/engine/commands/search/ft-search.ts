@@ -3,6 +3,7 @@ import type { IndexDefinition } from "../../search/index-definition.ts";
 import type { SearchRequest } from "../../search/query.ts";
 import { parseSearch, type ParsedSearch } from "../../search/search-parser.ts";
 import { QUERY_BYTES_MAX } from "../../search/query-scanner.ts";
+import { arg, block, multiple, oneOf, optional, word } from "../builders.ts";
 import type { CommandArgument, KeyContext, ReadCommand } from "../command.ts";
 import { READ_NS } from "../costs.ts";
 import type { SearchResult } from "../views/document-search-view.ts";
@@ -25,14 +26,8 @@ const TERM_BYTES = 96;
 
 function counted(token: string, name: string): CommandArgument {
   return {
-    name: token.toLowerCase(),
-    type: "block",
+    ...optional(block(token.toLowerCase(), arg("count", "integer"), multiple(arg(name, "string")))),
     token,
-    flags: ["optional"],
-    arguments: [
-      { name: "count", type: "integer" },
-      { name, type: "string", flags: ["multiple"] },
-    ],
   };
 }
 
@@ -50,39 +45,25 @@ export const ftSearch: ReadCommand = {
   categories: ["read", "slow", "search"],
   arguments: [
     INDEX_ARGUMENT,
-    { name: "query", type: "string" },
-    { name: "nocontent", type: "pure-token", token: "NOCONTENT", flags: ["optional"] },
+    arg("query", "string"),
+    optional(word("NOCONTENT")),
     counted("RETURN", "field"),
     {
-      name: "sortby",
-      type: "block",
+      ...optional(
+        block(
+          "sortby",
+          arg("field", "string"),
+          optional(oneOf("order", word("ASC"), word("DESC"))),
+        ),
+      ),
       token: "SORTBY",
-      flags: ["optional"],
-      arguments: [
-        { name: "field", type: "string" },
-        {
-          name: "order",
-          type: "oneof",
-          flags: ["optional"],
-          arguments: [
-            { name: "asc", type: "pure-token", token: "ASC" },
-            { name: "desc", type: "pure-token", token: "DESC" },
-          ],
-        },
-      ],
     },
     {
-      name: "limit",
-      type: "block",
+      ...optional(block("limit", arg("offset", "integer"), arg("count", "integer"))),
       token: "LIMIT",
-      flags: ["optional"],
-      arguments: [
-        { name: "offset", type: "integer" },
-        { name: "count", type: "integer" },
-      ],
     },
     counted("PARAMS", "name_or_value"),
-    { name: "dialect", type: "integer", token: "DIALECT", flags: ["optional"] },
+    optional(arg("dialect", "integer", "DIALECT")),
   ],
   // What the terms of the query, the search and the reply cost is charged as the command runs.
   cost: (estimate) => {

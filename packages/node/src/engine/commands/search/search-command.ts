@@ -7,6 +7,7 @@ import type { Argv } from "../../resp/argv.ts";
 import type { Reply } from "../../resp/reply.ts";
 import { SearchError } from "../../search/errors.ts";
 import type { IndexDefinition } from "../../search/index-definition.ts";
+import { arg } from "../builders.ts";
 import type { CommandArgument, CommandFacts, KeyContext, WriteContext } from "../command.ts";
 import type { DocumentSearchView } from "../views/document-search-view.ts";
 
@@ -22,7 +23,7 @@ export const SEARCH_FACTS: Pick<
   databasesOf: () => 1,
 };
 
-export const INDEX_ARGUMENT: CommandArgument = { name: "index", type: "string" };
+export const INDEX_ARGUMENT: CommandArgument = arg("index", "string");
 
 /** Turns a refusal into an error reply. `run` must not have replied or changed anything by then. */
 export function refusing<Context extends KeyContext, More extends unknown[], Result>(

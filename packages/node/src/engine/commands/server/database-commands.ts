@@ -2,6 +2,7 @@
 import { ALL_DATABASES } from "@ferrite/acl";
 import { BASE_LEVEL, BUDGET_LEVEL, DATABASES_LEVEL } from "../../feature-level.ts";
 import { databaseBit, readDatabase, usableDatabase } from "../arguments/database.ts";
+import { arg, oneOf, optional, read, word, write } from "../builders.ts";
 import type { ReadCommand, WriteCommand, WriteContext } from "../command.ts";
 import { basicCost, flushCost } from "../costs.ts";
 import { SYNTAX_ERROR } from "../error-texts.ts";
@@ -25,50 +26,35 @@ function flushKeyspace(context: WriteContext, database: number | null): void {
 }
 
 /** DBSIZE: keys that have expired and are not removed yet count, as in Redis. */
-export const dbsize: ReadCommand = {
-  kind: "read",
-  name: "dbsize",
+export const dbsize: ReadCommand = read("dbsize", "server", {
   summary: "Returns the number of keys of the database",
   complexity: "O(1)",
   since: "1.0.0",
-  group: "server",
   arity: 1,
   needsLevel: BASE_LEVEL,
   flags: ["readonly", "fast"],
-  categories: ["keyspace", "read", "fast"],
-  keySpecs: [],
-  arguments: [],
+  categories: ["keyspace"],
   tips: ["request_policy:all_shards", "response_policy:agg_sum"],
   cost: basicCost,
   run: ({ reply, keyspace, slots }) =>
     reply.integer(
       Math.max(keyspace.sizeOf(keyspace.database) - (slots?.record?.hiddenKeys ?? 0), 0),
     ),
-};
+});
 
 /** FLUSHDB [ASYNC | SYNC] */
-export const flushdb: WriteCommand = {
-  kind: "write",
-  name: "flushdb",
+export const flushdb: WriteCommand = write("flushdb", "server", {
   summary: "Deletes all keys of the database",
   complexity: "O(N) where N is the number of keys",
   since: "1.0.0",
-  group: "server",
   arity: -1,
   needsLevel: BASE_LEVEL,
   flags: ["write"],
-  categories: ["keyspace", "write", "slow", "dangerous"],
-  keySpecs: [],
+  categories: ["keyspace", "dangerous"],
   arguments: [
-    {
-      name: "async",
-      type: "oneof",
-      flags: ["optional"],
-      arguments: [
-        { name: "async", type: "pure-token", token: "ASYNC", since: "4.0.0" },
-        { name: "sync", type: "pure-token", token: "SYNC", since: "6.2.0" },
-      ],
-    },
+    optional(
+      oneOf("async", { ...word("ASYNC"), since: "4.0.0" }, { ...word("SYNC"), since: "6.2.0" }),
+    ),
   ],
   history: [
     ["4.0.0", "Added the `ASYNC` option."],
@@ -77,32 +63,22 @@ export const flushdb: WriteCommand = {
   tips: ["request_policy:all_shards", "response_policy:all_succeeded"],
   cost: flushCost,
   run: (context) => flushKeyspace(context, context.keyspace.database),
-};
+});
 
 /** FLUSHALL [ASYNC | SYNC] */
-export const flushall: WriteCommand = {
-  kind: "write",
-  name: "flushall",
+export const flushall: WriteCommand = write("flushall", "server", {
   summary: "Deletes all keys",
   complexity: "O(N) where N is the number of keys",
   since: "1.0.0",
-  group: "server",
   arity: -1,
   needsLevel: BASE_LEVEL,
   flags: ["write"],
-  categories: ["keyspace", "write", "slow", "dangerous"],
+  categories: ["keyspace", "dangerous"],
   databasesOf: () => ALL_DATABASES,
-  keySpecs: [],
   arguments: [
-    {
-      name: "async",
-      type: "oneof",
-      flags: ["optional"],
-      arguments: [
-        { name: "async", type: "pure-token", token: "ASYNC", since: "4.0.0" },
-        { name: "sync", type: "pure-token", token: "SYNC", since: "6.2.0" },
-      ],
-    },
+    optional(
+      oneOf("async", { ...word("ASYNC"), since: "4.0.0" }, { ...word("SYNC"), since: "6.2.0" }),
+    ),
   ],
   history: [
     ["4.0.0", "Added the `ASYNC` option."],
@@ -111,42 +87,34 @@ export const flushall: WriteCommand = {
   tips: ["request_policy:all_shards", "response_policy:all_succeeded"],
   cost: flushCost,
   run: (context) => flushKeyspace(context, null),
-};
+});
 
 /** SWAPDB index1 index2 */
-export const swapdb: WriteCommand = {
-  kind: "write",
-  name: "swapdb",
+export const swapdb: WriteCommand = write("swapdb", "server", {
   summary: "Swaps two databases",
   complexity: "O(1)",
   since: "4.0.0",
-  group: "server",
   arity: 3,
   flags: ["write", "fast"],
-  categories: ["keyspace", "write", "fast", "dangerous"],
+  categories: ["keyspace", "dangerous"],
   databasesOf: (argv) => databaseBit(argv, 1) | databaseBit(argv, 2),
-  keySpecs: [],
-  arguments: [
-    { name: "index1", type: "integer" },
-    { name: "index2", type: "integer" },
-  ],
+  arguments: [arg("index1", "integer"), arg("index2", "integer")],
   needsLevel: DATABASES_LEVEL,
   wasNotForScripts: true,
   cost: (estimate) => estimate.work(30_000),
-  run: runSwapdb,
-};
-
-function runSwapdb(context: WriteContext): void {
-  const { argv, keyspace, featureLevel, reply } = context;
-  if (typeof readDatabase(argv, 1) === "string") return reply.error("ERR invalid first DB index");
-  if (typeof readDatabase(argv, 2) === "string") return reply.error("ERR invalid second DB index");
-  const first = usableDatabase(argv, 1, featureLevel);
-  const second = usableDatabase(argv, 2, featureLevel);
-  if (typeof first === "string") return reply.error(first);
-  if (typeof second === "string") return reply.error(second);
-  if (first !== second) {
-    keyspace.exchangeDatabases(first, second);
-    context.exchanged(first, second);
-  }
-  return reply.ok();
-}
+  run(context) {
+    const { argv, keyspace, featureLevel, reply } = context;
+    if (typeof readDatabase(argv, 1) === "string") return reply.error("ERR invalid first DB index");
+    if (typeof readDatabase(argv, 2) === "string")
+      return reply.error("ERR invalid second DB index");
+    const first = usableDatabase(argv, 1, featureLevel);
+    const second = usableDatabase(argv, 2, featureLevel);
+    if (typeof first === "string") return reply.error(first);
+    if (typeof second === "string") return reply.error(second);
+    if (first !== second) {
+      keyspace.exchangeDatabases(first, second);
+      context.exchanged(first, second);
+    }
+    return reply.ok();
+  },
+});

@@ -4,6 +4,7 @@
  */
 import { BASE_LEVEL } from "../../feature-level.ts";
 import type { LeadershipOutcome } from "../views/leadership-control.ts";
+import { arg, block, edge, optional, word } from "../builders.ts";
 import type { LaterContext, EdgeCommand } from "../command.ts";
 import { answerLater } from "../acl/answer-later.ts";
 import { NOT_AN_INTEGER, SYNTAX_ERROR } from "../error-texts.ts";
@@ -34,69 +35,57 @@ const REFUSALS: Readonly<Record<LeadershipOutcome, string | null>> = {
   timeout: "CLUSTERDOWN no leader responded; leadership is unchanged",
 };
 
-export const failover: EdgeCommand = {
-  kind: "edge",
+export const failover: EdgeCommand = edge("failover", "server", {
   answersLater: true,
-  name: "failover",
   summary: "Transfers leadership to another node",
   differs:
     "can be sent to any node; `FORCE` is rejected, because a node that lacks acknowledged " +
     "writes cannot become leader",
   complexity: "O(1)",
   since: "6.2.0",
-  group: "server",
   arity: -1,
   needsLevel: BASE_LEVEL,
   flags: ["admin", "noscript", "stale"],
-  categories: ["admin", "slow", "dangerous"],
-  keySpecs: [],
   arguments: [
     {
-      name: "target",
-      type: "block",
+      ...optional(
+        block("target", arg("host", "string"), arg("port", "integer"), optional(word("FORCE"))),
+      ),
       token: "TO",
-      flags: ["optional"],
-      arguments: [
-        { name: "host", type: "string" },
-        { name: "port", type: "integer" },
-        { name: "force", type: "pure-token", token: "FORCE", flags: ["optional"] },
-      ],
     },
-    { name: "abort", type: "pure-token", token: "ABORT", flags: ["optional"] },
-    { name: "milliseconds", type: "integer", token: "TIMEOUT", flags: ["optional"] },
+    optional(word("ABORT")),
+    optional(arg("milliseconds", "integer", "TIMEOUT")),
   ],
-  run: runFailover,
-};
+  run(context) {
+    const { argv, reply, server } = context;
+    const { leadership } = server.replica;
+    if (argv.count === 2 && argv.isWord(1, "ABORT")) {
+      const answer = answerLater(context);
+      const options = { until: "accepted", timeoutMs: DEFAULT_TIMEOUT_MS } as const;
+      leadership.ask({ kind: "cancel" }, options, (outcome) => answerWith(answer, outcome));
+      return;
+    }
+    const request = readRequest(context);
+    if (request === null) return;
+    const { target, timeoutMs, isForced } = request;
+    if (isForced) {
+      return reply.error(timeoutMs === 0 || target === null ? FORCE_NEEDS : NO_FORCE);
+    }
+    const targetId = target === null ? null : memberAt(context, target);
+    if (targetId === undefined) return reply.error(NOT_A_REPLICA);
+    const answer = answerLater(context);
+    leadership.ask(
+      { kind: "transfer", target: targetId },
+      { until: "accepted", timeoutMs: timeoutMs === 0 ? DEFAULT_TIMEOUT_MS : timeoutMs },
+      (outcome) => answerWith(answer, outcome),
+    );
+  },
+});
 
 interface FailoverRequest {
   readonly timeoutMs: number;
   readonly target: { readonly host: string; readonly port: number } | null;
   readonly isForced: boolean;
-}
-
-function runFailover(context: LaterContext): void {
-  const { argv, reply, server } = context;
-  const { leadership } = server.replica;
-  if (argv.count === 2 && argv.isWord(1, "ABORT")) {
-    const answer = answerLater(context);
-    const options = { until: "accepted", timeoutMs: DEFAULT_TIMEOUT_MS } as const;
-    leadership.ask({ kind: "cancel" }, options, (outcome) => answerWith(answer, outcome));
-    return;
-  }
-  const request = readRequest(context);
-  if (request === null) return;
-  const { target, timeoutMs, isForced } = request;
-  if (isForced) {
-    return reply.error(timeoutMs === 0 || target === null ? FORCE_NEEDS : NO_FORCE);
-  }
-  const targetId = target === null ? null : memberAt(context, target);
-  if (targetId === undefined) return reply.error(NOT_A_REPLICA);
-  const answer = answerLater(context);
-  leadership.ask(
-    { kind: "transfer", target: targetId },
-    { until: "accepted", timeoutMs: timeoutMs === 0 ? DEFAULT_TIMEOUT_MS : timeoutMs },
-    (outcome) => answerWith(answer, outcome),
-  );
 }
 
 function answerWith(answer: ReturnType<typeof answerLater>, outcome: LeadershipOutcome): void {

@@ -1,53 +1,47 @@
 import { BASE_LEVEL } from "../../feature-level.ts";
-import type { EdgeCommand, EdgeContext } from "../command.ts";
+import { edge } from "../builders.ts";
+import type { EdgeCommand } from "../command.ts";
 import { splitAddress } from "../arguments/host-and-port.ts";
 
 /** ROLE */
-export const role: EdgeCommand = {
-  kind: "edge",
-  name: "role",
+export const role: EdgeCommand = edge("role", "server", {
   summary: "Returns the replication role of this node and its peers",
   differs:
     "the leader is the master, the others are its replicas; offsets are positions in the log",
   complexity: "O(1)",
   since: "2.8.12",
-  group: "server",
   arity: 1,
   needsLevel: BASE_LEVEL,
   flags: ["noscript", "loading", "stale", "fast"],
-  categories: ["admin", "fast", "dangerous"],
-  keySpecs: [],
-  arguments: [],
-  run: runRole,
-};
-
-function runRole({ reply, client, server: { replica } }: EdgeContext): void {
-  if (client.sentinel !== null) {
-    reply.array(2);
-    reply.bulkText("sentinel");
-    reply.array(1);
-    return reply.bulkText(client.sentinel.masterName);
-  }
-  const members = replica.members();
-  if (replica.role() === "leader") {
-    const others = members.filter(({ isSelf, connected }) => !isSelf && connected);
-    reply.array(3);
-    reply.bulkText("master");
-    reply.integer(replica.lastIndex());
-    reply.array(others.length);
-    for (const { clientAddress, matchIndex } of others) {
-      const { host, port } = splitAddress(clientAddress);
-      reply.array(3);
-      for (const text of [host, port, matchIndex ?? 0]) reply.bulkText(String(text));
+  categories: ["admin", "dangerous"],
+  run({ reply, client, server: { replica } }) {
+    if (client.sentinel !== null) {
+      reply.array(2);
+      reply.bulkText("sentinel");
+      reply.array(1);
+      return reply.bulkText(client.sentinel.masterName);
     }
-    return;
-  }
-  const leader = members.find(({ isLeader }) => isLeader);
-  const { host, port } = splitAddress(leader?.clientAddress ?? "");
-  reply.array(5);
-  reply.bulkText("slave");
-  reply.bulkText(host);
-  reply.integer(port);
-  reply.bulkText(leader === undefined ? "connect" : "connected");
-  reply.integer(replica.appliedIndex());
-}
+    const members = replica.members();
+    if (replica.role() === "leader") {
+      const others = members.filter(({ isSelf, connected }) => !isSelf && connected);
+      reply.array(3);
+      reply.bulkText("master");
+      reply.integer(replica.lastIndex());
+      reply.array(others.length);
+      for (const { clientAddress, matchIndex } of others) {
+        const { host, port } = splitAddress(clientAddress);
+        reply.array(3);
+        for (const text of [host, port, matchIndex ?? 0]) reply.bulkText(String(text));
+      }
+      return;
+    }
+    const leader = members.find(({ isLeader }) => isLeader);
+    const { host, port } = splitAddress(leader?.clientAddress ?? "");
+    reply.array(5);
+    reply.bulkText("slave");
+    reply.bulkText(host);
+    reply.integer(port);
+    reply.bulkText(leader === undefined ? "connect" : "connected");
+    reply.integer(replica.appliedIndex());
+  },
+});

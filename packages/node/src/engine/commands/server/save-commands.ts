@@ -1,113 +1,78 @@
 /** The commands that ask for a snapshot or report the last one. */
 import { BASE_LEVEL } from "../../feature-level.ts";
 import { answerLater } from "../acl/answer-later.ts";
-import type { EdgeCommand, EdgeContext, LaterContext } from "../command.ts";
+import { edge, optional, word } from "../builders.ts";
+import type { EdgeCommand } from "../command.ts";
 import { SYNTAX_ERROR } from "../error-texts.ts";
 import { lastSaveSeconds } from "./last-save.ts";
 
 /** SAVE: answered when a snapshot with everything that was written before is on the disk. */
-export const save: EdgeCommand = {
-  kind: "edge",
+export const save: EdgeCommand = edge("save", "server", {
   answersLater: true,
-  name: "save",
   summary: "Writes a snapshot and waits for it",
   differs: "does not block other clients, and does not fail if a snapshot is already in progress",
   complexity: "O(N) where N is the number of keys; other commands run concurrently",
   since: "1.0.0",
-  group: "server",
   arity: 1,
   needsLevel: BASE_LEVEL,
   flags: ["admin", "noscript", "no_async_loading", "no_multi"],
-  categories: ["admin", "slow", "dangerous"],
-  keySpecs: [],
-  arguments: [],
-  run: runSave,
-};
-
-function runSave(context: LaterContext): void {
-  const answer = answerLater(context);
-  context.server.replica.saves.save((errorText) => {
-    answer((reply) => (errorText === null ? reply.ok() : reply.error(`ERR ${errorText}`)));
-  });
-}
+  run(context) {
+    const answer = answerLater(context);
+    context.server.replica.saves.save((errorText) => {
+      answer((reply) => (errorText === null ? reply.ok() : reply.error(`ERR ${errorText}`)));
+    });
+  },
+});
 
 /** BGSAVE [SCHEDULE] */
-export const bgsave: EdgeCommand = {
-  kind: "edge",
-  name: "bgsave",
+export const bgsave: EdgeCommand = edge("bgsave", "server", {
   summary: "Writes a snapshot in the background",
   complexity: "O(1)",
   since: "1.0.0",
-  group: "server",
   arity: -1,
   needsLevel: BASE_LEVEL,
   flags: ["admin", "noscript", "no_async_loading"],
-  categories: ["admin", "slow", "dangerous"],
-  keySpecs: [],
-  arguments: [
-    {
-      name: "schedule",
-      type: "pure-token",
-      token: "SCHEDULE",
-      since: "3.2.2",
-      flags: ["optional"],
-    },
-  ],
+  arguments: [{ ...optional(word("SCHEDULE")), since: "3.2.2" }],
   history: [["3.2.2", "Added the `SCHEDULE` option."]],
-  run: runBgsave,
-};
-
-/** With SCHEDULE too: it waits for nothing but another snapshot. */
-function runBgsave({ argv, reply, server }: EdgeContext): void {
-  const { saves } = server.replica;
-  const isScheduled = argv.count === 2 && argv.isWord(1, "SCHEDULE");
-  if (argv.count > 1 && !isScheduled) return reply.error(SYNTAX_ERROR);
-  if (saves.isSaving) return reply.error("ERR Background save already in progress");
-  // How it ends is in INFO persistence and in the log.
-  saves.save(() => undefined);
-  return reply.simple("Background saving started");
-}
+  /** With SCHEDULE too: it waits for nothing but another snapshot. */
+  run({ argv, reply, server }) {
+    const { saves } = server.replica;
+    const isScheduled = argv.count === 2 && argv.isWord(1, "SCHEDULE");
+    if (argv.count > 1 && !isScheduled) return reply.error(SYNTAX_ERROR);
+    if (saves.isSaving) return reply.error("ERR Background save already in progress");
+    // How it ends is in INFO persistence and in the log.
+    saves.save(() => undefined);
+    return reply.simple("Background saving started");
+  },
+});
 
 /** BGREWRITEAOF: with a snapshot the log before it goes. */
-export const bgrewriteaof: EdgeCommand = {
-  kind: "edge",
-  name: "bgrewriteaof",
+export const bgrewriteaof: EdgeCommand = edge("bgrewriteaof", "server", {
   summary: "Starts compacting the Raft log",
   differs: "writes a snapshot, as `BGSAVE` does, so that the log up to that point can be discarded",
   complexity: "O(1)",
   since: "1.0.0",
-  group: "server",
   arity: 1,
   needsLevel: BASE_LEVEL,
   flags: ["admin", "noscript", "no_async_loading"],
-  categories: ["admin", "slow", "dangerous"],
-  keySpecs: [],
-  arguments: [],
   run: ({ reply, server }) => {
     server.replica.saves.save(() => undefined);
     reply.simple("Background append only file rewriting started");
   },
-};
+});
 
 /** LASTSAVE */
-export const lastsave: EdgeCommand = {
-  kind: "edge",
-  name: "lastsave",
+export const lastsave: EdgeCommand = edge("lastsave", "server", {
   summary: "Returns the Unix time of the last snapshot",
   differs: "returns the node's start time until it writes a snapshot",
   complexity: "O(1)",
   since: "1.0.0",
-  group: "server",
   arity: 1,
   needsLevel: BASE_LEVEL,
   flags: ["loading", "stale", "fast"],
-  categories: ["admin", "fast", "dangerous"],
-  keySpecs: [],
-  arguments: [],
+  categories: ["admin", "dangerous"],
   tips: ["nondeterministic_output"],
-  run: runLastsave,
-};
-
-function runLastsave({ reply, server }: EdgeContext): void {
-  reply.integer(lastSaveSeconds(server));
-}
+  run({ reply, server }) {
+    reply.integer(lastSaveSeconds(server));
+  },
+});

@@ -1,4 +1,5 @@
 import { BASE_LEVEL } from "../../feature-level.ts";
+import { edge, oneOf, optional, word } from "../builders.ts";
 import type { EdgeCommand, LaterContext } from "../command.ts";
 import { staysBlocked } from "../views/client-view.ts";
 import { answerLater } from "../acl/answer-later.ts";
@@ -9,57 +10,42 @@ const WORDS = ["NOSAVE", "SAVE", "NOW", "FORCE", "ABORT"] as const;
 type Word = (typeof WORDS)[number];
 
 /** SHUTDOWN [NOSAVE | SAVE] [NOW] [FORCE] [ABORT]: answered by the end of the connection. */
-export const shutdown: EdgeCommand = {
-  kind: "edge",
+export const shutdown: EdgeCommand = edge("shutdown", "server", {
   answersLater: true,
-  name: "shutdown",
   summary: "Shuts down this node",
   differs:
     "transfers leadership first; writes a snapshot only with `SAVE`, because the log holds all " +
     "writes. `NOW` skips `shutdown-delay-ms`, during which `ABORT` can cancel the shutdown",
   complexity: "O(1), and O(N) in the keys with `SAVE`",
   since: "1.0.0",
-  group: "server",
   arity: -1,
   needsLevel: BASE_LEVEL,
   flags: ["admin", "noscript", "loading", "stale", "no_multi", "allow_busy"],
-  categories: ["admin", "slow", "dangerous"],
-  keySpecs: [],
   arguments: [
-    {
-      name: "nosave_save",
-      type: "oneof",
-      flags: ["optional"],
-      arguments: [
-        { name: "nosave", type: "pure-token", token: "NOSAVE" },
-        { name: "save", type: "pure-token", token: "SAVE" },
-      ],
-    },
-    { name: "now", type: "pure-token", token: "NOW", since: "7.0.0", flags: ["optional"] },
-    { name: "force", type: "pure-token", token: "FORCE", since: "7.0.0", flags: ["optional"] },
-    { name: "abort", type: "pure-token", token: "ABORT", since: "7.0.0", flags: ["optional"] },
+    optional(oneOf("nosave_save", word("NOSAVE"), word("SAVE"))),
+    { ...optional(word("NOW")), since: "7.0.0" },
+    { ...optional(word("FORCE")), since: "7.0.0" },
+    { ...optional(word("ABORT")), since: "7.0.0" },
   ],
   history: [["7.0.0", "`NOW`, `FORCE` and `ABORT`."]],
-  run: runShutdown,
-};
-
-function runShutdown(context: LaterContext): void {
-  const { reply, server } = context;
-  const words = readWords(context);
-  if (words === null) return reply.error(SYNTAX_ERROR);
-  const { ending, replica } = server;
-  if (words.has("ABORT")) {
-    return ending.cancel() ? reply.ok() : reply.error("ERR No shutdown in progress.");
-  }
-  const answer = answerLater(context, staysBlocked);
-  const fail = (): void => answer((later) => later.error(FAILED));
-  const end = (): void => ending.begin({ isNow: words.has("NOW") }, fail);
-  if (!words.has("SAVE")) return end();
-  replica.saves.save((errorText) => {
-    if (errorText === null || words.has("FORCE")) end();
-    else fail();
-  });
-}
+  run(context) {
+    const { reply, server } = context;
+    const words = readWords(context);
+    if (words === null) return reply.error(SYNTAX_ERROR);
+    const { ending, replica } = server;
+    if (words.has("ABORT")) {
+      return ending.cancel() ? reply.ok() : reply.error("ERR No shutdown in progress.");
+    }
+    const answer = answerLater(context, staysBlocked);
+    const fail = (): void => answer((later) => later.error(FAILED));
+    const end = (): void => ending.begin({ isNow: words.has("NOW") }, fail);
+    if (!words.has("SAVE")) return end();
+    replica.saves.save((errorText) => {
+      if (errorText === null || words.has("FORCE")) end();
+      else fail();
+    });
+  },
+});
 
 /** Null when they make no sense together. */
 function readWords({ argv }: LaterContext): ReadonlySet<Word> | null {

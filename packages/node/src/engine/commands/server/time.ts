@@ -1,27 +1,22 @@
 import { BASE_LEVEL } from "../../feature-level.ts";
 import type { Reply } from "../../resp/reply.ts";
+import { edge } from "../builders.ts";
 import type { EdgeCommand } from "../command.ts";
 
 const MICROSECONDS_PER_SECOND = 1_000_000;
 
 /** TIME: this node's clock, in seconds and microseconds. */
-export const time: EdgeCommand = {
-  kind: "edge",
-  name: "time",
+export const time: EdgeCommand = edge("time", "server", {
   summary: "Returns the server's time",
   complexity: "O(1)",
   since: "2.6.0",
-  group: "server",
   arity: 1,
   needsLevel: BASE_LEVEL,
   flags: ["loading", "stale", "fast"],
-  categories: ["fast"],
-  keySpecs: [],
-  arguments: [],
   tips: ["nondeterministic_output"],
   run: ({ reply, server }) => replyTime(reply, server.nowMicroseconds()),
   runInScript: ({ reply, nowMs }) => replyTime(reply, Math.floor(nowMs) * 1000),
-};
+});
 
 function replyTime(reply: Reply, microseconds: number): void {
   reply.array(2);

@@ -1,5 +1,6 @@
 import { BASE_LEVEL } from "../../feature-level.ts";
-import type { EdgeCommand, EdgeContext, LaterContext } from "../command.ts";
+import { arg, edge } from "../builders.ts";
+import type { EdgeCommand, EdgeContext } from "../command.ts";
 import type { CopiesRequest } from "../views/replica-view.ts";
 import type { ServerView } from "../views/server-view.ts";
 import { NOT_AN_INTEGER, UNBLOCKED } from "../error-texts.ts";
@@ -12,10 +13,8 @@ export const TIMEOUT_MS_MAX = 2_147_483_647;
  * WAIT numreplicas timeout: how many other nodes have the connection's last write. It is on a majority already when it
  * was answered, so this asks for more than that.
  */
-export const wait: EdgeCommand = {
-  kind: "edge",
+export const wait: EdgeCommand = edge("wait", "generic", {
   answersLater: false,
-  name: "wait",
   summary: "Blocks until replicas have received the connection's writes",
   differs:
     "counts the other nodes that have the write; a quorum already had it when it was " +
@@ -23,41 +22,34 @@ export const wait: EdgeCommand = {
     "a node needs more than the remaining timeout, or one second, to apply it",
   complexity: "O(1)",
   since: "3.0.0",
-  group: "generic",
   arity: 3,
   needsLevel: BASE_LEVEL,
   flags: ["noscript"],
-  categories: ["slow", "connection"],
-  keySpecs: [],
-  arguments: [
-    { name: "numreplicas", type: "integer" },
-    { name: "timeout", type: "integer" },
-  ],
+  categories: ["connection"],
+  arguments: [arg("numreplicas", "integer"), arg("timeout", "integer")],
   tips: ["request_policy:all_shards", "response_policy:agg_min"],
-  run: runWait,
-};
-
-function runWait(context: LaterContext): void {
-  const request = readRequest(context);
-  if (request === null) return;
-  const { reply, server } = context;
-  if (context.answersNow) return reply.integer(server.replica.countCopies(request.index));
-  const state = { answered: false };
-  let waiting: { resume(): void } | null = null;
-  const giveUp = waitForReplicas(server, request, (count) => {
-    state.answered = true;
-    reply.integer(count);
-    waiting?.resume();
-  });
-  if (state.answered) return;
-  waiting = context.defer(giveUp, (how, done) => {
-    giveUp();
-    if (how === "error") reply.error(UNBLOCKED);
-    else reply.integer(server.replica.countCopies(request.index));
-    waiting?.resume();
-    done(true);
-  });
-}
+  run(context) {
+    const request = readRequest(context);
+    if (request === null) return;
+    const { reply, server } = context;
+    if (context.answersNow) return reply.integer(server.replica.countCopies(request.index));
+    const state = { answered: false };
+    let waiting: { resume(): void } | null = null;
+    const giveUp = waitForReplicas(server, request, (count) => {
+      state.answered = true;
+      reply.integer(count);
+      waiting?.resume();
+    });
+    if (state.answered) return;
+    waiting = context.defer(giveUp, (how, done) => {
+      giveUp();
+      if (how === "error") reply.error(UNBLOCKED);
+      else reply.integer(server.replica.countCopies(request.index));
+      waiting?.resume();
+      done(true);
+    });
+  },
+});
 
 /**
  * A replica of Redis that counts shows the write; a node here has it on disk, and applies it later. Who asks for all may mean to read at

@@ -1,4 +1,5 @@
 import { BASE_LEVEL } from "../../feature-level.ts";
+import { arg, edge } from "../builders.ts";
 import type { EdgeCommand, LaterContext } from "../command.ts";
 import { NOT_AN_INTEGER, UNBLOCKED } from "../error-texts.ts";
 import { parseInt64 } from "../arguments/integer.ts";
@@ -6,28 +7,20 @@ import { millisecondsArgument } from "../timeout.ts";
 import { TIMEOUT_MS_MAX } from "./wait.ts";
 
 /** WAITAOF numlocal numreplicas timeout: from Redis 7.2. */
-export const waitaof: EdgeCommand = {
-  kind: "edge",
+export const waitaof: EdgeCommand = edge("waitaof", "generic", {
   answersLater: false,
-  name: "waitaof",
   summary: "Blocks until the connection's writes are on disk locally and on replicas",
   differs: "counts nodes that have the write in their log on disk; there is no AOF",
   complexity: "O(1)",
   since: "7.2.0",
-  group: "generic",
   arity: 4,
   needsLevel: BASE_LEVEL,
   flags: ["noscript"],
-  categories: ["slow", "connection"],
-  keySpecs: [],
-  arguments: [
-    { name: "numlocal", type: "integer" },
-    { name: "numreplicas", type: "integer" },
-    { name: "timeout", type: "integer" },
-  ],
+  categories: ["connection"],
+  arguments: [arg("numlocal", "integer"), arg("numreplicas", "integer"), arg("timeout", "integer")],
   tips: ["request_policy:all_shards", "response_policy:agg_min"],
   run: runWaitaof,
-};
+});
 
 function runWaitaof(context: LaterContext): void {
   const request = readRequest(context);

@@ -5,10 +5,20 @@ import { ArgumentRange } from "../arguments/argument-range.ts";
 import { parseInteger } from "../arguments/integer.ts";
 import { BulkRow } from "../bulk-row.ts";
 import { combinationCost } from "../combination-costs.ts";
+import {
+  arg,
+  countedKeys,
+  KEY,
+  keyAt,
+  keyRange,
+  multiple,
+  optional,
+  read,
+  write,
+} from "../builders.ts";
 import type { KeyContext, ReadCommand, WriteCommand, WriteContext } from "../command.ts";
 import { SYNTAX_ERROR } from "../error-texts.ts";
 import { KeyEvent } from "../key-event.ts";
-import { countedKeys, keyAt, keyRange } from "../key-specs.ts";
 import { intersect, subtract, unite, walkAll } from "./set-operations.ts";
 
 const row = new BulkRow();
@@ -60,40 +70,30 @@ function addEach({ keyspace, nowMs }: WriteContext, key: ByteRange, members: Mem
 }
 
 /** SUNION key [key ...] */
-export const sunion: ReadCommand = {
-  kind: "read",
-  name: "sunion",
+export const sunion: ReadCommand = read("sunion", "set", {
   summary: "Returns the union of sets",
   complexity: "O(N) where N is the number of members of all sets",
   since: "1.0.0",
-  group: "set",
   arity: -2,
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["readonly"],
-  categories: ["read", "set", "slow"],
   keySpecs: [keyRange(1, -1, "RO", "access")],
-  arguments: [{ name: "key", type: "key", keySpecIndex: 0, flags: ["multiple"] }],
+  arguments: [multiple(KEY)],
   tips: ["nondeterministic_output_order"],
   cost: combinationCost("union", "set"),
-  run: runSunion,
-};
-
-function runSunion(context: KeyContext): void {
-  replyFound(context, (take) => unite(context, 1, take));
-}
+  run(context) {
+    replyFound(context, (take) => unite(context, 1, take));
+  },
+});
 
 /** SUNIONSTORE destination key [key ...] */
-export const sunionstore: WriteCommand = {
-  kind: "write",
-  name: "sunionstore",
+export const sunionstore: WriteCommand = write("sunionstore", "set", {
   summary: "Stores the union of sets",
   complexity: "O(N) where N is the number of members of all sets",
   since: "1.0.0",
-  group: "set",
   arity: -3,
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["write", "denyoom"],
-  categories: ["write", "set", "slow"],
   keySpecs: [keyAt(1, "OW", "update"), keyRange(2, -1, "RO", "access")],
   arguments: [
     { name: "destination", type: "key", keySpecIndex: 0 },
@@ -101,48 +101,36 @@ export const sunionstore: WriteCommand = {
   ],
   grows: "byCopies",
   cost: combinationCost("union", "storedSet"),
-  run: runSunionstore,
-};
-
-function runSunionstore(context: WriteContext): void {
-  storeMembers(context, "sunionstore", (take) => walkAll(context, 2, take));
-}
+  run(context) {
+    storeMembers(context, "sunionstore", (take) => walkAll(context, 2, take));
+  },
+});
 
 /** SINTER key [key ...] */
-export const sinter: ReadCommand = {
-  kind: "read",
-  name: "sinter",
+export const sinter: ReadCommand = read("sinter", "set", {
   summary: "Returns the intersection of sets",
   complexity: "O(N*M) in the worst case, for M sets of which the smallest has N members",
   since: "1.0.0",
-  group: "set",
   arity: -2,
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["readonly"],
-  categories: ["read", "set", "slow"],
   keySpecs: [keyRange(1, -1, "RO", "access")],
-  arguments: [{ name: "key", type: "key", keySpecIndex: 0, flags: ["multiple"] }],
+  arguments: [multiple(KEY)],
   tips: ["nondeterministic_output_order"],
   cost: combinationCost("intersection", "set"),
-  run: runSinter,
-};
-
-function runSinter(context: KeyContext): void {
-  replyFound(context, (take) => intersect(context, 1, context.argv.count, take));
-}
+  run(context) {
+    replyFound(context, (take) => intersect(context, 1, context.argv.count, take));
+  },
+});
 
 /** SINTERSTORE destination key [key ...] */
-export const sinterstore: WriteCommand = {
-  kind: "write",
-  name: "sinterstore",
+export const sinterstore: WriteCommand = write("sinterstore", "set", {
   summary: "Stores the intersection of sets",
   complexity: "O(N*M) in the worst case, for M sets of which the smallest has N members",
   since: "1.0.0",
-  group: "set",
   arity: -3,
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["write", "denyoom"],
-  categories: ["write", "set", "slow"],
   keySpecs: [keyAt(1, "RW", "update"), keyRange(2, -1, "RO", "access")],
   arguments: [
     { name: "destination", type: "key", keySpecIndex: 0 },
@@ -150,59 +138,47 @@ export const sinterstore: WriteCommand = {
   ],
   grows: "byCopies",
   cost: combinationCost("intersection", "storedSet"),
-  run: runSinterstore,
-};
-
-function runSinterstore(context: WriteContext): void {
-  storeMembers(context, "sinterstore", (take) => intersect(context, 2, context.argv.count, take));
-}
+  run(context) {
+    storeMembers(context, "sinterstore", (take) => intersect(context, 2, context.argv.count, take));
+  },
+});
 
 /** SINTERCARD numkeys key [key ...] [LIMIT limit] */
-export const sintercard: ReadCommand = {
-  kind: "read",
-  name: "sintercard",
+export const sintercard: ReadCommand = read("sintercard", "set", {
   summary: "Returns the size of the intersection of sets, up to a limit",
   complexity: "O(N*M) in the worst case, for M sets of which the smallest has N members",
   since: "7.0.0",
-  group: "set",
   arity: -3,
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["readonly", "movablekeys"],
-  categories: ["read", "set", "slow"],
   keySpecs: [countedKeys(1, "RO", "access")],
-  arguments: [
-    { name: "numkeys", type: "integer" },
-    { name: "key", type: "key", keySpecIndex: 0, flags: ["multiple"] },
-    { name: "limit", type: "integer", token: "LIMIT", flags: ["optional"] },
-  ],
+  arguments: [arg("numkeys", "integer"), multiple(KEY), optional(arg("limit", "integer", "LIMIT"))],
   cost: combinationCost("intersection", "count"),
-  run: runSintercard,
-};
-
-function runSintercard(context: KeyContext): void {
-  const { argv, reply } = context;
-  const keys = parseInteger(argv.buffer, argv.starts[1], argv.ends[1]);
-  if (keys === null || keys < 1) {
-    reply.error("ERR numkeys should be greater than 0");
-    return;
-  }
-  if (keys > argv.count - 2) {
-    reply.error("ERR Number of keys can't be greater than number of args");
-    return;
-  }
-  const behind = 2 + Number(keys);
-  const limit = readLimit(context, behind);
-  if (typeof limit === "string") {
-    reply.error(limit);
-    return;
-  }
-  let count = 0;
-  const isDone = intersect(context, 2, behind, () => {
-    count++;
-    return count < limit;
-  });
-  if (isDone) reply.integer(count);
-}
+  run(context) {
+    const { argv, reply } = context;
+    const keys = parseInteger(argv.buffer, argv.starts[1], argv.ends[1]);
+    if (keys === null || keys < 1) {
+      reply.error("ERR numkeys should be greater than 0");
+      return;
+    }
+    if (keys > argv.count - 2) {
+      reply.error("ERR Number of keys can't be greater than number of args");
+      return;
+    }
+    const behind = 2 + Number(keys);
+    const limit = readLimit(context, behind);
+    if (typeof limit === "string") {
+      reply.error(limit);
+      return;
+    }
+    let count = 0;
+    const isDone = intersect(context, 2, behind, () => {
+      count++;
+      return count < limit;
+    });
+    if (isDone) reply.integer(count);
+  },
+});
 
 /** LIMIT, of which the last one counts and 0 is none; or an error text. */
 function readLimit({ argv }: KeyContext, first: number): number | string {
@@ -218,40 +194,30 @@ function readLimit({ argv }: KeyContext, first: number): number | string {
 }
 
 /** SDIFF key [key ...] */
-export const sdiff: ReadCommand = {
-  kind: "read",
-  name: "sdiff",
+export const sdiff: ReadCommand = read("sdiff", "set", {
   summary: "Returns the difference of sets",
   complexity: "O(N) where N is the number of members of all sets",
   since: "1.0.0",
-  group: "set",
   arity: -2,
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["readonly"],
-  categories: ["read", "set", "slow"],
   keySpecs: [keyRange(1, -1, "RO", "access")],
-  arguments: [{ name: "key", type: "key", keySpecIndex: 0, flags: ["multiple"] }],
+  arguments: [multiple(KEY)],
   tips: ["nondeterministic_output_order"],
   cost: combinationCost("difference", "set"),
-  run: runSdiff,
-};
-
-function runSdiff(context: KeyContext): void {
-  replyFound(context, (take) => subtract(context, 1, take));
-}
+  run(context) {
+    replyFound(context, (take) => subtract(context, 1, take));
+  },
+});
 
 /** SDIFFSTORE destination key [key ...] */
-export const sdiffstore: WriteCommand = {
-  kind: "write",
-  name: "sdiffstore",
+export const sdiffstore: WriteCommand = write("sdiffstore", "set", {
   summary: "Stores the difference of sets",
   complexity: "O(N) where N is the number of members of all sets",
   since: "1.0.0",
-  group: "set",
   arity: -3,
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["write", "denyoom"],
-  categories: ["write", "set", "slow"],
   keySpecs: [keyAt(1, "OW", "update"), keyRange(2, -1, "RO", "access")],
   arguments: [
     { name: "destination", type: "key", keySpecIndex: 0 },
@@ -259,9 +225,7 @@ export const sdiffstore: WriteCommand = {
   ],
   grows: "byCopies",
   cost: combinationCost("difference", "storedSet"),
-  run: runSdiffstore,
-};
-
-function runSdiffstore(context: WriteContext): void {
-  storeMembers(context, "sdiffstore", (take) => subtract(context, 2, take));
-}
+  run(context) {
+    storeMembers(context, "sdiffstore", (take) => subtract(context, 2, take));
+  },
+});

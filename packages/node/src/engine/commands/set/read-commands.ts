@@ -2,6 +2,7 @@
 import { ValueType } from "@ferrite/storage";
 import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
 import { scanCollection } from "../collection-scan.ts";
+import { arg, KEY, keyAt, multiple, optional, read } from "../builders.ts";
 import type { KeyContext, ReadCommand } from "../command.ts";
 import {
   basicCost,
@@ -12,178 +13,141 @@ import {
   WALK_NS,
 } from "../costs.ts";
 import { SYNTAX_ERROR } from "../error-texts.ts";
-import { KEY, keyAt } from "../key-specs.ts";
 import { drawRanks, randomRank, readRandomCount } from "../random-ranks.ts";
 import { openSetToRead, replyMembers } from "./open-set.ts";
 
 /** SCARD key */
-export const scard: ReadCommand = {
-  kind: "read",
-  name: "scard",
+export const scard: ReadCommand = read("scard", "set", {
   summary: "Returns the number of members of a set",
   complexity: "O(1)",
   since: "1.0.0",
-  group: "set",
   arity: 2,
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["readonly", "fast"],
-  categories: ["read", "set", "fast"],
   keySpecs: [keyAt(1, "RO")],
   arguments: [KEY],
   cost: basicCost,
-  run: runScard,
-};
-
-function runScard(context: KeyContext): void {
-  const set = openSetToRead(context, 1);
-  if (set !== null) context.reply.integer(set.length);
-}
+  run(context) {
+    const set = openSetToRead(context, 1);
+    if (set !== null) context.reply.integer(set.length);
+  },
+});
 
 /** SISMEMBER key member */
-export const sismember: ReadCommand = {
-  kind: "read",
-  name: "sismember",
+export const sismember: ReadCommand = read("sismember", "set", {
   summary: "Checks whether a set has a member",
   complexity: "O(1)",
   since: "1.0.0",
-  group: "set",
   arity: 3,
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["readonly", "fast"],
-  categories: ["read", "set", "fast"],
   keySpecs: [keyAt(1, "RO")],
-  arguments: [KEY, { name: "member", type: "string" }],
+  arguments: [KEY, arg("member", "string")],
   cost: seekCost,
-  run: runSismember,
-};
-
-function runSismember(context: KeyContext): void {
-  const { argv, reply } = context;
-  const set = openSetToRead(context, 1);
-  if (set !== null) reply.integer(set.has(argv.buffer, argv.starts[2], argv.ends[2]) ? 1 : 0);
-}
+  run(context) {
+    const { argv, reply } = context;
+    const set = openSetToRead(context, 1);
+    if (set !== null) reply.integer(set.has(argv.buffer, argv.starts[2], argv.ends[2]) ? 1 : 0);
+  },
+});
 
 /** SMISMEMBER key member [member ...] */
-export const smismember: ReadCommand = {
-  kind: "read",
-  name: "smismember",
+export const smismember: ReadCommand = read("smismember", "set", {
   summary: "Checks whether each of several members belongs to a set",
   complexity: "O(N) where N is the number of members given",
   since: "6.2.0",
-  group: "set",
   arity: -3,
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["readonly", "fast"],
-  categories: ["read", "set", "fast"],
   keySpecs: [keyAt(1, "RO", "access")],
-  arguments: [KEY, { name: "member", type: "string", flags: ["multiple"] }],
+  arguments: [KEY, multiple(arg("member", "string"))],
   cost: seekCost,
-  run: runSmismember,
-};
-
-function runSmismember(context: KeyContext): void {
-  const { argv, reply } = context;
-  const set = openSetToRead(context, 1);
-  if (set === null) return;
-  reply.array(argv.count - 2);
-  for (let index = 2; index < argv.count; index++) {
-    reply.integer(set.has(argv.buffer, argv.starts[index], argv.ends[index]) ? 1 : 0);
-  }
-}
+  run(context) {
+    const { argv, reply } = context;
+    const set = openSetToRead(context, 1);
+    if (set === null) return;
+    reply.array(argv.count - 2);
+    for (let index = 2; index < argv.count; index++) {
+      reply.integer(set.has(argv.buffer, argv.starts[index], argv.ends[index]) ? 1 : 0);
+    }
+  },
+});
 
 /** SMEMBERS key */
-export const smembers: ReadCommand = {
-  kind: "read",
-  name: "smembers",
+export const smembers: ReadCommand = read("smembers", "set", {
   summary: "Lists the members of a set",
   complexity: "O(N) where N is the number of members of the set",
   since: "1.0.0",
-  group: "set",
   arity: 2,
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["readonly"],
-  categories: ["read", "set", "slow"],
   keySpecs: [keyAt(1, "RO", "access")],
   arguments: [KEY],
   tips: ["nondeterministic_output_order"],
   cost: costPerElement(WALK_NS),
-  run: runSmembers,
-};
-
-function runSmembers(context: KeyContext): void {
-  const set = openSetToRead(context, 1);
-  if (set !== null) replyMembers(context, set);
-}
+  run(context) {
+    const set = openSetToRead(context, 1);
+    if (set !== null) replyMembers(context, set);
+  },
+});
 
 /** SSCAN key cursor [MATCH pattern] [COUNT count] */
-export const sscan: ReadCommand = {
-  kind: "read",
-  name: "sscan",
+export const sscan: ReadCommand = read("sscan", "set", {
   summary: "Iterates over the members of a set with a cursor",
   differs:
     "patterns longer than 4,096 bytes are rejected, because matching time grows with pattern " +
     "length",
   complexity: "O(1) per call, O(N) for the whole set",
   since: "2.8.0",
-  group: "set",
   arity: -3,
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["readonly"],
-  categories: ["read", "set", "slow"],
   keySpecs: [keyAt(1, "RO", "access")],
   arguments: [
     KEY,
-    { name: "cursor", type: "integer" },
-    { name: "pattern", type: "pattern", token: "MATCH", flags: ["optional"] },
-    { name: "count", type: "integer", token: "COUNT", flags: ["optional"] },
+    arg("cursor", "integer"),
+    optional(arg("pattern", "pattern", "MATCH")),
+    optional(arg("count", "integer", "COUNT")),
   ],
   tips: ["nondeterministic_output"],
   cost: collectionScanCost,
-  run: runSscan,
-};
-
-function runSscan(context: KeyContext): void {
-  scanCollection(context, ValueType.Set, (ref, { cursor, count }, add) => {
-    const set = context.keyspace.sets.open(ref);
-    return set.scan(cursor, count, () => add(set.buffer.subarray(set.start, set.end)));
-  });
-}
+  run(context) {
+    scanCollection(context, ValueType.Set, (ref, { cursor, count }, add) => {
+      const set = context.keyspace.sets.open(ref);
+      return set.scan(cursor, count, () => add(set.buffer.subarray(set.start, set.end)));
+    });
+  },
+});
 
 /** SRANDMEMBER key [count] */
-export const srandmember: ReadCommand = {
-  kind: "read",
-  name: "srandmember",
+export const srandmember: ReadCommand = read("srandmember", "set", {
   summary: "Returns random members of a set",
   differs: "a count below -1,048,576 is rejected to limit the size of the reply",
   complexity: "O(1) without `count`; otherwise O(N) for N members returned",
   since: "1.0.0",
-  group: "set",
   arity: -2,
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["readonly"],
-  categories: ["read", "set", "slow"],
   keySpecs: [keyAt(1, "RO", "access")],
-  arguments: [KEY, { name: "count", type: "integer", since: "2.6.0", flags: ["optional"] }],
+  arguments: [KEY, { ...optional(arg("count", "integer")), since: "2.6.0" }],
   history: [["2.6.0", "Added the `count` argument."]],
   tips: ["nondeterministic_output"],
   cost: drawCost,
-  run: runSrandmember,
-};
-
-function runSrandmember(context: KeyContext): void {
-  const { argv, reply } = context;
-  if (argv.count > 2) {
-    replyRandomMembers(context);
-    return;
-  }
-  const set = openSetToRead(context, 1);
-  if (set === null) return;
-  if (set.length === 0) reply.nullBulk();
-  else {
-    set.seek(randomRank(context, set.length));
-    reply.bulkRange(set.buffer, set.start, set.end);
-  }
-}
+  run(context) {
+    const { argv, reply } = context;
+    if (argv.count > 2) {
+      replyRandomMembers(context);
+      return;
+    }
+    const set = openSetToRead(context, 1);
+    if (set === null) return;
+    if (set.length === 0) reply.nullBulk();
+    else {
+      set.seek(randomRank(context, set.length));
+      reply.bulkRange(set.buffer, set.start, set.end);
+    }
+  },
+});
 
 /** As many as argument 2 says, each once; or so many as `-count` says, each as often as it is drawn. */
 function replyRandomMembers(context: KeyContext): void {

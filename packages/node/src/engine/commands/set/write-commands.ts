@@ -3,114 +3,96 @@ import { ValueType } from "@ferrite/storage";
 import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
 import { ArgumentRange } from "../arguments/argument-range.ts";
 import { parseInteger } from "../arguments/integer.ts";
+import { arg, KEY, keyAt, multiple, optional, write } from "../builders.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
 import { popCost, SEEK_NS, seekCost } from "../costs.ts";
 import { SYNTAX_ERROR } from "../error-texts.ts";
 import { KeyEvent } from "../key-event.ts";
-import { KEY, keyAt } from "../key-specs.ts";
 import { findOfType, OTHER_TYPE } from "../lookup.ts";
 import { drawRanks, randomRank } from "../random-ranks.ts";
 import { tellRemoval } from "../removal-events.ts";
 import { openSetToWrite, replyMembers } from "./open-set.ts";
 
 /** SADD key member [member ...] */
-export const sadd: WriteCommand = {
-  kind: "write",
-  name: "sadd",
+export const sadd: WriteCommand = write("sadd", "set", {
   summary: "Adds members to a set",
   complexity: "O(1) for each member",
   since: "1.0.0",
-  group: "set",
   arity: -3,
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["write", "denyoom", "fast"],
-  categories: ["write", "set", "fast"],
   keySpecs: [keyAt(1, "RW", "insert")],
-  arguments: [KEY, { name: "member", type: "string", flags: ["multiple"] }],
+  arguments: [KEY, multiple(arg("member", "string"))],
   history: [["2.4.0", "Accepts multiple members."]],
   cost: seekCost,
-  run: runSadd,
-};
+  run(context) {
+    if (!openSetToWrite(context, 1)) return;
+    const { argv, keyspace, reply } = context;
+    let added = 0;
+    for (let index = 2; index < argv.count; index++) {
+      if (keyspace.sets.add(member.set(argv, index))) added++;
+    }
+    if (added > 0) context.changed(1, KeyEvent.Set, "sadd");
+    reply.integer(added);
+  },
+});
 
 const member = new ArgumentRange();
 
-function runSadd(context: WriteContext): void {
-  if (!openSetToWrite(context, 1)) return;
-  const { argv, keyspace, reply } = context;
-  let added = 0;
-  for (let index = 2; index < argv.count; index++) {
-    if (keyspace.sets.add(member.set(argv, index))) added++;
-  }
-  if (added > 0) context.changed(1, KeyEvent.Set, "sadd");
-  reply.integer(added);
-}
-
 /** SREM key member [member ...] */
-export const srem: WriteCommand = {
-  kind: "write",
-  name: "srem",
+export const srem: WriteCommand = write("srem", "set", {
   summary: "Removes members from a set",
   complexity: "O(N) where N is the number of members given",
   since: "1.0.0",
-  group: "set",
   arity: -3,
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["write", "fast"],
-  categories: ["write", "set", "fast"],
   keySpecs: [keyAt(1, "RW", "delete")],
-  arguments: [KEY, { name: "member", type: "string", flags: ["multiple"] }],
+  arguments: [KEY, multiple(arg("member", "string"))],
   history: [["2.4.0", "Accepts multiple members."]],
   cost: seekCost,
-  run: runSrem,
-};
-
-function runSrem(context: WriteContext): void {
-  if (!openSetToWrite(context, 1)) return;
-  const { argv, keyspace, reply } = context;
-  let removed = 0;
-  for (let index = 2; index < argv.count; index++) {
-    if (keyspace.sets.delete(argv.buffer, argv.starts[index], argv.ends[index])) removed++;
-  }
-  if (removed > 0) tellRemoval(context, 1, KeyEvent.Set, "srem", keyspace.sets.isMissing);
-  reply.integer(removed);
-}
+  run(context) {
+    if (!openSetToWrite(context, 1)) return;
+    const { argv, keyspace, reply } = context;
+    let removed = 0;
+    for (let index = 2; index < argv.count; index++) {
+      if (keyspace.sets.delete(argv.buffer, argv.starts[index], argv.ends[index])) removed++;
+    }
+    if (removed > 0) tellRemoval(context, 1, KeyEvent.Set, "srem", keyspace.sets.isMissing);
+    reply.integer(removed);
+  },
+});
 
 /** SPOP key [count] */
-export const spop: WriteCommand = {
-  kind: "write",
-  name: "spop",
+export const spop: WriteCommand = write("spop", "set", {
   summary: "Removes and returns random members of a set",
   complexity: "O(1) without `count`; otherwise O(N) for N members returned",
   since: "1.0.0",
-  group: "set",
   arity: -2,
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["write", "fast"],
-  categories: ["write", "set", "fast"],
   keySpecs: [keyAt(1, "RW", "access", "delete")],
-  arguments: [KEY, { name: "count", type: "integer", since: "3.2.0", flags: ["optional"] }],
+  arguments: [KEY, { ...optional(arg("count", "integer")), since: "3.2.0" }],
   history: [["3.2.0", "Added the `count` argument."]],
   tips: ["nondeterministic_output"],
   cost: popCost(SEEK_NS),
-  run: runSpop,
-};
-
-function runSpop(context: WriteContext): void {
-  const { argv, reply } = context;
-  if (argv.count > 2) {
-    popSeveral(context);
-    return;
-  }
-  const set = openSetToWrite(context, 1);
-  if (set === null) return;
-  const { length } = set;
-  if (length === 0) {
-    reply.nullBulk();
-    return;
-  }
-  context.keyspace.sets.deleteAt(randomRank(context, length), reply);
-  tellRemoval(context, 1, KeyEvent.Set, "spop", context.keyspace.sets.isMissing);
-}
+  run(context) {
+    const { argv, reply } = context;
+    if (argv.count > 2) {
+      popSeveral(context);
+      return;
+    }
+    const set = openSetToWrite(context, 1);
+    if (set === null) return;
+    const { length } = set;
+    if (length === 0) {
+      reply.nullBulk();
+      return;
+    }
+    context.keyspace.sets.deleteAt(randomRank(context, length), reply);
+    tellRemoval(context, 1, KeyEvent.Set, "spop", context.keyspace.sets.isMissing);
+  },
+});
 
 function popSeveral(context: WriteContext): void {
   const { argv, keyspace, reply } = context;
@@ -144,51 +126,45 @@ function popSeveral(context: WriteContext): void {
 }
 
 /** SMOVE source destination member */
-export const smove: WriteCommand = {
-  kind: "write",
-  name: "smove",
+export const smove: WriteCommand = write("smove", "set", {
   summary: "Moves a member from one set to another",
   complexity: "O(1)",
   since: "1.0.0",
-  group: "set",
   arity: 4,
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["write", "fast"],
-  categories: ["write", "set", "fast"],
   keySpecs: [keyAt(1, "RW", "access", "delete"), keyAt(2, "RW", "insert")],
   arguments: [
     { name: "source", type: "key", keySpecIndex: 0 },
     { name: "destination", type: "key", keySpecIndex: 1 },
-    { name: "member", type: "string" },
+    arg("member", "string"),
   ],
   cost: seekCost,
-  run: runSmove,
-};
+  run(context) {
+    const { argv, keyspace, nowMs, reply } = context;
+    const { sets } = keyspace;
+    const from = findOfType(context, 1, ValueType.Set);
+    if (from === 0) reply.integer(0);
+    if (from === 0 || from === OTHER_TYPE) return;
+    const to = findOfType(context, 2, ValueType.Set);
+    if (to === OTHER_TYPE) return;
+    if (from === to) {
+      reply.integer(sets.open(from).has(argv.buffer, argv.starts[3], argv.ends[3]) ? 1 : 0);
+      return;
+    }
+    sets.edit(source.set(argv, 1), from, nowMs);
+    if (!sets.delete(argv.buffer, argv.starts[3], argv.ends[3])) {
+      reply.integer(0);
+      return;
+    }
+    tellRemoval(context, 1, KeyEvent.Set, "srem", sets.isMissing);
+    // The other set may have moved meanwhile.
+    const { buffer, start, end } = destination.set(argv, 2);
+    sets.edit(destination, keyspace.find(buffer, start, end, nowMs), nowMs);
+    if (sets.add(member.set(argv, 3))) context.changed(2, KeyEvent.Set, "sadd");
+    reply.integer(1);
+  },
+});
 
 const source = new ArgumentRange();
 const destination = new ArgumentRange();
-
-function runSmove(context: WriteContext): void {
-  const { argv, keyspace, nowMs, reply } = context;
-  const { sets } = keyspace;
-  const from = findOfType(context, 1, ValueType.Set);
-  if (from === 0) reply.integer(0);
-  if (from === 0 || from === OTHER_TYPE) return;
-  const to = findOfType(context, 2, ValueType.Set);
-  if (to === OTHER_TYPE) return;
-  if (from === to) {
-    reply.integer(sets.open(from).has(argv.buffer, argv.starts[3], argv.ends[3]) ? 1 : 0);
-    return;
-  }
-  sets.edit(source.set(argv, 1), from, nowMs);
-  if (!sets.delete(argv.buffer, argv.starts[3], argv.ends[3])) {
-    reply.integer(0);
-    return;
-  }
-  tellRemoval(context, 1, KeyEvent.Set, "srem", sets.isMissing);
-  // The other set may have moved meanwhile.
-  const { buffer, start, end } = destination.set(argv, 2);
-  sets.edit(destination, keyspace.find(buffer, start, end, nowMs), nowMs);
-  if (sets.add(member.set(argv, 3))) context.changed(2, KeyEvent.Set, "sadd");
-  reply.integer(1);
-}

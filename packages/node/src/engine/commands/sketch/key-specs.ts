@@ -1,6 +1,6 @@
 /** The first argument of the commands on probabilistic structures and vector sets, by what they do to it. */
 import type { KeySpec } from "../command.ts";
-import { countedKeys, keyAt } from "../key-specs.ts";
+import { countedKeys, keyAt } from "../builders.ts";
 
 export const READ_KEY: readonly KeySpec[] = [keyAt(1, "RO", "access")];
 /** It gets more, or comes into being. */

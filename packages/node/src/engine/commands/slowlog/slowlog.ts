@@ -1,95 +1,77 @@
 /** SLOWLOG and its subcommands. */
 import { BASE_LEVEL } from "../../feature-level.ts";
 import { parseInt64 } from "../arguments/integer.ts";
-import type { ContainerCommand, EdgeCommand, EdgeContext } from "../command.ts";
+import { arg, container, edge, optional } from "../builders.ts";
+import type { ContainerCommand, EdgeCommand } from "../command.ts";
 import { replyHelp } from "../registry/help.ts";
 import { subcommandSyntaxText } from "../registry/subcommand-syntax.ts";
 
 const COUNT_DEFAULT = 10;
 
 /** SLOWLOG GET [count]: what took long, newest first. */
-const slowlogGet: EdgeCommand = {
-  kind: "edge",
-  name: "slowlog|get",
+const slowlogGet: EdgeCommand = edge("slowlog|get", "server", {
   summary: "Returns the entries of the slow log",
   differs:
     "each node has its own slow log. Fast commands such as `GET` and `SET` are sampled once in " +
     "64 calls, unless `slowlog-log-slower-than` is below 1000",
   complexity: "O(N) where N is the number of commands shown",
   since: "2.2.12",
-  group: "server",
   arity: -2,
   needsLevel: BASE_LEVEL,
   flags: ["admin", "loading", "stale"],
-  categories: ["admin", "slow", "dangerous"],
-  keySpecs: [],
-  arguments: [{ name: "count", type: "integer", flags: ["optional"] }],
+  arguments: [optional(arg("count", "integer"))],
   history: [["4.0.0", "Added the client address and name."]],
   tips: ["request_policy:all_nodes", "nondeterministic_output"],
-  run: runGet,
-};
-
-function runGet({ argv, reply, server }: EdgeContext): void {
-  const { slowLog } = server;
-  if (argv.count > 3) return reply.error(subcommandSyntaxText(argv, "SLOWLOG"));
-  const asked =
-    argv.count === 3 ? parseInt64(argv.buffer, argv.starts[2], argv.ends[2]) : COUNT_DEFAULT;
-  if (asked === null || asked < -1) {
-    return reply.error("ERR count should be greater than or equal to -1");
-  }
-  const { length } = slowLog;
-  const entries = slowLog.newest(asked < 0 || asked > length ? length : Number(asked));
-  reply.array(entries.length);
-  for (const { id, atSeconds, microseconds, words, address, clientName } of entries) {
-    reply.array(6);
-    reply.integer(id);
-    reply.integer(atSeconds);
-    reply.integer(microseconds);
-    reply.array(words.length);
-    for (const word of words) reply.bulk(word);
-    reply.bulkText(address);
-    reply.bulkText(clientName);
-  }
-}
+  run({ argv, reply, server }) {
+    const { slowLog } = server;
+    if (argv.count > 3) return reply.error(subcommandSyntaxText(argv, "SLOWLOG"));
+    const asked =
+      argv.count === 3 ? parseInt64(argv.buffer, argv.starts[2], argv.ends[2]) : COUNT_DEFAULT;
+    if (asked === null || asked < -1) {
+      return reply.error("ERR count should be greater than or equal to -1");
+    }
+    const { length } = slowLog;
+    const entries = slowLog.newest(asked < 0 || asked > length ? length : Number(asked));
+    reply.array(entries.length);
+    for (const { id, atSeconds, microseconds, words, address, clientName } of entries) {
+      reply.array(6);
+      reply.integer(id);
+      reply.integer(atSeconds);
+      reply.integer(microseconds);
+      reply.array(words.length);
+      for (const word of words) reply.bulk(word);
+      reply.bulkText(address);
+      reply.bulkText(clientName);
+    }
+  },
+});
 
 /** SLOWLOG LEN */
-const slowlogLen: EdgeCommand = {
-  kind: "edge",
-  name: "slowlog|len",
+const slowlogLen: EdgeCommand = edge("slowlog|len", "server", {
   summary: "Returns the number of entries in the slow log",
   complexity: "O(1)",
   since: "2.2.12",
-  group: "server",
   arity: 2,
   needsLevel: BASE_LEVEL,
   flags: ["admin", "loading", "stale"],
-  categories: ["admin", "slow", "dangerous"],
-  keySpecs: [],
-  arguments: [],
   tips: ["request_policy:all_nodes", "response_policy:agg_sum", "nondeterministic_output"],
   run: ({ reply, server }) => reply.integer(server.slowLog.length),
-};
+});
 
 /** SLOWLOG RESET */
-const slowlogReset: EdgeCommand = {
-  kind: "edge",
-  name: "slowlog|reset",
+const slowlogReset: EdgeCommand = edge("slowlog|reset", "server", {
   summary: "Empties the slow log",
   complexity: "O(1)",
   since: "2.2.12",
-  group: "server",
   arity: 2,
   needsLevel: BASE_LEVEL,
   flags: ["admin", "loading", "stale"],
-  categories: ["admin", "slow", "dangerous"],
-  keySpecs: [],
-  arguments: [],
   tips: ["request_policy:all_nodes", "response_policy:all_succeeded"],
   run: ({ reply, server }) => {
     server.slowLog.reset();
     reply.ok();
   },
-};
+});
 
 const LINES: readonly string[] = [
   "GET [<count>]",
@@ -104,35 +86,22 @@ const LINES: readonly string[] = [
 ];
 
 /** SLOWLOG HELP */
-const slowlogHelp: EdgeCommand = {
-  kind: "edge",
-  name: "slowlog|help",
+const slowlogHelp: EdgeCommand = edge("slowlog|help", "server", {
   summary: "Returns help text for the subcommands",
   complexity: "O(1)",
   since: "6.2.0",
-  group: "server",
   arity: 2,
   needsLevel: BASE_LEVEL,
   flags: ["loading", "stale"],
-  categories: ["slow"],
-  keySpecs: [],
-  arguments: [],
   run: (context) => replyHelp(context, "SLOWLOG", LINES),
-};
+});
 
 /** SLOWLOG GET | HELP | LEN | RESET */
-export const slowlog: ContainerCommand = {
-  kind: "container",
-  name: "slowlog",
+export const slowlog: ContainerCommand = container("slowlog", "server", {
   summary: "A container for slow log commands",
   complexity: "Depends on the subcommand",
   since: "2.2.12",
-  group: "server",
   arity: -2,
   needsLevel: BASE_LEVEL,
-  flags: [],
-  categories: ["slow"],
-  keySpecs: [],
-  arguments: [],
   subcommands: [slowlogGet, slowlogHelp, slowlogLen, slowlogReset],
-};
+});

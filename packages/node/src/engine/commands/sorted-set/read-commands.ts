@@ -4,10 +4,10 @@ import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
 import { formatDouble, formatDoubleAs } from "../../resp/double.ts";
 import { INT64_MAX } from "../arguments/integer.ts";
 import { scanCollection } from "../collection-scan.ts";
+import { arg, block, KEY, keyAt, multiple, optional, read, word } from "../builders.ts";
 import type { KeyContext, ReadCommand } from "../command.ts";
 import { basicCost, collectionScanCost, drawCost, seekCost } from "../costs.ts";
 import { SYNTAX_ERROR } from "../error-texts.ts";
-import { KEY, keyAt } from "../key-specs.ts";
 import { findOfTypeToRead, OTHER_TYPE } from "../lookup.ts";
 import { drawRanks, randomRank, readRandomCount } from "../random-ranks.ts";
 import { wrongArityText } from "../registry/refusal.ts";
@@ -40,174 +40,122 @@ function replyScore({ argv, keyspace, reply }: KeyContext, ref: EntryRef, index:
 }
 
 /** ZCARD key */
-export const zcard: ReadCommand = {
-  kind: "read",
-  name: "zcard",
+export const zcard: ReadCommand = read("zcard", "sorted-set", {
   summary: "Returns the number of members of a sorted set",
   complexity: "O(1)",
   since: "1.2.0",
-  group: "sorted-set",
   arity: 2,
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["readonly", "fast"],
-  categories: ["read", "sortedset", "fast"],
   keySpecs: [keyAt(1, "RO")],
   arguments: [KEY],
   cost: basicCost,
-  run: runZcard,
-};
-
-function runZcard(context: KeyContext): void {
-  const { keyspace, reply } = context;
-  const ref = findOfTypeToRead(context, 1, ValueType.SortedSet);
-  if (ref !== OTHER_TYPE) reply.integer(ref === 0 ? 0 : keyspace.sortedSets.length(ref));
-}
+  run(context) {
+    const { keyspace, reply } = context;
+    const ref = findOfTypeToRead(context, 1, ValueType.SortedSet);
+    if (ref !== OTHER_TYPE) reply.integer(ref === 0 ? 0 : keyspace.sortedSets.length(ref));
+  },
+});
 
 /** ZSCORE key member */
-export const zscore: ReadCommand = {
-  kind: "read",
-  name: "zscore",
+export const zscore: ReadCommand = read("zscore", "sorted-set", {
   summary: "Returns the score of a member",
   complexity: "O(1)",
   since: "1.2.0",
-  group: "sorted-set",
   arity: 3,
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["readonly", "fast"],
-  categories: ["read", "sortedset", "fast"],
   keySpecs: [keyAt(1, "RO", "access")],
-  arguments: [KEY, { name: "member", type: "string" }],
+  arguments: [KEY, arg("member", "string")],
   cost: seekCost,
-  run: runZscore,
-};
-
-function runZscore(context: KeyContext): void {
-  const ref = findOfTypeToRead(context, 1, ValueType.SortedSet);
-  if (ref !== OTHER_TYPE) replyScore(context, ref, 2);
-}
+  run(context) {
+    const ref = findOfTypeToRead(context, 1, ValueType.SortedSet);
+    if (ref !== OTHER_TYPE) replyScore(context, ref, 2);
+  },
+});
 
 /** ZMSCORE key member [member ...] */
-export const zmscore: ReadCommand = {
-  kind: "read",
-  name: "zmscore",
+export const zmscore: ReadCommand = read("zmscore", "sorted-set", {
   summary: "Returns the scores of several members",
   complexity: "O(N) where N is the number of members given",
   since: "6.2.0",
-  group: "sorted-set",
   arity: -3,
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["readonly", "fast"],
-  categories: ["read", "sortedset", "fast"],
   keySpecs: [keyAt(1, "RO", "access")],
-  arguments: [KEY, { name: "member", type: "string", flags: ["multiple"] }],
+  arguments: [KEY, multiple(arg("member", "string"))],
   cost: seekCost,
-  run: runZmscore,
-};
-
-function runZmscore(context: KeyContext): void {
-  const { argv, reply } = context;
-  const ref = findOfTypeToRead(context, 1, ValueType.SortedSet);
-  if (ref === OTHER_TYPE) return;
-  reply.array(argv.count - 2);
-  for (let index = 2; index < argv.count; index++) replyScore(context, ref, index);
-}
+  run(context) {
+    const { argv, reply } = context;
+    const ref = findOfTypeToRead(context, 1, ValueType.SortedSet);
+    if (ref === OTHER_TYPE) return;
+    reply.array(argv.count - 2);
+    for (let index = 2; index < argv.count; index++) replyScore(context, ref, index);
+  },
+});
 
 /** ZRANK key member [WITHSCORE] */
-export const zrank: ReadCommand = {
-  kind: "read",
-  name: "zrank",
+export const zrank: ReadCommand = read("zrank", "sorted-set", {
   summary: "Returns the rank of a member, by ascending score",
   complexity: "O(log(N))",
   since: "2.0.0",
-  group: "sorted-set",
   arity: -3,
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["readonly", "fast"],
-  categories: ["read", "sortedset", "fast"],
   keySpecs: [keyAt(1, "RO", "access")],
-  arguments: [
-    KEY,
-    { name: "member", type: "string" },
-    {
-      name: "withscore",
-      type: "pure-token",
-      token: "WITHSCORE",
-      since: "7.2.0",
-      flags: ["optional"],
-    },
-  ],
+  arguments: [KEY, arg("member", "string"), { ...optional(word("WITHSCORE")), since: "7.2.0" }],
   history: [["7.2.0", "`WITHSCORE`."]],
   cost: seekCost,
   run: (context) => replyRank(context, zrank),
-};
+});
 
 /** ZREVRANK key member [WITHSCORE] */
-export const zrevrank: ReadCommand = {
-  kind: "read",
-  name: "zrevrank",
+export const zrevrank: ReadCommand = read("zrevrank", "sorted-set", {
   summary: "Returns the rank of a member, by descending score",
   complexity: "O(log(N))",
   since: "2.0.0",
-  group: "sorted-set",
   arity: -3,
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["readonly", "fast"],
-  categories: ["read", "sortedset", "fast"],
   keySpecs: [keyAt(1, "RO", "access")],
-  arguments: [
-    KEY,
-    { name: "member", type: "string" },
-    {
-      name: "withscore",
-      type: "pure-token",
-      token: "WITHSCORE",
-      since: "7.2.0",
-      flags: ["optional"],
-    },
-  ],
+  arguments: [KEY, arg("member", "string"), { ...optional(word("WITHSCORE")), since: "7.2.0" }],
   history: [["7.2.0", "`WITHSCORE`."]],
   cost: seekCost,
   run: (context) => replyRank(context, zrevrank),
-};
+});
 
 /** ZSCAN key cursor [MATCH pattern] [COUNT count] */
-export const zscan: ReadCommand = {
-  kind: "read",
-  name: "zscan",
+export const zscan: ReadCommand = read("zscan", "sorted-set", {
   summary: "Iterates over the members and scores of a sorted set with a cursor",
   differs:
     "patterns longer than 4,096 bytes are rejected, because matching time grows with pattern " +
     "length",
   complexity: "O(1) per call, O(N) for the whole sorted set",
   since: "2.8.0",
-  group: "sorted-set",
   arity: -3,
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["readonly"],
-  categories: ["read", "sortedset", "slow"],
   keySpecs: [keyAt(1, "RO", "access")],
   arguments: [
     KEY,
-    { name: "cursor", type: "integer" },
-    { name: "pattern", type: "pattern", token: "MATCH", flags: ["optional"] },
-    { name: "count", type: "integer", token: "COUNT", flags: ["optional"] },
+    arg("cursor", "integer"),
+    optional(arg("pattern", "pattern", "MATCH")),
+    optional(arg("count", "integer", "COUNT")),
   ],
   tips: ["nondeterministic_output"],
   cost: collectionScanCost,
-  run: runZscan,
-};
-
-function runZscan(context: KeyContext): void {
-  const { sortedSets } = context.keyspace;
-  scanCollection(context, ValueType.SortedSet, (ref, { cursor, count }, add) => {
-    const textOf = sortedSets.isPacked(ref)
-      ? (score: number) => packedScoreText(context.reply.redisVersion, score)
-      : formatDouble;
-    return sortedSets.scan(ref, cursor, count, (buffer, start, end, score) =>
-      add(buffer.subarray(start, end), Buffer.from(textOf(score))),
-    );
-  });
-}
+  run(context) {
+    const { sortedSets } = context.keyspace;
+    scanCollection(context, ValueType.SortedSet, (ref, { cursor, count }, add) => {
+      const textOf = sortedSets.isPacked(ref)
+        ? (score: number) => packedScoreText(context.reply.redisVersion, score)
+        : formatDouble;
+      return sortedSets.scan(ref, cursor, count, (buffer, start, end, score) =>
+        add(buffer.subarray(start, end), Buffer.from(textOf(score))),
+      );
+    });
+  },
+});
 
 /** Redis keeps whole scores of small sets as 64-bit integers, and shows them here without an exponent. */
 function packedScoreText(redisVersion: number, score: number): string {
@@ -216,52 +164,38 @@ function packedScoreText(redisVersion: number, score: number): string {
 }
 
 /** ZRANDMEMBER key [count [WITHSCORES]] */
-export const zrandmember: ReadCommand = {
-  kind: "read",
-  name: "zrandmember",
+export const zrandmember: ReadCommand = read("zrandmember", "sorted-set", {
   summary: "Returns random members of a sorted set",
   differs: "a count below -1,048,576 is rejected to limit the size of the reply",
   complexity: "O(N) where N is the number of members returned",
   since: "6.2.0",
-  group: "sorted-set",
   arity: -2,
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["readonly"],
-  categories: ["read", "sortedset", "slow"],
   keySpecs: [keyAt(1, "RO", "access")],
   arguments: [
     KEY,
-    {
-      name: "options",
-      type: "block",
-      flags: ["optional"],
-      arguments: [
-        { name: "count", type: "integer" },
-        { name: "withscores", type: "pure-token", token: "WITHSCORES", flags: ["optional"] },
-      ],
-    },
+    optional(block("options", arg("count", "integer"), optional(word("WITHSCORES")))),
   ],
   tips: ["nondeterministic_output"],
   cost: drawCost,
-  run: runZrandmember,
-};
-
-function runZrandmember(context: KeyContext): void {
-  const { argv, keyspace, reply } = context;
-  const { sortedSets } = keyspace;
-  if (argv.count > 2) {
-    replyRandomMembers(context);
-    return;
-  }
-  const ref = findOfTypeToRead(context, 1, ValueType.SortedSet);
-  if (ref === OTHER_TYPE) return;
-  if (ref === 0) {
-    reply.nullBulk();
-    return;
-  }
-  const rank = randomRank(context, sortedSets.length(ref));
-  replyMember(reply, sortedSets.walk(ref, rank, 1, false), "alone");
-}
+  run(context) {
+    const { argv, keyspace, reply } = context;
+    const { sortedSets } = keyspace;
+    if (argv.count > 2) {
+      replyRandomMembers(context);
+      return;
+    }
+    const ref = findOfTypeToRead(context, 1, ValueType.SortedSet);
+    if (ref === OTHER_TYPE) return;
+    if (ref === 0) {
+      reply.nullBulk();
+      return;
+    }
+    const rank = randomRank(context, sortedSets.length(ref));
+    replyMember(reply, sortedSets.walk(ref, rank, 1, false), "alone");
+  },
+});
 
 function replyRandomMembers(context: KeyContext): void {
   const { argv, reply } = context;

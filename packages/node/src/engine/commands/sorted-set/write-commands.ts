@@ -1,61 +1,31 @@
 /** The commands that add, increment and remove the members of a sorted set. */
 import { ValueType } from "@ferrite/storage";
 import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
-import type { WriteCommand, WriteContext } from "../command.ts";
+import { arg, block, KEY, keyAt, multiple, oneOf, optional, word, write } from "../builders.ts";
+import type { WriteCommand } from "../command.ts";
 import { costPerArgument, SEEK_NS, seekCost } from "../costs.ts";
 import { KeyEvent } from "../key-event.ts";
-import { KEY, keyAt } from "../key-specs.ts";
 import { findOfType, OTHER_TYPE } from "../lookup.ts";
 import { tellRemoval } from "../removal-events.ts";
 import { addMembers } from "./add-members.ts";
 
 /** ZADD key [NX | XX] [GT | LT] [CH] [INCR] score member [score member ...] */
-export const zadd: WriteCommand = {
-  kind: "write",
-  name: "zadd",
+export const zadd: WriteCommand = write("zadd", "sorted-set", {
   summary: "Adds members to a sorted set or updates their scores",
   differs: "stores the score -0 as 0; Redis keeps the sign in large sorted sets",
   complexity: "O(log(N)) for each member, in a sorted set of N",
   since: "1.2.0",
-  group: "sorted-set",
   arity: -4,
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["write", "denyoom", "fast"],
-  categories: ["write", "sortedset", "fast"],
   keySpecs: [keyAt(1, "RW", "update")],
   arguments: [
     KEY,
-    {
-      name: "condition",
-      type: "oneof",
-      since: "3.0.2",
-      flags: ["optional"],
-      arguments: [
-        { name: "nx", type: "pure-token", token: "NX" },
-        { name: "xx", type: "pure-token", token: "XX" },
-      ],
-    },
-    {
-      name: "comparison",
-      type: "oneof",
-      since: "6.2.0",
-      flags: ["optional"],
-      arguments: [
-        { name: "gt", type: "pure-token", token: "GT" },
-        { name: "lt", type: "pure-token", token: "LT" },
-      ],
-    },
-    { name: "change", type: "pure-token", token: "CH", since: "3.0.2", flags: ["optional"] },
-    { name: "increment", type: "pure-token", token: "INCR", since: "3.0.2", flags: ["optional"] },
-    {
-      name: "score_member",
-      type: "block",
-      flags: ["multiple"],
-      arguments: [
-        { name: "score", type: "double" },
-        { name: "member", type: "string" },
-      ],
-    },
+    { ...optional(oneOf("condition", word("NX"), word("XX"))), since: "3.0.2" },
+    { ...optional(oneOf("comparison", word("GT"), word("LT"))), since: "6.2.0" },
+    { ...optional(word("CH", "change")), since: "3.0.2" },
+    { ...optional(word("INCR", "increment")), since: "3.0.2" },
+    multiple(block("score_member", arg("score", "double"), arg("member", "string"))),
   ],
   history: [
     ["2.4.0", "Accepts multiple members."],
@@ -64,57 +34,47 @@ export const zadd: WriteCommand = {
   ],
   cost: seekCost,
   run: (context) => addMembers(context, false),
-};
+});
 
 /** ZINCRBY key increment member */
-export const zincrby: WriteCommand = {
-  kind: "write",
-  name: "zincrby",
+export const zincrby: WriteCommand = write("zincrby", "sorted-set", {
   summary: "Increments the score of a member",
   complexity: "O(log(N)) where N is the number of members of the sorted set",
   since: "1.2.0",
-  group: "sorted-set",
   arity: 4,
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["write", "denyoom", "fast"],
-  categories: ["write", "sortedset", "fast"],
   keySpecs: [keyAt(1, "RW", "access", "update")],
-  arguments: [KEY, { name: "increment", type: "integer" }, { name: "member", type: "string" }],
+  arguments: [KEY, arg("increment", "integer"), arg("member", "string")],
   cost: seekCost,
   run: (context) => addMembers(context, true),
-};
+});
 
 /** ZREM key member [member ...] */
-export const zrem: WriteCommand = {
-  kind: "write",
-  name: "zrem",
+export const zrem: WriteCommand = write("zrem", "sorted-set", {
   summary: "Removes members from a sorted set",
   complexity: "O(M*log(N)) for M members out of N",
   since: "1.2.0",
-  group: "sorted-set",
   arity: -3,
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["write", "fast"],
-  categories: ["write", "sortedset", "fast"],
   keySpecs: [keyAt(1, "RW", "delete")],
-  arguments: [KEY, { name: "member", type: "string", flags: ["multiple"] }],
+  arguments: [KEY, multiple(arg("member", "string"))],
   history: [["2.4.0", "Accepts multiple members."]],
   cost: costPerArgument(SEEK_NS),
-  run: runZrem,
-};
-
-function runZrem(context: WriteContext): void {
-  const { argv, keyspace, reply } = context;
-  const { sortedSets } = keyspace;
-  let ref = findOfType(context, 1, ValueType.SortedSet);
-  if (ref === OTHER_TYPE) return;
-  let removed = 0;
-  for (let index = 2; index < argv.count && ref !== 0; index++) {
-    const score = sortedSets.find(ref, argv.buffer, argv.starts[index], argv.ends[index]);
-    if (Number.isNaN(score)) continue;
-    ref = sortedSets.removeFound(ref);
-    removed++;
-  }
-  if (removed > 0) tellRemoval(context, 1, KeyEvent.SortedSet, "zrem", ref === 0);
-  reply.integer(removed);
-}
+  run(context) {
+    const { argv, keyspace, reply } = context;
+    const { sortedSets } = keyspace;
+    let ref = findOfType(context, 1, ValueType.SortedSet);
+    if (ref === OTHER_TYPE) return;
+    let removed = 0;
+    for (let index = 2; index < argv.count && ref !== 0; index++) {
+      const score = sortedSets.find(ref, argv.buffer, argv.starts[index], argv.ends[index]);
+      if (Number.isNaN(score)) continue;
+      ref = sortedSets.removeFound(ref);
+      removed++;
+    }
+    if (removed > 0) tellRemoval(context, 1, KeyEvent.SortedSet, "zrem", ref === 0);
+    reply.integer(removed);
+  },
+});

@@ -1,10 +1,10 @@
 /** The commands that acknowledge, delete and trim the entries of a stream. */
 import { StreamId } from "@ferrite/storage";
 import { COLLECTIONS_LEVEL, REDIS_8_LEVEL } from "../../feature-level.ts";
-import type { KeyContext, WriteCommand, WriteContext } from "../command.ts";
+import { arg, block, KEY, keyAt, multiple, oneOf, optional, word, write } from "../builders.ts";
+import type { WriteCommand } from "../command.ts";
 import { costPerArgument, SEEK_NS } from "../costs.ts";
 import { KeyEvent } from "../key-event.ts";
-import { KEY, keyAt } from "../key-specs.ts";
 import { OTHER_TYPE } from "../lookup.ts";
 import { deletionCost, namedEntriesCost, trimCost } from "./costs.ts";
 import { deleteEntries, IDS_ARGUMENT } from "./entry-deletion.ts";
@@ -14,188 +14,140 @@ import { POLICY_ARGUMENT, trimStream } from "./references.ts";
 import { TrimOptions } from "./trim-options.ts";
 
 /** XACK key group id [id ...] */
-export const xack: WriteCommand = {
-  kind: "write",
-  name: "xack",
+export const xack: WriteCommand = write("xack", "stream", {
   summary: "Acknowledges entries, removing them from the pending list of a consumer group",
   complexity: "O(1) for each ID",
   since: "5.0.0",
-  group: "stream",
   arity: -4,
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["write", "fast"],
-  categories: ["write", "stream", "fast"],
   keySpecs: [keyAt(1, "RW", "update")],
-  arguments: [
-    KEY,
-    { name: "group", type: "string" },
-    { name: "id", type: "string", flags: ["multiple"] },
-  ],
+  arguments: [KEY, arg("group", "string"), multiple(arg("id", "string"))],
   cost: costPerArgument(SEEK_NS),
-  run: runXack,
-};
+  run(context) {
+    const { argv, keyspace, reply } = context;
+    const ref = openStreamToRead(context, 1);
+    if (ref === OTHER_TYPE) return;
+    if (!openGroup(context, ref, 2)) {
+      reply.integer(0);
+      return;
+    }
+    // All or nothing: a wrong id at the end must not leave half of it done.
+    for (let index = 3; index < argv.count; index += 1) {
+      if (!parseId(context, index, id)) return;
+    }
+    let acknowledged = 0;
+    for (let index = 3; index < argv.count; index += 1) {
+      parseId(context, index, id);
+      if (keyspace.streams.group.acknowledge(id)) acknowledged += 1;
+    }
+    if (acknowledged > 0) closeGroup(context, 2);
+    reply.integer(acknowledged);
+  },
+});
 
 const id = new StreamId();
 
-function runXack(context: KeyContext): void {
-  const { argv, keyspace, reply } = context;
-  const ref = openStreamToRead(context, 1);
-  if (ref === OTHER_TYPE) return;
-  if (!openGroup(context, ref, 2)) {
-    reply.integer(0);
-    return;
-  }
-  // All or nothing: a wrong id at the end must not leave half of it done.
-  for (let index = 3; index < argv.count; index += 1) {
-    if (!parseId(context, index, id)) return;
-  }
-  let acknowledged = 0;
-  for (let index = 3; index < argv.count; index += 1) {
-    parseId(context, index, id);
-    if (keyspace.streams.group.acknowledge(id)) acknowledged += 1;
-  }
-  if (acknowledged > 0) closeGroup(context, 2);
-  reply.integer(acknowledged);
-}
-
 /** XACKDEL key group [KEEPREF | DELREF | ACKED] IDS numids id [id ...] */
-export const xackdel: WriteCommand = {
-  kind: "write",
-  name: "xackdel",
+export const xackdel: WriteCommand = write("xackdel", "stream", {
   summary: "Acknowledges entries for a consumer group and deletes them from the stream",
   complexity: "O(1) for each ID, or O(G) for G consumer groups with `DELREF` or `ACKED`",
   since: "8.2.0",
-  group: "stream",
   arity: -6,
   needsLevel: REDIS_8_LEVEL,
   flags: ["write", "fast"],
-  categories: ["write", "stream", "fast"],
   keySpecs: [keyAt(1, "RW", "update", "delete")],
-  arguments: [KEY, { name: "group", type: "string" }, POLICY_ARGUMENT, IDS_ARGUMENT],
+  arguments: [KEY, arg("group", "string"), POLICY_ARGUMENT, IDS_ARGUMENT],
   cost: deletionCost,
   run: (context) => deleteEntries(context, true),
-};
+});
 
 /** XDEL key id [id ...] */
-export const xdel: WriteCommand = {
-  kind: "write",
-  name: "xdel",
+export const xdel: WriteCommand = write("xdel", "stream", {
   summary: "Deletes entries from a stream by ID and returns the number deleted",
   complexity: "O(1) for each ID",
   since: "5.0.0",
-  group: "stream",
   arity: -3,
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["write", "fast"],
-  categories: ["write", "stream", "fast"],
   keySpecs: [keyAt(1, "RW", "delete")],
-  arguments: [KEY, { name: "id", type: "string", flags: ["multiple"] }],
+  arguments: [KEY, multiple(arg("id", "string"))],
   cost: namedEntriesCost(2, false),
-  run: runXdel,
-};
-
-function runXdel(context: WriteContext): void {
-  const { argv, keyspace, reply } = context;
-  const ref = openStream(context, 1);
-  if (ref === OTHER_TYPE) return;
-  if (ref === 0) {
-    reply.integer(0);
-    return;
-  }
-  // All or nothing: a wrong id at the end must not leave half of it done.
-  for (let index = 2; index < argv.count; index += 1) {
-    if (!parseId(context, index, id)) return;
-  }
-  let deleted = 0;
-  for (let index = 2; index < argv.count; index += 1) {
-    parseId(context, index, id);
-    if (keyspace.streams.rows.delete(id)) deleted += 1;
-  }
-  if (deleted > 0) {
-    keyspace.streams.close();
-    context.changed(1, KeyEvent.Stream, "xdel");
-  }
-  reply.integer(deleted);
-}
+  run(context) {
+    const { argv, keyspace, reply } = context;
+    const ref = openStream(context, 1);
+    if (ref === OTHER_TYPE) return;
+    if (ref === 0) {
+      reply.integer(0);
+      return;
+    }
+    // All or nothing: a wrong id at the end must not leave half of it done.
+    for (let index = 2; index < argv.count; index += 1) {
+      if (!parseId(context, index, id)) return;
+    }
+    let deleted = 0;
+    for (let index = 2; index < argv.count; index += 1) {
+      parseId(context, index, id);
+      if (keyspace.streams.rows.delete(id)) deleted += 1;
+    }
+    if (deleted > 0) {
+      keyspace.streams.close();
+      context.changed(1, KeyEvent.Stream, "xdel");
+    }
+    reply.integer(deleted);
+  },
+});
 
 /** XDELEX key [KEEPREF | DELREF | ACKED] IDS numids id [id ...] */
-export const xdelex: WriteCommand = {
-  kind: "write",
-  name: "xdelex",
+export const xdelex: WriteCommand = write("xdelex", "stream", {
   summary: "Deletes stream entries, with a choice of how to treat references from consumer groups",
   complexity: "O(1) for each ID, or O(G) for G consumer groups with `DELREF` or `ACKED`",
   since: "8.2.0",
-  group: "stream",
   arity: -5,
   needsLevel: REDIS_8_LEVEL,
   flags: ["write", "fast"],
-  categories: ["write", "stream", "fast"],
   keySpecs: [keyAt(1, "RW", "delete")],
   arguments: [KEY, POLICY_ARGUMENT, IDS_ARGUMENT],
   cost: deletionCost,
   run: (context) => deleteEntries(context, false),
-};
+});
 
 /** XTRIM key <MAXLEN | MINID> [= | ~] threshold [LIMIT count] [KEEPREF | DELREF | ACKED] */
-export const xtrim: WriteCommand = {
-  kind: "write",
-  name: "xtrim",
+export const xtrim: WriteCommand = write("xtrim", "stream", {
   summary: "Removes the oldest entries of a stream",
   complexity: "O(N) where N is the number of entries removed, with a small constant",
   since: "5.0.0",
-  group: "stream",
   arity: -4,
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["write"],
-  categories: ["write", "stream", "slow"],
   keySpecs: [keyAt(1, "RW", "delete")],
   arguments: [
     KEY,
-    {
-      name: "trim",
-      type: "block",
-      arguments: [
-        {
-          name: "strategy",
-          type: "oneof",
-          arguments: [
-            { name: "maxlen", type: "pure-token", token: "MAXLEN" },
-            { name: "minid", type: "pure-token", token: "MINID", since: "6.2.0" },
-          ],
-        },
-        {
-          name: "operator",
-          type: "oneof",
-          flags: ["optional"],
-          arguments: [
-            { name: "equal", type: "pure-token", token: "=" },
-            { name: "approximately", type: "pure-token", token: "~" },
-          ],
-        },
-        { name: "threshold", type: "string" },
-        { name: "count", type: "integer", token: "LIMIT", since: "6.2.0", flags: ["optional"] },
-      ],
-    },
+    block(
+      "trim",
+      oneOf("strategy", word("MAXLEN"), { ...word("MINID"), since: "6.2.0" }),
+      optional(oneOf("operator", word("=", "equal"), word("~", "approximately"))),
+      arg("threshold", "string"),
+      { ...optional(arg("count", "integer", "LIMIT")), since: "6.2.0" },
+    ),
     POLICY_ARGUMENT,
   ],
   history: [["6.2.0", "Added the `MINID` and `LIMIT` options."]],
   tips: ["nondeterministic_output"],
   cost: trimCost(false),
-  run: runXtrim,
-};
-
-function runXtrim(context: WriteContext): void {
-  const { keyspace, reply } = context;
-  const options = new TrimOptions(context, false);
-  const problem = options.read();
-  if (problem !== null) return reply.error(problem);
-  const ref = openStream(context, 1);
-  if (ref === OTHER_TYPE) return;
-  const { streams } = keyspace;
-  const trimmed =
-    ref === 0 || options.trim === null ? 0 : trimStream(streams, options.trim, options.policy);
-  // A row whose entries were all deleted before goes without being counted.
-  if (ref !== 0) streams.close();
-  if (trimmed > 0) context.changed(1, KeyEvent.Stream, "xtrim");
-  reply.integer(trimmed);
-}
+  run(context) {
+    const { keyspace, reply } = context;
+    const options = new TrimOptions(context, false);
+    const problem = options.read();
+    if (problem !== null) return reply.error(problem);
+    const ref = openStream(context, 1);
+    if (ref === OTHER_TYPE) return;
+    const { streams } = keyspace;
+    const trimmed =
+      ref === 0 || options.trim === null ? 0 : trimStream(streams, options.trim, options.policy);
+    // A row whose entries were all deleted before goes without being counted.
+    if (ref !== 0) streams.close();
+    if (trimmed > 0) context.changed(1, KeyEvent.Stream, "xtrim");
+    reply.integer(trimmed);
+  },
+});

@@ -1,6 +1,7 @@
 /** What XDELEX and XACKDEL have in common. */
 import { StreamId } from "@ferrite/storage";
 import type { Argv } from "../../resp/argv.ts";
+import { arg, block, multiple } from "../builders.ts";
 import type { CommandArgument, WriteContext } from "../command.ts";
 import { integerAt } from "../costs.ts";
 import { SYNTAX_ERROR } from "../error-texts.ts";
@@ -11,13 +12,8 @@ import { parseId } from "./parse-stream-id.ts";
 import { isReferenced, policyAt, removeReferences, type ReferencePolicy } from "./references.ts";
 
 export const IDS_ARGUMENT: CommandArgument = {
-  name: "ids",
-  type: "block",
+  ...block("ids", arg("numids", "integer"), multiple(arg("id", "string"))),
   token: "IDS",
-  arguments: [
-    { name: "numids", type: "integer" },
-    { name: "id", type: "string", flags: ["multiple"] },
-  ],
 };
 
 const NOT_FOUND = -1;

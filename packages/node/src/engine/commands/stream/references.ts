@@ -1,6 +1,7 @@
 /** KEEPREF, DELREF and ACKED: how the removal of an entry of the open stream treats the consumer groups that refer to it. */
 import { StreamId, type Streams, type StreamTrim } from "@ferrite/storage";
 import type { Argv } from "../../resp/argv.ts";
+import { oneOf, optional, word } from "../builders.ts";
 import type { CommandArgument } from "../command.ts";
 import { IdList } from "./id-list.ts";
 
@@ -8,11 +9,8 @@ const POLICIES = ["KEEPREF", "DELREF", "ACKED"] as const;
 export type ReferencePolicy = (typeof POLICIES)[number];
 
 export const POLICY_ARGUMENT: CommandArgument = {
-  name: "condition",
-  type: "oneof",
+  ...optional(oneOf("condition", ...POLICIES.map((token) => word(token)))),
   since: "8.2.0",
-  flags: ["optional"],
-  arguments: POLICIES.map((token) => ({ name: token.toLowerCase(), type: "pure-token", token })),
 };
 
 const LAST_ID = new StreamId().toLast();

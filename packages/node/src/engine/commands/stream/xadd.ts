@@ -1,5 +1,6 @@
 import { STREAM_ENTRY_BYTES_MAX } from "@ferrite/storage";
 import { COLLECTIONS_LEVEL, STREAM_STEMS_LEVEL } from "../../feature-level.ts";
+import { arg, block, KEY, multiple, oneOf, optional, word, write } from "../builders.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
 import { KeyEvent } from "../key-event.ts";
 import { ArgumentRange } from "../arguments/argument-range.ts";
@@ -11,21 +12,16 @@ import { TrimOptions } from "./trim-options.ts";
 import { trimCost } from "./costs.ts";
 import { POLICY_ARGUMENT, trimStream } from "./references.ts";
 import { idempotentIdOf } from "./idempotent-id.ts";
-import { KEY } from "../key-specs.ts";
 
 /** XADD key [NOMKSTREAM] [KEEPREF | DELREF | ACKED] [IDMPAUTO pid | IDMP pid iid] [<MAXLEN | MINID> [= | ~] threshold [LIMIT count]] <* | id> field value [field value ...] */
-export const xadd: WriteCommand = {
-  kind: "write",
-  name: "xadd",
+export const xadd: WriteCommand = write("xadd", "stream", {
   summary: "Appends an entry to a stream, and can trim the stream",
   differs: "an entry is limited to 400 MiB, and a producer ID or idempotent ID to 1,024 bytes",
   complexity: "O(1) to append, O(N) to trim N entries",
   since: "5.0.0",
-  group: "stream",
   arity: -5,
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["write", "denyoom", "fast"],
-  categories: ["write", "stream", "fast"],
   keySpecs: [
     {
       flags: ["RW", "update"],
@@ -36,75 +32,28 @@ export const xadd: WriteCommand = {
   ],
   arguments: [
     KEY,
-    {
-      name: "nomkstream",
-      type: "pure-token",
-      token: "NOMKSTREAM",
-      since: "6.2.0",
-      flags: ["optional"],
-    },
+    { ...optional(word("NOMKSTREAM")), since: "6.2.0" },
     POLICY_ARGUMENT,
     {
-      name: "idmp",
-      type: "oneof",
-      since: "8.6.0",
-      flags: ["optional"],
-      arguments: [
-        { name: "pid", type: "string", token: "IDMPAUTO" },
-        {
-          name: "idmp",
-          type: "block",
+      ...optional(
+        oneOf("idmp", arg("pid", "string", "IDMPAUTO"), {
+          ...block("idmp", arg("pid", "string"), arg("iid", "string")),
           token: "IDMP",
-          arguments: [
-            { name: "pid", type: "string" },
-            { name: "iid", type: "string" },
-          ],
-        },
-      ],
+        }),
+      ),
+      since: "8.6.0",
     },
-    {
-      name: "trim",
-      type: "block",
-      flags: ["optional"],
-      arguments: [
-        {
-          name: "strategy",
-          type: "oneof",
-          arguments: [
-            { name: "maxlen", type: "pure-token", token: "MAXLEN" },
-            { name: "minid", type: "pure-token", token: "MINID", since: "6.2.0" },
-          ],
-        },
-        {
-          name: "operator",
-          type: "oneof",
-          flags: ["optional"],
-          arguments: [
-            { name: "equal", type: "pure-token", token: "=" },
-            { name: "approximately", type: "pure-token", token: "~" },
-          ],
-        },
-        { name: "threshold", type: "string" },
-        { name: "count", type: "integer", token: "LIMIT", since: "6.2.0", flags: ["optional"] },
-      ],
-    },
-    {
-      name: "id_or_auto",
-      type: "oneof",
-      arguments: [
-        { name: "auto_id", type: "pure-token", token: "*" },
-        { name: "id", type: "string" },
-      ],
-    },
-    {
-      name: "field_value",
-      type: "block",
-      flags: ["multiple"],
-      arguments: [
-        { name: "field", type: "string" },
-        { name: "value", type: "string" },
-      ],
-    },
+    optional(
+      block(
+        "trim",
+        oneOf("strategy", word("MAXLEN"), { ...word("MINID"), since: "6.2.0" }),
+        optional(oneOf("operator", word("=", "equal"), word("~", "approximately"))),
+        arg("threshold", "string"),
+        { ...optional(arg("count", "integer", "LIMIT")), since: "6.2.0" },
+      ),
+    ),
+    oneOf("id_or_auto", word("*", "auto_id"), arg("id", "string")),
+    multiple(block("field_value", arg("field", "string"), arg("value", "string"))),
   ],
   history: [
     ["6.2.0", "Added the `NOMKSTREAM`, `MINID` and `LIMIT` options."],
@@ -113,7 +62,7 @@ export const xadd: WriteCommand = {
   tips: ["nondeterministic_output"],
   cost: trimCost(true),
   run: runXadd,
-};
+});
 
 const EXHAUSTED = "ERR The stream has exhausted the last possible ID, unable to add more items";
 const TOO_LOW = "ERR The ID specified in XADD is equal or smaller than the target stream top item";

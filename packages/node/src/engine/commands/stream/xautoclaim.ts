@@ -1,5 +1,6 @@
 import { StreamId } from "@ferrite/storage";
 import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
+import { arg, KEY, keyAt, optional, word, write } from "../builders.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
 import { addEffort } from "../effort.ts";
 import { SYNTAX_ERROR } from "../error-texts.ts";
@@ -13,35 +14,48 @@ import { replyDelivered } from "./reply-entry.ts";
 import { replyId } from "./stream-id-text.ts";
 import { autoClaimCost } from "./costs.ts";
 import { noteAttempt } from "./see-consumer.ts";
-import { KEY, keyAt } from "../key-specs.ts";
 
 /** XAUTOCLAIM key group consumer min-idle-time start [COUNT count] [JUSTID] */
-export const xautoclaim: WriteCommand = {
-  kind: "write",
-  name: "xautoclaim",
+export const xautoclaim: WriteCommand = write("xautoclaim", "stream", {
   summary: "Transfers idle pending entries to a consumer",
   complexity: "O(1) if COUNT is small",
   since: "6.2.0",
-  group: "stream",
   arity: -6,
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["write", "fast"],
-  categories: ["write", "stream", "fast"],
   keySpecs: [keyAt(1, "RW", "delete")],
   arguments: [
     KEY,
-    { name: "group", type: "string" },
-    { name: "consumer", type: "string" },
-    { name: "min-idle-time", type: "string" },
-    { name: "start", type: "string" },
-    { name: "count", type: "integer", token: "COUNT", flags: ["optional"] },
-    { name: "justid", type: "pure-token", token: "JUSTID", flags: ["optional"] },
+    arg("group", "string"),
+    arg("consumer", "string"),
+    arg("min-idle-time", "string"),
+    arg("start", "string"),
+    optional(arg("count", "integer", "COUNT")),
+    optional(word("JUSTID")),
   ],
   history: [["7.0.0", "Also returns the pending IDs that were deleted from the stream."]],
   tips: ["nondeterministic_output"],
   cost: autoClaimCost,
-  run: runXautoclaim,
-};
+  run(context) {
+    const { argv, reply } = context;
+    const minIdle = parseInteger(argv.buffer, argv.starts[4], argv.ends[4]);
+    if (minIdle === null) {
+      reply.error("ERR Invalid min-idle-time argument for XAUTOCLAIM");
+      return;
+    }
+    if (!parseRangeStart(context, 5, from)) return;
+    const options = readOptions(context);
+    if (typeof options === "string") {
+      reply.error(options);
+      return;
+    }
+    const ref = openStreamToRead(context, 1);
+    if (ref === OTHER_TYPE) return;
+    if (!openGroup(context, ref, 2)) reply.error(noGroup(context, 1, 2));
+    else if (options.count > COUNT_MAX) reply.error(TOO_MANY);
+    else claimIdle(context, { ...options, minIdleMs: Number(minIdle) });
+  },
+});
 
 const COUNT_DEFAULT = 100;
 /** The highest that Redis reads: 2^63 - 1 by the size of an id. */
@@ -53,26 +67,6 @@ const LOOKS = 10;
 const LOOK_STEPS = 512;
 
 const from = new StreamId();
-
-function runXautoclaim(context: WriteContext): void {
-  const { argv, reply } = context;
-  const minIdle = parseInteger(argv.buffer, argv.starts[4], argv.ends[4]);
-  if (minIdle === null) {
-    reply.error("ERR Invalid min-idle-time argument for XAUTOCLAIM");
-    return;
-  }
-  if (!parseRangeStart(context, 5, from)) return;
-  const options = readOptions(context);
-  if (typeof options === "string") {
-    reply.error(options);
-    return;
-  }
-  const ref = openStreamToRead(context, 1);
-  if (ref === OTHER_TYPE) return;
-  if (!openGroup(context, ref, 2)) reply.error(noGroup(context, 1, 2));
-  else if (options.count > COUNT_MAX) reply.error(TOO_MANY);
-  else claimIdle(context, { ...options, minIdleMs: Number(minIdle) });
-}
 
 const TOO_MANY = "ERR Insufficient memory, failed allocating transient memory, COUNT too high.";
 

@@ -1,63 +1,57 @@
 import { REDIS_8_LEVEL } from "../../feature-level.ts";
-import type { WriteCommand, WriteContext } from "../command.ts";
+import { arg, KEY, keyAt, optional, write } from "../builders.ts";
+import type { WriteCommand } from "../command.ts";
 import { integerAt } from "../costs.ts";
 import { NO_SUCH_KEY, NOT_AN_INTEGER, SYNTAX_ERROR } from "../error-texts.ts";
 import { OTHER_TYPE } from "../lookup.ts";
 import { idempotencyResetCost } from "./costs.ts";
 import { openStream } from "./open-stream.ts";
-import { KEY, keyAt } from "../key-specs.ts";
 
 /** XCFGSET key [IDMP-DURATION seconds] [IDMP-MAXSIZE count] */
-export const xcfgset: WriteCommand = {
-  kind: "write",
-  name: "xcfgset",
+export const xcfgset: WriteCommand = write("xcfgset", "stream", {
   summary: "Sets how many idempotent IDs a stream remembers, and for how long",
   complexity: "O(N) for the N idempotent IDs that a change discards",
   since: "8.6.0",
-  group: "stream",
   arity: -2,
   needsLevel: REDIS_8_LEVEL,
   flags: ["write", "fast"],
-  categories: ["write", "stream", "fast"],
   keySpecs: [keyAt(1, "RW", "update")],
   arguments: [
     KEY,
-    { name: "duration", type: "integer", token: "IDMP-DURATION", flags: ["optional"] },
-    { name: "maxsize", type: "integer", token: "IDMP-MAXSIZE", flags: ["optional"] },
+    optional(arg("duration", "integer", "IDMP-DURATION")),
+    optional(arg("maxsize", "integer", "IDMP-MAXSIZE")),
   ],
   cost: idempotencyResetCost,
-  run: runXcfgset,
-};
+  run(context) {
+    const { argv, keyspace, reply } = context;
+    const ref = openStream(context, 1);
+    if (ref === OTHER_TYPE) return;
+    if (ref === 0) return reply.error(NO_SUCH_KEY);
+    if (argv.count === 2) return reply.error("ERR At least one parameter must be specified");
+    const given: (number | undefined)[] = [];
+    for (let index = 2; index < argv.count; index += 2) {
+      const option = OPTIONS.findIndex(({ name }) => argv.isWord(index, name));
+      if (option < 0 || index + 1 === argv.count) return reply.error(SYNTAX_ERROR);
+      const { name, max, unit } = OPTIONS[option];
+      if (given[option] !== undefined) return reply.error(`ERR ${name} specified multiple times`);
+      const value = integerAt(argv, index + 1);
+      if (Number.isNaN(value)) return reply.error(NOT_AN_INTEGER);
+      if (value < 1 || value > max)
+        return reply.error(`ERR ${name} must be between 1 and ${max} ${unit}`);
+      given[option] = value;
+    }
+    const { streams } = keyspace;
+    const { durationSeconds, idsPerProducerMax } = streams.idempotentIds.summary();
+    const [seconds = durationSeconds, ids = idsPerProducerMax] = given;
+    if (seconds !== durationSeconds || ids !== idsPerProducerMax) {
+      streams.idempotentIds.reset(seconds, ids);
+      streams.close();
+    }
+    reply.ok();
+  },
+});
 
 const OPTIONS = [
   { name: "IDMP-DURATION", max: 86_400, unit: "seconds" },
   { name: "IDMP-MAXSIZE", max: 10_000, unit: "entries" },
 ];
-
-function runXcfgset(context: WriteContext): void {
-  const { argv, keyspace, reply } = context;
-  const ref = openStream(context, 1);
-  if (ref === OTHER_TYPE) return;
-  if (ref === 0) return reply.error(NO_SUCH_KEY);
-  if (argv.count === 2) return reply.error("ERR At least one parameter must be specified");
-  const given: (number | undefined)[] = [];
-  for (let index = 2; index < argv.count; index += 2) {
-    const option = OPTIONS.findIndex(({ name }) => argv.isWord(index, name));
-    if (option < 0 || index + 1 === argv.count) return reply.error(SYNTAX_ERROR);
-    const { name, max, unit } = OPTIONS[option];
-    if (given[option] !== undefined) return reply.error(`ERR ${name} specified multiple times`);
-    const value = integerAt(argv, index + 1);
-    if (Number.isNaN(value)) return reply.error(NOT_AN_INTEGER);
-    if (value < 1 || value > max)
-      return reply.error(`ERR ${name} must be between 1 and ${max} ${unit}`);
-    given[option] = value;
-  }
-  const { streams } = keyspace;
-  const { durationSeconds, idsPerProducerMax } = streams.idempotentIds.summary();
-  const [seconds = durationSeconds, ids = idsPerProducerMax] = given;
-  if (seconds !== durationSeconds || ids !== idsPerProducerMax) {
-    streams.idempotentIds.reset(seconds, ids);
-    streams.close();
-  }
-  reply.ok();
-}

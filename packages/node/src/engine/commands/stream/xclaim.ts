@@ -1,5 +1,6 @@
 import { StreamId, type Counter } from "@ferrite/storage";
 import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
+import { arg, KEY, keyAt, multiple, optional, word, write } from "../builders.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
 import { parseInteger } from "../arguments/integer.ts";
 import { OTHER_TYPE } from "../lookup.ts";
@@ -12,38 +13,33 @@ import { replyDelivered } from "./reply-entry.ts";
 import { replyId } from "./stream-id-text.ts";
 import { namedEntriesCost } from "./costs.ts";
 import { noteAttempt } from "./see-consumer.ts";
-import { KEY, keyAt } from "../key-specs.ts";
 
 /** XCLAIM key group consumer min-idle-time id [id ...] [IDLE ms] [TIME unix-time-milliseconds] [RETRYCOUNT count] [FORCE] [JUSTID] [LASTID id] */
-export const xclaim: WriteCommand = {
-  kind: "write",
-  name: "xclaim",
+export const xclaim: WriteCommand = write("xclaim", "stream", {
   summary: "Transfers pending entries to a consumer",
   complexity: "O(log N) where N is the number of pending entries of the group",
   since: "5.0.0",
-  group: "stream",
   arity: -6,
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["write", "fast"],
-  categories: ["write", "stream", "fast"],
   keySpecs: [keyAt(1, "RW", "update")],
   arguments: [
     KEY,
-    { name: "group", type: "string" },
-    { name: "consumer", type: "string" },
-    { name: "min-idle-time", type: "string" },
-    { name: "id", type: "string", flags: ["multiple"] },
-    { name: "ms", type: "integer", token: "IDLE", flags: ["optional"] },
-    { name: "unix-time-milliseconds", type: "unix-time", token: "TIME", flags: ["optional"] },
-    { name: "count", type: "integer", token: "RETRYCOUNT", flags: ["optional"] },
-    { name: "force", type: "pure-token", token: "FORCE", flags: ["optional"] },
-    { name: "justid", type: "pure-token", token: "JUSTID", flags: ["optional"] },
-    { name: "id", type: "string", token: "LASTID", flags: ["optional"] },
+    arg("group", "string"),
+    arg("consumer", "string"),
+    arg("min-idle-time", "string"),
+    multiple(arg("id", "string")),
+    optional(arg("ms", "integer", "IDLE")),
+    optional(arg("unix-time-milliseconds", "unix-time", "TIME")),
+    optional(arg("count", "integer", "RETRYCOUNT")),
+    optional(word("FORCE")),
+    optional(word("JUSTID")),
+    optional(arg("id", "string", "LASTID")),
   ],
   tips: ["nondeterministic_output"],
   cost: namedEntriesCost(5, true),
   run: runXclaim,
-};
+});
 
 const FIRST_ID = 5;
 

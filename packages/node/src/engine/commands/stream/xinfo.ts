@@ -3,11 +3,11 @@ import { StreamId, UNKNOWN_READ } from "@ferrite/storage";
 import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
 import { REDIS_7_2, REDIS_8_6 } from "../../resp/redis-versions.ts";
 import { parseInteger } from "../arguments/integer.ts";
+import { arg, block, container, KEY, keyAt, optional, read } from "../builders.ts";
 import type { ContainerCommand, KeyContext, ReadCommand } from "../command.ts";
 import { basicCost } from "../costs.ts";
 import { addEffort } from "../effort.ts";
 import { NOT_AN_INTEGER } from "../error-texts.ts";
-import { KEY, keyAt } from "../key-specs.ts";
 import { replyHelp } from "../registry/help.ts";
 import { subcommandSyntaxText } from "../registry/subcommand-syntax.ts";
 import { consumersInfoCost, groupsInfoCost, streamInfoCost } from "./costs.ts";
@@ -19,27 +19,17 @@ import { replyId } from "./stream-id-text.ts";
 import { lagOf } from "./stream-lag.ts";
 
 /** XINFO STREAM key [FULL [COUNT count]] */
-const xinfoStream: ReadCommand = {
-  kind: "read",
-  name: "xinfo|stream",
+const xinfoStream: ReadCommand = read("xinfo|stream", "stream", {
   summary: "Returns information about a stream",
   complexity: "O(1)",
   since: "5.0.0",
-  group: "stream",
   arity: -3,
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["readonly"],
-  categories: ["read", "stream", "slow"],
   keySpecs: [keyAt(2, "RO", "access")],
   arguments: [
     KEY,
-    {
-      name: "full",
-      type: "block",
-      token: "FULL",
-      flags: ["optional"],
-      arguments: [{ name: "count", type: "integer", token: "COUNT", flags: ["optional"] }],
-    },
+    { ...optional(block("full", optional(arg("count", "integer", "COUNT")))), token: "FULL" },
   ],
   history: [
     ["6.0.0", "Added the `FULL` option."],
@@ -50,8 +40,23 @@ const xinfoStream: ReadCommand = {
     ],
   ],
   cost: streamInfoCost,
-  run: runXinfoStream,
-};
+  run(context) {
+    const { argv, reply } = context;
+    if (!openStreamOfInfo(context)) return;
+    if (argv.count === 3) {
+      replyHead(context, 10);
+      replyEdges(context);
+      return;
+    }
+    const most = readCount(context);
+    if (typeof most === "string") {
+      reply.error(most);
+      return;
+    }
+    replyHead(context, 9);
+    replyAll(context, most);
+  },
+});
 
 const COUNT_DEFAULT = 10;
 
@@ -59,23 +64,6 @@ const first = new StreamId();
 
 /** To count one of the nodes that Redis would have. */
 const NODE_STEPS = 12;
-
-function runXinfoStream(context: KeyContext): void {
-  const { argv, reply } = context;
-  if (!openStreamOfInfo(context)) return;
-  if (argv.count === 3) {
-    replyHead(context, 10);
-    replyEdges(context);
-    return;
-  }
-  const most = readCount(context);
-  if (typeof most === "string") {
-    reply.error(most);
-    return;
-  }
-  replyHead(context, 9);
-  replyAll(context, most);
-}
 
 /** `FULL [COUNT count]`: an error text when it is something else. */
 function readCount(context: KeyContext): number | string {
@@ -170,136 +158,109 @@ function replyAll(context: KeyContext, most: number): void {
 }
 
 /** XINFO GROUPS key */
-const xinfoGroups: ReadCommand = {
-  kind: "read",
-  name: "xinfo|groups",
+const xinfoGroups: ReadCommand = read("xinfo|groups", "stream", {
   summary: "Returns information about the consumer groups of a stream",
   complexity: "O(1)",
   since: "5.0.0",
-  group: "stream",
   arity: 3,
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["readonly"],
-  categories: ["read", "stream", "slow"],
   keySpecs: [keyAt(2, "RO", "access")],
   arguments: [KEY],
   history: [["7.0.0", "Added the `entries-read` and `lag` fields."]],
   cost: groupsInfoCost,
-  run: runXinfoGroups,
-};
-
-function runXinfoGroups(context: KeyContext): void {
-  const { keyspace, reply } = context;
-  if (!openStreamOfInfo(context)) return;
-  const { head, group } = keyspace.streams;
-  reply.array(head.groups.count);
-  for (let rank = 0; rank < head.groups.count; rank += 1) {
-    const name = group.openAt(rank);
-    const { record } = group;
-    reply.map(6);
-    reply.bulkText("name");
-    reply.bulkRange(name.buffer, name.start, name.end);
-    reply.bulkText("consumers");
-    reply.integer(record.consumers.count);
-    reply.bulkText("pending");
-    reply.integer(record.pending.count);
-    reply.bulkText("last-delivered-id");
-    replyId(reply, record.lastId);
-    reply.bulkText("entries-read");
-    replyIfKnown(reply, record.entriesRead === UNKNOWN_READ ? null : record.entriesRead);
-    reply.bulkText("lag");
-    replyIfKnown(reply, lagOf(head, record, context.featureLevel));
-  }
-}
+  run(context) {
+    const { keyspace, reply } = context;
+    if (!openStreamOfInfo(context)) return;
+    const { head, group } = keyspace.streams;
+    reply.array(head.groups.count);
+    for (let rank = 0; rank < head.groups.count; rank += 1) {
+      const name = group.openAt(rank);
+      const { record } = group;
+      reply.map(6);
+      reply.bulkText("name");
+      reply.bulkRange(name.buffer, name.start, name.end);
+      reply.bulkText("consumers");
+      reply.integer(record.consumers.count);
+      reply.bulkText("pending");
+      reply.integer(record.pending.count);
+      reply.bulkText("last-delivered-id");
+      replyId(reply, record.lastId);
+      reply.bulkText("entries-read");
+      replyIfKnown(reply, record.entriesRead === UNKNOWN_READ ? null : record.entriesRead);
+      reply.bulkText("lag");
+      replyIfKnown(reply, lagOf(head, record, context.featureLevel));
+    }
+  },
+});
 
 /** XINFO CONSUMERS key groupname */
-const xinfoConsumers: ReadCommand = {
-  kind: "read",
-  name: "xinfo|consumers",
+const xinfoConsumers: ReadCommand = read("xinfo|consumers", "stream", {
   summary: "Returns information about the consumers of a group",
   complexity: "O(1)",
   since: "5.0.0",
-  group: "stream",
   arity: 4,
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["readonly"],
-  categories: ["read", "stream", "slow"],
   keySpecs: [keyAt(2, "RO", "access")],
-  arguments: [KEY, { name: "groupname", type: "string" }],
+  arguments: [KEY, arg("groupname", "string")],
   tips: ["nondeterministic_output"],
   cost: consumersInfoCost,
-  run: runXinfoConsumers,
-};
-
-function runXinfoConsumers(context: KeyContext): void {
-  const { keyspace, nowMs, reply } = context;
-  if (!openStreamOfInfo(context)) return;
-  const { group, head } = keyspace.streams;
-  if (!openGroup(context, head.ref, 3)) {
-    reply.error(noGroupOfKey(context, 2, 3));
-    return;
-  }
-  const { consumers } = group.record;
-  const hasInactive = reply.redisVersion >= REDIS_7_2;
-  reply.array(consumers.count);
-  for (let rank = 0; rank < consumers.count; rank += 1) {
-    const name = group.consumerAt(rank);
-    reply.map(hasInactive ? 4 : 3);
-    reply.bulkText("name");
-    reply.bulkRange(name.buffer, name.start, name.end);
-    reply.bulkText("pending");
-    reply.integer(group.ownedCount(group.consumer.number));
-    reply.bulkText("idle");
-    reply.integer(Math.max(nowMs - group.consumer.seenAtMs, 0));
-    if (!hasInactive) continue;
-    const { activeAtMs } = group.consumer;
-    reply.bulkText("inactive");
-    reply.integer(activeAtMs < 0 ? -1 : Math.max(nowMs - activeAtMs, 0));
-  }
-}
+  run(context) {
+    const { keyspace, nowMs, reply } = context;
+    if (!openStreamOfInfo(context)) return;
+    const { group, head } = keyspace.streams;
+    if (!openGroup(context, head.ref, 3)) {
+      reply.error(noGroupOfKey(context, 2, 3));
+      return;
+    }
+    const { consumers } = group.record;
+    const hasInactive = reply.redisVersion >= REDIS_7_2;
+    reply.array(consumers.count);
+    for (let rank = 0; rank < consumers.count; rank += 1) {
+      const name = group.consumerAt(rank);
+      reply.map(hasInactive ? 4 : 3);
+      reply.bulkText("name");
+      reply.bulkRange(name.buffer, name.start, name.end);
+      reply.bulkText("pending");
+      reply.integer(group.ownedCount(group.consumer.number));
+      reply.bulkText("idle");
+      reply.integer(Math.max(nowMs - group.consumer.seenAtMs, 0));
+      if (!hasInactive) continue;
+      const { activeAtMs } = group.consumer;
+      reply.bulkText("inactive");
+      reply.integer(activeAtMs < 0 ? -1 : Math.max(nowMs - activeAtMs, 0));
+    }
+  },
+});
 
 /** XINFO HELP */
-const xinfoHelp: ReadCommand = {
-  kind: "read",
-  name: "xinfo|help",
+const xinfoHelp: ReadCommand = read("xinfo|help", "stream", {
   summary: "Returns help text for the subcommands",
   complexity: "O(1)",
   since: "5.0.0",
-  group: "stream",
   arity: 2,
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["loading", "stale"],
-  categories: ["stream", "slow"],
-  keySpecs: [],
-  arguments: [],
   cost: basicCost,
-  run: runHelp,
-};
-
-function runHelp(context: KeyContext): void {
-  replyHelp(context, "XINFO", [
-    "CONSUMERS <key> <groupname>",
-    "    Show consumers of <groupname>.",
-    "GROUPS <key>",
-    "    Show the stream consumer groups.",
-    "STREAM <key> [FULL [COUNT <count>]",
-    "    Show information about the stream.",
-  ]);
-}
+  run(context) {
+    replyHelp(context, "XINFO", [
+      "CONSUMERS <key> <groupname>",
+      "    Show consumers of <groupname>.",
+      "GROUPS <key>",
+      "    Show the stream consumer groups.",
+      "STREAM <key> [FULL [COUNT <count>]",
+      "    Show information about the stream.",
+    ]);
+  },
+});
 
 /** XINFO CONSUMERS | GROUPS | HELP | STREAM */
-export const xinfo: ContainerCommand = {
-  kind: "container",
-  name: "xinfo",
+export const xinfo: ContainerCommand = container("xinfo", "stream", {
   summary: "A container for commands that describe streams",
   complexity: "Depends on the subcommand",
   since: "5.0.0",
-  group: "stream",
   arity: -2,
   needsLevel: COLLECTIONS_LEVEL,
-  flags: [],
-  categories: ["slow"],
-  keySpecs: [],
-  arguments: [],
   subcommands: [xinfoConsumers, xinfoGroups, xinfoHelp, xinfoStream],
-};
+});

@@ -1,5 +1,6 @@
 import { StreamId } from "@ferrite/storage";
 import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
+import { arg, block, KEY, keyAt, optional, read } from "../builders.ts";
 import type { KeyContext, ReadCommand } from "../command.ts";
 import { ArgumentRange } from "../arguments/argument-range.ts";
 import { addEffort } from "../effort.ts";
@@ -11,50 +12,51 @@ import { noGroup, openGroup, openStreamToRead } from "./open-stream.ts";
 import { parseRangeEnd, parseRangeStart } from "./parse-stream-id.ts";
 import { replyId } from "./stream-id-text.ts";
 import { pendingCost } from "./costs.ts";
-import { KEY, keyAt } from "../key-specs.ts";
 
 /** XPENDING key group [[IDLE min-idle-time] start end count [consumer]] */
-export const xpending: ReadCommand = {
-  kind: "read",
-  name: "xpending",
+export const xpending: ReadCommand = read("xpending", "stream", {
   summary: "Returns the pending entries of a consumer group",
   complexity:
     "O(N) in the entries returned and, for the summary, the consumers; O(M) for M entries " +
     "scanned with `IDLE`",
   since: "5.0.0",
-  group: "stream",
   arity: -3,
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["readonly"],
-  categories: ["read", "stream", "slow"],
   keySpecs: [keyAt(1, "RO", "access")],
   arguments: [
     KEY,
-    { name: "group", type: "string" },
-    {
-      name: "filters",
-      type: "block",
-      flags: ["optional"],
-      arguments: [
-        {
-          name: "min-idle-time",
-          type: "integer",
-          token: "IDLE",
-          since: "6.2.0",
-          flags: ["optional"],
-        },
-        { name: "start", type: "string" },
-        { name: "end", type: "string" },
-        { name: "count", type: "integer" },
-        { name: "consumer", type: "string", flags: ["optional"] },
-      ],
-    },
+    arg("group", "string"),
+    optional(
+      block(
+        "filters",
+        { ...optional(arg("min-idle-time", "integer", "IDLE")), since: "6.2.0" },
+        arg("start", "string"),
+        arg("end", "string"),
+        arg("count", "integer"),
+        optional(arg("consumer", "string")),
+      ),
+    ),
   ],
   history: [["6.2.0", "Added the `IDLE` option and exclusive ranges."]],
   tips: ["nondeterministic_output"],
   cost: pendingCost,
-  run: runXpending,
-};
+  run(context) {
+    const { argv, reply } = context;
+    const isSummary = argv.count === 3;
+    if (!isSummary && (argv.count < 6 || argv.count > 9)) {
+      reply.error(SYNTAX_ERROR);
+      return;
+    }
+    const filter = isSummary ? null : readFilter(context);
+    if (!isSummary && filter === null) return;
+    const ref = openStreamToRead(context, 1);
+    if (ref === OTHER_TYPE) return;
+    if (!openGroup(context, ref, 2)) reply.error(noGroup(context, 1, 2));
+    else if (filter === null) replySummary(context);
+    else replyPending(context, filter);
+  },
+});
 
 const from = new StreamId();
 const to = new StreamId();
@@ -70,22 +72,6 @@ interface Filter {
 /** To pass a pending entry, and a consumer. */
 const PENDING_STEPS = 12;
 const CONSUMER_STEPS = 64;
-
-function runXpending(context: KeyContext): void {
-  const { argv, reply } = context;
-  const isSummary = argv.count === 3;
-  if (!isSummary && (argv.count < 6 || argv.count > 9)) {
-    reply.error(SYNTAX_ERROR);
-    return;
-  }
-  const filter = isSummary ? null : readFilter(context);
-  if (!isSummary && filter === null) return;
-  const ref = openStreamToRead(context, 1);
-  if (ref === OTHER_TYPE) return;
-  if (!openGroup(context, ref, 2)) reply.error(noGroup(context, 1, 2));
-  else if (filter === null) replySummary(context);
-  else replyPending(context, filter);
-}
 
 /** Null after an error was answered. */
 function readFilter(context: KeyContext): Filter | null {

@@ -1,5 +1,6 @@
 import { StreamId } from "@ferrite/storage";
 import { COLLECTIONS_LEVEL, REDIS_8_LEVEL } from "../../feature-level.ts";
+import { arg, block, KEY, multiple, optional, read } from "../builders.ts";
 import type { AwaitedRead, KeyContext, ReadCommand } from "../command.ts";
 import { OTHER_TYPE } from "../lookup.ts";
 import { STREAM_QUEUE } from "../waiting-line.ts";
@@ -13,18 +14,14 @@ import { replyKeys } from "./reply-streams.ts";
 import { streamReadCost } from "./costs.ts";
 
 /** XREAD [COUNT count] [BLOCK milliseconds] STREAMS key [key ...] id [id ...] */
-export const xread: ReadCommand = {
-  kind: "read",
-  name: "xread",
+export const xread: ReadCommand = read("xread", "stream", {
   summary:
     "Returns the stream entries after the given IDs, optionally blocking until there are some",
   complexity: "O(N) for N entries returned; XADD costs O(M) for M clients blocked on the stream",
   since: "5.0.0",
-  group: "stream",
   arity: -4,
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["readonly", "blocking", "movablekeys"],
-  categories: ["read", "stream", "slow", "blocking"],
   keySpecs: [
     {
       flags: ["RO", "access"],
@@ -33,27 +30,44 @@ export const xread: ReadCommand = {
     },
   ],
   arguments: [
-    { name: "count", type: "integer", token: "COUNT", flags: ["optional"] },
-    { name: "milliseconds", type: "integer", token: "BLOCK", flags: ["optional"] },
-    {
-      name: "streams",
-      type: "block",
-      token: "STREAMS",
-      arguments: [
-        { name: "key", type: "key", keySpecIndex: 0, flags: ["multiple"] },
-        { name: "id", type: "string", flags: ["multiple"] },
-      ],
-    },
+    optional(arg("count", "integer", "COUNT")),
+    optional(arg("milliseconds", "integer", "BLOCK")),
+    { ...block("streams", multiple(KEY), multiple(arg("id", "string"))), token: "STREAMS" },
   ],
   history: [["7.4.0", "Added the `+` ID, which reads the last entry."]],
   cost: streamReadCost,
-  run: runXread,
+  run(context) {
+    const { keyspace, reply } = context;
+    const options = readOptions(context, false);
+    if (options === null) return;
+    const found: Found[] = [];
+    for (let place = 0; place < options.streams; place += 1) {
+      const keyIndex = options.keysFrom + place;
+      const ref = openStreamToRead(context, keyIndex);
+      // Without a stream the id is checked all the same.
+      if (ref === OTHER_TYPE || !readFrom(context, options, keyIndex, ref !== 0)) return;
+      // Nothing comes behind the last of all ids.
+      const isMore = ref !== 0 && from.increment();
+      const count = isMore ? keyspace.streams.range.count(from, last, options.most) : 0;
+      if (count > 0) found.push({ keyIndex, count });
+    }
+    if (found.length === 0 && options.blockMs !== null && context.line !== undefined) {
+      context.line.join({ first: options.keysFrom, count: options.streams, queue: STREAM_QUEUE });
+      return;
+    }
+    replyKeys(context, found, ({ keyIndex, count }) => {
+      openStream(context, keyIndex);
+      readFrom(context, options, keyIndex, true);
+      from.increment();
+      replyForwards(reply, keyspace, from, count);
+    });
+  },
   waits: {
     timeoutMsOf: (argv) => readTimeoutMsOf(argv, false),
     awaited: awaitedStreams,
     serve: serveGrownStream,
   },
-};
+});
 
 const ONLY_IN_GROUPS =
   "ERR The > ID can be specified only when calling XREADGROUP using the GROUP <group> <consumer> option.";
@@ -65,33 +79,6 @@ const last = new StreamId().toLast();
 interface Found {
   readonly keyIndex: number;
   readonly count: number;
-}
-
-function runXread(context: KeyContext): void {
-  const { keyspace, reply } = context;
-  const options = readOptions(context, false);
-  if (options === null) return;
-  const found: Found[] = [];
-  for (let place = 0; place < options.streams; place += 1) {
-    const keyIndex = options.keysFrom + place;
-    const ref = openStreamToRead(context, keyIndex);
-    // Without a stream the id is checked all the same.
-    if (ref === OTHER_TYPE || !readFrom(context, options, keyIndex, ref !== 0)) return;
-    // Nothing comes behind the last of all ids.
-    const isMore = ref !== 0 && from.increment();
-    const count = isMore ? keyspace.streams.range.count(from, last, options.most) : 0;
-    if (count > 0) found.push({ keyIndex, count });
-  }
-  if (found.length === 0 && options.blockMs !== null && context.line !== undefined) {
-    context.line.join({ first: options.keysFrom, count: options.streams, queue: STREAM_QUEUE });
-    return;
-  }
-  replyKeys(context, found, ({ keyIndex, count }) => {
-    openStream(context, keyIndex);
-    readFrom(context, options, keyIndex, true);
-    from.increment();
-    replyForwards(reply, keyspace, from, count);
-  });
 }
 
 /** What `$` means is decided now. */

@@ -1,5 +1,6 @@
 import { StreamId } from "@ferrite/storage";
 import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
+import { arg, block, KEY, multiple, optional, word, write } from "../builders.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
 import { OTHER_TYPE } from "../lookup.ts";
 import { groupQueue } from "../waiting-line.ts";
@@ -21,18 +22,14 @@ import { IdList } from "./id-list.ts";
 import { REDIS_7_4 } from "../../resp/redis-versions.ts";
 
 /** XREADGROUP GROUP group consumer [COUNT count] [BLOCK milliseconds] [CLAIM min-idle-time] [NOACK] STREAMS key [key ...] id [id ...] */
-export const xreadgroup: WriteCommand = {
-  kind: "write",
-  name: "xreadgroup",
+export const xreadgroup: WriteCommand = write("xreadgroup", "stream", {
   summary: "Returns new or pending entries for a consumer in a group, optionally blocking",
   differs: "`CLAIM` scans all pending entries of the group",
   complexity: "O(M) for M entries returned; XADD costs O(N) for N clients blocked on the stream",
   since: "5.0.0",
-  group: "stream",
   arity: -7,
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["write", "blocking", "movablekeys"],
-  categories: ["write", "stream", "slow", "blocking"],
   keySpecs: [
     {
       flags: ["RO", "access"],
@@ -42,27 +39,14 @@ export const xreadgroup: WriteCommand = {
   ],
   arguments: [
     {
-      name: "group_consumer",
-      type: "block",
+      ...block("group_consumer", arg("group", "string"), arg("consumer", "string")),
       token: "GROUP",
-      arguments: [
-        { name: "group", type: "string" },
-        { name: "consumer", type: "string" },
-      ],
     },
-    { name: "count", type: "integer", token: "COUNT", flags: ["optional"] },
-    { name: "milliseconds", type: "integer", token: "BLOCK", flags: ["optional"] },
-    { name: "min-idle-time", type: "integer", token: "CLAIM", since: "8.4.0", flags: ["optional"] },
-    { name: "noack", type: "pure-token", token: "NOACK", flags: ["optional"] },
-    {
-      name: "streams",
-      type: "block",
-      token: "STREAMS",
-      arguments: [
-        { name: "key", type: "key", keySpecIndex: 0, flags: ["multiple"] },
-        { name: "id", type: "string", flags: ["multiple"] },
-      ],
-    },
+    optional(arg("count", "integer", "COUNT")),
+    optional(arg("milliseconds", "integer", "BLOCK")),
+    { ...optional(arg("min-idle-time", "integer", "CLAIM")), since: "8.4.0" },
+    optional(word("NOACK")),
+    { ...block("streams", multiple(KEY), multiple(arg("id", "string"))), token: "STREAMS" },
   ],
   cost: groupReadCost,
   run: runXreadgroup,
@@ -72,7 +56,7 @@ export const xreadgroup: WriteCommand = {
     portionOf,
     serve: serveConsumer,
   },
-};
+});
 
 function meaninglessIdText(id: string): string {
   return `ERR The ${id} ID is meaningless in the context of XREADGROUP: you want to read the history of this consumer by specifying a proper ID, or use the > ID to get new messages. The ${id} ID would just return an empty result set.`;

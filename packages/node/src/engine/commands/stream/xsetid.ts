@@ -1,5 +1,6 @@
 import { StreamId, type Counter } from "@ferrite/storage";
 import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
+import { arg, KEY, keyAt, optional, write } from "../builders.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
 import { KeyEvent } from "../key-event.ts";
 import { NO_SUCH_KEY, NOT_AN_INTEGER, SYNTAX_ERROR } from "../error-texts.ts";
@@ -9,71 +10,52 @@ import { openStream } from "./open-stream.ts";
 import { INVALID_ID, parseId, readId } from "./parse-stream-id.ts";
 import { costPerArgument, SEEK_NS } from "../costs.ts";
 import { REDIS_7_2 } from "../../resp/redis-versions.ts";
-import { KEY, keyAt } from "../key-specs.ts";
 
 /** XSETID key last-id [ENTRIESADDED entries_added] [MAXDELETEDID max_deleted_entry_id] */
-export const xsetid: WriteCommand = {
-  kind: "write",
-  name: "xsetid",
+export const xsetid: WriteCommand = write("xsetid", "stream", {
   summary: "Sets the last ID of a stream, for replication",
   complexity: "O(1)",
   since: "5.0.0",
-  group: "stream",
   arity: -3,
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["write", "denyoom", "fast"],
-  categories: ["write", "stream", "fast"],
   keySpecs: [keyAt(1, "RW", "update")],
   arguments: [
     KEY,
-    { name: "last-id", type: "string" },
-    {
-      name: "entries_added",
-      type: "integer",
-      token: "ENTRIESADDED",
-      since: "7.0.0",
-      flags: ["optional"],
-    },
-    {
-      name: "max_deleted_entry_id",
-      type: "string",
-      token: "MAXDELETEDID",
-      since: "7.0.0",
-      flags: ["optional"],
-    },
+    arg("last-id", "string"),
+    { ...optional(arg("entries_added", "integer", "ENTRIESADDED")), since: "7.0.0" },
+    { ...optional(arg("max_deleted_entry_id", "string", "MAXDELETEDID")), since: "7.0.0" },
   ],
   history: [["7.0.0", "Added the `ENTRIESADDED` and `MAXDELETEDID` options."]],
   cost: costPerArgument(SEEK_NS),
-  run: runXsetid,
-};
+  run(context) {
+    const { keyspace, reply } = context;
+    if (!parseId(context, 2, id)) return;
+    const added = readOptions(context);
+    if (typeof added === "string") {
+      reply.error(added);
+      return;
+    }
+    const ref = openStream(context, 1);
+    if (ref === OTHER_TYPE) return;
+    const problem = ref === 0 ? NO_SUCH_KEY : checkStream(context, added);
+    if (problem !== null) {
+      reply.error(problem);
+      return;
+    }
+    const { head } = keyspace.streams;
+    head.lastId.copyOf(id);
+    if (added !== null) head.added = added;
+    if (!maxDeleted.isFirst) head.maxDeletedId.copyOf(maxDeleted);
+    keyspace.streams.close();
+    context.happened(1, KeyEvent.Stream, "xsetid");
+    reply.ok();
+  },
+});
 
 const id = new StreamId();
 const maxDeleted = new StreamId();
 const top = new StreamId();
-
-function runXsetid(context: WriteContext): void {
-  const { keyspace, reply } = context;
-  if (!parseId(context, 2, id)) return;
-  const added = readOptions(context);
-  if (typeof added === "string") {
-    reply.error(added);
-    return;
-  }
-  const ref = openStream(context, 1);
-  if (ref === OTHER_TYPE) return;
-  const problem = ref === 0 ? NO_SUCH_KEY : checkStream(context, added);
-  if (problem !== null) {
-    reply.error(problem);
-    return;
-  }
-  const { head } = keyspace.streams;
-  head.lastId.copyOf(id);
-  if (added !== null) head.added = added;
-  if (!maxDeleted.isFirst) head.maxDeletedId.copyOf(maxDeleted);
-  keyspace.streams.close();
-  context.happened(1, KeyEvent.Stream, "xsetid");
-  reply.ok();
-}
 
 /** Entries ever added, null when they stay as they are; or an error text. */
 function readOptions({ argv }: WriteContext): Counter | null | string {

@@ -2,6 +2,7 @@
 import type { EntryRef, KeyspaceApi } from "@ferrite/storage";
 import type { Argv } from "../../resp/argv.ts";
 import { xxh3 } from "../algorithms/xxh3.ts";
+import { arg } from "../builders.ts";
 import type { CommandArgument, KeyContext } from "../command.ts";
 import type { Cost } from "../views/budget-view.ts";
 import { valueCost } from "./costs.ts";
@@ -13,9 +14,7 @@ const DIGEST_DIGITS = 16;
 const DIGEST_NS_PER_BYTE = 20;
 
 export const COMPARISON_ARGUMENTS: readonly CommandArgument[] = COMPARISONS.map((token) => ({
-  name: `${token.toLowerCase()}-${token.startsWith("IFD") ? "digest" : "value"}`,
-  type: "string",
-  token,
+  ...arg(`${token.toLowerCase()}-${token.startsWith("IFD") ? "digest" : "value"}`, "string", token),
   since: "8.4.0",
 }));
 

@@ -1,10 +1,10 @@
 /** DIGEST, and the commands that delete a string only if it has a given value. */
 import { ValueType } from "@ferrite/storage";
 import { REDIS_8_LEVEL } from "../../feature-level.ts";
+import { arg, KEY, keyAt, oneOf, optional, read, write } from "../builders.ts";
 import type { ReadCommand, WriteCommand, WriteContext } from "../command.ts";
 import { basicCost } from "../costs.ts";
 import { KeyEvent } from "../key-event.ts";
-import { KEY, keyAt } from "../key-specs.ts";
 import { findKey } from "../lookup.ts";
 import { wrongArityText } from "../registry/refusal.ts";
 import {
@@ -18,17 +18,13 @@ import {
 import { findString, findStringToRead, NOT_A_STRING } from "./value.ts";
 
 /** DIGEST key */
-export const digest: ReadCommand = {
-  kind: "read",
-  name: "digest",
+export const digest: ReadCommand = read("digest", "string", {
   summary: "Returns the XXH3 hash of a string, for `IFDEQ` and `IFDNE`",
   complexity: "O(N) where N is the length of the value",
   since: "8.4.0",
-  group: "string",
   arity: 2,
   needsLevel: REDIS_8_LEVEL,
   flags: ["readonly", "fast"],
-  categories: ["read", "string", "fast"],
   keySpecs: [keyAt(1, "RO", "access")],
   arguments: [KEY],
   cost: digestCost,
@@ -37,42 +33,33 @@ export const digest: ReadCommand = {
     if (ref === 0) context.reply.nullBulk();
     else if (ref !== NOT_A_STRING) context.reply.bulkText(digestOf(context.keyspace, ref));
   },
-};
+});
 
 /** DELEX key [IFEQ value | IFNE value | IFDEQ digest | IFDNE digest] */
-export const delex: WriteCommand = {
-  kind: "write",
-  name: "delex",
+export const delex: WriteCommand = write("delex", "string", {
   summary: "Deletes a key if its value meets a condition",
   complexity: "O(N) where N is the length of the value",
   since: "8.4.0",
-  group: "string",
   arity: -2,
   needsLevel: REDIS_8_LEVEL,
   flags: ["write", "fast"],
-  categories: ["write", "string", "fast"],
   keySpecs: [keyAt(1, "RW", "delete", "variable_flags")],
-  arguments: [
-    KEY,
-    { name: "condition", type: "oneof", flags: ["optional"], arguments: COMPARISON_ARGUMENTS },
-  ],
+  arguments: [KEY, optional(oneOf("condition", ...COMPARISON_ARGUMENTS))],
   keyFlagsOf: (argv) => [argv.count > 2 ? "RW" : "RM", "delete"],
   cost: conditionCost,
-  run: runDelex,
-};
-
-function runDelex(context: WriteContext): void {
-  const { argv, keyspace, reply } = context;
-  if (argv.count !== 2 && argv.count !== 4) return reply.error(wrongArityText(delex));
-  const ref = findKey(context, 1);
-  if (ref === 0 || argv.count === 2) return deleteIf(context, ref !== 0);
-  if (keyspace.type(ref) !== ValueType.String)
-    return reply.error("ERR Key should be of string type if conditions are specified");
-  const comparison = comparisonAt(argv, 2);
-  if (comparison === undefined)
-    return reply.error("ERR Invalid condition. Use IFEQ, IFNE, IFDEQ, or IFDNE");
-  return deleteIf(context, meets(context, ref, comparison, 3));
-}
+  run(context) {
+    const { argv, keyspace, reply } = context;
+    if (argv.count !== 2 && argv.count !== 4) return reply.error(wrongArityText(delex));
+    const ref = findKey(context, 1);
+    if (ref === 0 || argv.count === 2) return deleteIf(context, ref !== 0);
+    if (keyspace.type(ref) !== ValueType.String)
+      return reply.error("ERR Key should be of string type if conditions are specified");
+    const comparison = comparisonAt(argv, 2);
+    if (comparison === undefined)
+      return reply.error("ERR Invalid condition. Use IFEQ, IFNE, IFDEQ, or IFDNE");
+    return deleteIf(context, meets(context, ref, comparison, 3));
+  },
+});
 
 /** Null: the comparison has replied with an error. */
 function deleteIf(context: WriteContext, isMet: boolean | null): void {
@@ -86,22 +73,18 @@ function deleteIf(context: WriteContext, isMet: boolean | null): void {
 }
 
 /** DELIFEQ key value, from Valkey */
-export const delifeq: WriteCommand = {
-  kind: "write",
-  name: "delifeq",
+export const delifeq: WriteCommand = write("delifeq", "string", {
   summary: "Deletes a key if it has the given value, as in Valkey",
   complexity: "O(N) where N is the length of the value",
   since: "9.0.0",
-  group: "string",
   arity: 3,
   needsLevel: REDIS_8_LEVEL,
   flags: ["write", "fast"],
-  categories: ["write", "string", "fast"],
   keySpecs: [keyAt(1, "RM", "delete")],
-  arguments: [KEY, { name: "value", type: "string" }],
+  arguments: [KEY, arg("value", "string")],
   cost: basicCost,
   run: (context) => {
     const ref = findString(context, 1);
     if (ref !== NOT_A_STRING) deleteIf(context, meets(context, ref, "IFEQ", 2));
   },
-};
+});

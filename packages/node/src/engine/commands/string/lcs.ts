@@ -1,6 +1,7 @@
 import { ValueType } from "@ferrite/storage";
 import { BASE_LEVEL } from "../../feature-level.ts";
 import type { Argv } from "../../resp/argv.ts";
+import { arg, keyRange, optional, read, word } from "../builders.ts";
 import type { KeyContext, ReadCommand } from "../command.ts";
 import { NOT_AN_INTEGER, SYNTAX_ERROR } from "../error-texts.ts";
 import { parseInteger } from "../arguments/integer.ts";
@@ -9,64 +10,57 @@ import type { MatchRange } from "./longest-common-subsequence.ts";
 import { LongestCommonSubsequence } from "./longest-common-subsequence.ts";
 import { STRING_BYTES_MAX } from "./value.ts";
 import { lcsCost } from "./costs.ts";
-import { keyRange } from "../key-specs.ts";
 
 /** Bytes Redis takes per pair of positions; what it refuses to allocate is refused here in the same words. */
 const CELL_BYTES = 4;
 
 /** LCS key1 key2 [LEN] [IDX] [MINMATCHLEN length] [WITHMATCHLEN] */
-export const lcs: ReadCommand = {
-  kind: "read",
-  name: "lcs",
+export const lcs: ReadCommand = read("lcs", "string", {
   summary: "Finds the longest common subsequence of two strings",
   complexity: "O(N*M) for strings of N and M bytes",
   since: "7.0.0",
-  group: "string",
   arity: -3,
   needsLevel: BASE_LEVEL,
   flags: ["readonly"],
-  categories: ["read", "string", "slow"],
   keySpecs: [keyRange(1, 1, "RO", "access")],
   arguments: [
     { name: "key1", type: "key", keySpecIndex: 0 },
     { name: "key2", type: "key", keySpecIndex: 0 },
-    { name: "len", type: "pure-token", token: "LEN", flags: ["optional"] },
-    { name: "idx", type: "pure-token", token: "IDX", flags: ["optional"] },
-    { name: "len", type: "integer", token: "MINMATCHLEN", flags: ["optional"] },
-    { name: "withmatchlen", type: "pure-token", token: "WITHMATCHLEN", flags: ["optional"] },
+    optional(word("LEN")),
+    optional(word("IDX")),
+    optional(arg("len", "integer", "MINMATCHLEN")),
+    optional(word("WITHMATCHLEN")),
   ],
   cost: lcsCost,
-  run: runLcs,
-};
+  run(context) {
+    const { reply } = context;
+    const first = stringOrEmpty(context, 1);
+    const second = first === null ? null : stringOrEmpty(context, 2);
+    if (first === null || second === null) {
+      reply.error("ERR The specified keys must contain string values");
+      return;
+    }
+    const options = parseOptions(context.argv);
+    if (typeof options === "string") {
+      reply.error(options);
+      return;
+    }
+    if ((first.length + 1) * (second.length + 1) * CELL_BYTES > STRING_BYTES_MAX) {
+      reply.error("ERR Insufficient memory, transient memory for LCS exceeds proto-max-bulk-len");
+      return;
+    }
+    const subsequence = new LongestCommonSubsequence(first, second);
+    if (options.idx) replyRanges(context, subsequence, options);
+    else if (options.len) reply.integer(subsequence.length());
+    else reply.bulk(subsequence.bytes());
+  },
+});
 
 interface LcsOptions {
   len: boolean;
   idx: boolean;
   withMatchLength: boolean;
   minMatchLength: number;
-}
-
-function runLcs(context: KeyContext): void {
-  const { reply } = context;
-  const first = stringOrEmpty(context, 1);
-  const second = first === null ? null : stringOrEmpty(context, 2);
-  if (first === null || second === null) {
-    reply.error("ERR The specified keys must contain string values");
-    return;
-  }
-  const options = parseOptions(context.argv);
-  if (typeof options === "string") {
-    reply.error(options);
-    return;
-  }
-  if ((first.length + 1) * (second.length + 1) * CELL_BYTES > STRING_BYTES_MAX) {
-    reply.error("ERR Insufficient memory, transient memory for LCS exceeds proto-max-bulk-len");
-    return;
-  }
-  const subsequence = new LongestCommonSubsequence(first, second);
-  if (options.idx) replyRanges(context, subsequence, options);
-  else if (options.len) reply.integer(subsequence.length());
-  else reply.bulk(subsequence.bytes());
 }
 
 /** The value of a key's string, nothing for a missing key, null for another type. */

@@ -1,11 +1,11 @@
 /** The commands on the length and the parts of a string. */
 import { BASE_LEVEL } from "../../feature-level.ts";
 import { parseInteger, parseSmallInteger } from "../arguments/integer.ts";
-import type { KeyContext, ReadCommand, WriteCommand, WriteContext } from "../command.ts";
+import { arg, KEY, keyAt, read, write } from "../builders.ts";
+import type { ReadCommand, WriteCommand } from "../command.ts";
 import { basicCost, integerAt } from "../costs.ts";
 import { NOT_AN_INTEGER, STRING_TOO_LONG } from "../error-texts.ts";
 import { KeyEvent } from "../key-event.ts";
-import { KEY, keyAt } from "../key-specs.ts";
 import { appendCost, growthCost } from "./costs.ts";
 import { getRange } from "./range.ts";
 import {
@@ -18,164 +18,138 @@ import {
 } from "./value.ts";
 
 /** STRLEN key */
-export const strlen: ReadCommand = {
-  kind: "read",
-  name: "strlen",
+export const strlen: ReadCommand = read("strlen", "string", {
   summary: "Returns the length of a string in bytes",
   complexity: "O(1)",
   since: "2.2.0",
-  group: "string",
   arity: 2,
   needsLevel: BASE_LEVEL,
   flags: ["readonly", "fast"],
-  categories: ["read", "string", "fast"],
   keySpecs: [keyAt(1, "RO")],
   arguments: [KEY],
   cost: basicCost,
-  run: runStrlen,
-};
-
-function runStrlen(context: KeyContext): void {
-  const ref = findStringToRead(context, 1);
-  if (ref === NOT_A_STRING) return;
-  context.reply.integer(ref === 0 ? 0 : context.keyspace.valueLength(ref));
-}
+  run(context) {
+    const ref = findStringToRead(context, 1);
+    if (ref === NOT_A_STRING) return;
+    context.reply.integer(ref === 0 ? 0 : context.keyspace.valueLength(ref));
+  },
+});
 
 /** GETRANGE key start end */
-export const getrange: ReadCommand = {
-  kind: "read",
-  name: "getrange",
+export const getrange: ReadCommand = read("getrange", "string", {
   summary: "Returns a part of a string",
   complexity: "O(N) where N is the number of bytes returned",
   since: "2.4.0",
-  group: "string",
   arity: 4,
   needsLevel: BASE_LEVEL,
   flags: ["readonly"],
-  categories: ["read", "string", "slow"],
   keySpecs: [keyAt(1, "RO", "access")],
-  arguments: [KEY, { name: "start", type: "integer" }, { name: "end", type: "integer" }],
+  arguments: [KEY, arg("start", "integer"), arg("end", "integer")],
   cost: basicCost,
   run: getRange,
-};
+});
 
 /** SUBSTR key start end: the name GETRANGE had before Redis 2.0 */
-export const substr: ReadCommand = {
-  kind: "read",
-  name: "substr",
+export const substr: ReadCommand = read("substr", "string", {
   summary: "Returns a part of a string",
   complexity: "O(N) where N is the number of bytes returned",
   since: "1.0.0",
-  group: "string",
   arity: 4,
   needsLevel: BASE_LEVEL,
   flags: ["readonly"],
-  categories: ["read", "string", "slow"],
   keySpecs: [keyAt(1, "RO", "access")],
-  arguments: [KEY, { name: "start", type: "integer" }, { name: "end", type: "integer" }],
+  arguments: [KEY, arg("start", "integer"), arg("end", "integer")],
   docFlags: ["deprecated"],
   deprecatedSince: "2.0.0",
   replacedBy: "`GETRANGE`",
   cost: basicCost,
   run: getRange,
-};
+});
 
 /** SETRANGE key offset value */
-export const setrange: WriteCommand = {
-  kind: "write",
-  name: "setrange",
+export const setrange: WriteCommand = write("setrange", "string", {
   summary: "Overwrites a part of a string",
   differs:
     "accepts strings up to 512 MiB regardless of `proto-max-bulk-len`, so that a write has the " +
     "same result on every node",
   complexity: "O(M) where M is the number of bytes given",
   since: "2.2.0",
-  group: "string",
   arity: 4,
   needsLevel: BASE_LEVEL,
   flags: ["write", "denyoom"],
-  categories: ["write", "string", "slow"],
   keySpecs: [keyAt(1, "RW", "update")],
-  arguments: [KEY, { name: "offset", type: "integer" }, { name: "value", type: "string" }],
+  arguments: [KEY, arg("offset", "integer"), arg("value", "string")],
   grows: { lengthOf: (argv) => parseSmallInteger(argv.buffer, argv.starts[2], argv.ends[2]) },
   cost: growthCost((argv) => integerAt(argv, 2)),
-  run: runSetRange,
-};
-
-function runSetRange(context: WriteContext): void {
-  const { argv, keyspace, reply } = context;
-  const parsed = parseInteger(argv.buffer, argv.starts[2], argv.ends[2]);
-  if (parsed === null) {
-    reply.error(NOT_AN_INTEGER);
-    return;
-  }
-  if (parsed < 0) {
-    reply.error("ERR offset is out of range");
-    return;
-  }
-  const ref = findString(context, 1);
-  if (ref === NOT_A_STRING) return;
-  const oldLength = ref === 0 ? 0 : keyspace.valueLength(ref);
-  const added = argv.length(3);
-  if (added === 0) {
-    reply.integer(oldLength);
-    return;
-  }
-  const offset = Number(parsed);
-  if (offset + added > STRING_BYTES_MAX) {
-    reply.error(STRING_TOO_LONG);
-    return;
-  }
-  const length = Math.max(oldLength, offset + added);
-  const entry = resizeValue(context, 1, ref, length);
-  const at = keyspace.valueStart(entry) + offset;
-  keyspace.valueBuffer(entry).set(argv.bytes(3), at);
-  context.changed(1, KeyEvent.String, "setrange");
-  reply.integer(length);
-}
+  run(context) {
+    const { argv, keyspace, reply } = context;
+    const parsed = parseInteger(argv.buffer, argv.starts[2], argv.ends[2]);
+    if (parsed === null) {
+      reply.error(NOT_AN_INTEGER);
+      return;
+    }
+    if (parsed < 0) {
+      reply.error("ERR offset is out of range");
+      return;
+    }
+    const ref = findString(context, 1);
+    if (ref === NOT_A_STRING) return;
+    const oldLength = ref === 0 ? 0 : keyspace.valueLength(ref);
+    const added = argv.length(3);
+    if (added === 0) {
+      reply.integer(oldLength);
+      return;
+    }
+    const offset = Number(parsed);
+    if (offset + added > STRING_BYTES_MAX) {
+      reply.error(STRING_TOO_LONG);
+      return;
+    }
+    const length = Math.max(oldLength, offset + added);
+    const entry = resizeValue(context, 1, ref, length);
+    const at = keyspace.valueStart(entry) + offset;
+    keyspace.valueBuffer(entry).set(argv.bytes(3), at);
+    context.changed(1, KeyEvent.String, "setrange");
+    reply.integer(length);
+  },
+});
 
 /** APPEND key value */
-export const append: WriteCommand = {
-  kind: "write",
-  name: "append",
+export const append: WriteCommand = write("append", "string", {
   summary: "Appends bytes to a string",
   differs:
     "accepts strings up to 512 MiB regardless of `proto-max-bulk-len`, so that a write has the " +
     "same result on every node",
   complexity: "O(1) amortized",
   since: "2.0.0",
-  group: "string",
   arity: 3,
   needsLevel: BASE_LEVEL,
   flags: ["write", "denyoom", "fast"],
-  categories: ["write", "string", "fast"],
   keySpecs: [keyAt(1, "RW", "insert")],
-  arguments: [KEY, { name: "value", type: "string" }],
+  arguments: [KEY, arg("value", "string")],
   cost: appendCost,
-  run: runAppend,
-};
-
-function runAppend(context: WriteContext): void {
-  const { argv, keyspace, reply } = context;
-  const ref = findString(context, 1);
-  if (ref === NOT_A_STRING) return;
-  const added = argv.length(2);
-  if (ref === 0) {
-    storeArgument(context, { key: 1, value: 2 }, 0);
+  run(context) {
+    const { argv, keyspace, reply } = context;
+    const ref = findString(context, 1);
+    if (ref === NOT_A_STRING) return;
+    const added = argv.length(2);
+    if (ref === 0) {
+      storeArgument(context, { key: 1, value: 2 }, 0);
+      context.changed(1, KeyEvent.String, "append");
+      reply.integer(added);
+      return;
+    }
+    const oldLength = keyspace.valueLength(ref);
+    const length = oldLength + added;
+    if (length > STRING_BYTES_MAX) {
+      reply.error(STRING_TOO_LONG);
+      return;
+    }
+    if (added > 0) {
+      const entry = resizeValue(context, 1, ref, length);
+      keyspace.valueBuffer(entry).set(argv.bytes(2), keyspace.valueStart(entry) + oldLength);
+    }
     context.changed(1, KeyEvent.String, "append");
-    reply.integer(added);
-    return;
-  }
-  const oldLength = keyspace.valueLength(ref);
-  const length = oldLength + added;
-  if (length > STRING_BYTES_MAX) {
-    reply.error(STRING_TOO_LONG);
-    return;
-  }
-  if (added > 0) {
-    const entry = resizeValue(context, 1, ref, length);
-    keyspace.valueBuffer(entry).set(argv.bytes(2), keyspace.valueStart(entry) + oldLength);
-  }
-  context.changed(1, KeyEvent.String, "append");
-  reply.integer(length);
-}
+    reply.integer(length);
+  },
+});

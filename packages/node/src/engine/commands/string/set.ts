@@ -1,5 +1,6 @@
 import { BASE_LEVEL, REDIS_8_LEVEL } from "../../feature-level.ts";
 import type { Argv } from "../../resp/argv.ts";
+import { arg, KEY, keyAt, oneOf, optional, word, write } from "../builders.ts";
 import type { KeyFlag, WriteCommand, WriteContext } from "../command.ts";
 import { SYNTAX_ERROR } from "../error-texts.ts";
 import { INVALID_EXPIRY } from "../arguments/expire-time.ts";
@@ -9,24 +10,19 @@ import type { SetOptions } from "./set-options.ts";
 import { parseSetOptions, readExpiry } from "./set-options.ts";
 import { findStringToRead, NOT_A_STRING, replyValue, storeArgument, findString } from "./value.ts";
 import { conditionCost, meets, COMPARISON_ARGUMENTS } from "./comparison.ts";
-import { KEY, keyAt } from "../key-specs.ts";
 
 const NO_EXPIRY = 0;
 const KEEP_EXPIRY = -1;
 const KEY_AND_VALUE = { key: 1, value: 2 } as const;
 
 /** SET key value [NX | XX | IFEQ v | IFNE v | IFDEQ digest | IFDNE digest] [GET] [EX s | PX ms | EXAT s | PXAT ms | KEEPTTL] */
-export const set: WriteCommand = {
-  kind: "write",
-  name: "set",
+export const set: WriteCommand = write("set", "string", {
   summary: "Sets the string value of a key, with optional conditions and expiration",
   complexity: "O(1)",
   since: "1.0.0",
-  group: "string",
   arity: -3,
   needsLevel: BASE_LEVEL,
   flags: ["write", "denyoom"],
-  categories: ["write", "string", "slow"],
   keySpecs: [
     {
       notes: "With GET it reads the key too",
@@ -35,31 +31,22 @@ export const set: WriteCommand = {
   ],
   arguments: [
     KEY,
-    { name: "value", type: "string" },
+    arg("value", "string"),
     {
-      name: "condition",
-      type: "oneof",
+      ...optional(oneOf("condition", word("NX"), word("XX"), ...COMPARISON_ARGUMENTS)),
       since: "2.6.12",
-      flags: ["optional"],
-      arguments: [
-        { name: "nx", type: "pure-token", token: "NX" },
-        { name: "xx", type: "pure-token", token: "XX" },
-        ...COMPARISON_ARGUMENTS,
-      ],
     },
-    { name: "get", type: "pure-token", token: "GET", since: "6.2.0", flags: ["optional"] },
-    {
-      name: "expiration",
-      type: "oneof",
-      flags: ["optional"],
-      arguments: [
-        { name: "seconds", type: "integer", token: "EX", since: "2.6.12" },
-        { name: "milliseconds", type: "integer", token: "PX", since: "2.6.12" },
-        { name: "unix-time-seconds", type: "unix-time", token: "EXAT", since: "6.2.0" },
-        { name: "unix-time-milliseconds", type: "unix-time", token: "PXAT", since: "6.2.0" },
-        { name: "keepttl", type: "pure-token", token: "KEEPTTL", since: "6.0.0" },
-      ],
-    },
+    { ...optional(word("GET")), since: "6.2.0" },
+    optional(
+      oneOf(
+        "expiration",
+        { ...arg("seconds", "integer", "EX"), since: "2.6.12" },
+        { ...arg("milliseconds", "integer", "PX"), since: "2.6.12" },
+        { ...arg("unix-time-seconds", "unix-time", "EXAT"), since: "6.2.0" },
+        { ...arg("unix-time-milliseconds", "unix-time", "PXAT"), since: "6.2.0" },
+        { ...word("KEEPTTL"), since: "6.0.0" },
+      ),
+    ),
   ],
   history: [
     ["2.6.12", "Added the `EX`, `PX`, `NX` and `XX` options."],
@@ -70,20 +57,18 @@ export const set: WriteCommand = {
   ],
   keyFlagsOf: keyFlags,
   cost: conditionCost,
-  run: runSet,
-};
-
-function runSet(context: WriteContext): void {
-  if (context.argv.count === 3) {
-    storeArgument(context, KEY_AND_VALUE, NO_EXPIRY);
-    context.changed(1, KeyEvent.String, "set");
-    context.reply.ok();
-    return;
-  }
-  const options = parseSetOptions(context.argv, 3, "set", context.featureLevel >= REDIS_8_LEVEL);
-  if (options === null) context.reply.error(SYNTAX_ERROR);
-  else runWithOptions(context, options);
-}
+  run(context) {
+    if (context.argv.count === 3) {
+      storeArgument(context, KEY_AND_VALUE, NO_EXPIRY);
+      context.changed(1, KeyEvent.String, "set");
+      context.reply.ok();
+      return;
+    }
+    const options = parseSetOptions(context.argv, 3, "set", context.featureLevel >= REDIS_8_LEVEL);
+    if (options === null) context.reply.error(SYNTAX_ERROR);
+    else runWithOptions(context, options);
+  },
+});
 
 function runWithOptions(context: WriteContext, options: SetOptions): void {
   const { reply } = context;

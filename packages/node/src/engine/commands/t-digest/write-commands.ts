@@ -2,10 +2,10 @@
 import { ValueType } from "@ferrite/storage";
 import { APPLICATIONS_LEVEL } from "../../feature-level.ts";
 import type { Argv } from "../../resp/argv.ts";
+import { arg, KEY, multiple, optional, word, write } from "../builders.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
 import { basicCost } from "../costs.ts";
 import { KeyEvent } from "../key-event.ts";
-import { KEY } from "../key-specs.ts";
 import { findOfType, OTHER_TYPE } from "../lookup.ts";
 import { wrongArityText } from "../registry/refusal.ts";
 import { GROWN_KEY, MERGED_KEYS, REDUCED_KEY } from "../sketch/key-specs.ts";
@@ -23,54 +23,46 @@ import {
 } from "./found-digest.ts";
 
 /** TDIGEST.CREATE key [COMPRESSION compression] */
-export const tdigestCreate: WriteCommand = {
-  kind: "write",
-  name: "tdigest.create",
+export const tdigestCreate: WriteCommand = write("tdigest.create", "probabilistic", {
   summary: "Creates an empty t-digest",
   differs: "a digest is limited to 64 MiB",
   complexity: "O(1)",
   since: "2.4.0",
-  group: "probabilistic",
   arity: -2,
   flags: ["write", "denyoom"],
-  categories: ["write", "fast"],
+  categories: ["fast"],
   keySpecs: GROWN_KEY,
   needsLevel: APPLICATIONS_LEVEL,
-  arguments: [
-    KEY,
-    { name: "compression", type: "integer", token: "COMPRESSION", flags: ["optional"] },
-  ],
+  arguments: [KEY, optional(arg("compression", "integer", "COMPRESSION"))],
   grows: "anyhow",
   cost: digestCreateCost,
-  run: runCreate,
-};
-
-function runCreate(context: WriteContext): void {
-  const { argv, reply } = context;
-  if (argv.count !== 2 && argv.count !== 4) {
-    reply.error(wrongArityText(tdigestCreate));
-    return;
-  }
-  const ref = findOfType(context, 1, ValueType.TDigest);
-  if (ref === OTHER_TYPE) return;
-  if (ref !== 0) {
-    reply.error("ERR T-Digest: key already exists");
-    return;
-  }
-  const compression = compressionOf(argv);
-  if (typeof compression === "string") {
-    reply.error(compression);
-    return;
-  }
-  const draft = Digest.draft(context, compression);
-  if (draft === null) {
-    reply.error(`ERR T-Digest: allocation failed: ${TOO_LARGE}`);
-    return;
-  }
-  storeDigest(context, draft.bytes);
-  context.changed(1, KeyEvent.Module, "tdigest.create");
-  reply.ok();
-}
+  run(context) {
+    const { argv, reply } = context;
+    if (argv.count !== 2 && argv.count !== 4) {
+      reply.error(wrongArityText(tdigestCreate));
+      return;
+    }
+    const ref = findOfType(context, 1, ValueType.TDigest);
+    if (ref === OTHER_TYPE) return;
+    if (ref !== 0) {
+      reply.error("ERR T-Digest: key already exists");
+      return;
+    }
+    const compression = compressionOf(argv);
+    if (typeof compression === "string") {
+      reply.error(compression);
+      return;
+    }
+    const draft = Digest.draft(context, compression);
+    if (draft === null) {
+      reply.error(`ERR T-Digest: allocation failed: ${TOO_LARGE}`);
+      return;
+    }
+    storeDigest(context, draft.bytes);
+    context.changed(1, KeyEvent.Module, "tdigest.create");
+    reply.ok();
+  },
+});
 
 /** Or an error text. */
 function compressionOf(argv: Argv): number | string {
@@ -79,93 +71,79 @@ function compressionOf(argv: Argv): number | string {
 }
 
 /** TDIGEST.ADD key value [value ...] */
-export const tdigestAdd: WriteCommand = {
-  kind: "write",
-  name: "tdigest.add",
+export const tdigestAdd: WriteCommand = write("tdigest.add", "probabilistic", {
   summary: "Adds values to a t-digest",
   complexity: "O(N) for N values",
   since: "2.4.0",
-  group: "probabilistic",
   arity: -3,
   flags: ["write", "denyoom"],
-  categories: ["write", "fast"],
+  categories: ["fast"],
   keySpecs: GROWN_KEY,
   needsLevel: APPLICATIONS_LEVEL,
-  arguments: [KEY, { name: "value", type: "double", flags: ["multiple"] }],
+  arguments: [KEY, multiple(arg("value", "double"))],
   cost: digestAddCost,
-  run: runAdd,
-};
-
-function runAdd(context: WriteContext): void {
-  const { argv, reply } = context;
-  const digest = requireDigestToChange(context);
-  if (digest === null) return;
-  const values = readArguments(argv, readNumber, (value) => {
-    if (Number.isNaN(value)) return "ERR T-Digest: error parsing val parameter";
-    return Number.isFinite(value)
-      ? null
-      : "ERR T-Digest: val parameter needs to be a finite number";
-  });
-  if (typeof values === "string") {
-    reply.error(values);
-    return;
-  }
-  const isWhole = values.every((value) => digest.add(value));
-  context.changed(1, KeyEvent.Module, "tdigest.add");
-  if (isWhole) reply.ok();
-  else reply.error(OVERFLOW);
-}
+  run(context) {
+    const { argv, reply } = context;
+    const digest = requireDigestToChange(context);
+    if (digest === null) return;
+    const values = readArguments(argv, readNumber, (value) => {
+      if (Number.isNaN(value)) return "ERR T-Digest: error parsing val parameter";
+      return Number.isFinite(value)
+        ? null
+        : "ERR T-Digest: val parameter needs to be a finite number";
+    });
+    if (typeof values === "string") {
+      reply.error(values);
+      return;
+    }
+    const isWhole = values.every((value) => digest.add(value));
+    context.changed(1, KeyEvent.Module, "tdigest.add");
+    if (isWhole) reply.ok();
+    else reply.error(OVERFLOW);
+  },
+});
 
 /** TDIGEST.RESET key */
-export const tdigestReset: WriteCommand = {
-  kind: "write",
-  name: "tdigest.reset",
+export const tdigestReset: WriteCommand = write("tdigest.reset", "probabilistic", {
   summary: "Empties a t-digest",
   complexity: "O(1)",
   since: "2.4.0",
-  group: "probabilistic",
   arity: 2,
   flags: ["write"],
-  categories: ["write", "fast"],
+  categories: ["fast"],
   keySpecs: REDUCED_KEY,
   needsLevel: APPLICATIONS_LEVEL,
   arguments: [KEY],
   cost: basicCost,
-  run: runReset,
-};
-
-function runReset(context: WriteContext): void {
-  const digest = requireDigestToChange(context);
-  if (digest === null) return;
-  digest.reset();
-  context.changed(1, KeyEvent.Module, "tdigest.reset");
-  context.reply.ok();
-}
+  run(context) {
+    const digest = requireDigestToChange(context);
+    if (digest === null) return;
+    digest.reset();
+    context.changed(1, KeyEvent.Module, "tdigest.reset");
+    context.reply.ok();
+  },
+});
 
 /** TDIGEST.MERGE destination numkeys source [source ...] [COMPRESSION compression] [OVERRIDE] */
-export const tdigestMerge: WriteCommand = {
-  kind: "write",
-  name: "tdigest.merge",
+export const tdigestMerge: WriteCommand = write("tdigest.merge", "probabilistic", {
   summary: "Merges t-digests into a new or existing t-digest",
   differs: "a digest is limited to 64 MiB",
   complexity: "O(N*M) for N digests of M centroids",
   since: "2.4.0",
-  group: "probabilistic",
   arity: -4,
   flags: ["write", "denyoom", "movablekeys"],
-  categories: ["write", "slow"],
   keySpecs: MERGED_KEYS,
   needsLevel: APPLICATIONS_LEVEL,
   arguments: [
     { name: "destination", type: "key", keySpecIndex: 0 },
-    { name: "numkeys", type: "integer" },
+    arg("numkeys", "integer"),
     { name: "source", type: "key", keySpecIndex: 1, flags: ["multiple"] },
-    { name: "compression", type: "integer", token: "COMPRESSION", flags: ["optional"] },
-    { name: "override", type: "pure-token", token: "OVERRIDE", flags: ["optional"] },
+    optional(arg("compression", "integer", "COMPRESSION")),
+    optional(word("OVERRIDE")),
   ],
   cost: digestMergeCost,
   run: runMerge,
-};
+});
 
 const SOURCES_AT = 3;
 

@@ -1,7 +1,7 @@
 /** MULTI, EXEC, DISCARD, WATCH and UNWATCH. */
 import { APPLICATIONS_LEVEL } from "../../feature-level.ts";
-import type { EdgeCommand, EdgeContext, TransactionCommand } from "../command.ts";
-import { keyRange } from "../key-specs.ts";
+import { edge, KEY, keyRange, multiple } from "../builders.ts";
+import type { EdgeCommand, TransactionCommand } from "../command.ts";
 
 export const multi: TransactionCommand = {
   kind: "transaction",
@@ -51,47 +51,35 @@ export const discard: TransactionCommand = {
   needsLevel: APPLICATIONS_LEVEL,
 };
 
-export const watch: EdgeCommand = {
-  kind: "edge",
-  name: "watch",
+export const watch: EdgeCommand = edge("watch", "transactions", {
   summary: "Watches keys and aborts the next transaction if any of them changes",
   complexity: "O(1) for each key",
   since: "2.2.0",
-  group: "transactions",
   arity: -2,
   flags: ["noscript", "loading", "stale", "fast", "allow_busy"],
-  categories: ["fast", "transaction"],
   keySpecs: [keyRange(1, -1, "RO")],
-  arguments: [{ name: "key", type: "key", keySpecIndex: 0, flags: ["multiple"] }],
+  arguments: [multiple(KEY)],
   needsLevel: APPLICATIONS_LEVEL,
   // It looks whether keys are there, and what was written before is no change of them.
   isConfirmed: true,
-  run: runWatch,
-};
+  run({ argv, reply, client }) {
+    for (let index = 1; index < argv.count; index++) {
+      const refusal = client.transaction.watch(argv.bytes(index), client.database);
+      if (refusal !== null) return reply.error(refusal);
+    }
+    return reply.ok();
+  },
+});
 
-function runWatch({ argv, reply, client }: EdgeContext): void {
-  for (let index = 1; index < argv.count; index++) {
-    const refusal = client.transaction.watch(argv.bytes(index), client.database);
-    if (refusal !== null) return reply.error(refusal);
-  }
-  return reply.ok();
-}
-
-export const unwatch: EdgeCommand = {
-  kind: "edge",
-  name: "unwatch",
+export const unwatch: EdgeCommand = edge("unwatch", "transactions", {
   summary: "Unwatches all keys",
   complexity: "O(1)",
   since: "2.2.0",
-  group: "transactions",
   arity: 1,
   flags: ["noscript", "loading", "stale", "fast", "allow_busy"],
-  categories: ["fast", "transaction"],
-  keySpecs: [],
-  arguments: [],
   needsLevel: APPLICATIONS_LEVEL,
   run: ({ client, reply }) => {
     client.transaction.unwatch();
     reply.ok();
   },
-};
+});

@@ -4,10 +4,10 @@ import { VECTOR_SETS_LEVEL } from "../../feature-level.ts";
 import { readKeptVector } from "../../rdb/kept-vector.ts";
 import { shortDecimal } from "../../resp/short-decimal.ts";
 import { ArgumentRange } from "../arguments/argument-range.ts";
-import type { KeyContext, ReadCommand, WriteCommand, WriteContext } from "../command.ts";
+import { arg, KEY, optional, read, word, write } from "../builders.ts";
+import type { KeyContext, ReadCommand, WriteCommand } from "../command.ts";
 import { costPerArgument, SEEK_NS, seekCost } from "../costs.ts";
 import { KeyEvent } from "../key-event.ts";
-import { KEY } from "../key-specs.ts";
 import { tellRemoval } from "../removal-events.ts";
 import { CHANGED_KEY, READ_KEY, REDUCED_KEY } from "../sketch/key-specs.ts";
 import { findElement, openSetToRead, openSetToWrite } from "./found-set.ts";
@@ -17,63 +17,47 @@ import { vectorCost } from "./scan-cost.ts";
 import { attributeProblem } from "./vadd.ts";
 
 /** VISMEMBER key element */
-export const vismember: ReadCommand = {
-  kind: "read",
-  name: "vismember",
+export const vismember: ReadCommand = read("vismember", "vector-set", {
   summary: "Checks whether an element is in a vector set",
   complexity: "O(log(N)) for N elements",
   since: "8.2.0",
-  group: "vector-set",
   arity: 3,
   flags: ["readonly"],
-  categories: ["read", "slow"],
   keySpecs: READ_KEY,
   needsLevel: VECTOR_SETS_LEVEL,
-  arguments: [KEY, { name: "element", type: "string" }],
+  arguments: [KEY, arg("element", "string")],
   cost: seekCost,
-  run: runVismember,
-};
-
-function runVismember(context: KeyContext): void {
-  const found = openSetToRead(context);
-  if (found !== "refused") context.reply.boolean(found === "open" && findElement(context, 2));
-}
+  run(context) {
+    const found = openSetToRead(context);
+    if (found !== "refused") context.reply.boolean(found === "open" && findElement(context, 2));
+  },
+});
 
 /** VEMB key element [RAW] */
-export const vemb: ReadCommand = {
-  kind: "read",
-  name: "vemb",
+export const vemb: ReadCommand = read("vemb", "vector-set", {
   summary: "Returns the vector of an element at its stored precision",
   complexity: "O(log(N) + D): N elements of D numbers",
   since: "8.0.0",
-  group: "vector-set",
   arity: -3,
   flags: ["readonly", "fast"],
-  categories: ["read", "fast"],
   keySpecs: READ_KEY,
   needsLevel: VECTOR_SETS_LEVEL,
-  arguments: [
-    KEY,
-    { name: "element", type: "string" },
-    { name: "raw", type: "pure-token", token: "RAW", flags: ["optional"] },
-  ],
+  arguments: [KEY, arg("element", "string"), optional(word("RAW"))],
   cost: vectorCost,
-  run: runVemb,
-};
-
-function runVemb(context: KeyContext): void {
-  const { argv, reply } = context;
-  for (let index = 3; index < argv.count; index++) {
-    if (argv.isWord(index, "RAW")) continue;
-    reply.error("ERR invalid option");
-    return;
-  }
-  const found = openSetToRead(context);
-  if (found === "refused") return;
-  if (found === "absent" || !findElement(context, 2)) reply.nullBulk();
-  else if (argv.count > 3) replyRaw(context);
-  else replyNumbers(context);
-}
+  run(context) {
+    const { argv, reply } = context;
+    for (let index = 3; index < argv.count; index++) {
+      if (argv.isWord(index, "RAW")) continue;
+      reply.error("ERR invalid option");
+      return;
+    }
+    const found = openSetToRead(context);
+    if (found === "refused") return;
+    if (found === "absent" || !findElement(context, 2)) reply.nullBulk();
+    else if (argv.count > 3) replyRaw(context);
+    else replyNumbers(context);
+  },
+});
 
 function replyNumbers({ keyspace, reply }: KeyContext): void {
   const numbers = new Float32Array(keyspace.vectorSets.dimensions);
@@ -93,93 +77,75 @@ function replyRaw({ keyspace, reply }: KeyContext): void {
 }
 
 /** VGETATTR key element */
-export const vgetattr: ReadCommand = {
-  kind: "read",
-  name: "vgetattr",
+export const vgetattr: ReadCommand = read("vgetattr", "vector-set", {
   summary: "Returns the attribute of an element",
   complexity: "O(log(N)) for N elements",
   since: "8.0.0",
-  group: "vector-set",
   arity: 3,
   flags: ["readonly", "fast"],
-  categories: ["read", "fast"],
   keySpecs: READ_KEY,
   needsLevel: VECTOR_SETS_LEVEL,
-  arguments: [KEY, { name: "element", type: "string" }],
+  arguments: [KEY, arg("element", "string")],
   cost: seekCost,
-  run: runVgetattr,
-};
-
-function runVgetattr(context: KeyContext): void {
-  const found = openSetToRead(context);
-  if (found === "refused") return;
-  if (found === "open" && findElement(context, 2)) replyAttribute(context);
-  else context.reply.nullBulk();
-}
+  run(context) {
+    const found = openSetToRead(context);
+    if (found === "refused") return;
+    if (found === "open" && findElement(context, 2)) replyAttribute(context);
+    else context.reply.nullBulk();
+  },
+});
 
 /** VSETATTR key element json */
-export const vsetattr: WriteCommand = {
-  kind: "write",
-  name: "vsetattr",
+export const vsetattr: WriteCommand = write("vsetattr", "vector-set", {
   summary: "Sets the attribute of an element; an empty string removes it",
   differs: "an attribute is limited to 1 MiB",
   complexity: "O(log(N)) for N elements",
   since: "8.0.0",
-  group: "vector-set",
   arity: 4,
   flags: ["write", "fast"],
-  categories: ["write", "fast"],
   keySpecs: CHANGED_KEY,
   needsLevel: VECTOR_SETS_LEVEL,
-  arguments: [KEY, { name: "element", type: "string" }, { name: "json", type: "string" }],
+  arguments: [KEY, arg("element", "string"), arg("json", "string")],
   cost: costPerArgument(SEEK_NS),
-  run: runVsetattr,
-};
+  run(context) {
+    const { argv, keyspace, reply } = context;
+    const found = openSetToWrite(context);
+    if (found === "refused") return;
+    const problem = attributeProblem(argv, 3);
+    if (problem !== null) {
+      reply.error(problem);
+      return;
+    }
+    const isThere = found === "open" && findElement(context, 2);
+    if (isThere) {
+      keyspace.vectorSets.setAttribute(attribute.set(argv, 3));
+      context.changed(1, KeyEvent.Module, "vsetattr");
+    }
+    reply.boolean(isThere);
+  },
+});
 
 const attribute = new ArgumentRange();
 
-function runVsetattr(context: WriteContext): void {
-  const { argv, keyspace, reply } = context;
-  const found = openSetToWrite(context);
-  if (found === "refused") return;
-  const problem = attributeProblem(argv, 3);
-  if (problem !== null) {
-    reply.error(problem);
-    return;
-  }
-  const isThere = found === "open" && findElement(context, 2);
-  if (isThere) {
-    keyspace.vectorSets.setAttribute(attribute.set(argv, 3));
-    context.changed(1, KeyEvent.Module, "vsetattr");
-  }
-  reply.boolean(isThere);
-}
-
 /** VREM key element */
-export const vrem: WriteCommand = {
-  kind: "write",
-  name: "vrem",
+export const vrem: WriteCommand = write("vrem", "vector-set", {
   summary: "Removes an element from a vector set",
   complexity: "O(log(N)) for N elements",
   since: "8.0.0",
-  group: "vector-set",
   arity: 3,
   flags: ["write"],
-  categories: ["write", "slow"],
   keySpecs: REDUCED_KEY,
   needsLevel: VECTOR_SETS_LEVEL,
-  arguments: [KEY, { name: "element", type: "string" }],
+  arguments: [KEY, arg("element", "string")],
   cost: costPerArgument(SEEK_NS),
-  run: runVrem,
-};
-
-function runVrem(context: WriteContext): void {
-  const { argv, keyspace, reply } = context;
-  const found = openSetToWrite(context);
-  if (found === "refused") return;
-  const { vectorSets } = keyspace;
-  const isRemoved =
-    found === "open" && vectorSets.delete(argv.buffer, argv.starts[2], argv.ends[2]);
-  if (isRemoved) tellRemoval(context, 1, KeyEvent.Module, "vrem", vectorSets.count === 0);
-  reply.boolean(isRemoved);
-}
+  run(context) {
+    const { argv, keyspace, reply } = context;
+    const found = openSetToWrite(context);
+    if (found === "refused") return;
+    const { vectorSets } = keyspace;
+    const isRemoved =
+      found === "open" && vectorSets.delete(argv.buffer, argv.starts[2], argv.ends[2]);
+    if (isRemoved) tellRemoval(context, 1, KeyEvent.Module, "vrem", vectorSets.count === 0);
+    reply.boolean(isRemoved);
+  },
+});

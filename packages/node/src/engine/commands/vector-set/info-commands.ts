@@ -1,100 +1,82 @@
 /** The commands that describe a vector set. */
 import { VECTOR_SETS_LEVEL } from "../../feature-level.ts";
-import type { KeyContext, ReadCommand } from "../command.ts";
+import { KEY, read } from "../builders.ts";
+import type { ReadCommand } from "../command.ts";
 import { basicCost } from "../costs.ts";
-import { KEY } from "../key-specs.ts";
 import { READ_KEY } from "../sketch/key-specs.ts";
 import { openSetToRead } from "./found-set.ts";
 import { quantizationName } from "./quantization-name.ts";
 
 /** VCARD key */
-export const vcard: ReadCommand = {
-  kind: "read",
-  name: "vcard",
+export const vcard: ReadCommand = read("vcard", "vector-set", {
   summary: "Returns the number of elements of a vector set",
   complexity: "O(1)",
   since: "8.0.0",
-  group: "vector-set",
   arity: 2,
   flags: ["readonly", "fast"],
-  categories: ["read", "fast"],
   keySpecs: READ_KEY,
   needsLevel: VECTOR_SETS_LEVEL,
   arguments: [KEY],
   cost: basicCost,
-  run: runVcard,
-};
-
-function runVcard(context: KeyContext): void {
-  const found = openSetToRead(context);
-  if (found === "refused") return;
-  context.reply.integer(found === "open" ? context.keyspace.vectorSets.count : 0);
-}
+  run(context) {
+    const found = openSetToRead(context);
+    if (found === "refused") return;
+    context.reply.integer(found === "open" ? context.keyspace.vectorSets.count : 0);
+  },
+});
 
 /** VDIM key */
-export const vdim: ReadCommand = {
-  kind: "read",
-  name: "vdim",
+export const vdim: ReadCommand = read("vdim", "vector-set", {
   summary: "Returns the dimension of the vectors in a vector set",
   complexity: "O(1)",
   since: "8.0.0",
-  group: "vector-set",
   arity: 2,
   flags: ["readonly", "fast"],
-  categories: ["read", "fast"],
   keySpecs: READ_KEY,
   needsLevel: VECTOR_SETS_LEVEL,
   arguments: [KEY],
   cost: basicCost,
-  run: runVdim,
-};
-
-function runVdim(context: KeyContext): void {
-  const found = openSetToRead(context);
-  if (found === "absent") context.reply.error("ERR key does not exist");
-  if (found === "open") context.reply.integer(context.keyspace.vectorSets.dimensions);
-}
+  run(context) {
+    const found = openSetToRead(context);
+    if (found === "absent") context.reply.error("ERR key does not exist");
+    if (found === "open") context.reply.integer(context.keyspace.vectorSets.dimensions);
+  },
+});
 
 /** VINFO key */
-export const vinfo: ReadCommand = {
-  kind: "read",
-  name: "vinfo",
+export const vinfo: ReadCommand = read("vinfo", "vector-set", {
   summary: "Returns information about a vector set",
   differs: "`max-level` is 0: the value itself has no graph",
   complexity: "O(1)",
   since: "8.0.0",
-  group: "vector-set",
   arity: 2,
   flags: ["readonly", "fast"],
-  categories: ["read", "fast"],
   keySpecs: READ_KEY,
   needsLevel: VECTOR_SETS_LEVEL,
   arguments: [KEY],
   cost: basicCost,
-  run: runVinfo,
-};
-
-function runVinfo(context: KeyContext): void {
-  const { keyspace, reply } = context;
-  const found = openSetToRead(context);
-  if (found === "absent") reply.nullArray();
-  if (found !== "open") return;
-  const set = keyspace.vectorSets;
-  const numbers: readonly (readonly [string, number])[] = [
-    ["hnsw-m", set.links],
-    ["vector-dim", set.dimensions],
-    ["projection-input-dim", set.inputDimensions],
-    ["size", set.count],
-    ["max-level", 0],
-    ["attributes-count", set.attributes],
-    ["vset-uid", set.uid],
-    ["hnsw-max-node-uid", set.newestId],
-  ];
-  reply.map(numbers.length + 1);
-  reply.simple("quant-type");
-  reply.simple(quantizationName(set.quantization));
-  for (const [name, value] of numbers) {
-    reply.simple(name);
-    reply.integer(value);
-  }
-}
+  run(context) {
+    const { keyspace, reply } = context;
+    const found = openSetToRead(context);
+    if (found === "absent") reply.nullArray();
+    if (found !== "open") return;
+    const set = keyspace.vectorSets;
+    const numbers: readonly (readonly [string, number])[] = [
+      ["hnsw-m", set.links],
+      ["vector-dim", set.dimensions],
+      ["projection-input-dim", set.inputDimensions],
+      ["size", set.count],
+      ["max-level", 0],
+      ["attributes-count", set.attributes],
+      ["vset-uid", set.uid],
+      ["hnsw-max-node-uid", set.newestId],
+    ];
+    reply.map(numbers.length + 1);
+    reply.simple("quant-type");
+    reply.simple(quantizationName(set.quantization));
+    for (const [name, value] of numbers) {
+      reply.simple(name);
+      reply.integer(value);
+    }
+  },
+});

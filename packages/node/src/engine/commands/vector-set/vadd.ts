@@ -2,6 +2,7 @@ import type { VectorForm } from "@ferrite/storage";
 import { VECTOR_SETS_LEVEL } from "../../feature-level.ts";
 import type { Argv } from "../../resp/argv.ts";
 import { ArgumentRange } from "../arguments/argument-range.ts";
+import { arg, KEY, oneOf, optional, word, write } from "../builders.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
 import { parseSmallInteger } from "../arguments/integer.ts";
 import { KeyEvent } from "../key-event.ts";
@@ -14,55 +15,34 @@ import { project } from "./projection.ts";
 import { INVALID_VECTOR, SentVector } from "./sent-vector.ts";
 import { VectorCode } from "./vector-code.ts";
 import { vectorCost } from "./scan-cost.ts";
-import { KEY } from "../key-specs.ts";
 
 /** VADD key [REDUCE dim] FP32 | VALUES vector element [CAS] [NOQUANT | Q8 | BIN] [EF ef] [SETATTR json] [M links] */
-export const vadd: WriteCommand = {
-  kind: "write",
-  name: "vadd",
+export const vadd: WriteCommand = write("vadd", "vector-set", {
   summary: "Adds an element to a vector set or updates its vector",
   differs:
     "rejects non-finite numbers, names over 64 KiB and attributes over 1 MiB; an empty " +
     "attribute means no attribute. `CAS` and `EF` have no effect",
   complexity: "O(log(N) + D): N elements of D numbers; O(D*log(D)) with `REDUCE`",
   since: "8.0.0",
-  group: "vector-set",
   arity: -5,
   flags: ["write", "denyoom"],
-  categories: ["write", "slow"],
   keySpecs: GROWN_KEY,
   needsLevel: VECTOR_SETS_LEVEL,
   arguments: [
     KEY,
-    { name: "dim", type: "integer", token: "REDUCE", flags: ["optional"] },
-    {
-      name: "format",
-      type: "oneof",
-      arguments: [
-        { name: "fp32", type: "pure-token", token: "FP32" },
-        { name: "values", type: "pure-token", token: "VALUES" },
-      ],
-    },
-    { name: "vector", type: "string" },
-    { name: "element", type: "string" },
-    { name: "cas", type: "pure-token", token: "CAS", flags: ["optional"] },
-    {
-      name: "quant_type",
-      type: "oneof",
-      flags: ["optional"],
-      arguments: [
-        { name: "noquant", type: "pure-token", token: "NOQUANT" },
-        { name: "bin", type: "pure-token", token: "BIN" },
-        { name: "q8", type: "pure-token", token: "Q8" },
-      ],
-    },
-    { name: "build-exploration-factor", type: "integer", token: "EF", flags: ["optional"] },
-    { name: "attributes", type: "string", token: "SETATTR", flags: ["optional"] },
-    { name: "numlinks", type: "integer", token: "M", flags: ["optional"] },
+    optional(arg("dim", "integer", "REDUCE")),
+    oneOf("format", word("FP32"), word("VALUES")),
+    arg("vector", "string"),
+    arg("element", "string"),
+    optional(word("CAS")),
+    optional(oneOf("quant_type", word("NOQUANT"), word("BIN"), word("Q8"))),
+    optional(arg("build-exploration-factor", "integer", "EF")),
+    optional(arg("attributes", "string", "SETATTR")),
+    optional(arg("numlinks", "integer", "M")),
   ],
   cost: vectorCost,
   run: runVadd,
-};
+});
 
 const FIRST = 2;
 const key = new ArgumentRange();

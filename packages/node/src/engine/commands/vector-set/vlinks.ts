@@ -1,5 +1,6 @@
 import { VECTOR_SETS_LEVEL } from "../../feature-level.ts";
 import { readKeptVector } from "../../rdb/kept-vector.ts";
+import { arg, KEY, optional, read, word } from "../builders.ts";
 import type { KeyContext, ReadCommand } from "../command.ts";
 import { wrongArityText } from "../registry/refusal.ts";
 import { READ_KEY } from "../sketch/key-specs.ts";
@@ -10,36 +11,27 @@ import { shortDecimal } from "../../resp/short-decimal.ts";
 import { VectorCode } from "./vector-code.ts";
 import { VectorDistance } from "./vector-distance.ts";
 import { vectorSearchCost } from "./scan-cost.ts";
-import { KEY } from "../key-specs.ts";
 
 /** What VSIM takes where nothing is said. */
 const AS_VSIM = { explored: 0, isExact: false } as const;
 
 /** VLINKS key element [WITHSCORES] */
-export const vlinks: ReadCommand = {
-  kind: "read",
-  name: "vlinks",
+export const vlinks: ReadCommand = read("vlinks", "vector-set", {
   summary: "Returns the neighbours of an element",
   differs:
     "the value stores no graph, so the reply has one layer with the nearest elements, up to the " +
     "number that Redis would link",
   complexity: "O(N*D) for N elements of D numbers",
   since: "8.0.0",
-  group: "vector-set",
   arity: -3,
   flags: ["readonly"],
-  categories: ["read", "slow"],
   keySpecs: READ_KEY,
   needsLevel: VECTOR_SETS_LEVEL,
-  arguments: [
-    KEY,
-    { name: "element", type: "string" },
-    { name: "withscores", type: "pure-token", token: "WITHSCORES", flags: ["optional"] },
-  ],
+  arguments: [KEY, arg("element", "string"), optional(word("WITHSCORES"))],
   cost: vectorSearchCost,
   run: runVlinks,
   searches: true,
-};
+});
 
 const code = new VectorCode();
 const direction = new VectorCode();

@@ -1,5 +1,6 @@
 import { VECTOR_SETS_LEVEL } from "../../feature-level.ts";
 import type { Argv } from "../../resp/argv.ts";
+import { arg, KEY, optional, read } from "../builders.ts";
 import type { KeyContext, ReadCommand } from "../command.ts";
 import { parseInteger } from "../arguments/integer.ts";
 import { drawRanks, randomRank, REPEATED_DRAWS_MAX } from "../random-ranks.ts";
@@ -7,41 +8,34 @@ import { wrongArityText } from "../registry/refusal.ts";
 import { READ_KEY } from "../sketch/key-specs.ts";
 import { openSetToRead } from "./found-set.ts";
 import { drawCost } from "../costs.ts";
-import { KEY } from "../key-specs.ts";
 
 /** VRANDMEMBER key [count] */
-export const vrandmember: ReadCommand = {
-  kind: "read",
-  name: "vrandmember",
+export const vrandmember: ReadCommand = read("vrandmember", "vector-set", {
   summary: "Returns random elements of a vector set",
   differs: "a count below -1,048,576 is rejected to limit the size of the reply",
   complexity: "O(log(N)) for each element returned",
   since: "8.0.0",
-  group: "vector-set",
   arity: -2,
   flags: ["readonly"],
-  categories: ["read", "slow"],
   keySpecs: READ_KEY,
   needsLevel: VECTOR_SETS_LEVEL,
-  arguments: [KEY, { name: "count", type: "integer", flags: ["optional"] }],
+  arguments: [KEY, optional(arg("count", "integer"))],
   tips: ["nondeterministic_output"],
   cost: drawCost,
-  run: runVrandmember,
-};
-
-function runVrandmember(context: KeyContext): void {
-  const { argv, keyspace, reply } = context;
-  const { vectorSets } = keyspace;
-  if (argv.count > 2) {
-    replySeveral(context);
-    return;
-  }
-  const found = openSetToRead(context);
-  if (found === "absent") reply.nullBulk();
-  if (found !== "open") return;
-  vectorSets.seek(randomRank(context, vectorSets.count));
-  reply.bulkRange(vectorSets.buffer, vectorSets.nameStart, vectorSets.nameEnd);
-}
+  run(context) {
+    const { argv, keyspace, reply } = context;
+    const { vectorSets } = keyspace;
+    if (argv.count > 2) {
+      replySeveral(context);
+      return;
+    }
+    const found = openSetToRead(context);
+    if (found === "absent") reply.nullBulk();
+    if (found !== "open") return;
+    vectorSets.seek(randomRank(context, vectorSets.count));
+    reply.bulkRange(vectorSets.buffer, vectorSets.nameStart, vectorSets.nameEnd);
+  },
+});
 
 /** Or an error text. */
 function readCount(argv: Argv): number | string {

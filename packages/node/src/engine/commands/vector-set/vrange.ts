@@ -1,36 +1,40 @@
 import type { ByteRange } from "@ferrite/storage";
 import { VECTOR_SETS_LEVEL } from "../../feature-level.ts";
 import type { Argv } from "../../resp/argv.ts";
+import { arg, KEY, optional, read } from "../builders.ts";
 import type { KeyContext, ReadCommand } from "../command.ts";
 import { parseInteger } from "../arguments/integer.ts";
 import { wrongArityText } from "../registry/refusal.ts";
 import { READ_KEY } from "../sketch/key-specs.ts";
 import { openSetToRead } from "./found-set.ts";
 import { basicCost } from "../costs.ts";
-import { KEY } from "../key-specs.ts";
 
 /** VRANGE key start end [count] */
-export const vrange: ReadCommand = {
-  kind: "read",
-  name: "vrange",
+export const vrange: ReadCommand = read("vrange", "vector-set", {
   summary: "Returns elements of a vector set in lexicographical order",
   complexity: "O(log(N) + M): N elements, of which M are returned",
   since: "8.4.0",
-  group: "vector-set",
   arity: -4,
   flags: ["readonly"],
-  categories: ["read", "slow"],
   keySpecs: READ_KEY,
   needsLevel: VECTOR_SETS_LEVEL,
-  arguments: [
-    KEY,
-    { name: "start", type: "string" },
-    { name: "end", type: "string" },
-    { name: "count", type: "integer", flags: ["optional"] },
-  ],
+  arguments: [KEY, arg("start", "string"), arg("end", "string"), optional(arg("count", "integer"))],
   cost: basicCost,
-  run: runVrange,
-};
+  run(context) {
+    const { argv, reply } = context;
+    const range = readRange(argv);
+    if (typeof range === "string") {
+      reply.error(range);
+      return;
+    }
+    const found = openSetToRead(context);
+    if (found === "absent") reply.array(0);
+    if (found !== "open") return;
+    const names = namesIn(context, range);
+    reply.array(names.length);
+    for (const name of names) reply.bulk(name);
+  },
+});
 
 /** "least" and "greatest" are `-` and `+`, and have no bytes. */
 interface Bound extends ByteRange {
@@ -40,21 +44,6 @@ interface Bound extends ByteRange {
 
 const NAME_NS = 500;
 const NAME_BYTES = 128;
-
-function runVrange(context: KeyContext): void {
-  const { argv, reply } = context;
-  const range = readRange(argv);
-  if (typeof range === "string") {
-    reply.error(range);
-    return;
-  }
-  const found = openSetToRead(context);
-  if (found === "absent") reply.array(0);
-  if (found !== "open") return;
-  const names = namesIn(context, range);
-  reply.array(names.length);
-  for (const name of names) reply.bulk(name);
-}
 
 interface NameRange {
   readonly start: Bound;

@@ -1,5 +1,6 @@
 import { VECTOR_SETS_LEVEL } from "../../feature-level.ts";
 import { readKeptVector } from "../../rdb/kept-vector.ts";
+import { arg, KEY, oneOf, optional, read, word } from "../builders.ts";
 import type { KeyContext, ReadCommand } from "../command.ts";
 import { READ_KEY } from "../sketch/key-specs.ts";
 import type { BestElements } from "./best-elements.ts";
@@ -15,15 +16,12 @@ import { inputProblem } from "./vadd.ts";
 import { VectorCode } from "./vector-code.ts";
 import { VectorDistance } from "./vector-distance.ts";
 import { vectorSearchCost } from "./scan-cost.ts";
-import { KEY } from "../key-specs.ts";
 
 /**
  * VSIM key ELE | FP32 | VALUES vector-or-element [WITHSCORES] [WITHATTRIBS] [COUNT count] [EPSILON distance] [EF ef]
  * [FILTER expression] [FILTER-EF ef] [TRUTH] [NOTHREAD]
  */
-export const vsim: ReadCommand = {
-  kind: "read",
-  name: "vsim",
+export const vsim: ReadCommand = read("vsim", "vector-set", {
   summary:
     "Finds the elements of a vector set that are most similar to a vector, or to one of them",
   differs:
@@ -31,64 +29,52 @@ export const vsim: ReadCommand = {
     "and `NOTHREAD` have no effect; transactions and scripts scan the whole set",
   complexity: "O(N*D) for N elements of D numbers",
   since: "8.0.0",
-  group: "vector-set",
   arity: -4,
   flags: ["readonly"],
-  categories: ["read", "slow"],
   keySpecs: READ_KEY,
   needsLevel: VECTOR_SETS_LEVEL,
   arguments: [
     KEY,
-    {
-      name: "format",
-      type: "oneof",
-      arguments: [
-        { name: "ele", type: "pure-token", token: "ELE" },
-        { name: "fp32", type: "pure-token", token: "FP32" },
-        { name: "values", type: "pure-token", token: "VALUES" },
-      ],
-    },
-    { name: "vector_or_element", type: "string" },
-    { name: "withscores", type: "pure-token", token: "WITHSCORES", flags: ["optional"] },
-    { name: "withattribs", type: "pure-token", token: "WITHATTRIBS", flags: ["optional"] },
-    { name: "count", type: "integer", token: "COUNT", flags: ["optional"] },
-    { name: "max_distance", type: "double", token: "EPSILON", flags: ["optional"] },
-    { name: "search-exploration-factor", type: "integer", token: "EF", flags: ["optional"] },
-    { name: "expression", type: "string", token: "FILTER", flags: ["optional"] },
-    { name: "max-filtering-effort", type: "integer", token: "FILTER-EF", flags: ["optional"] },
-    { name: "truth", type: "pure-token", token: "TRUTH", flags: ["optional"] },
-    { name: "nothread", type: "pure-token", token: "NOTHREAD", flags: ["optional"] },
+    oneOf("format", word("ELE"), word("FP32"), word("VALUES")),
+    arg("vector_or_element", "string"),
+    optional(word("WITHSCORES")),
+    optional(word("WITHATTRIBS")),
+    optional(arg("count", "integer", "COUNT")),
+    optional(arg("max_distance", "double", "EPSILON")),
+    optional(arg("search-exploration-factor", "integer", "EF")),
+    optional(arg("expression", "string", "FILTER")),
+    optional(arg("max-filtering-effort", "integer", "FILTER-EF")),
+    optional(word("TRUTH")),
+    optional(word("NOTHREAD")),
   ],
   cost: vectorSearchCost,
-  run: runVsim,
+  run(context) {
+    const { argv, keyspace, reply } = context;
+    const found = openSetToRead(context);
+    if (found === "absent") reply.array(0);
+    if (found !== "open") return;
+    const options = readVector(context) ?? readSearchOptions(argv, vector.next);
+    if (typeof options === "string") {
+      reply.error(options);
+      return;
+    }
+    const { vectorSets } = keyspace;
+    const distance = new VectorDistance(vectorSets, code.encode(vector.numbers, vectorSets));
+    const picked = pickCandidates(context, options, { vector: vector.numbers, distance });
+    if (picked === "none") return;
+    const { count, epsilon, filter } = options;
+    const wanted = { count, distanceMax: 2 * Math.fround(epsilon), filter };
+    const best =
+      picked === "all"
+        ? nearestOfAll(vectorSets, distance, wanted)
+        : nearestOf(vectorSets, picked, distance, wanted);
+    replyElements(context, best, options);
+  },
   searches: true,
-};
+});
 
 const vector = new SentVector();
 const code = new VectorCode();
-
-function runVsim(context: KeyContext): void {
-  const { argv, keyspace, reply } = context;
-  const found = openSetToRead(context);
-  if (found === "absent") reply.array(0);
-  if (found !== "open") return;
-  const options = readVector(context) ?? readSearchOptions(argv, vector.next);
-  if (typeof options === "string") {
-    reply.error(options);
-    return;
-  }
-  const { vectorSets } = keyspace;
-  const distance = new VectorDistance(vectorSets, code.encode(vector.numbers, vectorSets));
-  const picked = pickCandidates(context, options, { vector: vector.numbers, distance });
-  if (picked === "none") return;
-  const { count, epsilon, filter } = options;
-  const wanted = { count, distanceMax: 2 * Math.fround(epsilon), filter };
-  const best =
-    picked === "all"
-      ? nearestOfAll(vectorSets, distance, wanted)
-      : nearestOf(vectorSets, picked, distance, wanted);
-  replyElements(context, best, options);
-}
 
 /** Puts what the request is about into `vector`. An error text, or null. */
 function readVector(context: KeyContext): string | null {

@@ -2,6 +2,7 @@
 import { BASE_LEVEL } from "../../../feature-level.ts";
 import type { Reply } from "../../../resp/reply.ts";
 import { answerLater } from "../../acl/answer-later.ts";
+import { container, edge } from "../../builders.ts";
 import type { ContainerCommand, EdgeCommand, LaterContext } from "../../command.ts";
 import { replyHelp } from "../../registry/help.ts";
 import type { AtRestStatus, AtRestView, FileCount } from "../../views/at-rest-view.ts";
@@ -25,30 +26,22 @@ function changeKeys(
 }
 
 /** FERRITE.ATREST STATUS: which keys are in use, and how many files are encrypted with which; never a key. */
-const atRestStatus: EdgeCommand = {
-  kind: "edge",
+const atRestStatus: EdgeCommand = edge("ferrite.atrest|status", "ferrite", {
   answersLater: true,
-  name: "ferrite.atrest|status",
   summary: "Returns information about encryption at rest on this node",
   complexity: "O(N) where N is the number of files of the data directory",
   since: "0.1.0",
-  group: "ferrite",
   arity: 2,
   needsLevel: BASE_LEVEL,
   flags: ["admin", "noscript", "loading", "stale"],
-  categories: ["admin", "slow", "dangerous"],
-  keySpecs: [],
-  arguments: [],
   tips: ["nondeterministic_output"],
-  run: runStatus,
-};
-
-function runStatus(context: LaterContext): void {
-  const answer = answerLater(context);
-  void context.server.atRest.look().then((status) => {
-    answer((reply) => writeStatus(reply, status));
-  });
-}
+  run(context) {
+    const answer = answerLater(context);
+    void context.server.atRest.look().then((status) => {
+      answer((reply) => writeStatus(reply, status));
+    });
+  },
+});
 
 function writeStatus(reply: Reply, status: AtRestStatus): void {
   const facts: readonly Fact[] = [
@@ -78,42 +71,30 @@ function countFacts(name: string, { files, bytes }: FileCount): readonly Fact[] 
 }
 
 /** FERRITE.ATREST ROTATE: a new node key. OK once it is durable; STATUS tells when the older one is gone (S40). */
-const atRestRotate: EdgeCommand = {
-  kind: "edge",
+const atRestRotate: EdgeCommand = edge("ferrite.atrest|rotate", "ferrite", {
   answersLater: true,
-  name: "ferrite.atrest|rotate",
   summary: "Generates a new node key and re-encrypts files in the background",
   complexity: "O(1)",
   since: "0.1.0",
-  group: "ferrite",
   arity: 2,
   needsLevel: BASE_LEVEL,
   flags: ["admin", "noscript", "loading", "stale"],
-  categories: ["admin", "slow", "dangerous"],
-  keySpecs: [],
-  arguments: [],
   tips: ["request_policy:all_nodes", "response_policy:all_succeeded"],
   run: (context) => changeKeys(context, (atRest) => atRest.rotate(context.client)),
-};
+});
 
 /** FERRITE.ATREST REWRAP: rewraps the keyring with the first key of the file or the newest version in Vault (S40). */
-const atRestRewrap: EdgeCommand = {
-  kind: "edge",
+const atRestRewrap: EdgeCommand = edge("ferrite.atrest|rewrap", "ferrite", {
   answersLater: true,
-  name: "ferrite.atrest|rewrap",
   summary: "Rewraps this node's keys with the current key-encryption key",
   complexity: "O(1)",
   since: "0.1.0",
-  group: "ferrite",
   arity: 2,
   needsLevel: BASE_LEVEL,
   flags: ["admin", "noscript", "loading", "stale"],
-  categories: ["admin", "slow", "dangerous"],
-  keySpecs: [],
-  arguments: [],
   tips: ["request_policy:all_nodes", "response_policy:all_succeeded"],
   run: (context) => changeKeys(context, (atRest) => atRest.rewrap(context.client)),
-};
+});
 
 const LINES: readonly string[] = [
   "REWRAP",
@@ -126,35 +107,23 @@ const LINES: readonly string[] = [
 ];
 
 /** FERRITE.ATREST HELP */
-const atRestHelp: EdgeCommand = {
-  kind: "edge",
-  name: "ferrite.atrest|help",
+const atRestHelp: EdgeCommand = edge("ferrite.atrest|help", "ferrite", {
   summary: "Returns help text for the subcommands",
   complexity: "O(1)",
   since: "0.1.0",
-  group: "ferrite",
   arity: 2,
   needsLevel: BASE_LEVEL,
   flags: ["loading", "stale"],
-  categories: ["slow"],
-  keySpecs: [],
-  arguments: [],
   run: (context) => replyHelp(context, "FERRITE.ATREST", LINES),
-};
+});
 
 /** FERRITE.ATREST: encryption at rest on the node that is asked. */
-export const ferriteAtRest: ContainerCommand = {
-  kind: "container",
-  name: "ferrite.atrest",
+export const ferriteAtRest: ContainerCommand = container("ferrite.atrest", "ferrite", {
   summary: "A container for commands about encryption at rest on this node",
   complexity: "Depends on the subcommand",
   since: "0.1.0",
-  group: "ferrite",
   arity: -2,
   needsLevel: BASE_LEVEL,
-  flags: [],
-  categories: ["admin", "slow", "dangerous"],
-  keySpecs: [],
-  arguments: [],
+  categories: ["admin", "dangerous"],
   subcommands: [atRestHelp, atRestRewrap, atRestRotate, atRestStatus],
-};
+});

@@ -1,7 +1,8 @@
 /** FERRITE.AUDIT and its subcommands. */
 import { BASE_LEVEL } from "../../../feature-level.ts";
 import type { Reply } from "../../../resp/reply.ts";
-import type { ContainerCommand, EdgeCommand, EdgeContext, LaterContext } from "../../command.ts";
+import { arg, container, edge, optional } from "../../builders.ts";
+import type { ContainerCommand, EdgeCommand } from "../../command.ts";
 import { SYNTAX_ERROR } from "../../error-texts.ts";
 import { replyHelp } from "../../registry/help.ts";
 import type { SinkStatus } from "../../views/audit-log-view.ts";
@@ -10,53 +11,45 @@ import { replyFacts, type Fact } from "../facts-reply.ts";
 import { COUNT_DEFAULT, COUNT_RANGE, readCount, replyPage, SEQUENCE_RANGE } from "./audit-page.ts";
 
 /** FERRITE.AUDIT STATUS: the head of the chain, what the cluster has witnessed, and how files and receivers are. */
-const auditStatus: EdgeCommand = {
-  kind: "edge",
-  name: "ferrite.audit|status",
+const auditStatus: EdgeCommand = edge("ferrite.audit|status", "ferrite", {
   summary: "Returns the status of this node's audit log and the anchors of all nodes",
   complexity: "O(N) where N is the number of nodes",
   since: "0.1.0",
-  group: "ferrite",
   arity: 2,
   needsLevel: BASE_LEVEL,
   flags: ["admin", "noscript", "loading", "stale"],
-  categories: ["admin", "slow", "dangerous"],
-  keySpecs: [],
-  arguments: [],
   tips: ["nondeterministic_output"],
-  run: runStatus,
-};
-
-function runStatus({ reply, server }: EdgeContext): void {
-  const status = server.audit.log?.status();
-  if (status === undefined) return reply.error("ERR the audit log is disabled on this node");
-  const facts: readonly Fact[] = [
-    ["enabled", Number(status.enabled)],
-    ["node_id", server.replica.nodeId],
-    ["chain", status.chain],
-    ["sequence", status.head.sequence],
-    ["head", status.head.hash],
-    ["anchored_sequence", status.anchored?.sequence ?? null],
-    ["anchored_head", status.anchored?.hash ?? null],
-    ["records", status.records],
-    ["dropped", status.dropped],
-    ["repeated", status.repeated],
-    ["refusal", status.refusal],
-  ];
-  replyFacts(reply, facts, 2);
-  reply.bulkText("anchors");
-  reply.array(status.anchors.length);
-  for (const [nodeId, { sequence, hash }] of status.anchors) {
-    replyFacts(reply, [
-      ["node_id", nodeId],
-      ["sequence", sequence],
-      ["head", hash],
-    ]);
-  }
-  reply.bulkText("sinks");
-  reply.array(status.sinks.length);
-  for (const sink of status.sinks) replySink(reply, sink);
-}
+  run({ reply, server }) {
+    const status = server.audit.log?.status();
+    if (status === undefined) return reply.error("ERR the audit log is disabled on this node");
+    const facts: readonly Fact[] = [
+      ["enabled", Number(status.enabled)],
+      ["node_id", server.replica.nodeId],
+      ["chain", status.chain],
+      ["sequence", status.head.sequence],
+      ["head", status.head.hash],
+      ["anchored_sequence", status.anchored?.sequence ?? null],
+      ["anchored_head", status.anchored?.hash ?? null],
+      ["records", status.records],
+      ["dropped", status.dropped],
+      ["repeated", status.repeated],
+      ["refusal", status.refusal],
+    ];
+    replyFacts(reply, facts, 2);
+    reply.bulkText("anchors");
+    reply.array(status.anchors.length);
+    for (const [nodeId, { sequence, hash }] of status.anchors) {
+      replyFacts(reply, [
+        ["node_id", nodeId],
+        ["sequence", sequence],
+        ["head", hash],
+      ]);
+    }
+    reply.bulkText("sinks");
+    reply.array(status.sinks.length);
+    for (const sink of status.sinks) replySink(reply, sink);
+  },
+});
 
 function replySink(reply: Reply, sink: SinkStatus): void {
   const facts: readonly Fact[] = [
@@ -72,78 +65,61 @@ function replySink(reply: Reply, sink: SinkStatus): void {
 }
 
 /** FERRITE.AUDIT RECENT count: the newest records, newest first (F89). */
-const auditRecent: EdgeCommand = {
-  kind: "edge",
+const auditRecent: EdgeCommand = edge("ferrite.audit|recent", "ferrite", {
   answersLater: true,
-  name: "ferrite.audit|recent",
   summary: "Returns the most recent audit records",
   complexity: "O(N) where N is the number of records returned",
   since: "0.1.0",
-  group: "ferrite",
   arity: 3,
   needsLevel: BASE_LEVEL,
   flags: ["admin", "noscript", "loading", "stale"],
-  categories: ["admin", "slow", "dangerous"],
-  keySpecs: [],
-  arguments: [{ name: "count", type: "integer" }],
+  arguments: [arg("count", "integer")],
   tips: ["nondeterministic_output"],
-  run: runRecent,
-};
-
-function runRecent(context: LaterContext): void {
-  const count = readCount(context, 2, COUNT_RANGE);
-  if (count === null) return;
-  replyPage(context, (log, done) => {
-    let isWanted = true;
-    log.newest(count, (page) => {
-      if (isWanted) done(page);
+  run(context) {
+    const count = readCount(context, 2, COUNT_RANGE);
+    if (count === null) return;
+    replyPage(context, (log, done) => {
+      let isWanted = true;
+      log.newest(count, (page) => {
+        if (isWanted) done(page);
+      });
+      return () => {
+        isWanted = false;
+      };
     });
-    return () => {
-      isWanted = false;
-    };
-  });
-}
+  },
+});
 
 /** FERRITE.AUDIT SINCE sequence [COUNT count]: what was recorded after that record, oldest first. */
-const auditSince: EdgeCommand = {
-  kind: "edge",
+const auditSince: EdgeCommand = edge("ferrite.audit|since", "ferrite", {
   answersLater: true,
-  name: "ferrite.audit|since",
   summary: "Returns the audit records after a sequence number",
   complexity: "O(N) where N is the number of records returned",
   since: "0.1.0",
-  group: "ferrite",
   arity: -3,
   needsLevel: BASE_LEVEL,
   flags: ["admin", "noscript", "loading", "stale"],
-  categories: ["admin", "slow", "dangerous"],
-  keySpecs: [],
-  arguments: [
-    { name: "sequence", type: "integer" },
-    { name: "count", type: "integer", token: "COUNT", flags: ["optional"] },
-  ],
+  arguments: [arg("sequence", "integer"), optional(arg("count", "integer", "COUNT"))],
   tips: ["nondeterministic_output"],
-  run: runSince,
-};
-
-function runSince(context: LaterContext): void {
-  const { argv, reply } = context;
-  const hasCount = argv.count === 5 && argv.isWord(3, "COUNT");
-  if (argv.count !== 3 && !hasCount) return reply.error(SYNTAX_ERROR);
-  const after = readCount(context, 2, SEQUENCE_RANGE);
-  if (after === null) return undefined;
-  const count = hasCount ? readCount(context, 4, COUNT_RANGE) : COUNT_DEFAULT;
-  if (count === null) return undefined;
-  return replyPage(context, (log, done) => {
-    let isWanted = true;
-    log.since(after, count, (page) => {
-      if (isWanted) done(page);
+  run(context) {
+    const { argv, reply } = context;
+    const hasCount = argv.count === 5 && argv.isWord(3, "COUNT");
+    if (argv.count !== 3 && !hasCount) return reply.error(SYNTAX_ERROR);
+    const after = readCount(context, 2, SEQUENCE_RANGE);
+    if (after === null) return undefined;
+    const count = hasCount ? readCount(context, 4, COUNT_RANGE) : COUNT_DEFAULT;
+    if (count === null) return undefined;
+    return replyPage(context, (log, done) => {
+      let isWanted = true;
+      log.since(after, count, (page) => {
+        if (isWanted) done(page);
+      });
+      return () => {
+        isWanted = false;
+      };
     });
-    return () => {
-      isWanted = false;
-    };
-  });
-}
+  },
+});
 
 const TIMEOUT_MS_DEFAULT = 30_000;
 const TIMEOUT_RANGE = { min: 1, max: 300_000 } as const;
@@ -152,41 +128,31 @@ const TIMEOUT_RANGE = { min: 1, max: 300_000 } as const;
  * FERRITE.AUDIT FOLLOW sequence [timeout-ms]: like SINCE, but waits until there is a record. The client repeats it
  * with the sequence of the last record it received, so a broken connection loses no record.
  */
-const auditFollow: EdgeCommand = {
-  kind: "edge",
+const auditFollow: EdgeCommand = edge("ferrite.audit|follow", "ferrite", {
   answersLater: true,
-  name: "ferrite.audit|follow",
   summary: "Blocks until there are audit records after a sequence number",
   complexity: "O(N) where N is the number of records returned",
   since: "0.1.0",
-  group: "ferrite",
   arity: -3,
   needsLevel: BASE_LEVEL,
   flags: ["admin", "noscript", "blocking", "loading", "stale"],
-  categories: ["admin", "slow", "blocking", "dangerous"],
-  keySpecs: [],
-  arguments: [
-    { name: "sequence", type: "integer" },
-    { name: "timeout-ms", type: "integer", flags: ["optional"] },
-  ],
+  arguments: [arg("sequence", "integer"), optional(arg("timeout-ms", "integer"))],
   tips: ["nondeterministic_output"],
-  run: runFollow,
-};
-
-function runFollow(context: LaterContext): void {
-  const { argv, reply } = context;
-  if (argv.count > 4)
-    return reply.error("ERR wrong number of arguments for 'ferrite.audit|follow' command");
-  const after = readCount(context, 2, SEQUENCE_RANGE);
-  if (after === null) return undefined;
-  const timeoutMs = argv.count === 4 ? readCount(context, 3, TIMEOUT_RANGE) : TIMEOUT_MS_DEFAULT;
-  if (timeoutMs === null) return undefined;
-  return replyPage(
-    context,
-    (log, done) => log.follow({ after, count: COUNT_DEFAULT, timeoutMs }, done),
-    staysBlocked,
-  );
-}
+  run(context) {
+    const { argv, reply } = context;
+    if (argv.count > 4)
+      return reply.error("ERR wrong number of arguments for 'ferrite.audit|follow' command");
+    const after = readCount(context, 2, SEQUENCE_RANGE);
+    if (after === null) return undefined;
+    const timeoutMs = argv.count === 4 ? readCount(context, 3, TIMEOUT_RANGE) : TIMEOUT_MS_DEFAULT;
+    if (timeoutMs === null) return undefined;
+    return replyPage(
+      context,
+      (log, done) => log.follow({ after, count: COUNT_DEFAULT, timeoutMs }, done),
+      staysBlocked,
+    );
+  },
+});
 
 const LINES: readonly string[] = [
   "RECENT <count>",
@@ -200,35 +166,23 @@ const LINES: readonly string[] = [
 ];
 
 /** FERRITE.AUDIT HELP */
-const auditHelp: EdgeCommand = {
-  kind: "edge",
-  name: "ferrite.audit|help",
+const auditHelp: EdgeCommand = edge("ferrite.audit|help", "ferrite", {
   summary: "Returns help text for the subcommands",
   complexity: "O(1)",
   since: "0.1.0",
-  group: "ferrite",
   arity: 2,
   needsLevel: BASE_LEVEL,
   flags: ["loading", "stale"],
-  categories: ["slow"],
-  keySpecs: [],
-  arguments: [],
   run: (context) => replyHelp(context, "FERRITE.AUDIT", LINES),
-};
+});
 
 /** FERRITE.AUDIT: the audit trail of the node that is asked. */
-export const ferriteAudit: ContainerCommand = {
-  kind: "container",
-  name: "ferrite.audit",
+export const ferriteAudit: ContainerCommand = container("ferrite.audit", "ferrite", {
   summary: "A container for commands that read the audit log of this node",
   complexity: "Depends on the subcommand",
   since: "0.1.0",
-  group: "ferrite",
   arity: -2,
   needsLevel: BASE_LEVEL,
-  flags: [],
-  categories: ["admin", "slow", "dangerous"],
-  keySpecs: [],
-  arguments: [],
+  categories: ["admin", "dangerous"],
   subcommands: [auditFollow, auditHelp, auditRecent, auditSince, auditStatus],
-};
+});

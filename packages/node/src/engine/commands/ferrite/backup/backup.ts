@@ -3,7 +3,8 @@ import type { SnapshotMeta } from "@ferrite/raft";
 import { BACKUP_STORED_LEVEL, BASE_LEVEL } from "../../../feature-level.ts";
 import type { Reply } from "../../../resp/reply.ts";
 import { answerLater } from "../../acl/answer-later.ts";
-import type { ContainerCommand, EdgeCommand, EdgeContext, LaterContext } from "../../command.ts";
+import { arg, container, edge, optional, word } from "../../builders.ts";
+import type { ContainerCommand, EdgeCommand, EdgeContext } from "../../command.ts";
 import { SYNTAX_ERROR } from "../../error-texts.ts";
 import { replyHelp } from "../../registry/help.ts";
 import type { BackupReader } from "../../views/backups-view.ts";
@@ -31,39 +32,32 @@ function readerOf({ server, client: { id } }: EdgeContext): BackupReader {
  * FERRITE.BACKUP BEGIN [STALE]: holds a snapshot with all writes that were answered before, whichever node answered them;
  * with STALE one of what this node has. Answered when it is durable. Its parts are read with FERRITE.BACKUP READ.
  */
-const backupBegin: EdgeCommand = {
-  kind: "edge",
+const backupBegin: EdgeCommand = edge("ferrite.backup|begin", "ferrite", {
   answersLater: true,
-  name: "ferrite.backup|begin",
   summary: "Writes a snapshot of all keys and users and retains it for reading",
   complexity: "O(N) where N is the size of the data, in time slices",
   since: "0.1.0",
-  group: "ferrite",
   arity: -2,
   needsLevel: BASE_LEVEL,
   flags: ["admin", "noscript", "stale"],
-  categories: ["admin", "slow", "dangerous"],
-  keySpecs: [],
   readsAllKeys: true,
-  arguments: [{ name: "stale", type: "pure-token", token: "STALE", flags: ["optional"] }],
+  arguments: [optional(word("STALE"))],
   tips: ["nondeterministic_output"],
-  run: runBegin,
-};
-
-function runBegin(context: LaterContext): void {
-  const { argv, server, reply } = context;
-  const isStale = argv.count === 3 && argv.isWord(2, "STALE");
-  if (argv.count > 2 && !isStale) return reply.error(SYNTAX_ERROR);
-  const answer = answerLater(context);
-  const name = newBackupName(server);
-  const { clusterId, nodeName, backups } = server.replica;
-  return backups.begin(name, { isFresh: !isStale, reader: readerOf(context) }, (held) => {
-    answer((later) => {
-      if (typeof held === "string") later.error(held);
-      else writeHeld(later, held, { backup: name, cluster_id: clusterId, node: nodeName });
+  run(context) {
+    const { argv, server, reply } = context;
+    const isStale = argv.count === 3 && argv.isWord(2, "STALE");
+    if (argv.count > 2 && !isStale) return reply.error(SYNTAX_ERROR);
+    const answer = answerLater(context);
+    const name = newBackupName(server);
+    const { clusterId, nodeName, backups } = server.replica;
+    return backups.begin(name, { isFresh: !isStale, reader: readerOf(context) }, (held) => {
+      answer((later) => {
+        if (typeof held === "string") later.error(held);
+        else writeHeld(later, held, { backup: name, cluster_id: clusterId, node: nodeName });
+      });
     });
-  });
-}
+  },
+});
 
 function writeHeld(
   reply: Reply,
@@ -84,158 +78,122 @@ function writeHeld(
 const BACKUP_PART_BYTES_MAX: number = 4 * 1024 * 1024;
 
 /** FERRITE.BACKUP READ backup offset length: bytes of what BEGIN holds; fewer only at its end. */
-const backupRead: EdgeCommand = {
-  kind: "edge",
+const backupRead: EdgeCommand = edge("ferrite.backup|read", "ferrite", {
   answersLater: true,
-  name: "ferrite.backup|read",
   summary: "Returns a byte range of a retained snapshot",
   complexity: "O(N) where N is the number of bytes returned",
   since: "0.1.0",
-  group: "ferrite",
   arity: 5,
   needsLevel: BASE_LEVEL,
   flags: ["admin", "noscript", "stale"],
-  categories: ["admin", "slow", "dangerous"],
-  keySpecs: [],
   readsAllKeys: true,
-  arguments: [
-    { name: "backup", type: "string" },
-    { name: "offset", type: "integer" },
-    { name: "length", type: "integer" },
-  ],
+  arguments: [arg("backup", "string"), arg("offset", "integer"), arg("length", "integer")],
   tips: ["nondeterministic_output"],
-  run: runRead,
-};
-
-function runRead(context: LaterContext): void {
-  const { argv, server } = context;
-  const offsetBytes = readCount(context, 3, SEQUENCE_RANGE);
-  if (offsetBytes === null) return undefined;
-  const lengthBytes = readCount(context, 4, { min: 1, max: BACKUP_PART_BYTES_MAX });
-  if (lengthBytes === null) return undefined;
-  const name = argv.latin1(2);
-  const answer = answerLater(context);
-  return server.replica.backups.read(name, { offsetBytes, lengthBytes }, (bytes) => {
-    answer((later) => {
-      if (typeof bytes === "string") later.error(bytes);
-      else later.bulk(bytes);
+  run(context) {
+    const { argv, server } = context;
+    const offsetBytes = readCount(context, 3, SEQUENCE_RANGE);
+    if (offsetBytes === null) return undefined;
+    const lengthBytes = readCount(context, 4, { min: 1, max: BACKUP_PART_BYTES_MAX });
+    if (lengthBytes === null) return undefined;
+    const name = argv.latin1(2);
+    const answer = answerLater(context);
+    return server.replica.backups.read(name, { offsetBytes, lengthBytes }, (bytes) => {
+      answer((later) => {
+        if (typeof bytes === "string") later.error(bytes);
+        else later.bulk(bytes);
+      });
     });
-  });
-}
+  },
+});
 
 /** FERRITE.BACKUP END backup: the snapshot may go, or nobody follows the log any more. Without it that takes ten minutes. */
-const backupEnd: EdgeCommand = {
-  kind: "edge",
-  name: "ferrite.backup|end",
+const backupEnd: EdgeCommand = edge("ferrite.backup|end", "ferrite", {
   summary: "Releases a backup snapshot or stops following the log",
   complexity: "O(1)",
   since: "0.1.0",
-  group: "ferrite",
   arity: 3,
   needsLevel: BASE_LEVEL,
   flags: ["admin", "noscript", "stale"],
-  categories: ["admin", "slow", "dangerous"],
-  keySpecs: [],
-  arguments: [{ name: "backup", type: "string" }],
+  arguments: [arg("backup", "string")],
   run: ({ argv, reply, server }) => {
     server.replica.backups.end(argv.latin1(2));
     reply.ok();
   },
-};
+});
 
 /**
  * FERRITE.BACKUP LOG backup index: the entries that this node has applied behind that index. Null when it has forgotten them:
  * what follows needs another backup to stand on.
  */
-const backupLog: EdgeCommand = {
-  kind: "edge",
+const backupLog: EdgeCommand = edge("ferrite.backup|log", "ferrite", {
   answersLater: true,
-  name: "ferrite.backup|log",
   summary: "Returns the Raft log entries after an index",
   complexity: "O(N) where N is the number of bytes returned",
   since: "0.1.0",
-  group: "ferrite",
   arity: 4,
   needsLevel: BASE_LEVEL,
   flags: ["admin", "noscript", "stale"],
-  categories: ["admin", "slow", "dangerous"],
-  keySpecs: [],
   readsAllKeys: true,
-  arguments: [
-    { name: "backup", type: "string" },
-    { name: "index", type: "integer" },
-  ],
+  arguments: [arg("backup", "string"), arg("index", "integer")],
   tips: ["nondeterministic_output"],
-  run: runLog,
-};
+  run(context) {
+    const { argv, reply, server } = context;
+    const after = readCount(context, 3, SEQUENCE_RANGE);
+    if (after === null) return undefined;
+    if (server.shards.isSharded) return reply.error(NO_ARCHIVE_OF_SHARDS);
+    const { replica } = server;
+    const entries = replica.backups.log(argv.latin1(2), after);
+    if (entries === null) return reply.nullBulk();
+    if (typeof entries === "string") return reply.error(entries);
+    const isCutOff = replica.leaderId() === null && replica.writeRefusal() !== null;
+    // To say that there is nothing new would keep who asks here, while the others go on.
+    return entries.length === 0 && isCutOff ? reply.error(CUT_OFF) : reply.bulk(entries);
+  },
+});
 
 const CUT_OFF = "CLUSTERDOWN this node knows no leader; its log may be out of date";
 
-function runLog(context: LaterContext): void {
-  const { argv, reply, server } = context;
-  const after = readCount(context, 3, SEQUENCE_RANGE);
-  if (after === null) return undefined;
-  if (server.shards.isSharded) return reply.error(NO_ARCHIVE_OF_SHARDS);
-  const { replica } = server;
-  const entries = replica.backups.log(argv.latin1(2), after);
-  if (entries === null) return reply.nullBulk();
-  if (typeof entries === "string") return reply.error(entries);
-  const isCutOff = replica.leaderId() === null && replica.writeRefusal() !== null;
-  // To say that there is nothing new would keep who asks here, while the others go on.
-  return entries.length === 0 && isCutOff ? reply.error(CUT_OFF) : reply.bulk(entries);
-}
-
 /** FERRITE.BACKUP FOLLOW: the name by which FERRITE.BACKUP LOG answers from now on. This one is in the trail, and each part not. */
-const backupFollow: EdgeCommand = {
-  kind: "edge",
-  name: "ferrite.backup|follow",
+const backupFollow: EdgeCommand = edge("ferrite.backup|follow", "ferrite", {
   summary: "Starts following the Raft log",
   complexity: "O(1)",
   since: "0.1.0",
-  group: "ferrite",
   arity: 2,
   needsLevel: BASE_LEVEL,
   flags: ["admin", "noscript", "stale"],
-  categories: ["admin", "slow", "dangerous"],
-  keySpecs: [],
   readsAllKeys: true,
-  arguments: [],
   tips: ["nondeterministic_output"],
-  run: runFollow,
-};
-
-function runFollow(context: EdgeContext): void {
-  const { reply, server } = context;
-  if (server.shards.isSharded) return reply.error(NO_ARCHIVE_OF_SHARDS);
-  const { clusterId, nodeName, backups } = server.replica;
-  const name = newBackupName(server);
-  const refusal = backups.follow(name, readerOf(context));
-  if (refusal !== null) return reply.error(refusal);
-  const index = server.replica.appliedIndex();
-  replyFacts(reply, Object.entries({ backup: name, cluster_id: clusterId, node: nodeName, index }));
-  return undefined;
-}
+  run(context) {
+    const { reply, server } = context;
+    if (server.shards.isSharded) return reply.error(NO_ARCHIVE_OF_SHARDS);
+    const { clusterId, nodeName, backups } = server.replica;
+    const name = newBackupName(server);
+    const refusal = backups.follow(name, readerOf(context));
+    if (refusal !== null) return reply.error(refusal);
+    const index = server.replica.appliedIndex();
+    replyFacts(
+      reply,
+      Object.entries({ backup: name, cluster_id: clusterId, node: nodeName, index }),
+    );
+    return undefined;
+  },
+});
 
 /** FERRITE.BACKUP STORED backup: only the client knows whether the snapshot that it read has reached its destination. */
-const backupStored: EdgeCommand = {
-  kind: "edge",
-  name: "ferrite.backup|stored",
+const backupStored: EdgeCommand = edge("ferrite.backup|stored", "ferrite", {
   summary: "Reports that a backup was stored, for monitoring",
   complexity: "O(1)",
   since: "0.2.0",
-  group: "ferrite",
   arity: 3,
   needsLevel: BACKUP_STORED_LEVEL,
   flags: ["admin", "noscript", "stale"],
-  categories: ["admin", "slow", "dangerous"],
-  keySpecs: [],
-  arguments: [{ name: "backup", type: "string" }],
+  arguments: [arg("backup", "string")],
   run: ({ argv, reply, server }) => {
     const refusal = server.replica.backups.markStored(argv.latin1(2), server.nowMs());
     if (refusal === null) reply.ok();
     else reply.error(refusal);
   },
-};
+});
 
 const LINES: readonly string[] = [
   "BEGIN [STALE]",
@@ -254,36 +212,23 @@ const LINES: readonly string[] = [
 ];
 
 /** FERRITE.BACKUP HELP */
-const backupHelp: EdgeCommand = {
-  kind: "edge",
-  name: "ferrite.backup|help",
+const backupHelp: EdgeCommand = edge("ferrite.backup|help", "ferrite", {
   summary: "Returns help text for the subcommands",
   complexity: "O(1)",
   since: "0.1.0",
-  group: "ferrite",
   arity: 2,
   needsLevel: BASE_LEVEL,
   flags: ["loading", "stale"],
-  categories: ["slow"],
-  keySpecs: [],
-  arguments: [],
   run: (context) => replyHelp(context, "FERRITE.BACKUP", LINES),
-};
+});
 
 /** FERRITE.BACKUP: all data of this node at one position of the log, read in parts (`ferrite backup`). */
-export const ferriteBackup: ContainerCommand = {
-  kind: "container",
-  name: "ferrite.backup",
+export const ferriteBackup: ContainerCommand = container("ferrite.backup", "ferrite", {
   summary: "A container for backup commands",
   complexity: "Depends on the subcommand",
   since: "0.1.0",
-  group: "ferrite",
   arity: -2,
   needsLevel: BASE_LEVEL,
-  flags: [],
-  categories: ["slow"],
-  keySpecs: [],
-  arguments: [],
   subcommands: [
     backupBegin,
     backupRead,
@@ -293,4 +238,4 @@ export const ferriteBackup: ContainerCommand = {
     backupLog,
     backupHelp,
   ],
-};
+});

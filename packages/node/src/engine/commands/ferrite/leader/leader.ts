@@ -2,6 +2,7 @@
 import { BASE_LEVEL } from "../../../feature-level.ts";
 import type { Reply } from "../../../resp/reply.ts";
 import { answerLater } from "../../acl/answer-later.ts";
+import { arg, edge, optional } from "../../builders.ts";
 import type {
   CommandFacts,
   ContainerCommand,
@@ -32,31 +33,24 @@ function replyOutcome(reply: Reply, outcome: LeadershipOutcome): void {
 const TIMEOUT_MS = 10_000;
 
 /** FERRITE.LEADER TRANSFER [name]: answered when another node leads. Writes are held meanwhile, not failed (R51). */
-const leaderTransfer: EdgeCommand = {
-  kind: "edge",
+const leaderTransfer: EdgeCommand = edge("ferrite.leader|transfer", "ferrite", {
   answersLater: true,
-  name: "ferrite.leader|transfer",
   summary: "Transfers leadership to a member, or to the most up-to-date voter",
   complexity: "O(N) where N is the number of members",
   since: "0.1.0",
-  group: "ferrite",
   arity: -2,
   needsLevel: BASE_LEVEL,
   flags: ["admin", "noscript", "stale"],
-  categories: ["admin", "slow", "dangerous"],
-  keySpecs: [],
-  arguments: [{ name: "name", type: "string", flags: ["optional"] }],
-  run: runTransfer,
-};
-
-function runTransfer(context: LaterContext): void {
-  const { argv, reply } = context;
-  if (argv.count > 3) return reply.error("ERR syntax error");
-  const target = argv.count === 3 ? memberNamed(context, argv.latin1(2)) : null;
-  if (target === undefined) return reply.error("ERR no member has this name");
-  if (target?.isLeader === true) return reply.ok();
-  runTransferTo(context, target?.id ?? null);
-}
+  arguments: [optional(arg("name", "string"))],
+  run(context) {
+    const { argv, reply } = context;
+    if (argv.count > 3) return reply.error("ERR syntax error");
+    const target = argv.count === 3 ? memberNamed(context, argv.latin1(2)) : null;
+    if (target === undefined) return reply.error("ERR no member has this name");
+    if (target?.isLeader === true) return reply.ok();
+    runTransferTo(context, target?.id ?? null);
+  },
+});
 
 /** `target` is a node ID, or null for the most up-to-date voter. */
 export function runTransferTo(context: LaterContext, target: string | null): void {
@@ -76,56 +70,40 @@ function memberNamed(
 }
 
 /** FERRITE.LEADER STEPDOWN: the leader steps down at once, for any successor. Writes wait for the election. */
-const leaderStepdown: EdgeCommand = {
-  kind: "edge",
+const leaderStepdown: EdgeCommand = edge("ferrite.leader|stepdown", "ferrite", {
   answersLater: true,
-  name: "ferrite.leader|stepdown",
   summary: "Makes the leader step down without waiting for a successor",
   complexity: "O(1)",
   since: "0.1.0",
-  group: "ferrite",
   arity: 2,
   needsLevel: BASE_LEVEL,
   flags: ["admin", "noscript", "stale"],
-  categories: ["admin", "slow", "dangerous"],
-  keySpecs: [],
-  arguments: [],
-  run: runStepdown,
-};
-
-function runStepdown(context: LaterContext): void {
-  const answer = answerLater(context);
-  const options = { until: "accepted", timeoutMs: TIMEOUT_MS } as const;
-  context.server.replica.leadership.ask({ kind: "stepDown" }, options, (outcome) =>
-    answer((later) => replyOutcome(later, outcome)),
-  );
-}
+  run(context) {
+    const answer = answerLater(context);
+    const options = { until: "accepted", timeoutMs: TIMEOUT_MS } as const;
+    context.server.replica.leadership.ask({ kind: "stepDown" }, options, (outcome) =>
+      answer((later) => replyOutcome(later, outcome)),
+    );
+  },
+});
 
 /** FERRITE.LEADER CANCEL: the leader takes writes again. Who has been told to take over already may still do so. */
-const leaderCancel: EdgeCommand = {
-  kind: "edge",
+const leaderCancel: EdgeCommand = edge("ferrite.leader|cancel", "ferrite", {
   answersLater: true,
-  name: "ferrite.leader|cancel",
   summary: "Cancels a leadership transfer",
   complexity: "O(1)",
   since: "0.1.0",
-  group: "ferrite",
   arity: 2,
   needsLevel: BASE_LEVEL,
   flags: ["admin", "noscript", "stale"],
-  categories: ["admin", "slow", "dangerous"],
-  keySpecs: [],
-  arguments: [],
-  run: runCancel,
-};
-
-function runCancel(context: LaterContext): void {
-  const answer = answerLater(context);
-  const options = { until: "accepted", timeoutMs: TIMEOUT_MS } as const;
-  context.server.replica.leadership.ask({ kind: "cancel" }, options, (outcome) =>
-    answer((later) => replyOutcome(later, outcome)),
-  );
-}
+  run(context) {
+    const answer = answerLater(context);
+    const options = { until: "accepted", timeoutMs: TIMEOUT_MS } as const;
+    context.server.replica.leadership.ask({ kind: "cancel" }, options, (outcome) =>
+      answer((later) => replyOutcome(later, outcome)),
+    );
+  },
+});
 
 const LINES: readonly string[] = [
   "(no subcommand)",
@@ -140,21 +118,15 @@ const LINES: readonly string[] = [
 ];
 
 /** FERRITE.LEADER HELP */
-const leaderHelp: EdgeCommand = {
-  kind: "edge",
-  name: "ferrite.leader|help",
+const leaderHelp: EdgeCommand = edge("ferrite.leader|help", "ferrite", {
   summary: "Returns help text for the subcommands",
   complexity: "O(1)",
   since: "0.1.0",
-  group: "ferrite",
   arity: 2,
   needsLevel: BASE_LEVEL,
   flags: ["loading", "stale"],
-  categories: ["slow"],
-  keySpecs: [],
-  arguments: [],
   run: (context) => replyHelp(context, "FERRITE.LEADER", LINES),
-};
+});
 
 const FACTS: CommandFacts = {
   name: "ferrite.leader",

@@ -1,7 +1,8 @@
 /** FERRITE.MEMBER and its subcommands. */
 import { BASE_LEVEL } from "../../../feature-level.ts";
 import { parseSmallInteger } from "../../arguments/integer.ts";
-import type { ContainerCommand, EdgeCommand, EdgeContext, LaterContext } from "../../command.ts";
+import { arg, container, edge, optional, word } from "../../builders.ts";
+import type { ContainerCommand, EdgeCommand } from "../../command.ts";
 import { NOT_AN_INTEGER } from "../../error-texts.ts";
 import { replyHelp } from "../../registry/help.ts";
 import { replyFacts } from "../facts-reply.ts";
@@ -18,94 +19,79 @@ import {
 import { replyChange, replyMember } from "./member-reply.ts";
 
 /** FERRITE.MEMBER LIST: the members as this node has applied them, the change under way or the last one, and alarms. */
-const memberList: EdgeCommand = {
-  kind: "edge",
-  name: "ferrite.member|list",
+const memberList: EdgeCommand = edge("ferrite.member|list", "ferrite", {
   summary: "Lists the cluster members and the membership change in progress",
   complexity: "O(N) where N is the number of members",
   since: "0.1.0",
-  group: "ferrite",
   arity: 2,
   needsLevel: BASE_LEVEL,
   flags: ["loading", "stale"],
-  categories: ["slow"],
-  keySpecs: [],
-  arguments: [],
   tips: ["nondeterministic_output"],
-  run: runList,
-};
-
-function runList({ reply, server }: EdgeContext): void {
-  const { membership } = server.replica;
-  const members = membership.all();
-  const alarms = membership.alarms();
-  const goal = membership.goalIndex();
-  reply.map(5);
-  reply.bulkText("feature_level");
-  reply.integer(membership.featureLevel());
-  reply.bulkText("goal_index");
-  if (goal === null) reply.nullBulk();
-  else reply.integer(goal);
-  reply.bulkText("members");
-  reply.array(members.length);
-  for (const member of members) replyMember(reply, member);
-  reply.bulkText("change");
-  replyChange(reply, membership.change());
-  reply.bulkText("alarms");
-  reply.array(alarms.length);
-  for (const { kind, nodeId, text, sinceMs } of alarms) {
-    replyFacts(reply, [
-      ["kind", kind],
-      ["node_id", nodeId],
-      ["text", text],
-      ["since_ms", sinceMs],
-    ]);
-  }
-}
+  run({ reply, server }) {
+    const { membership } = server.replica;
+    const members = membership.all();
+    const alarms = membership.alarms();
+    const goal = membership.goalIndex();
+    reply.map(5);
+    reply.bulkText("feature_level");
+    reply.integer(membership.featureLevel());
+    reply.bulkText("goal_index");
+    if (goal === null) reply.nullBulk();
+    else reply.integer(goal);
+    reply.bulkText("members");
+    reply.array(members.length);
+    for (const member of members) replyMember(reply, member);
+    reply.bulkText("change");
+    replyChange(reply, membership.change());
+    reply.bulkText("alarms");
+    reply.array(alarms.length);
+    for (const { kind, nodeId, text, sinceMs } of alarms) {
+      replyFacts(reply, [
+        ["kind", kind],
+        ["node_id", nodeId],
+        ["text", text],
+        ["since_ms", sinceMs],
+      ]);
+    }
+  },
+});
 
 const NOT_AN_ADDRESS = "ERR the address must be host:port";
 const ADDRESS_LENGTH_MAX = 300;
 
 /** FERRITE.MEMBER ADD name [ADDRESS host:port] [LEARNER] [WAIT ms]: the node joins when it is started, and votes once it has caught up. */
-const memberAdd: EdgeCommand = {
-  kind: "edge",
+const memberAdd: EdgeCommand = edge("ferrite.member|add", "ferrite", {
   answersLater: true,
-  name: "ferrite.member|add",
   summary: "Invites a node to join the cluster",
   complexity: "O(N) where N is the number of members",
   since: "0.1.0",
-  group: "ferrite",
   arity: -3,
   needsLevel: BASE_LEVEL,
   flags: ["admin", "noscript", "stale"],
-  categories: ["admin", "slow", "dangerous"],
-  keySpecs: [],
   arguments: [
-    { name: "name", type: "string" },
-    { name: "address", type: "string", token: "ADDRESS", flags: ["optional"] },
-    { name: "learner", type: "pure-token", token: "LEARNER", flags: ["optional"] },
-    { name: "milliseconds", type: "integer", token: "WAIT", flags: ["optional"] },
+    arg("name", "string"),
+    optional(arg("address", "string", "ADDRESS")),
+    optional(word("LEARNER")),
+    optional(arg("milliseconds", "integer", "WAIT")),
   ],
-  run: runAdd,
-};
-
-function runAdd(context: LaterContext): void {
-  const name = readName(context, 2);
-  if (name === null) return;
-  const known = { ADDRESS: "value", LEARNER: "flag", WAIT: "value" } as const;
-  const options = readOptions(context, { known, startAt: 3 });
-  if (options === null) return;
-  const address = options.get("ADDRESS") ?? null;
-  if (address !== null && !isAddress(address)) return context.reply.error(NOT_AN_ADDRESS);
-  const waitMs = readWait(context, options);
-  if (waitMs === null) return;
-  const asLearner = options.has("LEARNER");
-  askChange(
-    context,
-    { write: "change", kind: "add", name, newcomer: null, address, asLearner },
-    waitMs,
-  );
-}
+  run(context) {
+    const name = readName(context, 2);
+    if (name === null) return;
+    const known = { ADDRESS: "value", LEARNER: "flag", WAIT: "value" } as const;
+    const options = readOptions(context, { known, startAt: 3 });
+    if (options === null) return;
+    const address = options.get("ADDRESS") ?? null;
+    if (address !== null && !isAddress(address)) return context.reply.error(NOT_AN_ADDRESS);
+    const waitMs = readWait(context, options);
+    if (waitMs === null) return;
+    const asLearner = options.has("LEARNER");
+    askChange(
+      context,
+      { write: "change", kind: "add", name, newcomer: null, address, asLearner },
+      waitMs,
+    );
+  },
+});
 
 /** host:port or [v6]:port, as members announce it. */
 function isAddress(text: string): boolean {
@@ -114,156 +100,109 @@ function isAddress(text: string): boolean {
 }
 
 /** FERRITE.MEMBER REMOVE name [WAIT ms]: it is a member no more, and stops. Refused when the rest would have no quorum. */
-const memberRemove: EdgeCommand = {
-  kind: "edge",
+const memberRemove: EdgeCommand = edge("ferrite.member|remove", "ferrite", {
   answersLater: true,
-  name: "ferrite.member|remove",
   summary: "Removes a member from the cluster",
   complexity: "O(N) where N is the number of members",
   since: "0.1.0",
-  group: "ferrite",
   arity: -3,
   needsLevel: BASE_LEVEL,
   flags: ["admin", "noscript", "stale"],
-  categories: ["admin", "slow", "dangerous"],
-  keySpecs: [],
-  arguments: [
-    { name: "name", type: "string" },
-    { name: "milliseconds", type: "integer", token: "WAIT", flags: ["optional"] },
-  ],
+  arguments: [arg("name", "string"), optional(arg("milliseconds", "integer", "WAIT"))],
   run: (context) => askAboutMember(context, "remove"),
-};
+});
 
 /** FERRITE.MEMBER REPLACE name [BY newcomer] [WAIT ms]: one joint change swaps the old disk for the one that has caught up (O07). */
-const memberReplace: EdgeCommand = {
-  kind: "edge",
+const memberReplace: EdgeCommand = edge("ferrite.member|replace", "ferrite", {
   answersLater: true,
-  name: "ferrite.member|replace",
   summary: "Replaces a member with a new disk under the same name, or with another node",
   complexity: "O(N) where N is the number of members",
   since: "0.1.0",
-  group: "ferrite",
   arity: -3,
   needsLevel: BASE_LEVEL,
   flags: ["admin", "noscript", "stale"],
-  categories: ["admin", "slow", "dangerous"],
-  keySpecs: [],
   arguments: [
-    { name: "name", type: "string" },
-    { name: "newcomer", type: "string", token: "BY", flags: ["optional"] },
-    { name: "milliseconds", type: "integer", token: "WAIT", flags: ["optional"] },
+    arg("name", "string"),
+    optional(arg("newcomer", "string", "BY")),
+    optional(arg("milliseconds", "integer", "WAIT")),
   ],
-  run: runReplace,
-};
-
-function runReplace(context: LaterContext): void {
-  const name = readName(context, 2);
-  if (name === null) return;
-  const options = readOptions(context, { known: { BY: "value", WAIT: "value" }, startAt: 3 });
-  if (options === null) return;
-  const newcomer = options.get("BY") ?? null;
-  if (newcomer !== null && !isName(newcomer)) return context.reply.error(NOT_A_NAME);
-  const waitMs = readWait(context, options);
-  if (waitMs === null) return;
-  askChange(
-    context,
-    { write: "change", kind: "replace", name, newcomer, address: null, asLearner: false },
-    waitMs,
-  );
-}
+  run(context) {
+    const name = readName(context, 2);
+    if (name === null) return;
+    const options = readOptions(context, { known: { BY: "value", WAIT: "value" }, startAt: 3 });
+    if (options === null) return;
+    const newcomer = options.get("BY") ?? null;
+    if (newcomer !== null && !isName(newcomer)) return context.reply.error(NOT_A_NAME);
+    const waitMs = readWait(context, options);
+    if (waitMs === null) return;
+    askChange(
+      context,
+      { write: "change", kind: "replace", name, newcomer, address: null, asLearner: false },
+      waitMs,
+    );
+  },
+});
 
 /** FERRITE.MEMBER PROMOTE name [WAIT ms]: its vote counts from then on. Refused when it has not caught up. */
-const memberPromote: EdgeCommand = {
-  kind: "edge",
+const memberPromote: EdgeCommand = edge("ferrite.member|promote", "ferrite", {
   answersLater: true,
-  name: "ferrite.member|promote",
   summary: "Promotes a learner to a voter",
   complexity: "O(N) where N is the number of members",
   since: "0.1.0",
-  group: "ferrite",
   arity: -3,
   needsLevel: BASE_LEVEL,
   flags: ["admin", "noscript", "stale"],
-  categories: ["admin", "slow", "dangerous"],
-  keySpecs: [],
-  arguments: [
-    { name: "name", type: "string" },
-    { name: "milliseconds", type: "integer", token: "WAIT", flags: ["optional"] },
-  ],
+  arguments: [arg("name", "string"), optional(arg("milliseconds", "integer", "WAIT"))],
   run: (context) => askAboutMember(context, "promote"),
-};
+});
 
 /** FERRITE.MEMBER DEMOTE name [WAIT ms]: it goes on as a learner, which has the data and no vote. */
-const memberDemote: EdgeCommand = {
-  kind: "edge",
+const memberDemote: EdgeCommand = edge("ferrite.member|demote", "ferrite", {
   answersLater: true,
-  name: "ferrite.member|demote",
   summary: "Demotes a voter to a learner",
   complexity: "O(N) where N is the number of members",
   since: "0.1.0",
-  group: "ferrite",
   arity: -3,
   needsLevel: BASE_LEVEL,
   flags: ["admin", "noscript", "stale"],
-  categories: ["admin", "slow", "dangerous"],
-  keySpecs: [],
-  arguments: [
-    { name: "name", type: "string" },
-    { name: "milliseconds", type: "integer", token: "WAIT", flags: ["optional"] },
-  ],
+  arguments: [arg("name", "string"), optional(arg("milliseconds", "integer", "WAIT"))],
   run: (context) => askAboutMember(context, "demote"),
-};
+});
 
 const PRIORITY_MAX = 100;
 
 /** FERRITE.MEMBER PRIORITY name 0-100: higher leads rather. Holds until the member's own configuration says something new. */
-const memberPriority: EdgeCommand = {
-  kind: "edge",
+const memberPriority: EdgeCommand = edge("ferrite.member|priority", "ferrite", {
   answersLater: true,
-  name: "ferrite.member|priority",
   summary: "Sets the leader priority of a member",
   complexity: "O(N) where N is the number of members",
   since: "0.1.0",
-  group: "ferrite",
   arity: 4,
   needsLevel: BASE_LEVEL,
   flags: ["admin", "noscript", "stale"],
-  categories: ["admin", "slow", "dangerous"],
-  keySpecs: [],
-  arguments: [
-    { name: "name", type: "string" },
-    { name: "priority", type: "integer" },
-  ],
-  run: runPriority,
-};
-
-function runPriority(context: LaterContext): void {
-  const name = readName(context, 2);
-  if (name === null) return;
-  const text = context.argv.bytes(3);
-  const priority = parseSmallInteger(text, 0, text.length);
-  if (!(priority >= 0 && priority <= PRIORITY_MAX)) return context.reply.error(NOT_AN_INTEGER);
-  const write = { write: "priority", name, priority } as const;
-  propose(context, { write, blocks: false }, (answer) => answer((later) => later.ok()));
-}
+  arguments: [arg("name", "string"), arg("priority", "integer")],
+  run(context) {
+    const name = readName(context, 2);
+    if (name === null) return;
+    const text = context.argv.bytes(3);
+    const priority = parseSmallInteger(text, 0, text.length);
+    if (!(priority >= 0 && priority <= PRIORITY_MAX)) return context.reply.error(NOT_AN_INTEGER);
+    const write = { write: "priority", name, priority } as const;
+    propose(context, { write, blocks: false }, (answer) => answer((later) => later.ok()));
+  },
+});
 
 /** FERRITE.MEMBER CANCEL: as long as the change has not come to voters. A node that has joined with it goes again. */
-const memberCancel: EdgeCommand = {
-  kind: "edge",
+const memberCancel: EdgeCommand = edge("ferrite.member|cancel", "ferrite", {
   answersLater: true,
-  name: "ferrite.member|cancel",
   summary: "Cancels the membership change in progress",
   complexity: "O(N) where N is the number of members",
   since: "0.1.0",
-  group: "ferrite",
   arity: 2,
   needsLevel: BASE_LEVEL,
   flags: ["admin", "noscript", "stale"],
-  categories: ["admin", "slow", "dangerous"],
-  keySpecs: [],
-  arguments: [],
   run: (context) => askChange(context, { write: "cancel" }, 0),
-};
+});
 
 const LINES: readonly string[] = [
   "ADD <name> [ADDRESS <host:port>] [LEARNER] [WAIT <ms>]",
@@ -286,36 +225,23 @@ const LINES: readonly string[] = [
 ];
 
 /** FERRITE.MEMBER HELP */
-const memberHelp: EdgeCommand = {
-  kind: "edge",
-  name: "ferrite.member|help",
+const memberHelp: EdgeCommand = edge("ferrite.member|help", "ferrite", {
   summary: "Returns help text for the subcommands",
   complexity: "O(1)",
   since: "0.1.0",
-  group: "ferrite",
   arity: 2,
   needsLevel: BASE_LEVEL,
   flags: ["loading", "stale"],
-  categories: ["slow"],
-  keySpecs: [],
-  arguments: [],
   run: (context) => replyHelp(context, "FERRITE.MEMBER", LINES),
-};
+});
 
 /** FERRITE.MEMBER: who belongs to the cluster, and how that is changed. */
-export const ferriteMember: ContainerCommand = {
-  kind: "container",
-  name: "ferrite.member",
+export const ferriteMember: ContainerCommand = container("ferrite.member", "ferrite", {
   summary: "A container for commands about the members of the cluster",
   complexity: "Depends on the subcommand",
   since: "0.1.0",
-  group: "ferrite",
   arity: -2,
   needsLevel: BASE_LEVEL,
-  flags: [],
-  categories: ["slow"],
-  keySpecs: [],
-  arguments: [],
   subcommands: [
     memberAdd,
     memberCancel,
@@ -327,4 +253,4 @@ export const ferriteMember: ContainerCommand = {
     memberRemove,
     memberReplace,
   ],
-};
+});

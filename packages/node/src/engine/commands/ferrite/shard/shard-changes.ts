@@ -3,18 +3,14 @@ import { SHARD_REPAIR_LEVEL, SHARDS_LEVEL } from "../../../feature-level.ts";
 import { SHARD_NAMES_MAX, withChange } from "../../../shards/map-changes.ts";
 import { SHARDS_MAX, type ShardChange } from "../../../shards/slot-map.ts";
 import { answerLater } from "../../acl/answer-later.ts";
+import { arg, multiple, optional, word } from "../../builders.ts";
 import type { CommandArgument, EdgeCommand, LaterContext } from "../../command.ts";
 import { readName, readOptions, USER_GONE } from "../member/member-ask.ts";
 import { replyMoves } from "./shard-list.ts";
 
 const NOT_AN_ID = `ERR the shard ID must be a whole number from 0 to ${SHARDS_MAX - 1}`;
-const ID: CommandArgument = { name: "id", type: "integer" };
-const DRY_RUN: CommandArgument = {
-  name: "dryrun",
-  type: "pure-token",
-  token: "DRYRUN",
-  flags: ["optional"],
-};
+const ID: CommandArgument = arg("id", "integer");
+const DRY_RUN: CommandArgument = optional(word("DRYRUN"));
 
 const CHANGE = {
   kind: "edge",
@@ -34,11 +30,7 @@ export const shardAdd: EdgeCommand = {
   name: "ferrite.shard|add",
   summary: "Invites a group of nodes to join as a shard",
   arity: -4,
-  arguments: [
-    { name: "endsentinel", type: "pure-token", token: "ENDSENTINEL", flags: ["optional"] },
-    ID,
-    { name: "name", type: "string", flags: ["multiple"] },
-  ],
+  arguments: [optional(word("ENDSENTINEL")), ID, multiple(arg("name", "string"))],
   run: runAdd,
 };
 
@@ -84,7 +76,7 @@ export const shardRepair: EdgeCommand = {
   since: "0.3.0",
   needsLevel: SHARD_REPAIR_LEVEL,
   arity: -3,
-  arguments: [{ name: "revision", type: "integer" }, DRY_RUN],
+  arguments: [arg("revision", "integer"), DRY_RUN],
   run: (context: LaterContext) => {
     const text = context.argv.latin1(2);
     if (/^\d{1,15}$/.test(text)) plan(context, { kind: "repair", revision: Number(text) }, 3);

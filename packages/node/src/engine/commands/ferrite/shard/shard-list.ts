@@ -8,59 +8,52 @@ import {
   type SlotMove,
 } from "../../../shards/slot-map.ts";
 import type { SlotRanges } from "../../../shards/slots.ts";
-import type { EdgeCommand, EdgeContext } from "../../command.ts";
+import { edge } from "../../builders.ts";
+import type { EdgeCommand } from "../../command.ts";
 import { replyFacts } from "../facts-reply.ts";
 
 /** FERRITE.SHARD LIST: this node's copy of the slot map, and what its own shard owns. Null in an unsharded cluster. */
-export const shardList: EdgeCommand = {
-  kind: "edge",
-  name: "ferrite.shard|list",
+export const shardList: EdgeCommand = edge("ferrite.shard|list", "ferrite", {
   summary: "Lists the shards, their slots and the planned moves",
   complexity: "O(N) where N is the number of nodes and slot ranges",
   since: "0.2.0",
-  group: "ferrite",
   arity: 2,
   needsLevel: SHARDS_LEVEL,
   flags: ["loading", "stale"],
-  categories: ["slow"],
-  keySpecs: [],
-  arguments: [],
   tips: ["nondeterministic_output"],
-  run: runList,
-};
-
-function runList({ reply, server }: EdgeContext): void {
-  const { record } = server.shards.slots;
-  if (record === null) return reply.nullBulk();
-  const { map, outgoing } = record;
-  const isRunningHere = outgoing !== null && outgoing.moveId === moveOf(map, record.id)?.id;
-  replyFacts(
-    reply,
-    [
-      ["shard_id", record.id],
-      ["cleaning", record.cleanupIndex !== 0],
-      ["hidden_keys", record.hiddenKeys],
-      ["move_phase", isRunningHere ? outgoing.phase : null],
-      ["lineage", map.lineage],
-      ["revision", map.revision],
-      ["next_move_id", map.nextMoveId],
-      ["planned_slots", map.plannedSlots],
-      ["cancelling", map.isCancelling],
-      ["failure", map.failure],
-      ["declared_count", map.declaredCount],
-      ["removed", map.removed],
-      ["running_moves", runningMoves(map).map(({ id }) => String(id))],
-    ],
-    4,
-  );
-  replySlots(reply, "lost_slots", lostSlots(map));
-  replySlots(reply, "owned_slots", record.owned);
-  reply.bulkText("shards");
-  reply.array(map.shards.length);
-  for (const shard of map.shards) replyShard(reply, shard);
-  reply.bulkText("moves");
-  replyMoves(reply, map.moves);
-}
+  run({ reply, server }) {
+    const { record } = server.shards.slots;
+    if (record === null) return reply.nullBulk();
+    const { map, outgoing } = record;
+    const isRunningHere = outgoing !== null && outgoing.moveId === moveOf(map, record.id)?.id;
+    replyFacts(
+      reply,
+      [
+        ["shard_id", record.id],
+        ["cleaning", record.cleanupIndex !== 0],
+        ["hidden_keys", record.hiddenKeys],
+        ["move_phase", isRunningHere ? outgoing.phase : null],
+        ["lineage", map.lineage],
+        ["revision", map.revision],
+        ["next_move_id", map.nextMoveId],
+        ["planned_slots", map.plannedSlots],
+        ["cancelling", map.isCancelling],
+        ["failure", map.failure],
+        ["declared_count", map.declaredCount],
+        ["removed", map.removed],
+        ["running_moves", runningMoves(map).map(({ id }) => String(id))],
+      ],
+      4,
+    );
+    replySlots(reply, "lost_slots", lostSlots(map));
+    replySlots(reply, "owned_slots", record.owned);
+    reply.bulkText("shards");
+    reply.array(map.shards.length);
+    for (const shard of map.shards) replyShard(reply, shard);
+    reply.bulkText("moves");
+    replyMoves(reply, map.moves);
+  },
+});
 
 export function replyMoves(reply: Reply, moves: readonly SlotMove[]): void {
   reply.array(moves.length);

@@ -1,4 +1,5 @@
 import { SHARDS_LEVEL } from "../../../feature-level.ts";
+import { container, edge } from "../../builders.ts";
 import type { ContainerCommand, EdgeCommand } from "../../command.ts";
 import { replyHelp } from "../../registry/help.ts";
 import {
@@ -26,35 +27,22 @@ const HELP_LINES: readonly string[] = [
   "    Give up the shards that a repair waits for, and serve lost slots again, empty. DRYRUN only returns these slots.",
 ];
 
-const shardHelp: EdgeCommand = {
-  kind: "edge",
-  name: "ferrite.shard|help",
+const shardHelp: EdgeCommand = edge("ferrite.shard|help", "ferrite", {
   summary: "Returns help text for the subcommands",
   complexity: "O(1)",
   since: "0.2.0",
-  group: "ferrite",
   arity: 2,
   needsLevel: SHARDS_LEVEL,
   flags: ["loading", "stale"],
-  categories: ["slow"],
-  keySpecs: [],
-  arguments: [],
   run: (context) => replyHelp(context, "FERRITE.SHARD", HELP_LINES),
-};
+});
 
-export const ferriteShard: ContainerCommand = {
-  kind: "container",
-  name: "ferrite.shard",
+export const ferriteShard: ContainerCommand = container("ferrite.shard", "ferrite", {
   summary: "A container for commands about the shards of the cluster",
   complexity: "Depends on the subcommand",
   since: "0.2.0",
-  group: "ferrite",
   arity: -2,
   needsLevel: SHARDS_LEVEL,
-  flags: [],
-  categories: ["slow"],
-  keySpecs: [],
-  arguments: [],
   subcommands: [
     shardAdd,
     shardCancel,
@@ -64,4 +52,4 @@ export const ferriteShard: ContainerCommand = {
     shardRemove,
     shardRepair,
   ],
-};
+});

@@ -2,13 +2,8 @@
 import { BASE_LEVEL } from "../../../feature-level.ts";
 import type { Reply } from "../../../resp/reply.ts";
 import { answerLater } from "../../acl/answer-later.ts";
-import type {
-  CommandFacts,
-  ContainerCommand,
-  EdgeCommand,
-  EdgeContext,
-  LaterContext,
-} from "../../command.ts";
+import { edge } from "../../builders.ts";
+import type { CommandFacts, ContainerCommand, EdgeCommand, EdgeContext } from "../../command.ts";
 import { replyHelp } from "../../registry/help.ts";
 import type { MemberView, StateVerdict } from "../../views/replica-view.ts";
 import { replyFacts } from "../facts-reply.ts";
@@ -34,33 +29,25 @@ function replyVerdict(reply: Reply, verdict: StateVerdict, members: readonly Mem
 }
 
 /** FERRITE.STATE CHECK: all members hash their state at one log position; answered when they have, or after a minute. */
-const stateCheck: EdgeCommand = {
-  kind: "edge",
+const stateCheck: EdgeCommand = edge("ferrite.state|check", "ferrite", {
   answersLater: true,
-  name: "ferrite.state|check",
   summary: "Compares the data of all members at the same log index",
   complexity: "O(N) where N is the size of the data on every node, in time slices",
   since: "0.1.0",
-  group: "ferrite",
   arity: 2,
   needsLevel: BASE_LEVEL,
   flags: ["admin", "noscript"],
-  categories: ["admin", "slow", "dangerous"],
-  keySpecs: [],
-  arguments: [],
-  run: runCheck,
-};
-
-function runCheck(context: LaterContext): void {
-  const answer = answerLater(context);
-  const { replica } = context.server;
-  replica.checks.check((verdict) =>
-    answer((later) => {
-      if (typeof verdict === "string") later.error(verdict);
-      else replyVerdict(later, verdict, replica.members());
-    }),
-  );
-}
+  run(context) {
+    const answer = answerLater(context);
+    const { replica } = context.server;
+    replica.checks.check((verdict) =>
+      answer((later) => {
+        if (typeof verdict === "string") later.error(verdict);
+        else replyVerdict(later, verdict, replica.members());
+      }),
+    );
+  },
+});
 
 const LINES: readonly string[] = [
   "(no subcommand)",
@@ -71,21 +58,15 @@ const LINES: readonly string[] = [
 ];
 
 /** FERRITE.STATE HELP */
-const stateHelp: EdgeCommand = {
-  kind: "edge",
-  name: "ferrite.state|help",
+const stateHelp: EdgeCommand = edge("ferrite.state|help", "ferrite", {
   summary: "Returns help text for the subcommands",
   complexity: "O(1)",
   since: "0.1.0",
-  group: "ferrite",
   arity: 2,
   needsLevel: BASE_LEVEL,
   flags: ["loading", "stale"],
-  categories: ["slow"],
-  keySpecs: [],
-  arguments: [],
   run: (context) => replyHelp(context, "FERRITE.STATE", LINES),
-};
+});
 
 const FACTS: CommandFacts = {
   name: "ferrite.state",

@@ -1,4 +1,5 @@
 import { BASE_LEVEL, REDIS_8_LEVEL } from "../../../feature-level.ts";
+import { arg, block, edge, multiple } from "../../builders.ts";
 import type { EdgeCommand, LaterContext } from "../../command.ts";
 import type { Reply } from "../../../resp/reply.ts";
 import { answerLater } from "../../acl/answer-later.ts";
@@ -13,10 +14,8 @@ import { readEventClasses } from "../../key-event.ts";
 const REST_OF_NAME = /^([^\0]*)\0.*?(?='(?:\) - |$))/s;
 
 /** CONFIG SET parameter value [parameter value ...]: all or none. */
-export const configSet: EdgeCommand = {
-  kind: "edge",
+export const configSet: EdgeCommand = edge("config|set", "server", {
   answersLater: true,
-  name: "config|set",
   summary: "Changes settings",
   differs:
     "cluster-wide settings change on all nodes " +
@@ -24,48 +23,35 @@ export const configSet: EdgeCommand = {
     "no effect in Ferrite is rejected with an explanation",
   complexity: "O(N) where N is the number of settings given",
   since: "2.0.0",
-  group: "server",
   arity: -4,
   needsLevel: BASE_LEVEL,
   flags: ["admin", "noscript", "loading", "stale"],
-  categories: ["admin", "slow", "dangerous"],
-  keySpecs: [],
   arguments: [
-    {
-      name: "parameter_value",
-      type: "block",
-      flags: ["multiple"],
-      arguments: [
-        { name: "parameter", type: "string" },
-        { name: "value", type: "string" },
-      ],
-    },
+    multiple(block("parameter_value", arg("parameter", "string"), arg("value", "string"))),
   ],
   secretsOf: secretSettings,
   history: [["7.0.0", "Accepts multiple settings at once."]],
   tips: ["request_policy:all_nodes", "response_policy:all_succeeded"],
-  run: runConfigSet,
-};
+  run(context) {
+    const { argv, reply } = context;
+    if (argv.count % 2 !== 0) return reply.error(SYNTAX_ERROR);
+    const pairs: [string, string][] = [];
+    for (let index = 2; index < argv.count; index += 2) {
+      // Names as their bytes, so that an error repeats them as they came; values may be paths.
+      pairs.push([argv.latin1(index), argv.utf8(index + 1)]);
+    }
+    const blocked = context.server.audit.refusal();
+    if (blocked !== null && !isWayOut(pairs)) return reply.error(blocked);
+    const preparing = context.server.settings.prepare(pairs);
+    if (preparing !== null) return setPrepared(context, pairs, preparing);
+    if (ofCluster(context.server, pairs).length === 0) return finish(context, reply, pairs);
+    return setInCluster(context, pairs);
+  },
+});
 
 const USER_GONE = "NOPERM your user was deleted; nothing was changed";
 
 type Pairs = readonly (readonly [string, string])[];
-
-function runConfigSet(context: LaterContext): void {
-  const { argv, reply } = context;
-  if (argv.count % 2 !== 0) return reply.error(SYNTAX_ERROR);
-  const pairs: [string, string][] = [];
-  for (let index = 2; index < argv.count; index += 2) {
-    // Names as their bytes, so that an error repeats them as they came; values may be paths.
-    pairs.push([argv.latin1(index), argv.utf8(index + 1)]);
-  }
-  const blocked = context.server.audit.refusal();
-  if (blocked !== null && !isWayOut(pairs)) return reply.error(blocked);
-  const preparing = context.server.settings.prepare(pairs);
-  if (preparing !== null) return setPrepared(context, pairs, preparing);
-  if (ofCluster(context.server, pairs).length === 0) return finish(context, reply, pairs);
-  return setInCluster(context, pairs);
-}
 
 /** Files that the settings name are looked at first; what is wrong with them leaves everything as it was. */
 function setPrepared(context: LaterContext, pairs: Pairs, preparing: Promise<string | null>): void {

@@ -1,32 +1,21 @@
 /** CONFIG and its subcommands, apart from SET. */
 import { BASE_LEVEL } from "../../../feature-level.ts";
 import { answerLater } from "../../acl/answer-later.ts";
+import { arg, block, container, edge, multiple } from "../../builders.ts";
 import type { ContainerCommand, EdgeCommand } from "../../command.ts";
 import { replyHelp } from "../../registry/help.ts";
 import { configSet } from "./config-set.ts";
 
 /** CONFIG GET pattern [pattern ...] */
-const configGet: EdgeCommand = {
-  kind: "edge",
-  name: "config|get",
+const configGet: EdgeCommand = edge("config|get", "server", {
   summary: "Returns settings",
   differs: "secrets are `(redacted)`",
   complexity: "O(N) where N is the number of names given",
   since: "2.0.0",
-  group: "server",
   arity: -3,
   needsLevel: BASE_LEVEL,
   flags: ["admin", "noscript", "loading", "stale"],
-  categories: ["admin", "slow", "dangerous"],
-  keySpecs: [],
-  arguments: [
-    {
-      name: "parameter",
-      type: "block",
-      flags: ["multiple"],
-      arguments: [{ name: "parameter", type: "string" }],
-    },
-  ],
+  arguments: [multiple(block("parameter", arg("parameter", "string")))],
   history: [["7.0.0", "Accepts multiple patterns."]],
   run: ({ argv, reply, server }) => {
     const patterns: string[] = [];
@@ -38,24 +27,18 @@ const configGet: EdgeCommand = {
       reply.bulkText(value);
     }
   },
-};
+});
 
 /** CONFIG REWRITE */
-const configRewrite: EdgeCommand = {
-  kind: "edge",
+const configRewrite: EdgeCommand = edge("config|rewrite", "server", {
   answersLater: true,
-  name: "config|rewrite",
   summary: "Writes the current settings to the configuration file",
   differs: "writes no secrets",
   complexity: "O(1)",
   since: "2.8.0",
-  group: "server",
   arity: 2,
   needsLevel: BASE_LEVEL,
   flags: ["admin", "noscript", "loading", "stale"],
-  categories: ["admin", "slow", "dangerous"],
-  keySpecs: [],
-  arguments: [],
   run: (context) => {
     const answer = answerLater(context);
     void context.server.settings.rewrite().then((errorText) => {
@@ -65,27 +48,21 @@ const configRewrite: EdgeCommand = {
       });
     });
   },
-};
+});
 
 /** CONFIG RESETSTAT */
-const configResetstat: EdgeCommand = {
-  kind: "edge",
-  name: "config|resetstat",
+const configResetstat: EdgeCommand = edge("config|resetstat", "server", {
   summary: "Resets the statistics reported by INFO",
   complexity: "O(1)",
   since: "2.0.0",
-  group: "server",
   arity: 2,
   needsLevel: BASE_LEVEL,
   flags: ["admin", "noscript", "loading", "stale"],
-  categories: ["admin", "slow", "dangerous"],
-  keySpecs: [],
-  arguments: [],
   run: ({ reply, server }) => {
     server.statistics.reset();
     reply.ok();
   },
-};
+});
 
 const LINES: readonly string[] = [
   "GET <pattern>",
@@ -99,35 +76,22 @@ const LINES: readonly string[] = [
 ];
 
 /** CONFIG HELP */
-const configHelp: EdgeCommand = {
-  kind: "edge",
-  name: "config|help",
+const configHelp: EdgeCommand = edge("config|help", "server", {
   summary: "Returns help text for the subcommands",
   complexity: "O(1)",
   since: "5.0.0",
-  group: "server",
   arity: 2,
   needsLevel: BASE_LEVEL,
   flags: ["loading", "stale"],
-  categories: ["slow"],
-  keySpecs: [],
-  arguments: [],
   run: (context) => replyHelp(context, "CONFIG", LINES),
-};
+});
 
 /** CONFIG */
-export const config: ContainerCommand = {
-  kind: "container",
-  name: "config",
+export const config: ContainerCommand = container("config", "server", {
   summary: "A container for commands that read and change settings",
   complexity: "Depends on the subcommand",
   since: "2.0.0",
-  group: "server",
   arity: -2,
   needsLevel: BASE_LEVEL,
-  flags: [],
-  categories: ["slow"],
-  keySpecs: [],
-  arguments: [],
   subcommands: [configGet, configHelp, configResetstat, configRewrite, configSet],
-};
+});

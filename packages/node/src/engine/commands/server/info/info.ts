@@ -1,27 +1,24 @@
 import { NameSet } from "../../registry/name-map.ts";
 import { BASE_LEVEL, INFO_IN_SCRIPTS_LEVEL } from "../../../feature-level.ts";
+import { arg, edge, multiple, optional } from "../../builders.ts";
 import type { EdgeCommand, EdgeContext } from "../../command.ts";
 import { SECTIONS_IN_SCRIPTS } from "./info-in-scripts.ts";
 import { INFO_SECTIONS, type InfoSection } from "./info-sections.ts";
 import { sentinelSections } from "./info-sentinel.ts";
 
 /** INFO [section [section ...]] */
-export const info: EdgeCommand = {
-  kind: "edge",
-  name: "info",
+export const info: EdgeCommand = edge("info", "server", {
   summary: "Returns server information and statistics",
   differs:
     "adds fields for Raft, certificates and users; fields for forks, replication buffers and " +
     "defragmentation are 0. Scripts see only the fields that are identical on all nodes",
   complexity: "O(1)",
   since: "1.0.0",
-  group: "server",
   arity: -1,
   needsLevel: BASE_LEVEL,
   flags: ["loading", "stale"],
-  categories: ["slow", "dangerous"],
-  keySpecs: [],
-  arguments: [{ name: "section", type: "string", flags: ["optional", "multiple"] }],
+  categories: ["dangerous"],
+  arguments: [optional(multiple(arg("section", "string")))],
   history: [["7.0.0", "Accepts multiple sections."]],
   tips: ["nondeterministic_output", "request_policy:all_shards", "response_policy:special"],
   run: (context) => {
@@ -30,7 +27,7 @@ export const info: EdgeCommand = {
   },
   runInScript: (context) => answer(context, SECTIONS_IN_SCRIPTS, context),
   scriptsNeedLevel: INFO_IN_SCRIPTS_LEVEL,
-};
+});
 
 function answer<Source>(
   { argv, reply }: Pick<EdgeContext, "argv" | "reply">,

@@ -2,17 +2,11 @@
 import { BASE_LEVEL } from "../../../feature-level.ts";
 import type { Argv } from "../../../resp/argv.ts";
 import { parseInteger } from "../../arguments/integer.ts";
-import type {
-  ContainerCommand,
-  EdgeCommand,
-  EdgeContext,
-  KeyContext,
-  ReadCommand,
-} from "../../command.ts";
+import { arg, container, edge, KEY, keyAt, optional, read } from "../../builders.ts";
+import type { ContainerCommand, EdgeCommand, ReadCommand } from "../../command.ts";
 import { NOT_AN_INTEGER, SYNTAX_ERROR } from "../../error-texts.ts";
 import { measuringCost } from "../../generic/costs.ts";
 import { keyBytes } from "../../key-bytes.ts";
-import { KEY, keyAt } from "../../key-specs.ts";
 import { replyHelp } from "../../registry/help.ts";
 import { memoryFigures } from "./memory-figures.ts";
 import { memoryReport } from "./memory-report.ts";
@@ -21,38 +15,32 @@ import { memoryReport } from "./memory-report.ts";
  * MEMORY USAGE key [SAMPLES count]: bytes of the entry with its share of the index. The count is checked and has no
  * effect: what an entry takes is known exactly, nothing is estimated from samples.
  */
-const memoryUsage: ReadCommand = {
-  kind: "read",
-  name: "memory|usage",
+const memoryUsage: ReadCommand = read("memory|usage", "server", {
   summary: "Returns the memory usage of a key in bytes",
   differs:
     "returns the exact size in Ferrite's memory layout; `SAMPLES` has no effect. Scripts get a " +
     "size that is identical on all nodes",
   complexity: "O(1)",
   since: "4.0.0",
-  group: "server",
   arity: -3,
   needsLevel: BASE_LEVEL,
   flags: ["readonly"],
-  categories: ["read", "slow"],
   keySpecs: [keyAt(2, "RO")],
-  arguments: [KEY, { name: "count", type: "integer", token: "SAMPLES", flags: ["optional"] }],
+  arguments: [KEY, optional(arg("count", "integer", "SAMPLES"))],
   cost: measuringCost(2),
-  run: runUsage,
-};
-
-function runUsage(context: KeyContext): void {
-  const { argv, keyspace, nowMs, reply } = context;
-  const problem = checkOptions(argv);
-  if (problem !== null) {
-    reply.error(problem);
-    return;
-  }
-  // Looking at a key from outside is neither a use of it nor a hit.
-  const ref = keyspace.find(argv.buffer, argv.starts[2], argv.ends[2], nowMs);
-  if (ref === 0) reply.nullBulk();
-  else reply.integer(keyBytes(context, ref));
-}
+  run(context) {
+    const { argv, keyspace, nowMs, reply } = context;
+    const problem = checkOptions(argv);
+    if (problem !== null) {
+      reply.error(problem);
+      return;
+    }
+    // Looking at a key from outside is neither a use of it nor a hit.
+    const ref = keyspace.find(argv.buffer, argv.starts[2], argv.ends[2], nowMs);
+    if (ref === 0) reply.nullBulk();
+    else reply.integer(keyBytes(context, ref));
+  },
+});
 
 /** An error text, or null. */
 function checkOptions(argv: Argv): string | null {
@@ -66,128 +54,94 @@ function checkOptions(argv: Argv): string | null {
 }
 
 /** MEMORY STATS */
-const memoryStats: EdgeCommand = {
-  kind: "edge",
-  name: "memory|stats",
+const memoryStats: EdgeCommand = edge("memory|stats", "server", {
   summary: "Returns a breakdown of memory usage",
   differs: "returns only the fields that apply to Ferrite; `INFO memory` has more",
   complexity: "O(1)",
   since: "4.0.0",
-  group: "server",
   arity: 2,
   needsLevel: BASE_LEVEL,
-  flags: [],
-  categories: ["slow"],
-  keySpecs: [],
-  arguments: [],
   tips: ["nondeterministic_output", "request_policy:all_shards", "response_policy:special"],
-  run: runStats,
-};
-
-function runStats({ reply, server }: EdgeContext): void {
-  const { used, peak, resident, dataset, clients } = memoryFigures(server);
-  const keys = server.replica.keyspace.size;
-  const integers: readonly (readonly [string, number])[] = [
-    ["peak.allocated", peak],
-    ["total.allocated", used],
-    ["clients.normal", clients],
-    ["overhead.total", Math.max(0, used - dataset)],
-    ["keys.count", keys],
-    ["keys.bytes-per-key", keys === 0 ? 0 : Math.round(dataset / keys)],
-    ["dataset.bytes", dataset],
-    ["fragmentation.bytes", resident - used],
-  ];
-  const doubles: readonly (readonly [string, number])[] = [
-    ["dataset.percentage", (dataset * 100) / used],
-    ["peak.percentage", (used * 100) / peak],
-    ["fragmentation", resident / used],
-  ];
-  reply.map(integers.length + doubles.length);
-  for (const [name, value] of integers) {
-    reply.bulkText(name);
-    reply.integer(value);
-  }
-  for (const [name, value] of doubles) {
-    reply.bulkText(name);
-    reply.double(value);
-  }
-}
+  run({ reply, server }) {
+    const { used, peak, resident, dataset, clients } = memoryFigures(server);
+    const keys = server.replica.keyspace.size;
+    const integers: readonly (readonly [string, number])[] = [
+      ["peak.allocated", peak],
+      ["total.allocated", used],
+      ["clients.normal", clients],
+      ["overhead.total", Math.max(0, used - dataset)],
+      ["keys.count", keys],
+      ["keys.bytes-per-key", keys === 0 ? 0 : Math.round(dataset / keys)],
+      ["dataset.bytes", dataset],
+      ["fragmentation.bytes", resident - used],
+    ];
+    const doubles: readonly (readonly [string, number])[] = [
+      ["dataset.percentage", (dataset * 100) / used],
+      ["peak.percentage", (used * 100) / peak],
+      ["fragmentation", resident / used],
+    ];
+    reply.map(integers.length + doubles.length);
+    for (const [name, value] of integers) {
+      reply.bulkText(name);
+      reply.integer(value);
+    }
+    for (const [name, value] of doubles) {
+      reply.bulkText(name);
+      reply.double(value);
+    }
+  },
+});
 
 /** MEMORY DOCTOR */
-const memoryDoctor: EdgeCommand = {
-  kind: "edge",
-  name: "memory|doctor",
+const memoryDoctor: EdgeCommand = edge("memory|doctor", "server", {
   summary: "Reports memory problems on this node",
   differs: "the report uses Ferrite's own wording; `FERRITE.DOCTOR` runs broader checks",
   complexity: "O(N) where N is the number of connections",
   since: "4.0.0",
-  group: "server",
   arity: 2,
   needsLevel: BASE_LEVEL,
-  flags: [],
-  categories: ["slow"],
-  keySpecs: [],
-  arguments: [],
   tips: ["nondeterministic_output", "request_policy:all_shards", "response_policy:special"],
-  run: runDoctor,
-};
-
-function runDoctor({ reply, server }: EdgeContext): void {
-  reply.verbatim("txt", memoryReport(server));
-}
+  run({ reply, server }) {
+    reply.verbatim("txt", memoryReport(server));
+  },
+});
 
 /** MEMORY MALLOC-STATS */
-const memoryMallocStats: EdgeCommand = {
-  kind: "edge",
-  name: "memory|malloc-stats",
+const memoryMallocStats: EdgeCommand = edge("memory|malloc-stats", "server", {
   summary: "Returns memory allocation statistics",
   differs:
     "reports the sizes of the keyspace blocks and of the V8 heap, which holds everything else",
   complexity: "O(N) where N is the number of connections",
   since: "4.0.0",
-  group: "server",
   arity: 2,
   needsLevel: BASE_LEVEL,
-  flags: [],
-  categories: ["slow"],
-  keySpecs: [],
-  arguments: [],
   tips: ["nondeterministic_output", "request_policy:all_shards", "response_policy:special"],
-  run: runMallocStats,
-};
-
-function runMallocStats({ reply, server }: EdgeContext): void {
-  const { used, peak, resident, clients } = memoryFigures(server);
-  const { keyspace } = server.replica;
-  const lines = [
-    ["heap and buffers", used],
-    ["heap and buffers, the most so far", peak],
-    ["resident", resident],
-    ["blocks of keys and values", keyspace.usedBytes],
-    ["of those in use", keyspace.dataBytes],
-    ["requests and replies of clients", clients],
-  ] as const;
-  reply.verbatim("txt", lines.map(([name, bytes]) => `${name}: ${bytes}\n`).join(""));
-}
+  run({ reply, server }) {
+    const { used, peak, resident, clients } = memoryFigures(server);
+    const { keyspace } = server.replica;
+    const lines = [
+      ["heap and buffers", used],
+      ["heap and buffers, the most so far", peak],
+      ["resident", resident],
+      ["blocks of keys and values", keyspace.usedBytes],
+      ["of those in use", keyspace.dataBytes],
+      ["requests and replies of clients", clients],
+    ] as const;
+    reply.verbatim("txt", lines.map(([name, bytes]) => `${name}: ${bytes}\n`).join(""));
+  },
+});
 
 /** MEMORY PURGE: there is no allocator that would have to be asked. */
-const memoryPurge: EdgeCommand = {
-  kind: "edge",
-  name: "memory|purge",
+const memoryPurge: EdgeCommand = edge("memory|purge", "server", {
   summary: "Releases free memory to the operating system",
   differs: "has no effect; a node runs garbage collection automatically after two idle seconds",
   complexity: "O(1)",
   since: "4.0.0",
-  group: "server",
   arity: 2,
   needsLevel: BASE_LEVEL,
-  flags: [],
-  categories: ["slow"],
-  keySpecs: [],
-  arguments: [],
   tips: ["request_policy:all_shards", "response_policy:all_succeeded"],
   run: ({ reply }) => reply.ok(),
-};
+});
 
 const LINES: readonly string[] = [
   "DOCTOR",
@@ -204,35 +158,22 @@ const LINES: readonly string[] = [
 ];
 
 /** MEMORY HELP */
-const memoryHelp: EdgeCommand = {
-  kind: "edge",
-  name: "memory|help",
+const memoryHelp: EdgeCommand = edge("memory|help", "server", {
   summary: "Returns help text for the subcommands",
   complexity: "O(1)",
   since: "4.0.0",
-  group: "server",
   arity: 2,
   needsLevel: BASE_LEVEL,
   flags: ["loading", "stale"],
-  categories: ["slow"],
-  keySpecs: [],
-  arguments: [],
   run: (context) => replyHelp(context, "MEMORY", LINES),
-};
+});
 
 /** MEMORY DOCTOR | HELP | MALLOC-STATS | PURGE | STATS | USAGE */
-export const memory: ContainerCommand = {
-  kind: "container",
-  name: "memory",
+export const memory: ContainerCommand = container("memory", "server", {
   summary: "A container for commands about memory",
   complexity: "Depends on the subcommand",
   since: "4.0.0",
-  group: "server",
   arity: -2,
   needsLevel: BASE_LEVEL,
-  flags: [],
-  categories: ["slow"],
-  keySpecs: [],
-  arguments: [],
   subcommands: [memoryDoctor, memoryHelp, memoryMallocStats, memoryPurge, memoryStats, memoryUsage],
-};
+});

@@ -3,10 +3,21 @@ import { ValueType, type EntryRef } from "@ferrite/storage";
 import { APPLICATIONS_LEVEL, COLLECTIONS_LEVEL } from "../../../feature-level.ts";
 import type { Argv } from "../../../resp/argv.ts";
 import { parseInteger } from "../../arguments/integer.ts";
+import {
+  arg,
+  countedKeys,
+  KEY,
+  keyAt,
+  keyRange,
+  multiple,
+  oneOf,
+  optional,
+  word,
+  write,
+} from "../../builders.ts";
 import type { WaitingWrite, WriteCommand, WriteContext } from "../../command.ts";
 import { multiPopCost, popCost, SEEK_NS, seekCost } from "../../costs.ts";
 import { SYNTAX_ERROR } from "../../error-texts.ts";
-import { countedKeys, KEY, keyAt, keyRange } from "../../key-specs.ts";
 import { findOfType, OTHER_TYPE } from "../../lookup.ts";
 import { secondsArgument } from "../../timeout.ts";
 import { SORTED_SET_QUEUE } from "../../waiting-line.ts";
@@ -72,192 +83,144 @@ function popMember(context: WriteContext, index: number, ref: EntryRef, end: Pop
 }
 
 /** ZPOPMIN key [count] */
-export const zpopmin: WriteCommand = {
-  kind: "write",
-  name: "zpopmin",
+export const zpopmin: WriteCommand = write("zpopmin", "sorted-set", {
   summary: "Removes and returns the members with the lowest scores",
   complexity: "O(log(N)*M) for M members popped from N",
   since: "5.0.0",
-  group: "sorted-set",
   arity: -2,
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["write", "fast"],
-  categories: ["write", "sortedset", "fast"],
   keySpecs: [keyAt(1, "RW", "access", "delete")],
-  arguments: [KEY, { name: "count", type: "integer", flags: ["optional"] }],
+  arguments: [KEY, optional(arg("count", "integer"))],
   cost: popCost(SEEK_NS),
   run: (context) => popFromKey(context, "lowest"),
-};
+});
 
 /** ZPOPMAX key [count] */
-export const zpopmax: WriteCommand = {
-  kind: "write",
-  name: "zpopmax",
+export const zpopmax: WriteCommand = write("zpopmax", "sorted-set", {
   summary: "Removes and returns the members with the highest scores",
   complexity: "O(log(N)*M) for M members popped from N",
   since: "5.0.0",
-  group: "sorted-set",
   arity: -2,
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["write", "fast"],
-  categories: ["write", "sortedset", "fast"],
   keySpecs: [keyAt(1, "RW", "access", "delete")],
-  arguments: [KEY, { name: "count", type: "integer", flags: ["optional"] }],
+  arguments: [KEY, optional(arg("count", "integer"))],
   cost: popCost(SEEK_NS),
   run: (context) => popFromKey(context, "highest"),
-};
+});
 
 /** ZMPOP numkeys key [key ...] <MIN | MAX> [COUNT count] */
-export const zmpop: WriteCommand = {
-  kind: "write",
-  name: "zmpop",
+export const zmpop: WriteCommand = write("zmpop", "sorted-set", {
   summary: "Removes and returns the lowest or highest members of the first non-empty sorted set",
   complexity: "O(K) + O(M*log(N)) for K keys and M members popped from a sorted set of N",
   since: "7.0.0",
-  group: "sorted-set",
   arity: -4,
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["write", "movablekeys"],
-  categories: ["write", "sortedset", "slow"],
   keySpecs: [countedKeys(1, "RW", "access", "delete")],
   arguments: [
-    { name: "numkeys", type: "integer" },
-    { name: "key", type: "key", keySpecIndex: 0, flags: ["multiple"] },
-    {
-      name: "where",
-      type: "oneof",
-      arguments: [
-        { name: "min", type: "pure-token", token: "MIN" },
-        { name: "max", type: "pure-token", token: "MAX" },
-      ],
-    },
-    { name: "count", type: "integer", token: "COUNT", flags: ["optional"] },
+    arg("numkeys", "integer"),
+    multiple(KEY),
+    oneOf("where", word("MIN"), word("MAX")),
+    optional(arg("count", "integer", "COUNT")),
   ],
   cost: multiPopCost(1, SEEK_NS),
-  run: runZmpop,
-};
-
-function runZmpop(context: WriteContext): void {
-  const { argv, reply } = context;
-  const request = multiPopRequest(argv, 1);
-  if (typeof request === "string") {
-    reply.error(request);
-    return;
-  }
-  for (let index = 2; index < 2 + request.keys; index++) {
-    const ref = findOfType(context, index, ValueType.SortedSet);
-    if (ref === OTHER_TYPE) return;
-    if (ref === 0) continue;
-    reply.array(2);
-    reply.bulkRange(argv.buffer, argv.starts[index], argv.ends[index]);
-    popMembers(context, index, ref, { ...request, form: "pairs" });
-    return;
-  }
-  reply.nullArray();
-}
+  run(context) {
+    const { argv, reply } = context;
+    const request = multiPopRequest(argv, 1);
+    if (typeof request === "string") {
+      reply.error(request);
+      return;
+    }
+    for (let index = 2; index < 2 + request.keys; index++) {
+      const ref = findOfType(context, index, ValueType.SortedSet);
+      if (ref === OTHER_TYPE) return;
+      if (ref === 0) continue;
+      reply.array(2);
+      reply.bulkRange(argv.buffer, argv.starts[index], argv.ends[index]);
+      popMembers(context, index, ref, { ...request, form: "pairs" });
+      return;
+    }
+    reply.nullArray();
+  },
+});
 
 /** BZPOPMIN key [key ...] timeout */
-export const bzpopmin: WriteCommand = {
-  kind: "write",
-  name: "bzpopmin",
+export const bzpopmin: WriteCommand = write("bzpopmin", "sorted-set", {
   summary:
     "Removes and returns the member with the lowest score of the first non-empty sorted set, " +
     "blocking until one is available",
   complexity: "O(log(N)) where N is the number of members",
   since: "5.0.0",
-  group: "sorted-set",
   arity: -3,
   flags: ["write", "noscript", "blocking", "fast"],
-  categories: ["write", "sortedset", "fast", "blocking"],
   keySpecs: [keyRange(1, -2, "RW", "access", "delete")],
-  arguments: [
-    { name: "key", type: "key", keySpecIndex: 0, flags: ["multiple"] },
-    { name: "timeout", type: "double" },
-  ],
+  arguments: [multiple(KEY), arg("timeout", "double")],
   history: [["6.0.0", "The timeout can be fractional."]],
   needsLevel: APPLICATIONS_LEVEL,
   cost: seekCost,
   run: (context) => popMemberOrWait(context, "lowest"),
   waits: waitsForMember("lowest"),
-};
+});
 
 /** BZPOPMAX key [key ...] timeout */
-export const bzpopmax: WriteCommand = {
-  kind: "write",
-  name: "bzpopmax",
+export const bzpopmax: WriteCommand = write("bzpopmax", "sorted-set", {
   summary:
     "Removes and returns the member with the highest score of the first non-empty sorted set, " +
     "blocking until one is available",
   complexity: "O(log(N)) where N is the number of members",
   since: "5.0.0",
-  group: "sorted-set",
   arity: -3,
   flags: ["write", "noscript", "blocking", "fast"],
-  categories: ["write", "sortedset", "fast", "blocking"],
   keySpecs: [keyRange(1, -2, "RW", "access", "delete")],
-  arguments: [
-    { name: "key", type: "key", keySpecIndex: 0, flags: ["multiple"] },
-    { name: "timeout", type: "double" },
-  ],
+  arguments: [multiple(KEY), arg("timeout", "double")],
   history: [["6.0.0", "The timeout can be fractional."]],
   needsLevel: APPLICATIONS_LEVEL,
   cost: seekCost,
   run: (context) => popMemberOrWait(context, "highest"),
   waits: waitsForMember("highest"),
-};
+});
 
 /** BZMPOP timeout numkeys key [key ...] <MIN | MAX> [COUNT count] */
-export const bzmpop: WriteCommand = {
-  kind: "write",
-  name: "bzmpop",
+export const bzmpop: WriteCommand = write("bzmpop", "sorted-set", {
   summary:
     "Removes and returns the lowest or highest members of the first non-empty sorted set, " +
     "blocking until one is available",
   complexity: "O(K) + O(M*log(N)) for K keys and M members popped from a sorted set of N",
   since: "7.0.0",
-  group: "sorted-set",
   arity: -5,
   flags: ["write", "blocking", "movablekeys"],
-  categories: ["write", "sortedset", "slow", "blocking"],
   keySpecs: [countedKeys(2, "RW", "access", "delete")],
   arguments: [
-    { name: "timeout", type: "double" },
-    { name: "numkeys", type: "integer" },
-    { name: "key", type: "key", keySpecIndex: 0, flags: ["multiple"] },
-    {
-      name: "where",
-      type: "oneof",
-      arguments: [
-        { name: "min", type: "pure-token", token: "MIN" },
-        { name: "max", type: "pure-token", token: "MAX" },
-      ],
-    },
-    { name: "count", type: "integer", token: "COUNT", flags: ["optional"] },
+    arg("timeout", "double"),
+    arg("numkeys", "integer"),
+    multiple(KEY),
+    oneOf("where", word("MIN"), word("MAX")),
+    optional(arg("count", "integer", "COUNT")),
   ],
   needsLevel: APPLICATIONS_LEVEL,
   cost: multiPopCost(2, SEEK_NS),
-  run: runBzmpop,
+  run(context) {
+    const { argv, reply } = context;
+    const request = multiPopRequest(argv, 2);
+    const timeout = typeof request === "string" ? request : secondsArgument(argv, 1);
+    if (typeof request === "string" || typeof timeout === "string") {
+      reply.error(String(timeout));
+      return;
+    }
+    const place = { first: 3, count: request.keys, queue: SORTED_SET_QUEUE };
+    popOrWait(context, ValueType.SortedSet, place, (_, index, ref) =>
+      popSeveral(context, index, ref, request),
+    );
+  },
   waits: waitsForMembers(
     () => 1,
     // The request was right when the client began to wait.
     (context, index, ref) =>
       popSeveral(context, index, ref, multiPopRequest(context.argv, 2) as MultiPopRequest),
   ),
-};
-
-function runBzmpop(context: WriteContext): void {
-  const { argv, reply } = context;
-  const request = multiPopRequest(argv, 2);
-  const timeout = typeof request === "string" ? request : secondsArgument(argv, 1);
-  if (typeof request === "string" || typeof timeout === "string") {
-    reply.error(String(timeout));
-    return;
-  }
-  const place = { first: 3, count: request.keys, queue: SORTED_SET_QUEUE };
-  popOrWait(context, ValueType.SortedSet, place, (_, index, ref) =>
-    popSeveral(context, index, ref, request),
-  );
-}
+});
 
 function popSeveral(
   context: WriteContext,

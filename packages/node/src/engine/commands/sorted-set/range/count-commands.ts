@@ -1,10 +1,10 @@
 /** The commands that count or remove a range of a sorted set. */
 import { ValueType } from "@ferrite/storage";
 import { COLLECTIONS_LEVEL } from "../../../feature-level.ts";
+import { arg, KEY, keyAt, read, write } from "../../builders.ts";
 import type { KeyContext, ReadCommand, WriteCommand, WriteContext } from "../../command.ts";
 import { seekCost } from "../../costs.ts";
 import { KeyEvent } from "../../key-event.ts";
-import { KEY, keyAt } from "../../key-specs.ts";
 import { findOfType, findOfTypeToRead, OTHER_TYPE } from "../../lookup.ts";
 import { tellRemoval } from "../../removal-events.ts";
 import { rangeRemovalCost } from "./costs.ts";
@@ -43,91 +43,71 @@ function removeRange(context: WriteContext, find: FindRange | string, event: str
 }
 
 /** ZCOUNT key min max */
-export const zcount: ReadCommand = {
-  kind: "read",
-  name: "zcount",
+export const zcount: ReadCommand = read("zcount", "sorted-set", {
   summary: "Returns the number of members whose scores are within a range",
   complexity: "O(log(N)) where N is the number of members of the sorted set",
   since: "2.0.0",
-  group: "sorted-set",
   arity: 4,
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["readonly", "fast"],
-  categories: ["read", "sortedset", "fast"],
   keySpecs: [keyAt(1, "RO", "access")],
-  arguments: [KEY, { name: "min", type: "double" }, { name: "max", type: "double" }],
+  arguments: [KEY, arg("min", "double"), arg("max", "double")],
   cost: seekCost,
   run: (context) => countRange(context, parseScores(context.argv, 2, 3)),
-};
+});
 
 /** ZLEXCOUNT key min max */
-export const zlexcount: ReadCommand = {
-  kind: "read",
-  name: "zlexcount",
+export const zlexcount: ReadCommand = read("zlexcount", "sorted-set", {
   summary: "Returns the number of members of a sorted set within a lexicographical range",
   complexity: "O(log(N)) where N is the number of members of the sorted set",
   since: "2.8.9",
-  group: "sorted-set",
   arity: 4,
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["readonly", "fast"],
-  categories: ["read", "sortedset", "fast"],
   keySpecs: [keyAt(1, "RO", "access")],
-  arguments: [KEY, { name: "min", type: "string" }, { name: "max", type: "string" }],
+  arguments: [KEY, arg("min", "string"), arg("max", "string")],
   cost: seekCost,
   run: (context) => countRange(context, parseNames(context.argv, 2, 3)),
-};
+});
 
 /** ZREMRANGEBYRANK key start stop */
-export const zremrangebyrank: WriteCommand = {
-  kind: "write",
-  name: "zremrangebyrank",
+export const zremrangebyrank: WriteCommand = write("zremrangebyrank", "sorted-set", {
   summary: "Removes the members between two indexes",
   complexity: "O(log(N)+M) for M members out of N",
   since: "2.0.0",
-  group: "sorted-set",
   arity: 4,
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["write"],
-  categories: ["write", "sortedset", "slow"],
   keySpecs: [keyAt(1, "RW", "delete")],
-  arguments: [KEY, { name: "start", type: "integer" }, { name: "stop", type: "integer" }],
+  arguments: [KEY, arg("start", "integer"), arg("stop", "integer")],
   cost: rangeRemovalCost({ order: "rank" }),
   run: (context) => removeRange(context, parseRanks(context.argv, 2, 3), "zremrangebyrank"),
-};
+});
 
 /** ZREMRANGEBYSCORE key min max */
-export const zremrangebyscore: WriteCommand = {
-  kind: "write",
-  name: "zremrangebyscore",
+export const zremrangebyscore: WriteCommand = write("zremrangebyscore", "sorted-set", {
   summary: "Removes the members whose scores are within a range",
   complexity: "O(log(N)+M) for M members out of N",
   since: "1.2.0",
-  group: "sorted-set",
   arity: 4,
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["write"],
-  categories: ["write", "sortedset", "slow"],
   keySpecs: [keyAt(1, "RW", "delete")],
-  arguments: [KEY, { name: "min", type: "double" }, { name: "max", type: "double" }],
+  arguments: [KEY, arg("min", "double"), arg("max", "double")],
   cost: rangeRemovalCost({ order: "score" }),
   run: (context) => removeRange(context, parseScores(context.argv, 2, 3), "zremrangebyscore"),
-};
+});
 
 /** ZREMRANGEBYLEX key min max */
-export const zremrangebylex: WriteCommand = {
-  kind: "write",
-  name: "zremrangebylex",
+export const zremrangebylex: WriteCommand = write("zremrangebylex", "sorted-set", {
   summary: "Removes the members within a lexicographical range",
   complexity: "O(log(N)+M) for M members out of N",
   since: "2.8.9",
-  group: "sorted-set",
   arity: 4,
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["write"],
-  categories: ["write", "sortedset", "slow"],
   keySpecs: [keyAt(1, "RW", "delete")],
-  arguments: [KEY, { name: "min", type: "string" }, { name: "max", type: "string" }],
+  arguments: [KEY, arg("min", "string"), arg("max", "string")],
   cost: rangeRemovalCost({ order: "name" }),
   run: (context) => removeRange(context, parseNames(context.argv, 2, 3), "zremrangebylex"),
-};
+});

@@ -1,8 +1,8 @@
 /** The commands that read or store a range of a sorted set. */
 import { ValueType } from "@ferrite/storage";
 import { COLLECTIONS_LEVEL } from "../../../feature-level.ts";
-import type { ReadCommand, WriteCommand, WriteContext } from "../../command.ts";
-import { KEY, keyAt } from "../../key-specs.ts";
+import { arg, block, KEY, keyAt, oneOf, optional, read, word, write } from "../../builders.ts";
+import type { ReadCommand, WriteCommand } from "../../command.ts";
 import { findOfTypeToRead, OTHER_TYPE } from "../../lookup.ts";
 import { storeMembers } from "../store-members.ts";
 import { rangeCost, rangeStoreCost } from "./costs.ts";
@@ -12,147 +12,92 @@ import { readRange } from "./read-range.ts";
 const ZRANGE_FORM: RangeForm = {};
 
 /** ZRANGE key start stop [BYSCORE | BYLEX] [REV] [LIMIT offset count] [WITHSCORES] */
-export const zrange: ReadCommand = {
-  kind: "read",
-  name: "zrange",
+export const zrange: ReadCommand = read("zrange", "sorted-set", {
   summary: "Returns a range of a sorted set by index, by score or in lexicographical order",
   complexity: "O(log(N)+M) for M members out of N",
   since: "1.2.0",
-  group: "sorted-set",
   arity: -4,
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["readonly"],
-  categories: ["read", "sortedset", "slow"],
   keySpecs: [keyAt(1, "RO", "access")],
   arguments: [
     KEY,
-    { name: "start", type: "string" },
-    { name: "stop", type: "string" },
+    arg("start", "string"),
+    arg("stop", "string"),
+    { ...optional(oneOf("sortby", word("BYSCORE"), word("BYLEX"))), since: "6.2.0" },
+    { ...optional(word("REV")), since: "6.2.0" },
     {
-      name: "sortby",
-      type: "oneof",
-      since: "6.2.0",
-      flags: ["optional"],
-      arguments: [
-        { name: "byscore", type: "pure-token", token: "BYSCORE" },
-        { name: "bylex", type: "pure-token", token: "BYLEX" },
-      ],
-    },
-    { name: "rev", type: "pure-token", token: "REV", since: "6.2.0", flags: ["optional"] },
-    {
-      name: "offset_count",
-      type: "block",
+      ...optional(block("offset_count", arg("offset", "integer"), arg("count", "integer"))),
       token: "LIMIT",
       since: "6.2.0",
-      flags: ["optional"],
-      arguments: [
-        { name: "offset", type: "integer" },
-        { name: "count", type: "integer" },
-      ],
     },
-    { name: "withscores", type: "pure-token", token: "WITHSCORES", flags: ["optional"] },
+    optional(word("WITHSCORES")),
   ],
   history: [["6.2.0", "Added the `BYSCORE`, `BYLEX`, `REV` and `LIMIT` options."]],
   cost: rangeCost(ZRANGE_FORM),
   run: (context) => readRange(context, ZRANGE_FORM),
-};
+});
 
 /** ZRANGESTORE dst src min max [BYSCORE | BYLEX] [REV] [LIMIT offset count] */
-export const zrangestore: WriteCommand = {
-  kind: "write",
-  name: "zrangestore",
+export const zrangestore: WriteCommand = write("zrangestore", "sorted-set", {
   summary: "Stores a range of a sorted set in another key",
   complexity: "O(log(N)+M) for M members out of N",
   since: "6.2.0",
-  group: "sorted-set",
   arity: -5,
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["write", "denyoom"],
-  categories: ["write", "sortedset", "slow"],
   keySpecs: [keyAt(1, "OW", "update"), keyAt(2, "RO", "access")],
   arguments: [
     { name: "dst", type: "key", keySpecIndex: 0 },
     { name: "src", type: "key", keySpecIndex: 1 },
-    { name: "min", type: "string" },
-    { name: "max", type: "string" },
+    arg("min", "string"),
+    arg("max", "string"),
+    optional(oneOf("sortby", word("BYSCORE"), word("BYLEX"))),
+    optional(word("REV")),
     {
-      name: "sortby",
-      type: "oneof",
-      flags: ["optional"],
-      arguments: [
-        { name: "byscore", type: "pure-token", token: "BYSCORE" },
-        { name: "bylex", type: "pure-token", token: "BYLEX" },
-      ],
-    },
-    { name: "rev", type: "pure-token", token: "REV", flags: ["optional"] },
-    {
-      name: "offset_count",
-      type: "block",
+      ...optional(block("offset_count", arg("offset", "integer"), arg("count", "integer"))),
       token: "LIMIT",
-      flags: ["optional"],
-      arguments: [
-        { name: "offset", type: "integer" },
-        { name: "count", type: "integer" },
-      ],
     },
   ],
   grows: "byCopies",
   cost: rangeStoreCost,
-  run: runZrangestore,
-};
-
-function runZrangestore(context: WriteContext): void {
-  const { argv, keyspace, reply } = context;
-  const request = parseRangeRequest(argv, 2, { isStored: true });
-  if (typeof request === "string") {
-    reply.error(request);
-    return;
-  }
-  const ref = findOfTypeToRead(context, 2, ValueType.SortedSet);
-  if (ref === OTHER_TYPE) return;
-  const members = keyspace.sets.memberList();
-  if (ref !== 0) {
-    const { walk } = walkRange(keyspace, ref, request);
-    while (walk.next()) members.add(walk, walk.score);
-  }
-  storeMembers(context, 1, "zrangestore", members);
-}
+  run(context) {
+    const { argv, keyspace, reply } = context;
+    const request = parseRangeRequest(argv, 2, { isStored: true });
+    if (typeof request === "string") {
+      reply.error(request);
+      return;
+    }
+    const ref = findOfTypeToRead(context, 2, ValueType.SortedSet);
+    if (ref === OTHER_TYPE) return;
+    const members = keyspace.sets.memberList();
+    if (ref !== 0) {
+      const { walk } = walkRange(keyspace, ref, request);
+      while (walk.next()) members.add(walk, walk.score);
+    }
+    storeMembers(context, 1, "zrangestore", members);
+  },
+});
 
 const ZRANGEBYSCORE_FORM: RangeForm = { order: "score", isReverse: false };
 
 /** ZRANGEBYSCORE key min max [WITHSCORES] [LIMIT offset count] */
-export const zrangebyscore: ReadCommand = {
-  kind: "read",
-  name: "zrangebyscore",
+export const zrangebyscore: ReadCommand = read("zrangebyscore", "sorted-set", {
   summary: "Returns the members whose scores are within a range",
   complexity: "O(log(N)+M) for M members out of N",
   since: "1.0.5",
-  group: "sorted-set",
   arity: -4,
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["readonly"],
-  categories: ["read", "sortedset", "slow"],
   keySpecs: [keyAt(1, "RO", "access")],
   arguments: [
     KEY,
-    { name: "min", type: "double" },
-    { name: "max", type: "double" },
+    arg("min", "double"),
+    arg("max", "double"),
+    { ...optional(word("WITHSCORES")), since: "2.0.0" },
     {
-      name: "withscores",
-      type: "pure-token",
-      token: "WITHSCORES",
-      since: "2.0.0",
-      flags: ["optional"],
-    },
-    {
-      name: "offset_count",
-      type: "block",
+      ...optional(block("offset_count", arg("offset", "integer"), arg("count", "integer"))),
       token: "LIMIT",
-      flags: ["optional"],
-      arguments: [
-        { name: "offset", type: "integer" },
-        { name: "count", type: "integer" },
-      ],
     },
   ],
   history: [["2.0.0", "Added the `WITHSCORES` option."]],
@@ -161,36 +106,26 @@ export const zrangebyscore: ReadCommand = {
   replacedBy: "`ZRANGE` with the `BYSCORE` argument",
   cost: rangeCost(ZRANGEBYSCORE_FORM),
   run: (context) => readRange(context, ZRANGEBYSCORE_FORM),
-};
+});
 
 const ZRANGEBYLEX_FORM: RangeForm = { order: "name", isReverse: false };
 
 /** ZRANGEBYLEX key min max [LIMIT offset count] */
-export const zrangebylex: ReadCommand = {
-  kind: "read",
-  name: "zrangebylex",
+export const zrangebylex: ReadCommand = read("zrangebylex", "sorted-set", {
   summary: "Returns the members within a lexicographical range",
   complexity: "O(log(N)+M) for M members out of N",
   since: "2.8.9",
-  group: "sorted-set",
   arity: -4,
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["readonly"],
-  categories: ["read", "sortedset", "slow"],
   keySpecs: [keyAt(1, "RO", "access")],
   arguments: [
     KEY,
-    { name: "min", type: "string" },
-    { name: "max", type: "string" },
+    arg("min", "string"),
+    arg("max", "string"),
     {
-      name: "offset_count",
-      type: "block",
+      ...optional(block("offset_count", arg("offset", "integer"), arg("count", "integer"))),
       token: "LIMIT",
-      flags: ["optional"],
-      arguments: [
-        { name: "offset", type: "integer" },
-        { name: "count", type: "integer" },
-      ],
     },
   ],
   docFlags: ["deprecated"],
@@ -198,65 +133,46 @@ export const zrangebylex: ReadCommand = {
   replacedBy: "`ZRANGE` with the `BYLEX` argument",
   cost: rangeCost(ZRANGEBYLEX_FORM),
   run: (context) => readRange(context, ZRANGEBYLEX_FORM),
-};
+});
 
 const ZREVRANGE_FORM: RangeForm = { order: "rank", isReverse: true };
 
 /** ZREVRANGE key start stop [WITHSCORES] */
-export const zrevrange: ReadCommand = {
-  kind: "read",
-  name: "zrevrange",
+export const zrevrange: ReadCommand = read("zrevrange", "sorted-set", {
   summary: "Returns a range of a sorted set by index, from the highest score down",
   complexity: "O(log(N)+M) for M members out of N",
   since: "1.2.0",
-  group: "sorted-set",
   arity: -4,
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["readonly"],
-  categories: ["read", "sortedset", "slow"],
   keySpecs: [keyAt(1, "RO", "access")],
-  arguments: [
-    KEY,
-    { name: "start", type: "integer" },
-    { name: "stop", type: "integer" },
-    { name: "withscores", type: "pure-token", token: "WITHSCORES", flags: ["optional"] },
-  ],
+  arguments: [KEY, arg("start", "integer"), arg("stop", "integer"), optional(word("WITHSCORES"))],
   docFlags: ["deprecated"],
   deprecatedSince: "6.2.0",
   replacedBy: "`ZRANGE` with the `REV` argument",
   cost: rangeCost(ZREVRANGE_FORM),
   run: (context) => readRange(context, ZREVRANGE_FORM),
-};
+});
 
 const ZREVRANGEBYSCORE_FORM: RangeForm = { order: "score", isReverse: true };
 
 /** ZREVRANGEBYSCORE key max min [WITHSCORES] [LIMIT offset count] */
-export const zrevrangebyscore: ReadCommand = {
-  kind: "read",
-  name: "zrevrangebyscore",
+export const zrevrangebyscore: ReadCommand = read("zrevrangebyscore", "sorted-set", {
   summary: "Returns the members whose scores are within a range, from the highest down",
   complexity: "O(log(N)+M) for M members out of N",
   since: "2.2.0",
-  group: "sorted-set",
   arity: -4,
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["readonly"],
-  categories: ["read", "sortedset", "slow"],
   keySpecs: [keyAt(1, "RO", "access")],
   arguments: [
     KEY,
-    { name: "max", type: "double" },
-    { name: "min", type: "double" },
-    { name: "withscores", type: "pure-token", token: "WITHSCORES", flags: ["optional"] },
+    arg("max", "double"),
+    arg("min", "double"),
+    optional(word("WITHSCORES")),
     {
-      name: "offset_count",
-      type: "block",
+      ...optional(block("offset_count", arg("offset", "integer"), arg("count", "integer"))),
       token: "LIMIT",
-      flags: ["optional"],
-      arguments: [
-        { name: "offset", type: "integer" },
-        { name: "count", type: "integer" },
-      ],
     },
   ],
   history: [["2.1.6", "Added exclusive ranges with `(`."]],
@@ -265,36 +181,26 @@ export const zrevrangebyscore: ReadCommand = {
   replacedBy: "`ZRANGE` with the `REV` and `BYSCORE` arguments",
   cost: rangeCost(ZREVRANGEBYSCORE_FORM),
   run: (context) => readRange(context, ZREVRANGEBYSCORE_FORM),
-};
+});
 
 const ZREVRANGEBYLEX_FORM: RangeForm = { order: "name", isReverse: true };
 
 /** ZREVRANGEBYLEX key max min [LIMIT offset count] */
-export const zrevrangebylex: ReadCommand = {
-  kind: "read",
-  name: "zrevrangebylex",
+export const zrevrangebylex: ReadCommand = read("zrevrangebylex", "sorted-set", {
   summary: "Returns the members within a lexicographical range, from the last to the first",
   complexity: "O(log(N)+M) for M members out of N",
   since: "2.8.9",
-  group: "sorted-set",
   arity: -4,
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["readonly"],
-  categories: ["read", "sortedset", "slow"],
   keySpecs: [keyAt(1, "RO", "access")],
   arguments: [
     KEY,
-    { name: "max", type: "string" },
-    { name: "min", type: "string" },
+    arg("max", "string"),
+    arg("min", "string"),
     {
-      name: "offset_count",
-      type: "block",
+      ...optional(block("offset_count", arg("offset", "integer"), arg("count", "integer"))),
       token: "LIMIT",
-      flags: ["optional"],
-      arguments: [
-        { name: "offset", type: "integer" },
-        { name: "count", type: "integer" },
-      ],
     },
   ],
   docFlags: ["deprecated"],
@@ -302,4 +208,4 @@ export const zrevrangebylex: ReadCommand = {
   replacedBy: "`ZRANGE` with the `REV` and `BYLEX` arguments",
   cost: rangeCost(ZREVRANGEBYLEX_FORM),
   run: (context) => readRange(context, ZREVRANGEBYLEX_FORM),
-};
+});
