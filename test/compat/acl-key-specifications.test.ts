@@ -4,9 +4,8 @@
  * comes from here (S01, S07, F40, F48).
  */
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { readReply } from "../../packages/node/test/engine/commands/reply-tree.ts";
-import type { ReplyNode } from "../../packages/node/test/engine/commands/reply-tree.ts";
-import { acceptsCount } from "../../packages/node/src/engine/commands/registry/arity.ts";
+import { readReply, type ReplyNode } from "../../packages/node/test/engine/commands/reply-tree.ts";
+import { acceptsCount } from "../../packages/node/src/engine/commands/registry/refusal.ts";
 import type {
   KeyFlag,
   KeySpec,
@@ -17,8 +16,7 @@ import { Argv } from "../../packages/node/src/engine/resp/argv.ts";
 import { report } from "../e2e/harness/cluster.ts";
 import { textsOf } from "./acl-vocabulary.ts";
 import { Prng } from "./prng.ts";
-import type { RedisServer } from "./redis-server.ts";
-import { missingRedis, startRedis } from "./redis-server.ts";
+import { type RedisServer, missingRedis, startRedis } from "./redis-server.ts";
 import { encodeWords } from "./requests.ts";
 import type { Session } from "./target.ts";
 

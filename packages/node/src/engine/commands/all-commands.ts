@@ -1,13 +1,13 @@
 /** Every command Ferrite knows, by family. */
-import { aclCommands } from "./acl/index.ts";
+import { acl } from "./acl/acl.ts";
 import { bitmapCommands } from "./bitmap/index.ts";
 import { bloomCommands } from "./bloom/index.ts";
 import { clusterCommands } from "./cluster/index.ts";
 import type { CommandSpec } from "./command.ts";
 import { connectionCommands } from "./connection/index.ts";
-import { countMinCommands } from "./count-min/index.ts";
+import { countMinCommands } from "./count-min/commands.ts";
 import { cuckooCommands } from "./cuckoo/index.ts";
-import { debugCommands } from "./debug/index.ts";
+import { debug } from "./debug/debug.ts";
 import { dumpCommands } from "./dump/index.ts";
 import { ferricstoreCommands } from "./ferricstore/index.ts";
 import { ferriteCommands } from "./ferrite/index.ts";
@@ -18,33 +18,30 @@ import { hyperLogLogCommands } from "./hyperloglog/index.ts";
 import { commandCommand } from "./introspection/index.ts";
 import type { TableView } from "./introspection/table-view.ts";
 import { jsonCommands } from "./json/index.ts";
-import { latencyCommands } from "./latency/index.ts";
+import { latency } from "./latency/latency.ts";
 import { listCommands } from "./list/index.ts";
-import { moduleCommands } from "./module/index.ts";
+import { module } from "./module/module.ts";
 import { pubsubCommands } from "./pubsub/index.ts";
 import { scriptingCommands } from "./scripting/index.ts";
 import { searchCommands } from "./search/index.ts";
 import { serverCommands } from "./server/index.ts";
 import { setCommands } from "./set/index.ts";
-import { slowlogCommands } from "./slowlog/index.ts";
+import { slowlog } from "./slowlog/slowlog.ts";
 import { sortedSetCommands } from "./sorted-set/index.ts";
 import { stringCommands } from "./string/index.ts";
 import { streamCommands } from "./stream/index.ts";
 import { tDigestCommands } from "./t-digest/index.ts";
-import { topKCommands } from "./top-k/index.ts";
-import { transactionCommands } from "./transactions/index.ts";
+import { topKCommands } from "./top-k/commands.ts";
+import { transactionCommands } from "./transactions/commands.ts";
 import { vectorSetCommands } from "./vector-set/index.ts";
 import { inOneShape } from "./registry/one-shape.ts";
 import { CommandTable } from "./registry/table.ts";
 
 const FAMILIES: readonly (readonly CommandSpec[])[] = [
-  aclCommands,
+  [acl],
   connectionCommands,
   serverCommands,
-  slowlogCommands,
-  latencyCommands,
-  moduleCommands,
-  debugCommands,
+  [slowlog, latency, module, debug],
   clusterCommands,
   stringCommands,
   bitmapCommands,

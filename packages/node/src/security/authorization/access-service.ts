@@ -1,19 +1,25 @@
 /** Implements AccessView, the interface through which commands use access control. */
-import { explainAccess, prepareRules, Verdict, type PasswordWork } from "@ferrite/acl";
-import type { NewCommandsPolicy, User, UserTable } from "@ferrite/acl";
+import {
+  explainAccess,
+  prepareRules,
+  Verdict,
+  type PasswordWork,
+  type NewCommandsPolicy,
+  type User,
+  type UserTable,
+} from "@ferrite/acl";
 import type { AuditTrail } from "../audit/audit-trail.ts";
 import { auditInfo } from "../audit/audit-info.ts";
 import { settingChanged } from "../audit/events.ts";
-import { acceptsCount } from "../../engine/commands/registry/arity.ts";
-import { asCString } from "../../engine/commands/registry/refusal.ts";
+import { acceptsCount, asCString } from "../../engine/commands/registry/refusal.ts";
 import type { NumberedCatalogue } from "../../engine/commands/registry/catalogue.ts";
 import type { CommandTable } from "../../engine/commands/registry/table.ts";
-import type {
-  AccessState,
-  UsersOutcome,
-  UsersProposal,
+import {
+  type AccessState,
+  type UsersOutcome,
+  type UsersProposal,
+  committedOutcome,
 } from "../../engine/commands/views/access-state.ts";
-import { committedOutcome } from "../../engine/commands/views/access-state.ts";
 import { USERS_COMMANDS } from "../../engine/state-machine/write-check.ts";
 import { Argv } from "../../engine/resp/argv.ts";
 import type { ServerLogger } from "../../platform/logging/server-logger.ts";

@@ -6,8 +6,7 @@ import { arg, container, edge, optional } from "../builders.ts";
 import type { ContainerCommand, EdgeCommand } from "../command.ts";
 import { NOT_AN_INTEGER } from "../error-texts.ts";
 import { replyHelp } from "../registry/help.ts";
-import { quotedArgument } from "../registry/refusal.ts";
-import { subcommandSyntaxText } from "../registry/subcommand-syntax.ts";
+import { quotedArgument, subcommandSyntaxText } from "../registry/refusal.ts";
 import {
   aclDeluser,
   aclGetuser,

@@ -3,11 +3,12 @@ import type { SelectorDescription, User } from "@ferrite/acl";
 import { BASE_LEVEL } from "../../feature-level.ts";
 import type { Reply } from "../../resp/reply.ts";
 import { arg, edge, multiple, optional } from "../builders.ts";
-import type { EdgeCommand } from "../command.ts";
+import type { EdgeCommand, LaterContext } from "../command.ts";
 import { secretsFrom } from "../secret-arguments.ts";
-import { answerLater } from "./answer-later.ts";
+import { answerLater, type Answer } from "./answer-later.ts";
 import { replyBytes, replyByteStrings } from "./byte-string.ts";
-import { proposeUsers, proposeWith } from "./propose-users.ts";
+import type { UsersProposal } from "../views/access-state.ts";
+import { newCommandRefusal } from "./new-commands.ts";
 
 const MALFORMED_NAME = "ERR Usernames can't contain spaces or null characters";
 /** What C's isspace() takes for a space, and the zero byte. */
@@ -245,3 +246,38 @@ export const aclSave: EdgeCommand = edge("acl|save", "server", {
     });
   },
 });
+
+// Changes of users from the commands of this family.
+
+/**
+ * Proposes a change and answers when every node in contact has applied it, or with the error. `write` gets how many
+ * users the change concerned.
+ */
+function proposeUsers(
+  context: LaterContext,
+  proposal: UsersProposal,
+  write: (reply: Reply, count: number) => void,
+): void {
+  proposeWith(context, proposal, { answer: answerLater(context), write });
+}
+
+/** The same for a client that waits already. */
+function proposeWith(
+  { server, client }: Pick<LaterContext, "server" | "client">,
+  proposal: UsersProposal,
+  { answer, write }: { answer: Answer; write: (reply: Reply, count: number) => void },
+): void {
+  const { access, replica } = server;
+  const level = (): number => replica.membership.featureLevel();
+  const refusal = newCommandRefusal(proposal, access.catalogue, level);
+  if (refusal !== null) {
+    answer((reply) => reply.error(refusal));
+    return;
+  }
+  access.propose(proposal, client, (outcome) => {
+    answer((reply) => {
+      if (outcome.ok) write(reply, outcome.count);
+      else reply.error(outcome.errorText);
+    });
+  });
+}

@@ -4,7 +4,7 @@ import type { KeyContext, ReadCommand } from "../command.ts";
 import { NOT_AN_INTEGER, SYNTAX_ERROR } from "../error-texts.ts";
 import { parseInteger } from "../arguments/integer.ts";
 import { findStringToRead, NOT_A_STRING } from "../string/value.ts";
-import { spanEnd, spanStart } from "./bit-span.ts";
+import { spanEnd, spanStart } from "./bit-offset.ts";
 import { countOnes, onesOf } from "./ones.ts";
 import { bitScanCost } from "./costs.ts";
 

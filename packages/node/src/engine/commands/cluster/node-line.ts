@@ -3,7 +3,9 @@ import type { MemberHealth } from "../views/liveness-view.ts";
 import { splitAddress } from "../arguments/host-and-port.ts";
 import { formatSlots } from "../../shards/slots.ts";
 import { toolNodeId } from "./tool-node-id.ts";
-import type { ListedNode, ListedShard } from "./topology.ts";
+import { type ListedNode, type ListedShard, listShards } from "./topology.ts";
+import type { EdgeContext } from "../command.ts";
+import { quotedArgument } from "../registry/refusal.ts";
 
 /** Tools expect the cluster bus at the client port plus this. */
 const TOOL_BUS_PORT_OFFSET = 10_000;
@@ -38,4 +40,18 @@ export function nodeLine(node: ListedNode, { masterId, epoch, slots }: ListedSha
   ];
   if (isMaster && slots.length > 0) fields.push(formatSlots(slots));
   return fields.join(" ");
+}
+
+/** CLUSTER REPLICAS and SLAVES: lines as in CLUSTER NODES. */
+export function replyReplicas(context: EdgeContext): void {
+  const { argv, reply } = context;
+  for (const shard of listShards(context)) {
+    const asked = shard.nodes.find(({ id }) => toolNodeId(id) === argv.latin1(2));
+    if (asked === undefined) continue;
+    if (asked.id !== shard.masterId) return reply.error("ERR The specified node is not a master");
+    reply.array(shard.nodes.length - 1);
+    for (const node of shard.nodes) if (node !== asked) reply.bulkText(nodeLine(node, shard));
+    return;
+  }
+  reply.error(`ERR Unknown node ${quotedArgument(argv, 2)}`);
 }

@@ -5,8 +5,7 @@ import { countSlots, slotOf } from "../../shards/slots.ts";
 import { splitAddress } from "../arguments/host-and-port.ts";
 import { arg, edge } from "../builders.ts";
 import type { EdgeCommand, EdgeContext } from "../command.ts";
-import { nodeLine } from "./node-line.ts";
-import { replyReplicas } from "./reply-replicas.ts";
+import { nodeLine, replyReplicas } from "./node-line.ts";
 import { toolNodeId } from "./tool-node-id.ts";
 import { listShards, type ListedNode, type ListedShard } from "./topology.ts";
 

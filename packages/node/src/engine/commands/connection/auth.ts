@@ -1,9 +1,8 @@
 import { BASE_LEVEL } from "../../feature-level.ts";
 import { arg, edge, optional } from "../builders.ts";
-import type { EdgeCommand } from "../command.ts";
+import type { EdgeCommand, LaterContext } from "../command.ts";
 import { SYNTAX_ERROR } from "../error-texts.ts";
 import { secretsFrom } from "../secret-arguments.ts";
-import { awaitLogin } from "./authentication.ts";
 
 /** AUTH [username] password */
 export const auth: EdgeCommand = edge("auth", "connection", {
@@ -36,3 +35,30 @@ export const auth: EdgeCommand = edge("auth", "connection", {
     });
   },
 });
+
+// Logging in for AUTH and HELLO, whose answers may come later.
+
+/** An error text, or null. */
+export type LoginOutcome = string | null | Promise<string | null>;
+
+/** Calls `done` at once when the outcome is known, else later, with the connection waiting; not when the client has left. */
+export function awaitLogin(
+  context: LaterContext,
+  outcome: LoginOutcome,
+  done: (errorText: string | null) => void,
+): void {
+  if (!(outcome instanceof Promise)) {
+    done(outcome);
+    return;
+  }
+  const state = { gone: false };
+  const waiting = context.defer(() => {
+    state.gone = true;
+  });
+  const finish = (errorText: string | null): void => {
+    if (state.gone) return;
+    done(errorText);
+    waiting.resume();
+  };
+  void outcome.then(finish);
+}

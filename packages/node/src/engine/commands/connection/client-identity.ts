@@ -7,7 +7,6 @@ import { SYNTAX_ERROR } from "../error-texts.ts";
 import { quotedArgument } from "../registry/refusal.ts";
 import type { ClientView } from "../views/client-view.ts";
 import { clientLine } from "./client-line.ts";
-import { INVALID_CLIENT_NAME, isPrintable } from "./client-name.ts";
 import { clientTypeOf, readClientType, unknownClientType } from "./client-type.ts";
 
 /** CLIENT ID */
@@ -182,4 +181,13 @@ function chooseClients({ argv, server }: EdgeContext): Iterable<ClientView> | st
     return found;
   }
   return SYNTAX_ERROR;
+}
+
+/** What a client may call itself and its library: nothing that would break the lines of CLIENT LIST. */
+export const INVALID_CLIENT_NAME =
+  "ERR Client names cannot contain spaces, newlines or special characters.";
+
+/** Whether a latin1 text holds printable ASCII only, without blanks. */
+export function isPrintable(text: string): boolean {
+  return /^[!-~]*$/.test(text);
 }

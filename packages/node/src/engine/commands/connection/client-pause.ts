@@ -4,7 +4,7 @@ import { parseInt64, parseInteger } from "../arguments/integer.ts";
 import { arg, edge, oneOf, optional, word } from "../builders.ts";
 import type { EdgeCommand, LaterContext } from "../command.ts";
 import { NOT_AN_INTEGER } from "../error-texts.ts";
-import { subcommandSyntaxText } from "../registry/subcommand-syntax.ts";
+import { subcommandSyntaxText } from "../registry/refusal.ts";
 
 /** CLIENT PAUSE timeout [WRITE | ALL] */
 export const clientPause: EdgeCommand = edge("client|pause", "connection", {

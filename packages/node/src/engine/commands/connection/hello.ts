@@ -6,9 +6,9 @@ import type { Reply } from "../../resp/reply.ts";
 import { parseInteger } from "../arguments/integer.ts";
 import { quotedArgument } from "../registry/refusal.ts";
 import { secretsBehindAuth } from "../secret-arguments.ts";
-import { awaitLogin, type LoginOutcome } from "./authentication.ts";
+import { awaitLogin, type LoginOutcome } from "./auth.ts";
 import type { Login } from "../views/access-view.ts";
-import { INVALID_CLIENT_NAME, isPrintable } from "./client-name.ts";
+import { INVALID_CLIENT_NAME, isPrintable } from "./client-identity.ts";
 
 const NOT_A_VERSION = "ERR Protocol version is not an integer or out of range";
 const UNKNOWN_VERSION = "NOPROTO unsupported protocol version";

@@ -4,16 +4,40 @@ import { log10 } from "../../lua/numbers/elementary.ts";
 import type { Argv } from "../../resp/argv.ts";
 import { parseInteger } from "../arguments/integer.ts";
 import { arg, block, KEY, multiple, optional, read, write } from "../builders.ts";
-import type { ReadCommand, WriteCommand, WriteContext } from "../command.ts";
-import { basicCost } from "../costs.ts";
+import type {
+  ReadCommand,
+  WriteCommand,
+  WriteContext,
+  KeyContext,
+  CommandSpec,
+} from "../command.ts";
+import { basicCost, endOfKeys, integerAt } from "../costs.ts";
 import { KeyEvent } from "../key-event.ts";
 import { wrongArityText } from "../registry/refusal.ts";
 import { CHANGED_KEY, GROWN_KEY, MERGED_KEYS, READ_KEY } from "../sketch/key-specs.ts";
 import { placeOf, readInteger, readNumber } from "../sketch/options.ts";
-import { countMinCost, countMinMergeCost, dimensionsCost, probabilityCost } from "./costs.ts";
-import { CELL_MAX, type CountMinSketch, type WeightedSketch } from "./count-min-sketch.ts";
-import { requireSketch, requireSketchToChange } from "./found-sketch.ts";
-import { makeCountMinSketch } from "./make-sketch.ts";
+import { CELL_MAX, type WeightedSketch, CountMinSketch } from "./count-min-sketch.ts";
+import { ValueType } from "@ferrite/storage";
+import { addHashing, creationCost } from "../sketch/costs.ts";
+import type { Cost } from "../views/budget-view.ts";
+import { findOfType, findOfTypeToRead, OTHER_TYPE, findKey } from "../lookup.ts";
+import { TOO_LARGE } from "../sketch/sketch-value.ts";
+
+const countMinCost: Cost = (estimate) => {
+  const ref = estimate.find(1, ValueType.CountMin);
+  if (ref !== 0) addHashing(estimate, CountMinSketch.at(estimate.keyspace, ref).depth);
+};
+
+const countMinMergeCost: Cost = (estimate) =>
+  estimate.work(estimate.valueBytes(1) * (endOfKeys(estimate.argv, 2) - 2) * 8);
+
+const dimensionsCost: Cost = creationCost((argv) => integerAt(argv, 2) * integerAt(argv, 3) * 4);
+
+const probabilityCost: Cost = creationCost((argv) => {
+  let depth = 0;
+  for (let chance = readNumber(argv, 3); chance > 0 && chance < 1; chance *= 2) depth++;
+  return (2 / readNumber(argv, 2)) * depth * 4;
+});
 
 /** CMS.INITBYDIM key width depth */
 export const cmsInitbydim: WriteCommand = write("cms.initbydim", "probabilistic", {
@@ -243,3 +267,52 @@ function readParts(
   }
   return parts;
 }
+
+// How the commands on count-min sketches find theirs.
+
+/** The one whose key is argument `index`; null after an answer. */
+function requireSketch(
+  context: KeyContext,
+  index: number,
+  find: typeof findOfType = findOfTypeToRead,
+): CountMinSketch | null {
+  const ref = find(context, index, ValueType.CountMin);
+  if (ref === 0) context.reply.error("CMS: key does not exist");
+  return ref === 0 || ref === OTHER_TYPE ? null : CountMinSketch.at(context.keyspace, ref);
+}
+
+function requireSketchToChange(context: KeyContext): CountMinSketch | null {
+  return requireSketch(context, 1, findOfType);
+}
+
+/** `read` gives width and depth, or an error text. */
+function makeCountMinSketch(
+  context: WriteContext,
+  event: string,
+  read: () => readonly [width: number, depth: number] | string,
+): void {
+  const { reply } = context;
+  if (findKey(context, 1) !== 0) {
+    reply.error("CMS: key already exists");
+    return;
+  }
+  const size = read();
+  if (typeof size === "string") {
+    reply.error(size);
+  } else if (CountMinSketch.make(context, ...size)) {
+    context.changed(1, KeyEvent.Module, event);
+    reply.ok();
+  } else {
+    reply.error(`CMS: invalid init arguments: ${TOO_LARGE}`);
+  }
+}
+
+/** Count-min sketches: how often something was seen, never too low. */
+export const countMinCommands: readonly CommandSpec[] = [
+  cmsIncrby,
+  cmsInfo,
+  cmsInitbydim,
+  cmsInitbyprob,
+  cmsMerge,
+  cmsQuery,
+];

@@ -13,8 +13,7 @@ import { placeOf, readInteger } from "../sketch/options.ts";
 import { TOO_LARGE } from "../sketch/sketch-value.ts";
 import { cuckooReserveCost } from "./costs.ts";
 import { CuckooFilter, type CuckooSettings } from "./cuckoo-filter.ts";
-import { DEFAULTS, settingsFor } from "./filter-to-fill.ts";
-import { requireFilter } from "./found-filter.ts";
+import { DEFAULTS, settingsFor, requireFilter } from "./found-filter.ts";
 
 /** CF.RESERVE key capacity [BUCKETSIZE bucketsize] [MAXITERATIONS maxiterations] [EXPANSION expansion] */
 export const cfReserve: WriteCommand = write("cf.reserve", "probabilistic", {

@@ -1,8 +1,9 @@
 /** How the commands on cuckoo filters find theirs, and what they answer when there is none. */
 import { ValueType } from "@ferrite/storage";
-import type { KeyContext } from "../command.ts";
-import { findKeyToRead, findOfTypeToRead, OTHER_TYPE } from "../lookup.ts";
-import { CuckooFilter } from "./cuckoo-filter.ts";
+import type { KeyContext, WriteContext } from "../command.ts";
+import { findKeyToRead, findOfTypeToRead, OTHER_TYPE, findOfType } from "../lookup.ts";
+import { CuckooFilter, PARTS_MAX, roundUp, type CuckooSettings } from "./cuckoo-filter.ts";
+import { TOO_LARGE } from "../sketch/sketch-value.ts";
 
 export const NOT_FOUND = "ERR not found";
 
@@ -18,4 +19,40 @@ export function findFilter(context: KeyContext): CuckooFilter | null {
   const ref = findKeyToRead(context, 1);
   const isFilter = ref !== 0 && context.keyspace.type(ref) === ValueType.Cuckoo;
   return isFilter ? CuckooFilter.at(context.keyspace, ref) : null;
+}
+
+/** The filter that items are added to, made when there is none. */
+export const DEFAULT_CAPACITY = 1024;
+export const DEFAULTS = { bucketSize: 2, iterations: 20, expansion: 1 } as const;
+
+/** For so many items at least. */
+export function settingsFor(
+  capacity: number,
+  { bucketSize, iterations, expansion }: Omit<CuckooSettings, "buckets"> = DEFAULTS,
+): CuckooSettings {
+  const buckets = roundUp(Math.max(1, Math.floor(capacity / bucketSize)));
+  return { buckets, bucketSize, iterations, expansion: roundUp(expansion) };
+}
+
+/** `capacity` null: it has to be there. Null after an answer. */
+export function filterToFill(context: WriteContext, capacity: number | null): CuckooFilter | null {
+  const { keyspace, reply } = context;
+  const ref = findOfType(context, 1, ValueType.Cuckoo);
+  if (ref === OTHER_TYPE) return null;
+  if (ref === 0) return capacity === null ? refuse(context) : makeFilter(context, capacity);
+  const filter = CuckooFilter.at(keyspace, ref);
+  if (filter.partCount < PARTS_MAX) return filter;
+  reply.error("Maximum expansions reached");
+  return null;
+}
+
+function refuse({ reply }: WriteContext): null {
+  reply.error(NOT_FOUND);
+  return null;
+}
+
+function makeFilter(context: WriteContext, capacity: number): CuckooFilter | null {
+  const filter = CuckooFilter.make(context, settingsFor(capacity));
+  if (filter === null) context.reply.error(`Could not create filter: ${TOO_LARGE}`);
+  return filter;
 }

@@ -5,7 +5,7 @@ import type { CommandArgument, CommandSpec, WriteContext } from "../command.ts";
 import { KeyEvent } from "../key-event.ts";
 import { wrongArityText } from "../registry/refusal.ts";
 import { readInteger } from "../sketch/options.ts";
-import { DEFAULT_CAPACITY, DEFAULTS, filterToFill } from "./filter-to-fill.ts";
+import { DEFAULT_CAPACITY, DEFAULTS, filterToFill } from "./found-filter.ts";
 
 export const INSERT_ARGUMENTS: readonly CommandArgument[] = [
   KEY,

@@ -8,8 +8,7 @@ import { findKey } from "../lookup.ts";
 import { GROWN_KEY, READ_KEY, REDUCED_KEY } from "../sketch/key-specs.ts";
 import { cuckooDeleteCost, cuckooInsertCost, cuckooLookupCost } from "./costs.ts";
 import { CuckooFilter } from "./cuckoo-filter.ts";
-import { DEFAULT_CAPACITY, filterToFill } from "./filter-to-fill.ts";
-import { findFilter } from "./found-filter.ts";
+import { DEFAULT_CAPACITY, filterToFill, findFilter } from "./found-filter.ts";
 import { INSERT_ARGUMENTS, insertItems } from "./insert-items.ts";
 
 /** CF.ADD key item */

@@ -2,7 +2,7 @@ import { ALL_DATABASES } from "@ferrite/acl";
 import { BASE_LEVEL } from "../../feature-level.ts";
 import { edge } from "../builders.ts";
 import type { EdgeCommand, LaterContext } from "../command.ts";
-import { subcommandSyntaxText } from "../registry/subcommand-syntax.ts";
+import { subcommandSyntaxText } from "../registry/refusal.ts";
 import type { ClientView } from "../views/client-view.ts";
 import { DEBUG_WORDS } from "./debug-words.ts";
 

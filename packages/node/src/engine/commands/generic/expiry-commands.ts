@@ -1,12 +1,12 @@
 /** The commands that set, remove and report the expiry of a key. */
 import { BASE_LEVEL } from "../../feature-level.ts";
 import { arg, KEY, keyAt, oneOf, optional, read, word, write } from "../builders.ts";
-import type { ReadCommand, WriteCommand } from "../command.ts";
+import type { ReadCommand, WriteCommand, KeyContext } from "../command.ts";
 import { basicCost } from "../costs.ts";
 import { KeyEvent } from "../key-event.ts";
-import { findKey } from "../lookup.ts";
-import { replyExpiry } from "./reply-expiry.ts";
+import { findKey, findKeyUntouched } from "../lookup.ts";
 import { setExpiry } from "./set-expiry.ts";
+import type { ExpiryForm } from "../arguments/expire-time.ts";
 
 /** EXPIRE key seconds [NX | XX | GT | LT] */
 export const expire: WriteCommand = write("expire", "generic", {
@@ -203,3 +203,24 @@ export const pexpiretime: ReadCommand = read("pexpiretime", "generic", {
     replyExpiry(context, { unit: "milliseconds", origin: "epoch" });
   },
 });
+
+/** What TTL, PTTL, EXPIRETIME and PEXPIRETIME answer. */
+const NO_KEY = -2;
+const NO_EXPIRY = -1;
+
+/** When the key of argument 1 expires; seconds are rounded to the nearest, a half up. */
+function replyExpiry(context: KeyContext, form: ExpiryForm): void {
+  const { keyspace, nowMs, reply } = context;
+  const ref = findKeyUntouched(context, 1);
+  if (ref === 0) {
+    reply.integer(NO_KEY);
+    return;
+  }
+  const expireAtMs = keyspace.expireAtMs(ref);
+  if (expireAtMs === 0) {
+    reply.integer(NO_EXPIRY);
+    return;
+  }
+  const timeMs = form.origin === "epoch" ? expireAtMs : Math.max(0, expireAtMs - nowMs);
+  reply.integer(form.unit === "milliseconds" ? timeMs : Math.floor((timeMs + 500) / 1000));
+}

@@ -8,7 +8,7 @@ import { NO_SUCH_KEY, SYNTAX_ERROR } from "../error-texts.ts";
 import { KeyEvent } from "../key-event.ts";
 import { findKey, findKeyToRead } from "../lookup.ts";
 import { copyCost, moveCost } from "./costs.ts";
-import { sameArguments } from "./same-arguments.ts";
+import type { Argv } from "../../resp/argv.ts";
 
 /**
  * Moves the value and expiry of the key of argument 1 to the key of argument 2. "missing" after the client was told
@@ -172,3 +172,16 @@ export const move: WriteCommand = write("move", "generic", {
     return reply.integer(isMoved ? 1 : 0);
   },
 });
+
+/** Are two arguments the same bytes? */
+function sameArguments(argv: Argv, first: number, second: number): boolean {
+  return (
+    argv.buffer.compare(
+      argv.buffer,
+      argv.starts[second],
+      argv.ends[second],
+      argv.starts[first],
+      argv.ends[first],
+    ) === 0
+  );
+}

@@ -1,12 +1,11 @@
 /** What SORT and SORT_RO do. */
-import { ValueType } from "@ferrite/storage";
+import { ValueType, type EntryRef } from "@ferrite/storage";
 import { ByteStrings } from "../algorithms/byte-strings.ts";
 import type { KeyContext, WriteContext } from "../command.ts";
 import { WRONG_TYPE } from "../error-texts.ts";
 import { KeyEvent } from "../key-event.ts";
 import { findKeyToRead } from "../lookup.ts";
 import { SortCopies, TOO_MUCH_TO_COPY } from "./sort-copies.ts";
-import { isSortable, readSortInput } from "./sort-input.ts";
 import { parseSortOptions } from "./sort-options.ts";
 import { inSortOrder } from "./sort-order.ts";
 import type { Found, SortPattern } from "./sort-pattern.ts";
@@ -96,4 +95,27 @@ function store(context: WriteContext, destination: number, values: ByteStrings):
     context.changed(destination, KeyEvent.List, "sortstore");
   }
   reply.integer(values.count);
+}
+
+/** What SORT sorts: the elements of a list, the members of a set or sorted set. */
+function isSortable(type: ValueType): boolean {
+  return type === ValueType.List || type === ValueType.Set || type === ValueType.SortedSet;
+}
+
+/** All of them, in the order in which they lie; none for `ref` 0. */
+function readSortInput({ keyspace }: KeyContext, ref: EntryRef): ByteStrings {
+  const elements = new ByteStrings();
+  if (ref === 0) return elements;
+  const { lists, sets, sortedSets } = keyspace;
+  const type = keyspace.type(ref);
+  const add = elements.add.bind(elements);
+  if (type === ValueType.List) {
+    lists.read(ref, 0, lists.length(ref), { bulkRange: add });
+  } else if (type === ValueType.Set) {
+    for (const set = sets.open(ref); set.next();) add(set.buffer, set.start, set.end);
+  } else {
+    const walk = sortedSets.walk(ref, 0, sortedSets.length(ref), false);
+    while (walk.next()) add(walk.buffer, walk.start, walk.end);
+  }
+  return elements;
 }

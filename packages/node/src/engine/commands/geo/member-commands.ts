@@ -21,9 +21,8 @@ import { findOfTypeToRead, OTHER_TYPE } from "../lookup.ts";
 import { putMembers, readOptions } from "../sorted-set/add-members.ts";
 import { cellAt, FINEST_STEP, numberOf, positionOf, scoreAt, type Position } from "./cells.ts";
 import { DISTANCE_DIGITS, distanceMeters } from "./distance.ts";
-import { readPosition } from "./position-arguments.ts";
+import { readPosition, metersIn, UNKNOWN_UNIT } from "./position-arguments.ts";
 import { replyPosition } from "./position-reply.ts";
-import { metersIn, UNKNOWN_UNIT } from "./units.ts";
 
 /** Answers with an array of what `reply` says to the position of each member named, null where there is none. */
 function forEachPosition(context: KeyContext, reply: (position: Position | null) => void): void {

@@ -6,7 +6,7 @@ import { NOT_AN_INTEGER, SYNTAX_ERROR } from "../error-texts.ts";
 import { parseInteger } from "../arguments/integer.ts";
 import { quotedArgument } from "../registry/refusal.ts";
 import { positionOf } from "./cells.ts";
-import { readPosition } from "./position-arguments.ts";
+import { readPosition, metersIn, UNKNOWN_UNIT } from "./position-arguments.ts";
 import {
   emptyRequest,
   isOption,
@@ -14,7 +14,6 @@ import {
   type SearchForm,
   type SearchRequest,
 } from "./search-request.ts";
-import { metersIn, UNKNOWN_UNIT } from "./units.ts";
 
 /** Each of the functions below returns an error text, or null when it has put what it read into the request. */
 type Refusal = string | null;

@@ -13,13 +13,13 @@ import {
   word,
   write,
 } from "../builders.ts";
-import type { ReadCommand, WriteCommand } from "../command.ts";
+import type { ReadCommand, WriteCommand, KeyContext } from "../command.ts";
 import { costPerArgument, SEEK_NS, seekCost } from "../costs.ts";
 import { KeyEvent } from "../key-event.ts";
 import { expireFields } from "./expire-fields.ts";
 import { forEachNamedField, NO_EXPIRY } from "./named-fields.ts";
-import { openHashToWrite } from "./open-hash.ts";
-import { replyFieldExpiry } from "./reply-field-expiry.ts";
+import { openHashToWrite, openHashToRead } from "./open-hash.ts";
+import type { ExpiryForm } from "../arguments/expire-time.ts";
 
 /** HEXPIRE key seconds [NX | XX | GT | LT] FIELDS numfields field [field ...] */
 export const hexpire: WriteCommand = write("hexpire", "hash", {
@@ -222,3 +222,17 @@ export const hpexpiretime: ReadCommand = read("hpexpiretime", "hash", {
   cost: seekCost,
   run: (context) => replyFieldExpiry(context, { unit: "milliseconds", origin: "epoch" }),
 });
+
+// What HTTL, HPTTL, HEXPIRETIME and HPEXPIRETIME answer.
+
+/** When fields expire. Seconds are rounded up, unlike those of keys. */
+function replyFieldExpiry(context: KeyContext, { unit, origin }: ExpiryForm): void {
+  if (!openHashToRead(context)) return;
+  const { keyspace, nowMs } = context;
+  forEachNamedField(context, () => {
+    const { deadlineMs } = keyspace.hashes;
+    if (deadlineMs === 0) return NO_EXPIRY;
+    const timeMs = origin === "epoch" ? deadlineMs : deadlineMs - Math.floor(nowMs);
+    return unit === "milliseconds" ? timeMs : Math.ceil(timeMs / 1000);
+  });
+}

@@ -3,7 +3,7 @@ import { COLLECTIONS_LEVEL, LATER_HASH_COMMANDS_LEVEL } from "../../feature-leve
 import { ArgumentRange, textRange } from "../arguments/argument-range.ts";
 import { INT64_MAX, INT64_MIN, parseInteger } from "../arguments/integer.ts";
 import { arg, block, KEY, keyAt, multiple, write } from "../builders.ts";
-import type { WriteCommand } from "../command.ts";
+import type { WriteCommand, WriteContext } from "../command.ts";
 import { costPerArgument, SEEK_NS, seekCost } from "../costs.ts";
 import { NOT_A_FLOAT, NOT_AN_INTEGER } from "../error-texts.ts";
 import { KeyEvent } from "../key-event.ts";
@@ -12,7 +12,6 @@ import { EXTENDED_ZERO, readExtended } from "../string/extended-float-text.ts";
 import { addExtended, formatHuman, isInfinite } from "../string/extended-float.ts";
 import { readNamedFields } from "./named-fields.ts";
 import { openHashToWrite, replyValueOf } from "./open-hash.ts";
-import { setFields } from "./set-fields.ts";
 
 /** HSET key field value [field value ...] */
 export const hset: WriteCommand = write("hset", "hash", {
@@ -218,3 +217,19 @@ export const hincrbyfloat: WriteCommand = write("hincrbyfloat", "hash", {
     reply.bulkText(text);
   },
 });
+
+/** Sets the fields from argument 2 on, each to the value behind it. How many are new, or null after an error answer. */
+function setFields(context: WriteContext, commandName: string): number | null {
+  const { argv, keyspace, reply } = context;
+  if (argv.count % 2 === 1) {
+    reply.error(`ERR wrong number of arguments for '${commandName}' command`);
+    return null;
+  }
+  if (!openHashToWrite(context)) return null;
+  let added = 0;
+  for (let index = 2; index < argv.count; index += 2) {
+    if (keyspace.hashes.put(field.set(argv, index), value.set(argv, index + 1))) added++;
+  }
+  context.changed(1, KeyEvent.Hash, "hset");
+  return added;
+}

@@ -1,15 +1,158 @@
 /** COMMAND: the table, described to clients. */
 import { BASE_LEVEL } from "../../feature-level.ts";
-import type { CommandFacts, ContainerCommand } from "../command.ts";
-import { commandCount } from "./command-count.ts";
-import { commandDocs } from "./command-docs.ts";
-import { commandGetkeys } from "./command-getkeys.ts";
-import { commandGetkeysandflags } from "./command-getkeysandflags.ts";
-import { commandHelp } from "./command-help.ts";
-import { commandInfo } from "./command-info.ts";
+import type {
+  CommandFacts,
+  ContainerCommand,
+  EdgeCommand,
+  EdgeContext,
+  CommandSpec,
+} from "../command.ts";
 import { commandList } from "./command-list.ts";
-import { replyAllInfo } from "./reply-info.ts";
+import { replyAllInfo, replyInfo } from "./reply-info.ts";
 import type { TableView } from "./table-view.ts";
+import { edge, arg, multiple, optional } from "../builders.ts";
+import { replyDocs } from "./reply-docs.ts";
+import { secretsOfQuoted } from "../secret-arguments.ts";
+import { replyRequestKeys } from "./request-keys.ts";
+import { replyHelp } from "../registry/help.ts";
+
+/** COMMAND INFO [command-name ...] */
+function commandInfo(table: TableView): EdgeCommand {
+  return edge("command|info", "server", {
+    summary: "Returns information about commands",
+    complexity: "O(N) where N is the number of commands given",
+    since: "2.8.13",
+    arity: -2,
+    needsLevel: BASE_LEVEL,
+    flags: ["loading", "stale"],
+    categories: ["connection"],
+    arguments: [optional(multiple(arg("command-name", "string")))],
+    history: [["7.0.0", "Describes all commands if no name is given."]],
+    tips: ["nondeterministic_output_order"],
+    run: (context) => runInfo(context, table),
+  });
+}
+
+function runInfo({ argv, reply }: EdgeContext, table: TableView): void {
+  if (argv.count === 2) {
+    replyAllInfo(reply, table.commands);
+    return;
+  }
+  reply.array(argv.count - 2);
+  for (let index = 2; index < argv.count; index++) {
+    const command = table.byName(argv.latin1(index));
+    if (command === null) reply.nullBulk();
+    else replyInfo(reply, command);
+  }
+}
+
+/** COMMAND HELP */
+const commandHelp: EdgeCommand = edge("command|help", "server", {
+  summary: "Returns help text for the subcommands",
+  complexity: "O(1)",
+  since: "5.0.0",
+  arity: 2,
+  needsLevel: BASE_LEVEL,
+  flags: ["loading", "stale"],
+  categories: ["connection"],
+  run: (context) =>
+    replyHelp(context, "COMMAND", [
+      "(no subcommand)",
+      "    Return details about all Redis commands.",
+      "COUNT",
+      "    Return the total number of commands in this Redis server.",
+      "LIST",
+      "    Return a list of all commands in this Redis server.",
+      "INFO [<command-name> ...]",
+      "    Return details about multiple Redis commands.",
+      "    If no command names are given, documentation details for all",
+      "    commands are returned.",
+      "DOCS [<command-name> ...]",
+      "    Return documentation details about multiple Redis commands.",
+      "    If no command names are given, documentation details for all",
+      "    commands are returned.",
+      "GETKEYS <full-command>",
+      "    Return the keys from a full Redis command.",
+      "GETKEYSANDFLAGS <full-command>",
+      "    Return the keys and the access flags from a full Redis command.",
+    ]),
+});
+
+/** COMMAND GETKEYSANDFLAGS command [argument ...] */
+function commandGetkeysandflags(table: TableView): EdgeCommand {
+  return edge("command|getkeysandflags", "server", {
+    summary: "Returns the keys of a request and their access flags",
+    complexity: "O(N) where N is the number of words of the request",
+    since: "7.0.0",
+    arity: -4,
+    needsLevel: BASE_LEVEL,
+    flags: ["loading", "stale"],
+    categories: ["connection"],
+    secretsOf: secretsOfQuoted(2),
+    run: (context) => replyRequestKeys(context, table, { withFlags: true }),
+  });
+}
+
+/** COMMAND GETKEYS command [argument ...] */
+function commandGetkeys(table: TableView): EdgeCommand {
+  return edge("command|getkeys", "server", {
+    summary: "Finds the keys of a request",
+    complexity: "O(N) where N is the number of words of the request",
+    since: "2.8.13",
+    arity: -4,
+    needsLevel: BASE_LEVEL,
+    flags: ["loading", "stale"],
+    categories: ["connection"],
+    secretsOf: secretsOfQuoted(2),
+    run: (context) => replyRequestKeys(context, table, { withFlags: false }),
+  });
+}
+
+/** COMMAND DOCS [command-name ...] */
+function commandDocs(table: TableView): EdgeCommand {
+  return edge("command|docs", "server", {
+    summary: "Returns the documentation of commands",
+    differs: "summaries, notes and histories use Ferrite's own wording",
+    complexity: "O(N) where N is the number of commands given",
+    since: "7.0.0",
+    arity: -2,
+    needsLevel: BASE_LEVEL,
+    flags: ["loading", "stale"],
+    categories: ["connection"],
+    arguments: [optional(multiple(arg("command-name", "string")))],
+    tips: ["nondeterministic_output_order"],
+    run: (context) => runDocs(context, table),
+  });
+}
+
+/** Names nobody has are left out. */
+function runDocs({ argv, reply }: EdgeContext, table: TableView): void {
+  let commands = table.commands;
+  if (argv.count > 2) {
+    const named: CommandSpec[] = [];
+    for (let index = 2; index < argv.count; index++) {
+      const command = table.byName(argv.latin1(index));
+      if (command !== null) named.push(command);
+    }
+    commands = named;
+  }
+  reply.map(commands.length);
+  for (const command of commands) replyDocs(reply, command);
+}
+
+/** COMMAND COUNT: containers count once. */
+function commandCount(table: TableView): EdgeCommand {
+  return edge("command|count", "server", {
+    summary: "Returns the number of commands",
+    complexity: "O(1)",
+    since: "2.8.13",
+    arity: 2,
+    needsLevel: BASE_LEVEL,
+    flags: ["loading", "stale"],
+    categories: ["connection"],
+    run: ({ reply }) => reply.integer(table.commands.length),
+  });
+}
 
 const COMMAND_FACTS: CommandFacts = {
   name: "command",

@@ -1,7 +1,7 @@
 /** What COMMAND GETKEYS and COMMAND GETKEYSANDFLAGS do. */
 import type { EdgeContext } from "../command.ts";
 import { Argv } from "../../resp/argv.ts";
-import { acceptsCount } from "../registry/arity.ts";
+import { acceptsCount } from "../registry/refusal.ts";
 import { extractKeys, hasKeys } from "../registry/key-extraction.ts";
 import { replyWords } from "./reply-info.ts";
 import type { TableView } from "./table-view.ts";

@@ -5,8 +5,7 @@ import type { ContainerCommand, EdgeCommand, EdgeContext } from "../command.ts";
 import { replyHelp } from "../registry/help.ts";
 import { quotedArgument } from "../registry/refusal.ts";
 import type { CommandStatistic } from "../views/server-view.ts";
-import { delayGraph } from "./delay-graph.ts";
-import { delayReport } from "./delay-report.ts";
+import { delayGraph, delayReport } from "./delay-graph.ts";
 
 /** LATENCY LATEST */
 const latencyLatest: EdgeCommand = edge("latency|latest", "server", {

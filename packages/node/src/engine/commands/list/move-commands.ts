@@ -9,7 +9,7 @@ import { findOfType, OTHER_TYPE } from "../lookup.ts";
 import { secondsArgument } from "../timeout.ts";
 import { LIST_QUEUE } from "../waiting-line.ts";
 import { moveElement } from "./move-element.ts";
-import { sideOf } from "./side.ts";
+import { sideOf } from "./ranks.ts";
 import { waitsForElements } from "./waits-for-elements.ts";
 
 /** Moves an element of the list in argument 1 to the one in argument 2, or waits for it until argument `timeoutAt`. */

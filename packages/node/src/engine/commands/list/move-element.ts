@@ -4,7 +4,7 @@ import type { WriteContext } from "../command.ts";
 import { KeyEvent } from "../key-event.ts";
 import { findOfType, OTHER_TYPE } from "../lookup.ts";
 import { tellRemoval } from "../removal-events.ts";
-import { popEvent, pushEvent } from "./side.ts";
+import { popEvent, pushEvent } from "./ranks.ts";
 
 const NO_BYTES = Buffer.alloc(0);
 

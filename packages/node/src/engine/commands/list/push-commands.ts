@@ -6,7 +6,7 @@ import type { WriteCommand, WriteContext } from "../command.ts";
 import { basicCost } from "../costs.ts";
 import { KeyEvent } from "../key-event.ts";
 import { findOfType, OTHER_TYPE } from "../lookup.ts";
-import { pushEvent } from "./side.ts";
+import { pushEvent } from "./ranks.ts";
 
 /** Adds the elements from argument 2 on, one after the other, at an end. Unless `mayMake`, only to a list that is there. */
 function pushElements(context: WriteContext, side: ListSide, mayMake: boolean): void {

@@ -65,3 +65,17 @@ function quotable(argv: Argv, index: number, bytesMax: number): string {
   const end = Math.min(argv.ends[index], start + bytesMax);
   return asCString(argv.buffer.toString("latin1", start, end));
 }
+
+/** Redis' arity: exact when positive, at least when negative; the name counts. */
+export function acceptsCount(arity: number, count: number): boolean {
+  return arity >= 0 ? count === arity : count >= -arity;
+}
+
+/** Redis' words for a sub-command whose number of arguments its specification lets through and it does not take. */
+const QUOTED_MAX = 128;
+
+/** "ERR unknown subcommand or wrong number of arguments for 'CREATE'. Try XGROUP HELP." */
+export function subcommandSyntaxText(argv: Argv, container: string): string {
+  const name = quotedArgument(argv, 1).slice(0, QUOTED_MAX);
+  return `ERR unknown subcommand or wrong number of arguments for '${name}'. Try ${container} HELP.`;
+}

@@ -8,9 +8,13 @@
  */
 import type { Argv } from "../../resp/argv.ts";
 import type { CommandSpec, ContainerCommand, RunnableCommand, WriteCommand } from "../command.ts";
-import { acceptsCount } from "./arity.ts";
+import {
+  acceptsCount,
+  unknownCommandText,
+  unknownSubcommandText,
+  wrongArityText,
+} from "./refusal.ts";
 import { NameIndex } from "./name-index.ts";
-import { unknownCommandText, unknownSubcommandText, wrongArityText } from "./refusal.ts";
 
 export class CommandTable {
   /** Sorted by name. */

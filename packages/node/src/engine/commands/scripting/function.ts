@@ -9,8 +9,7 @@ import type { ContainerCommand, EdgeCommand, WriteCommand } from "../command.ts"
 import { basicCost, scriptCost, unpackingCharge } from "../costs.ts";
 import { payloadVersionMax } from "../dump/payload-version.ts";
 import { replyHelp } from "../registry/help.ts";
-import { quotedArgument } from "../registry/refusal.ts";
-import { subcommandSyntaxText } from "../registry/subcommand-syntax.ts";
+import { quotedArgument, subcommandSyntaxText } from "../registry/refusal.ts";
 import type { Library, RestorePolicy, ScriptFunction } from "../views/scripts-view.ts";
 import { SCRIPT_FLAGS } from "./script-flags.ts";
 

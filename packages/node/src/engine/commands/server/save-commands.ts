@@ -4,7 +4,7 @@ import { answerLater } from "../acl/answer-later.ts";
 import { edge, optional, word } from "../builders.ts";
 import type { EdgeCommand } from "../command.ts";
 import { SYNTAX_ERROR } from "../error-texts.ts";
-import { lastSaveSeconds } from "./last-save.ts";
+import type { ServerView } from "../views/server-view.ts";
 
 /** SAVE: answered when a snapshot with everything that was written before is on the disk. */
 export const save: EdgeCommand = edge("save", "server", {
@@ -76,3 +76,10 @@ export const lastsave: EdgeCommand = edge("lastsave", "server", {
     reply.integer(lastSaveSeconds(server));
   },
 });
+
+/** Unix seconds of the last moment when everything written before it was known to be in a snapshot (LASTSAVE). */
+export function lastSaveSeconds(server: ServerView): number {
+  const { savedAgoMs } = server.replica.saves.facts();
+  const atMs = savedAgoMs === null ? server.startedAtMs : server.nowMs() - savedAgoMs;
+  return Math.floor(atMs / 1000);
+}

@@ -4,7 +4,7 @@ import { parseInt64 } from "../arguments/integer.ts";
 import { arg, container, edge, optional } from "../builders.ts";
 import type { ContainerCommand, EdgeCommand } from "../command.ts";
 import { replyHelp } from "../registry/help.ts";
-import { subcommandSyntaxText } from "../registry/subcommand-syntax.ts";
+import { subcommandSyntaxText } from "../registry/refusal.ts";
 
 const COUNT_DEFAULT = 10;
 

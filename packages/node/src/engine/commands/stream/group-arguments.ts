@@ -5,7 +5,7 @@ import { NOT_AN_INTEGER } from "../error-texts.ts";
 import { parseInteger } from "../arguments/integer.ts";
 import { OTHER_TYPE } from "../lookup.ts";
 import { noGroupOfKey, openGroup, openStream } from "./open-stream.ts";
-import { subcommandSyntaxText } from "../registry/subcommand-syntax.ts";
+import { subcommandSyntaxText } from "../registry/refusal.ts";
 import { REDIS_8_2 } from "../../resp/redis-versions.ts";
 
 const NO_KEY =

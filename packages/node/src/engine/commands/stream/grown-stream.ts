@@ -1,9 +1,8 @@
 /** What XREAD answers who has waited: a stream that has grown, and no other. */
-import { StreamId, ValueType } from "@ferrite/storage";
+import { StreamId, ValueType, type KeyspaceApi } from "@ferrite/storage";
 import { encodeRequest } from "../../resp/multibulk.ts";
 import type { AwaitedRead, KeyContext } from "../command.ts";
 import { collectionAt } from "../waiting-pops.ts";
-import { readBeforeLastEntry } from "./last-entry.ts";
 import { openStream } from "./open-stream.ts";
 import { parseId } from "./parse-stream-id.ts";
 import { readOptions } from "./read-options.ts";
@@ -51,4 +50,13 @@ export function serveGrownStream(context: KeyContext): boolean {
   const count = keyspace.streams.range.count(from, last, options.most);
   replyKeys(context, [{ keyIndex }], () => replyForwards(reply, keyspace, from, count));
   return true;
+}
+
+/** Reads into `id` behind which id the last entry of the open stream comes alone; false when it has no entries. */
+export function readBeforeLastEntry({ streams }: KeyspaceApi, id: StreamId): boolean {
+  if (streams.head.length === 0) return false;
+  streams.range.openBackwards(last);
+  streams.range.previous();
+  id.copyOf(streams.range.entry.id);
+  return id.decrement();
 }

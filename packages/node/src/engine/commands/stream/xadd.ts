@@ -11,7 +11,8 @@ import { replyId } from "./stream-id-text.ts";
 import { TrimOptions } from "./trim-options.ts";
 import { trimCost } from "./costs.ts";
 import { POLICY_ARGUMENT, trimStream } from "./references.ts";
-import { idempotentIdOf } from "./idempotent-id.ts";
+import type { Argv } from "../../resp/argv.ts";
+import { MurmurHash64 } from "../algorithms/murmur-hash.ts";
 
 /** XADD key [NOMKSTREAM] [KEEPREF | DELREF | ACKED] [IDMPAUTO pid | IDMP pid iid] [<MAXLEN | MINID> [= | ~] threshold [LIMIT count]] <* | id> field value [field value ...] */
 export const xadd: WriteCommand = write("xadd", "stream", {
@@ -136,4 +137,34 @@ function chooseId({ keyspace, nowMs }: WriteContext, { id, given }: TrimOptions)
     id.copyOf(lastId).increment();
   }
   return id.compare(lastId) > 0 ? null : TOO_LOW;
+}
+
+const SEEDS = [0x243f6a88, 0x13198a2e];
+const hash = new MurmurHash64();
+
+/** What identifies the message of an XADD with IDMP or IDMPAUTO. */
+function idempotentIdOf(
+  argv: Argv,
+  { producer, idempotentId, index }: TrimOptions,
+): { readonly producer: Buffer; readonly id: Buffer } {
+  const id = idempotentId === 0 ? contentHash(argv, index + 1) : argv.bytes(idempotentId);
+  return { producer: argv.bytes(producer), id };
+}
+
+/** 128 bits. The hashes of the pairs are added up because, as in Redis, the order of the fields does not matter. It is stored, so it must not change. */
+function contentHash({ buffer, starts, ends, count }: Argv, first: number): Buffer {
+  const sums = Buffer.allocUnsafe(8 * SEEDS.length);
+  SEEDS.forEach((seed, half) => {
+    let low = 0;
+    let high = 0;
+    for (let index = first; index < count; index += 2) {
+      hash.take(buffer, starts[index], ends[index], seed);
+      hash.take(buffer, starts[index + 1], ends[index + 1], hash.low, hash.high);
+      low = (low + hash.low) | 0;
+      high = (high + hash.high) | 0;
+    }
+    sums.writeInt32LE(low, 8 * half);
+    sums.writeInt32LE(high, 8 * half + 4);
+  });
+  return sums;
 }

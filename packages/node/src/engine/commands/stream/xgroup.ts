@@ -8,7 +8,7 @@ import { basicCost, costPerArgument, SEEK_NS } from "../costs.ts";
 import { KeyEvent } from "../key-event.ts";
 import { OTHER_TYPE } from "../lookup.ts";
 import { replyHelp } from "../registry/help.ts";
-import { subcommandSyntaxText } from "../registry/subcommand-syntax.ts";
+import { subcommandSyntaxText } from "../registry/refusal.ts";
 import { consumerRemovalCost } from "./costs.ts";
 import {
   entriesReadOf,

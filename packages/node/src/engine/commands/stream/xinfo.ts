@@ -9,7 +9,7 @@ import { basicCost } from "../costs.ts";
 import { addEffort } from "../effort.ts";
 import { NOT_AN_INTEGER } from "../error-texts.ts";
 import { replyHelp } from "../registry/help.ts";
-import { subcommandSyntaxText } from "../registry/subcommand-syntax.ts";
+import { subcommandSyntaxText } from "../registry/refusal.ts";
 import { consumersInfoCost, groupsInfoCost, streamInfoCost } from "./costs.ts";
 import { openStreamOfInfo, replyIfKnown } from "./info-stream.ts";
 import { noGroupOfKey, openGroup } from "./open-stream.ts";

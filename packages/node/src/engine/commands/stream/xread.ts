@@ -6,8 +6,12 @@ import { OTHER_TYPE } from "../lookup.ts";
 import { STREAM_QUEUE } from "../waiting-line.ts";
 import { openStream, openStreamToRead } from "./open-stream.ts";
 import { parseId } from "./parse-stream-id.ts";
-import { awaitedStream, LAST_ENTRY, serveGrownStream } from "./grown-stream.ts";
-import { readBeforeLastEntry } from "./last-entry.ts";
+import {
+  awaitedStream,
+  LAST_ENTRY,
+  serveGrownStream,
+  readBeforeLastEntry,
+} from "./grown-stream.ts";
 import { readOptions, readTimeoutMsOf, type ReadOptions } from "./read-options.ts";
 import { replyForwards } from "./reply-entry.ts";
 import { replyKeys } from "./reply-streams.ts";

@@ -2,13 +2,12 @@
 import { BASE_LEVEL, REDIS_8_LEVEL } from "../../feature-level.ts";
 import { INVALID_EXPIRY, type ExpiryForm } from "../arguments/expire-time.ts";
 import { arg, block, KEY, keyAt, multiple, oneOf, optional, word, write } from "../builders.ts";
-import type { WriteCommand } from "../command.ts";
+import type { WriteCommand, WriteContext } from "../command.ts";
 import { basicCost, integerAt } from "../costs.ts";
 import { SYNTAX_ERROR } from "../error-texts.ts";
 import { KeyEvent } from "../key-event.ts";
 import { findKey } from "../lookup.ts";
 import { wrongArityText } from "../registry/refusal.ts";
-import { storePairs } from "./pairs.ts";
 import { parseSetOptions, readExpiry } from "./set-options.ts";
 import { expiryOf, set } from "./set.ts";
 import { storeArgument } from "./value.ts";
@@ -189,3 +188,23 @@ export const msetex: WriteCommand = write("msetex", "string", {
     return reply.integer(1);
   },
 });
+
+// What MSET and MSETNX do once they may.
+
+/** Stores every value under the key before it, from argument 1 on, without expiry. */
+function storePairs(context: WriteContext): void {
+  const { argv, keyspace, nowMs } = context;
+  const { starts, ends } = argv;
+  for (let key = 1; key + 1 < argv.count; key += 2) {
+    keyspace.setStringFast(
+      argv.buffer,
+      starts[key],
+      ends[key],
+      starts[key + 1],
+      ends[key + 1],
+      0,
+      nowMs,
+    );
+    context.changed(key, KeyEvent.String, "set");
+  }
+}

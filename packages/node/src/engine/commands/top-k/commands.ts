@@ -2,17 +2,63 @@
 import { APPLICATIONS_LEVEL } from "../../feature-level.ts";
 import type { Argv } from "../../resp/argv.ts";
 import { arg, block, KEY, multiple, optional, read, word, write } from "../builders.ts";
-import type { ReadCommand, WriteCommand } from "../command.ts";
-import { basicCost } from "../costs.ts";
+import type {
+  ReadCommand,
+  WriteCommand,
+  KeyContext,
+  WriteContext,
+  CommandSpec,
+} from "../command.ts";
+import { basicCost, integerAt } from "../costs.ts";
 import { KeyEvent } from "../key-event.ts";
-import { findKey } from "../lookup.ts";
+import { findKey, findOfType, findOfTypeToRead, OTHER_TYPE } from "../lookup.ts";
 import { wrongArityText } from "../registry/refusal.ts";
 import { CHANGED_KEY, GROWN_KEY, READ_KEY } from "../sketch/key-specs.ts";
 import { readInteger, readNumber } from "../sketch/options.ts";
 import { TOO_LARGE } from "../sketch/sketch-value.ts";
-import { topKCost, topKIncrementCost, topKListCost, topKReserveCost } from "./costs.ts";
-import { countItem, requireTopK, requireTopKToChange } from "./found-top-k.ts";
 import { TopK, type TopKSettings } from "./top-k.ts";
+import { ValueType } from "@ferrite/storage";
+import { addHashing, creationCost } from "../sketch/costs.ts";
+import type { Cost, Estimate } from "../views/budget-view.ts";
+
+function settingsOf(estimate: Estimate): TopKSettings | null {
+  const ref = estimate.find(1, ValueType.TopK);
+  return ref === 0 ? null : TopK.at(estimate.keyspace, ref).settings;
+}
+
+const topKCost: Cost = (estimate) => {
+  const settings = settingsOf(estimate);
+  if (settings === null) return;
+  const { argv } = estimate;
+  const { k, width, depth } = settings;
+  addHashing(estimate, 2 * depth + 8);
+  // Each item is searched in the heap. Replacing another one moves the stored items.
+  const storedBytes = estimate.valueBytes(1) - width * depth * 8;
+  const addedBytes = (argv.ends[argv.count - 1] - argv.starts[2]) * Math.min(k / argv.count, 1);
+  estimate.work((argv.count - 2) * (k * 3 + (storedBytes + addedBytes) / 16));
+};
+
+const topKIncrementCost: Cost = (estimate) => {
+  topKCost(estimate);
+  const settings = settingsOf(estimate);
+  if (settings === null) return;
+  const { argv } = estimate;
+  // A counter above this is very unlikely to decay at all.
+  const decaysMax = Math.min(8 / (1 - settings.decay), 100_000);
+  for (let index = 3; index < argv.count; index += 2) {
+    estimate.work(Math.min(integerAt(argv, index), decaysMax) * settings.depth * 100);
+  }
+};
+
+const topKListCost: Cost = (estimate) => {
+  const k = settingsOf(estimate)?.k ?? 0;
+  estimate.work(k * 600);
+  estimate.temporary(k * 160);
+};
+
+const topKReserveCost: Cost = creationCost(
+  (argv) => integerAt(argv, 2) * 16 + (integerAt(argv, 3) * integerAt(argv, 4) * 8 || 0),
+);
 
 /** TOPK.RESERVE key topk [width depth decay] */
 export const topkReserve: WriteCommand = write("topk.reserve", "probabilistic", {
@@ -238,3 +284,39 @@ export const topkInfo: ReadCommand = read("topk.info", "probabilistic", {
     reply.double(decay);
   },
 });
+
+// How the commands on the most frequent items find theirs, and what they answer.
+
+/** Null after an answer. */
+function requireTopK(context: KeyContext, find: typeof findOfType = findOfTypeToRead): TopK | null {
+  const ref = find(context, 1, ValueType.TopK);
+  if (ref === 0) context.reply.error("TopK: key does not exist");
+  return ref === 0 || ref === OTHER_TYPE ? null : TopK.at(context.keyspace, ref);
+}
+
+function requireTopKToChange(context: KeyContext): TopK | null {
+  return requireTopK(context, findOfType);
+}
+
+/** Counts the item that is argument `index`, and answers with the one that had to go for it. */
+function countItem(context: WriteContext, topK: TopK, index: number, increment: number): void {
+  const { argv, reply } = context;
+  if (!topK.hasRoomFor(argv.length(index))) {
+    reply.error(`TopK: the item is too long: ${TOO_LARGE}`);
+    return;
+  }
+  const expelled = topK.add(argv.bytes(index), increment, context);
+  if (expelled === null) reply.nullBulk();
+  else reply.bulk(expelled);
+}
+
+/** The items that were seen most. */
+export const topKCommands: readonly CommandSpec[] = [
+  topkAdd,
+  topkCount,
+  topkIncrby,
+  topkInfo,
+  topkList,
+  topkQuery,
+  topkReserve,
+];

@@ -1,7 +1,7 @@
 /** MULTI, EXEC, DISCARD, WATCH and UNWATCH. */
 import { APPLICATIONS_LEVEL } from "../../feature-level.ts";
 import { edge, KEY, keyRange, multiple } from "../builders.ts";
-import type { EdgeCommand, TransactionCommand } from "../command.ts";
+import type { EdgeCommand, TransactionCommand, CommandSpec } from "../command.ts";
 
 export const multi: TransactionCommand = {
   kind: "transaction",
@@ -83,3 +83,6 @@ export const unwatch: EdgeCommand = edge("unwatch", "transactions", {
     reply.ok();
   },
 });
+
+/** The transactions family. */
+export const transactionCommands: readonly CommandSpec[] = [discard, exec, multi, unwatch, watch];

@@ -10,9 +10,13 @@ import { costPerArgument, SEEK_NS, seekCost } from "../costs.ts";
 import { KeyEvent } from "../key-event.ts";
 import { tellRemoval } from "../removal-events.ts";
 import { CHANGED_KEY, READ_KEY, REDUCED_KEY } from "../sketch/key-specs.ts";
-import { findElement, openSetToRead, openSetToWrite } from "./found-set.ts";
-import { quantizationName } from "./quantization-name.ts";
-import { replyAttribute } from "./reply-attribute.ts";
+import {
+  findElement,
+  openSetToRead,
+  openSetToWrite,
+  quantizationName,
+  replyAttribute,
+} from "./found-set.ts";
 import { vectorCost } from "./scan-cost.ts";
 import { attributeProblem } from "./vadd.ts";
 

@@ -1,5 +1,5 @@
 /** How the commands on vector sets get at the set they are about. */
-import { ValueType } from "@ferrite/storage";
+import { ValueType, type Quantization } from "@ferrite/storage";
 import type { KeyContext } from "../command.ts";
 import { findOfType, findOfTypeToRead, OTHER_TYPE } from "../lookup.ts";
 
@@ -26,4 +26,18 @@ function open({ keyspace }: KeyContext, ref: number): Found {
 /** To the element of the open set that argument `index` names; false when there is none. */
 export function findElement({ argv, keyspace }: KeyContext, index: number): boolean {
   return keyspace.vectorSets.find(argv.buffer, argv.starts[index], argv.ends[index]);
+}
+
+/** As VINFO and VEMB call the ways in which vectors are kept. */
+const NAMES: Readonly<Record<Quantization, string>> = { 0: "f32", 1: "int8", 2: "bin" };
+
+export function quantizationName(quantization: Quantization): string {
+  return NAMES[quantization];
+}
+
+/** Answers with the attribute of the element that was found, or null. */
+export function replyAttribute({ keyspace, reply }: KeyContext): void {
+  const { buffer, attributeStart, attributeEnd } = keyspace.vectorSets;
+  if (attributeStart === attributeEnd) reply.nullBulk();
+  else reply.bulkRange(buffer, attributeStart, attributeEnd);
 }

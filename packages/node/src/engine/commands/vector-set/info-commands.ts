@@ -4,8 +4,7 @@ import { KEY, read } from "../builders.ts";
 import type { ReadCommand } from "../command.ts";
 import { basicCost } from "../costs.ts";
 import { READ_KEY } from "../sketch/key-specs.ts";
-import { openSetToRead } from "./found-set.ts";
-import { quantizationName } from "./quantization-name.ts";
+import { openSetToRead, quantizationName } from "./found-set.ts";
 
 /** VCARD key */
 export const vcard: ReadCommand = read("vcard", "vector-set", {

@@ -2,9 +2,8 @@
  * Checks a large request by its first arguments (S20, S23), so that memory for the rest is used only if the client may run the command.
  * Errors have the same precedence as for complete requests: unknown command, wrong arity, permission denied.
  */
-import { acceptsCount } from "../../../engine/commands/registry/arity.ts";
+import { acceptsCount, wrongArityText } from "../../../engine/commands/registry/refusal.ts";
 import type { CommandSpec } from "../../../engine/commands/command.ts";
-import { wrongArityText } from "../../../engine/commands/registry/refusal.ts";
 import type { CommandTable } from "../../../engine/commands/registry/table.ts";
 import type { Argv } from "../../../engine/resp/argv.ts";
 import type { RequestGate } from "../../../engine/resp/decoder.ts";

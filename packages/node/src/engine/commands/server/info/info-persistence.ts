@@ -3,7 +3,7 @@
  * forks is 0: there are none. A write that could not be made durable is not answered, so that of the log is always "ok".
  */
 import type { ServerView } from "../../views/server-view.ts";
-import { lastSaveSeconds } from "../last-save.ts";
+import { lastSaveSeconds } from "../save-commands.ts";
 import type { InfoLine } from "./info-line.ts";
 import { isLoading } from "../loading.ts";
 

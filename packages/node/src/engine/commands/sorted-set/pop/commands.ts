@@ -21,9 +21,30 @@ import { SYNTAX_ERROR } from "../../error-texts.ts";
 import { findOfType, OTHER_TYPE } from "../../lookup.ts";
 import { secondsArgument } from "../../timeout.ts";
 import { SORTED_SET_QUEUE } from "../../waiting-line.ts";
-import { popOrWait } from "../../waiting-pops.ts";
+import { popOrWait, collectionAt, type Pop } from "../../waiting-pops.ts";
 import { popFromKey, popMembers, type PoppedEnd } from "./pop-members.ts";
-import { waitsForMembers } from "./waits-for-members.ts";
+
+/** How a command waits for members of sorted sets; `timeoutAt` is the argument that says how long. */
+function waitsForMembers(timeoutAt: (argv: Argv) => number, pop: Pop): WaitingWrite {
+  return {
+    timeoutMsOf: (argv) => {
+      const timeout = secondsArgument(argv, timeoutAt(argv));
+      return typeof timeout === "string" ? null : timeout;
+    },
+    stock: (context, index) => {
+      const ref = collectionAt(context, index, ValueType.SortedSet);
+      return ref === 0 ? 0 : context.keyspace.sortedSets.length(ref);
+    },
+    serve: (context, index) =>
+      pop(context, index, collectionAt(context, index, ValueType.SortedSet)),
+    giveBack: (_argv, [key, ...members]) => {
+      // A score that was written since the pop is the newer one.
+      const words = ["ZADD", key, "NX"];
+      for (let at = 0; at < members.length; at += 2) words.push(members[at + 1], members[at]);
+      return words;
+    },
+  };
+}
 
 /** numkeys key [key ...] <MIN | MAX> [COUNT count] */
 interface MultiPopRequest {

@@ -2,12 +2,12 @@
 import { ValueType } from "@ferrite/storage";
 import { COLLECTIONS_LEVEL } from "../../../feature-level.ts";
 import { arg, block, KEY, keyAt, oneOf, optional, read, word, write } from "../../builders.ts";
-import type { ReadCommand, WriteCommand } from "../../command.ts";
+import type { ReadCommand, WriteCommand, KeyContext } from "../../command.ts";
 import { findOfTypeToRead, OTHER_TYPE } from "../../lookup.ts";
 import { storeMembers } from "../store-members.ts";
 import { rangeCost, rangeStoreCost } from "./costs.ts";
 import { parseRangeRequest, walkRange, type RangeForm } from "./range-request.ts";
-import { readRange } from "./read-range.ts";
+import { memberForm, replyMembers } from "../member-reply.ts";
 
 const ZRANGE_FORM: RangeForm = {};
 
@@ -209,3 +209,21 @@ export const zrevrangebylex: ReadCommand = read("zrevrangebylex", "sorted-set", 
   cost: rangeCost(ZREVRANGEBYLEX_FORM),
   run: (context) => readRange(context, ZREVRANGEBYLEX_FORM),
 });
+
+/** ZRANGE and its older relatives. */
+function readRange(context: KeyContext, form: RangeForm): void {
+  const { argv, keyspace, reply } = context;
+  const request = parseRangeRequest(argv, 1, form);
+  if (typeof request === "string") {
+    reply.error(request);
+    return;
+  }
+  const ref = findOfTypeToRead(context, 1, ValueType.SortedSet);
+  if (ref === OTHER_TYPE) return;
+  if (ref === 0) {
+    reply.array(0);
+    return;
+  }
+  const members = walkRange(keyspace, ref, request);
+  replyMembers(reply, members, memberForm(reply, request.withScores));
+}

@@ -1,5 +1,0 @@
-/** The ACL family. */
-import type { CommandSpec } from "../command.ts";
-import { acl } from "./acl.ts";
-
-export const aclCommands: readonly CommandSpec[] = [acl];

@@ -1,5 +1,0 @@
-/** The module family. */
-import type { CommandSpec } from "../command.ts";
-import { module } from "./module.ts";
-
-export const moduleCommands: readonly CommandSpec[] = [module];
