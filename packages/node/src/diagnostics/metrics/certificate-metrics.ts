@@ -1,26 +1,23 @@
 /** The certificates of this node: when they end, and whether their files are good. No names. */
-import { Counter, Gauge, type Registry } from "prom-client";
+import { Counter, Gauge, type Metric } from "prom-client";
+import { gaugeBy } from "./metric.ts";
 import type { CertificatesView } from "../../engine/commands/views/certificates-view.ts";
 import type { CredentialHealth } from "../../platform/tls/live-credentials.ts";
 
 const SECOND_MS = 1000;
 
-export function registerCertificateMetrics(registry: Registry, source: CertificatesView): void {
-  registry.registerMetric(expiryGauge(source));
-  registry.registerMetric(lifetimeGauge(source));
-  registry.registerMetric(reloadCounter(source));
-  registry.registerMetric(
-    new Gauge({
-      name: "ferrite_certificate_refused",
-      help: "1 while the certificate files are invalid and the previous ones remain in use.",
-      labelNames: ["use"],
-      registers: [],
-      collect() {
-        this.reset();
-        for (const { use, refused } of source.health()) this.set({ use }, refused === null ? 0 : 1);
-      },
-    }),
-  );
+export function certificateMetrics(source: CertificatesView): Metric[] {
+  return [
+    expiryGauge(source),
+    lifetimeGauge(source),
+    reloadCounter(source),
+    gaugeBy(
+      "use",
+      "ferrite_certificate_refused",
+      "1 while the certificate files are invalid and the previous ones remain in use.",
+      () => source.health().map(({ use, refused }) => [use, Number(refused !== null)]),
+    ),
+  ];
 }
 
 function expiryGauge(source: CertificatesView): Gauge {

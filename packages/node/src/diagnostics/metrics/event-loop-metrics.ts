@@ -7,7 +7,7 @@ import { createHistogram, performance, type RecordableHistogram } from "node:per
 import { setImmediate } from "node:timers/promises";
 import { Gauge, type Registry } from "prom-client";
 import { msToSharedWake } from "../../platform/os/shared-wakes.ts";
-import { followGauge } from "./running-counter.ts";
+import { gauge } from "./metric.ts";
 
 const BUSY_LOOK_MS = 10;
 const IDLE_LOOK_MS = 500;
@@ -52,7 +52,7 @@ export function registerEventLoopMetrics(registry: Registry): void {
   registry.registerMetric(lag);
   for (const { name, help } of STATISTICS) {
     registry.removeSingleMetric(`${LAG}_${name}_seconds`);
-    followGauge(registry, { name: `${LAG}_${name}_seconds`, help }, () => delays[name]);
+    registry.registerMetric(gauge(`${LAG}_${name}_seconds`, help, () => delays[name]));
   }
 }
 

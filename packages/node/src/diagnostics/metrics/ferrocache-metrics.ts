@@ -4,8 +4,7 @@
  */
 import { Registry } from "prom-client";
 import type { AnswerCounts } from "../../server/http/semantic-cache/answer-counts.ts";
-import { DurationHistogram } from "./duration-histogram.ts";
-import { followCounter, followGauge } from "./running-counter.ts";
+import { counter, gauge, histogram, registerMetrics } from "./metric.ts";
 
 export interface FerrocacheMetricsSource {
   readonly counts: AnswerCounts;
@@ -29,46 +28,59 @@ const NEVER = [
 export function createFerrocacheRegistry(source: FerrocacheMetricsSource): Registry {
   const registry = new Registry();
   const { counts } = source;
-  const count = (name: string, help: string, read: () => number): void =>
-    followCounter(registry, { name: `ferrocache_${name}_total`, help }, read);
-  const show = (name: string, help: string, read: () => number): void =>
-    followGauge(registry, { name: `ferrocache_${name}`, help }, read);
   const queries = (): number => counts.hits + counts.misses;
-  count("queries", "Queries.", queries);
-  count("queries_hit", "Semantic cache hits.", () => counts.hits);
-  count("queries_miss", "Semantic cache misses.", () => counts.misses);
-  count(
-    "exact_match_hits",
-    "Semantic cache hits by exact match of the question text.",
-    () => counts.exactHits,
-  );
-  count("inserts", "Semantic cache entries inserted.", () => counts.inserts);
-  count("deletions", "Semantic cache entries deleted by ID.", () => counts.deletions);
-  count(
-    "invalidations",
-    "Semantic cache entries invalidated by similarity.",
-    () => counts.invalidations,
-  );
-  count("compactions", "Snapshots after which the log was compacted.", source.compactions);
-  for (const name of NEVER)
-    count(name, "Always 0. Exists for compatibility with ferrocache.", () => 0);
-  show(
-    "hit_rate",
-    "Fraction of semantic cache queries that were hits.",
-    () => counts.hits / (queries() || 1),
-  );
-  show("index_entries", "Semantic cache entries on this node.", source.entryCount);
-  show("cluster_nodes", "Number of cluster members.", () => source.members().length);
-  show("ring_members", "Number of cluster members.", () => source.members().length);
   const silent = (): number => source.members().filter(({ connected }) => !connected).length;
-  show("peers_dead", "Members that are not connected to this node.", silent);
-  const durations = [
-    ["query", "Latency of semantic cache queries.", counts.queryDurations],
-    ["insert", "Latency of semantic cache inserts.", counts.insertDurations],
-  ] as const;
-  for (const [name, help, taken] of durations) {
-    const text = { name: `ferrocache_${name}_duration_seconds`, help };
-    registry.registerMetric(new DurationHistogram(text, () => taken));
-  }
+  registerMetrics(registry, [
+    counter("ferrocache_queries_total", "Queries.", queries),
+    counter("ferrocache_queries_hit_total", "Semantic cache hits.", () => counts.hits),
+    counter("ferrocache_queries_miss_total", "Semantic cache misses.", () => counts.misses),
+    counter(
+      "ferrocache_exact_match_hits_total",
+      "Semantic cache hits by exact match of the question text.",
+      () => counts.exactHits,
+    ),
+    counter("ferrocache_inserts_total", "Semantic cache entries inserted.", () => counts.inserts),
+    counter(
+      "ferrocache_deletions_total",
+      "Semantic cache entries deleted by ID.",
+      () => counts.deletions,
+    ),
+    counter(
+      "ferrocache_invalidations_total",
+      "Semantic cache entries invalidated by similarity.",
+      () => counts.invalidations,
+    ),
+    counter(
+      "ferrocache_compactions_total",
+      "Snapshots after which the log was compacted.",
+      source.compactions,
+    ),
+    ...NEVER.map((name) =>
+      counter(
+        `ferrocache_${name}_total`,
+        "Always 0. Exists for compatibility with ferrocache.",
+        () => 0,
+      ),
+    ),
+    gauge(
+      "ferrocache_hit_rate",
+      "Fraction of semantic cache queries that were hits.",
+      () => counts.hits / (queries() || 1),
+    ),
+    gauge("ferrocache_index_entries", "Semantic cache entries on this node.", source.entryCount),
+    gauge("ferrocache_cluster_nodes", "Number of cluster members.", () => source.members().length),
+    gauge("ferrocache_ring_members", "Number of cluster members.", () => source.members().length),
+    gauge("ferrocache_peers_dead", "Members that are not connected to this node.", silent),
+    histogram(
+      "ferrocache_query_duration_seconds",
+      "Latency of semantic cache queries.",
+      () => counts.queryDurations,
+    ),
+    histogram(
+      "ferrocache_insert_duration_seconds",
+      "Latency of semantic cache inserts.",
+      () => counts.insertDurations,
+    ),
+  ]);
   return registry;
 }

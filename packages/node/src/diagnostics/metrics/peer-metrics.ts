@@ -1,15 +1,17 @@
-/** The links to other nodes: what travels, who was refused, and how long the certificates of the others last. */
-import type { Registry } from "prom-client";
+/** Metrics of the traffic between nodes: peer connections, gossip and the failure detector. */
+import type { Metric } from "prom-client";
+import { counter, counterBy, gaugeBy, gauge } from "./metric.ts";
 import type { PeerCounters } from "../../cluster/transport/counters.ts";
 import type { PeerNetwork } from "../../cluster/transport/network.ts";
-import { followCounter, followLabelledCounter, followLabelledGauge } from "./running-counter.ts";
+import type { GossipService } from "../../cluster/gossip/gossip-service.ts";
+import { isMissing } from "../../engine/commands/views/liveness-view.ts";
+import type { ProbeService } from "../../cluster/failure-detector/probe-service.ts";
 
-/** What these metrics read of the links. */
 export type PeerMetricsSource = Pick<PeerNetwork, "counters" | "refusals" | "certificateExpiries">;
 
-type PlainCounter = Exclude<keyof PeerCounters, "refusalsSent" | "refusalsReceived">;
+type PeerCounter = Exclude<keyof PeerCounters, "refusalsSent" | "refusalsReceived">;
 
-const COUNTERS: readonly (readonly [PlainCounter, string, string])[] = [
+const PEER_COUNTERS: readonly (readonly [PeerCounter, string, string])[] = [
   ["bytesSent", "sent_bytes", "Bytes of frames sent to other nodes."],
   ["bytesReceived", "received_bytes", "Bytes of frames received from other nodes."],
   ["framesSent", "sent_frames", "Frames sent to other nodes."],
@@ -59,31 +61,149 @@ const COUNTERS: readonly (readonly [PlainCounter, string, string])[] = [
   ],
 ];
 
-export function registerPeerMetrics(registry: Registry, source: PeerMetricsSource): void {
-  for (const [field, name, help] of COUNTERS) {
-    followCounter(registry, { name: `ferrite_peer_${name}_total`, help }, () => {
-      return source.counters[field];
-    });
-  }
-  followLabelledCounter(registry, {
-    name: "ferrite_peer_refusals_total",
-    help: "Peer connections that this node rejected or closed, by reason.",
-    label: "reason",
-    read: () => Object.entries(source.refusals),
-  });
-  followLabelledCounter(registry, {
-    name: "ferrite_peer_refusals_received_total",
-    help: "Peer connections from this node that another node rejected, by reason.",
-    label: "reason",
-    read: () => Object.entries(source.counters.refusalsReceived),
-  });
-  followLabelledGauge(registry, {
-    name: "ferrite_peer_certificate_expiry_timestamp_seconds",
-    help: "Unix time at which the certificate last presented by each peer expires.",
-    label: "peer",
-    read: () =>
-      source
-        .certificateExpiries()
-        .map(({ peer, validUntilMs }) => [peer, validUntilMs / 1000] as const),
-  });
+export function peerMetrics(source: PeerMetricsSource): Metric[] {
+  return [
+    ...PEER_COUNTERS.map(([field, name, help]) =>
+      counter(`ferrite_peer_${name}_total`, help, () => source.counters[field]),
+    ),
+    counterBy(
+      "reason",
+      "ferrite_peer_refusals_total",
+      "Peer connections that this node rejected or closed, by reason.",
+      () => Object.entries(source.refusals),
+    ),
+    counterBy(
+      "reason",
+      "ferrite_peer_refusals_received_total",
+      "Peer connections from this node that another node rejected, by reason.",
+      () => Object.entries(source.counters.refusalsReceived),
+    ),
+    gaugeBy(
+      "peer",
+      "ferrite_peer_certificate_expiry_timestamp_seconds",
+      "Unix time at which the certificate last presented by each peer expires.",
+      () =>
+        source.certificateExpiries().map(({ peer, validUntilMs }) => [peer, validUntilMs / 1000]),
+    ),
+  ];
+}
+
+export type GossipMetricsSource = Pick<
+  GossipService,
+  "address" | "problem" | "neighbours" | "report" | "rows"
+>;
+
+export function gossipMetrics(source: GossipMetricsSource): Metric[] {
+  return [
+    ...gossipStateMetrics(source),
+    counter(
+      "ferrite_gossip_received_messages_total",
+      "Gossip messages received, including duplicates. Resets when the gossip thread " +
+        "restarts.",
+      () => source.report?.counters.messagesReceived ?? 0,
+    ),
+    counter(
+      "ferrite_gossip_received_bytes_total",
+      "Bytes of gossip received, excluding encryption and TCP overhead.",
+      () => source.report?.counters.bytesReceived ?? 0,
+    ),
+    counterBy(
+      "reason",
+      "ferrite_gossip_dropped_messages_total",
+      "Gossip messages from members that were rejected, by reason.",
+      () => Object.entries(source.report?.dropped ?? {}),
+    ),
+    counterBy(
+      "reason",
+      "ferrite_gossip_ended_connections_total",
+      "Gossip connections rejected from non-members, or closed because a member sent too much " +
+        "or was not receiving.",
+      () => {
+        const counters = source.report?.counters;
+        return [
+          ["stranger", counters?.strangersRefused ?? 0],
+          ["flood", counters?.floodsEnded ?? 0],
+          ["deaf", counters?.deafEnded ?? 0],
+        ];
+      },
+    ),
+  ];
+}
+
+function gossipStateMetrics(source: GossipMetricsSource): Metric[] {
+  return [
+    gauge(
+      "ferrite_gossip_up",
+      "1 while gossip is working; 0 while its port is closed or no member receives this " +
+        "node's messages.",
+      () => source.address !== null && source.problem === null,
+    ),
+    gauge(
+      "ferrite_gossip_neighbours",
+      "Members that receive gossip directly from this node.",
+      () => source.neighbours,
+    ),
+    gaugeBy(
+      "member",
+      "ferrite_gossip_member_suspicions",
+      "Number of members that report a member as unresponsive.",
+      () => source.rows().map(({ name, suspectedBy }) => [name, suspectedBy.length]),
+    ),
+  ];
+}
+
+export type ProbeMetricsSource = Pick<ProbeService, "counters" | "watched">;
+
+type ProbeCounter = Exclude<keyof ProbeMetricsSource["counters"], "dropped">;
+
+const PROBE_COUNTERS: readonly (readonly [ProbeCounter, string, string])[] = [
+  ["sent", "sent_datagrams", "Failure detector datagrams sent to other members."],
+  ["received", "received_datagrams", "Failure detector datagrams received from any source."],
+  [
+    "sendFailures",
+    "failed_sends",
+    "Failure detector datagrams that the operating system failed to send.",
+  ],
+  [
+    "floods",
+    "floods",
+    "Times the UDP port was closed for the rest of a second because of excessive traffic.",
+  ],
+  ["suspicions", "suspicions", "Times a member stopped responding to pings."],
+  [
+    "leaderSuspicions",
+    "leader_suspicions",
+    "Elections started early, before the election timeout.",
+  ],
+];
+
+export function probeMetrics(source: ProbeMetricsSource): Metric[] {
+  return [
+    ...PROBE_COUNTERS.map(([field, name, help]) =>
+      counter(`ferrite_probe_${name}_total`, help, () => source.counters[field]),
+    ),
+    counterBy(
+      "reason",
+      "ferrite_probe_dropped_datagrams_total",
+      "Failure detector datagrams that were ignored, by reason.",
+      () => Object.entries(source.counters.dropped),
+    ),
+    gaugeBy(
+      "member",
+      "ferrite_probe_member_suspected",
+      "1 for a member that does not respond to this node's pings.",
+      () => source.watched().map(({ name, health }) => [name, Number(isMissing(health))]),
+    ),
+    gaugeBy(
+      "member",
+      "ferrite_probe_response_seconds",
+      "Average round-trip time of recent pings to a member.",
+      () =>
+        source
+          .watched()
+          .flatMap(({ name, responseMs }) =>
+            responseMs === null ? [] : [[name, responseMs / 1000]],
+          ),
+    ),
+  ];
 }

@@ -2,7 +2,7 @@
 import { collectDefaultMetrics, Gauge, Registry, type Metric } from "prom-client";
 import { lostLogLines } from "../../platform/logging/line-output.ts";
 import { registerEventLoopMetrics } from "./event-loop-metrics.ts";
-import { followCounter } from "./running-counter.ts";
+import { counter, registerMetrics } from "./metric.ts";
 
 /** A day: the monitor that prom-client begins can not be left out, and is not asked (event-loop-metrics.ts). */
 const NEVER_MS = 86_400_000;
@@ -17,7 +17,7 @@ export function registerProcessMetrics(
   registry: Registry,
   build: { readonly version: string },
 ): void {
-  for (const metric of processMetrics()) registry.registerMetric(metric);
+  registerMetrics(registry, processMetrics());
   new Gauge({
     name: "ferrite_build_info",
     help: "Always 1. The label gives the running version.",
@@ -36,7 +36,7 @@ function processMetrics(): readonly Metric[] {
     });
     registerEventLoopMetrics(processRegistry);
     const help = "Log lines dropped because the disk was full or the output was not being read.";
-    followCounter(processRegistry, { name: "ferrite_log_lost_lines_total", help }, lostLogLines);
+    processRegistry.registerMetric(counter("ferrite_log_lost_lines_total", help, lostLogLines));
   }
   // The types promise descriptions; these are the metrics themselves.
   return processRegistry.getMetricsAsArray() as unknown as readonly Metric[];

@@ -1,10 +1,9 @@
 /** What the consensus does: who leads, how far the log is, who is connected. */
-import type { Registry } from "prom-client";
+import type { Metric } from "prom-client";
+import { counter, gauge, gaugeBy } from "./metric.ts";
 import { underWay } from "../../engine/membership/member-record.ts";
 import type { ReplicaView } from "../../engine/commands/views/replica-view.ts";
-import { followCounter, followGauge, followLabelledGauge } from "./running-counter.ts";
 
-/** What these metrics read of the replica. */
 export type RaftMetricsSource = Pick<
   ReplicaView,
   | "role"
@@ -32,90 +31,78 @@ const ROLES = ["follower", "preCandidate", "candidate", "leader", "learner"] as 
 
 const MEMBER_STATES = ["equal", "different", "unknown"] as const;
 
-export function registerRaftMetrics(registry: Registry, replica: RaftMetricsSource): void {
-  registerLeadership(registry, replica);
-  registerLog(registry, replica);
-  registerMembers(registry, replica);
-  registerDisk(registry, replica);
-  registerChecks(registry, replica);
-  registerLeases(registry, replica);
-  followGauge(
-    registry,
-    {
-      name: "ferrite_clock_offset_seconds",
-      help: "Cluster time, which determines key expiry, minus this node's clock.",
-    },
-    () => replica.clockOffsetMs() / 1000,
-  );
+export function raftMetrics(replica: RaftMetricsSource): Metric[] {
+  return [
+    ...leadershipMetrics(replica),
+    ...logMetrics(replica),
+    ...memberMetrics(replica),
+    ...logDiskMetrics(replica),
+    ...stateCheckMetrics(replica),
+    ...leaseMetrics(replica),
+    gauge(
+      "ferrite_clock_offset_seconds",
+      "Cluster time, which determines key expiry, minus this node's clock.",
+      () => replica.clockOffsetMs() / 1000,
+    ),
+  ];
 }
 
-function registerLeadership(registry: Registry, replica: RaftMetricsSource): void {
-  followGauge(registry, { name: "ferrite_raft_term", help: "Current Raft term." }, () =>
-    replica.term(),
-  );
-  followLabelledGauge(registry, {
-    name: "ferrite_raft_role",
-    help: "1 for this node's current Raft role, 0 for the other roles.",
-    label: "role",
-    read: () => {
-      const current = replica.role();
-      return ROLES.map((role) => [role, Number(role === current)] as const);
-    },
-  });
-  followGauge(
-    registry,
-    { name: "ferrite_raft_has_leader", help: "1 if this node has a leader." },
-    () => replica.leaderId() !== null,
-  );
-  followGauge(
-    registry,
-    {
-      name: "ferrite_raft_accepts_writes",
-      help: "1 if this node currently accepts writes.",
-    },
-    () => replica.writeRefusal() === null,
-  );
-  followGauge(
-    registry,
-    {
-      name: "ferrite_raft_leader_silence_seconds",
-      help:
-        "Time since the last contact with the leader; 0 on the leader, +Inf if there has been " +
+function leadershipMetrics(replica: RaftMetricsSource): Metric[] {
+  return [
+    gauge("ferrite_raft_term", "Current Raft term.", () => replica.term()),
+    gaugeBy(
+      "role",
+      "ferrite_raft_role",
+      "1 for this node's current Raft role, 0 for the other roles.",
+      () => {
+        const current = replica.role();
+        return ROLES.map((role) => [role, Number(role === current)]);
+      },
+    ),
+    gauge(
+      "ferrite_raft_has_leader",
+      "1 if this node has a leader.",
+      () => replica.leaderId() !== null,
+    ),
+    gauge(
+      "ferrite_raft_accepts_writes",
+      "1 if this node currently accepts writes.",
+      () => replica.writeRefusal() === null,
+    ),
+    gauge(
+      "ferrite_raft_leader_silence_seconds",
+      "Time since the last contact with the leader; 0 on the leader, +Inf if there has been " +
         "none.",
-    },
-    () => replica.leaderSilenceMs() / 1000,
-  );
+      () => replica.leaderSilenceMs() / 1000,
+    ),
+  ];
 }
 
-function registerLeases(registry: Registry, replica: RaftMetricsSource): void {
-  followGauge(
-    registry,
-    {
-      name: "ferrite_raft_lease_holders",
-      help: "On the leader, followers that hold a read lease.",
-    },
-    () => replica.leases().holders.length,
-  );
-  followLabelledGauge(registry, {
-    name: "ferrite_raft_lease_suspended",
-    help: "On the leader, 1 for a member whose read lease is suspended because it kept delaying commits.",
-    label: "member",
-    read: () => {
-      const { suspended } = replica.leases();
-      return replica.members().map(({ name }) => [name, Number(suspended.includes(name))] as const);
-    },
-  });
-  followCounter(
-    registry,
-    {
-      name: "ferrite_raft_lease_suspensions_total",
-      help: "Read leases that this node has suspended as the leader.",
-    },
-    () => replica.leases().suspensionCount,
-  );
+function leaseMetrics(replica: RaftMetricsSource): Metric[] {
+  return [
+    gauge(
+      "ferrite_raft_lease_holders",
+      "On the leader, followers that hold a read lease.",
+      () => replica.leases().holders.length,
+    ),
+    gaugeBy(
+      "member",
+      "ferrite_raft_lease_suspended",
+      "On the leader, 1 for a member whose read lease is suspended because it kept delaying commits.",
+      () => {
+        const { suspended } = replica.leases();
+        return replica.members().map(({ name }) => [name, Number(suspended.includes(name))]);
+      },
+    ),
+    counter(
+      "ferrite_raft_lease_suspensions_total",
+      "Read leases that this node has suspended as the leader.",
+      () => replica.leases().suspensionCount,
+    ),
+  ];
 }
 
-function registerLog(registry: Registry, replica: RaftMetricsSource): void {
+function logMetrics(replica: RaftMetricsSource): Metric[] {
   const indexes: readonly (readonly [string, string, () => number])[] = [
     ["commit", "Highest log index known to be committed.", () => replica.commitIndex()],
     ["applied", "Highest log index applied on this node.", () => replica.appliedIndex()],
@@ -127,145 +114,113 @@ function registerLog(registry: Registry, replica: RaftMetricsSource): void {
     ],
     ["snapshot", "Log index of the newest snapshot.", () => replica.snapshotIndex()],
   ];
-  for (const [name, help, read] of indexes) {
-    followGauge(registry, { name: `ferrite_raft_${name}_index`, help }, read);
-  }
-  followGauge(
-    registry,
-    {
-      name: "ferrite_raft_apply_lag_entries",
-      help: "Entries committed but not yet applied on this node.",
-    },
-    () => Math.max(0, replica.commitIndex() - replica.appliedIndex()),
-  );
-  followGauge(
-    registry,
-    { name: "ferrite_raft_log_bytes", help: "Size of the Raft log on disk." },
-    () => replica.logBytes(),
-  );
-  followGauge(
-    registry,
-    { name: "ferrite_raft_snapshot_in_progress", help: "1 while a snapshot is being written." },
-    () => replica.snapshotInProgress(),
-  );
-  followCounter(
-    registry,
-    {
-      name: "ferrite_raft_snapshot_sent_bytes_total",
-      help: "Bytes of snapshots sent to other nodes.",
-    },
-    () => replica.snapshotBytesSent(),
-  );
-  followCounter(
-    registry,
-    {
-      name: "ferrite_raft_log_read_bytes_total",
-      help: "Bytes of log entries read from disk for lagging followers.",
-    },
-    () => replica.logBytesRead(),
-  );
+  return [
+    ...indexes.map(([name, help, read]) => gauge(`ferrite_raft_${name}_index`, help, read)),
+    gauge(
+      "ferrite_raft_apply_lag_entries",
+      "Entries committed but not yet applied on this node.",
+      () => Math.max(0, replica.commitIndex() - replica.appliedIndex()),
+    ),
+    gauge("ferrite_raft_log_bytes", "Size of the Raft log on disk.", () => replica.logBytes()),
+    gauge("ferrite_raft_snapshot_in_progress", "1 while a snapshot is being written.", () =>
+      replica.snapshotInProgress(),
+    ),
+    counter(
+      "ferrite_raft_snapshot_sent_bytes_total",
+      "Bytes of snapshots sent to other nodes.",
+      () => replica.snapshotBytesSent(),
+    ),
+    counter(
+      "ferrite_raft_log_read_bytes_total",
+      "Bytes of log entries read from disk for lagging followers.",
+      () => replica.logBytesRead(),
+    ),
+  ];
 }
 
-/** R42, R50, R58 */
-function registerDisk(registry: Registry, replica: RaftMetricsSource): void {
-  followGauge(
-    registry,
-    {
-      name: "ferrite_disk_stalled_seconds",
-      help: "Duration of the current stall of the log's disk; 0 if it is not stalled.",
-    },
-    () => (replica.disk().stalledMs ?? 0) / 1000,
-  );
-  followCounter(
-    registry,
-    { name: "ferrite_disk_stalls_total", help: "Times the log's disk stalled." },
-    () => replica.disk().stalls,
-  );
-  followGauge(
-    registry,
-    {
-      name: "ferrite_damage_places",
-      help:
-        "Corrupt regions of the log and snapshots that were found at the last start or are not " +
+function logDiskMetrics(replica: RaftMetricsSource): Metric[] {
+  return [
+    gauge(
+      "ferrite_disk_stalled_seconds",
+      "Duration of the current stall of the log's disk; 0 if it is not stalled.",
+      () => (replica.disk().stalledMs ?? 0) / 1000,
+    ),
+    counter(
+      "ferrite_disk_stalls_total",
+      "Times the log's disk stalled.",
+      () => replica.disk().stalls,
+    ),
+    gauge(
+      "ferrite_damage_places",
+      "Corrupt regions of the log and snapshots that were found at the last start or are not " +
         "yet repaired.",
-    },
-    () => replica.disk().damages,
-  );
-  followGauge(
-    registry,
-    {
-      name: "ferrite_damage_open",
-      help:
-        "1 while log entries lost to corruption are still missing. The node cannot be the " +
+      () => replica.disk().damages,
+    ),
+    gauge(
+      "ferrite_damage_open",
+      "1 while log entries lost to corruption are still missing. The node cannot be the " +
         "leader during that time.",
-    },
-    () => replica.disk().missingUpTo !== null,
-  );
+      () => replica.disk().missingUpTo !== null,
+    ),
+  ];
 }
 
-/** R32 */
-function registerChecks(registry: Registry, replica: RaftMetricsSource): void {
-  followLabelledGauge(registry, {
-    name: "ferrite_state_check_members",
-    help:
+function stateCheckMetrics(replica: RaftMetricsSource): Metric[] {
+  return [
+    gaugeBy(
+      "state",
+      "ferrite_state_check_members",
       "Members by result of the latest data comparison; unknown means no response or no " +
-      "majority.",
-    label: "state",
-    read: () => {
-      const members = replica.checks.verdict?.members ?? [];
-      return MEMBER_STATES.map(
-        (state) => [state, members.filter((member) => member.state === state).length] as const,
-      );
-    },
-  });
-  followGauge(
-    registry,
-    {
-      name: "ferrite_state_check_index",
-      help: "Log index of the latest data comparison between members; 0 before the first.",
-    },
-    () => replica.checks.verdict?.index ?? 0,
-  );
+        "majority.",
+      () => {
+        const members = replica.checks.verdict?.members ?? [];
+        return MEMBER_STATES.map((state) => [
+          state,
+          members.filter((member) => member.state === state).length,
+        ]);
+      },
+    ),
+    gauge(
+      "ferrite_state_check_index",
+      "Log index of the latest data comparison between members; 0 before the first.",
+      () => replica.checks.verdict?.index ?? 0,
+    ),
+  ];
 }
 
-function registerMembers(registry: Registry, replica: RaftMetricsSource): void {
-  followGauge(
-    registry,
-    { name: "ferrite_raft_members", help: "Members of the cluster, learners included." },
-    () => replica.members().length,
-  );
-  followGauge(
-    registry,
-    {
-      name: "ferrite_raft_feature_level",
-      help:
-        "The cluster's feature level, which all members support and which determines what may " +
+function memberMetrics(replica: RaftMetricsSource): Metric[] {
+  return [
+    gauge(
+      "ferrite_raft_members",
+      "Members of the cluster, learners included.",
+      () => replica.members().length,
+    ),
+    gauge(
+      "ferrite_raft_feature_level",
+      "The cluster's feature level, which all members support and which determines what may " +
         "be written to the log.",
-    },
-    () => replica.membership.featureLevel(),
-  );
-  followGauge(
-    registry,
-    {
-      name: "ferrite_raft_member_change_in_progress",
-      help: "1 while a membership change is in progress.",
-    },
-    () => underWay(replica.membership.change()) !== null,
-  );
-  followLabelledGauge(registry, {
-    name: "ferrite_raft_member_connected",
-    help: "1 if the connection to the member is up.",
-    label: "member",
-    read: () => replica.members().map((member) => [member.name, Number(member.connected)] as const),
-  });
-  followLabelledGauge(registry, {
-    name: "ferrite_raft_member_match_index",
-    help: "Highest log index known to be replicated to the member. Reported only by the leader.",
-    label: "member",
-    read: () =>
-      replica
-        .members()
-        .filter((member) => member.matchIndex !== null)
-        .map((member) => [member.name, member.matchIndex ?? 0] as const),
-  });
+      () => replica.membership.featureLevel(),
+    ),
+    gauge(
+      "ferrite_raft_member_change_in_progress",
+      "1 while a membership change is in progress.",
+      () => underWay(replica.membership.change()) !== null,
+    ),
+    gaugeBy(
+      "member",
+      "ferrite_raft_member_connected",
+      "1 if the connection to the member is up.",
+      () => replica.members().map((member) => [member.name, Number(member.connected)]),
+    ),
+    gaugeBy(
+      "member",
+      "ferrite_raft_member_match_index",
+      "Highest log index known to be replicated to the member. Reported only by the leader.",
+      () =>
+        replica
+          .members()
+          .filter((member) => member.matchIndex !== null)
+          .map((member) => [member.name, member.matchIndex ?? 0]),
+    ),
+  ];
 }

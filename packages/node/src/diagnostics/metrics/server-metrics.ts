@@ -1,11 +1,15 @@
-/** What clients do: connections, commands, bytes, errors. */
-import type { Registry } from "prom-client";
+/** Metrics of client traffic: connections, commands, pub/sub, latency and rejected HTTP requests. */
+import type { Metric } from "prom-client";
+import { counter, counterBy, gauge, histogram } from "./metric.ts";
 import type {
   ServerCounters,
   ServerView,
   TlsView,
 } from "../../engine/commands/views/server-view.ts";
-import { followCounter, followGauge, followLabelledCounter } from "./running-counter.ts";
+import type { SubscriptionKind } from "../../engine/commands/views/client-subscriptions.ts";
+import type { PubSubCounters } from "../../server/pubsub/pubsub.ts";
+import type { DurationCounts } from "../../platform/os/duration-counts.ts";
+import type { HttpRefusals } from "../../server/http/counters.ts";
 
 const TLS_COUNTERS: readonly (readonly [
   "handshakes" | "plaintextRefusals" | "certificatesClosed",
@@ -21,7 +25,6 @@ const TLS_COUNTERS: readonly (readonly [
   ],
 ];
 
-/** What these metrics read of the server. */
 export type ServerMetricsSource = Pick<
   ServerView,
   | "counters"
@@ -48,85 +51,181 @@ const COUNTERS: readonly (readonly [keyof ServerCounters, string, string])[] = [
   ["protocolErrors", "protocol_errors", "Connections closed because of malformed input."],
 ];
 
-export function registerServerMetrics(registry: Registry, server: ServerMetricsSource): void {
-  for (const [field, name, help] of COUNTERS) {
-    followCounter(registry, { name: `ferrite_${name}_total`, help }, () => server.counters[field]);
-  }
-  followGauge(
-    registry,
-    { name: "ferrite_connected_clients", help: "Currently connected clients." },
-    () => server.clientCount,
-  );
-  followGauge(
-    registry,
-    {
-      name: "ferrite_reserved_clients",
-      help: "Clients connected beyond maxclients, in slots reserved for administrators.",
-    },
-    () => server.reservedClientCount,
-  );
-  followGauge(
-    registry,
-    { name: "ferrite_start_time_seconds", help: "Unix time at which the server started." },
-    () => server.startedAtMs / 1000,
-  );
-  followLabelledCounter(registry, {
-    name: "ferrite_command_calls_total",
-    help: "Calls by command. Only known commands are counted.",
-    label: "command",
-    read: () =>
-      server.statistics.commands().map((command) => [command.name, command.calls] as const),
-  });
-  followLabelledCounter(registry, {
-    name: "ferrite_command_failures_total",
-    help: "Calls that returned an error, including rejected calls, by command.",
-    label: "command",
-    read: () =>
-      server.statistics
-        .commands()
-        .map((command) => [command.name, command.failedCalls + command.rejectedCalls] as const),
-  });
-  followLabelledCounter(registry, {
-    name: "ferrite_command_run_seconds_total",
-    help:
+export function serverMetrics(server: ServerMetricsSource): Metric[] {
+  return [
+    ...COUNTERS.map(([field, name, help]) =>
+      counter(`ferrite_${name}_total`, help, () => server.counters[field]),
+    ),
+    gauge("ferrite_connected_clients", "Currently connected clients.", () => server.clientCount),
+    gauge(
+      "ferrite_reserved_clients",
+      "Clients connected beyond maxclients, in slots reserved for administrators.",
+      () => server.reservedClientCount,
+    ),
+    gauge(
+      "ferrite_start_time_seconds",
+      "Unix time at which the server started.",
+      () => server.startedAtMs / 1000,
+    ),
+    counterBy(
+      "command",
+      "ferrite_command_calls_total",
+      "Calls by command. Only known commands are counted.",
+      () => server.statistics.commands().map((command) => [command.name, command.calls]),
+    ),
+    counterBy(
+      "command",
+      "ferrite_command_failures_total",
+      "Calls that returned an error, including rejected calls, by command.",
+      () =>
+        server.statistics
+          .commands()
+          .map((command) => [command.name, command.failedCalls + command.rejectedCalls]),
+    ),
+    counterBy(
+      "command",
+      "ferrite_command_run_seconds_total",
       "Execution time by command. Writes are counted on the node that the client is connected " +
-      "to.",
-    label: "command",
-    read: () =>
-      server.statistics
-        .commands()
-        .map((command) => [command.name, command.microseconds / 1e6] as const),
-  });
-  followCounter(
-    registry,
-    {
-      name: "ferrite_slow_commands_total",
-      help: "Commands that took at least slowlog-log-slower-than.",
-    },
-    () => server.slowLog.total,
-  );
-  registerTlsMetrics(registry, server.tls);
-  followLabelledCounter(registry, {
-    name: "ferrite_errors_total",
-    help: "Error replies by error code.",
-    label: "code",
-    read: () => server.statistics.errors(),
-  });
+        "to.",
+      () =>
+        server.statistics.commands().map((command) => [command.name, command.microseconds / 1e6]),
+    ),
+    counter(
+      "ferrite_slow_commands_total",
+      "Commands that took at least slowlog-log-slower-than.",
+      () => server.slowLog.total,
+    ),
+    ...tlsMetrics(server.tls),
+    counterBy("code", "ferrite_errors_total", "Error replies by error code.", () =>
+      server.statistics.errors(),
+    ),
+  ];
 }
 
-function registerTlsMetrics(registry: Registry, tls: TlsView): void {
-  for (const [field, name, help] of TLS_COUNTERS) {
-    followCounter(registry, { name: `ferrite_${name}_total`, help }, () => tls[field]);
-  }
-  followGauge(
-    registry,
-    { name: "ferrite_tls_connected_clients", help: "Clients currently connected over TLS." },
-    () => tls.connectedClients,
-  );
-  followLabelledCounter(registry, {
-    name: "ferrite_tls_handshake_failures_total",
-    help: "Failed TLS handshakes with clients, by reason.",
-    label: "reason",
-    read: () => tls.failuresByReason(),
-  });
+function tlsMetrics(tls: TlsView): Metric[] {
+  return [
+    ...TLS_COUNTERS.map(([field, name, help]) =>
+      counter(`ferrite_${name}_total`, help, () => tls[field]),
+    ),
+    gauge(
+      "ferrite_tls_connected_clients",
+      "Clients currently connected over TLS.",
+      () => tls.connectedClients,
+    ),
+    counterBy(
+      "reason",
+      "ferrite_tls_handshake_failures_total",
+      "Failed TLS handshakes with clients, by reason.",
+      () => tls.failuresByReason(),
+    ),
+  ];
+}
+
+export interface PubSubMetricsSource {
+  readonly counters: PubSubCounters;
+  size(kind: SubscriptionKind): number;
+}
+
+const PUBSUB_COUNTERS: readonly (readonly [keyof PubSubCounters, string, string])[] = [
+  ["published", "published_messages", "Messages published by clients of this node."],
+  [
+    "delivered",
+    "delivered_messages",
+    "Messages delivered to clients of this node, counted per receiver. Includes keyspace " +
+      "notifications.",
+  ],
+  [
+    "unconfirmed",
+    "unconfirmed_messages",
+    "Messages published on this node that subscribers elsewhere may have missed, counted per " +
+      "unreachable or stalled member.",
+  ],
+  [
+    "withheld",
+    "withheld_messages",
+    "Messages that subscribers on this node missed while it was starting or partitioned, " +
+      "counted per receiver.",
+  ],
+  [
+    "droppedClients",
+    "dropped_clients",
+    "Subscribers disconnected for exceeding client-output-buffer-limit.",
+  ],
+];
+
+const KINDS: readonly (readonly [SubscriptionKind, string, string])[] = [
+  ["channel", "channels", "Channels with subscribers on this node."],
+  ["pattern", "patterns", "Patterns with subscribers on this node."],
+  ["shard", "shard_channels", "Shard channels with subscribers on this node."],
+];
+
+export function pubsubMetrics(pubsub: PubSubMetricsSource): Metric[] {
+  return [
+    ...PUBSUB_COUNTERS.map(([field, name, help]) =>
+      counter(`ferrite_pubsub_${name}_total`, help, () => pubsub.counters[field]),
+    ),
+    ...KINDS.map(([kind, name, help]) =>
+      gauge(`ferrite_pubsub_${name}`, help, () => pubsub.size(kind)),
+    ),
+  ];
+}
+
+export interface LatencyMetricsSource {
+  /** Replica.writeDurations */
+  readonly writes: DurationCounts;
+  /** Statistics.durations */
+  readonly commands: DurationCounts;
+}
+
+export function latencyMetrics(source: LatencyMetricsSource): Metric[] {
+  return [
+    histogram(
+      "ferrite_write_duration_seconds",
+      "Latency of writes through this node, until they are committed and applied. Writes " +
+        "committed in one batch all count with the latency of the first.",
+      () => source.writes,
+    ),
+    histogram(
+      "ferrite_command_duration_seconds",
+      "Execution time of reads and other commands that are not replicated. One call in 64 is " +
+        "sampled.",
+      () => source.commands,
+    ),
+  ];
+}
+
+export interface HttpMetricsSource {
+  readonly refusals: Readonly<HttpRefusals>;
+  /** Why the file of tokens is not good, or null. */
+  tokenFileRefusal(): string | null;
+}
+
+const REASONS: Readonly<Record<keyof HttpRefusals, string>> = {
+  foreignPage: "foreign_page",
+  token: "token",
+  throttled: "throttled",
+  rights: "rights",
+  rate: "rate",
+  unavailable: "unavailable",
+  connections: "connections",
+};
+
+export function httpMetrics(source: HttpMetricsSource): Metric[] {
+  return [
+    counterBy(
+      "reason",
+      "ferrite_http_refused_requests_total",
+      "HTTP requests rejected before they reached a route, by reason. Excludes health probes.",
+      () =>
+        Object.entries(REASONS).map(([field, reason]) => [
+          reason,
+          source.refusals[field as keyof HttpRefusals],
+        ]),
+    ),
+    gauge(
+      "ferrite_http_token_file_refused",
+      "1 while the token file is invalid or missing and the previous tokens remain in use.",
+      () => source.tokenFileRefusal() !== null,
+    ),
+  ];
 }

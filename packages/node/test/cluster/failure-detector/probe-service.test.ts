@@ -12,7 +12,8 @@ import { expect, it, onTestFinished, vi } from "vitest";
 import { ProgressRecorder } from "../../../src/app/startup/safe-mode/progress-recorder.ts";
 import type { BusyThread } from "../../../src/cluster/failure-detector/busy-notifier.ts";
 import type { ProbeContact, ProbeKey } from "../../../src/engine/membership/probe-links.ts";
-import { registerProbeMetrics } from "../../../src/diagnostics/metrics/probe-metrics.ts";
+import { probeMetrics } from "../../../src/diagnostics/metrics/peer-metrics.ts";
+import { registerMetrics } from "../../../src/diagnostics/metrics/metric.ts";
 import { KeyRing } from "../../../src/cluster/failure-detector/key-ring.ts";
 import {
   DATAGRAMS_PER_SECOND_MAX,
@@ -158,7 +159,7 @@ function stop(node: Node): void {
 
 async function metricsOf(node: Node): Promise<string> {
   const registry = new Registry();
-  registerProbeMetrics(registry, node.service);
+  registerMetrics(registry, probeMetrics(node.service));
   return await registry.metrics();
 }
 

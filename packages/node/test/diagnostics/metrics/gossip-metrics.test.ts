@@ -2,9 +2,10 @@ import { Registry } from "prom-client";
 import { expect, it } from "vitest";
 import type { GossipRow } from "../../../src/engine/commands/views/gossip-view.ts";
 import {
-  registerGossipMetrics,
+  gossipMetrics,
   type GossipMetricsSource,
-} from "../../../src/diagnostics/metrics/gossip-metrics.ts";
+} from "../../../src/diagnostics/metrics/peer-metrics.ts";
+import { registerMetrics } from "../../../src/diagnostics/metrics/metric.ts";
 
 function suspected(name: string, suspectedBy: readonly string[]): GossipRow {
   return {
@@ -42,7 +43,7 @@ const WORKING: GossipMetricsSource = {
 
 async function scrape(source: GossipMetricsSource): Promise<readonly string[]> {
   const registry = new Registry();
-  registerGossipMetrics(registry, source);
+  registerMetrics(registry, gossipMetrics(source));
   return (await registry.metrics()).split("\n");
 }
 

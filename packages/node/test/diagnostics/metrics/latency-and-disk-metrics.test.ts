@@ -2,10 +2,11 @@ import { Registry } from "prom-client";
 import { expect, it } from "vitest";
 import { DurationCounts } from "../../../src/platform/os/duration-counts.ts";
 import {
-  registerDiskMetrics,
+  diskMetrics,
   type DiskMetricsSource,
-} from "../../../src/diagnostics/metrics/disk-metrics.ts";
-import { registerLatencyMetrics } from "../../../src/diagnostics/metrics/latency-metrics.ts";
+} from "../../../src/diagnostics/metrics/storage-metrics.ts";
+import { registerMetrics } from "../../../src/diagnostics/metrics/metric.ts";
+import { latencyMetrics } from "../../../src/diagnostics/metrics/server-metrics.ts";
 
 it("counts durations in ranges that end where they say, and each of a batch", async () => {
   const writes = new DurationCounts();
@@ -13,7 +14,7 @@ it("counts durations in ranges that end where they say, and each of a batch", as
   writes.add(0.001_01);
   writes.add(60);
   const registry = new Registry();
-  registerLatencyMetrics(registry, { writes, commands: new DurationCounts() });
+  registerMetrics(registry, latencyMetrics({ writes, commands: new DurationCounts() }));
   const lines = (await registry.metrics()).split("\n");
   expect(lines).toEqual(
     expect.arrayContaining([
@@ -31,7 +32,7 @@ it("counts durations in ranges that end where they say, and each of a batch", as
 
 async function scrapeDisk(space: DiskMetricsSource["space"], isShort = false): Promise<string> {
   const registry = new Registry();
-  registerDiskMetrics(registry, { space, isShort: () => isShort });
+  registerMetrics(registry, diskMetrics({ space, isShort: () => isShort }));
   return await registry.metrics();
 }
 

@@ -2,7 +2,8 @@ import { Registry } from "prom-client";
 import { afterEach, describe, expect, it } from "vitest";
 import type { AnswerPlace } from "../../../src/search/semantic-cache/answer-place.ts";
 import type { PlannedCall } from "../../../src/platform/os/event-loop.ts";
-import { registerAnswersMetrics } from "../../../src/diagnostics/metrics/answers-metrics.ts";
+import { answersMetrics } from "../../../src/diagnostics/metrics/search-metrics.ts";
+import { registerMetrics } from "../../../src/diagnostics/metrics/metric.ts";
 import { RESTARTS } from "../../../src/search/worker/limits.ts";
 import { countedLoop, SlowLoop } from "../../platform/os/counted-loops.ts";
 import { until } from "../../server/redis/support/until.ts";
@@ -43,7 +44,7 @@ describe("The index of answers", () => {
     expect(await book.index.within(SHOP, RIGHT, -1)).toHaveLength(2);
     await until(() => book.index.vectorBytes > 0);
     const registry = new Registry();
-    registerAnswersMetrics(registry, book.index);
+    registerMetrics(registry, answersMetrics(book.index));
     const metrics = await registry.metrics();
     expect(metrics).toContain("\nferrite_answers_indexed 2\n");
     expect(metrics).toContain("\nferrite_answers_places 1\n");
@@ -56,7 +57,7 @@ describe("The index of answers", () => {
     for (let id = 0; id < 2000; id++) book.write(SHOP, `${id}`, [1, 0], `${id}?`);
     await book.index.ready();
     const registry = new Registry();
-    registerAnswersMetrics(registry, book.index);
+    registerMetrics(registry, answersMetrics(book.index));
     expect(await registry.metrics()).toContain(`\nferrite_answers_table_bytes ${2048 * 64}\n`);
   });
 
@@ -227,7 +228,7 @@ describe("The index of answers", () => {
     await expect(book.index.nearest(SHOP, RIGHT, 1)).rejects.toMatchObject(refused);
     expect(book.index.toQuestion(SHOP, "where?")).toBe(key);
     const registry = new Registry();
-    registerAnswersMetrics(registry, book.index);
+    registerMetrics(registry, answersMetrics(book.index));
     const metrics = await registry.metrics();
     expect(metrics).toContain("\nferrite_answers_search_refused 1\n");
     expect(metrics).toContain("\nferrite_answers_vector_losses_total 3\n");

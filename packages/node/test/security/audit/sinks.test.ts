@@ -19,7 +19,8 @@ import { StdoutSink } from "../../../src/security/audit/sinks/stdout-sink.ts";
 import { syslogFrame } from "../../../src/security/audit/sinks/syslog-message.ts";
 import { SyslogSink } from "../../../src/security/audit/sinks/syslog-sink.ts";
 import { WebhookSink } from "../../../src/security/audit/sinks/webhook-sink.ts";
-import { registerAuditMetrics } from "../../../src/diagnostics/metrics/audit-metrics.ts";
+import { auditMetrics } from "../../../src/diagnostics/metrics/security-metrics.ts";
+import { registerMetrics } from "../../../src/diagnostics/metrics/metric.ts";
 import {
   CLIENT,
   CLUSTER_ID,
@@ -403,7 +404,7 @@ describe("A trail with a receiver", () => {
     for (let at = 0; at < 50; at++) trail.record(note(String(at)));
     await until(() => trail.status().sinks[1].delivered === 51);
     const registry = new Registry();
-    registerAuditMetrics(registry, trail);
+    registerMetrics(registry, auditMetrics(trail));
     const metrics = await registry.metrics();
     expect(metrics).toContain('ferrite_audit_sink_records_delivered_total{sink="webhook"} 51');
     expect(metrics).toContain("ferrite_audit_records_total 51");
@@ -463,7 +464,7 @@ describe("A trail with a receiver", () => {
     });
     await until(() => trail.status().sinks[1].failure !== null);
     const registry = new Registry();
-    registerAuditMetrics(registry, trail);
+    registerMetrics(registry, auditMetrics(trail));
     const shown = JSON.stringify([trail.status(), await registry.metrics()]);
     await trail.close();
     expect(shown + JSON.stringify(recordsOnDisk(dataDirectory))).not.toContain("CANARY");

@@ -1,20 +1,24 @@
 import { Registry } from "prom-client";
 import { expect, it } from "vitest";
-import { registerAuthMetrics } from "../../../src/diagnostics/metrics/auth-metrics.ts";
+import { authMetrics } from "../../../src/diagnostics/metrics/security-metrics.ts";
+import { registerMetrics } from "../../../src/diagnostics/metrics/metric.ts";
 import { LoginWorld, POLICY } from "./support/login-world.ts";
 import { storedPassword } from "./support/stored-password.ts";
 
 it("Logins are counted by how they end, and nothing names who tried (S26)", async () => {
   const world = new LoginWorld([{ name: "alice", passwords: [storedPassword("right", POLICY)] }]);
   const registry = new Registry();
-  registerAuthMetrics(registry, {
-    counters: world.authenticator.counters,
-    delayedUsers: () => world.throttle.delayedUsers,
-    delayedAddresses: () => world.throttle.delayedAddresses,
-    hashingQueue: () => world.hashing.waitingCount,
-    hashingRestarts: () => 3,
-    unauthenticatedClients: () => 4,
-  });
+  registerMetrics(
+    registry,
+    authMetrics({
+      counters: world.authenticator.counters,
+      delayedUsers: () => world.throttle.delayedUsers,
+      delayedAddresses: () => world.throttle.delayedAddresses,
+      hashingQueue: () => world.hashing.waitingCount,
+      hashingRestarts: () => 3,
+      unauthenticatedClients: () => 4,
+    }),
+  );
   await world.login("alice", "right");
   await world.login("alice", "right");
   for (let count = 0; count < 4; count++) await world.login("alice", `wrong ${count}`);

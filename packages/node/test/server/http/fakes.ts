@@ -4,7 +4,7 @@ import { startHttpServer, type HttpServerOptions } from "../../../src/server/htt
 import type { HttpServerHandle } from "../../../src/server/http/listener.ts";
 import type { CredentialHealth } from "../../../src/platform/tls/live-credentials.ts";
 import { DurationCounts } from "../../../src/platform/os/duration-counts.ts";
-import type { DiskMetricsSource } from "../../../src/diagnostics/metrics/disk-metrics.ts";
+import type { DiskMetricsSource } from "../../../src/diagnostics/metrics/storage-metrics.ts";
 import { TlsStatistics } from "../../../src/server/redis/tls/tls-statistics.ts";
 import { AuditOff } from "../../../src/security/audit/audit-off.ts";
 import { AnswerCounts } from "../../../src/server/http/semantic-cache/answer-counts.ts";

@@ -3,12 +3,13 @@ import { expect, it } from "vitest";
 import { HTTP_LIMITS } from "../../../src/server/http/limits.ts";
 import { metricsText } from "../../../src/server/http/metrics-text.ts";
 import { DurationCounts } from "../../../src/platform/os/duration-counts.ts";
-import { DurationHistogram } from "../../../src/diagnostics/metrics/duration-histogram.ts";
-import { registerProcessMetrics } from "../../../src/diagnostics/metrics/process-metrics.ts";
 import {
-  followGauge,
-  followLabelledCounter,
-} from "../../../src/diagnostics/metrics/running-counter.ts";
+  DurationHistogram,
+  counterBy,
+  gauge,
+  registerMetrics,
+} from "../../../src/diagnostics/metrics/metric.ts";
+import { registerProcessMetrics } from "../../../src/diagnostics/metrics/process-metrics.ts";
 
 const NAMES = ["raft_commit", "raft_applied", "keys", "disk_free", "disk_used"];
 
@@ -21,7 +22,10 @@ async function turnsOf(readMs: number, turnMs: number): Promise<readonly number[
     nowMs += readMs;
     return turn;
   };
-  for (const name of NAMES) followGauge(registry, { name: `ferrite_${name}`, help: "A." }, read);
+  registerMetrics(
+    registry,
+    NAMES.map((name) => gauge(`ferrite_${name}`, "A.", read)),
+  );
   const soon = (run: () => void): void => {
     turn++;
     nowMs += turnMs;
@@ -33,8 +37,8 @@ async function turnsOf(readMs: number, turnMs: number): Promise<readonly number[
 
 it("is the text of the registry", async () => {
   const registry = new Registry();
-  followGauge(registry, { name: "a", help: "One\nand another." }, () => 1);
-  followLabelledCounter(registry, { name: "b", help: "B.", label: "x", read: () => [['"', 2]] });
+  registry.registerMetric(gauge("a", "One\nand another.", () => 1));
+  registry.registerMetric(counterBy("x", "b", "B.", () => [['"', 2]]));
   registry.registerMetric(
     new DurationHistogram({ name: "c", help: "C." }, () => new DurationCounts()),
   );

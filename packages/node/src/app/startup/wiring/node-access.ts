@@ -17,7 +17,7 @@ import { recordsOfApplied } from "../../../security/authorization/users-records.
 import { RecoveryService } from "../../../security/user-recovery/recovery-service.ts";
 import type { AuditTrail } from "../../../security/audit/audit-trail.ts";
 import type { AccessFacts } from "../../../engine/commands/views/access-view.ts";
-import type { AuthMetricsSource } from "../../../diagnostics/metrics/auth-metrics.ts";
+import type { AuthMetricsSource } from "../../../diagnostics/metrics/security-metrics.ts";
 import { bootUsers } from "../../../security/authorization/boot-users.ts";
 import {
   commandCatalogue,

@@ -17,9 +17,11 @@ import type { HttpServerHandle } from "../../../server/http/listener.ts";
 import { HTTP_LIMITS } from "../../../server/http/limits.ts";
 import { TokenBook } from "../../../server/http/tokens/token-book.ts";
 import { tokenFileProblem } from "../../../server/http/tokens/token-file.ts";
-import type { GossipMetricsSource } from "../../../diagnostics/metrics/gossip-metrics.ts";
-import type { PeerMetricsSource } from "../../../diagnostics/metrics/peer-metrics.ts";
-import type { ProbeMetricsSource } from "../../../diagnostics/metrics/probe-metrics.ts";
+import type {
+  GossipMetricsSource,
+  PeerMetricsSource,
+  ProbeMetricsSource,
+} from "../../../diagnostics/metrics/peer-metrics.ts";
 import type { Readiness } from "../../../cluster/replica/readiness.ts";
 import type { ShardMetricsSource } from "../../../diagnostics/metrics/shard-metrics.ts";
 import type { RespServer } from "../../../server/redis/server.ts";

@@ -4,7 +4,8 @@ import { Agent, request, type IncomingMessage } from "node:http";
 import { Registry } from "prom-client";
 import { afterEach, describe, expect, it } from "vitest";
 import { HTTP_LIMITS } from "../../../../src/server/http/limits.ts";
-import { registerHttpMetrics } from "../../../../src/diagnostics/metrics/http-metrics.ts";
+import { httpMetrics } from "../../../../src/diagnostics/metrics/server-metrics.ts";
+import { registerMetrics } from "../../../../src/diagnostics/metrics/metric.ts";
 import { ApiRoom } from "./api-room.ts";
 
 const ELSEWHERE = "203.0.113.7";
@@ -207,7 +208,7 @@ it("every refusal is counted by its reason, without who it was", async () => {
   for (const token of ["", "wrong-1", "wrong-2"]) await room.ask("/stats", { token });
   const registry = new Registry();
   const { refusals, tokens } = room;
-  registerHttpMetrics(registry, { refusals, tokenFileRefusal: () => tokens.refusal });
+  registerMetrics(registry, httpMetrics({ refusals, tokenFileRefusal: () => tokens.refusal }));
   const lines = (await registry.metrics()).split("\n").filter((line) => !line.startsWith("#"));
   expect(lines.filter((line) => /[^0]$/.test(line))).toEqual([
     'ferrite_http_refused_requests_total{reason="foreign_page"} 1',

@@ -1,0 +1,195 @@
+/** Metrics of the keyspace, the data volume, backups and encryption at rest. */
+import type { KeyspaceApi } from "@ferrite/storage";
+import { Gauge, type Metric } from "prom-client";
+import { gauge, counter, gaugeBy } from "./metric.ts";
+import type { AtRestStatus, AtRestView } from "../../engine/commands/views/at-rest-view.ts";
+
+/**
+ * What these metrics read. The keyspace is asked for at each scrape, because installing a snapshot puts another one in
+ * its place.
+ */
+export interface KeyspaceMetricsSource {
+  keyspace(): Pick<
+    KeyspaceApi,
+    "size" | "volatileSize" | "usedBytes" | "blockBytes" | "blockBytesMax"
+  >;
+  /** maxmemory, 0 = no limit. */
+  memoryLimitBytes(): number;
+  /** Whether there are keys that maxmemory-policy lets go. */
+  hasEvictable(): boolean;
+}
+
+export function keyspaceMetrics(source: KeyspaceMetricsSource): Metric[] {
+  return [
+    gauge("ferrite_keyspace_keys", "Keys in the keyspace.", () => source.keyspace().size),
+    gauge(
+      "ferrite_keyspace_volatile_keys",
+      "Keys with an expiry.",
+      () => source.keyspace().volatileSize,
+    ),
+    gauge(
+      "ferrite_keyspace_used_bytes",
+      "Memory used for keys, values and their index.",
+      () => source.keyspace().usedBytes,
+    ),
+    gauge("ferrite_keyspace_limit_bytes", "The maxmemory setting; 0 means no limit.", () =>
+      source.memoryLimitBytes(),
+    ),
+    gauge(
+      "ferrite_keyspace_evicts",
+      "1 if keys can be evicted at the memory limit; 0 if writes fail with OOM instead.",
+      () => (source.hasEvictable() ? 1 : 0),
+    ),
+    gauge(
+      "ferrite_keyspace_filled_ratio",
+      "Fraction of the addressable space used by keys and values of up to 16 KiB. Writes " +
+        "fail with OOM above 15/16.",
+      () => {
+        const { blockBytes, blockBytesMax } = source.keyspace();
+        return blockBytes / blockBytesMax;
+      },
+    ),
+  ];
+}
+
+export interface DiskSpace {
+  /** For this process: what is kept for root is not in it. */
+  readonly freeBytes: number;
+  readonly sizeBytes: number;
+}
+
+export interface DiskMetricsSource {
+  space(): Promise<DiskSpace>;
+  /** Writes are refused because the log lacks room, or an open file. */
+  isShort(): boolean;
+}
+
+/** A disk that hangs must not keep anybody from reading the other metrics. */
+const LOOK_MS_MAX = 250;
+
+export function diskMetrics(disk: DiskMetricsSource): Metric[] {
+  const look = new SpaceLook(() => disk.space());
+  const spaceGauge = (name: string, help: string, field: keyof DiskSpace): Metric =>
+    new Gauge({
+      name,
+      help,
+      registers: [],
+      async collect() {
+        const space = await look.get();
+        // An unknown value is omitted from the scrape.
+        this.remove();
+        if (space !== null) this.set(space[field]);
+      },
+    });
+  return [
+    spaceGauge(
+      "ferrite_disk_free_bytes",
+      "Free space available to this node on its data volume.",
+      "freeBytes",
+    ),
+    spaceGauge("ferrite_disk_size_bytes", "Size of this node's data volume.", "sizeBytes"),
+    gauge(
+      "ferrite_disk_short",
+      "1 while writes are rejected (NOSPACE) because the log has run out of disk space or " +
+        "file descriptors.",
+      () => disk.isShort(),
+    ),
+  ];
+}
+
+/** One look for all that ask meanwhile. */
+class SpaceLook {
+  readonly #space: () => Promise<DiskSpace>;
+  #looking: Promise<DiskSpace | null> | null = null;
+
+  constructor(space: () => Promise<DiskSpace>) {
+    this.#space = space;
+  }
+
+  /** Null when it can not be told, or not in time. */
+  async get(): Promise<DiskSpace | null> {
+    this.#looking ??= this.#space()
+      .catch(() => null)
+      .finally(() => {
+        this.#looking = null;
+      });
+    let timer: NodeJS.Timeout | undefined;
+    const late = new Promise<null>((resolve) => {
+      timer = setTimeout(() => resolve(null), LOOK_MS_MAX);
+    });
+    try {
+      return await Promise.race([this.#looking, late]);
+    } finally {
+      clearTimeout(timer);
+    }
+  }
+}
+
+export interface BackupMetricsSource {
+  lastStoredMs(): number;
+}
+
+export function backupMetrics(source: BackupMetricsSource): Metric[] {
+  return [
+    gauge(
+      "ferrite_backup_last_success_timestamp_seconds",
+      "Unix time when a backup read from this node was last stored; 0 if none since it started.",
+      () => source.lastStoredMs() / 1000,
+    ),
+  ];
+}
+
+export type AtRestMetricsSource = Pick<AtRestView, "status">;
+
+const STATES = ["encrypted", "outdated", "plain"] as const;
+
+export function atRestMetrics(source: AtRestMetricsSource): Metric[] {
+  const status = (): AtRestStatus => source.status();
+  const byState = (field: "files" | "bytes", what: string): Metric =>
+    gaugeBy(
+      "state",
+      `ferrite_at_rest_${field}`,
+      `${what} with user data, by state at the last scan: encrypted with the newest node ` +
+        "key, with an older key, or unencrypted.",
+      () => STATES.map((state) => [state, status()[state][field]]),
+    );
+  return [
+    gauge(
+      "ferrite_at_rest_encryption",
+      "1 when log, snapshots and the ACL file are encrypted.",
+      () => status().enabled,
+    ),
+    gauge(
+      "ferrite_at_rest_rewriting",
+      "1 while files are being re-encrypted with the newest node key.",
+      () => status().isRewriting,
+    ),
+    gauge(
+      "ferrite_at_rest_rewriting_failing",
+      "1 while re-encryption of files is failing.",
+      () => status().failure !== null,
+    ),
+    gauge(
+      "ferrite_at_rest_key_usable",
+      "1 if the last use of the key-encryption key succeeded.",
+      () => status().enabled && status().keyFailure === null,
+    ),
+    gauge(
+      "ferrite_at_rest_node_keys",
+      "Node keys that may still be needed to decrypt files.",
+      () => status().nodeKeyIds.length,
+    ),
+    byState("files", "Files"),
+    byState("bytes", "Bytes of files"),
+    counter(
+      "ferrite_at_rest_rewraps_total",
+      "Times the keyring was wrapped with a key-encryption key.",
+      () => status().rewraps,
+    ),
+    counter(
+      "ferrite_at_rest_rewrap_failures_total",
+      "Failed attempts to wrap the keyring.",
+      () => status().rewrapFailures,
+    ),
+  ];
+}
