@@ -92,7 +92,7 @@ function logCursorOf({
   };
 }
 
-/** The steps of production (packages/node/src/app/startup/boot/load-state.ts). */
+/** The steps of production (packages/node/src/app/startup/boot/open-replica.ts). */
 export function loadState(life: StartingLife, done: (error: Error | null) => void): void {
   const { opened, machine, schedule } = life;
   const { left } = opened.recovered;

@@ -1,9 +1,8 @@
 /** What follows for ports and addresses from what was said of others. */
 import type { ConfigProblem } from "./config-error.ts";
 import { formatHostPort, parseHostPort } from "./host-port.ts";
-import type { HostFacts } from "./host-facts.ts";
-import type { NodeConfig } from "./node-config.ts";
-import type { SettingValues } from "./setting-values.ts";
+import type { HostFacts, NodeConfig } from "./node-config.ts";
+import type { SettingValues } from "./schema.ts";
 import { DEFAULT_SOURCE, type CollectedSettings } from "./sources.ts";
 
 /** The port for RESP over TLS when there is a certificate and nothing was said. */

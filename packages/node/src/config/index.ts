@@ -8,7 +8,7 @@ export { plainVariable } from "./environment.ts";
 export { quoteWord } from "./words.ts";
 export { formatHostPort, parseHostPort, type HostPort } from "./host-port.ts";
 export type { NodeConfig } from "./node-config.ts";
-export type { HostFacts } from "./host-facts.ts";
+export type { HostFacts } from "./node-config.ts";
 export { parseConfig, type ParsedConfig } from "./parse-config.ts";
 export { readConfigFile } from "./file/read-config-file.ts";
 export { REDIS_DIRECTIVES } from "./redis/leftovers.ts";

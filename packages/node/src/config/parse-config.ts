@@ -1,19 +1,18 @@
 /** From the collected settings to the configuration of a node: what was left out is derived, what does not fit together is refused. */
 import { join } from "node:path";
 import { atRestWarnings } from "./table/at-rest-settings.ts";
-import { tokenWarnings } from "./table/http-settings.ts";
+import { tokenWarnings } from "./table/security-settings.ts";
 import { ConfigError, type ConfigProblem } from "./config-error.ts";
 import { derivePorts } from "./derive-ports.ts";
 import { foundersOf, seeksOthers } from "./founders.ts";
-import type { HostFacts } from "./host-facts.ts";
+import type { HostFacts, NodeConfig } from "./node-config.ts";
 import { isNodeName } from "./kinds/network-kinds.ts";
-import type { NodeConfig } from "./node-config.ts";
 import { outputBufferFields } from "./output-buffers.ts";
 import { placePaths } from "./place-paths.ts";
 import { defaultOf, fieldOfName } from "./schema.ts";
 import { PEER_FRAME_OVERHEAD_BYTES } from "./table/cluster-settings.ts";
 import { collectSettings, type CollectedSettings, type ConfigSources } from "./sources.ts";
-import { filesWithSecrets } from "./file/files-with-secrets.ts";
+import { filesWithSecrets } from "./file/conf-file.ts";
 import { crossCheck } from "./cross-check.ts";
 
 export interface ParsedConfig {

@@ -13,8 +13,7 @@ import {
   type FileRights,
 } from "../platform/files/index.ts";
 import { ConfigError } from "./config-error.ts";
-import type { HostFacts } from "./host-facts.ts";
-import type { NodeConfig } from "./node-config.ts";
+import type { HostFacts, NodeConfig } from "./node-config.ts";
 import { readSettings } from "./parse-config.ts";
 import {
   acceptedNames,

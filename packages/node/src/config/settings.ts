@@ -2,15 +2,14 @@
  * The settings of a running node: what CONFIG GET shows and CONFIG SET changes. The configuration itself never
  * changes; a successful SET makes a new one and hands it to the listeners, who take from it what concerns them.
  */
+import { Glob } from "@ferrite/acl";
 import type { SettingsView } from "../engine/commands/views/settings-view.ts";
 import { crossCheck } from "./cross-check.ts";
 import { rewriteConfigFile } from "./rewrite-config-file.ts";
-import { isNamePattern, nameMatcher } from "./name-pattern.ts";
 import type { OutputBufferLimits } from "./kinds/output-buffer-kind.ts";
 import type { NodeConfig } from "./node-config.ts";
 import { outputBufferFields, outputBufferLimitsOf } from "./output-buffers.ts";
-import { placePath, type PlacedPath } from "./place-path.ts";
-import { placesFor } from "./place-paths.ts";
+import { placePath, placesFor, type PlacedPath } from "./place-paths.ts";
 import { FIXED_SETTINGS, fixedSetting } from "./redis/fixed-settings.ts";
 import { fieldOfName, settingNames, SETTINGS, type Setting, type SettingField } from "./schema.ts";
 import { shownValue } from "./show.ts";
@@ -284,4 +283,21 @@ function refuseFixed(name: string, text: string): string | null {
 
 function failed(name: string, problem: string): string {
   return `ERR CONFIG SET failed (possibly related to argument '${name}') - ${problem}`;
+}
+
+/**
+ * Glob patterns over the names of settings, as CONFIG GET takes them.
+ * Whether the text is a pattern and not a plain name. Redis looks for the same four characters.
+ */
+function isNamePattern(text: string): boolean {
+  return /[*?[\]]/.test(text);
+}
+
+/** The returned function ignores case. */
+export function nameMatcher(pattern: string): (name: string) => boolean {
+  const glob = new Glob(Buffer.from(pattern.toLowerCase()), { bytesMax: Infinity });
+  return (name) => {
+    const bytes = Buffer.from(name.toLowerCase());
+    return glob.matches(bytes, 0, bytes.length);
+  };
 }

@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { ConfigError } from "../../src/config/config-error.ts";
 import { clientTlsFiles, peerTlsFiles } from "../../src/config/tls-files.ts";
-import type { HostFacts } from "../../src/config/host-facts.ts";
+import type { HostFacts } from "../../src/config/node-config.ts";
 import { parseConfig, type ParsedConfig } from "../../src/config/parse-config.ts";
 import {
   environmentName,

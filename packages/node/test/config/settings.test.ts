@@ -1,8 +1,7 @@
 import { describe, expect, it } from "vitest";
-import { nameMatcher } from "../../src/config/name-pattern.ts";
+import { nameMatcher, Settings } from "../../src/config/settings.ts";
 import type { NodeConfig } from "../../src/config/node-config.ts";
 import { parseConfig } from "../../src/config/parse-config.ts";
-import { Settings } from "../../src/config/settings.ts";
 import { changedSettings } from "../../src/config/show.ts";
 
 function configWith(values: Record<string, string> = {}): NodeConfig {

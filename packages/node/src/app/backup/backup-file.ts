@@ -1,5 +1,7 @@
 /** A backup as a stream of bytes, written and read without ever being in memory as a whole. */
 import { randomBytes } from "node:crypto";
+import { pipeline, Readable, type Duplex } from "node:stream";
+import zlib from "node:zlib";
 import {
   decodeBackupHeader,
   encodeBackupHeader,
@@ -9,10 +11,11 @@ import {
 } from "./backup-header.ts";
 import { newBackupKey, openBackupKey } from "./backup-key.ts";
 import { ByteSource } from "./byte-source.ts";
-import { compressed, COMPRESSION_DEFAULT, decompressed } from "./compression.ts";
 import { BackupError } from "../export/errors.ts";
-import { openFrames, sealFrames } from "./frames.ts";
+import { openFrames, sealFrames, FRAME_BYTES } from "./frames.ts";
 
+const HAS_ZSTD = typeof zlib.createZstdCompress === "function";
+const GZIP = { level: 1, chunkSize: FRAME_BYTES };
 const NONCE_BYTES = 16;
 
 /** What the one who writes a backup knows of it. */
@@ -92,4 +95,45 @@ async function* readBody(
     `${source.name} is corrupt: it holds ${sizeBytes > header.sizeBytes ? "more" : sizeBytes} ` +
       `bytes, and its header says ${header.sizeBytes}`,
   );
+}
+
+type Compression = BackupHeader["compression"];
+
+const COMPRESSION_DEFAULT: Compression = HAS_ZSTD ? "zstd" : "gzip";
+
+/** zstd where Node.js has it (22.15 and later), else gzip. */
+function compressed(
+  pieces: AsyncIterable<Buffer>,
+  compression: Compression,
+): AsyncIterable<Buffer> {
+  if (compression === "none") return pieces;
+  const stream =
+    compression === "zstd"
+      ? zlib.createZstdCompress({ chunkSize: FRAME_BYTES })
+      : zlib.createGzip(GZIP);
+  return through(pieces, stream);
+}
+
+/** @throws BackupError NO_ZSTD */
+function decompressed(
+  pieces: AsyncIterable<Buffer>,
+  compression: Compression,
+): AsyncIterable<Buffer> {
+  if (compression === "none") return pieces;
+  if (compression === "zstd" && !HAS_ZSTD) {
+    throw new BackupError(
+      "NO_ZSTD",
+      `the backup is compressed by zstd, which Node.js ${process.versions.node} does not have: use 22.15 or later`,
+    );
+  }
+  const options = { chunkSize: FRAME_BYTES };
+  return through(
+    pieces,
+    compression === "zstd" ? zlib.createZstdDecompress(options) : zlib.createGunzip(options),
+  );
+}
+
+/** What goes wrong on either side ends the stream, and is thrown to who reads it. */
+function through(pieces: AsyncIterable<Buffer>, stream: Duplex): AsyncIterable<Buffer> {
+  return pipeline(Readable.from(pieces), stream, () => undefined) as AsyncIterable<Buffer>;
 }

@@ -3,7 +3,7 @@ export { openBackup, writeBackup, type BackupFacts, type OpenBackup } from "./ba
 export type { BackupHeader } from "./backup-header.ts";
 export { isEncryptedWith } from "./backup-key.ts";
 export { BackupError, type BackupErrorCode } from "../export/errors.ts";
-export { logPartFacts, type LogPartFacts } from "./log-part.ts";
+export { logPartFacts, type LogPartFacts } from "./restore-point.ts";
 export type { LogPlace, LogRest } from "./log-rest.ts";
 export { replayPart, type RestorePoint } from "./restore-point.ts";
 export { Recovery, type Recovered } from "./recover-survivor.ts";

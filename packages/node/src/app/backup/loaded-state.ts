@@ -6,7 +6,7 @@ import type { Configuration, Entry, Index, Term } from "@ferrite/raft";
 import { createCommandTable } from "../../engine/commands/all-commands.ts";
 import type { Member } from "../../engine/membership/member.ts";
 import { accessPorts } from "../startup/boot/access-ports.ts";
-import { keyspaceSeed } from "../startup/identity/keyspace-seed.ts";
+import { keyspaceSeed } from "../startup/identity/identity.ts";
 import type { ApplyListener } from "../../engine/state-machine/apply-listener.ts";
 import { SnapshotReader } from "../../engine/state-machine/snapshot-format.ts";
 import { StateMachine } from "../../engine/state-machine/state-machine.ts";

@@ -30,11 +30,10 @@ import { serveGatheredReads } from "../../server/redis/dispatch/gathered-read.ts
 import { RespServer } from "../../server/redis/server.ts";
 import { placesProblem } from "./wiring/client-places.ts";
 import { clientTls } from "./wiring/client-tls.ts";
-import { CLOCK_NOTICE_INTERVAL_MS, ClockNotice } from "./clock-notice.ts";
+import { CLOCK_NOTICE_INTERVAL_MS, ClockNotice } from "./serving-notice.ts";
 import { firstLevelRaised } from "./first-level.ts";
 import { beginSettings } from "./first-settings.ts";
-import { pauseAtDeparture } from "./shutdown/departure-pause.ts";
-import { elementsGoBack, type Draining } from "./shutdown/draining.ts";
+import { pauseAtDeparture, elementsGoBack, type Draining } from "./shutdown/draining.ts";
 import type { ClusterLinks } from "./boot/join-cluster.ts";
 import type { LiveReplicaView } from "./wiring/live-replica-view.ts";
 import { NodeAccess } from "./wiring/node-access.ts";

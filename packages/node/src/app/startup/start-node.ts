@@ -18,19 +18,17 @@ import { checkLiveness, LOG_WORKER_ANSWER_MS_MAX } from "../../server/http/liven
 import { collectWhenIdle } from "../../platform/os/idle-gc.ts";
 import { openFilesMax } from "../../platform/os/open-files.ts";
 import { makeGlobalsPlain } from "../../platform/os/plain-globals.ts";
-import { AskedEnding } from "./shutdown/asked-ending.ts";
+import { AskedEnding, NodeEnding } from "./shutdown/ending.ts";
 import { withinOpenFiles } from "./wiring/client-places.ts";
 import { Draining } from "./shutdown/draining.ts";
-import { NodeEnding } from "./shutdown/ending.ts";
 import { wasRestored } from "./identity/genesis-file.ts";
 import { checkRecoveredFits } from "./identity/settings-fit.ts";
 import { refuseHalfRecovered } from "./identity/half-recovered.ts";
 import { loadIdentity, renewIdentity } from "./identity/identity.ts";
 import { checkListening } from "./listen-check.ts";
 import { LiveReplicaView } from "./wiring/live-replica-view.ts";
-import { HeldRefusals } from "./held-refusals.ts";
+import { HeldRefusals, openAudit, startAudit } from "./wiring/node-audit.ts";
 import { joinCluster, peerPolicy } from "./boot/join-cluster.ts";
-import { openAudit, startAudit } from "./wiring/node-audit.ts";
 import { NodeCertificates } from "./wiring/node-certificates.ts";
 import { answeringMeanwhile, waitingServer } from "./wiring/node-http.ts";
 import { runMembership } from "./wiring/node-membership.ts";
@@ -39,10 +37,9 @@ import { prepareNodeAtRest } from "./wiring/node-at-rest.ts";
 import { openReplica, type RunningReplica } from "./boot/open-replica.ts";
 import { Parts } from "./shutdown/parts.ts";
 import { namesForClients } from "./renamed-commands.ts";
-import { followReplay } from "./boot/replay.ts";
+import { followReplay, StartProgress } from "./boot/start-progress.ts";
 import { serveNode } from "./serve-node.ts";
 import { announceServing } from "./serving-notice.ts";
-import { StartProgress } from "./boot/start-progress.ts";
 import { NodeSafeMode } from "./safe-mode/node-safe-mode.ts";
 
 /** How often it is looked at whether a cluster of one has applied its log. */

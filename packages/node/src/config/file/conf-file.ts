@@ -1,5 +1,7 @@
 /** The syntax of redis.conf: one directive per line, and `#` at the beginning of a line for a comment. */
 import { readWords, type Word } from "../words.ts";
+import { fieldOfName, SETTINGS, type Setting } from "../schema.ts";
+import type { ConfigFile } from "./read-directives.ts";
 
 export interface Directive {
   /** As written. */
@@ -51,4 +53,25 @@ export function withoutComment(
   if (at === -1) return words;
   const mayBeSecret = kind.isSecret && !words[0].isQuoted;
   return mayBeSecret ? null : words.slice(0, at);
+}
+
+/**
+ * Which files of settings must be kept from others.
+ * Of this file and all that it includes, those on disk with a password, its hash, a token or a key.
+ */
+export function filesWithSecrets(file: ConfigFile): string[] {
+  const hasSecret = [...readLines(file.content)].some((line) => "name" in line && isSecret(line));
+  const included = [...(file.included?.values() ?? [])].flatMap((each) =>
+    each.ok ? each.files.flatMap(filesWithSecrets) : [],
+  );
+  return hasSecret && file.absolutePath !== undefined ? [file.absolutePath, ...included] : included;
+}
+
+function isSecret({ name, words }: Directive): boolean {
+  if (name.toLowerCase() === "user") return words.some(({ text }) => /^[>#]./.test(text));
+  const field = fieldOfName(name);
+  // That one keeps clusters apart, and lets nobody in who has no certificate: deployments take their name for it.
+  if (field === undefined || field === "clusterToken") return false;
+  const { secret } = SETTINGS[field] as Setting<unknown>;
+  return secret === true && words.some(({ text }) => text !== "");
 }

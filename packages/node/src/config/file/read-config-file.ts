@@ -2,15 +2,15 @@
  * The rim of config/: where it reads the disk. A file comes with those that it includes, and those that they include, so
  * that what they say can be read without looking at the disk again.
  */
-import { existsSync, realpathSync } from "node:fs";
+import { existsSync, realpathSync, readdirSync, statSync } from "node:fs";
 import { homedir } from "node:os";
-import { dirname } from "node:path";
+import { dirname, join } from "node:path";
+import { Glob } from "@ferrite/acl";
 import { isThere, readTextFileSync, TextFileError } from "../../platform/files/index.ts";
 import { ConfigError } from "../config-error.ts";
-import type { HostFacts } from "../host-facts.ts";
-import { placePath } from "../place-path.ts";
+import type { HostFacts } from "../node-config.ts";
+import { placePath } from "../place-paths.ts";
 import { readLines, type Directive } from "./conf-file.ts";
-import { expandPattern, hasWildcards } from "./expand-pattern.ts";
 import type { ConfigFile, Included } from "./read-directives.ts";
 
 /** A configuration file of more bytes than this is not one. */
@@ -132,4 +132,41 @@ class IncludeReader {
 /** A pipe has none. */
 function realPath(path: string): string {
   return existsSync(path) ? realpathSync(path) : path;
+}
+
+/** Paths with wildcards, as `include /etc/ferrite.d/*.conf` has them: those of glob(3), which Redis asks. */
+function hasWildcards(path: string): boolean {
+  return /[*?[]/.test(path);
+}
+
+/** The files that an absolute pattern names, by the order of their names. What can not be looked into has none. */
+function expandPattern(pattern: string): readonly string[] {
+  const segments = pattern.split("/").filter((segment) => segment !== "");
+  let paths: readonly string[] = ["/"];
+  for (const segment of segments) {
+    paths = hasWildcards(segment)
+      ? paths.flatMap((path) => matchingNames(path, segment).map((name) => join(path, name)))
+      : paths.map((path) => join(path, segment));
+  }
+  return paths.filter(isFile);
+}
+
+function matchingNames(directory: string, segment: string): readonly string[] {
+  // glob(3) negates a set with `!`, Redis' own patterns with `^`.
+  const pattern = new Glob(Buffer.from(segment.replaceAll("[!", "[^"), "utf8"));
+  const isMatch = (name: string): boolean => {
+    const bytes = Buffer.from(name, "utf8");
+    return pattern.matches(bytes, 0, bytes.length);
+  };
+  try {
+    return readdirSync(directory)
+      .filter((name) => (segment.startsWith(".") || !name.startsWith(".")) && isMatch(name))
+      .toSorted((one, other) => (one < other ? -1 : 1));
+  } catch {
+    return [];
+  }
+}
+
+function isFile(path: string): boolean {
+  return statSync(path, { throwIfNoEntry: false })?.isFile() ?? false;
 }

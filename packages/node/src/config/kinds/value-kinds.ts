@@ -2,6 +2,16 @@
  * The kinds of values a setting can have: how each is read from text and written back. The words of a refusal are
  * those of Redis 7.0 where Redis has the kind, because CONFIG SET passes them on to clients.
  */
+import { KeyEvent, printEventClasses, readEventClasses } from "../../engine/commands/key-event.ts";
+
+/** Visible ASCII; a blank may stand inside. */
+const TOKEN = /^[!-~](?:[ -~]*[!-~])?$/;
+const IN_QUOTES = /^(["']).*\1$/s;
+const CONTROL = /\p{Cc}/u;
+/** `$HOME/data` and `${DATA}`: nobody replaces them here, and they would become names of directories. */
+const VARIABLE = /(?:^|\/)\$(?:[A-Za-z_]\w*|\{[^}/]*\}|\([^)/]*\))(?=\/|$)/;
+const PERCENTILES_MAX = 16;
+
 export type Parsed<T> =
   | { readonly ok: true; readonly value: T }
   | { readonly ok: false; readonly problem: string };
@@ -199,5 +209,88 @@ export const password: ValueKind<string> = {
   range: "",
   manyWords: false,
   parse: accept,
+  print: (value) => value,
+};
+
+/** Redis' `notify-keyspace-events`: a letter for each class of events. */
+export const eventClasses: ValueKind<number> = {
+  label: "letters",
+  range: "`Ag$lshzxeKEtmdn`",
+  manyWords: false,
+  parse(text) {
+    const classes = readEventClasses(text);
+    return classes === null
+      ? refuse("Invalid event class character. Use 'Ag$lshzxeKEtmdn'.")
+      : accept(classes);
+  },
+  print: printEventClasses,
+  // What is printed may leave an `n` out.
+  fileLines: (value) => [
+    printEventClasses(value & ~KeyEvent.New) + ((value & KeyEvent.New) === 0 ? "" : "n"),
+  ],
+};
+
+/** Redis' `latency-tracking-info-percentiles`: numbers from 0 to 100 on one line. */
+export const percentiles: ValueKind<readonly number[]> = {
+  label: "numbers",
+  range: `0 to 100, up to ${PERCENTILES_MAX} of them`,
+  manyWords: true,
+  parse(text) {
+    const words = text.split(/\s+/).filter((word) => word !== "");
+    const numbers = words.map((word) => (/^\d{1,3}(\.\d{1,12})?$/.test(word) ? Number(word) : NaN));
+    if (numbers.some((number) => !(number <= 100))) {
+      return refuse("latency-tracking-info-percentiles must be between 0.0 and 100.0 inclusive");
+    }
+    return numbers.length > PERCENTILES_MAX
+      ? refuse(`not more than ${PERCENTILES_MAX} percentiles`)
+      : accept(numbers);
+  },
+  print: (value) => value.join(" "),
+};
+
+/**
+ * The kind of values that name a file or a directory.
+ * Null when empty. What it is relative to, and what `~` stands for, is said by place-paths.ts.
+ */
+export const path: ValueKind<string | null> = {
+  label: "path",
+  range: "",
+  manyWords: false,
+  isPath: true,
+  parse(value) {
+    if (value === "") return accept(null);
+    if (value.includes("\u0000")) return refuse("argument must not contain a zero byte");
+    if (CONTROL.test(value)) return refuse("argument must not contain a control character");
+    if (IN_QUOTES.test(value))
+      return refuse("argument must not contain its own surrounding quotes");
+    const [variable] = VARIABLE.exec(value) ?? [];
+    return variable === undefined
+      ? accept(value)
+      : refuse(`"${variable.replace("/", "")}" is not expanded: write the full path`);
+  },
+  print: (value) => value ?? "",
+};
+
+/**
+ * A bearer token: what the header `Authorization: Bearer ...` of HTTP can carry.
+ * Of a token; the headers of a request together have 8 KiB.
+ */
+const TOKEN_CHARACTERS_MAX = 1024;
+
+/** What was given is in no refusal. Empty for none. */
+export const bearerToken: ValueKind<string> = {
+  label: "text",
+  range: `visible ASCII, at most ${TOKEN_CHARACTERS_MAX} characters`,
+  manyWords: false,
+  parse(text) {
+    if (text === "") return accept(text);
+    const isLegal = text.length <= TOKEN_CHARACTERS_MAX && TOKEN.test(text);
+    return isLegal
+      ? accept(text)
+      : refuse(
+          `argument must be visible ASCII, at most ${TOKEN_CHARACTERS_MAX} characters; generate ` +
+            "one: openssl rand -hex 32",
+        );
+  },
   print: (value) => value,
 };

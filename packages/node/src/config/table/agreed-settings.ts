@@ -1,4 +1,4 @@
-/** The settings that the cluster agrees on (engine/commands/agreed-settings.ts): a part of the table in schema.ts. */
+/** The settings that the cluster agrees on (engine/commands/agreed-settings.ts). */
 import {
   agreedName,
   defaultAgreedSettings,
@@ -10,7 +10,7 @@ import {
 } from "../../engine/commands/agreed-settings.ts";
 import { DEFAULT_CONSISTENCY_LEVELS } from "../../engine/commands/arguments/consistency-levels.ts";
 import { bytes, choice, count, integer, type ValueKind } from "../kinds/value-kinds.ts";
-import type { Setting } from "./setting.ts";
+import type { Setting, SettingTable } from "./setting.ts";
 
 const INT_MAX = 2147483647;
 /** Less would end scripts of a few lines. */
@@ -19,9 +19,7 @@ const anyBytes = bytes({ min: 0, max: Number.MAX_SAFE_INTEGER });
 
 const DEFAULTS = defaultAgreedSettings();
 
-export const AGREED_SETTINGS: {
-  readonly [Field in AgreedField]: Setting<AgreedSettings[Field]>;
-} = {
+export const AGREED_SETTINGS: SettingTable<Pick<AgreedSettings, AgreedField>> = {
   hashPackedEntriesMax: agreed("hashPackedEntriesMax", {
     kind: count,
     about: "Maximum number of fields in a hash that uses the compact encoding.",

@@ -1,15 +1,26 @@
-/** The settings of encryption at rest: a part of the table in schema.ts. */
+/** The settings of encryption at rest. */
 import { keyText, vaultAddress, vaultName } from "../kinds/at-rest-kinds.ts";
-import type { AtRestConfig } from "../node-config.ts";
-import type { Setting } from "./setting.ts";
-import { path } from "../kinds/path-kind.ts";
-import { integer, yesNo } from "../kinds/value-kinds.ts";
+import type { SettingTable } from "./setting.ts";
+import { path, integer, yesNo } from "../kinds/value-kinds.ts";
 
 const HOUR_MS = 3_600_000;
 
-export const AT_REST_SETTINGS: {
-  readonly [Field in keyof AtRestConfig]: Setting<AtRestConfig[Field]>;
-} = {
+export interface AtRestConfig {
+  readonly atRestEncryption: boolean;
+  readonly atRestKeyFile: string | null;
+  readonly atRestKey: string;
+  /** Has no trailing slash. */
+  readonly atRestVaultAddress: string | null;
+  readonly atRestVaultTransitKey: string;
+  readonly atRestVaultMount: string;
+  readonly atRestVaultTokenFile: string | null;
+  readonly atRestVaultNamespace: string;
+  readonly atRestVaultCaCertFile: string | null;
+  readonly atRestVaultTimeoutMs: number;
+  readonly atRestVaultWaitMs: number;
+}
+
+export const AT_REST_SETTINGS: SettingTable<AtRestConfig> = {
   atRestEncryption: {
     name: "at-rest-encryption",
     group: "storage",

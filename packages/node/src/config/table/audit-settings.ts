@@ -1,17 +1,40 @@
-/** The settings of the audit trail: a part of the table in schema.ts. */
-import type { AuditSettings } from "../audit-config.ts";
+/** The settings of the audit trail. */
 import { webUrl } from "../kinds/network-kinds.ts";
-import type { Setting } from "./setting.ts";
-import { path } from "../kinds/path-kind.ts";
-import { bytes, choice, integer, password, yesNo } from "../kinds/value-kinds.ts";
+import type { SettingTable } from "./setting.ts";
+import { path, bytes, choice, integer, password, yesNo } from "../kinds/value-kinds.ts";
 
 const MEBIBYTE = 1024 ** 2;
 const GIBIBYTE = 1024 ** 3;
 const HOUR_MS = 3_600_000;
 
-export const AUDIT_SETTINGS: {
-  readonly [Field in keyof AuditSettings]: Setting<AuditSettings[Field]>;
-} = {
+export type AuditKeyPolicy = "none" | "hash" | "names";
+export type AuditSyncPolicy = "always" | "interval" | "no";
+export type AuditFailurePolicy = "drop" | "block";
+
+export interface AuditSettings {
+  readonly auditEnabled: boolean;
+  readonly auditKeys: AuditKeyPolicy;
+  readonly auditKeyFile: string | null;
+  readonly auditOnFailure: AuditFailurePolicy;
+  readonly auditFsync: AuditSyncPolicy;
+  readonly auditFileBytes: number;
+  readonly auditKeepFiles: number;
+  readonly auditAnchorIntervalMs: number;
+  readonly auditRingEntries: number;
+  readonly auditQueueBytesMax: number;
+  readonly auditRepeatLimit: number;
+  readonly auditStdout: boolean;
+  readonly auditSyslog: string | null;
+  readonly auditSyslogCaCertFile: string | null;
+  readonly auditSyslogCertFile: string | null;
+  readonly auditSyslogKeyFile: string | null;
+  readonly auditOtlpUrl: string | null;
+  readonly auditOtlpAuthorization: string;
+  readonly auditWebhookUrl: string | null;
+  readonly auditWebhookAuthorization: string;
+}
+
+export const AUDIT_SETTINGS: SettingTable<AuditSettings> = {
   auditEnabled: {
     name: "audit",
     group: "audit",

@@ -1,10 +1,9 @@
-/** The settings of the port for clients and of what a client may take: a part of the table in schema.ts. */
+/** The settings of the port for clients and of what a client may take. */
 import { ANNOUNCED_VERSIONS, REDIS_VERSION } from "../../engine/commands/redis-version.ts";
-import { bindAddresses, hostPort, listenPort } from "../kinds/network-kinds.ts";
-import { outputBufferLimits } from "../kinds/output-buffer-kind.ts";
-import { bytes, choice, integer, password } from "../kinds/value-kinds.ts";
-import type { SettingValues } from "../setting-values.ts";
-import type { Setting } from "./setting.ts";
+import { bindAddresses, hostPort, listenPort, type BindAddress } from "../kinds/network-kinds.ts";
+import { outputBufferLimits, type OutputBufferLimits } from "../kinds/output-buffer-kind.ts";
+import { bytes, choice, integer, password, count, eventClasses } from "../kinds/value-kinds.ts";
+import type { SettingTable } from "./setting.ts";
 
 const MEBIBYTE = 1024 ** 2;
 const GIBIBYTE = 1024 ** 3;
@@ -13,28 +12,31 @@ const SECONDS_MAX = INT_MAX;
 /** Redis takes more, and says itself that 10 come close to the truth. */
 const SAMPLES_MAX = 64;
 
-type ClientField =
-  | "bind"
-  | "port"
-  | "clientAnnounce"
-  | "requirepass"
-  | "maxClients"
-  | "maxClientsReserved"
-  | "idleTimeoutSeconds"
-  | "cutOffClientTimeoutMs"
-  | "tcpKeepaliveSeconds"
-  | "protoMaxBulkBytes"
-  | "clientQueryBufferBytesMax"
-  | "clientOutputBufferLimits"
-  | "maxMemoryBytes"
-  | "maxMemorySamples"
-  | "lfuLogFactor"
-  | "lfuDecayMinutes"
-  | "announcedRedisVersion";
+export interface ClientConfig {
+  readonly bind: readonly BindAddress[];
+  /** Null (written `0`) is no port; 0 (written `auto`) picks a free one. */
+  readonly port: number | null;
+  readonly clientAnnounce: string | null;
+  readonly requirepass: string;
+  readonly maxClients: number;
+  readonly maxClientsReserved: number;
+  readonly idleTimeoutSeconds: number;
+  readonly cutOffClientTimeoutMs: number;
+  readonly tcpKeepaliveSeconds: number;
+  readonly protoMaxBulkBytes: number;
+  readonly clientQueryBufferBytesMax: number;
+  readonly clientOutputBufferLimits: OutputBufferLimits;
+  readonly maxMemoryBytes: number;
+  readonly maxMemorySamples: number;
+  readonly lfuLogFactor: number;
+  readonly lfuDecayMinutes: number;
+  readonly announcedRedisVersion: string;
+  /** The bits of engine/commands/key-event.ts. */
+  readonly notifyKeyspaceEvents: number;
+  readonly trackingKeysMax: number;
+}
 
-export const CLIENT_SETTINGS: {
-  readonly [Field in ClientField]: Setting<SettingValues[Field]>;
-} = {
+export const CLIENT_SETTINGS: SettingTable<ClientConfig> = {
   bind: {
     name: "bind",
     group: "clients",
@@ -220,6 +222,31 @@ export const CLIENT_SETTINGS: {
       "The Redis version that INFO, HELLO and scripts report. Where versions of Redis reply " +
       "differently, this node follows the one given here. Newer commands work with every value. " +
       "Some clients enable features by version: redis-py and Jedis need 7.4 for client-side caching.",
+    live: true,
+  },
+  notifyKeyspaceEvents: {
+    name: "notify-keyspace-events",
+    group: "clients",
+    kind: eventClasses,
+    defaultText: "",
+    defaultMeaning: "none",
+    about:
+      "Which keyspace events are published to this node's clients, on `__keyspace@0__:<key>` " +
+      "(K) and `__keyevent@0__:<event>` (E). The letters are the same as in Redis. A node " +
+      "notifies its clients of all writes, whichever node received them. `CONFIG SET` changes it " +
+      "on all nodes, and that value then takes precedence over their configuration, also after a " +
+      "restart.",
+    live: true,
+  },
+  trackingKeysMax: {
+    name: "tracking-table-max-keys",
+    group: "clients",
+    kind: count,
+    defaultText: "1000000",
+    about:
+      "Maximum number of keys that this node tracks for client-side caching (CLIENT TRACKING). " +
+      "Beyond it, the oldest keys are dropped and clients receive invalidations for them. 0 " +
+      "means no limit.",
     live: true,
   },
 };

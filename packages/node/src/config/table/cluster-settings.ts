@@ -1,9 +1,8 @@
-/** The settings of the cluster: who its members are, how they reach each other and who leads: a part of the table in schema.ts. */
+/** The settings of the cluster: who its members are, how they reach each other and who leads. */
 import { PRIORITY_DEFAULT, PRIORITY_MAX } from "../../engine/membership/limits.ts";
 import { hostPort, optionalListenAddress, derivedPort, peerList } from "../kinds/network-kinds.ts";
 import { bytes, choice, integer, password } from "../kinds/value-kinds.ts";
-import type { SettingValues } from "../setting-values.ts";
-import type { Setting } from "./setting.ts";
+import type { SettingTable } from "./setting.ts";
 
 const HOUR_MS = 3_600_000;
 const MEBIBYTE = 1024 ** 2;
@@ -12,23 +11,23 @@ const GIBIBYTE = 1024 ** 3;
 /** The largest frame overhead of one write that travels between nodes: headers of batch, entry and frame. */
 export const PEER_FRAME_OVERHEAD_BYTES: number = 1024 ** 2;
 
-type ClusterField =
-  | "peerBind"
-  | "peerPort"
-  | "peerAnnounce"
-  | "peers"
-  | "clusterToken"
-  | "heartbeatIntervalMs"
-  | "electionTimeoutMs"
-  | "diskStallTimeoutMs"
-  | "memberJoin"
-  | "memberPriority"
-  | "stateCheckIntervalMs"
-  | "peerFrameBytesMax";
+export interface ClusterConfig {
+  /** Null means the node's own address; see cluster/transport/listen-address.ts. */
+  readonly peerBind: string | null;
+  readonly peerPort: number | null | "derived";
+  readonly peerAnnounce: string | null;
+  readonly peers: readonly { readonly name: string; readonly address: string }[];
+  readonly clusterToken: string;
+  readonly heartbeatIntervalMs: number;
+  readonly electionTimeoutMs: number;
+  readonly diskStallTimeoutMs: number;
+  readonly memberJoin: "invited" | "auto";
+  readonly memberPriority: number;
+  readonly stateCheckIntervalMs: number;
+  readonly peerFrameBytesMax: number;
+}
 
-export const CLUSTER_SETTINGS: {
-  readonly [Field in ClusterField]: Setting<SettingValues[Field]>;
-} = {
+export const CLUSTER_SETTINGS: SettingTable<ClusterConfig> = {
   peerBind: {
     name: "peer-bind",
     group: "cluster",

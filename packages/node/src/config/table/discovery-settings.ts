@@ -1,14 +1,24 @@
-/** The settings by which the members of a cluster find each other and are let in: a part of the table in schema.ts. */
+/** The settings by which the members of a cluster find each other and are let in. */
 import { dnsServers, expectedMembers, joinToken, seedList } from "../kinds/discovery-kinds.ts";
-import { path } from "../kinds/path-kind.ts";
-import type { SettingValues } from "../setting-values.ts";
-import type { Setting } from "./setting.ts";
+import { path } from "../kinds/value-kinds.ts";
+import type { SettingTable } from "./setting.ts";
+import { derivedPort, hostPort } from "../kinds/network-kinds.ts";
+import type { Seed } from "../seed.ts";
 
-type DiscoveryField = "seeds" | "seedsFile" | "seedsDnsServers" | "expectedMembers" | "joinToken";
+export interface DiscoveryConfig {
+  readonly seeds: readonly Seed[];
+  readonly seedsFile: string | null;
+  readonly seedsDnsServers: readonly string[];
+  /** A count or a list of names. For null, see founders.ts. */
+  readonly expectedMembers: number | readonly string[] | null;
+  readonly joinToken: string;
+  /** "derived" means 7946, or a free port if that one is taken. */
+  readonly gossipPort: number | null | "derived";
+  /** Null means the host of `peerAnnounce` and the port that was bound. */
+  readonly gossipAnnounce: string | null;
+}
 
-export const DISCOVERY_SETTINGS: {
-  readonly [Field in DiscoveryField]: Setting<SettingValues[Field]>;
-} = {
+export const DISCOVERY_SETTINGS: SettingTable<DiscoveryConfig> = {
   seeds: {
     name: "seeds",
     group: "cluster",
@@ -65,5 +75,24 @@ export const DISCOVERY_SETTINGS: {
       "It still needs a certificate from the peer CA and the cluster token.",
     live: true,
     secret: true,
+  },
+  gossipPort: {
+    name: "gossip-port",
+    group: "cluster",
+    kind: derivedPort,
+    defaultText: "",
+    defaultMeaning: "7946, or a free port if that is in use",
+    about:
+      "Port for gossip (TCP) and failure detection (UDP), on the same interface as the peer " +
+      "port. `no` disables both; a failed member is then detected only through its peer " +
+      "connections. A single-node cluster without `peer-tls-cert-file` does not open it.",
+  },
+  gossipAnnounce: {
+    name: "gossip-announce",
+    group: "cluster",
+    kind: hostPort,
+    defaultText: "",
+    defaultMeaning: "the host of peer-announce, and the port in use",
+    about: "Address at which other members reach this node's gossip port, for both TCP and UDP.",
   },
 };

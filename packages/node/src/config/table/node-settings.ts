@@ -1,15 +1,15 @@
-/** The settings of the node itself: a part of the table in schema.ts. */
+/** The settings of the node itself. */
 import { nodeName } from "../kinds/network-kinds.ts";
-import { path } from "../kinds/path-kind.ts";
-import { integer } from "../kinds/value-kinds.ts";
-import type { SettingValues } from "../setting-values.ts";
-import type { Setting } from "./setting.ts";
+import { path, integer } from "../kinds/value-kinds.ts";
+import type { SettingTable } from "./setting.ts";
 
-type NodeField = "nodeName" | "dataDir" | "shutdownDelayMs";
+export interface NodeConfig {
+  readonly nodeName: string | null;
+  readonly dataDir: string | null;
+  readonly shutdownDelayMs: number;
+}
 
-export const NODE_SETTINGS: {
-  readonly [Field in NodeField]: Setting<SettingValues[Field]>;
-} = {
+export const NODE_SETTINGS: SettingTable<NodeConfig> = {
   nodeName: {
     name: "node-name",
     group: "node",

@@ -1,22 +1,26 @@
-/** The settings of health, metrics and logs: a part of the table in schema.ts. */
+/** The settings of health, metrics and logs. */
 import { listenAddress, ownPort } from "../kinds/network-kinds.ts";
-import { choice, integer } from "../kinds/value-kinds.ts";
-import type { SettingValues } from "../setting-values.ts";
-import type { Setting } from "./setting.ts";
+import { choice, integer, count, countOrOff, yesNo, percentiles } from "../kinds/value-kinds.ts";
+import type { SettingTable } from "./setting.ts";
 
 const LOG_LEVEL_ALIASES = { verbose: "debug", notice: "info", warning: "warn" } as const;
 
-type ObservabilityField =
-  | "httpBind"
-  | "httpPort"
-  | "answersPort"
-  | "httpConnectionsMax"
-  | "logLevel"
-  | "logFormat";
+export interface ObservabilityConfig {
+  readonly httpBind: string;
+  readonly httpPort: number | null;
+  readonly answersPort: number | null;
+  readonly httpConnectionsMax: number;
+  readonly logLevel: "trace" | "debug" | "info" | "warn" | "error";
+  readonly logFormat: "auto" | "pretty" | "json";
+  readonly slowLogMicroseconds: number;
+  readonly slowLogLengthMax: number;
+  readonly latencyThresholdMs: number;
+  readonly latencyTracking: boolean;
+  readonly latencyPercentiles: readonly number[];
+  readonly debugCommand: "no" | "yes" | "local";
+}
 
-export const OBSERVABILITY_SETTINGS: {
-  readonly [Field in ObservabilityField]: Setting<SettingValues[Field]>;
-} = {
+export const OBSERVABILITY_SETTINGS: SettingTable<ObservabilityConfig> = {
   httpBind: {
     name: "http-bind",
     group: "observability",
@@ -70,5 +74,57 @@ export const OBSERVABILITY_SETTINGS: {
     kind: choice(["auto", "pretty", "json"]),
     defaultText: "auto",
     about: "Log format, human-readable or JSON; auto is pretty on a terminal.",
+  },
+  slowLogMicroseconds: {
+    name: "slowlog-log-slower-than",
+    group: "observability",
+    kind: countOrOff,
+    defaultText: "10000",
+    about:
+      "Minimum duration, in microseconds, for a command to be recorded in SLOWLOG; -1 disables " +
+      "it. For fast commands such as GET and SET, only one call in 64 is timed. Below 1000, " +
+      "every call is timed, which reduces throughput.",
+    live: true,
+  },
+  slowLogLengthMax: {
+    name: "slowlog-max-len",
+    group: "observability",
+    kind: count,
+    defaultText: "128",
+    about: "Maximum number of entries in SLOWLOG.",
+    live: true,
+  },
+  latencyThresholdMs: {
+    name: "latency-monitor-threshold",
+    group: "observability",
+    kind: count,
+    defaultText: "0",
+    about: "Minimum delay, in milliseconds, that LATENCY records. 0 disables it.",
+    live: true,
+  },
+  latencyTracking: {
+    name: "latency-tracking",
+    group: "observability",
+    kind: yesNo,
+    defaultText: "yes",
+    about: "Whether per-command latency is tracked, for LATENCY HISTOGRAM and INFO latencystats.",
+    live: true,
+  },
+  latencyPercentiles: {
+    name: "latency-tracking-info-percentiles",
+    group: "observability",
+    kind: percentiles,
+    defaultText: "50 99 99.9",
+    about: "Percentiles that INFO latencystats shows.",
+    live: true,
+  },
+  debugCommand: {
+    name: "enable-debug-command",
+    group: "security",
+    kind: choice(["no", "yes", "local"]),
+    defaultText: "no",
+    about:
+      "Which clients may use DEBUG, in addition to their ACL rules: none, all, or only local " +
+      "clients. The command exists for the test suites of client libraries.",
   },
 };

@@ -1,21 +1,19 @@
-/** The settings of TLS between nodes: a part of the table in schema.ts. What is left out is that of clients: tls-files.ts. */
-import type { NodeConfig } from "../node-config.ts";
-import { path } from "../kinds/path-kind.ts";
+/** The settings of TLS between nodes. What is left out is that of clients: tls-files.ts. */
+import { path } from "../kinds/value-kinds.ts";
 import { sanPatterns } from "../kinds/tls-kinds.ts";
-import type { Setting } from "./setting.ts";
+import type { SettingTable } from "./setting.ts";
 
-type PeerTlsField =
-  | "peerTlsCertFile"
-  | "peerTlsKeyFile"
-  | "peerTlsKeyPassphraseFile"
-  | "peerTlsCaCertFile"
-  | "peerTlsCaCertDirectory"
-  | "peerTlsCrlFile"
-  | "peerAllowedSan";
+export interface PeerTlsConfig {
+  readonly peerTlsCertFile: string | null;
+  readonly peerTlsKeyFile: string | null;
+  readonly peerTlsKeyPassphraseFile: string | null;
+  readonly peerTlsCaCertFile: string | null;
+  readonly peerTlsCaCertDirectory: string | null;
+  readonly peerTlsCrlFile: string | null;
+  readonly peerAllowedSan: readonly string[];
+}
 
-export const PEER_TLS_SETTINGS: {
-  readonly [Field in PeerTlsField]: Setting<NodeConfig[Field]>;
-} = {
+export const PEER_TLS_SETTINGS: SettingTable<PeerTlsConfig> = {
   peerTlsCertFile: {
     name: "peer-tls-cert-file",
     group: "cluster",

@@ -1,30 +1,29 @@
-/** The settings of reads and writes: what a client may rely on: a part of the table in schema.ts. */
+/** The settings of reads and writes: what a client may rely on. */
 import {
   CONSISTENCY_LEVELS,
   READ_BOUND_MS_MAX,
   READ_BOUND_MS_MIN,
+  type Consistency,
 } from "../../engine/commands/arguments/consistency-levels.ts";
 import { bytes, choice, integer, yesNo, yesNoAuto } from "../kinds/value-kinds.ts";
-import type { SettingValues } from "../setting-values.ts";
-import type { Setting } from "./setting.ts";
+import type { SettingTable } from "./setting.ts";
 
 const HOUR_MS = 3_600_000;
 const MEBIBYTE = 1024 ** 2;
 const GIBIBYTE = 1024 ** 3;
 
-type ReadWriteField =
-  | "readConsistency"
-  | "readBoundMs"
-  | "leaseReads"
-  | "leaseDelayMsMax"
-  | "replicaServeStaleData"
-  | "replicaMaxStalenessMs"
-  | "proposalTimeoutMs"
-  | "proposalQueueBytesMax";
+export interface ReadWriteConfig {
+  readonly readConsistency: Consistency | "auto";
+  readonly readBoundMs: number;
+  readonly leaseReads: boolean | "auto";
+  readonly leaseDelayMsMax: number;
+  readonly replicaServeStaleData: boolean;
+  readonly replicaMaxStalenessMs: number;
+  readonly proposalTimeoutMs: number;
+  readonly proposalQueueBytesMax: number;
+}
 
-export const READ_WRITE_SETTINGS: {
-  readonly [Field in ReadWriteField]: Setting<SettingValues[Field]>;
-} = {
+export const READ_WRITE_SETTINGS: SettingTable<ReadWriteConfig> = {
   readConsistency: {
     name: "read-consistency",
     group: "reads and writes",

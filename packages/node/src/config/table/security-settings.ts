@@ -1,34 +1,35 @@
-/** The settings about who is let in: a part of the table in schema.ts. */
+/** The settings about who is let in. */
 import { DEFAULT_ITERATIONS } from "@ferrite/acl";
-import type { NodeConfig } from "../node-config.ts";
-import type { Setting } from "./setting.ts";
-import { path } from "../kinds/path-kind.ts";
-import { integer, permissions, choice, yesNo } from "../kinds/value-kinds.ts";
-
-type SecurityField =
-  | "protectedMode"
-  | "unixSocket"
-  | "unixSocketPermissions"
-  | "unauthenticatedClientsMax"
-  | "unauthenticatedClientsPerAddressMax"
-  | "authTimeoutMs"
-  | "authThrottle"
-  | "authThrottleMaxDelayMs"
-  | "authQueueMax"
-  | "authCacheEntriesMax"
-  | "passwordHashIterations"
-  | "aclFile"
-  | "aclNewCommands"
-  | "aclAutoSave"
-  | "aclLogEntriesMax"
-  | "aclMaxStalenessMs";
+import type { SettingTable } from "./setting.ts";
+import { path, integer, permissions, choice, yesNo, bearerToken } from "../kinds/value-kinds.ts";
 
 const MINUTE_MS = 60_000;
 const HOUR_MS = 60 * MINUTE_MS;
 
-export const SECURITY_SETTINGS: {
-  readonly [Field in SecurityField]: Setting<NodeConfig[Field]>;
-} = {
+export interface SecurityConfig {
+  readonly protectedMode: boolean;
+  readonly unixSocket: string | null;
+  readonly unixSocketPermissions: number;
+  readonly unauthenticatedClientsMax: number;
+  readonly unauthenticatedClientsPerAddressMax: number;
+  readonly authTimeoutMs: number;
+  readonly authThrottle: boolean;
+  readonly authThrottleMaxDelayMs: number;
+  readonly authQueueMax: number;
+  readonly authCacheEntriesMax: number;
+  readonly passwordHashIterations: number;
+  /** Null means acl.conf in the data directory. */
+  readonly aclFile: string | null;
+  /** This node's value. A cluster-wide value takes precedence. */
+  readonly aclNewCommands: "allow" | "deny";
+  readonly aclAutoSave: boolean;
+  readonly aclLogEntriesMax: number;
+  readonly aclMaxStalenessMs: number;
+  readonly authToken: string;
+  readonly authTokenFile: string | null;
+}
+
+export const SECURITY_SETTINGS: SettingTable<SecurityConfig> = {
   protectedMode: {
     name: "protected-mode",
     group: "security",
@@ -192,4 +193,44 @@ export const SECURITY_SETTINGS: {
       "its ACL rules may be stale. An ACL change reaches every reachable node before it is " +
       "acknowledged, and unreachable nodes stop serving within this time.",
   },
+  authToken: {
+    name: "auth-token",
+    group: "security",
+    kind: bearerToken,
+    defaultText: "",
+    defaultMeaning: "none",
+    about:
+      "Bearer token with full access to the HTTP API. Set it in the environment " +
+      "(FERRITE_AUTH_TOKEN), because other users of the machine can see flags. Without this " +
+      "setting or auth-token-file, only local clients are served, with the permissions of the " +
+      "default user as long as that user needs no password. Health probes and metrics are " +
+      "always open.",
+    live: true,
+    secret: true,
+    common: true,
+  },
+  authTokenFile: {
+    name: "auth-token-file",
+    group: "security",
+    kind: path,
+    defaultText: "",
+    defaultMeaning: "none",
+    about:
+      "File with named HTTP tokens and their permissions, one per line (see " +
+      "docs/reference/http-api.md). Changes take effect within a second, without a restart.",
+    live: true,
+    common: true,
+  },
 };
+
+/** Fewer can be guessed when they are words. */
+const TOKEN_CHARACTERS_MIN = 16;
+
+/** What is legal and probably not meant. */
+export function tokenWarnings({ authToken }: Pick<SecurityConfig, "authToken">): string[] {
+  if (authToken === "" || authToken.length >= TOKEN_CHARACTERS_MIN) return [];
+  return [
+    `auth-token has less than ${TOKEN_CHARACTERS_MIN} characters, and can be guessed; generate ` +
+      "one: openssl rand -hex 32",
+  ];
+}

@@ -1,8 +1,7 @@
-/** The settings of the Sentinel ports: a part of the table in schema.ts. */
+/** The settings of the Sentinel ports. */
 import { isNodeName, listenPort, nodeName } from "../kinds/network-kinds.ts";
 import { accept, refuse, type ValueKind } from "../kinds/value-kinds.ts";
-import type { SentinelConfig } from "../node-config.ts";
-import type { Setting } from "./setting.ts";
+import type { SettingTable } from "./setting.ts";
 
 const anyPort = listenPort("none", "0");
 
@@ -22,9 +21,13 @@ const masterName: ValueKind<string> = {
       : refuse("argument must be a name of letters, digits, '.', '_' and '-'"),
 };
 
-export const SENTINEL_SETTINGS: {
-  readonly [Field in keyof SentinelConfig]: Setting<SentinelConfig[Field]>;
-} = {
+export interface SentinelConfig {
+  readonly sentinelPort: number | null;
+  readonly sentinelTlsPort: number | null;
+  readonly sentinelMasterName: string;
+}
+
+export const SENTINEL_SETTINGS: SettingTable<SentinelConfig> = {
   sentinelPort: {
     name: "sentinel-port",
     group: "clients",

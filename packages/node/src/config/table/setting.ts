@@ -36,3 +36,9 @@ export interface Setting<T> {
   /** Other environment variables it is read from, after its own. */
   readonly environmentAliases?: readonly string[];
 }
+
+/**
+ * One entry for each field of `Values`. In a parsed configuration, paths are absolute, a null path or port means none, and
+ * port 0 picks a free port.
+ */
+export type SettingTable<Values> = { readonly [Field in keyof Values]: Setting<Values[Field]> };

@@ -1,16 +1,17 @@
-/** The settings that make a Raft group one shard of a larger cluster: a part of the table in schema.ts. */
+/** The settings that make a Raft group one shard of a larger cluster. */
 import { SHARDS_MAX } from "../../engine/shards/slot-map.ts";
 import { peerList } from "../kinds/network-kinds.ts";
-import { path } from "../kinds/path-kind.ts";
-import { integer } from "../kinds/value-kinds.ts";
-import type { SettingValues } from "../setting-values.ts";
-import type { Setting } from "./setting.ts";
+import { path, integer } from "../kinds/value-kinds.ts";
+import type { SettingTable } from "./setting.ts";
 
-type ShardField = "shardId" | "firstShard" | "firstShardFile" | "shards";
+export interface ShardConfig {
+  readonly shardId: number;
+  readonly firstShard: readonly { readonly name: string; readonly address: string }[];
+  readonly firstShardFile: string | null;
+  readonly shards: number;
+}
 
-export const SHARD_SETTINGS: {
-  readonly [Field in ShardField]: Setting<SettingValues[Field]>;
-} = {
+export const SHARD_SETTINGS: SettingTable<ShardConfig> = {
   shardId: {
     name: "shard-id",
     group: "cluster",

@@ -1,21 +1,19 @@
-/** The settings of what is on disk: a part of the table in schema.ts. */
+/** The settings of what is on disk. */
 import { bytes, yesNo } from "../kinds/value-kinds.ts";
-import type { SettingValues } from "../setting-values.ts";
-import type { Setting } from "./setting.ts";
+import type { SettingTable } from "./setting.ts";
 
 const MEBIBYTE = 1024 ** 2;
 const GIBIBYTE = 1024 ** 3;
 const TEBIBYTE = 1024 ** 4;
 
-type StorageField =
-  | "logSegmentBytes"
-  | "repairDamagedDisk"
-  | "snapshotLogBytes"
-  | "logCacheBytesMax";
+export interface StorageConfig {
+  readonly logSegmentBytes: number;
+  readonly repairDamagedDisk: boolean;
+  readonly snapshotLogBytes: number;
+  readonly logCacheBytesMax: number;
+}
 
-export const STORAGE_SETTINGS: {
-  readonly [Field in StorageField]: Setting<SettingValues[Field]>;
-} = {
+export const STORAGE_SETTINGS: SettingTable<StorageConfig> = {
   logSegmentBytes: {
     name: "log-segment-bytes",
     group: "storage",

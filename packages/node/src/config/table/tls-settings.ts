@@ -1,48 +1,51 @@
-/** The settings of TLS for clients and HTTP: a part of the table in schema.ts. What they mean together: tls-files.ts. */
-import type { NodeConfig } from "../node-config.ts";
+/** The settings of TLS for clients and HTTP. What they mean together: tls-files.ts. */
 import { optionalBindAddresses, listenPort, type BindAddress } from "../kinds/network-kinds.ts";
-import type { Setting } from "./setting.ts";
+import type { SettingTable } from "./setting.ts";
 import {
   certificateUserMap,
   cipherList,
   ciphersuiteList,
   dayList,
   tlsProtocols,
+  type CertificateUserRule,
+  type TlsProtocol,
 } from "../kinds/tls-kinds.ts";
-import { path } from "../kinds/path-kind.ts";
-import { choice, integer, yesNo } from "../kinds/value-kinds.ts";
-
-type TlsField =
-  | "tlsAuthClients"
-  | "tlsAuthClientsUser"
-  | "tlsAuthClientsUserMap"
-  | "tlsCaCertDirectory"
-  | "tlsCaCertFile"
-  | "tlsCertFile"
-  | "tlsCiphers"
-  | "tlsCiphersuites"
-  | "tlsCloseExpired"
-  | "tlsCrlFile"
-  | "tlsCrlStale"
-  | "tlsHandshakeTimeoutMs"
-  | "tlsKeyFile"
-  | "tlsKeyPassphraseFile"
-  | "tlsPort"
-  | "tlsPreferServerCiphers"
-  | "tlsProtocols"
-  | "tlsReloadIntervalSeconds"
-  | "tlsSessionCaching"
-  | "tlsSessionCacheTimeoutSeconds"
-  | "tlsExpiryWarningDays"
-  | "requireTls"
-  | "httpTls";
+import { path, choice, integer, yesNo } from "../kinds/value-kinds.ts";
 
 const DAY_SECONDS = 86_400;
 const MINUTE_MS = 60_000;
 
-export const TLS_SETTINGS: {
-  readonly [Field in TlsField]: Setting<NodeConfig[Field]>;
-} & { readonly tlsBind: Setting<readonly BindAddress[] | null> } = {
+/** The name in a client's certificate that is its user. */
+export type CertificateUserField = "off" | "CN" | "SAN-URI" | "SAN-DNS" | "SAN-EMAIL";
+
+export interface ClientTlsConfig {
+  readonly tlsPort: number | null;
+  readonly tlsBind: readonly BindAddress[] | null;
+  readonly tlsCertFile: string | null;
+  readonly tlsKeyFile: string | null;
+  readonly tlsKeyPassphraseFile: string | null;
+  readonly tlsCaCertFile: string | null;
+  readonly tlsCaCertDirectory: string | null;
+  readonly tlsAuthClients: "yes" | "no" | "optional";
+  readonly tlsAuthClientsUser: CertificateUserField;
+  readonly tlsAuthClientsUserMap: readonly CertificateUserRule[];
+  readonly tlsProtocols: readonly TlsProtocol[];
+  readonly tlsCiphers: string;
+  readonly tlsCiphersuites: string;
+  readonly tlsPreferServerCiphers: boolean;
+  readonly tlsSessionCaching: boolean;
+  readonly tlsSessionCacheTimeoutSeconds: number;
+  readonly tlsHandshakeTimeoutMs: number;
+  readonly requireTls: boolean;
+  readonly tlsCrlFile: string | null;
+  readonly tlsCrlStale: "accept" | "refuse";
+  readonly tlsCloseExpired: boolean;
+  readonly tlsReloadIntervalSeconds: number;
+  readonly tlsExpiryWarningDays: readonly number[];
+  readonly httpTls: boolean;
+}
+
+export const TLS_SETTINGS: SettingTable<ClientTlsConfig> = {
   tlsPort: {
     name: "tls-port",
     group: "tls",

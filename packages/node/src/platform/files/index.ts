@@ -2,7 +2,7 @@
 export { decodeAsciiForm, decodeText } from "./decode-text.ts";
 export { TextFileError, type TextFileErrorCode, type TextFileProblem } from "./errors.ts";
 export { fileKindOf, type FileKind, type FileKindId } from "./file-kind.ts";
-export { isLink } from "./is-link.ts";
+export { isLink } from "./is-there.ts";
 export { isFolder, isThere } from "./is-there.ts";
 export { makeDirectory } from "./make-directory.ts";
 export {
@@ -15,6 +15,6 @@ export {
   type ReadOptions,
 } from "./read-file.ts";
 export { FileNotWrittenError, replaceFile, type FileRights } from "./replace-file.ts";
-export { systemProblem } from "./system-problem.ts";
-export { watchPaths } from "./watch-paths.ts";
+export { systemProblem } from "./errors.ts";
+export { watchPaths } from "./watch-points.ts";
 export { readNewSecret, readSecret, secretOf, type Secret } from "./secret.ts";

@@ -1,5 +1,5 @@
 /** Whether something has a name, as opposed to whether it can be read. */
-import { statSync } from "node:fs";
+import { statSync, lstatSync } from "node:fs";
 
 /** The system's ways to say that nothing is there. */
 const ABSENT = new Set(["ENOENT", "ENOTDIR"]);
@@ -21,6 +21,18 @@ export function isThere(path: string): boolean {
 export function isFolder(path: string): boolean {
   try {
     return statSync(path).isDirectory();
+  } catch {
+    return false;
+  }
+}
+
+/**
+ * Whether a path is a symbolic link itself, wherever that leads.
+ * False too where nothing is, or nothing can be looked at: who reads it finds out why.
+ */
+export function isLink(path: string): boolean {
+  try {
+    return lstatSync(path).isSymbolicLink();
   } catch {
     return false;
   }

@@ -5,8 +5,13 @@
 import { closeSync, constants, fstatSync, openSync, readSync, type Stats } from "node:fs";
 import { open, readdir } from "node:fs/promises";
 import { decodeText } from "./decode-text.ts";
-import { TextFileError, type TextFileProblem } from "./errors.ts";
-import { IS_DIRECTORY, IS_NO_FILE, systemProblem } from "./system-problem.ts";
+import {
+  TextFileError,
+  IS_DIRECTORY,
+  IS_NO_FILE,
+  systemProblem,
+  type TextFileProblem,
+} from "./errors.ts";
 
 export interface ReadOptions {
   readonly bytesMax: number;

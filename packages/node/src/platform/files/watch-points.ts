@@ -5,8 +5,8 @@
  *   /etc/certs/tls.crt -> ..data/tls.crt,  ..data -> ..2026_01_01
  *   watched: tls.crt and ..data in /etc/certs, tls.crt in /etc/certs/..2026_01_01
  */
-import { lstatSync, readlinkSync } from "node:fs";
-import { dirname, join, parse, resolve, sep } from "node:path";
+import { lstatSync, readlinkSync, watch, type FSWatcher } from "node:fs";
+import { dirname, join, parse, resolve, sep, basename } from "node:path";
 
 /** Links that are followed from a path to its file. */
 export const LINKS_MAX = 32;
@@ -68,4 +68,37 @@ function add(points: Map<string, WatchedNames>, directory: string, name: string)
   const names = points.get(directory);
   if (names === undefined) points.set(directory, new Set([name]));
   else if (names !== "all") names.add(name);
+}
+
+/**
+ * Tells when a file may have changed, however programs save it: in place, by a rename, or by a link that is turned.
+ * Calls `onChange` when something happens in a directory on the way to one of the files, links included, until the returned
+ * function is called. A directory that can not be watched (it is not there, the system's watches are used up) is told to
+ * `onUnwatched`: whoever needs the file looks at it from time to time as well.
+ */
+export function watchPaths(
+  paths: readonly string[],
+  onChange: () => void,
+  onUnwatched: (directory: string, error: unknown) => void,
+): () => void {
+  const watchers: FSWatcher[] = [];
+  for (const [directory, names] of watchPoints(paths)) {
+    try {
+      const own = basename(directory);
+      const watcher = watch(directory, { persistent: false }, (_event, name) => {
+        // Its own name is that of a directory that is gone.
+        if (name === null || names === "all" || names.has(name) || name === own) onChange();
+      });
+      watcher.on("error", (error) => {
+        onUnwatched(directory, error);
+        watcher.close();
+      });
+      watchers.push(watcher);
+    } catch (error) {
+      onUnwatched(directory, error);
+    }
+  }
+  return () => {
+    for (const watcher of watchers) watcher.close();
+  };
 }

@@ -1,7 +1,7 @@
 /** The node's interface to the audit log, whether it is enabled or not. */
 import type { AuditAnchors } from "../../engine/commands/views/access-state.ts";
 import type { AuditLogView } from "../../engine/commands/views/audit-log-view.ts";
-import type { AuditSettings } from "../../config/audit-config.ts";
+import type { AuditSettings } from "../../config/table/audit-settings.ts";
 import type { AuditClient, AuditTrail } from "./audit-trail.ts";
 
 export interface AuditService extends AuditTrail, AuditLogView {

@@ -1,7 +1,7 @@
 /** Creates a node's audit service from its settings. */
 import { AuditOff } from "./audit-off.ts";
 import type { AuditService } from "./audit-service.ts";
-import type { AuditSettings } from "../../config/audit-config.ts";
+import type { AuditSettings } from "../../config/table/audit-settings.ts";
 import type { ChainIdentity } from "./chain.ts";
 import { SystemAuditClock, type AuditClock } from "./clock.ts";
 import { DiskAuditFileSystem, type AuditFileSystem } from "./files/audit-file-system.ts";

@@ -12,7 +12,7 @@ import type {
   AuditStatus,
 } from "../../engine/commands/views/audit-log-view.ts";
 import type { AuditService } from "./audit-service.ts";
-import type { AuditSettings } from "../../config/audit-config.ts";
+import type { AuditSettings } from "../../config/table/audit-settings.ts";
 import type { AuditClient, AuditEvent } from "./audit-trail.ts";
 import type { ChainHead } from "../../engine/commands/views/chain-head.ts";
 import { Chain, type ChainIdentity } from "./chain.ts";

@@ -7,7 +7,7 @@
  * Truncating to 128 bits keeps records short and collisions negligible.
  */
 import { createHmac } from "node:crypto";
-import type { AuditKeyPolicy } from "../../config/audit-config.ts";
+import type { AuditKeyPolicy } from "../../config/table/audit-settings.ts";
 import type { ChainKey } from "./chain-key.ts";
 import { KEYS_PER_RECORD_MAX, TEXT_LIMITS } from "./limits.ts";
 import { readableText } from "./readable-text.ts";

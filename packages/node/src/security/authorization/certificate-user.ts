@@ -3,7 +3,7 @@
  * An ambiguous certificate is refused, with no fallback to another name or to the default user.
  */
 import type { CertificateNames } from "../../platform/tls/certificate-names.ts";
-import type { CertificateUserField } from "../../config/node-config.ts";
+import type { CertificateUserField } from "../../config/table/tls-settings.ts";
 import type { CertificateUserRule } from "../../config/kinds/tls-kinds.ts";
 import { isBrokenSpiffeId } from "./spiffe-id.ts";
 

@@ -1,6 +1,6 @@
 /** Creates the configured key source, and retries while Vault is unavailable. */
 import { setTimeout as sleep } from "node:timers/promises";
-import type { AtRestConfig } from "../../config/node-config.ts";
+import type { AtRestConfig } from "../../config/table/at-rest-settings.ts";
 import { AtRestError } from "./errors.ts";
 import { GivenKey } from "./given-key.ts";
 import { KeyFile } from "./key-file.ts";

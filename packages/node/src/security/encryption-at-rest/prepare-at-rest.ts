@@ -7,7 +7,7 @@
  *   begin              checks the keyring's owner, or creates a keyring       before the log and snapshots are opened
  */
 import type { FileSystem } from "@ferrite/storage";
-import type { AtRestConfig } from "../../config/node-config.ts";
+import type { AtRestConfig } from "../../config/table/at-rest-settings.ts";
 import { AtRestService } from "./at-rest-service.ts";
 import { configuredSource, patiently } from "./configured-source.ts";
 import { AtRestError } from "./errors.ts";

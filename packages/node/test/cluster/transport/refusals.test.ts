@@ -6,7 +6,7 @@ import type { PeerPorts } from "../../../src/cluster/transport/ports.ts";
 import { RefusalHandler } from "../../../src/cluster/transport/peers/refusal-handler.ts";
 import { peerRefused } from "../../../src/cluster/transport/audit-events.ts";
 import type { AuditEvent } from "../../../src/security/audit/audit-trail.ts";
-import { HeldRefusals } from "../../../src/app/startup/held-refusals.ts";
+import { HeldRefusals } from "../../../src/app/startup/wiring/node-audit.ts";
 
 const tlsError = (code: string): NodeJS.ErrnoException => Object.assign(new Error(code), { code });
 

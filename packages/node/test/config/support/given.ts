@@ -1,7 +1,6 @@
 /** Settings as a person gives them, for a machine that is made up. */
 import { ConfigError } from "../../../src/config/config-error.ts";
-import type { HostFacts } from "../../../src/config/host-facts.ts";
-import type { NodeConfig } from "../../../src/config/node-config.ts";
+import type { HostFacts, NodeConfig } from "../../../src/config/node-config.ts";
 import { parseConfig } from "../../../src/config/parse-config.ts";
 import type { ConfigSources } from "../../../src/config/sources.ts";
 

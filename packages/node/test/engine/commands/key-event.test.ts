@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
 import { printEventClasses, readEventClasses } from "../../../src/engine/commands/key-event.ts";
-import { eventClasses } from "../../../src/config/kinds/event-classes-kind.ts";
+import { eventClasses } from "../../../src/config/kinds/value-kinds.ts";
 
 it.each([
   ["Egx", "gxE"],

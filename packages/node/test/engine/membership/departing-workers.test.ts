@@ -3,7 +3,7 @@ import { afterEach, beforeEach, expect, it, vi } from "vitest";
 import {
   DEPARTURE_PAUSE_MS,
   pauseAtDeparture,
-} from "../../../src/app/startup/shutdown/departure-pause.ts";
+} from "../../../src/app/startup/shutdown/draining.ts";
 import { pair, waitAt, type WaitingClient } from "../../cluster/replica/waiting-client.ts";
 import { change, MemberCluster, type MemberNode } from "./member-cluster.ts";
 

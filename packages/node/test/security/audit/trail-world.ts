@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { onTestFinished } from "vitest";
 import type { AuditPage } from "../../../src/engine/commands/views/audit-log-view.ts";
 import type { AuditService } from "../../../src/security/audit/audit-service.ts";
-import type { AuditSettings } from "../../../src/config/audit-config.ts";
+import type { AuditSettings } from "../../../src/config/table/audit-settings.ts";
 import type { AuditClient, AuditEvent } from "../../../src/security/audit/audit-trail.ts";
 import type { AuditClock } from "../../../src/security/audit/clock.ts";
 import { createAuditTrail } from "../../../src/security/audit/create-audit-trail.ts";

@@ -3,7 +3,7 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { parseConfig } from "../../../src/config/parse-config.ts";
-import type { AtRestConfig } from "../../../src/config/node-config.ts";
+import type { AtRestConfig } from "../../../src/config/table/at-rest-settings.ts";
 import {
   configuredSource,
   patiently,

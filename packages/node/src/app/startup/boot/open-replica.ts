@@ -1,5 +1,6 @@
 /** Recovers what the disk holds and sets a replica going on it, on the machine's clock, disk and links. */
 import { getHeapStatistics } from "node:v8";
+import { promisify } from "node:util";
 import type { AtRestKeys, FileSystem, UseCounting, WorkerLogWriter } from "@ferrite/storage";
 import type { NodeId } from "@ferrite/raft";
 import type { Logger } from "pino";
@@ -14,12 +15,14 @@ import {
   openGroupDisk,
   type DamageFacts,
   type RepairState,
+  type GroupDisk,
 } from "../../../cluster/disk-repair/group-disk.ts";
 import { repairPlaces } from "../../../cluster/disk-repair/places.ts";
 import {
   DEFAULT_REPLICA_LIMITS,
   initialConfiguration,
   type ReplicaLimits,
+  type ReplicaEvents,
 } from "../../../cluster/replica/options.ts";
 import { Replica } from "../../../cluster/replica/replica.ts";
 import { Ticker, tickingOf } from "../../../cluster/replica/ticker.ts";
@@ -29,8 +32,7 @@ import type { AccessPorts } from "../../../engine/state-machine/write-check.ts";
 import { accessPorts } from "./access-ports.ts";
 import { FailStop } from "../shutdown/fail-stop.ts";
 import type { ClusterLinks } from "./join-cluster.ts";
-import { keyspaceSeed } from "../identity/keyspace-seed.ts";
-import { loadState } from "./load-state.ts";
+import { keyspaceSeed } from "../identity/identity.ts";
 import type { DelayListener } from "./delays.ts";
 import { ReplicaSignals } from "./replica-signals.ts";
 import { processorMsOfProcess, Standstills } from "./standstills.ts";
@@ -39,6 +41,9 @@ import { sha1 } from "../../../platform/os/sha1.ts";
 import type { NodeSafeMode } from "../safe-mode/node-safe-mode.ts";
 import { collectGarbage } from "../../../platform/os/full-gc.ts";
 import { memoryLimit } from "../../../platform/os/memory-limit.ts";
+import { replayLeft } from "../../../cluster/replica/backlog/replay-left.ts";
+import { restoreSnapshot } from "../../../cluster/replica/snapshots/snapshot-installer.ts";
+import type { SafeMode } from "../../../cluster/replica/safe-mode/safe-mode.ts";
 
 export interface OpenReplicaOptions {
   readonly config: NodeConfig;
@@ -326,4 +331,40 @@ class Running implements RunningReplica {
     this.replica.stop();
     return new Promise((resolve) => this.disk.log.close(resolve));
   }
+}
+
+interface Loading {
+  readonly progress: StartProgress;
+  readonly safeMode: SafeMode;
+  readonly events: ReplicaEvents;
+}
+
+/** Brings an empty state machine to where the log in memory begins. */
+async function loadState(
+  { snapshots, snapshot, writer, recovered: { left, entries } }: GroupDisk,
+  machine: StateMachine,
+  { progress, events, safeMode }: Loading,
+): Promise<void> {
+  if (snapshot !== null) {
+    progress.begins("restoring the snapshot");
+    await new Promise<void>((resolve, reject) => {
+      restoreSnapshot(
+        snapshots,
+        snapshot,
+        machine,
+        (error) => (error === null ? resolve() : reject(error)),
+        (readBytes) => progress.reached(readBytes, snapshot.sizeBytes),
+      );
+    });
+  }
+  if (left === undefined) return;
+  progress.begins("applying the older part of the log");
+  await promisify(replayLeft)(left, machine, {
+    safeMode,
+    tail: entries,
+    logCursor: (index, termAt) => writer.cursor(index, termAt),
+    defer: (run) => void setImmediate(run),
+    commandThrew: (name, error) => events.commandThrew(name, error),
+    onProgress: (appliedBytes) => progress.reached(appliedBytes, left.sizeBytes),
+  });
 }

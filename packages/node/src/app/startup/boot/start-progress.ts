@@ -5,7 +5,10 @@
  *   told to: /startupz, the log every 5 s, and who started the node
  */
 import type { Logger } from "pino";
+import { isAloneIn } from "../../../engine/membership/configuration-roles.ts";
+import type { Replica } from "../../../cluster/replica/replica.ts";
 
+const LOOK_INTERVAL_MS = 100;
 /** A step that takes longer than this is told in the log, again and again. */
 const LOG_INTERVAL_MS = 5_000;
 /** How often a listener hears of a step that goes on. */
@@ -68,4 +71,26 @@ export class StartProgress {
     this.#toldAtMs = this.#ports.monotonicMs();
     this.#ports.onProgress(this.problem);
   }
+}
+
+/**
+ * The last step of a start: the log is applied, as far as this node knows by itself that it is agreed.
+ * Ends the progress when that is done. Returns how to stop looking.
+ */
+export function followReplay(replica: Replica, progress: StartProgress): () => void {
+  const { core, machine, nodeId } = replica;
+  const from = machine.appliedIndex;
+  // The only voter agrees with itself.
+  const isAlone = isAloneIn(machine.configuration, nodeId);
+  const to = isAlone ? core.lastIndex() : core.commitIndex();
+  progress.begins("applying the log");
+  const look = (): void => {
+    const at = replica.machine.appliedIndex;
+    if (at < to) return progress.reached(at - from, to - from);
+    clearInterval(timer);
+    progress.ends();
+  };
+  const timer = setInterval(look, LOOK_INTERVAL_MS);
+  look();
+  return () => clearInterval(timer);
 }

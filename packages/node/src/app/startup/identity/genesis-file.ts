@@ -5,9 +5,8 @@
 import { writeFileDurably, type FileSystem } from "@ferrite/storage";
 import { z } from "zod";
 import type { Genesis, NodeIdentity } from "../../../engine/membership/member.ts";
-import { readJsonFile } from "./json-file.ts";
+import { readJsonFile, findStoredParts } from "./json-file.ts";
 import { StartError } from "../errors.ts";
-import { findStoredParts } from "./stored-parts.ts";
 
 const genesisSchema = z.strictObject({
   /** 1 had no owner: every node was listed. 3 is written where `restored` is, which 2 does not know. */

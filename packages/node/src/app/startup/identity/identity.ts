@@ -7,13 +7,12 @@
  * A disk that is damaged so that nobody can say what it has voted or acknowledged may go on as a new node (`renewIdentity`):
  * another id, to which nothing is owed. The ids from before are kept, as files beside it name them.
  */
-import { randomUUID } from "node:crypto";
+import { randomUUID, createHash } from "node:crypto";
 import { writeFileDurably, type FileSystem } from "@ferrite/storage";
 import { z } from "zod";
 import type { NodeIdentity } from "../../../engine/membership/member.ts";
-import { readJsonFile } from "./json-file.ts";
+import { readJsonFile, findStoredParts } from "./json-file.ts";
 import { StartError } from "../errors.ts";
-import { findStoredParts } from "./stored-parts.ts";
 
 const identitySchema = z.strictObject({
   format: z.literal(1),
@@ -186,4 +185,9 @@ function logLost(dataDirectory: string): StartError {
 
 function write(fileSystem: FileSystem, path: string, identity: StoredIdentity): void {
   writeFileDurably(fileSystem, path, Buffer.from(`${JSON.stringify(identity, null, 2)}\n`));
+}
+
+/** Of the hash of keys: from the cluster's id, so that SCAN cursors mean the same on every node. */
+export function keyspaceSeed(clusterId: string): number {
+  return createHash("sha256").update(clusterId).digest().readUInt32LE(0);
 }

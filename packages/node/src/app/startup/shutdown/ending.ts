@@ -8,6 +8,7 @@ import type { Logger } from "pino";
 import type { Draining } from "./draining.ts";
 import { UnclosedError } from "../errors.ts";
 import type { Parts } from "./parts.ts";
+import type { EndingView } from "../../../engine/commands/views/ending-view.ts";
 
 /** A node that failed has ended by then, whatever does not close: its disk may be what has failed. */
 const FAILED_CLOSE_TIMEOUT_MS = 25_000;
@@ -77,5 +78,59 @@ export class NodeEnding {
     });
     await Promise.race([over, this.#hurried.promise]);
     clearTimeout(timer);
+  }
+}
+
+export interface AskedEndingParts {
+  readonly ending: Pick<NodeEnding, "stop">;
+  readonly draining: Pick<Draining, "drain" | "isDrained">;
+  readonly delayMs: number;
+}
+
+interface Delay {
+  readonly timer: NodeJS.Timeout;
+  readonly wasDrained: boolean;
+  readonly cancelled: (() => void)[];
+}
+
+/**
+ * SHUTDOWN. Within `shutdown-delay-ms` the node is as one that is drained: not ready, not leading if another can, and serving;
+ * SHUTDOWN ABORT then takes everything back. After that it ends, and there is no way back.
+ */
+export class AskedEnding implements EndingView {
+  readonly #parts: AskedEndingParts;
+  #delay: Delay | null = null;
+
+  constructor(parts: AskedEndingParts) {
+    this.#parts = parts;
+  }
+
+  begin({ isNow }: { readonly isNow: boolean }, cancelled: () => void): void {
+    const { delayMs, draining } = this.#parts;
+    if (isNow || delayMs === 0) return this.#end();
+    if (this.#delay === null) {
+      const wasDrained = draining.isDrained;
+      // False when the node is being stopped already: it waits for that.
+      if (!draining.drain(true)) return;
+      const timer = setTimeout(() => this.#end(), delayMs);
+      this.#delay = { timer, wasDrained, cancelled: [] };
+    }
+    this.#delay.cancelled.push(cancelled);
+  }
+
+  cancel(): boolean {
+    const delay = this.#delay;
+    if (delay === null || !this.#parts.draining.drain(delay.wasDrained)) return false;
+    clearTimeout(delay.timer);
+    this.#delay = null;
+    for (const cancelled of delay.cancelled) cancelled();
+    return true;
+  }
+
+  /** Never rejected: what does not close is told by the node's end. */
+  #end(): void {
+    clearTimeout(this.#delay?.timer);
+    this.#delay = null;
+    void this.#parts.ending.stop(0);
   }
 }

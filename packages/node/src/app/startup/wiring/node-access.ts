@@ -1,7 +1,7 @@
 /** Access control of a running node: the parts of access/ and security/, on the replicated users, kept to the settings. */
-import type { PasswordWork, User, UsersChange } from "@ferrite/acl";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
+import type { PasswordWork, User, UsersChange, UserTable } from "@ferrite/acl";
 import { createAccess, type Access } from "../../../security/authorization/create-access.ts";
 import { EarlyLogins } from "../../../security/authorization/early-logins.ts";
 import { AclLog } from "../../../security/authorization/acl-log.ts";
@@ -25,7 +25,6 @@ import {
 } from "../../../engine/commands/registry/catalogue.ts";
 import type { CommandTable } from "../../../engine/commands/registry/table.ts";
 import type { NodeConfig } from "../../../config/node-config.ts";
-import { BootGate } from "./boot-gate.ts";
 import type { ReplicaView } from "../../../engine/commands/views/replica-view.ts";
 import {
   Authenticator,
@@ -37,6 +36,12 @@ import { PasswordHasher } from "../../../security/authentication/password-hasher
 import type { ClientView } from "../../../engine/commands/views/client-view.ts";
 import type { ServerLogger } from "../../../platform/logging/server-logger.ts";
 import { FERRITE_VERSION } from "../../../engine/commands/ferrite-version.ts";
+import { LOADING } from "../../../engine/commands/error-texts.ts";
+import type {
+  AccessState,
+  UsersOutcome,
+  UsersProposal,
+} from "../../../engine/commands/views/access-state.ts";
 
 /** After a change of users, before the file is written. */
 const AUTO_SAVE_DELAY_MS = 200;
@@ -314,4 +319,45 @@ function loginFacts(source: AuthMetricsSource): AccessFacts {
 
 function throttleSettings(config: NodeConfig): { isEnabled: boolean; maxDelayMs: number } {
   return { isEnabled: config.authThrottle, maxDelayMs: config.authThrottleMaxDelayMs };
+}
+
+/**
+ * Access control of a node that starts: nobody is honoured before it is known who the first users of the cluster are.
+ * The users of the replica, closed until `open` is called.
+ */
+class BootGate implements AccessState {
+  readonly #state: AccessState;
+  #isOpen = false;
+
+  constructor(state: AccessState) {
+    this.#state = state;
+  }
+
+  open(): void {
+    this.#isOpen = true;
+  }
+
+  users(): UserTable {
+    return this.#state.users();
+  }
+
+  credentialsRefusal(): string | null {
+    return this.#state.credentialsRefusal() ?? (this.#isOpen ? null : LOADING);
+  }
+
+  credentialsDelay(): Promise<void> | null {
+    return this.#isOpen ? (this.#state.credentialsDelay?.() ?? null) : null;
+  }
+
+  propose(
+    proposal: UsersProposal,
+    actorId: number | null,
+    done: (outcome: UsersOutcome) => void,
+  ): void {
+    this.#state.propose(proposal, actorId, done);
+  }
+
+  onUsersChanged(listener: (change: UsersChange | null, index: number) => void): () => void {
+    return this.#state.onUsersChanged(listener);
+  }
 }

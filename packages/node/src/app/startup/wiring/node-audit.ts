@@ -10,6 +10,12 @@ import type { DamageFacts } from "../../../cluster/disk-repair/group-disk.ts";
 import { diskRepaired, identityRenewed } from "../../../cluster/disk-repair/audit-events.ts";
 import type { RenewedIdentity } from "../../../cluster/disk-repair/renewal.ts";
 import type { ClusterLinks } from "../boot/join-cluster.ts";
+import type { AuditTrail } from "../../../security/audit/audit-trail.ts";
+import { peerRefused } from "../../../cluster/transport/audit-events.ts";
+import type { PeerRefusal } from "../../../cluster/transport/connection-refusal.ts";
+
+/** Refusals that wait for the trail; forming a cluster may take as long as the other nodes take to come up. */
+const HELD_MAX = 256;
 
 export interface AuditedStart {
   readonly config: NodeConfig;
@@ -51,4 +57,34 @@ export async function startAudit(start: AuditedStart): Promise<AuditService> {
   if (links.origin === "founded") audit.record(membershipChanged({ action: "formed", after }));
   if (before !== null) audit.record(membershipChanged({ action: "restored", before, after }));
   return audit;
+}
+
+/** Refusals of peers on their way into the trail, which can only be opened when the node knows its cluster. */
+export class HeldRefusals {
+  #trail: Pick<AuditTrail, "record"> | null = null;
+  #held: PeerRefusal[] = [];
+  /** Those beyond the limit; the newest are kept. */
+  #dropped = 0;
+
+  take(refusal: PeerRefusal): void {
+    if (this.#trail !== null) {
+      this.#trail.record(peerRefused(refusal));
+      return;
+    }
+    this.#held.push(refusal);
+    if (this.#held.length > HELD_MAX) {
+      this.#held.shift();
+      this.#dropped++;
+    }
+  }
+
+  /** Everything from before, and whatever comes, goes into the trail from now on. */
+  attach(trail: Pick<AuditTrail, "record">): void {
+    this.#trail = trail;
+    const [first, ...rest] = this.#held;
+    this.#held = [];
+    if (first === undefined) return;
+    trail.record(peerRefused({ ...first, suppressed: first.suppressed + this.#dropped }));
+    for (const refusal of rest) trail.record(peerRefused(refusal));
+  }
 }

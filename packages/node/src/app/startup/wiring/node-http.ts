@@ -2,9 +2,9 @@
  * HTTP of a node: what answers while it waits for its cluster, and what does when it has one. Fastify and the metrics are
  * loaded here and not with the program: a node without an HTTP port starts sooner and smaller.
  */
-import { hasEvictable } from "../../../engine/commands/memory-refusals.ts";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Logger } from "pino";
+import { hasEvictable } from "../../../engine/commands/memory-refusals.ts";
 import type { AnswersFacts, AnswersView } from "../../../search/semantic-cache/answers-view.ts";
 import type { AtRestService } from "../../../security/encryption-at-rest/at-rest-service.ts";
 import type { AuditService } from "../../../security/audit/audit-service.ts";
@@ -29,13 +29,13 @@ import { httpPlaces } from "./client-places.ts";
 import { httpTls } from "./client-tls.ts";
 import type { Draining } from "../shutdown/draining.ts";
 import { diskSpace } from "../../../platform/os/disk-space.ts";
-import { startFerrocache } from "./ferrocache-port.ts";
 import { httpNode } from "./http-node.ts";
 import type { LiveReplicaView } from "./live-replica-view.ts";
 import type { NodeAccess } from "./node-access.ts";
 import type { NodeCertificates } from "./node-certificates.ts";
 import type { RunningReplica } from "../boot/open-replica.ts";
 import type { StartProgress } from "../boot/start-progress.ts";
+import type { PlacesOptions } from "../../../server/http/connection-places.ts";
 
 /** Says why the node is not ready where HTTP will be; nothing where that has no port of its own to be asked at. */
 export async function waitingServer(parts: {
@@ -215,4 +215,46 @@ export async function startHttp(parts: {
     await http.close();
     throw error;
   }
+}
+
+export interface FerrocachePortParts {
+  readonly config: NodeConfig;
+  readonly settings: Settings;
+  readonly view: LiveReplicaView;
+  readonly running: RunningReplica;
+  readonly certificates: NodeCertificates;
+  readonly answers: AnswersView;
+  readonly answerCounts: AnswerCounts;
+  readonly places: PlacesOptions;
+  readonly loadApi: () => Promise<HandleRequest>;
+  readonly onError: (error: Error) => void;
+}
+
+/**
+ * `answers-port`, for programs that were made for ferrocache.
+ * Loaded where somebody wants it.
+ */
+async function startFerrocache(parts: FerrocachePortParts): Promise<HttpServerHandle> {
+  const { config, settings, view, running, answers, answerCounts } = parts;
+  const [{ startFerrocacheServer }, { createFerrocacheRegistry }] = await Promise.all([
+    import("../../../server/http/ferrocache-server.ts"),
+    import("../../../diagnostics/metrics/ferrocache-metrics.ts"),
+  ]);
+  const entryCount = (): number => answers.count;
+  return await startFerrocacheServer({
+    host: config.httpBind,
+    port: config.answersPort ?? 0,
+    tls: httpTls(settings, parts.certificates),
+    nodeId: view.nodeId,
+    entryCount,
+    registry: createFerrocacheRegistry({
+      counts: answerCounts,
+      entryCount,
+      compactions: () => running.replica.snapshots.takenCount,
+      members: () => view.members(),
+    }),
+    places: parts.places,
+    loadApi: parts.loadApi,
+    onError: parts.onError,
+  });
 }

@@ -2,7 +2,7 @@
  * Queues records and writes them to the audit files in order, in batches. A failed write is retried with the same records at the same
  * offset, which overwrites any partial line that a full disk left behind.
  */
-import type { AuditSyncPolicy } from "../../../config/audit-config.ts";
+import type { AuditSyncPolicy } from "../../../config/table/audit-settings.ts";
 import type { ChainHead } from "../../../engine/commands/views/chain-head.ts";
 import type { SealedRecord } from "../chain.ts";
 import type { AuditClock } from "../clock.ts";

@@ -11,7 +11,7 @@
  */
 import { hash } from "node:crypto";
 import type { Stats } from "node:fs";
-import { bearerToken } from "../../../config/kinds/token-kind.ts";
+import { bearerToken } from "../../../config/kinds/value-kinds.ts";
 import { decodeText, readFileBytes, secretOf } from "../../../platform/files/index.ts";
 import { digestOf, TOKEN_SCOPES, type Token, type TokenRights, type TokenScope } from "./token.ts";
 
