@@ -1,13 +1,13 @@
 /** Keeps the first matches of a sort order. Keys break ties, so every node returns the same page. */
 import type { SearchScope } from "./search-scope.ts";
 
-/** About what a kept match takes on the heap, and what sorting it in costs. */
+/** Approximate heap size of a kept match, and the cost of sorting it in. */
 const MATCH_BYTES = 128;
 const MATCH_NS = 2000;
 
 export interface Match {
   readonly id: number;
-  /** What it is sorted by; null comes last. */
+  /** The sort value; null sorts last. */
   readonly value: number | string | null;
   key: string | null;
 }
@@ -17,7 +17,7 @@ export class BestMatches {
   readonly #countMax: number;
   readonly #direction: number;
   readonly #matches: Match[] = [];
-  /** The last one that can still be among the best, once that is known. */
+  /** The worst match that can still be among the best; null until `countMax` matches were sorted. */
   #worst: Match | null = null;
   #chargedCount = 0;
 

@@ -36,9 +36,9 @@ export interface DocumentIndexesOptions {
   readonly state: {
     readonly keyspace: KeyspaceApi;
     definitions(): readonly IndexDefinition[];
-    /** What the data and the indexes may take together. */
+    /** The memory limit for data and indexes together. */
     ceilingBytes(): number;
-    /** The event loop may be blocked for a while, which peers must not take for a failure. */
+    /** Announces that the event loop may block, so that peers do not take the pause for a failure. */
     mayBlock(): void;
   };
   readonly news: KeyEvents;
@@ -49,7 +49,7 @@ export interface DocumentIndexesOptions {
   readonly startWorker?: () => Worker;
 }
 
-/** What a search keeps between its runs. */
+/** The state of a search that is kept between its runs. */
 export interface SearchProgress {
   readonly sinceMs: number;
   /** The contents whose IDs are in `replies`. */
@@ -117,7 +117,7 @@ export class DocumentIndexes implements DocumentSearchView {
     if (next !== undefined && !isBuilding) this.#add(next);
   }
 
-  /** Runs a command that may search. Null: it has replied. Otherwise it is to run again with what the result resolves to. */
+  /** Runs a command that may search. Returns null if it replied. Otherwise, run it again with the resolved progress. */
   offer(run: () => void, earlier: SearchProgress | null = null): Promise<SearchProgress> | null {
     const sinceMs = this.#loop.nowMs();
     const progress = earlier ?? { sinceMs, contents: null, replies: new Map(), awaited: null };
@@ -175,7 +175,7 @@ export class DocumentIndexes implements DocumentSearchView {
     await this.#thread.close();
   }
 
-  /** Null: the index reflects every applied write now. */
+  /** Returns null if the index now reflects every applied write. */
   #catchUp(context: SearchContext, index: FollowedIndex): SearchOutcome | null {
     const { follower } = index;
     const { inlineKeysMax, inlineBuildKeysMax, waitMsMax } = this.#limits;
@@ -222,12 +222,12 @@ export class DocumentIndexes implements DocumentSearchView {
     }
   }
 
-  /** At most this many keys are still to be read. */
+  /** An upper bound on the number of keys left to read. */
   #backlog({ follower }: FollowedIndex): number {
     return follower.waitingCount + (follower.isWalking ? this.#options.state.keyspace.size : 0);
   }
 
-  /** Null: it did not fit into memory a short while ago. */
+  /** Returns null if the index was recently abandoned for lack of memory, or after `close`. */
   #indexOf(definition: IndexDefinition): FollowedIndex | null {
     const known = this.#indexes.get(definition);
     if (known !== undefined) return known;
@@ -306,7 +306,7 @@ export class DocumentIndexes implements DocumentSearchView {
   }
 }
 
-/** Null: every key. A context that names no user may read none. */
+/** Returns null if the user may read every key. A context without a user may read none. */
 function readableKeys(
   context: SearchContext | undefined,
   { name }: IndexDefinition,

@@ -21,7 +21,7 @@ export type FieldValues = readonly (readonly string[] | null)[];
 
 export interface Document {
   readonly values: FieldValues;
-  /** By the position of the field. */
+  /** Keyed by field position. */
   readonly vectors: ReadonlyMap<number, Float32Array>;
   /** When the key or the first of its indexed fields expires; 0 for never. */
   readonly deadlineMs: number;

@@ -22,7 +22,7 @@ export type ThreadQuestion =
   | Omit<Extract<VectorSearch, { kind: "nearest" }>, "space">
   | Omit<Extract<VectorSearch, { kind: "within" }>, "space">;
 
-/** The IDs that the thread has found, best first if it compared them, and those of the vectors that it did not have. */
+/** `found`: the thread's result, best first if it compared the vectors. `others`: IDs of vectors that the thread lacks. */
 export interface Candidates {
   readonly found: Uint32Array;
   readonly others: readonly number[];
@@ -38,7 +38,7 @@ export class FieldVectors {
   #unsent = new Set<number>();
   /** Zero vectors have no angle, so the thread cannot hold them. */
   readonly #zeros = new Set<number>();
-  /** Of all vectors other than zero since the field was last empty. */
+  /** The range of lengths of all non-zero vectors since the field was last empty. */
   #lengthMin = Infinity;
   #lengthMax = 0;
 
@@ -105,7 +105,7 @@ export class FieldVectors {
     }
   }
 
-  /** The thread has none of the vectors. */
+  /** Queues every vector for sending, because the thread has none of them. */
   sendAllAgain(): void {
     if (!this.isInThread) return;
     this.#unsent = new Set();
@@ -126,7 +126,7 @@ export class FieldVectors {
     return false;
   }
 
-  /** Null: the thread was lost. */
+  /** Resolves to null if the thread was lost. */
   async ask(question: ThreadQuestion): Promise<Candidates | null> {
     const others = [...this.#unsent, ...this.#zeros];
     const found = await this.#ports.thread.find({ ...question, space: this.#space });

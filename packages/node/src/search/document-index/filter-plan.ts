@@ -9,7 +9,7 @@ import { termMatches, type IdRun } from "./postings.ts";
 import type { SearchScope } from "./search-scope.ts";
 
 interface Plan {
-  /** At least the number of matches. */
+  /** An upper bound on the number of matches. */
   readonly estimate: number;
   /** Every candidate matches. */
   readonly isExact: boolean;
@@ -82,7 +82,7 @@ export class FilterPlan {
         };
       }
       case "not":
-        // Only to find its vector ranges.
+        // The operand is planned only to collect its vector ranges.
         this.#planOf(query.operand);
         return planOfRun(contents.all(), false);
       case "missing":

@@ -23,7 +23,7 @@ export interface DocumentRecord {
 export class IndexContents {
   readonly definition: IndexDefinition;
   readonly stopWords: ReadonlySet<string>;
-  /** By the position of the field. */
+  /** Indexed by field position. */
   readonly postings: readonly Postings[];
   readonly vectors: ReadonlyMap<number, FieldVectors>;
   lastFailure: { readonly key: string; readonly reason: string } | null = null;
@@ -53,7 +53,7 @@ export class IndexContents {
     return this.#failed.size;
   }
 
-  /** Without the vector thread's part. */
+  /** Excludes the memory of the vector thread. */
   get usedBytes(): number {
     return this.#maps.dataBytes;
   }
@@ -107,7 +107,7 @@ export class IndexContents {
     for (const vectors of this.vectors.values()) vectors.close();
   }
 
-  /** Without free IDs, those below the number of documents are exactly the ones in use. */
+  /** If no ID is free, exactly the IDs below the document count are in use. */
   #newId(key: string): number {
     const id = this.#freeIds.pop() ?? this.documentCount;
     this.#ids.set(key, Buffer.from(idKey(id), "latin1"));

@@ -1,20 +1,23 @@
 import type { ThreadLimits } from "../worker/limits.ts";
 
-/** Every limit of the contents of FT indexes. */
+/** Limits of FT indexes. */
 export interface DocumentIndexLimits extends ThreadLimits {
-  /** The time that one turn of the event loop gives to an index for reading documents. */
+  /** Time per event loop tick that an index may spend reading documents. */
   readonly sliceMs: number;
   /** With more changed keys than this waiting, an index is rebuilt instead. */
   readonly waitingKeysMax: number;
   /** A search reads up to this many changed keys itself, and waits if there are more. */
   readonly inlineKeysMax: number;
-  /** The same for a search that has already waited, or that cannot wait. For a new index, all keys of the database count. */
+  /**
+   * Like `inlineKeysMax`, for a search that has already waited or cannot wait. For a new index, all keys of the
+   * database count.
+   */
   readonly inlineBuildKeysMax: number;
   /** A search waits this long for an index that is being built. */
   readonly waitMsMax: number;
-  /** The TAG, TEXT and NUMERIC values of one document. A larger document is not indexed. */
+  /** Maximum size of the TAG, TEXT and NUMERIC values of one document. A larger document is not indexed. */
   readonly documentBytesMax: number;
-  /** The steps of all JSONPaths over one document. A document that needs more is not indexed. */
+  /** Maximum steps of all JSONPaths over one document. A document that needs more is not indexed. */
   readonly pathStepsMax: number;
   /** Vectors times dimensions, up to which a search compares every matching vector instead of asking the thread. */
   readonly scannedNumbersMax: number;

@@ -34,7 +34,7 @@ export function nearestDocuments(
   return best.sorted();
 }
 
-/** Null: all matches have to be compared. */
+/** Returns null if all matches have to be compared. */
 function fromThread(
   scope: SearchScope,
   filter: FilterPlan,

@@ -29,7 +29,7 @@ export interface IdRun {
   readonly map: OrderedMap;
   readonly start: number;
   readonly end: number;
-  /** Only postings of such terms count. */
+  /** Selects the terms whose postings count. */
   readonly accepts?: (term: string) => boolean;
 }
 

@@ -1,4 +1,7 @@
-/** What one run of a search may see and spend: the documents that are alive and readable, its budget, and the vector thread's replies. */
+/**
+ * The context of one run of a search: the documents that are unexpired and readable, the work budget, and the vector
+ * thread's replies.
+ */
 import { SEEK_NS, WALK_NS } from "../../engine/commands/costs.ts";
 import type { SearchContext } from "../../engine/commands/views/document-search-view.ts";
 import type { VectorQuery } from "../../engine/search/query.ts";
@@ -7,7 +10,7 @@ import { lengthOf, type Candidates, type ThreadQuestion } from "./field-vectors.
 import type { IndexContents } from "./index-contents.ts";
 import { termsOf, visitRun, type IdRun } from "./postings.ts";
 
-/** For each byte of text that is decoded or split into words. */
+/** Cost per byte of text that is decoded or split into words. */
 const TEXT_NS = 40;
 const DIMENSION_NS = 3;
 /** Work is charged in steps of this size, because a charge costs more than reading a posting. */
@@ -67,7 +70,7 @@ export class SearchScope {
     this.#unchargedNs = 0;
   }
 
-  /** In ascending order, each once. */
+  /** Returns the IDs in ascending order, without duplicates. */
   idsIn(sources: readonly (IdRun | Iterable<number>)[]): Uint32Array {
     let ids = new Uint32Array(16);
     let count = 0;

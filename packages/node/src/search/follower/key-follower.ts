@@ -6,10 +6,10 @@ import type { KeyEvent } from "../../engine/commands/key-event.ts";
 import type { EventLoop } from "../../platform/os/event-loop.ts";
 import type { KeyHearer } from "../../engine/state-machine/key-changes.ts";
 
-/** What is heard of keys; see KeyHearer. */
+/** Receives key changes; see `KeyHearer`. */
 export type KeyListener = Omit<KeyHearer, "listens">;
 
-/** Tells of keys that change. While nobody listens, a write costs nothing more. */
+/** The source of key changes. Without listeners, it adds no cost to a write. */
 export interface KeyEvents {
   listen(listener: KeyListener): void;
   leave(listener: KeyListener): void;
@@ -18,7 +18,7 @@ export interface KeyEvents {
 export interface FollowerPorts {
   readonly news: KeyEvents;
   readonly loop: EventLoop;
-  /** The time that one turn of the event loop gives to reading keys. */
+  /** Time per event loop tick for reading keys. */
   readonly sliceMs: number;
   /** With more changed keys than this, the index is rebuilt instead. */
   readonly waitingKeysMax: number;
@@ -36,28 +36,28 @@ export interface FollowerPorts {
   walk(cursor: bigint, visit: (key: string) => void): bigint;
   /** Rejects `caughtUp` once the follower is closed. */
   closedError(): Error;
-  /** The key may have another value, or none. */
+  /** Rereads a key that may have changed or been deleted. */
   look(key: string): void;
-  /** All keys are gone, or are others. */
+  /** Discards the index's contents, because any key may have changed. */
   forget(): void;
-  /** No more keys are looked at for now. `hasMore`: but soon. */
+  /** Called at the end of each time slice. `hasMore` is true if another slice is scheduled. */
   paused(hasMore: boolean): void;
 }
 
 interface Waiter {
-  /** So many keys are to be taken before. */
+  /** The waiter resolves once this many keys have been taken from the queue. */
   readonly heard: number;
   readonly resolve: () => void;
   readonly reject: (error: Error) => void;
 }
 
 export class KeyFollower implements KeyListener {
-  /** Of what it has heard. */
+  /** Counts the changes that affect the index. */
   changeCount = 0;
   readonly #ports: FollowerPorts;
   readonly #waiting = new WaitingKeys();
   #waiters: Waiter[] = [];
-  /** Where the walk through all keys is; null: it is over. */
+  /** The cursor of the keyspace walk; null if no walk is running. */
   #cursor: bigint | null = null;
   #hasBegun = false;
   #isPlanned = false;
@@ -67,7 +67,6 @@ export class KeyFollower implements KeyListener {
     this.#ports = ports;
   }
 
-  /** There are keys that it has still to look at. */
   get isBehind(): boolean {
     return this.#cursor !== null || this.#waiting.count > 0;
   }
@@ -81,7 +80,7 @@ export class KeyFollower implements KeyListener {
     return this.#waiting.count;
   }
 
-  /** Listens from now on. */
+  /** Starts listening and begins the first walk. Later calls do nothing. */
   begin(): void {
     if (this.#hasBegun || this.#isClosed) return;
     this.#hasBegun = true;
@@ -89,19 +88,19 @@ export class KeyFollower implements KeyListener {
     this.walk();
   }
 
-  /** All keys are looked at, anew. */
+  /** Restarts the walk through all keys. */
   walk(): void {
     this.#cursor = 0n;
     this.#plan();
   }
 
-  /** Looks at what has changed, for a slice at most. */
+  /** Reads changed keys for at most one time slice. */
   look(): void {
     this.begin();
     if (this.#waiting.count > 0) this.#work();
   }
 
-  /** Catches up now. `beforeEach` may throw to stop that. */
+  /** Catches up synchronously. `beforeEach` may throw to abort. */
   drain(beforeEach: () => void): void {
     while (this.isBehind) {
       beforeEach();
@@ -109,7 +108,7 @@ export class KeyFollower implements KeyListener {
     }
   }
 
-  /** Resolves when everything was looked at that has changed up to now. */
+  /** Resolves once every key that has changed so far has been read. */
   caughtUp(): Promise<void> {
     if (this.#isClosed) return Promise.reject(this.#ports.closedError());
     this.look();
@@ -129,7 +128,7 @@ export class KeyFollower implements KeyListener {
   // ---- changes --------------------------------------------------------------------------------------------------
 
   keyChanged(): void {
-    // Told again below, with its name.
+    // `keyEvent` reports the same change, together with the event name.
   }
 
   keyEvent(
@@ -177,7 +176,7 @@ export class KeyFollower implements KeyListener {
   #work(): void {
     const { sliceMs, loop } = this.#ports;
     const endsAtMs = loop.nowMs() + sliceMs;
-    // One step at least: the machine may stand still for the whole slice.
+    // Always takes one step, because a process pause may use up the whole slice.
     let hasMore = this.#step();
     while (hasMore && loop.nowMs() < endsAtMs) hasMore = this.#step();
     this.#ports.paused(hasMore);
@@ -185,7 +184,7 @@ export class KeyFollower implements KeyListener {
     if (hasMore) this.#plan();
   }
 
-  /** False: there is nothing to do. */
+  /** Returns false if there was nothing to do. */
   #step(): boolean {
     const key = this.#waiting.take();
     if (key !== null) {
@@ -210,10 +209,13 @@ export class KeyFollower implements KeyListener {
   }
 }
 
-/** Keys that have changed and are to be looked at, each once, in the order in which they were heard of. */
+/** A FIFO queue of changed keys, without duplicates. */
 class WaitingKeys {
   #keys = new Set<string>();
-  /** Goes on where it was: to begin anew would pass by all that was taken before. Never at its end, where it would stay. */
+  /**
+   * The iterator is kept because a new one would have to skip all deleted entries. It is never exhausted, since that is
+   * final.
+   */
   #next: Iterator<string> = this.#keys.values();
   #heard = 0;
 
@@ -221,12 +223,12 @@ class WaitingKeys {
     return this.#keys.size;
   }
 
-  /** How many were ever added. */
+  /** The number of keys ever added. */
   get heard(): number {
     return this.#heard;
   }
 
-  /** How many of those are looked at. */
+  /** The number of keys ever removed. */
   get taken(): number {
     return this.#heard - this.#keys.size;
   }
@@ -237,7 +239,6 @@ class WaitingKeys {
     this.#heard++;
   }
 
-  /** Null: none waits. */
   take(): string | null {
     if (this.#keys.size === 0) return null;
     const key = this.#next.next().value as string;
@@ -246,7 +247,7 @@ class WaitingKeys {
     return key;
   }
 
-  /** With a new Set, for the reason in `engine/state-machine/releasing-map.ts`. */
+  /** Allocates a new Set, for the reason given in `engine/state-machine/releasing-map.ts`. */
   clear(): void {
     this.#keys = new Set();
     this.#next = this.#keys.values();

@@ -1,10 +1,9 @@
 /**
- * The answers of language models that this node's keyspace holds, found by meaning, by question and by id. It is derived from the
- * keyspace and follows it:
+ * This node's index of semantic cache entries, by embedding, question text and ID. It is derived from the keyspace:
  *
- *   keys that change ─▶ key-follower ─▶ answer-table (main thread: which there are)
- *                                            └─▶ vector-feeder ─▶ vectors-thread (another thread: their vectors)
- *   search ─▶ vectors-thread: candidates ─▶ compared again as the keyspace has them now
+ *   changed keys ─▶ key-follower ─▶ answer-table (main thread: the entries)
+ *                                       └─▶ vector-feeder ─▶ vectors-thread (worker: their vectors)
+ *   search ─▶ vectors-thread: candidates ─▶ rescored against the current keyspace
  */
 import type { Worker } from "node:worker_threads";
 import type { ShardsView } from "../../engine/commands/views/shards-view.ts";
@@ -33,19 +32,21 @@ import { changedAnswerKey, StoredAnswers, type StoredState } from "./stored-answ
 import { VectorFeeder } from "./vector-feeder.ts";
 import { VectorsThread } from "../worker/vectors-thread.ts";
 
-/** While answers are read their vectors get less time: texts are found sooner, and the thread has enough to do. */
+/**
+ * The share of a slice for sending vectors while keys are still being read. Exact matches work sooner, and the worker
+ * stays busy.
+ */
 const READING_SHARE = 1 / 4;
 
 export interface AnswerIndexOptions {
   readonly state: StoredState;
-  /** Searches skip the keys that it hides. Counts include them. */
+  /** Searches skip keys in hidden slots. Counts include them. */
   readonly shards?: Pick<ShardsView, "slots">;
   readonly news: KeyEvents;
   readonly logger: ServerLogger;
   readonly limits?: Partial<AnswerLimits>;
-  /** Makes the thread; tests give other ones. */
+  /** Tests replace the worker and the event loop. */
   readonly startWorker?: () => Worker;
-  /** The system's own when not given. */
   readonly loop?: EventLoop;
 }
 
@@ -59,7 +60,7 @@ export class AnswerIndex implements AnswersView, AnswersFacts {
   readonly #thread: VectorsThread;
   readonly #feeder: VectorFeeder;
   readonly #search: AnswerSearch;
-  /** The embedding that is being looked at. */
+  /** Scratch space for the embedding being read. */
   readonly #embedding = new Float32Array(DIMENSIONS_MAX);
   #table = new AnswerTable();
   #toldOfLimit = false;
@@ -109,7 +110,10 @@ export class AnswerIndex implements AnswersView, AnswersFacts {
     this.others = new NearestOthers({ search: this.#search, stored: this.#stored, limits, loop });
   }
 
-  /** To be called when the node has its state: to read many answers takes long, so that it is done before somebody asks. */
+  /**
+   * Call once the state is loaded. Indexing many entries is slow, so it starts before the first request if a sample
+   * finds entries.
+   */
   beginIfMany(random: () => number): void {
     if (this.#stored.areMany(random)) this.#follower.begin();
   }
@@ -120,7 +124,7 @@ export class AnswerIndex implements AnswersView, AnswersFacts {
     await this.#thread.close();
   }
 
-  // ---- what is asked --------------------------------------------------------------------------------------------
+  // ---- queries ----
 
   ready(): Promise<void> {
     return this.#search.ready();
@@ -204,7 +208,7 @@ export class AnswerIndex implements AnswersView, AnswersFacts {
     return this.#table.count;
   }
 
-  // ---- what can be said without asking --------------------------------------------------------------------------
+  // ---- metrics ----
 
   get knownAnswers(): number {
     return this.#table.count;
@@ -230,7 +234,7 @@ export class AnswerIndex implements AnswersView, AnswersFacts {
     return this.#thread.refusal;
   }
 
-  // ---- what changes ---------------------------------------------------------------------------------------------
+  // ---- changes ----
 
   #look(key: string): void {
     const names = splitAnswerKey(key);

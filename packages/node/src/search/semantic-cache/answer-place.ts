@@ -1,15 +1,15 @@
 /**
- * Where an answer belongs, as a part of its key. Each name is written so that it can hold any character and reach no other place, and
- * so that rules of users can speak of it (`%R~answer:gpt-4:shop:*`):
+ * The key of a cache entry, which contains its namespace. Names are escaped, so that they can hold any character
+ * without reaching another namespace, and ACL key patterns can match them (`%R~answer:gpt-4:shop:*`):
  *
  *   answer:<model>:<scope>:<conversation>:<uuid>
  */
 
 export interface AnswerPlace {
   readonly model: string;
-  /** Empty: none. A tenant, say. */
+  /** For example a tenant; empty for none. */
   readonly scope: string;
-  /** Empty: the answer is for all conversations of the scope. */
+  /** Empty if the entry belongs to all conversations of the scope. */
   readonly conversation: string;
 }
 
@@ -19,24 +19,24 @@ export interface AnswerKey {
 }
 
 export const ANSWER_PREFIX = "answer:";
-/** Of no answer: ids are drawn, and this one never is. */
+/** An ID that is never generated for an entry. */
 export const NOBODYS_ID = "00000000-0000-0000-0000-000000000000";
 const PARTS = 4;
-/** What `encodeURIComponent` leaves as it is, though patterns of keys give it a meaning or people quote with it. */
+/** Characters that `encodeURIComponent` keeps, but that are special in key patterns or used for quoting. */
 const ALSO_ESCAPED = /[!'()*]/g;
-/** Most names have nothing to be escaped. */
+/** Fast path: most names need no escaping. */
 const PLAIN = /^[\w.~/-]*$/;
 const PLAIN_KEY = /^answer(?::[\w.~/-]*){4}$/;
 
-/** One request asks for the prefix of its place several times. */
+/** Caches the last prefix, which one request needs several times. */
 let last = { model: "", scope: "", conversation: "", prefix: `${ANSWER_PREFIX}:::` };
 
-/** @throws URIError for half of a surrogate pair, which is no character */
+/** @throws URIError for a lone surrogate */
 export function answerKey(place: AnswerPlace, id: string): string {
   return placePrefix(place) + escaped(id);
 }
 
-/** What all keys of a place begin with. */
+/** The common prefix of all keys of a namespace. */
 export function placePrefix({ model, scope, conversation }: AnswerPlace): string {
   if (model !== last.model || scope !== last.scope || conversation !== last.conversation) {
     const prefix = `${ANSWER_PREFIX}${escaped(model)}:${escaped(scope)}:${escaped(conversation)}:`;
@@ -45,7 +45,7 @@ export function placePrefix({ model, scope, conversation }: AnswerPlace): string
   return last.prefix;
 }
 
-/** Null: it is the key of something else, or was not written by `answerKey`. */
+/** Returns null unless `answerKey` could have written the key. */
 export function readAnswerKey(key: string): AnswerKey | null {
   if (!key.startsWith(ANSWER_PREFIX)) return null;
   const parts = key.slice(ANSWER_PREFIX.length).split(":");
@@ -54,11 +54,14 @@ export function readAnswerKey(key: string): AnswerKey | null {
   if (names.includes(null)) return null;
   const [model, scope, conversation, id] = names as string[];
   const found = { place: { model, scope, conversation }, id };
-  // One place has one name: who writes keys by hand reaches no other one by a second spelling.
+  // Only the canonical spelling counts, so that a hand-written key cannot enter a namespace through another spelling.
   return answerKey(found.place, id) === key ? found : null;
 }
 
-/** A key as the prefix of its place and its id; null as above. Called for each of millions: most have nothing to be escaped. */
+/**
+ * Splits a key into its namespace prefix and ID, or returns null like `readAnswerKey`. It has a fast path because it
+ * runs for every entry.
+ */
 export function splitAnswerKey(
   key: string,
 ): { readonly prefix: string; readonly id: string } | null {
@@ -67,7 +70,7 @@ export function splitAnswerKey(
   return id === null ? null : { prefix: key.slice(0, idAt), id };
 }
 
-/** The id as it ends a key, behind `placePrefix`. */
+/** The ID as it appears in a key, after `placePrefix`. */
 export function escapedId(id: string): string {
   return escaped(id);
 }

@@ -1,12 +1,12 @@
 /**
- * An answer as the value of its key, a string. All numbers are little-endian.
+ * The encoding of a cache entry as a string value. All numbers are little-endian.
  *
  *   byte  0        1          2            4              8            12          16           20       24        28
  *         | format | exponent | dimensions | question u32 | answer u32 | parts u32 | tokens u32 | ms u32 | far u32 | 0 u32 |
  *   32    | embedding | question, UTF-8 | answer, UTF-8 | where each part of the answer ends, u32 |
  *
- * In format 1 the embedding is a float32 for each dimension, and `exponent` and `far` are 0. In format 2 it is packed (packed-floats.ts).
- * When it was made and when it ends are known by the key. Parts are those in which a streamed answer came.
+ * In format 1 the embedding is one float32 per dimension, and `exponent` and `far` are 0. In format 2 it is packed
+ * (packed-floats.ts). Creation and expiry times come from the key. Parts are the chunks of a streamed response.
  */
 import { packedBytes, packFloats, packingOf, unpackFloats } from "./packed-floats.ts";
 
@@ -22,14 +22,17 @@ export interface Answer {
   readonly embedding: Float32Array;
   readonly question: string;
   readonly answer: string;
-  /** Where each part ends, in bytes; empty when it came as a whole. */
+  /** The end of each part, in bytes; empty if the response was not streamed. */
   readonly partEnds: readonly number[];
-  /** What the language model took to make it; 0: nobody has said. */
+  /** What the response cost the language model; 0 if unknown. */
   readonly tokens: number;
   readonly milliseconds: number;
 }
 
-/** `mayPack`: every member can read format 2. It is taken where it is shorter: not for an embedding of many zeros. */
+/**
+ * `mayPack` is true if every member can read format 2. That format is used only if it is shorter, which it is not for
+ * many zeros.
+ */
 export function writeAnswer(answer: Answer, mayPack: boolean): Buffer {
   const { embedding, partEnds } = answer;
   const packing = packingOf(embedding);
@@ -70,7 +73,7 @@ function writeNumbers(bytes: Buffer, numbers: Float32Array): void {
   for (const number of numbers) at = bytes.writeFloatLE(number, at);
 }
 
-/** Null: these bytes are none, whoever has put them there. */
+/** Returns null if the bytes are not a valid entry. */
 export function readAnswer(bytes: Buffer): Answer | null {
   const embedding = readEmbedding(bytes);
   if (embedding === null) return null;
@@ -90,13 +93,13 @@ export function readAnswer(bytes: Buffer): Answer | null {
   };
 }
 
-/** The embedding alone, copied. Null: these bytes are no answer. */
+/** Returns a copy of the embedding, or null for an invalid entry. */
 function readEmbedding(bytes: Buffer): Float32Array | null {
   const embedding = new Float32Array(dimensionsIn(bytes));
   return copyEmbedding(bytes, embedding) === 0 ? null : embedding;
 }
 
-/** Copies the embedding to the beginning of `target`, and returns how many dimensions it has. 0: these bytes are no answer. */
+/** Copies the embedding to the start of `target` and returns its dimensions, or 0 for an invalid entry. */
 export function copyEmbedding(bytes: Buffer, target: Float32Array): number {
   const dimensions = dimensionsIn(bytes);
   if (dimensions === 0) return 0;
@@ -117,7 +120,7 @@ export function copyEmbedding(bytes: Buffer, target: Float32Array): number {
   return dimensions;
 }
 
-/** The question alone. Null: these bytes are no answer, or it is longer. */
+/** Returns null for an invalid entry, or a question longer than `bytesMax`. */
 export function readQuestion(bytes: Buffer, bytesMax: number): string | null {
   if (dimensionsIn(bytes) === 0) return null;
   const length = bytes.readUInt32LE(4);
@@ -125,7 +128,7 @@ export function readQuestion(bytes: Buffer, bytesMax: number): string | null {
   return length > bytesMax ? null : bytes.toString("utf8", start, start + length);
 }
 
-/** 0: these bytes are no answer. */
+/** Returns 0 for an invalid entry. */
 export function dimensionsIn(bytes: Buffer): number {
   if (bytes.length < HEAD_BYTES || (bytes[0] !== FORMAT && bytes[0] !== PLAIN_FORMAT)) return 0;
   const dimensions = bytes.readUInt16LE(2);

@@ -1,6 +1,6 @@
 /**
- * Searches by meaning. The thread with the vectors names candidates, which are then compared in full precision as the keyspace has
- * them now: what is gone or has expired is not found, and hides nothing that is there.
+ * Similarity search. The vector thread names candidates, which are rescored in full precision against the current
+ * keyspace. Deleted and expired entries are not returned and do not hide live ones.
  */
 import type { DurationCounts } from "../../platform/os/duration-counts.ts";
 import type { EventLoop } from "../../platform/os/event-loop.ts";
@@ -21,7 +21,7 @@ import type { VectorsThread } from "../worker/vectors-thread.ts";
 import { leadsClearly } from "../../engine/vectors/rough-order.ts";
 
 export interface AnswerSearchPorts {
-  /** Another one when all answers have been forgotten. */
+  /** The table is replaced when the index is rebuilt. */
   table(): AnswerTable;
   readonly follower: KeyFollower;
   readonly feeder: VectorFeeder;
@@ -34,31 +34,31 @@ export interface AnswerSearchPorts {
 
 interface Wanted {
   readonly similarityMin: number;
-  /** Called before each further piece of work; throws when nobody waits for it any more. */
+  /** Called before each further piece of work; throws if the search has timed out. */
   readonly goesOn: () => void;
 }
 
 interface Candidates {
-  /** Those that the thread has named and that are there, in its order: there can be millions. */
+  /** The thread's candidates that still exist, in the thread's order. There can be millions. */
   readonly found: FoundAnswer[];
   readonly namedCount: number;
 }
 
-/** The thread's order is about right: so many more candidates than wanted have the right ones among them. */
+/** The thread's order is approximate, so a search asks for extra candidates. */
 const SPARE_CANDIDATES = 14;
 const CANDIDATES_PER_ANSWER = 2;
-/** When too many of them were gone, or the thread can not tell them apart. */
+/** Growth factor when too many candidates were deleted or the thread cannot tell them apart. */
 const MORE_CANDIDATES = 4;
-/** The thread's similarities are off by no more: a miss by more stays one. */
+/** The maximum error of the thread's similarities. A larger miss cannot become a hit. */
 const ROUGHNESS = 0.03;
-/** The thread counts in float32. */
+/** The thread computes in float32. */
 const ROUNDING = 1e-6;
 
 export class AnswerSearch {
   readonly #ports: AnswerSearchPorts;
   readonly #limit: SearchLimit;
   readonly #turns: Turns;
-  /** The embedding that is being compared. */
+  /** Scratch space for the embedding being compared. */
   readonly #embedding = new Float32Array(DIMENSIONS_MAX);
 
   constructor(ports: AnswerSearchPorts) {
@@ -97,7 +97,7 @@ export class AnswerSearch {
     });
   }
 
-  /** Keys of some answers, taken at equal distances from all of a place; at most `count`. */
+  /** The keys of at most `count` entries, sampled evenly from a namespace. */
   some(place: AnswerPlace, count: number): Promise<readonly string[]> {
     const prefix = placePrefix(place);
     return this.#limit.run(() =>
@@ -135,7 +135,7 @@ export class AnswerSearch {
     });
   }
 
-  /** `search` says null when the thread was lost under its hands. It is done again then, and when all answers were forgotten. */
+  /** `search` returns null if the thread was lost meanwhile. It is retried then, and also if the index was rebuilt. */
   async #inSpace<Found>(
     spaceOf: (table: AnswerTable) => AnswerSpace | null,
     search: (space: AnswerSpace) => Promise<readonly Found[] | null>,
@@ -160,7 +160,7 @@ export class AnswerSearch {
     if (count < 1) return [];
     let wanted = Math.min(count, space.count) * CANDIDATES_PER_ANSWER + SPARE_CANDIDATES;
     let kind: "rivals" | "nearest" = count === 1 ? "rivals" : "nearest";
-    // At first whatever is near: of a miss it is counted how near it came.
+    // The first round has no threshold, because statistics record how near a miss came.
     let least = -1;
     for (;;) {
       const search = { kind, space: space.number, query, count: wanted, similarityMin: least };
@@ -172,7 +172,7 @@ export class AnswerSearch {
         wanted = Math.min(wanted * MORE_CANDIDATES, this.#ports.limits.rivalsMax);
         continue;
       }
-      // Who was left out could not be nearer than a rival: but that one may be gone.
+      // An omitted entry cannot be nearer than a rival, but that rival may have been deleted.
       const isEnough =
         kind === "rivals"
           ? found.length === namedCount
@@ -187,7 +187,7 @@ export class AnswerSearch {
     }
   }
 
-  /** All `wanted` may be the very nearest, and so may those behind them. */
+  /** True if any of the `wanted` candidates may be the nearest, so that one beyond them may be too. */
   #needsMoreRivals({ found, namedCount }: Candidates, wanted: number, least: number): boolean {
     if (namedCount < wanted || wanted >= this.#ports.limits.rivalsMax) return false;
     const similarities = found.map(({ similarity }) => similarity);
@@ -196,7 +196,7 @@ export class AnswerSearch {
     return matters && !leadsClearly(best, similarities);
   }
 
-  /** Null: the thread was lost. */
+  /** Resolves to null if the thread was lost. */
   async #candidates(
     space: AnswerSpace,
     search: Exclude<VectorSearch, { readonly kind: "some" }>,
@@ -215,7 +215,7 @@ export class AnswerSearch {
         goesOn();
         endsAtMs = loop.nowMs() + limits.sliceMs;
       }
-      // Its row may be another answer's by now.
+      // The row may have been reused for another entry.
       if (!table.wasThere(row, space, time)) continue;
       const answer = this.#compare(space, table.idOf(row), search.query);
       if (answer !== null && answer.similarity >= similarityMin) found.push(answer);
@@ -223,7 +223,7 @@ export class AnswerSearch {
     return { found, namedCount: rows.length };
   }
 
-  /** Null: it is gone. Its similarity is not a number when its key has now an embedding without direction. */
+  /** Returns null if the entry is gone. The similarity is NaN if the key now holds a zero or non-finite embedding. */
   #compare(space: AnswerSpace, id: string, query: Float32Array): FoundAnswer | null {
     const key = space.prefix + escapedId(id);
     const value = this.#ports.stored.living(key);
@@ -247,14 +247,14 @@ export class AnswerSearch {
   }
 }
 
-/** Both throw when the search is given up. */
+/** Both functions throw once the search has timed out. */
 interface Deadline {
   readonly check: () => void;
-  /** It has all its time again. */
+  /** Restarts the timeout. */
   readonly renew: () => void;
 }
 
-/** So many searches at a time, each for so long. One that is given up counts until it has noticed. */
+/** Limits the number and duration of concurrent searches. A timed-out search counts until it has stopped. */
 class SearchLimit {
   readonly #limits: AnswerLimits;
   readonly #loop: EventLoop;

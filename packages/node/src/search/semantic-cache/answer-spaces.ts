@@ -1,36 +1,36 @@
-/** Where there are answers. A place has a space for each number of dimensions, which is nearly always one. */
+/** The namespaces that have entries. A namespace has one space per embedding size, so nearly always exactly one. */
 import { readAnswerKey, type AnswerPlace } from "./answer-place.ts";
 import type { PlaceFacts } from "./answers-view.ts";
 import { NO_ROW } from "./word-rows.ts";
 import { ReleasingMap } from "../../engine/state-machine/releasing-map.ts";
 
-/** Answers that can be compared with each other: those of a place with as many dimensions. */
+/** Entries that are comparable with each other: those of one namespace with the same dimensions. */
 export interface AnswerSpace {
-  /** From 1 on. Another space may get it when this one is empty. */
+  /** Starts at 1, and is reused once the space is empty. */
   readonly number: number;
-  /** What the keys of its place begin with; see `placePrefix`. */
+  /** The key prefix of the namespace; see `placePrefix`. */
   readonly prefix: string;
   readonly dimensions: number;
   count: number;
-  /** Another one of the same place. */
+  /** The next space of the same namespace. */
   other: AnswerSpace | null;
-  /** The oldest and the youngest of its answers, as rows of the table; see SpaceRows. */
+  /** The table rows of the oldest and newest entry; see `SpaceRows`. */
   first: number;
   last: number;
-  /** Others with as many answers; see SpacesBySize. */
+  /** Links to spaces with the same entry count; see `SpacesBySize`. */
   nextOfSize: AnswerSpace | null;
   previousOfSize: AnswerSpace | null;
-  /** The oldest answer whose vector the thread is still to be sent, or NO_ROW; see VectorFeeder. */
+  /** The oldest entry whose vector has not been sent to the thread, or NO_ROW; see `VectorFeeder`. */
   unsent: number;
-  /** Which thread was sent the older ones. */
+  /** The generation of the thread that `unsent` refers to. */
   thread: number;
-  /** It stands in line to be sent, and who comes next. */
+  /** Membership and link in the feeder's send queue. */
   isInLine: boolean;
   nextInLine: AnswerSpace | null;
 }
 
 export class AnswerSpaces {
-  /** None is empty. */
+  /** Holds no empty spaces. */
   readonly #byPrefix = new DividedMap<AnswerSpace>();
   readonly #byNumber: (AnswerSpace | null)[] = [null];
   readonly #freeNumbers: number[] = [];
@@ -44,7 +44,7 @@ export class AnswerSpaces {
     return this.#byPrefix.size;
   }
 
-  /** No space has a greater number. */
+  /** An upper bound on the space numbers. */
   get lastNumber(): number {
     return this.#byNumber.length - 1;
   }
@@ -59,7 +59,7 @@ export class AnswerSpaces {
     return space;
   }
 
-  /** There is one answer more. */
+  /** Counts an added entry, and creates its space if needed. */
   enter(prefix: string, dimensions: number): AnswerSpace {
     const space = this.find(prefix, dimensions) ?? this.#open(prefix, dimensions);
     space.count++;
@@ -67,7 +67,7 @@ export class AnswerSpaces {
     return space;
   }
 
-  /** There is one answer less. */
+  /** Counts a removed entry, and deletes its space if it is now empty. */
   leave(space: AnswerSpace): void {
     space.count--;
     this.#bySize.changed(space, space.count + 1);
@@ -80,7 +80,7 @@ export class AnswerSpaces {
     else this.#byPrefix.delete(space.prefix);
   }
 
-  /** Of the embeddings that most answers of a place have; null: it has no answers. */
+  /** The dimensions of most entries of the namespace; null if it has none. */
   dimensionsOf(prefix: string): number | null {
     const spaces = this.#of(prefix);
     return spaces.length === 0 ? null : largestOf(spaces).dimensions;
@@ -93,7 +93,7 @@ export class AnswerSpaces {
     return { place: placeOf(prefix), dimensions: largestOf(spaces).dimensions, count };
   }
 
-  /** The largest first, made one at a time. */
+  /** Yields the namespaces lazily, largest first. */
   *places(): Generator<PlaceFacts> {
     for (const space of this.#bySize) {
       if (space === largestOf(this.#of(space.prefix))) yield this.facts(space.prefix)!;
@@ -148,7 +148,10 @@ function placeOf(prefix: string): AnswerPlace {
 
 const PARTS = 1024;
 
-/** A map by texts that grows a part at a time. One with a million entries that grows at once holds up everybody for a tenth of a second. */
+/**
+ * A string map in 1,024 parts that grow separately. Rehashing one Map of a million entries blocks the event loop for
+ * about 100 ms.
+ */
 class DividedMap<Value> {
   readonly #parts: (Map<string, Value> | undefined)[] = Array.from({ length: PARTS });
   #size = 0;
@@ -173,7 +176,7 @@ class DividedMap<Value> {
   }
 }
 
-/** Names of places differ near their end, if anywhere. */
+/** Hashes only the end of the key, where namespace prefixes differ. */
 function partOf(key: string): number {
   let hash = key.length;
   for (let at = Math.max(0, key.length - HASHED_LENGTH); at < key.length; at++) {
@@ -185,20 +188,20 @@ function partOf(key: string): number {
 const HASHED_LENGTH = 24;
 
 /**
- * Spaces in the order of how many answers they have. They are never sorted: there can be a million spaces, and then there are few sizes.
- * Those of one size are linked with each other, as a set of a million takes long to grow.
+ * Orders spaces by entry count. Only the distinct counts are sorted, which are few even for a million spaces. Spaces of
+ * one count form a linked list, because a large Set is slow to grow.
  */
 class SpacesBySize {
-  /** The one that came last to each size. */
+  /** The head of the list for each count. */
   readonly #bySize = new ReleasingMap<number, AnswerSpace>();
 
-  /** `space` had `before` answers, and has another number now; 0 is none. */
+  /** Moves `space`, which had `before` entries, to the list for its current count. */
   changed(space: AnswerSpace, before: number): void {
     if (before > 0) this.#unlink(space, before);
     if (space.count > 0) this.#link(space);
   }
 
-  /** The largest first. */
+  /** Largest first. */
   *[Symbol.iterator](): Generator<AnswerSpace> {
     const sizes = [...this.#bySize.keys()].sort((one, other) => other - one);
     for (const size of sizes) {

@@ -1,9 +1,9 @@
 /**
- * Which answers there are, without their text and their vectors: 64 bytes for each, outside of the heap.
+ * The table of cache entries, without texts or vectors. It takes 64 bytes per entry, outside the JavaScript heap.
  *
  *   row, 14 words:   id (4) | space | since | by id (3) | by question (3) | of its space (2)
  *
- * The number of the row is also that of the vector. A row is used again when its answer is gone.
+ * The row number also identifies the entry's vector. Rows of deleted entries are reused.
  */
 import { escapedId, placePrefix, type AnswerPlace } from "./answer-place.ts";
 import { AnswerSpaces, type AnswerSpace } from "./answer-spaces.ts";
@@ -12,9 +12,9 @@ import { compareTexts, ID_WORDS, idHash, RowIds } from "./row-ids.ts";
 import { RowTrees } from "./row-trees.ts";
 import { NO_ROW, WordRows } from "./word-rows.ts";
 
-/** 0: the row is free. */
+/** This word is 0 in a free row. */
 const SPACE = ID_WORDS;
-/** Of a free row: the next free one. */
+/** The table's `time` when the entry was added. In a free row, the next free row. */
 const SINCE = SPACE + 1;
 const BY_ID = SINCE + 1;
 const BY_QUESTION = BY_ID + 3;
@@ -36,30 +36,29 @@ export class AnswerTable {
   readonly #ofSpace = new SpaceRows(this.#rows, OF_SPACE);
   #count = 0;
   #firstFree = NO_ROW;
-  /** Of the newest answer; begins anew behind 2^32. */
+  /** A logical clock that counts added entries and wraps at 2^32. */
   #time = 0;
 
   get count(): number {
     return this.#count;
   }
 
-  /** By the most answers that it has had; without the places, and ids that are no UUIDs. */
+  /** Follows the peak entry count. Excludes namespaces and IDs that are not UUIDs. */
   get usedBytes(): number {
     return this.#rows.usedBytes + this.#byId.usedBytes + this.#byQuestion.usedBytes;
   }
 
-  /** For `wasThere`. */
   get time(): number {
     return this.#time;
   }
 
-  /** The row of the answer, or NO_ROW. `prefix`: of its place. */
+  /** Returns the entry's row, or NO_ROW. `prefix` is the key prefix of its namespace. */
   find(prefix: string, id: string): number {
     const row = this.#byId.first(idHash(id), (other) => this.#compare(other, prefix, id) < 0);
     return row !== NO_ROW && this.#compare(row, prefix, id) === 0 ? row : NO_ROW;
   }
 
-  /** `question`: as `plainQuestion` makes it; null: too long. The answer is not there yet. */
+  /** Adds an entry that is not in the table. `question` comes from `plainQuestion`, or is null if too long. */
   add(
     prefix: string,
     id: string,
@@ -79,7 +78,7 @@ export class AnswerTable {
   }
 
   remove(row: number): void {
-    // First: the trees find it by its id and its place.
+    // Must come first: the trees locate the row by its ID and namespace.
     this.#byId.remove(row);
     if (this.#rows.get(row, BY_QUESTION) !== NO_QUESTION) this.#byQuestion.remove(row);
     const space = this.spaceOf(row);
@@ -92,13 +91,13 @@ export class AnswerTable {
     this.#count--;
   }
 
-  /** Whether the answer of this row is one of `space`, and was there at `time`. */
+  /** Whether the row holds an entry of `space` that already existed at `time`. */
   wasThere(row: number, space: AnswerSpace, time: number): boolean {
     const isOfSpace = this.spaces.byNumber(this.#rows.get(row, SPACE)) === space;
     return isOfSpace && ((time - this.#rows.get(row, SINCE)) | 0) >= 0;
   }
 
-  /** The next younger answer of the same space, or NO_ROW. */
+  /** The next newer entry of the same space, or NO_ROW. */
   after(row: number): number {
     return this.#ofSpace.after(row);
   }
@@ -115,7 +114,7 @@ export class AnswerTable {
     return this.spaceOf(row).prefix + escapedId(this.idOf(row));
   }
 
-  /** Those with this id, wherever they are. */
+  /** The rows with this ID, in any namespace. */
   *byId(id: string): Generator<number> {
     const trees = this.#byId;
     for (let row = trees.first(idHash(id)); row !== NO_ROW; row = trees.after(row)) {
@@ -123,7 +122,7 @@ export class AnswerTable {
     }
   }
 
-  /** Those to this question, as `plainQuestion` makes it, and perhaps to others. The newest first: its id is the greatest. */
+  /** The rows for a question from `plainQuestion`, newest (greatest ID) first. May include hash collisions. */
   *byQuestion(place: AnswerPlace, question: string): Generator<number> {
     const trees = this.#byQuestion;
     const prefix = placePrefix(place);
@@ -140,7 +139,7 @@ export class AnswerTable {
   #take(): number {
     this.#count++;
     const row = this.#firstFree;
-    // Without free ones, all up to the count are in use.
+    // If no row is free, all rows up to the count are in use.
     if (row === NO_ROW) return this.#count;
     this.#firstFree = this.#rows.get(row, SINCE);
     return row;
@@ -148,7 +147,7 @@ export class AnswerTable {
 }
 
 /**
- * The answers of each space, the oldest first: a chain through the rows of the table.
+ * A doubly linked list of each space's entries, oldest first, stored in the table's rows.
  *
  *   words of a row, from `first` on:   next row | row before
  */
@@ -180,7 +179,6 @@ class SpaceRows {
     else this.#rows.set(next, this.#previous, previous);
   }
 
-  /** The next younger one of its space, or NO_ROW. */
   after(row: number): number {
     return this.#rows.get(row, this.#next);
   }

@@ -1,4 +1,4 @@
-/** What is asked of the answers that a node knows. */
+/** The query interface of a node's semantic cache index. */
 import type { DurationCounts } from "../../platform/os/duration-counts.ts";
 import type { AnswerPlace } from "./answer-place.ts";
 
@@ -6,7 +6,6 @@ import type { AnswerPlace } from "./answer-place.ts";
 export const PLACES_LOOKED_AT_MAX = 10_000;
 
 export interface FoundAnswer {
-  /** Its key, as `answerKey` writes it. */
   readonly key: string;
   readonly id: string;
   /** Cosine of the embeddings in full precision, from -1 to 1. */
@@ -15,26 +14,27 @@ export interface FoundAnswer {
 
 export interface PlaceMember {
   readonly key: string;
-  /** False: its time is up, and it is not removed yet. */
+  /** False if the entry has expired but has not been removed yet. */
   readonly isLiving: boolean;
 }
 
 export interface PlaceFacts {
   readonly place: AnswerPlace;
   readonly count: number;
-  /** Of the embeddings that most of them have. */
+  /** The dimensions of most of the entries. */
   readonly dimensions: number;
 }
 
 export interface AnswersView {
   /**
-   * Resolves when all answers are known that are there now, by their text; their vectors may follow. What is asked at once, below, may lack some that were written lately, or all
-   * while a node that has just started reads them. Rejects with an AnswersError, as searches do, when that takes too long.
+   * Resolves once all current entries are in the table; their vectors may follow later. Until then, the synchronous
+   * methods may miss recent entries, or all entries just after a start. Rejects with an `AnswersError` on timeout, as
+   * searches do.
    */
   ready(): Promise<void>;
   /**
-   * The nearest that are there now, best first; at most `count`. Nothing for a place or a number of dimensions without answers.
-   * `similarityMin`: less similar ones are not looked for behind those that have expired.
+   * The at most `count` nearest live entries, best first. When more candidates are needed to replace expired ones,
+   * those below `similarityMin` are not considered.
    */
   nearest(
     place: AnswerPlace,
@@ -42,46 +42,52 @@ export interface AnswersView {
     count: number,
     similarityMin?: number,
   ): Promise<readonly FoundAnswer[]>;
-  /** All that are at least so similar, each looked at, in no order. */
+  /** All entries with at least this similarity, from an exhaustive scan, in no particular order. */
   within(
     place: AnswerPlace,
     embedding: Float32Array,
     similarityMin: number,
   ): Promise<readonly FoundAnswer[]>;
   /**
-   * How similar to some answers, taken from all over these places, the nearest other one is. Those to the same question, or with the
-   * same text, are no others. The places are given by size, the largest first.
+   * Samples entries from these namespaces and returns each one's similarity to its nearest other entry. Entries with
+   * the same question or response do not count as other. `places` must be sorted largest first.
    */
   nearestOthers(places: readonly AnswerPlace[]): Promise<readonly number[]>;
-  /** The key of the answer to this very question, but for blanks and capitals; the newest, whose id is the greatest: UUIDs of version 7 begin with their time. */
+  /**
+   * The key of the newest entry for this question, ignoring white space and case. The newest has the greatest ID, since
+   * UUIDv7 starts with the time.
+   */
   toQuestion(place: AnswerPlace, question: string): string | null;
-  /** The key of the answer with this id, wherever it is. */
+  /** The key of the entry with this ID, in any namespace. */
   byId(id: string): string | null;
-  /** Null for a place without answers. */
+  /** Null for an empty namespace. */
   dimensionsOf(place: AnswerPlace): number | null;
-  /** An answer of the place with as many dimensions that the keyspace has now; null: none is known. */
+  /** An entry of the namespace with these dimensions that is now in the keyspace; null if none is known. */
   memberOf(place: AnswerPlace, dimensions: number): PlaceMember | null;
-  /** Nothing has changed that is not known here. */
+  /** True if the index reflects every applied change. */
   readonly isCurrent: boolean;
-  /** Grows whenever an answer may have come or gone at this node. */
+  /** Increases whenever an entry may have been added or removed on this node. */
   readonly changeCount: number;
-  /** The largest first, by answers with as many dimensions. Made while they are gone through, at once: there can be a million, of which few are wanted. */
+  /**
+   * The namespaces, ordered by their largest space, largest first. The iteration is lazy, as there can be a million,
+   * and must be synchronous.
+   */
   places(): Iterable<PlaceFacts>;
   readonly count: number;
 }
 
-/** For metrics: reading it begins nothing. */
+/** Figures for metrics. Reading them does not start the index. */
 export interface AnswersFacts {
   readonly knownAnswers: number;
   readonly knownPlaces: number;
-  /** What it takes to find them by id and question. */
+  /** Memory for lookups by ID and question. */
   readonly tableBytes: number;
-  /** What their vectors take in the thread that searches. */
+  /** Memory for the vectors. */
   readonly vectorBytes: number;
-  /** Threads that were lost with all vectors. */
+  /** The number of times that the vector thread was lost. */
   readonly vectorLosses: number;
-  /** Why searches by meaning are refused for now; null: they are not. */
+  /** Why similarity searches are currently refused, or null. */
   readonly searchRefusal: string | null;
-  /** Of searches by meaning. */
+  /** Durations of similarity searches. */
   readonly searchDurations: DurationCounts;
 }

@@ -1,14 +1,14 @@
-/** Why nothing is said about answers. Asked again a little later, most of it passes. */
+/** Why the index cannot serve a request. Most causes are temporary. */
 export type AnswersErrorCode =
-  /** The keyspace is still being looked through for them. */
+  /** The index is still being built. */
   | "STILL_READING"
-  /** The thread with their vectors has not answered in time. */
+  /** The vector thread did not reply in time. */
   | "TOO_SLOW"
-  /** The thread with their vectors is lost again and again. */
+  /** The vector thread keeps crashing. */
   | "NO_VECTORS"
-  /** Too many searches are under way. */
+  /** Too many searches are running. */
   | "BUSY"
-  /** The node stops. */
+  /** The node is stopping. */
   | "CLOSED";
 
 export class AnswersError extends Error {

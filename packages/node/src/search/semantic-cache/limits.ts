@@ -1,28 +1,28 @@
-/** Every limit of the index of answers. */
+/** Limits of the semantic cache index. */
 export interface AnswerLimits {
-  /** One turn of the event loop gives so much time to reading answers, or to comparing them; the rest waits for the next. */
+  /** Time per event loop tick for reading or comparing entries. */
   readonly sliceMs: number;
-  /** Answers of one node that can be found; more are kept and not found. Also how many keys may wait to be looked at. */
+  /** Entries that one node indexes; further entries are stored but not found. Also limits the queue of changed keys. */
   readonly answersMax: number;
-  /** Places and numbers of dimensions that they may belong to. */
+  /** Maximum number of spaces (pairs of namespace and dimensions). */
   readonly spacesMax: number;
-  /** Answers times dimensions of a place, up to which it is searched without the thread with the vectors. */
+  /** Entries times dimensions, up to which a space is searched on the main thread. */
   readonly nearNumbersMax: number;
-  /** What the thread with the vectors has been sent and has not taken: the next waits in the keyspace. */
+  /** Bytes sent to the vector thread and not yet acknowledged. Further vectors wait in the keyspace. */
   readonly sentBytesMax: number;
-  /** Longer questions are found by what they mean alone. */
+  /** Longer questions match only by similarity. */
   readonly questionBytesMax: number;
-  /** Answers to one question that are looked at, the newest first. One behind so many that have just ended is found by what it means alone. */
+  /** Entries checked for one question, newest first. An entry behind this many expired ones matches only by similarity. */
   readonly sameQuestionsMax: number;
   readonly searchesMax: number;
-  /** Answers that a query compares in full precision where their compact forms are too alike. Among more it may not find the very nearest. */
+  /** Candidates that a query rescores when their compact forms are too alike. Beyond this, it may miss the nearest. */
   readonly rivalsMax: number;
-  /** So long a search waits for answers that are still being read, and for the thread. One for all that are similar may take longer. */
+  /** How long a search waits for indexing and for the thread. `within` may take longer while it makes progress. */
   readonly searchMsMax: number;
-  /** Answers of which the nearest others are looked for at once, and for how long; then it is left at those that were found. */
+  /** Sample size and time limit of `nearestOthers`, which returns a partial result on timeout. */
   readonly comparedMax: number;
   readonly comparingMsMax: number;
-  /** Pause before a lost thread is started anew; four times as long after each loss, up to the second one. */
+  /** Delay before a lost thread is restarted. It quadruples with each loss, up to `restartDelayMsMax`. */
   readonly restartDelayMs: number;
   readonly restartDelayMsMax: number;
 }
@@ -31,7 +31,7 @@ export const DEFAULT_ANSWER_LIMITS: AnswerLimits = {
   sliceMs: 1,
   answersMax: 2 ** 23,
   spacesMax: 2 ** 20,
-  // Some 0.1 ms: 4,096 answers of 384 dimensions, 1,024 of 1,536.
+  // About 0.1 ms per search: 4,096 entries of 384 dimensions, or 1,024 of 1,536.
   nearNumbersMax: 1536 * 1024,
   sentBytesMax: 8 * 1024 * 1024,
   questionBytesMax: 64 * 1024,

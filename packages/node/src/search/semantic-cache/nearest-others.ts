@@ -1,6 +1,6 @@
 /**
- * How near different answers are to each other. A question that is as near to an answer as another answer is may well be another
- * question: whoever takes that for a hit gives a wrong answer.
+ * Measures how near distinct entries are to each other. A query that is only that near to an entry may well be a
+ * different question, so treating it as a hit risks a wrong response.
  */
 import type { EventLoop } from "../../platform/os/event-loop.ts";
 import type { AnswerPlace } from "./answer-place.ts";
@@ -26,9 +26,9 @@ export interface Sample {
   readonly question: number;
 }
 
-/** The nearest is the answer itself; the next ones may say the same. */
+/** Neighbours fetched per sample. The nearest is the entry itself, and the next ones may be duplicates. */
 const LOOKED_AT = 8;
-/** Searches that are under way at once: what others search for waits for no more. */
+/** Concurrent searches, which bounds the delay for other queries. */
 const SEARCHES = 4;
 
 export class NearestOthers {
@@ -39,7 +39,7 @@ export class NearestOthers {
     this.#ports = ports;
   }
 
-  /** See AnswersView. */
+  /** See `AnswersView.nearestOthers`. */
   find(places: readonly AnswerPlace[]): Promise<readonly number[]> {
     return this.#alone(() => this.#compare(places));
   }
@@ -81,7 +81,7 @@ export class NearestOthers {
     }
   }
 
-  /** The smallest place first: what it has not got is left for the others. */
+  /** Starts with the smallest namespace, so that its unused share goes to the others. */
   async #compare(places: readonly AnswerPlace[]): Promise<readonly number[]> {
     const { search, limits, loop } = this.#ports;
     const endsAtMs = loop.nowMs() + limits.comparingMsMax;
@@ -107,13 +107,13 @@ export class NearestOthers {
     for (let first = 0; first < items.length && loop.nowMs() < endsAtMs; first += SEARCHES) {
       const some = items.slice(first, first + SEARCHES);
       found.push(...(await Promise.all(some.map((item) => this.#nearestOther(sampleOf(item))))));
-      // Small places are searched in this thread.
+      // Yields to the event loop, because small namespaces are searched on this thread.
       await new Promise<void>((resolve) => loop.soon(resolve));
     }
     return found;
   }
 
-  /** Null: it is gone, or there is no other one near. */
+  /** Returns null if the entry is gone or has no distinct neighbour. */
   async #nearestOther(own: Sample | null): Promise<number | null> {
     if (own === null) return null;
     const near = await this.#ports.search.nearest(own.place, own.embedding, LOOKED_AT);
@@ -129,7 +129,7 @@ export class NearestOthers {
     const value = stored.living(key);
     const answer = value === null ? null : readAnswer(value);
     if (value === null || answer === null) return null;
-    // One that is too long to be looked for is the same as no other.
+    // A question that is too long to index counts as unique.
     const question = textHash(plainQuestionIn(value, limits.questionBytesMax) ?? key);
     return { place, embedding: answer.embedding, text: textHash(answer.answer), question };
   }

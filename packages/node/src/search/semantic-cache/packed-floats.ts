@@ -1,9 +1,11 @@
 /**
- * Numbers of 32 bits in 28, without any loss: the exponents of an embedding lie near each other.
+ * Packs float32 values losslessly into about 28 bits each, using the fact that an embedding's exponents are close
+ * together.
  *
  *   | sign and fraction, 3 bytes each | how far the exponent is below the greatest, 4 bits each | far exponents, a byte each |
  *
- * Of two distances the first has the lower half of their byte. 15 says that the exponent is the next of the far ones, as that of a zero is.
+ * The first of two distances is in the low half of their byte. A distance of 15 means that the exponent is the next far
+ * exponent, as for a zero.
  */
 
 const REST_BYTES = 3;
@@ -12,7 +14,7 @@ const EXPONENT_SHIFT = 23;
 const SIGN = 1 << 31;
 const FRACTION = 0x7f_ffff;
 
-/** What has to be known to unpack them. */
+/** The parameters needed for unpacking. */
 export interface Packing {
   readonly greatestExponent: number;
   readonly farCount: number;
@@ -25,7 +27,7 @@ export function packedBytes(count: number, farCount: number): number {
 export function packingOf(numbers: Float32Array): Packing {
   const words = wordsOf(numbers);
   const count = words.length;
-  // Without their signs the bits are in the order of their exponents.
+  // Without the sign, the bit patterns sort by exponent.
   let greatest = 0;
   let least = ~SIGN;
   for (let place = 0; place < count; place++) {
@@ -42,7 +44,7 @@ export function packingOf(numbers: Float32Array): Packing {
   return { greatestExponent, farCount };
 }
 
-/** Writes `packedBytes` from `start` on. */
+/** Writes `packedBytes` bytes at `start`. */
 export function packFloats(
   numbers: Float32Array,
   { greatestExponent, farCount }: Packing,
@@ -52,7 +54,7 @@ export function packFloats(
   const words = wordsOf(numbers);
   const count = words.length;
   const view = new DataView(bytes.buffer, bytes.byteOffset + start, packedBytes(count, farCount));
-  // Four bytes are written quicker than three; what comes next takes the place of the last one.
+  // Writing four bytes is faster than three; the next write overwrites the fourth.
   for (let place = 0, at = 0; place < count; place++, at += REST_BYTES) {
     const word = words[place];
     view.setInt32(at, ((word & SIGN) >>> 8) | (word & FRACTION), true);
@@ -73,7 +75,7 @@ export function packFloats(
   }
 }
 
-/** Fills `numbers`. False: these bytes were not packed in this way, and the numbers mean nothing. */
+/** Fills `numbers`. Returns false if the bytes are invalid, which leaves garbage in `numbers`. */
 export function unpackFloats(
   bytes: Uint8Array,
   start: number,
@@ -92,7 +94,7 @@ export function unpackFloats(
     let exponent = greatestExponent - (distances & FAR);
     if ((distances & FAR) === FAR) exponent = farAt < end ? view.getUint8(farAt++) : -1;
     if (exponent < 0) return false;
-    // Four bytes are read quicker than three, and the distances always follow.
+    // Reading four bytes is faster than three, and stays in bounds because the distances follow.
     const rest = view.getInt32(at, true);
     words[place] = ((rest << 8) & SIGN) | (exponent << EXPONENT_SHIFT) | (rest & FRACTION);
   }

@@ -1,4 +1,7 @@
-/** The ids of answers, in four words of their rows: they are UUIDs. Somebody may have written others by hand, which are kept as text. */
+/**
+ * Stores entry IDs, which are UUIDs, in four words of their rows. Other IDs, from hand-written keys, are kept as
+ * strings.
+ */
 import { randomBytes } from "node:crypto";
 import { textHash } from "./question.ts";
 import type { WordRows } from "./word-rows.ts";
@@ -8,12 +11,12 @@ const UUID_LENGTH = 36;
 const DASH = 0x2d;
 const DIGITS_OF_WORD = 8;
 const DIGITS = Buffer.from("0123456789abcdef");
-/** Odd, and nobody else's: whoever writes ids by hand can not make many fall into one tree. */
+/** Secret odd multipliers, so that a client cannot choose IDs that fall into one tree. */
 const FACTORS = Array.from({ length: ID_WORDS }, () => randomBytes(4).readInt32LE() | 1);
 
-/** Of the UUID that was read last. */
+/** The output of `readUuid`. */
 const words = new Uint32Array(ID_WORDS);
-/** Where one is written: a text that is put together of twenty takes longer. */
+/** Scratch space for formatting a UUID, which is faster than string concatenation. */
 const text = Buffer.alloc(UUID_LENGTH, DASH);
 
 export class RowIds {
@@ -21,7 +24,7 @@ export class RowIds {
   readonly #first: number;
   readonly #others = new Map<number, string>();
 
-  /** `first`: of the words that are for them. */
+  /** `first` is the index of the first ID word in a row. */
   constructor(rows: WordRows, first: number) {
     this.#rows = rows;
     this.#first = first;
@@ -51,7 +54,7 @@ export class RowIds {
     return text.toString("latin1");
   }
 
-  /** As their texts compare. */
+  /** Orders rows by the text of their IDs. */
   compare(one: number, other: number): number {
     if (this.#others.has(one) || this.#others.has(other)) {
       return compareTexts(this.get(one), this.get(other));
@@ -73,18 +76,18 @@ export function compareTexts(one: string, other: string): number {
   return one < other ? -1 : 1;
 }
 
-/** 31 bits. */
+/** A 31-bit hash. */
 export function idHash(id: string): number {
   if (!readUuid(id)) return textHash(id);
   let sum = 0;
   for (let word = 0; word < ID_WORDS; word++) {
     sum = (sum + Math.imul(words[word], FACTORS[word])) | 0;
   }
-  // Trees go by the lowest bits, and a product mixes into the highest.
+  // Trees are chosen by the low bits, whereas multiplication mixes into the high bits.
   return (sum ^ (sum >>> 15)) >>> 1;
 }
 
-/** Into `words`; false: it is none. */
+/** Parses into `words`. Returns false if `id` is not a UUID. */
 function readUuid(id: string): boolean {
   if (id.length !== UUID_LENGTH) return false;
   let value = 0;
@@ -103,7 +106,7 @@ function readUuid(id: string): boolean {
   return true;
 }
 
-/** Small letters only: an id is what it was. */
+/** Accepts lower case only, so that formatting gives back the same ID. */
 function digitOf(code: number): number {
   if (code >= 0x30 && code <= 0x39) return code - 0x30;
   return code >= 0x61 && code <= 0x66 ? code - 0x57 : -1;

@@ -1,20 +1,21 @@
 /**
- * Finds rows by a hash: as many trees as rows, each linked through the rows themselves. With each new row one tree is divided (linear
- * hashing), so that nobody ever waits for all of them to be laid out anew.
+ * A hash index over rows, with one tree per bucket, linked through the rows themselves. Each added row splits at most
+ * one bucket (linear hashing), so the index is never rehashed all at once.
  *
- *   words of a row, from `first` on:   hash | the rows before it | the rows behind it
+ *   words of a row, from `first` on:   hash | left child | right child
  *
- * Most trees have a row or two. But a million answers can be to one question, and the newest is wanted: so they are ordered, and kept
- * shallow by chance (treaps). Hashes are compared from their lowest bit up, so that what a division moves stands at the end of its tree.
+ * Most buckets have a row or two, but a million entries may share a question, and lookups need the newest. Buckets are
+ * therefore treaps. Hashes are compared from the lowest bit up, so that the rows that a split moves are at the end of
+ * their tree.
  */
 import { randomInt } from "node:crypto";
 import { mixedNumber } from "../../engine/vectors/mixed-number.ts";
 import { NO_ROW, WordRows } from "./word-rows.ts";
 
-/** Of two rows with the same hash; below 0: `one` comes first. It may not change while they are in the trees. */
+/** Orders rows with equal hashes; negative if `one` comes first. The order must not change while they are indexed. */
 export type RowOrder = (one: number, other: number) => number;
 
-/** Nobody else's: whoever writes answers can not make a tree deep. What is found does not depend on it. */
+/** A secret seed for the priorities, so that a client cannot make a tree deep. Results do not depend on it. */
 const SEED = randomInt(2 ** 31);
 
 export class RowTrees {
@@ -26,7 +27,7 @@ export class RowTrees {
   readonly #roots = new WordRows(1);
   #treeCount = 1;
   #rowCount = 0;
-  /** The second part of what was split last. */
+  /** The second result of the last `#split`. */
   #rest: number = NO_ROW;
 
   constructor(rows: WordRows, first: number, order: RowOrder) {
@@ -38,7 +39,7 @@ export class RowTrees {
     this.#roots.set(0, 0, NO_ROW);
   }
 
-  /** Beside the rows. */
+  /** Excludes the rows. */
   get usedBytes(): number {
     return this.#roots.usedBytes;
   }
@@ -57,7 +58,7 @@ export class RowTrees {
     this.#rowCount--;
   }
 
-  /** The first row with this hash, or NO_ROW. `isPassed`: true of all that stand before some place in the order, which do not count. */
+  /** The first row with this hash, or NO_ROW. `isPassed` skips rows, and must be true for a prefix of the order. */
   first(hash: number, isPassed?: (row: number) => boolean): number {
     let found = NO_ROW;
     let row = this.#roots.get(this.#treeOf(hash), 0);
@@ -70,7 +71,7 @@ export class RowTrees {
     return found;
   }
 
-  /** The next one with the hash of `row`. */
+  /** The next row with the same hash. */
   after(row: number): number {
     return this.first(this.#hashOf(row), (other) => !this.#isBefore(row, other));
   }
@@ -84,7 +85,7 @@ export class RowTrees {
     return (byHash || this.#order(one, other) || one - other) < 0;
   }
 
-  /** By as many of the lowest bits as there are trees for; one bit less where the tree is not divided yet. */
+  /** Uses as many low bits as the bucket count needs, or one fewer if that bucket has not been split yet. */
   #treeOf(hash: number): number {
     const mask = (1 << (32 - Math.clz32(this.#treeCount - 1))) - 1;
     const tree = hash & mask;
@@ -99,7 +100,7 @@ export class RowTrees {
     this.#roots.set(added, 0, this.#rest);
   }
 
-  // ---- each takes trees by their roots, and returns a root -------------------------------------------------------
+  // ---- treap operations: each takes roots and returns a root ----
 
   #with(root: number, row: number): number {
     if (root === NO_ROW || isAbove(row, root)) {
@@ -119,7 +120,7 @@ export class RowTrees {
     return this.#link(root, side, this.#without(rows.get(root, side), row));
   }
 
-  /** The first rows, as far as `isKept`; the others are `#rest`. */
+  /** Returns the leading rows for which `isKept` holds, and leaves the others in `#rest`. */
   #split(root: number, isKept: (row: number) => boolean): number {
     if (root === NO_ROW) {
       this.#rest = NO_ROW;
@@ -147,7 +148,7 @@ export class RowTrees {
   }
 }
 
-/** By the lowest bit in which they differ. */
+/** Compares by the lowest differing bit. */
 function compareHashes(one: number, other: number): number {
   const differing = one ^ other;
   if (differing === 0) return 0;

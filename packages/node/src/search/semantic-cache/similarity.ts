@@ -1,6 +1,6 @@
-/** How similar two embeddings are, in full precision. */
+/** Full-precision similarity of embeddings. */
 
-/** The cosine, from -1 to 1. `other` has as many dimensions, or goes on with something else. Not a number where one has no direction. */
+/** The cosine, from -1 to 1; NaN if either vector is zero or not finite. Extra elements of `other` are ignored. */
 export function cosine(one: Float32Array, other: Float32Array): number {
   let product = 0;
   let ownSquares = 0;
@@ -15,7 +15,7 @@ export function cosine(one: Float32Array, other: Float32Array): number {
   return Math.max(-1, Math.min(1, product / Math.sqrt(ownSquares * otherSquares)));
 }
 
-/** Zero has none, nor has what is not finite. */
+/** False for a zero or non-finite vector. */
 export function hasDirection(embedding: Float32Array): boolean {
   const squares = squaredLength(embedding);
   return squares > 0 && squares < Infinity;
@@ -23,7 +23,7 @@ export function hasDirection(embedding: Float32Array): boolean {
 
 export function squaredLength(embedding: Float32Array): number {
   let squares = 0;
-  // By their places: `for of` makes an object of each number.
+  // An indexed loop, because `for of` allocates an object per number.
   for (let place = 0; place < embedding.length; place++) {
     squares += embedding[place] * embedding[place];
   }

@@ -1,25 +1,25 @@
-/** Answers as the keyspace has them now. Bytes are valid until it changes. */
+/** Reads cache entries from the keyspace. Returned bytes are valid until the keyspace changes. */
 import { ValueType, type EntryRef, type KeyspaceApi } from "@ferrite/storage";
 import type { ShardsView } from "../../engine/commands/views/shards-view.ts";
 import { byteString, writeByteString } from "../../engine/resp/byte-strings.ts";
 import { ANSWER_PREFIX } from "./answer-place.ts";
 
 export interface StoredState {
-  /** Of the state that serves now. */
+  /** The keyspace of the current state. */
   readonly keyspace: KeyspaceApi;
   logicalNowMs(): number;
 }
 
-/** Before all time: what has expired is there until it is removed. */
+/** A lookup at this time also finds expired keys that have not been removed. */
 const NEVER_MS = 0;
-/** Where names are written that are looked for; longer ones get memory of their own. */
+/** Scratch space for key names; longer names are allocated. */
 const NAME = Buffer.alloc(1024);
 /** These events leave the value as it is. */
 const KEEPING: ReadonlySet<string> = new Set(["new", "expire", "persist"]);
 const PREFIX = Buffer.from(ANSWER_PREFIX);
-/** Keys that are looked at without looking at the clock. */
+/** Keys scanned between checks of the clock. */
 const KEYS_AT_ONCE = 64;
-/** Where one key in a hundred is an answer, this misses them once in a hundred times. */
+/** If 1% of the keys are entries, a sample of this size misses them with a probability below 1%. */
 const SAMPLED_KEYS = 500;
 
 export class StoredAnswers {
@@ -31,19 +31,19 @@ export class StoredAnswers {
     this.#shards = shards;
   }
 
-  /** Null: there is none, it has expired, or its slot belongs to another shard. */
+  /** Returns null if the key is missing, has expired, or is in a slot of another shard. */
   living(key: string): Buffer | null {
     const slots = this.#shards?.slots;
     if (slots?.hasHiddenKeys && slots.hides(Buffer.from(key, "latin1"), 0, key.length)) return null;
     return this.#value(key, this.#state.logicalNowMs());
   }
 
-  /** Also one whose time is up, as long as it is not removed: that is heard of. */
+  /** Like `living`, but includes hidden and expired keys. The removal of those is reported as a key change. */
   present(key: string): Buffer | null {
     return this.#value(key, NEVER_MS);
   }
 
-  /** Visits some keys that may be of answers, and returns the next cursor. 0: those were the last. */
+  /** Visits some keys with the entry prefix and returns the next cursor, or 0 at the end. */
   walk(cursor: bigint, visit: (key: string) => void): bigint {
     const { keyspace } = this.#state;
     return keyspace.scan(cursor, KEYS_AT_ONCE, NEVER_MS, (ref) => {
@@ -51,7 +51,7 @@ export class StoredAnswers {
     });
   }
 
-  /** Whether many keys are of answers, by a sample. */
+  /** Whether a random sample of keys contains an entry. */
   areMany(random: () => number): boolean {
     const { keyspace } = this.#state;
     for (let count = 0; count < SAMPLED_KEYS; count++) {
@@ -86,7 +86,7 @@ export function changedAnswerKey(
   return byteString(buffer, start, end);
 }
 
-/** Whether `buffer[start, end)` begins as keys of answers do. */
+/** Whether `buffer[start, end)` has the prefix of entry keys. */
 function mayBeAnswerKey(buffer: Uint8Array, start: number, end: number): boolean {
   if (end - start <= PREFIX.length) return false;
   for (let place = 0; place < PREFIX.length; place++) {

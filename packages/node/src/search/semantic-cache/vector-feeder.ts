@@ -1,6 +1,6 @@
 /**
- * Sends the vectors of answers to their thread, which takes longer to take them than the table to know of them. They stay in the
- * keyspace until it has room. What somebody searches comes first, small places before large ones.
+ * Sends the vectors of entries to the vector thread, which is slower than the table. Unsent vectors stay in the
+ * keyspace. Spaces that are being searched go first, smallest first.
  */
 import type { EventLoop } from "../../platform/os/event-loop.ts";
 import { copyEmbedding, DIMENSIONS_MAX } from "./answer-record.ts";
@@ -14,7 +14,7 @@ import type { StoredAnswers } from "./stored-answers.ts";
 import type { VectorsThread } from "../worker/vectors-thread.ts";
 
 export interface FeederPorts {
-  /** Another one when all answers have been forgotten. */
+  /** The table is replaced when the index is rebuilt. */
   table(): AnswerTable;
   readonly thread: VectorsThread;
   readonly stored: StoredAnswers;
@@ -24,7 +24,7 @@ export interface FeederPorts {
 
 interface Search {
   readonly space: AnswerSpace;
-  /** Of the table, when it was asked for. */
+  /** The table's `time` when the search started. */
   readonly time: number;
   readonly resolve: () => void;
   readonly reject: (error: AnswersError) => void;
@@ -34,12 +34,12 @@ export class VectorFeeder {
   readonly #ports: FeederPorts;
   readonly #embedding = new Float32Array(DIMENSIONS_MAX);
   #searches: Search[] = [];
-  /** Spaces with new answers, in the order in which they came. */
+  /** A FIFO queue of spaces with new entries. */
   #firstInLine: AnswerSpace | null = null;
   #lastInLine: AnswerSpace | null = null;
-  /** Counts the threads: a new one has nothing. */
+  /** The thread's generation. A new generation has no vectors. */
   #thread = 1;
-  /** Spaces from this number on have had nothing sent to the new thread, unless they were asked for; 0: there are none. */
+  /** The next space number to resend after the thread was lost; 0 if none is left. */
   #lostFrom = 0;
   #isPlanned = false;
 
@@ -47,24 +47,23 @@ export class VectorFeeder {
     this.#ports = ports;
   }
 
-  /** Some vectors are still to be sent. */
   get isBehind(): boolean {
     return this.#next() !== null;
   }
 
-  /** `row` is the youngest of `space`. */
+  /** `row` must be the newest entry of `space`. */
   added(space: AnswerSpace, row: number): void {
     if (this.#unsentOf(space) === NO_ROW) space.unsent = row;
     this.#putInLine(space);
   }
 
-  /** `row` is about to leave `space`. */
+  /** Call before `row` is removed from `space`. */
   leaves(space: AnswerSpace, row: number): void {
     if (this.#unsentOf(space) === row) space.unsent = this.#ports.table().after(row);
     this.#ports.thread.remove(space.number, row);
   }
 
-  /** Resolves when the thread was sent all vectors that the space has now. Rejects when there will be no thread for a while. */
+  /** Resolves once all current vectors of the space have been sent. Rejects while the thread is unavailable. */
   sent(space: AnswerSpace): Promise<void> {
     const refusal = this.#refusal();
     if (refusal !== null) return Promise.reject(refusal);
@@ -76,12 +75,12 @@ export class VectorFeeder {
     });
   }
 
-  /** The thread has room again. */
+  /** Call when the thread's queue has room again. */
   goOn(): void {
     this.#plan();
   }
 
-  /** All vectors that were sent are gone with the thread. */
+  /** Call when the thread was lost with all its vectors. */
   lost(): void {
     this.#thread++;
     this.#lostFrom = 1;
@@ -103,7 +102,7 @@ export class VectorFeeder {
     this.forget();
   }
 
-  /** The table is another one. Who waits has to look there. */
+  /** Call when the table was replaced. Waiting searches resolve and must retry with the new table. */
   forget(): void {
     this.#thread++;
     this.#lostFrom = 0;
@@ -123,7 +122,7 @@ export class VectorFeeder {
     });
   }
 
-  /** For this part of a slice, and one vector at least; the rest is done by itself. */
+  /** Sends for this share of a time slice, and at least one vector. Schedules the rest. */
   work(share: number): void {
     const { thread, limits, loop } = this.#ports;
     const endsAtMs = loop.nowMs() + limits.sliceMs * share;
@@ -138,14 +137,14 @@ export class VectorFeeder {
     if (space !== null && thread.hasRoom) this.#plan();
   }
 
-  /** The oldest vector that is still to be sent. */
+  /** Sends the oldest unsent vector of the space. */
   #send(space: AnswerSpace): void {
     const { thread, stored } = this.#ports;
     const table = this.#ports.table();
     const row = space.unsent;
     space.unsent = table.after(row);
     const value = stored.present(table.keyOf(row));
-    // Something else may stand there by now: the table is about to hear of it.
+    // The value may have changed; the table will process that change soon.
     const dimensions = value === null ? 0 : copyEmbedding(value, this.#embedding);
     if (dimensions !== space.dimensions) return;
     const embedding = this.#embedding.subarray(0, dimensions);
@@ -164,7 +163,7 @@ export class VectorFeeder {
     return unsent === NO_ROW || !this.#ports.table().wasThere(unsent, space, time);
   }
 
-  // ---- whose turn it is -----------------------------------------------------------------------------------------
+  // ---- choice of the next space ----
 
   #next(): AnswerSpace | null {
     return this.#smallestSearched() ?? this.#nextInLine() ?? this.#nextLost();

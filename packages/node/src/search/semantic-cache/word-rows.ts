@@ -1,6 +1,6 @@
 /**
- * Rows of 32-bit words. There can be millions, with which the garbage collector has nothing to do, and none is ever moved: they grow
- * in pieces.
+ * Rows of 32-bit words in typed arrays, which the garbage collector need not trace. The store grows in chunks and never
+ * moves a row.
  */
 const ROW_BITS = 10;
 const ROWS = 1 << ROW_BITS;
@@ -20,12 +20,12 @@ export class WordRows {
     return this.#pieces.length * ROWS * this.#width * Uint32Array.BYTES_PER_ELEMENT;
   }
 
-  /** Any row up to the greatest that was set. */
+  /** `row` must not exceed the highest row that was set. */
   get(row: number, word: number): number {
     return this.#pieces[row >>> ROW_BITS][(row & (ROWS - 1)) * this.#width + word];
   }
 
-  /** Of all rows below, or of those and this one, one was set before. */
+  /** Rows must first be set in ascending order, without gaps. */
   set(row: number, word: number, value: number): void {
     const piece = row >>> ROW_BITS;
     if (piece === this.#pieces.length) this.#pieces.push(new Uint32Array(ROWS * this.#width));

@@ -1,9 +1,9 @@
 /**
- * Finds near elements of large vector sets. It is derived from the keyspace, at each node by itself:
+ * Finds the nearest elements of large vector sets. Each node derives the index from its own keyspace:
  *
- *   VSIM ─▶ candidates ─▶ "later"          it answers nothing yet; its client waits
- *              └▶ element-search ◀══ thread with the vectors ◀── indexed-sets: what is new of the sets that were searched
- *   VSIM ─▶ candidates ─▶ ids              scored again, as the keyspace has them now
+ *   VSIM ─▶ candidates ─▶ "later"          no reply yet; the client waits
+ *              └▶ element-search ◀══ vector thread ◀── indexed-sets: new elements of searched sets
+ *   VSIM ─▶ candidates ─▶ IDs              rescored against the current keyspace
  */
 import type { Worker } from "node:worker_threads";
 import type { VectorSets } from "@ferrite/storage";
@@ -31,13 +31,12 @@ export interface ElementIndexOptions {
   readonly news: KeyEvents;
   readonly logger: ServerLogger;
   readonly limits?: Partial<ElementIndexLimits>;
-  /** The system's own when not given. */
+  /** Tests replace the event loop and the worker. */
   readonly loop?: EventLoop;
-  /** Makes the thread; tests give other ones. */
   readonly startWorker?: () => Worker;
 }
 
-/** While a command runs that may wait. */
+/** The state of the running command, if it is allowed to wait. */
 interface Offer {
   readonly found: FoundElements | null;
   asked: AskedQuestion | null;
@@ -83,18 +82,19 @@ export class ElementIndex implements ElementSearchView {
     });
   }
 
-  /** Sets that it has vectors of. */
+  /** The number of indexed sets. */
   get setCount(): number {
     return this.#sets.count;
   }
 
-  /** What the vectors take in their thread. */
+  /** Memory used in the vector thread. */
   get vectorBytes(): number {
     return this.#thread.usedBytes;
   }
 
   /**
-   * Runs a command that may ask for candidates. Null: it has answered. Else it has not, and is to run again with what this resolves to.
+   * Runs a command that may ask for candidates. Returns null if it replied. Otherwise, run it again with the resolved
+   * value.
    */
   offer(run: () => void, found: FoundElements | null = null): Promise<FoundElements | null> | null {
     const offer: Offer = { found, asked: null };
@@ -122,7 +122,7 @@ export class ElementIndex implements ElementSearchView {
     const offer = this.#offer;
     if (offer === null || cost <= this.#costAtOnceMax) return "all";
     const { uid } = sets;
-    // Another set may have taken its place.
+    // The key may hold a different set by now.
     if (offer.found?.uid === uid) return offer.found.ids;
     offer.asked = { uid, database: this.#stored.database, ...question() };
     return "later";
@@ -137,7 +137,7 @@ export class ElementIndex implements ElementSearchView {
     const { isExact, vector } = question;
     if (isExact || vector.length > DIMENSIONS_MAX || !hasDirection(vector)) return null;
     const sets = this.#stored.open(question);
-    // What is costly with a filter alone needs no index.
+    // A search that is expensive only because of its filter needs no index.
     if (sets === null || scanCost(sets, false) <= this.#costAtOnceMax) return null;
     return this.#sets.ask(sets, question);
   }

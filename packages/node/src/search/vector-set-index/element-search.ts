@@ -1,6 +1,6 @@
 /**
- * Finds candidates: the thread names those that are near, and what it does not have yet is looked through here. Whoever asks scores them
- * again as the keyspace has them.
+ * Finds candidates for VSIM: the thread names near elements, and elements that it lacks are scanned here. The caller
+ * rescores them against the keyspace.
  */
 import type { VectorSets } from "@ferrite/storage";
 import { BestElements } from "../../engine/commands/vector-set/best-elements.ts";
@@ -13,7 +13,7 @@ import type { EventLoop } from "../../platform/os/event-loop.ts";
 import type { Turns } from "../../platform/os/turns.ts";
 
 export interface AskedQuestion extends ElementQuestion {
-  /** Of its key. */
+  /** The database of the key. */
   readonly database: number;
   readonly uid: number;
 }
@@ -25,16 +25,16 @@ export interface FoundElements {
 
 export interface SearchPorts extends ScanPorts {
   readonly thread: VectorsThread;
-  /** Null: there is no index for this. */
+  /** Returns null if no index can serve the query. */
   indexed(question: AskedQuestion): IndexedSet | null;
 }
 
-/** The thread's order is about right: among so many more than wanted are mostly the right ones. */
+/** The thread's order is approximate, so a search asks for extra candidates. */
 const SPARE_CANDIDATES = 16;
 const CANDIDATES_PER_ELEMENT = 2;
-/** When too few of them are there and match. */
+/** Growth factor when too few candidates exist and match the filter. */
 const MORE_CANDIDATES = 8;
-/** More are not asked for: to look at every element is quicker then, and finds all. */
+/** Beyond this many candidates, a full scan is faster, and it is exact. */
 const CANDIDATES_MAX = 10_000;
 
 export class ElementSearch {
@@ -44,7 +44,7 @@ export class ElementSearch {
     this.#ports = ports;
   }
 
-  /** Null: the key has another set now, or none. */
+  /** Resolves to null if the key no longer holds the set. */
   async find(question: AskedQuestion): Promise<FoundElements | null> {
     const count = question.count * CANDIDATES_PER_ELEMENT + SPARE_CANDIDATES;
     const set = this.#ports.indexed(question);
@@ -54,7 +54,7 @@ export class ElementSearch {
     return ids === null ? null : { uid: question.uid, ids };
   }
 
-  /** Null: all have to be looked at. */
+  /** Resolves to null if a full scan is needed. */
   async #findIndexed(
     set: IndexedSet,
     question: AskedQuestion,
@@ -64,11 +64,11 @@ export class ElementSearch {
     const near = set.hasSent ? await this.#near(set, question, count) : null;
     if (near === null) return null;
     const others = await scanSet(this.#ports, question, { fromId, count });
-    // What was sent while the thread was asked can be in both.
+    // An element sent during the thread's search can be in both lists.
     return others === null ? null : new Set([...near, ...others]);
   }
 
-  /** Those that the thread names. Null: it was lost, or so few match that it does not help. */
+  /** The thread's candidates. Null if the thread was lost, or if too few candidates match. */
   async #near(
     set: IndexedSet,
     question: AskedQuestion,
@@ -89,7 +89,10 @@ export class ElementSearch {
     }
   }
 
-  /** The best `count` of the first that are there and match, as far as any may be among the nearest. Null: the key has another set now. */
+  /**
+   * Rescores existing, matching candidates until the best lead clearly, and returns the best `count`. Null if the key
+   * no longer holds the set.
+   */
   async #wanted(
     set: IndexedSet,
     question: AskedQuestion,
@@ -120,14 +123,14 @@ export class ElementSearch {
   }
 }
 
-/** Others have searched since. Null: the key has another set now. */
+/** Reopens the set after other commands have run. Returns null if the key no longer holds it. */
 function reopen(stored: StoredSets, question: AskedQuestion): VectorSets | null {
   const sets = stored.open(question);
   if (sets !== null) question.renew();
   return sets;
 }
 
-/** Elements that are looked at without looking at the clock. */
+/** Elements scanned between checks of the clock. */
 const ELEMENTS_AT_ONCE = 16;
 
 interface ScanPorts {
@@ -138,9 +141,8 @@ interface ScanPorts {
 }
 
 /**
- * Looks at elements one by one, in slices of time: the set may change between them.
- * Ids of the `count` nearest elements that match, from `fromId` on. What comes meanwhile has a higher id, and is looked at too. Null: the
- * key has another set now.
+ * Returns the IDs of the `count` nearest matching elements from `fromId` on, or null if the key no longer holds the
+ * set. It scans in time slices; elements added meanwhile have higher IDs, so they are scanned too.
  */
 async function scanSet(
   { stored, loop, turns, sliceMs }: ScanPorts,

@@ -1,6 +1,6 @@
 /**
- * The sets whose vectors a thread has. The key follower reports that a set has changed. Element IDs rise, so the new elements are those
- * after the last one that was sent. The keyspace reports each removed element.
+ * Keeps the vector thread in step with the indexed sets. The key follower reports that a set has changed. Element IDs
+ * rise, so the new elements are those after the last one that was sent. The keyspace reports each removed element.
  */
 import type { VectorSets } from "@ferrite/storage";
 import { byteString } from "../../engine/resp/byte-strings.ts";
@@ -10,23 +10,23 @@ import type { VectorsThread } from "../worker/vectors-thread.ts";
 import type { ElementIndexLimits } from "./limits.ts";
 import { readDirection, type StoredSets } from "./stored-sets.ts";
 
-/** The thread knows vectors by numbers of 32 bits. */
+/** The thread identifies vectors by 32-bit numbers. */
 const NUMBERS = 2 ** 32;
 
-/** What is known of a set whose vectors a thread has. */
+/** The indexing state of one vector set. */
 export class IndexedSet {
   readonly uid: number;
-  /** As which the thread knows it. */
+  /** The set's space number in the thread. */
   readonly space: number;
-  /** The oldest element when it was first searched. */
+  /** The oldest element's ID when the set was first searched. */
   readonly firstId: number;
-  /** Where it was found last. */
+  /** The key and database where the set was last found. */
   key: Buffer;
   database = 0;
-  /** All elements up to this one were sent, as far as they were there. */
+  /** All existing elements up to this ID have been sent. */
   sentId: number;
   askedAtMs = 0;
-  /** Since when `key` does not have it. */
+  /** When the set disappeared from `key`; Infinity while it is there. */
   missingSinceMs: number = Infinity;
   /** Drops the index once the set has been missing or idle for too long. */
   expiry: PlannedCall | null = null;
@@ -43,12 +43,12 @@ export class IndexedSet {
     return this.sentId >= this.firstId;
   }
 
-  /** The thread has lost all. */
+  /** Call when the thread has lost its vectors. */
   beginAnew(): void {
     this.sentId = this.firstId - 1;
   }
 
-  /** Whether there is a number for an element. Else it is looked at in each search, as what is not sent yet. */
+  /** Whether the ID fits the thread's numbers. Other elements are scanned in every search, like unsent ones. */
   takes(id: number): boolean {
     return id - this.firstId < NUMBERS;
   }
@@ -70,7 +70,7 @@ export interface IndexedSetsPorts {
   readonly thread: VectorsThread;
 }
 
-/** Elements that are read without looking at the clock. */
+/** Elements read between checks of the clock. */
 const ELEMENTS_AT_ONCE = 16;
 
 export class IndexedSets {
@@ -83,7 +83,7 @@ export class IndexedSets {
   #keyLengths = new Set<number>();
   /** Null while no set is indexed, so that writes cost nothing more. */
   #follower: KeyFollower | null = null;
-  /** Of the state that they are read from. */
+  /** The vector sets of the state that is being indexed. */
   #sets: VectorSets | null = null;
   #lastSpace = 0;
   #isPlanned = false;
@@ -96,7 +96,10 @@ export class IndexedSets {
     return this.#byUid.size;
   }
 
-  /** The set that is open under `place`; what is new of it is sent, as far as a slice of time goes. Null: there are too many. */
+  /**
+   * Indexes the set that is open in `sets`, and sends its new elements for one time slice. Returns null if too many
+   * sets are indexed.
+   */
   ask(
     sets: VectorSets,
     place: { readonly key: Buffer; readonly database: number },
@@ -118,7 +121,7 @@ export class IndexedSets {
     return set;
   }
 
-  /** The thread has lost all vectors. */
+  /** Call when the thread has lost its vectors. */
   beginAnew(): void {
     for (const set of this.#byUid.values()) {
       set.beginAnew();
@@ -127,7 +130,7 @@ export class IndexedSets {
     this.plan();
   }
 
-  /** There may be something to be sent. */
+  /** Schedules sending. */
   plan(): void {
     if (this.#isPlanned || this.#byUid.size === 0) return;
     this.#isPlanned = true;
@@ -182,7 +185,7 @@ export class IndexedSets {
     this.#ports.thread.drop(set.space);
   }
 
-  // ---- what is new ----------------------------------------------------------------------------------------------
+  // ---- sending new elements ----
 
   #send(): void {
     const { thread, loop, limits } = this.#ports;
@@ -197,7 +200,7 @@ export class IndexedSets {
     if (hasMore && thread.hasRoom) this.plan();
   }
 
-  /** True: there is more, and no time or no room for it. */
+  /** Returns true if it ran out of time or queue space before the end. */
   #sendNew(set: IndexedSet, endsAtMs: number): boolean {
     const { stored, thread, loop } = this.#ports;
     const sets = stored.open(set);
@@ -283,7 +286,10 @@ export class IndexedSets {
     });
   }
 
-  /** Its numbers are used up. The next search begins with lower ones, if the oldest elements are gone. */
+  /**
+   * The set's 32-bit numbers are used up. If its oldest elements are gone, drops the index so that the next search
+   * renumbers it.
+   */
   #renumber(set: IndexedSet, sets: VectorSets): void {
     sets.begin();
     if (sets.next() && sets.id > set.firstId + (sets.newestId - set.firstId) / 2) this.#remove(set);

@@ -1,16 +1,19 @@
 import type { ThreadLimits } from "../worker/limits.ts";
 
-/** Every limit of the index of elements. */
+/** Limits of the vector set index. */
 export interface ElementIndexLimits extends ThreadLimits {
-  /** One turn of the event loop gives so much time to reading elements, and as much to searches; the rest waits for the next. */
+  /** Time per event loop tick for reading elements, and the same again for searches. */
   readonly sliceMs: number;
-  /** What a search may take that is answered at once, in nanoseconds, about. More is done in slices, or by the index. */
+  /** Estimated nanoseconds up to which a search runs synchronously. Larger ones use time slices or the index. */
   readonly costAtOnceMax: number;
-  /** Sets that have an index at a time. Others are looked through. A graph takes 10 GB of addresses, and a process has some 13,000 times that. */
+  /**
+   * Sets indexed at a time; others are scanned. A graph reserves 10 GB of address space, and a process has room for
+   * about 13,000.
+   */
   readonly setsMax: number;
-  /** A set keeps its index for so long when its key is gone: another key may have it, which is known when that is searched. */
+  /** How long a set keeps its index after its key is gone. It may have been renamed, which the next search reveals. */
   readonly missingMsMax: number;
-  /** And for so long when nobody searches it. */
+  /** How long a set keeps its index without being searched. */
   readonly idleMsMax: number;
 }
 
@@ -20,7 +23,7 @@ export const DEFAULT_ELEMENT_INDEX_LIMITS: ElementIndexLimits = {
   setsMax: 4096,
   missingMsMax: 10_000,
   idleMsMax: 3_600_000,
-  // Small sets are looked through by the command itself.
+  // The command scans small sets itself.
   nearNumbersMax: 0,
   sentBytesMax: 1024 * 1024,
   restartDelayMs: 100,

@@ -1,13 +1,13 @@
-/** Vector sets as the keyspace has them now. */
+/** Reads vector sets from the keyspace. */
 import { ValueType, Quantization, type KeyspaceApi, type VectorSets } from "@ferrite/storage";
 import { withDatabase } from "../../engine/commands/arguments/database.ts";
 
 export interface StoredState {
-  /** Of the state that serves now. */
+  /** The keyspace of the current state. */
   readonly keyspace: KeyspaceApi;
 }
 
-/** Before all time: what has expired is there until it is removed. */
+/** A lookup at this time also finds expired keys that have not been removed. */
 const NEVER_MS = 0;
 
 export class StoredSets {
@@ -17,17 +17,20 @@ export class StoredSets {
     this.#state = state;
   }
 
-  /** In which the command that runs finds its keys. */
+  /** The database of the running command. */
   get database(): number {
     return this.#state.keyspace.database;
   }
 
-  /** Another object when a received snapshot brought another state. */
+  /** A different object after a snapshot has replaced the state. */
   get all(): VectorSets {
     return this.#state.keyspace.vectorSets;
   }
 
-  /** Opens the set that has this number if the key has it; else null. What is read of it is good until this turn ends. */
+  /**
+   * Opens the set with this `uid`, or returns null if the key does not hold it. The result is valid for this event loop
+   * tick.
+   */
   open(place: {
     readonly key: Buffer;
     readonly database: number;
@@ -47,8 +50,8 @@ export class StoredSets {
 const FLOAT_BYTES = 4;
 
 /**
- * Where the vector of an element points. Its length does not matter, and so the numbers need not be those that were sent.
- * Of the element on which `sets` stands, into `numbers`. False: it has no direction.
+ * Reads the current element's vector into `numbers`, without scaling it, as only the direction matters. Returns false
+ * if it has no direction.
  */
 export function readDirection(sets: VectorSets, numbers: Float32Array): boolean {
   const { buffer, vectorStart, quantization } = sets;
@@ -67,7 +70,7 @@ export function readDirection(sets: VectorSets, numbers: Float32Array): boolean 
   return hasDirection(numbers);
 }
 
-/** Zero has none, nor has what is not finite. */
+/** False for a zero or non-finite vector. */
 export function hasDirection(numbers: Float32Array): boolean {
   let squares = 0;
   for (let at = 0; at < numbers.length; at++) squares += numbers[at] * numbers[at];

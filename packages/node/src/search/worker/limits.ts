@@ -1,15 +1,15 @@
-/** Every limit of a thread with vectors. */
+/** Limits of a vector thread. */
 export interface ThreadLimits {
-  /** Vectors times dimensions of a space, up to which no thread is asked: who serves clients looks through them itself. */
+  /** Vectors times dimensions, up to which a space is searched on the main thread. */
   readonly nearNumbersMax: number;
-  /** What the thread has been sent and has not taken: the next waits where it is. */
+  /** Bytes sent to the thread and not yet acknowledged. Further vectors wait with their owner. */
   readonly sentBytesMax: number;
-  /** Pause before a lost thread is started anew; grows with each loss, up to the second one. */
+  /** Delay before a lost thread is restarted. It grows with each loss, up to `restartDelayMsMax`. */
   readonly restartDelayMs: number;
   readonly restartDelayMsMax: number;
 }
 
-/** Of all small spaces together that the thread that serves clients looks through itself; the others go to the thread with vectors. */
+/** Totals for the small spaces kept on the main thread. Further spaces go to the vector thread. */
 export const NEAR = {
   spacesMax: 1024,
   bytesMax: 33_554_432,
@@ -17,31 +17,40 @@ export const NEAR = {
 
 /** See linking-pace.ts. */
 export const LINKING = {
-  /** Vectors that came within this time are followed by more. */
+  /** More vectors are expected for this long after a change. */
   busyMs: 50,
-  /** Other threads are busy when they take this share of a core in such a time, unless the machine has so many cores. */
+  /**
+   * Other threads count as busy if they use this share of a core over `loadWindowMs`, unless the machine has
+   * `spareCoresFrom` cores.
+   */
   othersBusyShare: 0.4,
   loadWindowMs: 50,
   spareCoresFrom: 4,
-  /** While more come and nobody else is busy, a pause is so many times as long as the step before. */
+  /** While vectors arrive and other threads are idle, a pause lasts this many times the preceding step. */
   busyPauses: 12,
-  /** A step seems as long as the machine stood still in it, and searches do not end a pause. */
+  /** Caps a pause, because a process stall inflates the measured step and searches do not end a pause. */
   pauseMsMax: 250,
-  /** So many times the time of searches is given to linking without pauses; not more than this, in ms, is put by. */
+  /** Search time, times this factor, earns credit for linking without pauses, up to `paidMsMax`. */
   searchShare: 4,
   paidMsMax: 1000,
-  /** When so much waits while more comes there are no pauses: a search would take several milliseconds. */
+  /**
+   * With this much unlinked data while vectors arrive, linking does not pause: a search would take several
+   * milliseconds.
+   */
   waitingBytesMax: 33_554_432,
 } as const;
 
-/** Changes are sent so seldom, in ms, unless there are many. Well within `busyMs`, or the thread would think that no more come. */
+/**
+ * Changes are batched for this long unless there are many. It is well below `busyMs`, so that the thread sees a
+ * continuous load.
+ */
 export const GATHERED_MS = 25;
 
 export const RESTARTS = {
-  /** The pause is so many times longer after each loss. */
+  /** The factor by which the delay grows after each loss. */
   growth: 4,
-  /** A thread that has lived so long was sound: what follows is another matter, and the pauses begin anew. */
+  /** A thread that lived this long was healthy, so its loss resets the delay. */
   soundMs: 900_000,
-  /** So many losses in a row are waited for; from the next one on searches are refused while there is no thread. */
+  /** Searches wait through this many consecutive losses. After more, they are refused while there is no thread. */
   waitedForMax: 2,
 } as const;

@@ -1,29 +1,29 @@
 /**
- * How fast vectors are linked. While more come in, or the node is busy with clients, it gets a small part of the time: they need the
- * processors, which may be those of other nodes, too. A vector that waits is found as well, but each that waits makes every search longer.
- * So searches pay for order: whatever time they take is given to linking, several times over.
+ * Throttles the linking of vectors into the graph. While vectors arrive or the node is busy, linking gets little time,
+ * because clients and other nodes on the machine need the CPU. Unlinked vectors are found too, but slow down every
+ * search, so search time earns a multiple of linking time.
  */
 import { availableParallelism } from "node:os";
 import { LINKING } from "./limits.ts";
 
 export interface LinkingStep {
   readonly tookMs: number;
-  /** When it began, since the last vectors came. */
+  /** Time from the last change to the start of the step. */
   readonly sinceChangeMs: number;
   readonly waitingBytes: number;
-  /** See others-load.ts. */
+  /** See `OthersLoad`. */
   readonly othersAreBusy: boolean;
 }
 
 export class LinkingPace {
-  /** What searches have paid, and was not used. */
+  /** Unused credit earned by searches. */
   #paidMs = 0;
 
   searched(tookMs: number): void {
     this.#paidMs = Math.min(this.#paidMs + tookMs * LINKING.searchShare, LINKING.paidMsMax);
   }
 
-  /** The pause behind a step; 0: there is none. */
+  /** The pause after a step, or 0. */
   pauseMs({ tookMs, sinceChangeMs, waitingBytes, othersAreBusy }: LinkingStep): number {
     const comesMore = sinceChangeMs < LINKING.busyMs;
     const givesWay = comesMore ? waitingBytes < LINKING.waitingBytesMax : othersAreBusy;
@@ -31,7 +31,7 @@ export class LinkingPace {
     this.#paidMs -= tookMs;
     if (this.#paidMs >= 0) return 0;
     this.#paidMs = 0;
-    // However short a step is: it pushes a busy thread off its core, and the system takes milliseconds to spread them again.
+    // Even a short step pushes a busy thread off its core, and the scheduler takes milliseconds to rebalance.
     if (othersAreBusy) return LINKING.pauseMsMax;
     return Math.min(tookMs * LINKING.busyPauses, LINKING.pauseMsMax);
   }
@@ -39,11 +39,11 @@ export class LinkingPace {
 
 interface LoadPorts {
   readonly cores: number;
-  /** Processor time of all threads but this one so far; null where that is not known. */
+  /** Total CPU time of all other threads; null if unknown. */
   othersMs(): number | null;
 }
 
-/** Whether the other threads of the process need the processors: the thread that serves clients above all. */
+/** Detects whether the process's other threads, above all the main thread, need the CPU. */
 export class OthersLoad {
   readonly #ports: LoadPorts;
   #lookedAtMs = -Infinity;
@@ -67,7 +67,7 @@ export class OthersLoad {
 }
 
 function othersMs(): number | null {
-  // Not in Node.js before 22.19.
+  // Missing before Node.js 22.19.
   if (!("threadCpuUsage" in process)) return null;
   const all = process.cpuUsage();
   const own = process.threadCpuUsage();

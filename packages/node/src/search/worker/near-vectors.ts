@@ -1,7 +1,6 @@
 /**
- * The vectors of small spaces. The thread that serves clients looks through them itself, in less time than it takes to ask another
- * one. A space that has grown too large goes over as a whole. So do those for which there is no room here: all of them are in the way of
- * who serves clients, and there may be a million.
+ * The vectors of small spaces, which the main thread scans faster than it could ask the worker. A space moves to the
+ * worker as a whole when it grows too large or the `NEAR` limits are reached, since there may be a million spaces.
  */
 import { NEAR } from "./limits.ts";
 import type { VectorRows, VectorSearch } from "./vector-messages.ts";
@@ -12,10 +11,10 @@ const NO_VECTOR = new Float32Array(0);
 export class NearVectors {
   readonly #numbersMax: number;
   readonly #spaces = new VectorSpaces();
-  /** These have gone over, and stay there when they become small. */
+  /** Spaces that have moved to the worker. They stay there if they shrink. */
   readonly #gone = new NumberSet();
 
-  /** `numbersMax`: of a space, which has so many for each vector as it has dimensions. */
+  /** `numbersMax` limits a space's vectors times dimensions. */
   constructor(numbersMax: number) {
     this.#numbersMax = numbersMax;
   }
@@ -24,12 +23,12 @@ export class NearVectors {
     return this.#spaces.usedBytes;
   }
 
-  /** Whether the vectors of this space belong here. */
+  /** Whether the space is kept on the main thread. */
   keeps(space: number): boolean {
     return this.#numbersMax > 0 && !this.#gone.has(space);
   }
 
-  /** The same for a vector that is to be added: a new space belongs here only while there is room. */
+  /** Like `keeps`, before an add. A new space is assigned to the worker if there is no room here. */
   takes(space: number): boolean {
     if (!this.keeps(space)) return false;
     if (this.#spaces.count < NEAR.spacesMax || this.#spaces.sizeOf(space) > 0) return true;
@@ -37,7 +36,7 @@ export class NearVectors {
     return false;
   }
 
-  /** Returns the space when it has become too large: it is to go over. */
+  /** Returns the space's rows if it has become too large and must move to the worker. */
   add(space: number, number: number, vector: Float32Array): VectorRows | null {
     this.#spaces.change(space, number, vector);
     const isSmall = this.#spaces.sizeOf(space) * vector.length <= this.#numbersMax;
@@ -58,7 +57,7 @@ export class NearVectors {
     this.#spaces.drop(space);
   }
 
-  /** A space that had gone over has become empty: what comes now belongs here again. */
+  /** Call when a moved space has become empty, so that its next vectors are kept here. */
   takeBack(space: number): void {
     this.#gone.delete(space);
   }
@@ -72,7 +71,7 @@ export class NearVectors {
 const WORD_BITS = 32;
 const WORDS_FIRST = 32;
 
-/** Whole numbers from 0 on, a bit each: there can be a million, and a set of those takes long to grow. */
+/** A bit set of non-negative integers. A Set with a million members is slow to grow. */
 class NumberSet {
   #words = new Uint32Array(WORDS_FIRST);
 

@@ -1,10 +1,10 @@
-/** What the main thread and a thread with vectors say to each other. Each does what it is told in order. */
+/** Messages between the main thread and a vector thread. Each side handles them in order. */
 
-/** Many changes, in two pieces of memory. */
+/** A batch of changes in two arrays. */
 export interface VectorChanges {
-  /** Three for each: the number of the space, that of the vector, and how many dimensions the vector has. 0: it is gone. */
+  /** Three words per change: space number, vector number and dimensions. 0 dimensions means removal. */
   readonly words: Uint32Array;
-  /** The vectors, one behind the other. */
+  /** The vectors, concatenated. */
   readonly floats: Float32Array;
 }
 
@@ -21,10 +21,10 @@ export type VectorSearch =
       readonly space: number;
       readonly query: Float32Array;
       readonly count: number;
-      /** Those that are far from it are left out. */
+      /** Vectors far below this similarity are omitted. */
       readonly similarityMin?: number;
     }
-  /** Of those `count` the ones that may be the very nearest. */
+  /** Of the `count` nearest, only those that may be the very nearest. */
   | {
       readonly kind: "rivals";
       readonly space: number;
@@ -37,19 +37,19 @@ export type VectorSearch =
       readonly query: Float32Array;
       readonly similarityMin: number;
     }
-  /** Of no vector in particular: a sample. */
+  /** A sample of the space. */
   | { readonly kind: "some"; readonly space: number; readonly count: number };
 
 export type VectorRequest =
   | { readonly kind: "change"; readonly changes: VectorChanges }
   | { readonly kind: "rows"; readonly rows: VectorRows }
   | { readonly kind: "clear" }
-  /** All vectors of a space are gone. */
+  /** Removes all vectors of a space. */
   | { readonly kind: "drop"; readonly space: number }
   | { readonly kind: "search"; readonly id: number; readonly search: VectorSearch };
 
 export type VectorReport =
-  /** `bytes`: of changes, as they were sent. */
+  /** Acknowledges changes; `bytes` is their size as sent. */
   | { readonly kind: "taken"; readonly bytes: number; readonly usedBytes: number }
-  /** Numbers of vectors; when they were compared, best first. */
+  /** Vector numbers, best first if the search compared them. */
   | { readonly kind: "found"; readonly id: number; readonly numbers: Uint32Array };

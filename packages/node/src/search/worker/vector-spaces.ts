@@ -1,4 +1,4 @@
-/** Vectors as their thread has them, in spaces that whoever owns them tells apart by numbers. */
+/** The vectors of one thread, in spaces that their owner identifies by number. */
 import { VectorSpace, type Neighbour } from "../../engine/vectors/vector-space.ts";
 import type {
   VectorChanges,
@@ -9,12 +9,15 @@ import type {
 } from "./vector-messages.ts";
 
 export class VectorSpaces {
-  /** None is empty. */
+  /** Holds no empty spaces. */
   readonly #spaces = new Map<number, VectorSpace>();
   readonly #untidy = new Set<VectorSpace>();
-  /** They wait for all that are untidy, whose searches are slow meanwhile. */
+  /**
+   * Spaces awaiting review. That starts only when no space has indexing work left, because such spaces are slow to
+   * search.
+   */
   readonly #unreviewed = new Set<VectorSpace>();
-  /** The space that was searched last while it was untidy, until one is in order; else -1. */
+  /** The last space searched while it had indexing work; reset to -1 when any space finishes. */
   #searchedName = -1;
   #usedBytes = 0;
 
@@ -22,12 +25,12 @@ export class VectorSpaces {
     return this.#usedBytes;
   }
 
-  /** Of vectors that are found one by one as yet, in the space that `work` is at. */
+  /** The size of the unindexed vectors in the space that `work` will process next. */
   get waitingBytes(): number {
     return this.#next()?.waitingBytes ?? 0;
   }
 
-  /** One that is searched gains by order, and does not wait for another that may be filled for hours. */
+  /** Prefers a space that is being searched, so that it does not wait behind one that may be loading for hours. */
   #next(): VectorSpace | undefined {
     const searched = this.#spaces.get(this.#searchedName);
     if (searched !== undefined && this.#untidy.has(searched)) return searched;
@@ -60,7 +63,7 @@ export class VectorSpaces {
     }
   }
 
-  /** A small step of putting in order what changes have left. True: there is more to do. */
+  /** Does a small step of indexing work. Returns true if there may be more. */
   work(): boolean {
     const space = this.#next();
     if (space === undefined) return this.#review();
@@ -74,7 +77,7 @@ export class VectorSpaces {
     return true;
   }
 
-  /** By turns: one that changes all the time is never done. */
+  /** Round-robin, because a space that changes constantly never finishes. */
   #review(): boolean {
     const [space] = this.#unreviewed;
     if (space === undefined) return false;
@@ -95,7 +98,7 @@ export class VectorSpaces {
     return words.byteLength + floats.byteLength;
   }
 
-  /** Takes out all vectors of a space. It has some, and `work` was never called. */
+  /** Removes a space and returns its vectors. The space must exist, and `work` must never have been called. */
   takeAll(name: number): VectorRows {
     const space = this.#spaces.get(name)!;
     this.drop(name);
@@ -110,10 +113,10 @@ export class VectorSpaces {
     this.#untidy.add(space);
   }
 
-  /** An empty vector: there is none with this number any more. */
+  /** An empty vector removes the number. */
   change(name: number, number: number, vector: Float32Array): void {
     const present = this.#spaces.get(name);
-    // A thread that was started anew is told of the end of vectors that it never had.
+    // A restarted thread receives removals of vectors that it never had.
     if (present === undefined && vector.length === 0) return;
     const space = present ?? this.#newSpace(name, vector.length);
     const before = space.usedBytes;
@@ -124,7 +127,6 @@ export class VectorSpaces {
     if (space.size === 0) this.drop(name);
   }
 
-  /** All its vectors are gone. */
   drop(name: number): void {
     const space = this.#spaces.get(name);
     if (space === undefined) return;
@@ -145,12 +147,11 @@ export class VectorSpaces {
     return this.#spaces.size;
   }
 
-  /** How many vectors a space has. */
   sizeOf(name: number): number {
     return this.#spaces.get(name)?.size ?? 0;
   }
 
-  /** Numbers of vectors, best first. */
+  /** Returns vector numbers, best first. */
   find(search: VectorSearch): Uint32Array {
     const space = this.#spaces.get(search.space);
     if (space === undefined) return new Uint32Array(0);

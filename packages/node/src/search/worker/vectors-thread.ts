@@ -1,6 +1,6 @@
 /**
- * A thread with vectors, as the main thread sees it. It starts with the first space that is large. One that is lost is started anew, and
- * then has none: whoever owns it is told, and sends them all again.
+ * The main thread's handle on a vector thread, which starts with the first large space. A lost thread is restarted
+ * empty; its owner is notified and sends all vectors again.
  */
 import { Worker } from "node:worker_threads";
 import type { ServerLogger } from "../../platform/logging/server-logger.ts";
@@ -17,16 +17,16 @@ import type {
 import { DIMENSIONS_MAX } from "../../engine/vectors/memory-map.ts";
 
 export interface VectorsThreadOptions {
-  /** Whose vectors they are, in the plural: for the log, and as the name of the thread. */
+  /** What the vectors belong to, in the plural. Used in the log and in the thread's name. */
   readonly owners: string;
   readonly logger: ServerLogger;
   readonly limits: ThreadLimits;
   readonly loop: EventLoop;
-  /** Makes the thread; tests give other ones. */
+  /** Tests replace the worker. */
   readonly startWorker?: (() => Worker) | undefined;
-  /** All vectors are lost. */
+  /** Called when the thread was lost with all vectors. */
   lost(): void;
-  /** There is room again for vectors to be sent. */
+  /** Called when vectors may be sent again. */
   roomMade(): void;
 }
 
@@ -35,21 +35,21 @@ export class VectorsThread {
   readonly #searches = new Map<number, (numbers: Uint32Array | null) => void>();
   readonly #batch = new VectorBatch();
   readonly #near: NearVectors;
-  /** Sent, and not taken yet. */
+  /** Bytes sent and not yet acknowledged. */
   #sentBytes = 0;
   #usedBytes = 0;
   #lastSearch = 0;
   #worker: Worker | null = null;
   #restart: PlannedCall | null = null;
   #startedAtMs = 0;
-  /** Threads that were lost one after the other, none of which had lived for long. */
+  /** Consecutive losses of short-lived threads. */
   #lossesInARow = 0;
   #lossCount = 0;
-  /** Why the last one was lost. */
+  /** The reason for the last loss. */
   #reason = "";
   #isClosed = false;
   #sentAtMs = -Infinity;
-  /** Will send what there is by then. */
+  /** The timer that will send the current batch. */
   #sending: PlannedCall | null = null;
 
   constructor(options: VectorsThreadOptions) {
@@ -57,19 +57,19 @@ export class VectorsThread {
     this.#near = new NearVectors(options.limits.nearNumbersMax);
   }
 
-  /** Whether more vectors may be put; if not, `roomMade` follows. */
+  /** Whether more vectors may be added. If not, `roomMade` is called later. */
   get hasRoom(): boolean {
     const waitingBytes = this.#sentBytes + this.#batch.bytes;
     if (this.#isClosed || this.#restart !== null) return false;
     return waitingBytes < this.#options.limits.sentBytesMax;
   }
 
-  /** Threads that were lost since the start of the node. */
+  /** Threads lost since the node started. */
   get lossCount(): number {
     return this.#lossCount;
   }
 
-  /** Why nobody is to wait for it: it is lost again and again, and not started for a while. Else null. */
+  /** Why searches should not wait: the thread keeps exiting and its restart is delayed. Otherwise null. */
   get refusal(): string | null {
     if (this.#restart === null || this.#lossesInARow <= RESTARTS.waitedForMax) return null;
     return (
@@ -78,12 +78,12 @@ export class VectorsThread {
     );
   }
 
-  /** What all vectors take; those of the thread, as it said last. */
+  /** Memory of all vectors, with the thread's part as last reported. */
   get usedBytes(): number {
     return this.#usedBytes + this.#near.usedBytes;
   }
 
-  /** Goes out with `send` at the latest, as all changes do. */
+  /** Like all changes, this is batched until `send` at the latest. */
   add(space: number, number: number, vector: Float32Array): void {
     if (this.#near.takes(space)) {
       const rows = this.#near.add(space, number, vector);
@@ -96,12 +96,15 @@ export class VectorsThread {
 
   remove(space: number, number: number): void {
     if (this.#near.keeps(space)) return this.#near.remove(space, number);
-    // Who is not there has none.
+    // Without a worker or a batch, there is nothing to remove.
     if (this.#worker === null && this.#batch.isEmpty) return;
     this.#batch.remove(space, number);
   }
 
-  /** In a moment, when something was sent just now: each message costs both threads more than to take a vector. Searches wait for none. */
+  /**
+   * Sends the batch, at most once per `GATHERED_MS`, because a message costs more than adding a vector. A search
+   * flushes the batch at once.
+   */
   send(): void {
     if (this.#batch.isEmpty || this.#sending !== null) return;
     const { loop } = this.#options;
@@ -120,7 +123,7 @@ export class VectorsThread {
     this.#post({ kind: "change", changes: this.#batch.take() });
   }
 
-  /** All vectors of a space are gone. */
+  /** Removes all vectors of a space. */
   drop(space: number): void {
     if (this.#near.keeps(space)) return this.#near.drop(space);
     this.#near.takeBack(space);
@@ -139,7 +142,7 @@ export class VectorsThread {
     if (this.#worker !== null) this.#post({ kind: "clear" });
   }
 
-  /** Numbers of vectors; when they are compared, best first. Null: the thread was lost meanwhile. */
+  /** Vector numbers, best first if the search compares them. Null if the thread was lost meanwhile. */
   find(search: VectorSearch): Promise<Uint32Array | null> {
     if (this.#near.keeps(search.space)) return Promise.resolve(this.#near.find(search));
     this.#sendNow();
@@ -171,7 +174,7 @@ export class VectorsThread {
     const { owners, loop, startWorker = () => startVectorsWorker(owners) } = this.#options;
     const worker = startWorker();
     this.#startedAtMs = loop.nowMs();
-    // An idle thread does not hold the process.
+    // An idle thread must not keep the process alive.
     worker.unref();
     worker.on("message", (report: VectorReport) => this.#onReport(worker, report));
     worker.on("error", (error) => this.#onLost(worker, error.message));
@@ -193,7 +196,7 @@ export class VectorsThread {
     if (!hadRoom && this.hasRoom) this.#options.roomMade();
   }
 
-  /** An error is followed by an exit; the first of them counts. */
+  /** An `error` event is followed by `exit`; only the first counts. */
   #onLost(worker: Worker, reason: string): void {
     if (worker !== this.#worker) return;
     this.#worker = null;
@@ -213,7 +216,7 @@ export class VectorsThread {
     this.#endSearches();
   }
 
-  /** Returns how long to wait. Who keeps being lost is told of no more. */
+  /** Returns the restart delay. Logging stops once searches are refused. */
   #countLoss(): number {
     const { logger, limits, loop, owners } = this.#options;
     if (loop.nowMs() - this.#startedAtMs >= RESTARTS.soundMs) this.#lossesInARow = 0;
@@ -238,21 +241,21 @@ export class VectorsThread {
 }
 
 function startVectorsWorker(owners: string): Worker {
-  // The same file kind as this one: source when run from source, build when run from the build.
+  // Matches this file's extension: .ts in the source tree, .js in the build.
   const file = import.meta.url.endsWith(".ts") ? "./vectors-worker.ts" : "./vectors-worker.js";
   return new Worker(new URL(file, import.meta.url), {
     execArgv: [],
-    // Passwords can be given by the environment; this thread has no use for it.
+    // The environment may contain passwords, and the thread does not need it.
     env: {},
     name: `ferrite-${owners}`,
   });
 }
 
-/** Room for some vectors, and for one of the longest. */
+/** Room for 16 vectors of the maximum size. */
 const FLOATS = 16 * DIMENSIONS_MAX;
 const WORD_BYTES = 4;
 
-/** Changes of vectors, packed for their thread. */
+/** Vector changes, packed for one message. */
 class VectorBatch {
   #words: number[] = [];
   readonly #floats = new Float32Array(FLOATS);
@@ -262,7 +265,7 @@ class VectorBatch {
     return this.#words.length === 0;
   }
 
-  /** What they take on their way. */
+  /** The size of the message. */
   get bytes(): number {
     if (this.isEmpty) return 0;
     return (this.#words.length + this.#floatCount) * WORD_BYTES;
@@ -272,7 +275,7 @@ class VectorBatch {
     return this.#floatCount + vector.length <= FLOATS;
   }
 
-  /** There is room for it. */
+  /** Requires `hasRoomFor(vector)`. */
   add(space: number, number: number, vector: Float32Array): void {
     this.#words.push(space, number, vector.length);
     this.#floats.set(vector, this.#floatCount);
@@ -283,12 +286,13 @@ class VectorBatch {
     this.#words.push(space, number, 0);
   }
 
-  /** All of them; then there is none. To be posted before another is added. */
+  /** Empties the batch. Post the result before the next `add`, because it may share the batch's memory. */
   take(): VectorChanges {
     const floats = this.#floats.subarray(0, this.#floatCount);
     const changes = {
       words: Uint32Array.from(this.#words),
-      // A message copies all the memory behind a view. Large copies of our own would only make V8 collect the whole heap more often.
+      // Posting copies the whole buffer behind a view, so a short view is sliced. A nearly full one is not, as large
+      // copies trigger more full GCs.
       floats: floats.length > FLOATS - DIMENSIONS_MAX ? floats : floats.slice(),
     };
     this.clear();

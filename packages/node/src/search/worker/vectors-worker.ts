@@ -1,4 +1,4 @@
-/** A thread with vectors. Started by vectors-thread.ts only; it waits for what it is told. */
+/** The entry point of a vector thread, started by vectors-thread.ts. */
 import { parentPort } from "node:worker_threads";
 import { LinkingPace, OthersLoad } from "./linking-pace.ts";
 import type { VectorReport, VectorRequest } from "./vector-messages.ts";
@@ -20,7 +20,7 @@ const report = (message: VectorReport): void => {
   owner.postMessage(message);
 };
 
-/** Step by step, so that searches come between. */
+/** Indexes in small steps, so that searches can run in between. */
 const tidy = (): void => {
   const sinceMs = performance.now();
   isTidying = spaces.work();

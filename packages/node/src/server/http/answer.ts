@@ -1,6 +1,6 @@
 import type { FastifyReply } from "fastify";
 
-/** Plain text for people and probes. Nothing is kept by a cache, or taken for a page. */
+/** Sends plain text, with headers that prevent caching and content sniffing. */
 export function sendText(reply: FastifyReply, status: number, text: string): FastifyReply {
   return reply
     .code(status)

@@ -1,32 +1,37 @@
 /**
- * How many connections a port keeps. Applications that take all places must not keep a probe out: an orchestrator would restart a
- * node for being in demand, and then the one that its clients go to. So a connection gets its place with its first request:
+ * Limits the connections of a port without locking out probes. Otherwise an orchestrator would restart a node for being
+ * busy, and then the node that its clients move to. A connection gets a slot with its first request:
  *
- *   waiting --request--> there is a place ----> seated, until it ends
- *                        there is none, GET --> passing: answered, and closed
- *                        there is none -------> 503, and closed
+ *   waiting --request--> a slot is free --> seated until it closes
+ *                        no slot, GET ----> passing: served once, then closed
+ *                        no slot ---------> 503, then closed
  *
- * Of those that wait or pass there are `spareConnectionsMax` each beyond the places, and the oldest ends for one more.
- * Strangers must not take the places of who has a token: when half are taken, a connection ends with its answer unless `keepConnection` is called.
+ * Waiting and passing connections may each exceed the slots by `spareConnectionsMax`; beyond that, the oldest is
+ * closed.
+ * Unauthenticated clients must not crowd out others: once half the slots are taken, a connection closes after its
+ * response unless `keepConnection` is called.
  */
 import type { IncomingMessage, ServerResponse } from "node:http";
 import type { Socket } from "node:net";
 import { HTTP_LIMITS } from "./limits.ts";
 
 export interface PlacesOptions {
-  /** As it is now. Who has a place keeps it when this is lowered. */
+  /** The current limit. Lowering it closes no connections. */
   readonly countMax: () => number;
-  /** The node is drained, being stopped or cut off: each answer ends its connection, and the next is made to another node. */
+  /**
+   * True while the node is draining, stopping or partitioned. Each response then closes its connection, so that the
+   * client reconnects elsewhere.
+   */
   readonly isLeaving: () => boolean;
   readonly onRefusal: () => void;
 }
 
-/** Of those that the gate has let in. */
+/** Sockets on which a request has been authenticated. */
 const known = new WeakSet<Socket>();
-/** Answers that end their connection only because it is a stranger's. */
+/** Responses that close their connection only because it is unauthenticated. */
 const toStrangers = new WeakSet<ServerResponse>();
 
-/** Who has asked may ask here. */
+/** Marks the connection as authenticated, so that it may stay open. */
 export function keepConnection(response: ServerResponse): void {
   known.add(response.req.socket);
   if (toStrangers.delete(response)) response.shouldKeepAlive = true;
@@ -34,10 +39,10 @@ export function keepConnection(response: ServerResponse): void {
 
 export class ConnectionPlaces {
   readonly #options: PlacesOptions;
-  /** By their ends, as a request over TLS comes on another socket than the one that has arrived. The oldest first. */
+  /** Oldest first. Keyed by address, because a TLS request arrives on a different socket object than the accepted one. */
   readonly #waiting = new Map<string, Socket>();
   readonly #seated = new Set<Socket>();
-  /** The oldest first. */
+  /** Oldest first. */
   readonly #passing = new Set<Socket>();
   readonly #ending = new WeakSet<Socket>();
 
@@ -59,7 +64,10 @@ export class ConnectionPlaces {
     oldest.destroy();
   }
 
-  /** False: it has been answered here, or comes behind the last answer of its connection and must not be done. */
+  /**
+   * Returns false if the request must not run: it was refused here, or it is pipelined behind the connection's last
+   * response.
+   */
   lets(request: IncomingMessage, response: ServerResponse): boolean {
     const { socket, method } = request;
     if (this.#ending.has(socket)) return false;
@@ -102,12 +110,12 @@ export class ConnectionPlaces {
   }
 }
 
-/** The same for a TLS socket and the one below it. */
+/** A key that is equal for a TLS socket and its underlying socket. */
 export function endsOf({ remoteAddress, remotePort, localAddress }: Socket): string {
   return `${remoteAddress} ${remotePort} ${localAddress}`;
 }
 
-/** When all of the body is read: a client that is still sending would get a reset in place of the answer. */
+/** Responds only after reading the body, because a client that is still sending would see a reset instead. */
 function refuse(request: IncomingMessage, response: ServerResponse, countMax: number): void {
   const error =
     `this port has reached its limit of ${countMax} connections (http-connections-max); the ` +

@@ -1,18 +1,18 @@
-/** Requests that were refused, by reason, since the start. */
+/** Requests refused since the start, by reason. */
 export interface HttpRefusals {
-  /** Made by a web page of another origin. */
+  /** Cross-origin requests. */
   foreignPage: number;
-  /** Without a token, or with one that is none. */
+  /** A missing or unknown token. */
   token: number;
   /** After too many wrong tokens. */
   throttled: number;
-  /** The token may not do that. */
+  /** Insufficient permissions. */
   rights: number;
-  /** More than a token may ask in a second. */
+  /** Over the rate limit. */
   rate: number;
-  /** This node can not know now what a user may do. */
+  /** The node cannot currently determine the user's permissions. */
   unavailable: number;
-  /** The port has as many connections as it may. */
+  /** Over the connection limit. */
   connections: number;
 }
 

@@ -1,6 +1,6 @@
 /**
- * A port for programs and dashboards that were made for ferrocache. What that calls /health, /metrics and /stats is something else on
- * Ferrite's own port; all other routes are the same.
+ * A port for programs and dashboards made for ferrocache. It serves /health, /metrics, /stats and /cluster/status in
+ * ferrocache's formats; all other routes are those of the main HTTP port.
  */
 import type { Registry } from "prom-client";
 import type { HandleRequest } from "./api/api-server.ts";
@@ -11,9 +11,9 @@ import { metricsText, SharedScrape } from "./metrics-text.ts";
 
 export interface FerrocacheServerOptions extends ListenOptions {
   readonly nodeId: string;
-  /** Answers that this node has. */
+  /** The number of semantic cache entries on this node. */
   readonly entryCount: () => number;
-  /** Of metrics under ferrocache's names. */
+  /** Metrics under ferrocache's names. */
   readonly registry: Registry;
   readonly loadApi: () => Promise<HandleRequest>;
 }
@@ -21,13 +21,13 @@ export interface FerrocacheServerOptions extends ListenOptions {
 const STATS = /^\/stats(?=$|\?)/;
 const STATUS = /^(\/cluster\/status)(\?.*)?$/;
 
-/** Rejects with Node's own error (EADDRINUSE, EACCES) when it can not listen. */
+/** Rejects with Node's error (EADDRINUSE, EACCES) if it cannot listen. */
 export async function startFerrocacheServer(
   options: FerrocacheServerOptions,
 ): Promise<HttpServerHandle> {
   const { nodeId, entryCount, registry } = options;
   const server = createListener(options.tls ?? null);
-  // Open to everybody, as there: neither names a tenant.
+  // Both routes are unauthenticated, as in ferrocache. Neither names a tenant.
   server.get("/health", (_request, reply) =>
     reply.send({ status: "ok", node_id: nodeId, entry_count: entryCount() }),
   );

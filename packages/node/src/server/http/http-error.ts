@@ -1,4 +1,4 @@
-/** What a client is told in place of an answer: `{"error": "..."}` with this status. */
+/** An error that the client receives as `{"error": "..."}` with this status. */
 export class HttpError extends Error {
   readonly statusCode: number;
   readonly headers: Readonly<Record<string, string>>;

@@ -1,4 +1,4 @@
-/** HTTP of a running node: probes at once, all other routes with the first request for one of them. */
+/** The HTTP server of a running node. Probes work at once; the other routes are loaded lazily. */
 import type { HandleRequest } from "./api/api-server.ts";
 import { handOver } from "./late-api.ts";
 import { createListener, listen, type HttpServerHandle, type ListenOptions } from "./listener.ts";
@@ -7,11 +7,11 @@ import { addProbes, type ProbesOptions } from "./probes.ts";
 export interface HttpServerOptions extends ListenOptions, ProbesOptions {
   /** Default HTTP_LIMITS.requestTimeoutMs. */
   readonly requestTimeoutMs?: number;
-  /** Loads what answers whatever is no probe. Left out: nothing does. */
+  /** Loads the handler for all other routes. If absent, only probes are served. */
   readonly loadApi?: () => Promise<HandleRequest>;
 }
 
-/** Listens. Rejects with Node's own error (EADDRINUSE, EACCES) when it can not. */
+/** Rejects with Node's error (EADDRINUSE, EACCES) if it cannot listen. */
 export async function startHttpServer(options: HttpServerOptions): Promise<HttpServerHandle> {
   const server = createListener(options.tls ?? null, options.requestTimeoutMs);
   addProbes(server, options);

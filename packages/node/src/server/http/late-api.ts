@@ -1,31 +1,34 @@
-/** All routes but the few that a listener answers by itself: loaded with the first request for one, or a while after the start. */
+/** Loads the API on its first request, or some time after the start, and forwards requests to it. */
 import type { FastifyInstance } from "fastify";
 import type { HandleRequest } from "./api/api-server.ts";
 import { takeFirst } from "./listener.ts";
 
 /**
- * After the start, which is not made slower by it, and before an upgrade has replaced the files that would be loaded: the node
- * of before is asked to drain then.
+ * Late enough not to slow the start, but before an upgrade replaces the files on disk and then asks the old process to
+ * drain.
  */
 export const API_LOADED_AFTER_MS = 10_000;
-/** Loading holds the loop a dozen times. A node that is busy waits for a quiet moment, until it is so old and its own code is compiled. */
+/**
+ * Loading blocks the event loop a dozen times, so a busy node waits for a quiet moment, up to this age. By then its own
+ * code is compiled.
+ */
 export const API_LOADED_WITHIN_MS = 120_000;
-/** A moment is so long, and quiet when the loop has worked for less than this part of it. */
+/** A moment of this length is quiet if event loop utilization stays below `QUIET_UTILIZATION`. */
 export const MOMENT_MS = 1000;
 export const QUIET_UTILIZATION = 0.25;
 
 export interface LateApiOptions {
   readonly load: () => Promise<HandleRequest>;
-  /** Told when it could not be loaded though nobody has asked. */
+  /** Reports a failed background load. */
   readonly onError: ((error: Error) => void) | undefined;
-  /** Other names for paths, where this listener has them. */
+  /** Rewrites paths that have other names on this listener. */
   readonly pathOf?: (url: string) => string;
 }
 
-/** Surely a URL, whose other forms the server has words for. */
+/** Paths that are certainly valid. Fastify handles the others, and reports invalid ones. */
 const PLAIN_PATH = /^\/[\w/-]+$/;
 
-/** Gives it each request that no route of `server` is for, before a byte of the body is read. */
+/** Forwards each request that `server` has no route for to the API, before its body is read. */
 export function handOver(server: FastifyInstance, options: LateApiOptions): void {
   const api = new LateApi(options);
   const { pathOf = (url) => url } = options;
@@ -41,7 +44,7 @@ export function handOver(server: FastifyInstance, options: LateApiOptions): void
   passBy(server, api, pathOf);
 }
 
-/** Probes are asked by GET. What is posted need not be looked for among them: that takes as long as to find an answer. */
+/** Probes use GET, so a POST skips the listener's router, which costs as much as a cache lookup. */
 function passBy(server: FastifyInstance, api: LateApi, pathOf: (url: string) => string): void {
   takeFirst(server.server, (request, response) => {
     const { method, url = "" } = request;
@@ -64,12 +67,12 @@ class LateApi {
     this.#options = options;
   }
 
-  /** Null: it is not there yet, or the server ends and refuses what still comes. */
+  /** Null before the API is loaded and while the server is closing. */
   get loaded(): HandleRequest | null {
     return this.#loaded;
   }
 
-  /** What failed is tried again with the next request. */
+  /** A failed load is retried with the next request. */
   get(): Promise<HandleRequest> {
     this.#loading ??= this.#load().catch((error: unknown) => {
       this.#loading = null;

@@ -1,44 +1,47 @@
-/** What requests may cost. */
+/** Limits of the HTTP server. */
 export const HTTP_LIMITS = {
-  /** Of routes that do not say otherwise. */
+  /** The default for routes that set no limit. */
   bodyBytesMax: 1024,
-  /** Of routes for answers of language models: an embedding has thousands of numbers, each up to 20 digits. */
+  /** For semantic cache routes: an embedding has thousands of numbers of up to 20 digits. */
   answerBodyBytesMax: 2_097_152,
-  /** Lists, objects and fields of a body that has more bytes than these. */
+  /** Maximum arrays, objects and fields in a body larger than `uncountedBodyBytesMax`. */
   bodyStructuresMax: 50_000,
   uncountedBodyBytesMax: 131_072,
   headerBytesMax: 8192,
-  /** Of a port that only answers probes, and of any other however few open files there are. */
+  /** The connection limit of a probe-only port, and the minimum for other ports even if file descriptors are scarce. */
   connectionsMin: 256,
-  /** Beyond those that have a place, see connection-places.ts. */
+  /** Connections without a slot; see connection-places.ts. */
   spareConnectionsMax: 64,
-  /** See request-pace.ts. */
+  /** Requests per event loop tick; see request-pace.ts. */
   requestsPerTurnMax: 32,
-  /** What has more counts as several of them. */
+  /** Input with more lines counts as several requests. */
   pieceLinesMax: 64,
-  /** And so does a long one, once more for each so many bytes that it has had. */
+  /** A long request counts once more for each this many bytes received. */
   bytesPerRequestCounted: 65_536,
-  /** Of one connection, without an answer yet: further ones are read when there is. */
+  /** Unanswered requests per connection, beyond which reading pauses. */
   pipelinedRequestsMax: 16,
-  /** Between two gatherings of metrics, see shared-scrape.ts. */
+  /** The pause between two metric collections; see `SharedScrape`. */
   scrapeRestMs: 50,
-  /** After so long a gathering lets clients have their turn, until it is so old: an overloaded node's metrics are needed most. */
+  /**
+   * A collection yields after each slice, but only for `scrapeYieldingMsMax`, because an overloaded node's metrics
+   * matter most.
+   */
   scrapeSliceMs: 0.5,
   scrapeYieldingMsMax: 250,
   /** From the first byte of a request to its last. */
   requestTimeoutMs: 10_000,
-  /** How often it is looked at which requests take longer. Node.js would do it every 30 s. */
+  /** How often request timeouts are checked. Node's default is 30 s. */
   requestCheckIntervalMs: 500,
   keepAliveTimeoutMs: 10_000,
-  /** Of one token, or of this machine without one. Probes and metrics do not count. */
+  /** Per token, or for all local clients without one. Probes and metrics do not count. */
   requestsPerSecondMax: 50,
-  /** Tokens of which it is remembered that they were wrong. The one that was shown longest ago is forgotten for one more. */
+  /** Wrong tokens remembered, with LRU eviction. */
   wrongTokensMax: 1024,
-  /** Places of answers for which it is kept how near questions came, 3 KB each. The one that was asked longest ago is forgotten for one more. */
+  /** Namespaces with similarity statistics, 3 KB each, with LRU eviction. */
   askedPlacesMax: 1024,
-  /** Of those a report shows so many, and it compares answers of so many places. */
+  /** Namespaces that a threshold report lists, and namespaces whose entries it compares. */
   shownAskedPlacesMax: 100,
   comparedPlacesMax: 20,
-  /** On stop, open requests get this long before their connections are cut. */
+  /** On shutdown, open requests get this long before their connections are closed. */
   closeTimeoutMs: 2000,
 } as const;

@@ -1,4 +1,4 @@
-/** What listens on the HTTP port: limits, TLS, and an end that does not wait for slow clients. */
+/** The HTTP listener: limits, TLS, and a shutdown that does not wait for slow clients. */
 import type { IncomingMessage, RequestListener, Server } from "node:http";
 import { Server as HttpsServer } from "node:https";
 import type { Socket } from "node:net";
@@ -12,9 +12,9 @@ import { LOG_WORKER_ANSWER_MS_MAX } from "./liveness.ts";
 import { RequestPace } from "./request-pace.ts";
 import { HandshakePace } from "../../security/authentication/handshake-pace.ts";
 
-/** http-tls: with which certificate, and when that changes. */
+/** The certificate for `http-tls`, and notification of its changes. */
 export interface HttpTls {
-  /** What new connections are made with, now. */
+  /** The current options for new connections. */
   readonly context: () => SecureContextOptions;
   /** Calls back after `context` has changed, until the returned function is called. */
   readonly onChange: (listener: () => void) => () => void;
@@ -23,20 +23,20 @@ export interface HttpTls {
 
 export interface ListenOptions {
   readonly host: string;
-  /** 0 picks a free one. */
+  /** 0 picks a free port. */
   readonly port: number;
-  /** Null: without TLS. */
+  /** Null or absent for plain HTTP. */
   readonly tls?: HttpTls | null;
-  /** Default: the least, and nobody is told. */
+  /** Default: the minimum limit, with refusals not counted. */
   readonly places?: PlacesOptions;
-  /** Told about requests that failed because of a defect. The URL and headers are not logged: they may hold secrets. */
+  /** Reports requests that failed because of a bug. The URL and headers are not logged, as they may hold secrets. */
   readonly onError?: (error: Error) => void;
 }
 
 export interface HttpServerHandle {
-  /** Where it really listens. */
+  /** The bound address. */
   readonly address: HostPort;
-  /** Stops listening and ends the open connections. */
+  /** Stops listening and closes open connections. */
   close(): Promise<void>;
 }
 
@@ -46,7 +46,7 @@ const FEW_PLACES: PlacesOptions = {
   onRefusal: () => undefined,
 };
 
-/** A server to be given its routes before `listen`. */
+/** Creates a server. Add its routes before calling `listen`. */
 export function createListener(
   tls: HttpTls | null,
   requestTimeoutMs: number = HTTP_LIMITS.requestTimeoutMs,
@@ -59,11 +59,11 @@ export function createListener(
     keepAliveTimeout: HTTP_LIMITS.keepAliveTimeoutMs,
     forceCloseConnections: "idle",
     schemaController: NO_COMPILERS,
-    // A path that is no URL is told by Fastify before any route, with what was sent.
+    // Fastify's default response to an invalid URL would echo the request.
     frameworkErrors: refuseUrl,
   } as const;
   const http = {
-    // Both: Node.js gives the shorter one to the head, and the longer one, by default 60 s, to the whole request.
+    // Set both: Node applies the shorter to the headers and the longer, by default 60 s, to the whole request.
     requestTimeout: requestTimeoutMs,
     headersTimeout: requestTimeoutMs,
     maxHeaderSize: HTTP_LIMITS.headerBytesMax,
@@ -96,7 +96,7 @@ function refuseUrl(_error: unknown, _request: unknown, reply: FastifyReply): voi
   void reply.code(400).type("application/json").send('{"error":"the path is not a URL"}');
 }
 
-/** Rejects with Node's own error (EADDRINUSE, EACCES) when it can not. */
+/** Rejects with Node's error (EADDRINUSE, EACCES) if it cannot listen. */
 export async function listen(
   server: FastifyInstance,
   options: ListenOptions,
@@ -135,7 +135,7 @@ function limitRequests(server: Server, places: ConnectionPlaces): void {
   });
 }
 
-/** Shows each request to `take` before what has answered them so far, which does not get those that it has taken. */
+/** Puts `take` in front of the server's request handler, which then gets only the requests that `take` declines. */
 export function takeFirst(
   server: Server,
   take: (...exchange: Parameters<RequestListener>) => boolean,
@@ -147,7 +147,7 @@ export function takeFirst(
   });
 }
 
-/** New connections get the certificate of their time. Returns how to stop that. */
+/** Applies certificate changes to new connections. Returns a function that unsubscribes. */
 function followCertificate(server: FastifyInstance, tls: HttpTls | null): () => void {
   const { server: listening } = server;
   if (tls === null || !(listening instanceof HttpsServer)) return () => undefined;
@@ -165,8 +165,8 @@ function addErrorHandling(server: FastifyInstance, onError?: (error: Error) => v
 }
 
 /**
- * Handshakes of a port with TLS take turns, and their time counts from the connection on.
- * Before anything else listens for connections.
+ * Queues TLS handshakes, with a timeout that starts at the TCP connection. Call before adding other connection
+ * listeners.
  */
 function paceHandshakes(server: HttpsServer, timeoutMs: number): void {
   const pace = new HandshakePace();
@@ -187,8 +187,8 @@ function paceHandshakes(server: HttpsServer, timeoutMs: number): void {
 }
 
 /**
- * Fastify's own compilers of schemas are never loaded: at a start they would take most of the time from an open log to a node
- * that leads. The probes have no schemas; those of the other routes are Zod's.
+ * Keeps Fastify from loading its schema compilers, which would dominate the time from opening the log to leading.
+ * Probes have no schemas, and the other routes use Zod.
  */
 export const NO_COMPILERS: {
   readonly compilersFactory: Record<"buildValidator" | "buildSerializer", () => never>;

@@ -1,16 +1,16 @@
 /**
- * Whether the process should be restarted: the event loop and the log worker answer. It never asks about a quorum,
- * a leader or other nodes, else a partition would restart the whole cluster.
+ * The liveness check: the event loop and the log worker respond. It never depends on a quorum, a leader or other nodes,
+ * or a partition would restart the whole cluster.
  */
 export interface LivenessSource {
-  /** Calls back once the log worker has taken the message and answered. */
+  /** Calls back once the log worker has replied. */
   pingLogWorker(onAnswer: () => void): void;
 }
 
-/** A log worker that does not answer for this long hangs; a slow disk alone is given this time. */
+/** A log worker that is silent this long counts as hung. The limit allows for a slow disk. */
 export const LOG_WORKER_ANSWER_MS_MAX = 10_000;
 
-/** Resolves to null when the log worker answers in time, else to what is wrong. */
+/** Resolves to null if the log worker replies in time, or else to a description of the problem. */
 export function checkLiveness(source: LivenessSource, timeoutMs: number): Promise<string | null> {
   return new Promise((resolve) => {
     const timer = setTimeout(() => {

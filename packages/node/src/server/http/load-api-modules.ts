@@ -1,10 +1,8 @@
-/**
- * Loads the API one module after the other. The node serves clients meanwhile: all at once would keep them waiting for some 30 ms.
- */
+/** Loads the API one module at a time, because loading it at once would block the event loop for about 30 ms. */
 import { setImmediate as nextTurn } from "node:timers/promises";
 import type { createApi } from "./api/api-server.ts";
 
-/** Those that take a millisecond or more, each before those that need it. */
+/** Modules that take a millisecond or more to load, in dependency order. */
 const STEPS = [
   () => import("./api/gate.ts"),
   () => import("./semantic-cache/answer-events.ts"),

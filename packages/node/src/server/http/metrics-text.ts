@@ -1,13 +1,13 @@
 /**
- * All metrics as text, with clients served in between: at once they would wait for 4 ms and more, the first time for 20. Those of one
- * subsystem (`ferrite_raft_...`) are read together, so that they can be compared with each other.
+ * Renders all metrics, yielding to the event loop in between: in one go it blocks for 4 ms or more, and 20 ms the first
+ * time. Metrics of one subsystem (`ferrite_raft_...`) are read together, so that they are consistent.
  */
 import { setTimeout as pause } from "node:timers/promises";
 import type { Registry } from "prom-client";
 import { eventLoop, type EventLoop } from "../../platform/os/event-loop.ts";
 import { HTTP_LIMITS } from "./limits.ts";
 
-/** The same as `registry.metrics()` gives. */
+/** Returns the same text as `registry.metrics()`. */
 export async function metricsText(
   registry: Registry,
   loop: Pick<EventLoop, "nowMs" | "soon"> = eventLoop,
@@ -32,13 +32,14 @@ export async function metricsText(
 }
 
 /**
- * Metrics are open to everybody, and gathering them costs as much as a hundred other requests. So all who ask meanwhile share the next
- * gathering, which none of them sees begun before it has asked, and that takes only a part of the node's time.
+ * Coalesces scrapes, which need no authentication and cost as much as a hundred other requests. Concurrent requests
+ * share the next collection, so none gets data from before it asked. A pause between collections bounds their share of
+ * the CPU.
  */
 export class SharedScrape {
   readonly #read: () => Promise<string>;
   #next: Promise<Buffer> | null = null;
-  /** Over when the last gathering is, and the rest behind it. */
+  /** Resolves after the last collection and its pause. */
   #rested: Promise<unknown> = Promise.resolve();
 
   constructor(read: () => Promise<string>) {

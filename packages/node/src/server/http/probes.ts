@@ -1,4 +1,4 @@
-/** What orchestrators and monitoring ask. Open to everybody who reaches the port: no answer holds keys, values or credentials. */
+/** Health probes and metrics. They need no authentication, so no response contains keys, values or credentials. */
 import type { FastifyInstance } from "fastify";
 import type { Registry } from "prom-client";
 import type { Readiness, Check } from "../../cluster/replica/readiness.ts";
@@ -10,7 +10,7 @@ export interface ProbesOptions {
   readonly registry: Registry;
   readonly readiness: Readiness;
   readonly liveness: LivenessSource;
-  /** What the node is still doing for its start, or null. */
+  /** The unfinished startup step, or null. */
   startupProblem(): string | null;
   /** Default LOG_WORKER_ANSWER_MS_MAX. */
   readonly livenessTimeoutMs?: number;
@@ -46,7 +46,7 @@ export function addProbes(server: FastifyInstance, options: ProbesOptions): void
   });
 }
 
-/** The list as Kubernetes' own endpoints print it. */
+/** Formats the checks as Kubernetes' own endpoints do. */
 export function formatChecks(endpoint: string, checks: readonly Check[]): string {
   const lines = checks.map(({ name, failure, warning }) => {
     if (failure !== null) return `[-]${name} failed: ${failure}`;
@@ -56,10 +56,7 @@ export function formatChecks(endpoint: string, checks: readonly Check[]): string
   return [...lines, `${endpoint} check ${passed ? "passed" : "failed"}`, ""].join("\n");
 }
 
-/**
- * `/startupz`: whether a node is still busy with its own start, which an orchestrator should leave alone.
- * `problem`: what the node is doing, with how far it has come; null when its start is over.
- */
+/** Adds `/startupz`. `problem` returns the current startup step and its progress, or null once startup is complete. */
 export function addStartupProbe(server: FastifyInstance, problem: () => string | null): void {
   server.get("/startupz", (_request, reply) => {
     const text = problem();

@@ -1,7 +1,7 @@
 /**
- * Gives Node's parser what connections send, a request at a time and only so many in a turn of the event loop. Left to itself it makes
- * requests of all that has come, two thousand of one packet, and each is begun at once: other clients would wait for seconds, and
- * heartbeats until another node is elected. What has no turn stays in its socket, which is not read on.
+ * Feeds Node's HTTP parser one request at a time, and a limited number per event loop tick. Otherwise it would start
+ * all requests of a packet, up to two thousand, at once, and delay clients and heartbeats long enough to cause an
+ * election. Input that must wait stays in its paused socket.
  */
 import type { IncomingMessage, ServerResponse } from "node:http";
 import type { Socket } from "node:net";
@@ -11,7 +11,7 @@ import { HTTP_LIMITS } from "./limits.ts";
 const LINE_FEED = 0x0a;
 const FIRST_OF_GET = 0x47;
 
-/** Probes do not wait behind queries. */
+/** Separate queues, so that probes do not wait behind queries. */
 interface Lanes {
   readonly gets: TurnQueue;
   readonly others: TurnQueue;
@@ -24,7 +24,7 @@ export class RequestPace {
   };
   readonly #connections = new WeakMap<Socket, PacedConnection>();
 
-  /** Right after the server has begun to listen to it. */
+  /** Call right after the server has attached its own listeners to the socket. */
   connected(socket: Socket): void {
     this.#connections.set(socket, new PacedConnection(socket, this.#lanes));
   }
@@ -35,8 +35,8 @@ export class RequestPace {
 }
 
 /**
- * The server pauses a socket too, while it parses, when answers are not taken; it must get no more until it has resumed it. So only a
- * socket that was flowing is made to wait here, and nothing is parsed while it waits.
+ * The server also pauses a socket while parsing, if responses back up, and must get no input until it resumes it. So
+ * this class holds back only sockets that were flowing, and parses nothing while a socket is paused.
  */
 class PacedConnection implements TurnWaiter {
   readonly #socket: Socket;
@@ -44,7 +44,7 @@ class PacedConnection implements TurnWaiter {
   readonly #parse: (bytes: Buffer) => void;
   #state: "new" | "free" | "awaitsTurn" | "hasTurn" | "awaitsAnswer" = "new";
   #unansweredCount = 0;
-  /** Of the body that is arriving, about. */
+  /** The approximate size so far of the request that is arriving. */
   #bodyBytes = 0;
 
   constructor(socket: Socket, lanes: Lanes) {
@@ -52,11 +52,11 @@ class PacedConnection implements TurnWaiter {
     this.#lanes = lanes;
     [this.#parse] = socket.listeners("data") as ((bytes: Buffer) => void)[];
     socket.off("data", this.#parse);
-    // With a listener of somebody else the server no longer reads past the stream.
+    // A foreign `data` listener stops the server from bypassing the stream.
     socket.on("data", (bytes: Buffer) => this.#read(bytes));
   }
 
-  /** What a body costs is spent at its end, and any piece may be the last. */
+  /** The cost of a body is paid at its end, and any piece may be the last. */
   get weight(): number {
     return 1 + Math.floor(this.#bodyBytes / HTTP_LIMITS.bytesPerRequestCounted);
   }
@@ -95,7 +95,7 @@ class PacedConnection implements TurnWaiter {
     const state = this.#state;
     if (state === "awaitsTurn" || state === "awaitsAnswer") return false;
     const isGet = bytes[0] === FIRST_OF_GET;
-    // An orchestrator makes a connection for each probe, and that waits for nobody.
+    // An orchestrator opens a new connection for each probe, which skips the queue.
     const isProbe = state === "new" && isGet && pieceEnd(bytes) === bytes.length;
     if (state === "hasTurn" || isProbe) this.#state = "free";
     else if (this.#unansweredCount >= HTTP_LIMITS.pipelinedRequestsMax)
@@ -105,7 +105,10 @@ class PacedConnection implements TurnWaiter {
   }
 }
 
-/** A piece has the end of one head at most, which is an empty line, and only so many lines: two can be a chunk of a body. */
+/**
+ * A piece contains at most one end of headers (an empty line) and a limited number of lines, since two lines can form a
+ * body chunk.
+ */
 function pieceEnd(bytes: Buffer): number {
   let hasHeadEnd = false;
   let lineStart = 0;

@@ -1,4 +1,7 @@
-/** Snapshots over HTTP: /admin/snapshot, and /admin/compact as ferrocache has it. */
+/**
+ * The admin routes for snapshots (with ferrocache's /admin/compact), draining, certificate reloads and leadership
+ * transfer.
+ */
 import { z } from "zod";
 import type { TakenSnapshot } from "../../../cluster/replica/snapshots/asked-snapshots.ts";
 import { HttpError } from "../http-error.ts";
@@ -6,7 +9,7 @@ import type { HttpNode } from "./http-node.ts";
 import { route, type HttpRoute } from "./route.ts";
 import type { LeadershipOutcome } from "../../../engine/commands/views/leadership-control.ts";
 
-/** Gigabytes take minutes. */
+/** A snapshot of several gigabytes takes minutes. */
 const SNAPSHOT_TIMEOUT_MS = 3_600_000;
 
 const SNAPSHOT_DESCRIPTION =
@@ -137,7 +140,7 @@ export const reloadCertificatesRoute: HttpRoute = route({
   },
 });
 
-/** For how long the leader tries, and the client waits. */
+/** How long the leader tries and the client waits. */
 const TRANSFER_TIMEOUT_MS = 10_000;
 
 const REFUSALS: Readonly<Record<Exclude<LeadershipOutcome, "accepted">, [number, string]>> = {

@@ -1,4 +1,7 @@
-/** What ferrocache answers at /stats, which is another thing here: on a port of its own it has that name too. */
+/**
+ * Semantic cache statistics in the format of ferrocache's /stats. Only `semantic-cache-port` serves them under that
+ * path.
+ */
 import { z } from "zod";
 import { placePrefix } from "../../../search/semantic-cache/answer-place.ts";
 import type { PlaceFacts } from "../../../search/semantic-cache/answers-view.ts";
@@ -11,7 +14,7 @@ import type { HttpNode } from "./http-node.ts";
 import { route, type HttpRoute } from "./route.ts";
 
 const COUNT = z.int().min(0);
-/** What a ring of partial copies has to do, and a cluster in which every node has all answers has not. */
+/** Counters of ferrocache's partial replication, which are always 0 here. */
 const NEVER = {
   replication_forwards: 0,
   replication_failures: 0,

@@ -1,4 +1,4 @@
-/** Answers of language models, found again by meaning: requests and answers as ferrocache has them. */
+/** The semantic cache routes, with ferrocache's requests and responses. */
 import { z } from "zod";
 import { answerEvents } from "../semantic-cache/answer-events.ts";
 import {
@@ -27,14 +27,14 @@ const SCOPE = z
 const CONVERSATION = z.string().nullish();
 const COUNT = z.int().min(0).nullish();
 
-/** Every node has all answers, and nothing has to be repaired. */
+/** ferrocache's replication parameters, which have no effect here. */
 const IGNORED = z
   .enum(["true", "false"])
   .optional()
   .describe("Accepted for compatibility with ferrocache; has no effect.");
 const QUERY = z.object({ local: IGNORED, repair: IGNORED });
 
-/** Millions of answers take minutes. */
+/** Invalidating millions of entries takes minutes. */
 const INVALIDATION_TIMEOUT_MS = 3_600_000;
 const UNPROCESSABLE = "A field is missing, is misspelt or has the wrong type.";
 const SHARED = {
@@ -158,7 +158,7 @@ export const deleteAnswerRoute: HttpRoute = route({
 export const invalidateRoute: HttpRoute = route({
   ...SHARED,
   method: "POST",
-  // In the trail with its name: one request can delete all there is.
+  // The request itself is audited too, because it can delete every entry.
   path: "/admin/invalidate",
   summary: "Invalidate all entries that are similar to an embedding",
   description:
@@ -188,7 +188,7 @@ export const invalidateRoute: HttpRoute = route({
   },
 });
 
-/** Counted with the routes that steer: it reads up to thousands of answers. */
+/** Rate-limited like the admin routes, because it reads up to thousands of entries. */
 export const entryStatsRoute: HttpRoute = route({
   query: QUERY,
   method: "GET",
@@ -232,7 +232,7 @@ function scopeOf({ place }: Hit): "conversation" | "global" {
 
 const PART_IDS = 5_000;
 
-/** What an invalidation answers, `{"invalidated_count":1,"uuids":["..."]}`, written a part at a time: there can be a million ids. */
+/** Builds `{"invalidated_count":1,"uuids":["..."]}` in slices, because there can be a million IDs. */
 async function invalidatedJson(ids: readonly string[]): Promise<Buffer> {
   const parts = [Buffer.from(`{"invalidated_count":${ids.length},"uuids":[`)];
   for (let at = 0; at < ids.length; at += PART_IDS) {

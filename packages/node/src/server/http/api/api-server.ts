@@ -1,6 +1,6 @@
 /**
- * All routes but the probes. It is a server without a port: the listener hands it what no probe answers. It and the routes are
- * loaded with the first such request, or after the start, so that no start waits for schemas.
+ * Serves all routes except the probes, as a Fastify instance without a port to which the listener forwards requests. It
+ * is loaded on first use or some time after the start, so that compiling schemas does not delay startup.
  */
 import { setImmediate as nextTurn } from "node:timers/promises";
 import type { IncomingMessage, ServerResponse } from "node:http";
@@ -26,9 +26,9 @@ import { toldAnswer, toldError, type Told } from "./told.ts";
 declare module "fastify" {
   interface FastifyContextConfig {
     readonly route?: HttpRoute;
-    /** A file of the console's page: everybody gets it, and nothing else. */
+    /** Marks a static console file, which needs no authentication. */
     readonly isPage?: true;
-    /** Methods of a path that is there, where another one was used. */
+    /** The methods that the path supports, for a 405 response. */
     readonly allowed?: string;
   }
 }
@@ -36,7 +36,7 @@ declare module "fastify" {
 export interface ApiOptions {
   readonly node: HttpNode;
   readonly gate: GateOptions;
-  /** Told about requests that failed because of a defect. */
+  /** Reports requests that failed because of a bug. */
   readonly onError: (error: Error) => void;
 }
 
@@ -50,7 +50,7 @@ const BODY_HEADERS = ["content-type", "content-length", "transfer-encoding"] as 
 /** Fastify answers HEAD wherever it answers GET. */
 const WITH_HEAD = { GET: ["GET", "HEAD"], POST: ["POST"], DELETE: ["DELETE"] } as const;
 
-/** Who asks, from the gate to the route. */
+/** Passes the authenticated caller from the gate to the route. */
 const callers = new WeakMap<FastifyRequest, Caller>();
 
 export async function createApi(options: ApiOptions): Promise<HandleRequest> {
@@ -89,7 +89,7 @@ export async function createApi(options: ApiOptions): Promise<HandleRequest> {
     if (route === undefined) throw nothingThere(allowed);
     ignoreBody(request, route);
   });
-  // The node serves clients meanwhile: all at once would keep them waiting for some 40 ms.
+  // Yields between routes: adding all at once would block the event loop for about 40 ms.
   for (const route of ROUTES) {
     await nextTurn();
     addRoute(server, route, node);
@@ -103,7 +103,7 @@ export async function createApi(options: ApiOptions): Promise<HandleRequest> {
   const direct = new DirectRoutes(ROUTES, { gate, node, onError });
   return (request, response) => {
     if (direct.take(request, response)) return;
-    // The console's cookie goes nowhere else: there its page finds what others ask with a token.
+    // The session cookie is sent only under /console, so the page reaches the API through this prefix.
     if (request.url?.startsWith(ROUTES_OF_CONSOLE) === true) {
       request.url = request.url.slice(ROUTES_OF_CONSOLE.length - 1);
     }
@@ -129,7 +129,10 @@ function addRoute(server: FastifyInstance, route: HttpRoute, node: HttpNode): vo
   });
 }
 
-/** What changes something is in the trail, with what became of it; while the trail can not be written it is not done. */
+/**
+ * Runs a route. Requests that change state are audited with their outcome, and refused while the audit log cannot be
+ * written.
+ */
 async function run(
   route: HttpRoute,
   around: {
@@ -182,14 +185,14 @@ function nothingThere(allowed: string | undefined): HttpError {
     : new HttpError(405, `this path accepts ${allowed}`, { allow: allowed });
 }
 
-/** `curl -d ''` says that nothing is a form; and where nothing is taken, whatever is sent does not matter. */
+/** Ignores the body if the route takes none, or if it is empty: `curl -d ''` labels an empty body as a form. */
 function ignoreBody({ raw: { headers } }: FastifyRequest, route: HttpRoute): void {
   const takesBody = route.body !== undefined || route.bodyByHand !== undefined;
   if (takesBody && headers["content-length"] !== "0") return;
   for (const name of BODY_HEADERS) delete headers[name];
 }
 
-/** Fastify has null for a body that is not there. Who sends it means something else. */
+/** Fastify uses null for a missing body, so a literal `null` must be rejected here. */
 function nullProblem(body: unknown): HttpError | null {
   return body === null ? new HttpError(400, "the body is null") : null;
 }

@@ -5,14 +5,14 @@ import { JsonBytes, route, wholeNumber, type Call, type HttpRoute } from "./rout
 
 const COUNT_DEFAULT = 100;
 const COUNT_MAX = 1000;
-/** Below the time after which an idle connection is cut. */
+/** Shorter than the idle timeout of a connection. */
 const WAIT_MS_MAX = 10_000;
-/** More records than any trail has. */
+/** More records than any audit log holds. */
 const SEQUENCE_MAX = 1e15;
 
 const TEXT = z.string().nullable();
 
-/** As it stands in the file: see security/audit/record.ts. */
+/** A record as stored in the file; see security/audit/record.ts. */
 const RECORD = z.object({
   v: z.int(),
   seq: z.int(),

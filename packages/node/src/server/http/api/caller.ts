@@ -4,17 +4,17 @@ import type { Proof } from "../console/login.ts";
 import type { ConsoleSession } from "../console/session.ts";
 import type { TokenRights } from "../tokens/token.ts";
 
-/** Who asks, once that is known. */
+/** The sender of a request, as identified by the gate. */
 export interface Caller {
-  /** As the trail has it: the token's name is the client's, the user is there when the token acts as one. */
+  /** The client for the audit log: its name is the token's, and it has a user if the token acts as one. */
   readonly client: AuditClient;
-  /** What is asked: "POST /admin/drain". */
+  /** For example "POST /admin/drain". */
   readonly request: string;
   readonly from: Pick<Visitor, "ends" | "isTls">;
-  /** Null: nothing is known yet, but a password that is to be checked. */
+  /** Null for a console login whose password has not been checked yet. */
   readonly rights: TokenRights | null;
-  /** What was shown; null for a session. */
+  /** The credentials presented; null for a session. */
   readonly proof: Proof | null;
-  /** Of the console. */
+  /** The console session, if any. */
   readonly session: ConsoleSession | null;
 }

@@ -55,7 +55,7 @@ function described(client: ClientView, nowMs: number): z.infer<typeof CLIENT> {
   };
 }
 
-/** Of a byte string. */
+/** Decodes a byte string as UTF-8. */
 function textOf(bytes: string): string {
   return Buffer.from(bytes, "latin1").toString("utf8");
 }

@@ -145,7 +145,7 @@ function ownLoad({ server }: HttpNode): Load {
   };
 }
 
-/** What it told the others of itself. */
+/** The load and address that the member has gossiped. */
 function saidBy({ id }: MemberView, rows: readonly GossipRow[]): Load {
   const facts = rows.find((row) => row.id === id)?.facts ?? null;
   return {
@@ -155,7 +155,10 @@ function saidBy({ id }: MemberView, rows: readonly GossipRow[]): Load {
   };
 }
 
-/** dead: others do not reach it either. Where pings are blocked its link to this node says what there is to say. */
+/**
+ * "dead" means that other nodes cannot reach the member either. If pings are blocked, the state of the peer link
+ * decides.
+ */
 function healthOf({ id, connected }: MemberView, liveness: LivenessView): z.infer<typeof HEALTH> {
   const { health, phi } = liveness.of(id);
   const byLink = connected ? "alive" : "suspected";

@@ -1,4 +1,4 @@
-/** What the console's page needs besides the routes that there are for everybody. */
+/** The routes that only the web console needs: login, session, commands and logout. */
 import { z } from "zod";
 import { readWords } from "../../../config/words.ts";
 import { logIn } from "../console/login.ts";
@@ -13,9 +13,9 @@ import type { HttpNode } from "./http-node.ts";
 import { route, type HttpRoute, type RouteRights } from "./route.ts";
 
 const LINE_CHARACTERS_MAX = 16_384;
-/** A character of the line is at most six in JSON. */
+/** JSON escaping turns a character into at most six bytes. */
 const BODY_BYTES_MAX = 6 * LINE_CHARACTERS_MAX + 64;
-/** Beyond console/inner-client.ts. */
+/** Longer than `COMMAND_TIMEOUT_MS` in console/inner-client.ts. */
 const ANSWER_TIMEOUT_MS = 35_000;
 
 const SESSION = z.object({
@@ -140,7 +140,7 @@ function redirectionHint({ server }: HttpNode, errorText: string): string {
   return `\nThis key belongs to shard ${owner}. Run the command in the console of one of its members.`;
 }
 
-/** There would be no reply to wait for. */
+/** CLIENT REPLY could suppress the reply that the console waits for. */
 function isSilent([command = "", subcommand = ""]: readonly string[]): boolean {
   return command.toLowerCase() === "client" && subcommand.toLowerCase() === "reply";
 }
@@ -168,7 +168,7 @@ function described(
   };
 }
 
-/** What the gate would say, without a denial that somebody would have to look at. */
+/** Predicts the gate's decision without recording a denial. */
 function wouldAdmit(node: HttpNode, rights: TokenRights, wanted: RouteRights): boolean {
   const { scopes, command } = wanted;
   if (rights.kind === "scopes") return scopes.some((scope) => rights.scopes.has(scope));

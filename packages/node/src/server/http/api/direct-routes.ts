@@ -1,6 +1,6 @@
 /**
- * Answers routes that are asked thousands of times a second without Fastify, which takes longer than they do. Who may ask, what is
- * checked and what is answered is the same; a request that has not the form in which programs send it is left to Fastify.
+ * Serves the hottest routes without Fastify, whose overhead exceeds their own cost. Authorization, validation and
+ * responses are the same. Requests in any unusual form are left to Fastify.
  */
 import type { IncomingHttpHeaders, IncomingMessage, ServerResponse } from "node:http";
 import { HTTP_LIMITS } from "../limits.ts";
@@ -14,7 +14,7 @@ import { toldAnswer, toldError, type Told } from "./told.ts";
 export interface DirectRoutesOptions {
   readonly gate: Gate;
   readonly node: HttpNode;
-  /** Told about requests that failed because of a defect. */
+  /** Reports requests that failed because of a bug. */
   readonly onError: (error: Error) => void;
 }
 
@@ -32,7 +32,7 @@ export class DirectRoutes {
     this.#routes = new Map(routes.filter(isDirect).map((route) => [route.path, route]));
   }
 
-  /** False: somebody else has to answer it, and nothing of it was taken. */
+  /** Returns false, without consuming anything, if Fastify must handle the request. */
   take(request: IncomingMessage, response: ServerResponse): boolean {
     const route = request.method === "POST" ? this.#routes.get(request.url ?? "") : undefined;
     if (route === undefined) return false;
@@ -59,7 +59,7 @@ export class DirectRoutes {
     response.end(body);
   }
 
-  /** Null: there is nobody any more to be answered. */
+  /** Resolves to null if the client has disconnected. */
   async #run(
     route: DirectRoute,
     request: IncomingMessage,
@@ -83,7 +83,7 @@ export class DirectRoutes {
   }
 }
 
-/** It has records of its own and takes its body apart by itself: of what Fastify does nothing is missed. */
+/** Such a route audits itself and parses its own body, so it needs nothing from Fastify. */
 function isDirect(route: HttpRoute): route is DirectRoute {
   return route.method === "POST" && route.recordsItself === true && route.bodyByHand !== undefined;
 }
@@ -92,7 +92,7 @@ function bodyBytesMax(route: HttpRoute): number {
   return route.bodyBytesMax ?? HTTP_LIMITS.bodyBytesMax;
 }
 
-/** 0: there is none, or it does not come as is usual. */
+/** Returns 0 unless the body is JSON with a plain Content-Length. */
 function bodyBytes(headers: IncomingHttpHeaders): number {
   const { "content-type": type = "", "content-length": length = "" } = headers;
   const isUsual = JSON_TYPE.test(type) && headers["transfer-encoding"] === undefined;

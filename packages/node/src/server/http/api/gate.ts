@@ -1,12 +1,12 @@
 /**
- * Who may ask. In this order, before a byte of the body is read:
+ * Authenticates and authorizes a request before its body is read:
  *
- *   made by a foreign web page? --> token: throttle, compare ---> may it do that? --> rate --> the route
- *                                |-> session of the console --^
- *                                |-> none is set: this machine, as the default user while that needs no password
- *                                '-> a password, to log in at the console: looked at by the route
+ *   cross-origin? --> token: throttle, compare ---> permitted? --> rate limit --> route
+ *                 |-> console session -----------^
+ *                 |-> no token configured: local clients, as the default user if it needs no password
+ *                 '-> password for a console login: checked by the route
  *
- * Whatever is refused is in the trail with the token's name, or with none.
+ * Failed authentication and denied requests are audited, with the token's name if there is one.
  */
 import type { IncomingHttpHeaders, IncomingMessage, ServerResponse } from "node:http";
 import type { Socket } from "node:net";
@@ -37,22 +37,22 @@ export interface GateOptions extends GuessesOptions {
   readonly sessions: SessionBook;
   readonly access: Pick<AccessView, "users" | "refusalOf">;
   readonly audit: Pick<AuditTrail, "record">;
-  /** Counted up here. */
+  /** Counters that the gate increments. */
   readonly refusals: HttpRefusals;
   readonly requestsPerSecondMax: number;
 }
 
-/** Where a password may be shown. */
+/** The only route that accepts a password. */
 export const LOGIN_PATH = "/console/login";
 const BEARER = /^Bearer +(\S.*)$/i;
-/** ferrocache's words for every token that is not right. */
+/** ferrocache's message for any bad token. */
 const UNAUTHORIZED = "unauthorized";
 
 export class Gate {
   readonly #options: GateOptions;
   readonly #rate = new FixedWindowCounter();
   readonly #guesses: TokenGuesses;
-  /** Of connections that are kept. */
+  /** Caches the addresses of keep-alive connections. */
   readonly #ends = new WeakMap<Socket, ClientEnds & { readonly of: string | undefined }>();
 
   constructor(options: GateOptions) {
@@ -60,7 +60,7 @@ export class Gate {
     this.#guesses = new TokenGuesses(options);
   }
 
-  /** `route`: null where there is none. @throws HttpError */
+  /** `route` is null for an unknown path. @throws HttpError */
   async admit(
     incoming: IncomingMessage,
     response: ServerResponse,
@@ -73,7 +73,7 @@ export class Gate {
     const stranger: Caller = {
       client: auditEnds(ends, tls),
       request: requestOf(incoming, route),
-      // Through a proxy on this machine others come: passwords and tokens that they guess are slowed down.
+      // Requests through a local proxy count as remote, so that password and token guessing is throttled.
       from: {
         ends: isMeantForThisMachine(headers) ? ends : { ...ends, origin: "remote" },
         isTls: tls !== null,
@@ -107,7 +107,7 @@ export class Gate {
     return caller;
   }
 
-  /** Null: the client has gone. */
+  /** Returns null if the client has disconnected. */
   #endsOf(socket: Socket): ClientEnds | null {
     const { remoteAddress } = socket;
     const known = this.#ends.get(socket);
@@ -117,12 +117,12 @@ export class Gate {
     return ends;
   }
 
-  /** Who shows a token is not asked for a cookie. */
+  /** An Authorization header takes precedence over the cookie. */
   #showsSession(headers: IncomingHttpHeaders): boolean {
     return headers.authorization === undefined && this.#options.sessions.isShown(headers);
   }
 
-  /** A browser sends the cookie by itself: so it has to say that our own page asks. */
+  /** Browsers send the cookie automatically, so the request must come from the console's own page. */
   async #sessionOf({ headers, method }: IncomingMessage, stranger: Caller): Promise<Caller> {
     if (!isOfOwnPage(headers, method)) {
       throw this.#denied(
@@ -135,7 +135,7 @@ export class Gate {
     await tokens.refresh();
     const session = sessions.find(headers);
     const rights = session?.rights(tokens) ?? null;
-    // No guess: nobody finds a secret of 256 bits. It has ended.
+    // Not throttled: a 256-bit secret cannot be guessed, so the session has simply ended.
     if (session === null || rights === null) {
       const forget = { "set-cookie": sessions.close(session) };
       throw new HttpError(401, "the session has ended", forget);
@@ -166,7 +166,7 @@ export class Gate {
     const { tokens } = this.#options;
     const { socket } = incoming;
     const digest = digestOf(shown.trimEnd());
-    // First: while an attempt is on its way the throttle takes it for a failure, and many may come at once.
+    // Refresh before the throttle, which counts a pending attempt as a failure, and many may arrive at once.
     await tokens.refresh();
     const token = isLocalOrigin(stranger.from.ends.origin)
       ? tokens.find(digest)
@@ -190,7 +190,7 @@ export class Gate {
     throw new HttpError(429, text, { "retry-after": String(seconds) });
   }
 
-  /** Without any token: whom Redis' protocol would let in without a password, and never anybody from elsewhere. */
+  /** With no token configured, admits only local clients that RESP would admit without a password. */
   #checkLocal({ headers }: IncomingMessage, { origin }: ClientEnds, stranger: Caller): void {
     if (!isLocalOrigin(origin) || !isMeantForThisMachine(headers)) {
       const text =
@@ -198,7 +198,7 @@ export class Gate {
         "set auth-token or auth-token-file";
       throw this.#denied("token", stranger, text);
     }
-    // Protected mode off opens the port of Redis' protocol, which was asked for, and not this one.
+    // Always checks as if in protected mode: turning that off opens the RESP port, not this one.
     if (admission(origin, this.#options.access.users(), true) === "implicitDefault") return;
     const reason = "the default user needs a password, and no token is set";
     throw this.#unauthorized(stranger, reason, `${reason}; set auth-token or auth-token-file`);
@@ -226,7 +226,7 @@ export class Gate {
       : new HttpError(503, errorText);
   }
 
-  /** It is known who asks, or does not matter: that one may not. */
+  /** Records and returns a 403. */
   #denied(kind: keyof HttpRefusals, { client, request }: Caller, text: string): HttpError {
     this.#options.refusals[kind]++;
     const denial = { kind: "command", command: request, reason: text } as const;
@@ -234,7 +234,7 @@ export class Gate {
     return new HttpError(403, text);
   }
 
-  /** The client is not told which it was. `text`: for who may know more than that it was not enough. */
+  /** Records and returns a 401. `reason` goes only to the audit log; the client gets `text`. */
   #unauthorized(caller: Caller, reason: string, text: string = UNAUTHORIZED): HttpError {
     this.#options.refusals.token++;
     this.#recordRefusal(caller, reason);
@@ -247,24 +247,26 @@ export class Gate {
   }
 }
 
-/** Whose requests are counted together. Who only tries a password takes nothing from those who are known. */
+/**
+ * The rate limit's bucket. Login attempts have their own, so that they cannot use up the limit of an authenticated
+ * client.
+ */
 function rateKey({ client, proof }: Caller): string {
   if (proof?.kind === "password") return `login ${hostOf(client.address)}`;
   return client.id === 0 ? `token ${client.name}` : `client ${client.id}`;
 }
 
-/** The path as we know it, and nothing else that was sent: a token may stand there by mistake. */
+/** Uses the route's path, never the URL as sent, which might contain a token by mistake. */
 function requestOf({ method }: IncomingMessage, route: { readonly path: string } | null): string {
   return route === null ? `${method} (no route)` : `${method} ${route.path}`;
 }
 
-/** Set by proxies that speak for somebody else. */
+/** Headers that mark a proxied request. */
 const FORWARDED = ["forwarded", "via", "x-forwarded-for", "x-real-ip"] as const;
 
 /**
- * What a page in somebody's browser could do here, and may not. Browsers say by whose page a request was made (Origin), and by
- * which name they came to this address (Host): a page whose name leads here (DNS rebinding) can choose neither.
- * The page that made it was not served by this address.
+ * Whether a page from another origin made the request. A page can forge neither Origin nor Host; DNS rebinding is
+ * caught by `isMeantForThisMachine`.
  */
 function isOfForeignPage({ origin, host }: IncomingHttpHeaders): boolean {
   return (
@@ -273,8 +275,8 @@ function isOfForeignPage({ origin, host }: IncomingHttpHeaders): boolean {
 }
 
 /**
- * Whether a page of this very address made it, as far as the browser tells. Another port of the same machine is the same site,
- * so that cookies come along: browsers that say so (Sec-Fetch-Site) are believed, and what changes something has an Origin.
+ * Whether the console's own page made the request. Other ports of the host are the same site and get the cookie too, so
+ * Sec-Fetch-Site must be same-origin if present, and a request that changes state must have an Origin.
  */
 function isOfOwnPage(headers: IncomingHttpHeaders, method: string | undefined): boolean {
   const site = headers["sec-fetch-site"];
@@ -283,8 +285,8 @@ function isOfOwnPage(headers: IncomingHttpHeaders, method: string | undefined): 
 }
 
 /**
- * Whether whoever is at the other end of a loopback connection asks for himself, and meant this machine. Else the rights that
- * only this machine has would go to whom a proxy, or a web page with a name of its own, speaks for.
+ * Whether a loopback request is not proxied and names this machine as its host. Otherwise a proxy, or a web page that
+ * uses DNS rebinding, would get the rights of a local client.
  */
 function isMeantForThisMachine(headers: IncomingHttpHeaders): boolean {
   if (FORWARDED.some((name) => headers[name] !== undefined)) return false;
@@ -293,7 +295,7 @@ function isMeantForThisMachine(headers: IncomingHttpHeaders): boolean {
   return lastHost.isThisMachine;
 }
 
-/** Clients give the same one all the time. */
+/** Caches the last result, as clients keep sending the same Host. */
 let lastHost = { text: "", isThisMachine: false };
 
 function isThisMachine(host: string): boolean {

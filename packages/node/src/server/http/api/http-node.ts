@@ -1,4 +1,4 @@
-/** What the routes ask and steer. */
+/** The parts of the node that routes use. */
 import type { CredentialHealth } from "../../../platform/tls/live-credentials.ts";
 import type { ServerView } from "../../../engine/commands/views/server-view.ts";
 import type { AuditService } from "../../../security/audit/audit-service.ts";
@@ -12,37 +12,37 @@ export interface ReloadedFiles {
     readonly health: CredentialHealth;
     readonly hasChanged: boolean;
   }[];
-  /** What is not good, and why; what was read before it goes on serving. */
+  /** Why files were rejected. Their previous contents stay in use. */
   readonly refusals: readonly string[];
 }
 
 export interface HttpNode {
   readonly server: ServerView;
   readonly audit: AuditService;
-  /** Where the log is. */
+  /** The directory that holds the log. */
   readonly dataDirectory: string;
-  /** Snapshots that this node has taken since its start. */
+  /** Snapshots taken since the node started. */
   snapshotsTaken(): number;
   /** See SnapshotKeeper.ask. */
   takeSnapshot(done: (answer: SnapshotAnswer) => void): void;
-  /** Certificates, keys and tokens are read again from their files. */
+  /** Reloads certificates, keys and tokens from their files. */
   reloadFiles(): Promise<ReloadedFiles>;
   readonly drain: DrainControl;
   readonly console: Console;
   readonly answers: AnswerService;
 }
 
-/** What sessions of the console stand on. */
+/** The services behind console sessions. */
 export interface Console {
   readonly backend: ConsoleBackend;
   readonly sessions: SessionBook;
 }
 
-/** A drained node is not ready, and does not lead if another can; it serves those who are connected. */
+/** A draining node reports that it is not ready and gives up leadership if it can, but still serves its clients. */
 export interface DrainControl {
   readonly isDraining: boolean;
-  /** Resolves when another node leads, or none took over in time. */
+  /** Resolves when another node leads, or the transfer has timed out. */
   begin(): Promise<void>;
-  /** False when the node is being stopped: there is no way back. */
+  /** Returns false if the node is stopping, which cannot be undone. */
   end(): boolean;
 }

@@ -1,14 +1,14 @@
-/** The OpenAPI 3.1 document, written from the same definitions that requests are checked by. */
+/** Generates the OpenAPI 3.1 document from the route definitions that also validate requests. */
 import { z, type ZodType } from "zod";
 import { HTTP_LIMITS } from "../limits.ts";
 import { route, type HttpRoute } from "./route.ts";
 
-/** What the document says of the routes that the listener answers by itself (probes.ts). */
+/** The documentation of a probe, which the listener serves itself (probes.ts). */
 interface ProbeDocument {
   readonly method: "GET";
   readonly path: string;
   readonly summary: string;
-  /** What its status codes mean. */
+  /** Descriptions by status code. */
   readonly answers: Readonly<Record<number, string>>;
 }
 
@@ -161,7 +161,7 @@ function requestBodyOf(body: ZodType): Json {
 }
 
 function jsonContent(schema: ZodType): Json {
-  // As input: an answer may have more fields one day, and a default is not required.
+  // The input form allows additional fields and does not require fields with defaults.
   return { "application/json": { schema: schemaOf(schema, "input") } };
 }
 
@@ -170,15 +170,15 @@ function schemaOf(schema: ZodType, io: "input" | "output"): Json {
   return written;
 }
 
-/** That numbers are exact says nothing about them. */
+/** Removes the safe-integer bounds that Zod adds to every integer. */
 function withoutBounds({ jsonSchema }: { readonly jsonSchema: Record<string, unknown> }): void {
   if (jsonSchema["minimum"] === Number.MIN_SAFE_INTEGER) delete jsonSchema["minimum"];
   if (jsonSchema["maximum"] === Number.MAX_SAFE_INTEGER) delete jsonSchema["maximum"];
 }
 
-/** The document of these routes, itself included. */
+/** Serves the document for these routes and for itself. */
 export function openApiRoute(routes: readonly HttpRoute[]): HttpRoute {
-  // It takes 20 ms to write.
+  // Cached, because it takes 20 ms to generate.
   let document: ReturnType<typeof openApiDocument> | undefined;
   const own: HttpRoute = route({
     method: "GET",

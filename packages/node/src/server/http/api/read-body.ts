@@ -1,16 +1,16 @@
-/** The body of a request, in memory that its length bounds: in how many parts it comes is up to who sends it. */
+/** Reads a request body in memory bounded by its length, however many chunks the client splits it into. */
 import type { IncomingMessage } from "node:http";
 import { HttpError } from "../http-error.ts";
 
-/** So many are made one. Each takes a hundred bytes and more, also when it has a single one. */
+/** This many chunks are joined, because each costs over 100 bytes even if it holds only one. */
 const LOOSE_PARTS_MAX = 256;
 
-/** Null: the client has gone before its end. Rejects with HttpError as soon as it is known to be too long. */
+/** Resolves to null if the client disconnects. Rejects with an HttpError as soon as the body is known to be too long. */
 export function readBody(request: IncomingMessage, bytesMax: number): Promise<Buffer | null> {
   return new Promise((resolve, reject) => {
     if (request.destroyed) return resolve(null);
     if (Number(request.headers["content-length"]) > bytesMax) return reject(tooLong(bytesMax));
-    // Most have come with their head. The stream ends only when it is asked for more than it has.
+    // Fast path: most bodies arrive with their headers. The stream ends only if `read` asks for more than it holds.
     if (request.complete && request.readableLength > 0 && request.readableLength <= bytesMax) {
       return resolve(request.read(bytesMax + 1) as Buffer);
     }

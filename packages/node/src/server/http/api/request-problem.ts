@@ -1,4 +1,4 @@
-/** What is wrong with a request, in words for who sent it. */
+/** Checks request bodies and turns problems into error messages for the client. */
 import { isUtf8 } from "node:buffer";
 import type { ZodError } from "zod";
 import { AnswersError } from "../../../search/semantic-cache/errors.ts";
@@ -10,19 +10,19 @@ import { HTTP_LIMITS } from "../limits.ts";
 
 const NOT_UTF8 = "the body has to be JSON in UTF-8, not compressed";
 const BYTE_ORDER_MARK = Buffer.from("\u{feff}");
-/** What Python and JavaScript write for numbers that JSON lacks. */
+/** Non-finite numbers as Python and JavaScript write them, which JSON does not allow. */
 const NO_NUMBER = /[[,:]\s*-?(NaN|Infinity)\s*[\],}]/;
 
-/** The first thing that a schema has against the query or the body. */
+/** The error for the first schema violation. */
 export function inputProblem({ issues }: ZodError): HttpError {
   const [{ path, message }] = issues;
   return new HttpError(400, path.length === 0 ? message : `${path.join(".")}: ${message}`);
 }
 
-/** Null: it is none of the client's, but a defect here. */
+/** Returns null if the error is a bug in the server. */
 export function requestProblem(error: Error): HttpError | null {
   if (error instanceof HttpError) return error;
-  // It passes: too many ask, or the node is still reading what it has.
+  // A temporary condition, such as too many searches or an index that is still being built.
   if (error instanceof AnswersError) {
     return new HttpError(503, error.message, { "retry-after": "1" });
   }
@@ -65,11 +65,11 @@ export function jsonProblem(json: string): HttpError {
 }
 
 /**
- * Without the mark that some programs put first. Other bytes would become question marks, and texts that differ the same: then one
- * question finds the answer to another. @throws HttpError
+ * Validates UTF-8 and strips a byte order mark. Decoding invalid bytes could make different questions equal, so that
+ * one gets the other's response. @throws HttpError
  */
 export function utf8Body(bytes: Buffer): Buffer {
-  // JSON begins with no zero: letters of 16 or 32 bits do.
+  // A zero among the first two bytes indicates UTF-16 or UTF-32.
   if (!isUtf8(bytes) || bytes[0] === 0 || bytes[1] === 0) {
     throw new HttpError(400, NOT_UTF8, { connection: "close" });
   }
@@ -80,8 +80,8 @@ export function utf8Body(bytes: Buffer): Buffer {
 const [QUOTE, BACKSLASH, COLON, LIST_BEGINS, OBJECT_BEGINS] = Buffer.from('"\\:[{');
 
 /**
- * JSON.parse can not be interrupted, and takes over half a second for a body of nothing but brackets.
- * @throws HttpError for a large body that has very many lists, objects and fields
+ * JSON.parse cannot be interrupted, and takes over half a second for a body full of brackets.
+ * @throws HttpError for a large body with too many arrays, objects and fields
  */
 function checkShape(json: Buffer): void {
   const { uncountedBodyBytesMax, bodyStructuresMax } = HTTP_LIMITS;

@@ -1,6 +1,6 @@
 /**
- * What a route is: where it stands, who may use it, what it takes and gives. From this the server checks requests, and the
- * OpenAPI document is written, so that neither can say something else.
+ * The definition of a route: path, permissions, input and output. Request validation and the OpenAPI document both
+ * derive from it, so they cannot disagree.
  */
 import { z } from "zod";
 import type { TokenScope } from "../tokens/token.ts";
@@ -10,17 +10,17 @@ import type { Caller } from "./caller.ts";
 export interface Call<Query, Body> {
   readonly node: HttpNode;
   readonly caller: Caller;
-  /** Named in the path, as in `/entry/:uuid`. */
+  /** Path parameters, as in `/entry/:uuid`. */
   readonly parameters: Readonly<Record<string, string>>;
   readonly query: Query;
   readonly body: Body;
-  /** For the answer. */
+  /** Sets a response header. */
   readonly setHeader: (name: string, value: string) => void;
-  /** Calls back when the client has gone, until it is answered. */
+  /** Calls `listener` when the response closes, as it does if the client disconnects. */
   onGone(listener: () => void): void;
 }
 
-/** An answer that is JSON already. */
+/** A response that is already encoded as JSON. */
 export class JsonBytes {
   readonly bytes: Buffer;
 
@@ -29,7 +29,7 @@ export class JsonBytes {
   }
 }
 
-/** An answer in server-sent events. */
+/** A response encoded as server-sent events. */
 export class EventBytes {
   readonly bytes: Buffer;
 
@@ -38,18 +38,18 @@ export class EventBytes {
   }
 }
 
-/** Who may use a route. */
+/** The permissions that a route requires. */
 export interface RouteRights {
-  /** Any of these will do; none: every token. */
+  /** Any one of these scopes suffices. If empty, any token does. */
   readonly scopes: readonly TokenScope[];
   /**
-   * The command of Redis' protocol that does the same: who acts as a user has to be allowed to run it. Null: whoever is known
-   * may use it.
+   * The equivalent RESP command, which a caller that acts as a user must be allowed to run. Null admits any
+   * authenticated caller.
    */
   readonly command: string | null;
   /**
-   * What it does is commands by the caller's own rights: these are judged, limited and in the trail one by one, and it is not
-   * counted with the routes that steer.
+   * The route runs commands with the caller's rights. Each is authorized, limited and audited, so the HTTP rate limit
+   * does not apply.
    */
   readonly runsCommands?: true;
 }
@@ -59,34 +59,36 @@ type Given<Answer> = Answer | JsonBytes | EventBytes;
 export interface RouteDefinition<Query, Body, Answer> extends RouteRights {
   readonly method: "GET" | "POST" | "DELETE";
   readonly path: string;
-  /** A few words. */
   readonly summary: string;
   readonly description: string;
   readonly query?: z.ZodType<Query>;
-  /** Left out: whatever is sent is ignored. */
+  /** If absent, any body is ignored. */
   readonly body?: z.ZodType<Body>;
-  /** In place of `body` where a schema takes too long: that only describes it, and `read` throws an HttpError. */
+  /**
+   * Replaces `body` where schema validation is too slow. `schema` documents the body, and `read` validates it and
+   * throws an HttpError.
+   */
   readonly bodyByHand?: {
     readonly schema: z.ZodType;
-    /** Throws a SyntaxError for what is no JSON. */
+    /** Throws a SyntaxError for invalid JSON. */
     readonly parse: (bytes: Buffer) => unknown;
     readonly read: (body: unknown) => Body;
   };
   /** Default: HTTP_LIMITS.bodyBytesMax. */
   readonly bodyBytesMax?: number;
-  /** What it does has records of its own. */
+  /** The route's actions are audited on their own, so the request is not. */
   readonly recordsItself?: true;
   readonly answer: z.ZodType<Answer>;
-  /** It can be asked to answer in server-sent events. */
+  /** The route can respond with server-sent events. */
   readonly hasEvents?: true;
-  /** Status codes that only this route has, with what they mean. */
+  /** Status codes specific to this route, with their descriptions. */
   readonly refusals?: Readonly<Record<number, string>>;
-  /** How long the answer may take, beyond which the connection is cut. Default: that of an idle connection. */
+  /** The connection is closed if the response takes longer. Default: the idle timeout. */
   readonly answerTimeoutMs?: number;
   run(call: Call<Query, Body>): Given<Answer> | Promise<Given<Answer>>;
 }
 
-/** A route whose types have been seen to fit together. */
+/** A route definition after type checking, with its type parameters erased. */
 export type HttpRoute = Omit<RouteDefinition<unknown, unknown, unknown>, "run"> & {
   run(call: Call<never, never>): unknown;
 };
@@ -99,7 +101,7 @@ export function route<Query = undefined, Body = undefined, Answer = never>(
   return definition;
 }
 
-/** A whole number of a query, which is text there. */
+/** A schema for an integer in a query string. */
 export function wholeNumber(range: {
   readonly min: number;
   readonly max: number;

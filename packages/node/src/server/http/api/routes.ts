@@ -1,4 +1,4 @@
-/** Every route there is. One that is added here is checked, documented and tested. */
+/** The list of all routes, from which the server, the OpenAPI document and the tests work. */
 import {
   deleteAnswerRoute,
   entryStatsRoute,

@@ -6,10 +6,7 @@ import { route, type HttpRoute } from "./route.ts";
 const INSERTS = new Set(["getset", "mset", "msetnx", "psetex", "set", "setex", "setnx"]);
 const DELETIONS = new Set(["del", "getdel", "unlink"]);
 
-/**
- * What a cache of partial copies with an index of vectors has to do and this store has not: no copy is forwarded or repaired by
- * itself, as a majority has every write; there is no index.
- */
+/** Counters of ferrocache's format that do not apply to the keyspace statistics, and are always 0. */
 const NEVER = {
   replication_forwards: 0,
   replication_failures: 0,

@@ -1,4 +1,4 @@
-/** Advice for who writes an application: which threshold its own questions and answers speak for. */
+/** The route that suggests a similarity threshold from an application's own queries and entries. */
 import { z } from "zod";
 import type { AnswerPlace } from "../../../search/semantic-cache/answer-place.ts";
 import { placeOf } from "../semantic-cache/answer-requests.ts";
@@ -13,7 +13,7 @@ import { route, type HttpRoute } from "./route.ts";
 const COUNT = z.int().min(0);
 const SIMILARITY = z.number().min(0).max(1);
 const NAME = z.string().max(NAME_BYTES_MAX).optional();
-/** Strict: a name that is misspelt would give the sum of all places. */
+/** Strict, because a misspelt parameter would silently select all namespaces. */
 const QUERY = z.strictObject({
   model_id: NAME.describe("If omitted, the report covers all namespaces."),
   cache_scope: NAME,
@@ -28,7 +28,7 @@ const DISTRIBUTION = z.object({
     .describe("Similarity buckets, in steps of 0.01."),
 });
 
-/** Counted with the routes that steer: it takes hundreds of searches. */
+/** Rate-limited like the admin routes, because it runs hundreds of searches. */
 export const thresholdReportRoute: HttpRoute = route({
   method: "GET",
   path: "/admin/threshold-report",
@@ -82,7 +82,7 @@ export const thresholdReportRoute: HttpRoute = route({
   run: ({ node, caller, query }) => thresholdReport(node.answers, askerOf(caller), placeIn(query)),
 });
 
-/** Null: none is named. */
+/** Returns null if the query names no namespace. */
 function placeIn(query: z.infer<typeof QUERY>): AnswerPlace | null {
   const place = placeOf(query);
   if (place.model !== "") return place;

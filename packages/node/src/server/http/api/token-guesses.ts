@@ -1,11 +1,12 @@
 /**
- * Slows down guessing of tokens as that of passwords; each token that is tried counts as a user of its own. Here every request shows
- * its token, and behind a balancer all come from one address. So what is no guess does not count for the address, or wait for it:
+ * Throttles token guessing like password guessing, with each token counted as a separate user. Every HTTP request
+ * carries a token, and behind a load balancer all share one address. So two cases that are not guesses neither count
+ * against the address nor wait for it:
  *
- *   the token that this connection has shown last was right    it is logged in, as a client of Redis' protocol would be
- *   the token has been found wrong before                      an application with an old one: it is slowed down by itself
+ *   the connection repeats its last valid token    it is logged in, like a RESP client
+ *   the token is already known to be wrong         an application with an old token, which is throttled separately
  *
- * Any other token ends the login of a connection. So where a proxy shares one, a guess learns nothing without its turn.
+ * Any other token ends the connection's login, so a guess through a shared proxy connection is always throttled.
  */
 import type { Socket } from "node:net";
 import type { AuthThrottle } from "../../../security/authentication/auth-throttle.ts";
@@ -21,22 +22,22 @@ export interface GuessesOptions {
 }
 
 export type Judgement =
-  /** `token` null: there is no such. */
+  /** `token` is null for an unknown token. */
   | { readonly kind: "judged"; readonly token: Token | null }
   | { readonly kind: "refused"; readonly retryAfterMs: number };
 
 export class TokenGuesses {
   readonly #options: GuessesOptions;
-  /** Digests. */
+  /** The digest of each connection's last valid token. */
   readonly #loggedIn = new WeakMap<Socket, Buffer>();
-  /** Digests in base64, the one that was shown longest ago first. */
+  /** Base64 digests of wrong tokens, least recently used first. */
   readonly #wrong = new Set<string>();
 
   constructor(options: GuessesOptions) {
     this.#options = options;
   }
 
-  /** The token of a connection that is logged in with it, as long as it is one. */
+  /** Returns the token if the connection is logged in with it and it is still valid. Otherwise ends the login. */
   ofLogin(digest: Buffer, socket: Socket): Token | null {
     const isShownAgain = this.#loggedIn.get(socket)?.equals(digest) === true;
     const token = isShownAgain ? this.#options.tokens.find(digest) : null;
@@ -44,7 +45,7 @@ export class TokenGuesses {
     return token;
   }
 
-  /** `address`: see addressGroup. */
+  /** `address` comes from `addressGroup`. */
   async judge(digest: Buffer, socket: Socket, address: string): Promise<Judgement> {
     const { tokens, throttle, monotonicNowMs, sleep } = this.#options;
     const name = digest.toString("base64");

@@ -1,4 +1,4 @@
-/** What is sent for the answer of a route, and for an error. */
+/** Encodes a route's result or error as an HTTP response. */
 import { HttpError } from "../http-error.ts";
 import { requestProblem } from "./request-problem.ts";
 import { EventBytes, JsonBytes } from "./route.ts";
@@ -24,12 +24,12 @@ export function toldAnswer(answer: unknown): Told {
   return { status: 200, headers: HEADERS, body };
 }
 
-/** `onError` is told of a defect. */
+/** Calls `onError` if the error is a bug. */
 export function toldError(error: Error, onError: (error: Error) => void): Told {
   const problem = requestProblem(error);
   if (problem === null) onError(error);
   const { statusCode, message, headers } = problem ?? new HttpError(500, "internal error");
-  // What is left of a body that was not taken is not waited for.
+  // Closes the connection instead of reading the rest of a rejected body.
   const ending = statusCode === 401 || statusCode === 413 ? { connection: "close" } : {};
   return {
     status: statusCode,

@@ -1,19 +1,19 @@
-/** How a session becomes a client of the node: put together above, where the server is known. */
+/** How a console session becomes a RESP client. The wiring layer implements it. */
 import type { ClientView } from "../../../engine/commands/views/client-view.ts";
 import type { ClientEnds } from "../../../security/authentication/client-ends.ts";
 import type { InnerStream } from "./inner-stream.ts";
 
 export interface Visitor {
-  /** Of the browser's connection. */
+  /** The addresses of the browser's connection. */
   readonly ends: ClientEnds;
   readonly isTls: boolean;
-  /** Whether it may act as the default user while that needs no password, if a client from there may. */
+  /** Whether the session may act as a passwordless default user, where a client from that address could. */
   readonly mayBeDefault: boolean;
 }
 
 export interface ConsoleBackend {
-  /** Lets it in by the rules for all clients. Null: the reason was written to the stream, which is closed. */
+  /** Admits the client by the usual rules. On refusal, writes the reason to the stream, closes it and returns null. */
   enter(stream: InnerStream, visitor: Visitor): ClientView | null;
-  /** It has shown a token that stands for `user`. An error text, or null. */
+  /** Logs in a client whose token acts as `user`. Returns an error text or null. */
   logIn(client: ClientView, user: string): string | null;
 }

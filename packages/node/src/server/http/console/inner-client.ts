@@ -1,15 +1,12 @@
-/**
- * A client of Redis' protocol without a socket: what it says goes into the server as if it had come over the network, so that
- * every rule for clients holds for it. One request at a time.
- */
+/** The in-process RESP client of a console session. It runs one command at a time. */
 import { encodeRequest } from "../../../engine/resp/multibulk.ts";
 import { HttpError } from "../http-error.ts";
 import { InnerConnection } from "./inner-connection.ts";
 import type { ReplyValue } from "../../../engine/resp/reply-reader.ts";
 
-/** Of one reply. */
+/** Longer replies are truncated. */
 const SHOWN_BYTES_MAX: number = 256 * 1024;
-/** Longer than any write waits for its outcome. WAIT may take longer: its answer is not shown then. */
+/** Longer than any write's timeout. WAIT may take longer, and its reply is then dropped. */
 export const COMMAND_TIMEOUT_MS = 30_000;
 
 const GONE = "the node has closed this connection: log in again";
@@ -17,7 +14,7 @@ const GONE = "the node has closed this connection: log in again";
 export class InnerClient extends InnerConnection {
   readonly #onUnasked: (reply: ReplyValue) => void;
 
-  /** `onUnasked`: what the server says by itself. */
+  /** `onUnasked` receives replies that belong to no request. */
   constructor(onUnasked: (reply: ReplyValue) => void) {
     super(SHOWN_BYTES_MAX, () => new HttpError(401, GONE));
     this.#onUnasked = onUnasked;
@@ -38,18 +35,18 @@ export class InnerClient extends InnerConnection {
     try {
       return await promise;
     } finally {
-      // There may have been a password in it.
+      // The request may contain a password.
       request.fill(0);
       clearTimeout(timer);
     }
   }
 
-  /** A sign of life: who only watches is not idle. */
+  /** Resets the idle timeout, so that a session that only polls stays connected. */
   touch(): void {
     if (!this.isGone) this.stream.say(Buffer.alloc(0));
   }
 
-  /** As when a socket breaks. */
+  /** Closes abruptly, like a broken socket. */
   close(): void {
     this.stream.destroy();
   }

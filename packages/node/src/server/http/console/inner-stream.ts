@@ -1,22 +1,22 @@
-/** What the server takes for the socket of a client that sits in the same process. */
+/** A stand-in for the socket of an in-process client. */
 import { EventEmitter } from "node:events";
 
 export class InnerStream extends EventEmitter {
-  /** The other side takes everything at once. */
+  /** The client consumes every write immediately. */
   readonly writableLength = 0;
   readonly #onBytes: (bytes: Buffer) => void;
-  /** What was said while the server did not want to hear more. */
+  /** Input buffered while the server has paused the stream. */
   readonly #unheard: Buffer[] = [];
   #isPaused = false;
   #isClosed = false;
 
-  /** `onBytes`: what the server answers, to be looked at before it returns. */
+  /** `onBytes` receives the server's output, which is valid only during the call. */
   constructor(onBytes: (bytes: Buffer) => void) {
     super();
     this.#onBytes = onBytes;
   }
 
-  /** Speaks to the server. */
+  /** Sends bytes to the server. */
   say(bytes: Buffer): void {
     if (this.#isPaused || this.#unheard.length > 0) this.#unheard.push(bytes);
     else this.emit("data", bytes);
@@ -45,7 +45,7 @@ export class InnerStream extends EventEmitter {
     this.#isPaused = true;
   }
 
-  /** As a socket does, not before whoever calls has ended what it is at. */
+  /** Like a socket, delivers buffered input only after the caller has returned. */
   resume(): void {
     if (!this.#isPaused) return;
     this.#isPaused = false;

@@ -1,4 +1,4 @@
-/** From what a browser has shown to a session. */
+/** Turns a browser's credentials into a console session. */
 import type { ConsoleBackend, Visitor } from "./console-backend.ts";
 import { HttpError } from "../http-error.ts";
 import { InnerClient } from "./inner-client.ts";
@@ -6,9 +6,8 @@ import { ConsoleSession, type SessionClient } from "./session.ts";
 import type { Token } from "../tokens/token.ts";
 
 /**
- * token: known to be one.
- * password: of a user, to be checked.
- * here: nothing; from this machine, while the default user needs no password and no token is set.
+ * "token": a verified token. "password": a user and password that have not been checked yet. "here": no credentials,
+ * from this machine, while no token is configured and the default user needs no password.
  */
 export type Proof =
   | { readonly kind: "token"; readonly token: Token }
@@ -17,7 +16,7 @@ export type Proof =
 
 const BASIC = /^Basic +([\w+/]+=*)$/i;
 
-/** `Authorization: Basic`, where `%` and `:` in a user's name are written as in URLs. Null: it is none. */
+/** Parses `Authorization: Basic`, with `%` and `:` in the user name percent-encoded. Returns null for any other header. */
 export function passwordProof(authorization: string | undefined): Proof | null {
   const encoded = BASIC.exec(authorization ?? "")?.[1];
   if (encoded === undefined) return null;
@@ -36,7 +35,7 @@ function decodedName(name: string): Buffer {
   }
 }
 
-/** @throws HttpError in the words that a client of the protocol gets. */
+/** @throws HttpError with the error text that a RESP client would get */
 export async function logIn(
   backend: ConsoleBackend,
   proof: Proof,

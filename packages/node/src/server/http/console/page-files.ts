@@ -1,14 +1,14 @@
-/** The console's page: plain files that a browser gets as they are, from memory. */
+/** Serves the console's static files from memory. */
 import { existsSync } from "node:fs";
 import { readFile } from "node:fs/promises";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import type { FastifyInstance } from "fastify";
 
-/** Beside this file; where only this package was compiled, in its sources. */
+/** Next to this file, or in the source tree if only this package was compiled. */
 const FOLDERS = ["./page/", "../../../../src/server/http/console/page/"] as const;
 
 const SCRIPT = "text/javascript; charset=utf-8";
-/** By their name below /console/; nothing else is ever read. */
+/** Content types by name under /console/. No other file is ever read. */
 const FILES: Readonly<Record<string, string>> = {
   "console.css": "text/css; charset=utf-8",
   "icon.svg": "image/svg+xml",
@@ -25,10 +25,7 @@ const FILES: Readonly<Record<string, string>> = {
   "prompt-view.js": SCRIPT,
 };
 
-/**
- * Only what came from here runs, is shown, or is asked; no other page has this one in a frame; and text can not become a
- * script by any way that browsers know of (trusted types).
- */
+/** The page loads only from its own origin and cannot be framed. Trusted Types stop text from becoming script. */
 const HEADERS = {
   "content-security-policy": [
     "default-src 'none'",
@@ -47,7 +44,7 @@ const HEADERS = {
   "referrer-policy": "no-referrer",
   "cross-origin-opener-policy": "same-origin",
   "cross-origin-resource-policy": "same-origin",
-  // An upgrade brings another page.
+  // An upgrade changes the files.
   "cache-control": "no-cache",
 } as const;
 
@@ -58,7 +55,7 @@ export async function addConsolePage(server: FastifyInstance): Promise<void> {
   ];
   const read = new Map<string, Buffer>();
   for (const [url, name, type] of pages) {
-    // The node serves clients meanwhile, and the router compiles code for each path.
+    // Yields to the event loop, because the router compiles code for each path.
     await nextTurn();
     server.get(url, { config: { isPage: true } }, async (_request, reply) => {
       const bytes = read.get(name) ?? (await readPageFile(name));
@@ -66,11 +63,11 @@ export async function addConsolePage(server: FastifyInstance): Promise<void> {
       return reply.headers(HEADERS).type(type).send(bytes);
     });
   }
-  // Its addresses are relative, so that it works below any path of a proxy.
+  // The page uses relative URLs, so that it works under any proxy path.
   server.get("/console/", { config: { isPage: true } }, (_request, reply) =>
     reply.redirect("../console"),
   );
-  // Who opens the address of the node in a browser looks for it.
+  // A browser that opens the node's address gets the console.
   server.get("/", { config: { isPage: true } }, (_request, reply) => reply.redirect("console"));
 }
 

@@ -1,8 +1,8 @@
-/** Replies as redis-cli shows them to people. What others have stored can not look like anything but text. */
+/** Formats replies like redis-cli. Control and invisible characters in stored data are escaped. */
 import { Buffer, isUtf8 } from "node:buffer";
 import type { ReplyValue } from "../../../engine/resp/reply-reader.ts";
 
-/** Replies that are a page of text in one string. */
+/** Commands that reply with several lines of text in one string. */
 const PAGES = /^(info|lolwut|client (list|info)|cluster (nodes|info)|acl list)\b/i;
 const ESCAPES: Readonly<Record<string, string>> = {
   "\n": "\\n",
@@ -12,12 +12,12 @@ const ESCAPES: Readonly<Record<string, string>> = {
   "\\": "\\\\",
 };
 const SIGNS: Readonly<Record<string, string>> = { integer: "(integer) ", error: "(error) " };
-/** Also what is not seen, or turns the direction of what follows. */
+/** Includes invisible and bidirectional control characters. */
 const ESCAPED = /["\\]|\p{Cc}|\p{Cf}|\u2028|\u2029/gu;
-/** The same but for line ends. */
+/** Control and invisible characters, except line feeds. */
 const HIDDEN = /(?!\n)\p{Cc}|\p{Cf}|\u2028|\u2029/gu;
 
-/** `line`: the command as it was typed. */
+/** `line` is the command as typed. */
 export function replyText(reply: ReplyValue, line: string): string {
   if (reply.kind === "verbatim") return pageText(reply.text.slice("txt:".length), reply.cutBytes);
   if (reply.kind === "string" && PAGES.test(line.trim())) {
@@ -63,7 +63,7 @@ function cutNote(count: number, what: string): string {
   return count === 0 ? "" : ` ... (${count} more ${what}, not shown here)`;
 }
 
-/** Byte strings that are no UTF-8 keep their bytes, as `\xHH`. */
+/** Decodes UTF-8, or else shows the non-ASCII bytes as `\xHH`. */
 function readable(bytes: string): string {
   const buffer = Buffer.from(bytes, "latin1");
   if (isUtf8(buffer)) return buffer.toString("utf8");

@@ -1,15 +1,15 @@
-/** The sessions of this node's console, by the secret that is in the browser's cookie. Here only its digest is kept. */
+/** This node's console sessions, by the secret in the browser's cookie. Only the secret's digest is stored. */
 import { randomBytes } from "node:crypto";
 import type { IncomingHttpHeaders } from "node:http";
 import { digestOf } from "../tokens/token.ts";
 import type { ConsoleSession } from "./session.ts";
 
 export const SESSION_LIMITS = {
-  /** The one that was used longest ago ends for one more. */
+  /** Beyond this, the least recently used session ends. */
   sessionsMax: 64,
-  /** Since the last request; an open page asks every few seconds. */
+  /** Counted from the last request; an open page polls every few seconds. */
   idleMs: 900_000,
-  /** Then it takes a login again. */
+  /** After this time the user must log in again. */
   ageMs: 43_200_000,
 } as const;
 
@@ -24,10 +24,10 @@ interface Entry {
 export class SessionBook {
   readonly #cookieName: string;
   readonly #nowMs: () => number;
-  /** By digest, the one that was used longest ago first. */
+  /** Keyed by digest, least recently used first. */
   readonly #entries = new Map<string, Entry>();
 
-  /** Nodes on one machine share the cookies of its name: each has its own. */
+  /** Nodes on one host share its cookies, so each uses its own cookie name. */
   constructor(nodeId: string, nowMs: () => number) {
     this.#cookieName = `ferrite-console-${nodeId.slice(0, 8)}`;
     this.#nowMs = nowMs;
@@ -47,12 +47,12 @@ export class SessionBook {
     return this.#cookie(secret, isTls);
   }
 
-  /** Whether a browser shows a session, good or not. */
+  /** Whether the request has a session cookie, valid or not. */
   isShown(headers: IncomingHttpHeaders): boolean {
     return this.#secretIn(headers) !== null;
   }
 
-  /** Of the request's cookie; null: it has ended, or never was. */
+  /** The session of the request's cookie; null if it is unknown or has ended. */
   find(headers: IncomingHttpHeaders): ConsoleSession | null {
     const secret = this.#secretIn(headers);
     if (secret === null) return null;
@@ -70,7 +70,7 @@ export class SessionBook {
     return entry.session;
   }
 
-  /** Returns the value of Set-Cookie that takes the cookie away. */
+  /** Returns the Set-Cookie value that deletes the cookie. */
   close(session: ConsoleSession | null): string {
     for (const [key, entry] of this.#entries) if (entry.session === session) this.#end(key);
     return `${this.#cookie("", false)}; Max-Age=0`;
@@ -84,7 +84,7 @@ export class SessionBook {
     entry.session.client?.inner.close();
   }
 
-  /** No script reads it, no other site's page sends it, and it goes nowhere but to the console. */
+  /** The cookie is hidden from scripts, withheld from cross-site requests, and sent only under /console. */
   #cookie(secret: string, isTls: boolean): string {
     const secure = isTls ? "; Secure" : "";
     return `${this.#cookieName}=${secret}; Path=/console; HttpOnly; SameSite=Strict${secure}`;
@@ -99,7 +99,7 @@ export class SessionBook {
   }
 }
 
-/** Looked up by digest: how long that takes says nothing about the secrets that there are. */
+/** Lookups use the digest, so their timing reveals nothing about the secrets. */
 function keyOf(secret: string): string {
   return digestOf(secret).toString("base64");
 }

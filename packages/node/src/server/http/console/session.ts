@@ -1,6 +1,6 @@
 /**
- * Who is logged in at the console. It never may more than what it has shown: a token with scopes has these, as long as it is a
- * token; a user is a client of the node, which ends with the user, by CLIENT KILL, and whenever any client's connection would.
+ * A console session, which never has more rights than its credentials. A scoped token keeps its scopes while it is
+ * valid. A user's session is a RESP client, and ends like one, for example by CLIENT KILL or the user's deletion.
  */
 import type { AuditClient } from "../../../security/audit/audit-trail.ts";
 import { auditClient } from "../../../security/audit/audit-client.ts";
@@ -15,7 +15,7 @@ export interface SessionClient {
 }
 
 export class ConsoleSession {
-  /** Null: a token with scopes, which stands for no user and runs no commands. */
+  /** Null for a scoped token, which has no user and cannot run commands. */
   readonly client: SessionClient | null;
   readonly #token: Token | null;
 
@@ -24,12 +24,12 @@ export class ConsoleSession {
     this.client = parts.client;
   }
 
-  /** The token's name; null: it came with a password, or without anything. */
+  /** Null if the login used no token. */
   get tokenName(): string | null {
     return this.#token?.name ?? null;
   }
 
-  /** What it may now, or null: it is over. */
+  /** The current rights, or null if the session has ended. */
   rights(tokens: Pick<TokenBook, "find">): TokenRights | null {
     const token = this.#token === null ? null : tokens.find(this.#token.digest);
     if (this.#token !== null && token === null) return null;
@@ -39,7 +39,7 @@ export class ConsoleSession {
     return inner.isGone || user === null ? null : { kind: "user", user };
   }
 
-  /** For the trail. */
+  /** The session's identity for the audit log. */
   auditClient(stranger: AuditClient): AuditClient {
     if (this.client !== null) return auditClient(this.client.view);
     return { ...stranger, name: this.tokenName ?? "" };

@@ -1,17 +1,17 @@
-/** What has become of requests for answers at this node since its start. */
+/** This node's semantic cache counters since its start. */
 import type { Answer } from "../../../search/semantic-cache/answer-record.ts";
 import { DurationCounts } from "../../../platform/os/duration-counts.ts";
 
 export class AnswerCounts {
   hits = 0;
   misses = 0;
-  /** Hits by the text of the question. */
+  /** Hits by question text. */
   exactHits = 0;
   inserts = 0;
   deletions = 0;
-  /** Answers that were deleted by their meaning. */
+  /** Entries deleted by similarity. */
   invalidations = 0;
-  /** What language models were not asked for again, as far as inserts have said it. */
+  /** Model usage saved by hits, from the figures given at insert. */
   savedTokens = 0;
   savedMilliseconds = 0;
   readonly queryDurations: DurationCounts = new DurationCounts();

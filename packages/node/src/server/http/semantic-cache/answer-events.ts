@@ -1,5 +1,5 @@
 /**
- * An answer as server-sent events, in the parts in which it was made:
+ * Encodes a cached response as server-sent events, in its original chunks:
  *
  *     data: {"hit":true,"id":"...","similarity":0.97,"exact_match":false}
  *
@@ -13,7 +13,7 @@ import type { Answer } from "../../../search/semantic-cache/answer-record.ts";
 
 const END = "data: [DONE]\n\n";
 
-/** `facts`: all that is told of it but its text; null: there is none. */
+/** `facts` is the first event: all fields but the text. `answer` is null for a miss. */
 export function answerEvents(facts: object, answer: Answer | null): Buffer {
   const parts = answer === null ? [] : partsOf(answer);
   const events = [facts, ...parts.map((part) => ({ part }))];

@@ -1,6 +1,7 @@
 /**
- * One shard's side of the semantic cache. Index queries yield only keys and similarities. Entries are read, written and deleted by
- * commands of the asker, so this node checks the asker's permissions and keeps the audit log as it does for its own HTTP requests.
+ * One shard's side of the semantic cache. Index queries yield only keys and similarities. Entries are read, written and
+ * deleted by commands run as the caller, so this node checks permissions and keeps the audit log as it does for its own
+ * HTTP requests.
  */
 import { shardPart, UNAVAILABLE } from "../../../cluster/shards/all-shards-query.ts";
 import type { CallOutcome, ShardsView } from "../../../engine/commands/views/shards-view.ts";
@@ -61,7 +62,7 @@ export class AnswerParts {
     }
   }
 
-  /** A search takes several turns of the event loop, so it counts only if the shard owned the same slots throughout. */
+  /** A search spans several event loop ticks, so it is valid only if the shard owned the same slots throughout. */
   async #part(query: IndexQuery): Promise<CallOutcome> {
     const owned = this.#shards.slots.record?.owned;
     await this.#index.ready();
@@ -134,7 +135,7 @@ export class AnswerParts {
     const [[name]] = commands;
     const client = this.#clients.of(asker, name === "GET" ? "reads" : "writes");
     const replies = await Promise.all(commands.map((words) => client.ask(words)));
-    // Nothing ran, and as an error of the call this makes the caller turn to another member.
+    // Nothing ran. Failing the call makes the caller try another member.
     const errors = replies.map((reply) => (reply.kind === "error" ? reply.text : ""));
     if (errors.every((text) => UNAVAILABLE.test(text))) return refusal(errors[0]);
     const hasDeleted = replies.some((reply) => reply.kind === "integer" && reply.text !== "0");

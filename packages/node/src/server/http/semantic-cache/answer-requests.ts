@@ -1,6 +1,6 @@
 /**
- * What is asked for in the bodies of requests. Order, limits and texts of the checks are ferrocache's: first whether all fields are
- * there and of their kind (422), then embedding, model, and what else there is (400).
+ * Validates the bodies of semantic cache requests. The order, limits and messages of the checks are ferrocache's:
+ * presence and types of all fields first (422), then the embedding, the model and the rest (400).
  */
 import type { AnswerPlace } from "../../../search/semantic-cache/answer-place.ts";
 import { DIMENSIONS_MAX, type Answer } from "../../../search/semantic-cache/answer-record.ts";
@@ -22,20 +22,20 @@ import {
 export const RESPONSE_BYTES_MAX = 102_400;
 
 export interface Question {
-  /** Where to look, one after the other. */
+  /** The namespaces to search, in order. */
   readonly places: readonly AnswerPlace[];
   readonly embedding: Float32Array;
   readonly similarityMin: number;
-  /** Empty: the embedding alone says what is asked. */
+  /** If empty, the query matches by embedding only. */
   readonly text: string;
-  /** As server-sent events. */
+  /** Whether to respond with server-sent events. */
   readonly isStreamed: boolean;
 }
 
 export interface NewAnswer {
   readonly place: AnswerPlace;
   readonly answer: Answer;
-  /** Null: it does not expire. */
+  /** Null for no expiry. */
   readonly ttlSeconds: number | null;
 }
 
@@ -54,7 +54,7 @@ export function readQuestion(body: unknown): Question {
   const place = placeOf(fields);
   const embedding = embeddingOf(numbers, place);
   checkThreshold(similarityMin);
-  // Its own conversation first, then what is for all of the same scope, and never another one.
+  // The conversation first, then its scope; never another conversation.
   const places = place.conversation === "" ? [place] : [place, { ...place, conversation: "" }];
   return { places, embedding, similarityMin, text, isStreamed };
 }
@@ -95,7 +95,7 @@ export function readNeighbourhood(body: unknown): Neighbourhood {
 
 export function placeOf(fields: Fields): AnswerPlace {
   return {
-    // Left out it is told like an empty one, behind what is wrong with the embedding.
+    // A missing model is reported like an empty one, after any error in the embedding.
     model: fields["model_id"] === undefined ? "" : nameField(fields, "model_id"),
     scope: nameField(fields, "cache_scope"),
     conversation: nameField(fields, "conversation_id"),
@@ -117,7 +117,7 @@ function embeddingOf(
   if (!Number.isFinite(squares)) {
     throw new HttpError(400, "embedding has a number that is too large for 32 bits");
   }
-  // Nothing is similar to it.
+  // A zero vector has no defined similarity.
   if (squares === 0) throw new HttpError(400, "embedding must not be all zeros");
   return embedding;
 }
@@ -127,7 +127,7 @@ function checkThreshold(threshold: number): void {
   throw new HttpError(400, `threshold ${threshold} out of range [0.0, 1.0]`);
 }
 
-/** Many streams begin with an empty part; it says nothing. */
+/** Drops empty parts, with which many streams begin. */
 function partEndsOf(parts: readonly string[], answer: string): readonly number[] {
   if (parts.length === 0) return [];
   if (parts.join("") !== answer) throw new HttpError(400, "parts do not add up to the response");

@@ -1,12 +1,14 @@
 /**
- * Answers as ferrocache's clients ask for them. The index says where something is; what is given back, written and deleted goes
- * through commands of the asker's own, so that rules, limits and the trail hold by themselves:
+ * Implements the semantic cache operations. The index only locates entries. Reads, writes and deletes run as the
+ * caller's own commands, so ACLs, limits and auditing apply unchanged:
  *
- *   found    GET of the answer        nothing there    GET of a key that never is: who may not read a place is not told
- *   insert   SET                                       whether something is there
+ *   hit      GET of the entry
+ *   miss     GET of a key that never exists, so that a caller without access cannot tell a miss from a hit
+ *   insert   SET
  *   delete   DEL
  *
- * In a sharded cluster, the indexes of all shards are asked, and each command runs on the shard that owns its key (sharded-answers.ts).
+ * In a sharded cluster, the indexes of all shards are searched, and each command runs on the shard that owns its key
+ * (sharded-answers.ts).
  */
 import {
   answerKey,
@@ -46,23 +48,23 @@ import { isLostToAclChange, withoutError } from "./reply-errors.ts";
 import type { ShardedAnswers } from "./sharded-answers.ts";
 import { TimeOrderedIds } from "./time-ordered-id.ts";
 
-/** What is invalidated is deleted by so many at a time: nobody else waits for long where that is applied. */
+/** Keys per DEL of an invalidation, so that applying one does not block other clients for long. */
 export const DELETED_AT_ONCE_MAX = 5_000;
-/** A query that finds nothing waits so long at most for what other nodes have. */
+/** How long a miss waits for this node to catch up with the leader. */
 const CATCH_UP_MS_MAX = 250;
-/** One may have ended since the index was asked, and stand before another that is there. */
+/** Candidates tried, because one may have expired since the search and hide a live one. */
 const CANDIDATES = 3;
 
 export interface Hit {
   readonly id: string;
   readonly answer: Answer;
   readonly similarity: number;
-  /** It was found by its text. */
+  /** True for a match by question text. */
   readonly isExact: boolean;
   readonly place: AnswerPlace;
 }
 
-/** What was found at a place, and how near it is. */
+/** The result of searching one namespace. */
 interface Look extends Nearness {
   readonly hit: Hit | null;
 }
@@ -72,9 +74,9 @@ export interface AnswerServiceParts {
   readonly backend: SemanticCacheBackend;
   readonly nowMs: () => number;
   readonly counts: AnswerCounts;
-  /** The system's own when not given. */
+  /** Tests replace the event loop. */
   readonly loop?: EventLoop;
-  /** Of version 4, for the chance in ids; the system's own when not given. */
+  /** The source of version 4 UUIDs for the random part of IDs; tests replace it. */
   readonly newUuid?: () => string;
 }
 
@@ -102,7 +104,7 @@ export class AnswerService {
     this.#dimensions = new DimensionAgreement(view, backend);
   }
 
-  /** Null: there is none that is similar enough. */
+  /** Resolves to null if no entry is similar enough. */
   async find(asker: Asker, question: Question): Promise<Hit | null> {
     const sinceMs = performance.now();
     const { confirmsReads } = this.#backend;
@@ -123,7 +125,7 @@ export class AnswerService {
     return hit;
   }
 
-  /** Resolves to its id when a majority has it. */
+  /** Resolves to the entry's ID once it is committed. */
   async insert(asker: Asker, { place, answer, ttlSeconds }: NewAnswer): Promise<string> {
     const sinceMs = performance.now();
     const id = this.#ids.next();
@@ -138,7 +140,8 @@ export class AnswerService {
         ? await this.#dimensions.insert(place, dimensions, insert)
         : await this.#insertInShards(await this.#sharded, place, dimensions, insert);
     if (problem !== null) {
-      // XX: it is not there, so nothing is written; but who may not write there is told that, and nothing of what is there.
+      // XX writes nothing, but a caller without write access gets a permission error instead of learning the
+      // namespace's dimensions.
       await this.#write(asker, [...words, "XX"]);
       throw problem;
     }
@@ -147,12 +150,12 @@ export class AnswerService {
     return id;
   }
 
-  /** False: there is none with this id. */
+  /** Resolves to false if no entry has this ID. */
   async remove(asker: Asker, id: string): Promise<boolean> {
     const sharded = this.#sharded;
     let key = sharded === null ? this.#view.byId(id) : await (await sharded).byId(id);
     if (key === null && sharded === null) {
-      // Another node may have taken it in a moment ago.
+      // The entry may just have been inserted through another node.
       await this.#confirm();
       key = this.#view.byId(id);
     }
@@ -162,7 +165,7 @@ export class AnswerService {
     return deleted > 0;
   }
 
-  /** Deletes all that are so similar, in the whole cluster. Resolves to their ids. */
+  /** Deletes all entries within the threshold, in the whole cluster. Resolves to their IDs. */
   async invalidate(asker: Asker, wanted: Neighbourhood): Promise<readonly string[]> {
     if (this.#sharded !== null)
       return await this.#invalidateInShards(await this.#sharded, asker, wanted);
@@ -180,7 +183,7 @@ export class AnswerService {
       await this.#invalidatePart(asker, found, ids.length);
       for (const { id } of found) ids.push(id);
     }
-    // Whoever may not delete there is told so, also where there is nothing.
+    // A caller without delete permission gets an error even if nothing matches.
     if (ids.length === 0) await this.#delete(asker, [answerKey(place, NOBODYS_ID)]);
     else await this.#backend.spread();
     if (problem !== null) throw problem;
@@ -228,7 +231,7 @@ export class AnswerService {
     return problem;
   }
 
-  /** `before`: how many are deleted already, which is said when these can not be. */
+  /** `before` is the number already deleted, for the error message. */
   async #invalidatePart(
     asker: Asker,
     found: readonly Pick<FoundAnswer, "key">[],
@@ -246,8 +249,8 @@ export class AnswerService {
   }
 
   /**
-   * The number of all entries, and the namespaces that the asker may read, the largest first. A small one is not found behind very many
-   * larger ones that the asker may not read.
+   * The total entry count, and the namespaces that the caller may read, largest first. Only the `PLACES_LOOKED_AT_MAX`
+   * largest are considered.
    */
   async census(asker: Asker, countMax: number): Promise<{ count: number; places: PlaceFacts[] }> {
     const all = await this.#sharded?.then((shards) => shards.census());
@@ -261,19 +264,19 @@ export class AnswerService {
     return { count: all?.count ?? this.#view.count, places: found };
   }
 
-  /** Nobody is told of it. */
+  /** Checks without recording a denial. */
   mayRead({ rights }: Asker, place: AnswerPlace): boolean {
     return (
       rights.kind === "scopes" || this.#backend.mayRead(rights.user, answerKey(place, NOBODYS_ID))
     );
   }
 
-  /** @throws HttpError when the asker may not read the place; then it is in the trail */
+  /** @throws HttpError, and audits the denial, if the caller may not read the namespace */
   async checkRead(asker: Asker, place: AnswerPlace): Promise<void> {
     await this.read(asker, answerKey(place, NOBODYS_ID));
   }
 
-  /** See AnswersView. */
+  /** See `AnswersView.nearestOthers`. */
   nearestOthers(places: readonly AnswerPlace[]): Promise<readonly number[]> {
     return (
       this.#sharded?.then((shards) => shards.nearestOthers(places)) ??
@@ -281,18 +284,18 @@ export class AnswerService {
     );
   }
 
-  /** What stands at `key`; null: nothing, or no answer. @throws HttpError when the asker may not read it */
+  /** The entry at `key`, or null if there is no valid one. @throws HttpError if the caller may not read it */
   async read(asker: Asker, key: string): Promise<Answer | null> {
     const reply = await (this.#sharded?.then((shards) => shards.runOne(asker, ["GET", key])) ??
       this.#clients.of(asker, "reads").ask(["GET", key]));
-    // Somebody has written something else there.
+    // The key holds another type.
     if (reply.kind === "error" && reply.text.startsWith("WRONGTYPE ")) return null;
     const value = withoutError(reply);
     if (value.kind !== "string" || value.cutBytes > 0) return null;
     return readAnswer(Buffer.from(value.text, "latin1"));
   }
 
-  /** At one place after the other, until something is found. */
+  /** Searches the namespaces in order, up to the first hit. */
   async #lookAround(asker: Asker, question: Question): Promise<readonly Look[]> {
     const looks: Look[] = [];
     for (const place of question.places) {
@@ -301,7 +304,10 @@ export class AnswerService {
     return looks;
   }
 
-  /** Behind a balancer the answer may have been given to another node a moment ago, and a miss costs who asks a call of the model. */
+  /**
+   * Behind a load balancer the entry may just have been inserted through another node, and a miss costs the client a
+   * model call.
+   */
   #catchUp(): Promise<void> {
     if (!this.#backend.mayCatchUp()) return Promise.resolve();
     return new Promise((resolve) => {
@@ -323,7 +329,7 @@ export class AnswerService {
       const problem = this.#dimensions.problem(place, question.embedding.length);
       if (problem !== null) throw problem;
     }
-    // It was read after all: so the node has caught up meanwhile, perhaps with the answer to this very question.
+    // The read succeeded, so the node has caught up meanwhile and may now have an exact match.
     if (wasLate && look.hit?.isExact !== true) look = await this.#look(place, asker, question);
     return look;
   }
@@ -361,7 +367,7 @@ export class AnswerService {
   async #look(place: AnswerPlace, asker: Asker, question: Question): Promise<Look> {
     const { text, embedding, similarityMin } = question;
     const isAsked = text.trim() !== "";
-    // Or an answer that is being taken in would be missed, and the nearest given in its place.
+    // Waits for the index, or an entry that is still being indexed could be missed in favour of a merely similar one.
     const lateness = isAsked ? await this.#lateness() : null;
     for (let left = isAsked ? CANDIDATES : 0; left > 0; left--) {
       const key = this.#view.toQuestion(place, text);
@@ -372,7 +378,7 @@ export class AnswerService {
       return { hit, outcome: "sameText", similarity: nearness(embedding, same.answer.embedding) };
     }
     if (lateness !== null) throw lateness;
-    // The very nearest alone is found sooner, and is nearly always there.
+    // Searching for the single nearest is faster, and that entry nearly always still exists.
     for (const count of [1, CANDIDATES]) {
       const nearest = await this.#view.nearest(place, embedding, count, similarityMin);
       for (const near of nearest) {
@@ -389,7 +395,10 @@ export class AnswerService {
     return { hit: null, outcome: "miss", similarity: null };
   }
 
-  /** Null when all answers are known. While this node reads them, one to the very question that it knows already is better than none. */
+  /**
+   * Resolves to null once the index is complete. A timeout is returned, not thrown, so that an exact match already
+   * indexed can still be served.
+   */
   async #lateness(): Promise<AnswersError | null> {
     try {
       await this.#view.ready();
@@ -423,7 +432,7 @@ export class AnswerService {
       .reduce((sum, reply) => sum + (reply.kind === "integer" ? Number(reply.text) : 0), 0);
   }
 
-  /** "nil": the condition does not hold any more. */
+  /** The reply is "nil" if the condition no longer holds. */
   async #write(
     asker: Asker,
     words: readonly [command: string, key: string, ...(string | Uint8Array)[]],
@@ -448,7 +457,7 @@ export class AnswerService {
     ));
   }
 
-  /** All that was agreed before is here, and in the index. */
+  /** Waits until all earlier commits are applied here and indexed. */
   async #confirm({ isQuery = false } = {}): Promise<void> {
     const problem = await this.#backend.confirm(isQuery);
     if (problem !== null) throw new HttpError(503, problem);
@@ -462,7 +471,7 @@ function hitOf(looks: readonly Look[]): Hit | null {
   return looks.at(-1)?.hit ?? null;
 }
 
-/** Null: they can not be compared. */
+/** Returns null if the dimensions differ. */
 function nearness(one: Float32Array, other: Float32Array): number | null {
   return one.length === other.length ? rounded(cosine(one, other)) : null;
 }

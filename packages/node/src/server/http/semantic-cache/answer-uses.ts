@@ -1,7 +1,7 @@
-/** How often answers were given by this node since its start, for those that were given most recently. */
+/** Counts this node's hits per entry, for the most recently used entries. */
 import { OldestEntries } from "../../../platform/os/oldest-entries.ts";
 
-/** The one that was not asked for the longest is forgotten for one more. */
+/** Beyond this, the least recently used entry is forgotten. */
 export const COUNTED_ANSWERS_MAX = 10_000;
 
 export interface AnswerUse {
@@ -12,7 +12,7 @@ export interface AnswerUse {
 export type UsedKey = readonly [key: string, use: AnswerUse];
 
 export class AnswerUses {
-  /** By key, the one that was used longest ago first. */
+  /** By key, least recently used first. */
   readonly #uses = new Map<string, AnswerUse>();
   readonly #oldest = new OldestEntries(this.#uses);
 
@@ -28,7 +28,7 @@ export class AnswerUses {
     this.#uses.delete(key);
   }
 
-  /** By what all keys of a place begin with (placePrefix), the most used first. */
+  /** Grouped by namespace prefix (`placePrefix`), most used first. */
   byPlace(): ReadonlyMap<string, readonly UsedKey[]> {
     const most = [...this.#uses].toSorted(([, one], [, other]) => other.count - one.count);
     return Map.groupBy(most, ([key]) => key.slice(0, key.lastIndexOf(":") + 1));

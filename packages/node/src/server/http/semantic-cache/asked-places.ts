@@ -1,28 +1,28 @@
 /**
- * How near questions came to the answers that there were, for each place that was asked, since the start of the node. Nothing is kept
- * of a question but one count more.
+ * Per-namespace histograms of how near queries came to stored entries since the node started. Nothing else of a query
+ * is kept.
  */
 import { placePrefix, type AnswerPlace } from "../../../search/semantic-cache/answer-place.ts";
 import { ReleasingMap } from "../../../engine/state-machine/releasing-map.ts";
 import { HTTP_LIMITS } from "../limits.ts";
 
 const STEPS = 100;
-/** 0.29 is 28.999999999999996 hundredths. */
+/** Compensates for rounding: 0.29 * 100 is 28.999999999999996. */
 const ROUNDING = 1e-6;
 
 export interface SimilarityCount {
-  /** And less than a hundredth more. */
+  /** The lower bound of a bucket of width 0.01. */
   readonly from: number;
   readonly count: number;
 }
 
-/** How often which similarity was seen, by hundredths. */
+/** A histogram of similarities in steps of 0.01. */
 export class SimilarityCounts {
-  /** Also of those that are not known. */
+  /** Includes unknown similarities. */
   total = 0;
   readonly #counts = new Float64Array(STEPS + 1);
 
-  /** Null: it is not known. */
+  /** Pass null for an unknown similarity. */
   add(similarity: number | null): void {
     this.total++;
     if (similarity !== null) this.#counts[stepOf(Math.max(similarity, 0))]++;
@@ -33,12 +33,12 @@ export class SimilarityCounts {
     for (const [step, count] of other.#counts.entries()) this.#counts[step] += count;
   }
 
-  /** How many are known to be at least so similar. */
+  /** The number of known similarities at or above this one. */
   atLeast(similarity: number): number {
     return this.#counts.subarray(stepOf(similarity)).reduce((sum, count) => sum + count, 0);
   }
 
-  /** Without those that were not seen. */
+  /** The non-empty buckets. */
   list(): readonly SimilarityCount[] {
     const all = Array.from(this.#counts, (count, step) => ({ from: step / STEPS, count }));
     return all.filter(({ count }) => count > 0);
@@ -49,21 +49,21 @@ function stepOf(similarity: number): number {
   return Math.floor(similarity * STEPS + ROUNDING);
 }
 
-/** What has come of a question at one place. */
+/** The outcome of a query in one namespace. */
 export interface Nearness {
   readonly outcome: "hit" | "miss" | "sameText";
-  /** To the answer that was given, or else to the nearest. Null: there is none that can be compared. */
+  /** Similarity to the returned entry, or else to the nearest. Null if none is comparable. */
   readonly similarity: number | null;
 }
 
 export class AskedPlace {
   readonly place: AnswerPlace;
-  /** By the embedding. */
+  /** Hits by embedding. */
   readonly hits: SimilarityCounts = new SimilarityCounts();
   readonly misses: SimilarityCounts = new SimilarityCounts();
-  /** Hits by the text, with what the embeddings say. */
+  /** Hits by text, counted by the similarity of their embeddings. */
   readonly sameText: SimilarityCounts = new SimilarityCounts();
-  /** That somebody has asked with. */
+  /** The lowest threshold of any query. */
   leastThreshold = 1;
 
   constructor(place: AnswerPlace) {
@@ -76,7 +76,7 @@ export class AskedPlace {
 }
 
 export class AskedPlaces {
-  /** By what its keys begin with, the one that was asked longest ago first. */
+  /** By key prefix, least recently queried first. */
   readonly #places = new ReleasingMap<string, AskedPlace>();
 
   add(place: AnswerPlace, threshold: number, { outcome, similarity }: Nearness): void {

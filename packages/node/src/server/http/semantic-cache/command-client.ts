@@ -1,7 +1,4 @@
-/**
- * A client of Redis' protocol without a socket that many requests share: their commands are under way at once and are answered in
- * their order. What it may is checked by the server, as for any other client.
- */
+/** An in-process RESP client that many HTTP requests share. Their commands are pipelined. */
 import { encodeRequest } from "../../../engine/resp/multibulk.ts";
 import type {
   WriteCondition,
@@ -12,16 +9,16 @@ import { InnerConnection } from "../console/inner-connection.ts";
 import type { ReplyValue } from "../../../engine/resp/reply-reader.ts";
 import { HttpError } from "../http-error.ts";
 
-/** Of one reply. The largest answer that is taken has less; who writes a larger one by hand gets it by hand. */
+/** Larger than any entry that the API accepts. A larger hand-written value counts as a miss. */
 const REPLY_BYTES_MAX = 4 * 1024 * 1024;
 const CLOSED = "the node has closed this connection; retry the request";
-/** Of a read nothing is lost; a write may be done. */
+/** A lost read can be retried, whereas a lost write may have been applied. */
 const LOST: Readonly<Record<Use, readonly [status: number, text: string]>> = {
   reads: [503, "the node closed this connection before replying; retry the request"],
   writes: [504, "the node closed this connection before replying; the write may have been applied"],
 };
 
-/** What its commands do. */
+/** The kind of commands that a client runs. */
 export type Use = "reads" | "writes";
 
 export class CommandClient extends InnerConnection {
@@ -32,20 +29,20 @@ export class CommandClient extends InnerConnection {
     super(REPLY_BYTES_MAX, () => new HttpError(...LOST[use]));
   }
 
-  /** Of the writes that are under way. */
+  /** The conditions of the pending writes. */
   get conditions(): WriteConditions {
     return this.#conditions;
   }
 
-  /** Strings are UTF-8. Rejects with an HttpError when there is no answer. */
+  /** Strings are sent as UTF-8. Rejects with an HttpError if the connection closes. */
   ask(words: readonly (string | Uint8Array)[]): Promise<ReplyValue> {
     if (this.isGone) return Promise.reject(new HttpError(503, CLOSED));
     return this.send(encodeRequest(words)).promise;
   }
 
   /**
-   * The same for a write whose key nobody else writes, with a condition. Resolves to the reply of the write; "nil" when it was not
-   * done.
+   * Runs a conditional write to a key that no other request writes. Resolves to its reply, or to "nil" if the condition
+   * failed.
    */
   async askIf(
     condition: WriteCondition,
@@ -61,7 +58,7 @@ export class CommandClient extends InnerConnection {
     }
   }
 
-  /** Closes it when it has answered what it was asked. */
+  /** Closes the client once all pending requests have their replies. */
   leave(): void {
     this.#isLeaving = true;
     if (this.pending.length === 0) this.stream.destroy();

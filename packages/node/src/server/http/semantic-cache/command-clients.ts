@@ -1,6 +1,6 @@
 /**
- * The clients by which tokens ask for answers: two for each token and address, as a read that stands behind writes of its own client
- * waits until they are agreed.
+ * The pool of in-process clients. Each token and address gets two, because a read waits for earlier writes of its own
+ * client to commit.
  */
 import { eventLoop, type EventLoop, type PlannedCall } from "../../../platform/os/event-loop.ts";
 import { hostOf } from "../../../security/authentication/client-ends.ts";
@@ -10,12 +10,12 @@ import { CommandClient, type Use } from "./command-client.ts";
 
 export const COMMAND_CLIENT_LIMITS = {
   /**
-   * They may be so much of `maxclients`, and so many in any case. The one that was used longest ago ends for one more, when it has
-   * answered: with too few, each request of a fleet is a login, and a record in the trail.
+   * The pool may use this share of `maxclients`, and at least `clientsMin`. Beyond that, the least recently used client
+   * closes after its replies. With too few, every request of a large fleet costs a login and an audit record.
    */
   shareOfClientsMax: 0.25,
   clientsMin: 128,
-  /** Since the last request. */
+  /** Counted from the last request. */
   idleMs: 60_000,
 } as const;
 
@@ -29,7 +29,7 @@ interface Entry {
 export class CommandClients {
   readonly #backend: Backend;
   readonly #loop: EventLoop;
-  /** The one that was used longest ago first. */
+  /** Least recently used first. */
   readonly #entries = new ReleasingMap<string, Entry>();
 
   constructor(backend: Backend, loop: EventLoop = eventLoop) {
@@ -37,7 +37,7 @@ export class CommandClients {
     this.#loop = loop;
   }
 
-  /** @throws HttpError when the node does not let it in */
+  /** @throws HttpError if the node refuses the client */
   of(asker: Asker, use: Use): CommandClient {
     const key = keyOf(asker, use);
     const entry = this.#entries.get(key);
@@ -78,7 +78,7 @@ export class CommandClients {
   }
 }
 
-/** A token whose rights have changed is another one. */
+/** The key includes the rights, so that a changed token gets a new client. */
 function keyOf({ name, rights, from }: Asker, use: Use): string {
   const who = rights.kind === "user" ? `user ${rights.user}` : [...rights.scopes].join();
   return `${use} ${from.isTls} ${hostOf(from.ends.address)} ${name} ${who}`;

@@ -1,15 +1,15 @@
 /**
- * All answers of a place have as many dimensions. That is judged where an insert is applied, by all nodes alike, so that it holds for
- * inserts through several nodes at once:
+ * Ensures that all entries of a namespace have the same dimensions. Each insert carries a condition that is checked in
+ * apply, so this holds for concurrent inserts through different nodes:
  *
- *   what its node sees                  the insert is done only if                        and marks the place as
- *   an answer with as many              that one is still there
- *   one, but they end as they come      nobody has begun the place meanwhile              continued
- *   none at all                         nobody has begun or continued it meanwhile        begun
+ *   the inserting node sees              the insert applies only if               and marks the namespace as
+ *   an entry with these dimensions       that entry still exists
+ *   such entries, but short-lived ones   no "begun" mark was set since            continued
+ *   no entries                           no "begun" or "continued" mark since     begun
  *
- * A mark is a change of a key that no answer has. Of those who begin at once one comes through; those who continue are not in each
- * other's way. A member of an older version does not look for the second mark: should a place get two numbers of dimensions by that
- * during an upgrade, the index keeps them apart.
+ * A mark is a change to a reserved key. Of concurrent first inserts only one succeeds, whereas continuing inserts do
+ * not conflict. Older versions ignore the "continued" mark. If that gives a namespace two sizes during an upgrade, the
+ * index keeps them apart.
  */
 import {
   answerKey,
@@ -22,9 +22,9 @@ import type { WriteCondition } from "../../../engine/state-machine/conditional-w
 import { HttpError } from "../http-error.ts";
 import type { SemanticCacheBackend } from "./semantic-cache-backend.ts";
 
-/** Others are quicker, again and again: a place comes and goes all the time. */
+/** Attempts before giving up on a namespace that keeps emptying and refilling. */
 const ATTEMPTS_MAX = 16;
-/** Answers that an insert goes by one after the other, as that writes no mark. */
+/** Attempts that depend on an existing entry, which is preferred because it writes no mark. */
 const MEMBER_ATTEMPTS_MAX = 2;
 const BEGUN = NOBODYS_ID;
 const CONTINUED = `${NOBODYS_ID}-continued`;
@@ -41,24 +41,24 @@ export class DimensionAgreement {
     this.#backend = backend;
   }
 
-  /** What is wrong with as many dimensions as far as this node knows, or null. */
   problem(place: AnswerPlace, dimensions: number): HttpError | null {
     return dimensionProblem(this.#view.dimensionsOf(place), dimensions);
   }
 
-  /** `insert` is called until it has not come too late. Resolves to what is wrong, or to null. */
+  /** Retries `insert` until its condition holds. Resolves to a dimension error, or null. */
   async insert(
     place: AnswerPlace,
     dimensions: number,
     insert: (condition: WriteCondition | null) => Promise<boolean>,
   ): Promise<HttpError | null> {
     for (let attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
-      // First: each look at the index can bring it further, and "there is none at all" has to hold for all that was looked at.
+      // Read this first: each later query can advance the index, and "no entries" must hold for everything that it has
+      // read.
       const { isCurrent } = this.#view;
       const problem = this.problem(place, dimensions);
       if (problem !== null) return problem;
       const changes = this.#backend.keyChanges();
-      // Not all members can judge it.
+      // Some member cannot evaluate conditions.
       if (changes === null) return (await insert(null), null);
       const member = this.#view.memberOf(place, dimensions);
       let condition: WriteCondition | null;

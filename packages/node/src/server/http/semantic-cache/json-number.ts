@@ -1,6 +1,7 @@
 /**
- * Reads a number of JSON for 32 bits: `-?(0|[1-9]\d*)(\.\d+)?([eE][+-]?\d+)?`. Its first nine digits count, which is as many as it
- * takes to tell all numbers of 32 bits apart, and fit into a whole number: one with more digits may get the neighbour of the nearest.
+ * Parses a JSON number for use as a float32: `-?(0|[1-9]\d*)(\.\d+)?([eE][+-]?\d+)?`. Only nine significant digits
+ * count, which identify any float32 and fit an int32. A longer number may round to the neighbour of the nearest
+ * float32.
  */
 
 const DIGITS_MAX = 9;
@@ -15,10 +16,10 @@ const ZERO = 0x30;
 const SMALL_E = 0x65;
 const TO_SMALL = 0x20;
 
-/** Where the number that was read last ends; -1: it was none. */
+/** The end of the last number read, or -1 if it was invalid. */
 export let numberEnd = -1;
 
-/** All it counts is in variables of its own: it is called thousands of times for a body. */
+/** Keeps its state in local variables, because it runs thousands of times per body. */
 export function readNumber(bytes: Uint8Array, start: number): number {
   numberEnd = -1;
   const wholeAt = bytes[start] === MINUS ? start + 1 : start;
@@ -32,7 +33,7 @@ export function readNumber(bytes: Uint8Array, start: number): number {
       power++;
     } else {
       whole = (whole * 10 + digit) | 0;
-      // Zeros before the first other digit are none.
+      // Leading zeros are not significant.
       if (whole > 0) digits++;
     }
   }
@@ -54,7 +55,7 @@ export function readNumber(bytes: Uint8Array, start: number): number {
   return wholeAt === start ? size : -size;
 }
 
-/** Moves `numberEnd` behind it. */
+/** Advances `numberEnd` past the exponent. */
 function readExponent(bytes: Uint8Array, start: number): number {
   const sign = bytes[start];
   const digitsAt = sign === MINUS || sign === PLUS ? start + 1 : start;

@@ -1,8 +1,8 @@
 /**
- * Reads the numbers of an embedding in JSON by WebAssembly, 16 digits at a time. What is written in an unusual way, or where there is
- * no WebAssembly, is left to `readNumber`.
+ * Parses an embedding's JSON numbers in WebAssembly, 16 digits at a time. Unusual notations, and runtimes without
+ * WebAssembly, fall back to `readNumber`. Memory layout:
  *
- *   | 0: where the next number goes | 1024: the numbers | 65,536: the text, zeros behind it |
+ *   | 0: output position | 1024: the numbers | 65,536: the text, followed by zeros |
  */
 import { DIMENSIONS_MAX } from "../../../search/semantic-cache/answer-record.ts";
 import { PAGE_BYTES, PlainMemory, webAssembly } from "../../../engine/vectors/web-assembly.ts";
@@ -14,7 +14,7 @@ const NUMBERS_AT = 1024;
 const FLOAT_BYTES = 4;
 const NUMBERS_END: number = NUMBERS_AT + DIMENSIONS_MAX * FLOAT_BYTES;
 const TEXT_AT = PAGE_BYTES;
-/** So many bytes are looked at behind what is read. */
+/** The SIMD loads read up to this far past the text. */
 const BEHIND_BYTES = 32;
 const TEXT_BYTES_MAX: number = (PAGES - 1) * PAGE_BYTES - BEHIND_BYTES;
 
@@ -27,16 +27,16 @@ interface Functions {
 }
 
 export class NumberList {
-  /** Of the list that was read last. */
+  /** The length of the last list read. */
   count = 0;
-  /** Where that ends; -1: it has something else, or nothing, or too much. */
+  /** The end of the last list; -1 if it was invalid, empty or too long. */
   end = -1;
   readonly #read: Functions["read"] | null;
   readonly #words: Int32Array;
   readonly #text: Uint8Array;
   readonly #numbers: Float32Array;
 
-  /** `isPlain`: without WebAssembly. */
+  /** `isPlain` disables WebAssembly. */
   constructor(isPlain = false) {
     const compiled = isPlain ? null : compile();
     const buffer = compiled?.buffer ?? new PlainMemory(PAGES).buffer;
@@ -46,19 +46,20 @@ export class NumberList {
     this.#numbers = new Float32Array(buffer, NUMBERS_AT, DIMENSIONS_MAX);
   }
 
-  /** The numbers that were read last. */
+  /** A copy of the last list. */
   take(): Float32Array {
     return this.#numbers.slice(0, this.count);
   }
 
-  /** `start`: behind the `[`. */
+  /** `start` is the position after the `[`. */
   read(bytes: Buffer, start: number): void {
     this.count = 0;
     this.end = -1;
     const read = this.#load(bytes, start) ? this.#read : null;
     let at = start;
     while (this.count < DIMENSIONS_MAX) {
-      // Behind numbers, or at one that is left to others.
+      // Negative: the complement of the position after the parsed numbers. Otherwise the position of a number for the
+      // fallback.
       const stop = read === null ? at - start : this.#readMany(read, at - start);
       at = stop < 0 ? start + ~stop : this.#readOne(bytes, skipBlanks(bytes, start + stop));
       if (at < 0) return;
@@ -75,14 +76,14 @@ export class NumberList {
     return stop < 0 ? stop + TEXT_AT : stop - TEXT_AT;
   }
 
-  /** Returns where it ends; -1: it is no number, or one too many. */
+  /** Returns the number's end, or -1 if it is invalid or the list is full. */
   #readOne(bytes: Buffer, at: number): number {
     if (this.count === DIMENSIONS_MAX) return -1;
     this.#numbers[this.count++] = readNumber(bytes, at);
     return numberEnd;
   }
 
-  /** False: there is no WebAssembly, no end, or too much. */
+  /** Returns false if WebAssembly is unavailable, or the list is unterminated or too long. */
   #load(bytes: Buffer, start: number): boolean {
     if (this.#read === null) return false;
     const end = bytes.indexOf(LIST_ENDS, start) + 1;
@@ -93,7 +94,7 @@ export class NumberList {
   }
 }
 
-/** Null: the machine has no such instructions, or no addresses are left for another memory. */
+/** Returns null without SIMD support, or if no address space is left for another memory. */
 function compile(): { readonly buffer: ArrayBuffer; readonly read: Functions["read"] } | null {
   const bytes = Uint8Array.from(atob(NUMBER_LIST_MODULE), (sign) => sign.charCodeAt(0));
   if (webAssembly?.validate(bytes) !== true) return null;
@@ -108,7 +109,7 @@ function compile(): { readonly buffer: ArrayBuffer; readonly read: Functions["re
   }
 }
 
-/** The first byte from there on that is none. */
+/** The position of the first byte at or after `from` that is not white space. */
 export function skipBlanks(bytes: Buffer, from: number): number {
   let at = from;
   while (bytes[at] <= 0x20 && isBlank(bytes[at])) at++;

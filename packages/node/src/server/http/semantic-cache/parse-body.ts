@@ -1,15 +1,15 @@
 /**
- * Parses a body of which most is an embedding. JSON.parse takes longer for its numbers than a search does, as it gives each to the last
- * of 17 digits; 32 bits hold half of them. So they are read here, and JSON.parse gets the text without them:
+ * Parses a body that is mostly an embedding. JSON.parse would take longer than the search, because it converts all 17
+ * digits where a float32 needs 9. So the numbers are parsed here, and JSON.parse gets the text without them:
  *
  *     {"model_id":"m","embedding":[0.0123456789012345,...]}  ->  {"model_id":"m","embedding":1e-300}  and a Float32Array
  *
- * Whatever is not quite as expected is left to JSON.parse as a whole: that decides what JSON is.
+ * Anything unexpected goes to JSON.parse as a whole, which decides what is valid.
  */
 import { NumberList, skipBlanks } from "./number-list.ts";
 
 const NAME = '"embedding"';
-/** Stands where the numbers were. If it is not found there again, they were those of something else. */
+/** The placeholder for the numbers. If it does not turn up in the top-level field, the list belonged to something else. */
 const PLACE_TEXT = "1e-300";
 const PLACE = 1e-300;
 
@@ -34,7 +34,7 @@ export function parseBody(bytes: Buffer): unknown {
   return fields;
 }
 
-/** Behind the `[` that follows a name; -1: something else does. */
+/** The position after the `: [` that follows a name, or -1. */
 function listStart(bytes: Buffer, from: number): number {
   const colonAt = skipBlanks(bytes, from);
   if (bytes[colonAt] !== COLON) return -1;

@@ -1,4 +1,4 @@
-/** Errors of commands, as they are told over HTTP. */
+/** Maps RESP errors to HTTP errors. */
 import type { ReplyValue } from "../../../engine/resp/reply-reader.ts";
 import { HttpError } from "../http-error.ts";
 import type { Asker } from "./semantic-cache-backend.ts";
@@ -6,17 +6,20 @@ import type { Asker } from "./semantic-cache-backend.ts";
 const STATUS: Readonly<Record<string, number>> = {
   NOPERM: 403,
   NOAUTH: 401,
-  // It may have been done, and nobody knows.
+  // The write may have been applied.
   UNKNOWNOUTCOME: 504,
   OOM: 507,
 };
-/** Said of a user's own limit (security/authorization/access-control.ts). */
+/** Marks the error for a user's rate limit (security/authorization/access-control.ts). */
 const TOO_FAST = "(ops-per-sec)";
 
-/** Of a write whose user changed between its check and its turn in the log. */
+/** Marks a write whose user changed between the permission check and apply. */
 const NOT_APPLIED = "before the command was applied; it was not applied";
 
-/** The log knows only users. A token with scopes is none, so any ACL change looks like its removal, and the write can be repeated. */
+/**
+ * The log knows only users. A scoped token is not one, so any ACL change looks like its removal, and the write can be
+ * repeated.
+ */
 export function isLostToAclChange({ rights }: Asker, reply: ReplyValue): boolean {
   return rights.kind === "scopes" && reply.kind === "error" && reply.text.includes(NOT_APPLIED);
 }
@@ -27,6 +30,6 @@ export function withoutError(reply: ReplyValue): Exclude<ReplyValue, { readonly 
   const { text } = reply;
   if (text.includes(TOO_FAST)) throw new HttpError(429, text, { "retry-after": "1" });
   const [code] = text.split(" ", 1);
-  // Of all others that have a word of their own the node says that it can not do it now.
+  // Every other specific error code means that the node is temporarily unavailable.
   throw new HttpError(STATUS[code] ?? (code === "ERR" ? 500 : 503), text);
 }

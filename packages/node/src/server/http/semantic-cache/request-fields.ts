@@ -1,13 +1,13 @@
-/** Fields of a body, by hand: an embedding has up to 4096 numbers, and a schema would take longer than the search. */
+/** Hand-written field validation. A schema would take longer than the search on an embedding of up to 4,096 numbers. */
 import { HttpError } from "../http-error.ts";
 
-/** Each of the names of a place. */
+/** Limits each name in a namespace. */
 export const NAME_BYTES_MAX = 1024;
 const COUNT_MAX = 0xffffffff;
 
 export type Fields = Readonly<Record<string, unknown>>;
 
-/** ferrocache's status for JSON that is good and has other fields than it takes. */
+/** 422 is ferrocache's status for valid JSON with missing or mistyped fields. */
 function wrong(name: string, what: string): HttpError {
   return new HttpError(422, `${name}: ${what}`);
 }
@@ -29,17 +29,17 @@ function required(fields: Fields, name: string): unknown {
 
 function textOf(value: unknown, name: string): string {
   if (typeof value !== "string") throw wrong(name, "has to be a string");
-  // Half a surrogate pair is no character: it could not be stored and given back.
+  // A lone surrogate could not be stored and returned unchanged.
   if (!value.isWellFormed()) throw new HttpError(400, `${name}: contains an unpaired surrogate`);
   return value;
 }
 
-/** Null, as when it is left out, is empty. */
+/** A null or missing field gives the empty string. */
 export function optionalText(fields: Fields, name: string): string {
   return (fields[name] ?? null) === null ? "" : textField(fields, name);
 }
 
-/** Of a place. Nothing but blanks is no name. */
+/** A name in a namespace. White space alone counts as empty. */
 export function nameField(fields: Fields, name: string): string {
   const value = optionalText(fields, name);
   if (value.trim() === "") return "";
@@ -47,7 +47,7 @@ export function nameField(fields: Fields, name: string): string {
   throw new HttpError(400, `${name} has more than ${NAME_BYTES_MAX} bytes`);
 }
 
-/** Whole, from 0; 0 when it is left out. */
+/** A non-negative integer; 0 if missing. */
 export function countField(fields: Fields, name: string): number {
   const value = fields[name] ?? 0;
   if (Number.isInteger(value) && (value as number) >= 0 && (value as number) <= COUNT_MAX) {

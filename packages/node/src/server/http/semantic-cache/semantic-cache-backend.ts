@@ -1,4 +1,4 @@
-/** How requests for answers become clients of the node: put together above, where the server is known. */
+/** How semantic cache requests become RESP clients. The wiring layer implements it. */
 import type { Visitor } from "../console/console-backend.ts";
 import type { InnerStream } from "../console/inner-stream.ts";
 import type { ShardsView } from "../../../engine/commands/views/shards-view.ts";
@@ -9,9 +9,9 @@ import type { TokenRights } from "../tokens/token.ts";
 /** The kind of the requests between shards. */
 export const ANSWERS_CALL = "semantic-cache";
 
-/** Who asks, as the gate has found out. */
+/** The caller, as authenticated by the gate. */
 export interface Asker {
-  /** Of the token; empty when none was shown. */
+  /** The token's name; empty without a token. */
   readonly name: string;
   readonly rights: TokenRights;
   readonly from: Pick<Visitor, "ends" | "isTls">;
@@ -19,30 +19,30 @@ export interface Asker {
 
 export interface SemanticCacheBackend {
   /**
-   * Lets in a client that acts as the asker's user, or has the rights of the token's scopes and no others. Null: it is in; else what
-   * the asker is told. `conditions`: of its writes, by the names of their keys.
+   * Admits a client that acts as the caller's user, or with only the rights of the token's scopes. Returns null, or the
+   * error for the caller. `conditions` holds the conditions of its writes by key.
    */
   enter(stream: InnerStream, asker: Asker, conditions: WriteConditions): HttpError | null;
-  /** `maxclients`, which those that are let in here count for. */
+  /** `maxclients`, which these clients count towards. */
   clientsMax(): number;
-  /** How many changes of keys this node has applied. Null: there is a member that can not judge by them. */
+  /** The number of key changes that this node has applied. Null if some member cannot evaluate conditions. */
   keyChanges(): number | null;
-  /** Whether all members can read an answer whose embedding is packed. */
+  /** Whether all members can read packed embeddings. */
   mayPack(): boolean;
-  /** Whether a user (a byte string) may read this key now. Nobody is told of it. */
+  /** Whether a user (a byte string) may now read this key. No denial is recorded. */
   mayRead(user: string, key: string): boolean;
   /** See ReplicaView. */
   isCatchingUp(): boolean;
-  /** Whether reads of this node wait for a word of the leader (read-consistency). */
+  /** Whether `read-consistency` requires reads to be confirmed with the leader. */
   readonly confirmsReads: boolean;
   /**
    * Resolves when this node has applied what was committed before the call: to null, or to the reason why it cannot know. For a query,
    * the `bounded` level allows its usual lag.
    */
   confirm(isQuery?: boolean): Promise<string | null>;
-  /** Whether it is worth asking for that before a miss: there is a leader, and reads are not meant to be local. */
+  /** Whether to call `confirm` before reporting a miss: there is a leader, and reads are not `local`. */
   mayCatchUp(): boolean;
-  /** Resolves when the other nodes have applied what this one has, as far as they answer within a second. */
+  /** Resolves when the other nodes have applied what this one has, or after a second. */
   spread(): Promise<void>;
   /** Both are absent where the cluster cannot be sharded. */
   readonly shards?: ShardsView;

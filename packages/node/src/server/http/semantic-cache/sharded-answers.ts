@@ -1,4 +1,7 @@
-/** The semantic cache of a sharded cluster, as the node with the HTTP request sees it: searches go to all shards, and commands to the owner of their key. */
+/**
+ * The semantic cache of a sharded cluster, on the node that has the HTTP request. Searches go to all shards, and
+ * commands to the owner of their key.
+ */
 import { setTimeout as sleep } from "node:timers/promises";
 import {
   queryAllShards,
@@ -97,7 +100,7 @@ export class ShardedAnswers {
     return (await this.run(asker, [words]))[0];
   }
 
-  /** Runs each command as the asker on the shard that owns its key. The replies are in no order. */
+  /** Runs each command as the caller on the shard that owns its key. The replies are unordered. */
   async run(asker: Asker, commands: readonly Words[]): Promise<ReplyValue[]> {
     const deadlineMs = performance.now() + QUERY_RETRY_MS;
     const replies: ReplyValue[] = [];

@@ -1,2 +1,2 @@
-/** ferrocache's /stats, for those who come by Ferrite's port: there /stats is another thing. */
+/** The path of ferrocache's /stats on the main HTTP port, where /stats has other contents. */
 export const FERROCACHE_STATS_PATH = "/answers/stats";

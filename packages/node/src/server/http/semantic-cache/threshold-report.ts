@@ -1,4 +1,4 @@
-/** What a node knows about thresholds: how near questions came to answers, and how near answers are to each other. */
+/** Builds the threshold report: how near queries came to entries, and how near entries are to each other. */
 import type { AnswerPlace } from "../../../search/semantic-cache/answer-place.ts";
 import { HTTP_LIMITS } from "../limits.ts";
 import type { AnswerService } from "./answer-service.ts";
@@ -32,7 +32,7 @@ export interface ThresholdReport {
   }[];
 }
 
-/** `place`: null for all that the asker may read. @throws HttpError when the asker may not read it */
+/** A null `place` selects all namespaces that the caller may read. @throws HttpError if the caller may not read `place` */
 export async function thresholdReport(
   service: AnswerService,
   asker: Asker,
@@ -73,7 +73,7 @@ function sumOf(places: readonly AskedPlace[]): AskedPlace {
   for (const { place, hits, misses, sameText, leastThreshold } of places) {
     sum.hits.addAll(hits);
     sum.sameText.addAll(sameText);
-    // What a conversation has not got is looked for in its scope, and counted there.
+    // A miss in a conversation is retried in its scope, and counted there.
     if (place.conversation === "") sum.misses.addAll(misses);
     sum.leastThreshold = Math.min(sum.leastThreshold, leastThreshold);
   }

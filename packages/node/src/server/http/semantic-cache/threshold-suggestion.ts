@@ -1,11 +1,11 @@
 /**
- * Which threshold the data speak for. Each stored answer was to a question of its own. As many of them as have a different one so near,
- * as many new questions would get a wrong answer.
+ * Suggests a similarity threshold. Each stored entry answers a distinct question. So the share of entries with another
+ * entry within a threshold estimates the share of new questions that would get a wrong response.
  */
 import type { AskedPlace, SimilarityCounts } from "./asked-places.ts";
 
 export interface Suggestion {
-  /** Null: none; the reason says why. */
+  /** Null if there is no suggestion; `reason` says why. */
   readonly threshold: number | null;
   readonly reason: string;
 }
@@ -13,14 +13,14 @@ export interface Suggestion {
 /** From 0.80 to 0.99. */
 export const THRESHOLDS: readonly number[] = Array.from({ length: 20 }, (_, at) => (80 + at) / 100);
 export const SUGGESTED_FROM = {
-  /** That could be compared with an answer. */
+  /** Minimum number of queries with a known similarity. */
   queries: 100,
-  /** That were compared with each other. None of 100 still means that it may be 3 in 100. */
+  /** Minimum number of compared entries. Even 0 of 100 is compatible with a true rate of 3%. */
   answers: 100,
 } as const;
 const WRONG_SHARE_MAX = 0.02;
 
-/** `near`: how similar the nearest other one is to stored answers. */
+/** `near` holds each sampled entry's similarity to its nearest other entry. */
 export function suggestion(asked: AskedPlace, near: SimilarityCounts): Suggestion {
   const queries = asked.hits.atLeast(0) + asked.misses.atLeast(0);
   if (queries < SUGGESTED_FROM.queries || near.total < SUGGESTED_FROM.answers) {
@@ -48,7 +48,8 @@ function reasonFor(threshold: number, asked: AskedPlace, near: SimilarityCounts)
       "wrong response.",
     `${wouldBe} queries would have been hits by their embedding; ${hits.total} were.`,
   ];
-  // What is nearer than that was answered and not stored, so that nobody knows whether it was another question.
+  // Queries above the threshold in use were hits and were not stored, so the sample cannot show whether they were
+  // distinct questions.
   if (threshold >= leastThreshold) {
     sentences.push(
       `Queries with a threshold of ${leastThreshold} were served any closer entry, right or ` +

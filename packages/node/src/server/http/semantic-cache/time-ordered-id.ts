@@ -1,11 +1,11 @@
-/** UUIDs of version 7, which begin with their time: of two answers to one question the newer has the greater id. */
+/** Generates version 7 UUIDs, which start with the time, so that a newer entry has a greater ID. */
 import { randomUUID } from "node:crypto";
 
 const TIME_DIGITS = 12;
-/** Behind the time stands the number within its millisecond. */
+/** The timestamp is followed by a counter within the millisecond. */
 const NUMBERS_PER_MS = 4096;
 const VERSION = "7";
-/** Where the chance of a UUID of version 4 begins that is the same in version 7. */
+/** From this offset on, a version 4 UUID supplies the variant and the random bits. */
 const CHANCE_AT = 18;
 
 export class TimeOrderedIds {
@@ -14,7 +14,7 @@ export class TimeOrderedIds {
   #lastMs = 0;
   #number = 0;
 
-  /** `newUuid`: of version 4. */
+  /** `newUuid` returns a version 4 UUID. */
   constructor(nowMs: () => number, newUuid: () => string = randomUUID) {
     this.#nowMs = nowMs;
     this.#newUuid = newUuid;
@@ -27,7 +27,7 @@ export class TimeOrderedIds {
     return `${time.slice(0, 8)}-${time.slice(8)}-${VERSION}${number}${this.#newUuid().slice(CHANCE_AT)}`;
   }
 
-  /** Never back, whatever the clock does. */
+  /** Stays monotonic even if the clock goes back. */
   #advance(): void {
     const nowMs = Math.floor(this.#nowMs());
     if (nowMs > this.#lastMs) {

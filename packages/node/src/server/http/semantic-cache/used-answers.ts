@@ -1,4 +1,4 @@
-/** The answers that are given most, by place, as ferrocache lists them. */
+/** Lists the most used entries per namespace, in ferrocache's format. */
 import {
   placePrefix,
   readAnswerKey,
@@ -52,13 +52,16 @@ async function described(
 }
 
 function previewOf(question: string): string {
-  // A character is at most two units.
+  // A code point takes at most two UTF-16 units.
   const characters = Array.from(question.slice(0, 2 * PREVIEW_CHARACTERS + 2));
   const isWhole = characters.length <= PREVIEW_CHARACTERS;
   return isWhole ? question : `${characters.slice(0, PREVIEW_CHARACTERS).join("")}...`;
 }
 
-/** As ferrocache glues them. Two places may have one name here, and are listed together: it is to be read only. */
+/**
+ * ferrocache's name for a namespace. It is for display only: two namespaces may share a name, and are then listed
+ * together.
+ */
 export function placeName({ model, scope, conversation }: AnswerPlace): string {
   const ofScope = scope === "" ? model : `${model}::${scope}`;
   return conversation === "" ? ofScope : `${ofScope}::conv_${conversation}`;

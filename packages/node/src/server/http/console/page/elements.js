@@ -1,11 +1,11 @@
-/** Makes elements. Text only ever becomes text: nothing here reads markup. */
+/** Creates DOM elements. Strings always become text nodes and are never parsed as markup. */
 
 /** @typedef {Node | string | number | null} Child */
 
 /**
  * @template {keyof HTMLElementTagNameMap} Tag
  * @param {Tag} tag
- * @param {Readonly<Record<string, string | number | boolean>>} [attributes] true: there, without a value; false: not there
+ * @param {Readonly<Record<string, string | number | boolean>>} [attributes] true sets an empty attribute; false omits it
  * @param {...Child} children
  * @returns {HTMLElementTagNameMap[Tag]}
  */
@@ -37,8 +37,8 @@ export function byId(id) {
 }
 
 /**
- * A table whose rows become cards where it is narrow: there each cell says what it is. Roles are named, as browsers forget what
- * a table is when its parts are laid out otherwise.
+ * A table whose rows become cards with labelled cells on narrow screens. Roles are explicit, because browsers drop
+ * table semantics when CSS changes the layout.
  * @param {{ label: string, columns: readonly { title: string, isNumber?: boolean }[], rows: readonly (readonly Child[])[], empty: string }} parts
  * @returns {HTMLElement}
  */

@@ -1,4 +1,4 @@
-/** Begins: who is logged in, what he may see, and asks for that again and again while somebody looks. */
+/** The console's entry point: finds the session and its permissions, and polls the node while the page is visible. */
 import { auditView } from "./audit-view.js";
 import { clientsView } from "./clients-view.js";
 import { byId } from "./elements.js";
@@ -15,26 +15,26 @@ import { shardsView } from "./shards-view.js";
 const FAST_MS = 3000;
 const SLOW_MS = 6000;
 
-/** Ends what asks for the session before. */
+/** Aborts the polling of the previous session. */
 let watching = new AbortController();
 
-/** With the session that there is; without one, as whoever needs no password from here. */
+/** Resumes the existing session, or logs in without a password if that is allowed. */
 async function begin() {
   watching.abort();
   try {
     const session = await get("session");
-    // Without any token and password this machine is answered: then it is the default user's session.
+    // A local client that needs no credentials has no session yet, so open one as the default user.
     if (session.may.commands || session.user === null) enter(session);
     else enter(await post("login"));
   } catch (error) {
     const { status, message } = told(error);
-    // The browser has forgotten that one now.
+    // The response cleared the cookie, so try again.
     if (message === "the session has ended") await begin();
     else ask(status === 401 ? "" : message);
   }
 }
 
-/** @param {string} message why there is no session any more */
+/** @param {string} message why the session has ended */
 async function leave(message) {
   watching.abort();
   const mayStayNobody = await get("session").then(
@@ -102,7 +102,7 @@ function showCommands(mayRun) {
       "commands.";
     return;
   }
-  // After AUTH what was answered before stays.
+  // Keeps the earlier replies after AUTH.
   if (place.querySelector("form") !== null) return;
   const onEnd = () => void leave("You have been logged out.");
   showPrompt(place, { onLogin: () => void begin(), onEnd });
@@ -115,12 +115,12 @@ function showMembers(status) {
   if (status.sharding !== undefined) showIn("shards", shardsView(status.sharding));
   const summary = byId("summary");
   const text = summaryOf(status);
-  // It is read aloud when it changes, and only then.
+  // Screen readers announce every update, so write only changes.
   if (summary.textContent !== text) summary.textContent = text;
 }
 
 /**
- * Not while somebody selects text in it, or stands on a link there.
+ * Replaces a view, unless it contains the selection or the focus.
  * @param {string} id
  * @param {HTMLElement} view
  */
@@ -147,7 +147,7 @@ function every(pauseMs, signal, work) {
         if (signal.aborted) return;
         const { status, message } = told(error);
         if (status === 401) void leave("You have been logged out.");
-        // The rules of the user have changed: look anew at what is left.
+        // The user's permissions have changed, so reload the session.
         else if (status === 403) void begin();
         else notice(status === 0 ? `${message} The data shown may be out of date.` : message);
       }

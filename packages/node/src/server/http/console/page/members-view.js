@@ -28,7 +28,7 @@ import { element, table } from "./elements.js";
  * @property {import("./shards-view.js").Sharding} [sharding]
  */
 
-/** Entries; as many as a node may lag and still get clients. */
+/** The lag, in entries, up to which a node counts as ready. */
 const SLOW_ENTRIES = 10_000;
 const number = new Intl.NumberFormat("en");
 
@@ -67,7 +67,7 @@ export function membersView(status) {
 }
 
 /**
- * One sentence about the cluster, worst news first.
+ * A one-sentence summary of the cluster that reports the worst problem.
  * @param {Status} status
  * @returns {string}
  */
@@ -111,7 +111,7 @@ function nameOf({ id, name, http_address: address }, status) {
 }
 
 /**
- * A sign and a word: nobody has to tell colours apart.
+ * Shows a symbol and a word, so that the state does not depend on colour.
  * @param {Member} member
  * @param {Status} status
  * @returns {HTMLElement}

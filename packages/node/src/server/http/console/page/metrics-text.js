@@ -1,4 +1,4 @@
-/** Reads what /metrics says, and what has happened between two readings. */
+/** Parses /metrics and computes changes between two readings. */
 
 /** @typedef {ReadonlyMap<string, number>} Reading by name with labels, as written */
 
@@ -17,7 +17,7 @@ export function readMetrics(text) {
 }
 
 /**
- * What a counter has grown by. One that is smaller than before began anew.
+ * The increase of a counter. A decrease means that it was reset.
  * @param {Reading} before
  * @param {Reading} now
  * @param {string} name
@@ -30,10 +30,10 @@ export function growth(before, now, name) {
 }
 
 /**
- * How long that part of what was done between two readings took at most, in seconds; null: nothing was done.
+ * A quantile, in seconds, of the observations between two readings; null if there were none.
  * @param {Reading} before
  * @param {Reading} now
- * @param {{ name: string, part: number }} of name of a histogram, and 0.5 for half
+ * @param {{ name: string, part: number }} of the histogram's name, and the quantile (0.5 for the median)
  * @returns {number | null}
  */
 export function quantile(before, now, { name, part }) {

@@ -1,4 +1,4 @@
-/** What the page asks the node. The session is in a cookie that no script can read. */
+/** The page's requests to the node. The session is in an HttpOnly cookie. */
 
 export class NodeError extends Error {
   /**

@@ -4,9 +4,9 @@ import { growth, quantile } from "./metrics-text.js";
 /** @typedef {import("./metrics-text.js").Reading} Reading */
 /** @typedef {{ before: Reading, now: Reading, seconds: number }} Step */
 
-/** Points of a line at most; with a reading in three seconds that is five minutes. */
+/** Points per line: five minutes at one reading every three seconds. */
 const POINTS = 100;
-/** A short line is not drawn over the whole width: it would seem to have gone on for long. */
+/** A shorter line does not fill the width, which would suggest a long history. */
 const POINTS_MIN = 20;
 const WIDTH = 300;
 const HEIGHT = 56;
@@ -90,7 +90,7 @@ class Plot {
     const drawing = document.createElementNS(SVG, "svg");
     drawing.setAttribute("viewBox", `0 0 ${WIDTH} ${HEIGHT}`);
     drawing.setAttribute("preserveAspectRatio", "none");
-    // What it shows is said beside it.
+    // The figures next to the plot give the same information.
     drawing.setAttribute("aria-hidden", "true");
     this.#paths = plot.lines.map((_line, at) => {
       const path = document.createElementNS(SVG, "path");
@@ -134,7 +134,7 @@ class Plot {
 }
 
 /**
- * The newest at the right. Where there is no value there is no line.
+ * An SVG path with the newest value on the right, and gaps for missing values.
  * @param {readonly (number | null)[]} values
  * @param {number} highest
  * @returns {string}

@@ -2,9 +2,9 @@ import { element } from "./elements.js";
 import { NodeError, post } from "./node-api.js";
 
 const ENTRIES_MAX = 200;
-/** May hold passwords: neither shown again nor kept. */
+/** Commands that may contain passwords, so their arguments are neither echoed nor kept in the history. */
 const SECRET = /^\s*(auth|hello|acl\s+setuser|config\s+set)\b/i;
-/** Commands after which somebody else may be logged in. */
+/** Commands that may change the user. */
 const LOGIN = /^\s*(auth|hello)\b/i;
 const END = /^\s*(reset|quit)\b/i;
 
