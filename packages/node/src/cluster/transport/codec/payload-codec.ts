@@ -1,109 +1,149 @@
 /**
- * The wire format of the payloads of an open link. Raft's messages are in raft-codec.ts, and the others are here:
- *
- *   forward          the sealed batch, to the end of the frame
- *   forward refused  incarnation f64 | sequence f64 | reason u8
- *   copies query     requestId f64 | index f64 | wanted f64 | timeoutMs f64
- *   copies answer    requestId f64 | count f64
- *   settle query     requestId f64 | index f64
- *   settle answer    requestId f64
- *   applied query    index f64
- *   applied answer   index f64
- *   leadership ask   requestId f64 | timeoutMs f64 | wish u8 | has target u8 | target 16 bytes (zero without one)
- *   leadership answer  requestId f64 | answer u8
- *   probe key        term f64 | serial f64 | secret 32 bytes
- *   wall clock       wallMs f64
- *   lease request    incarnation f64 | sequence f64 | is release u8
- *   lease grant      incarnation f64 | sequence f64 | index f64 | durationMs f64
- *   skip state       index f64 | command f64 | state u8 | wants reply u8 | members, 16 bytes each, to the end of the frame
- *   of lent snapshots  see snapshot-codec.ts
- *   of evictions       see eviction-codec.ts
- *   of messages        see message-codec.ts
+ * The wire format of the payloads of an open link. Raft's messages (raft-codec.ts) and forwarded batches are on the path
+ * of every write, so they are encoded by hand. The body of a forward is the sealed batch. `LAYOUTS` defines all others.
  */
 import type { NodeId } from "@ferrite/raft";
-import type {
-  LeadershipAnswer,
-  LeadershipWish,
-} from "../../../engine/commands/views/leadership-control.ts";
-import { PROBE_SECRET_BYTES } from "../../../engine/membership/probe-links.ts";
-import type { PeerPayload } from "../../replica/transport.ts";
+import type { LeadershipWish } from "../../../engine/commands/views/leadership-control.ts";
+import { PROBE_SECRET_BYTES, type ProbeKey } from "../../../engine/membership/probe-links.ts";
 import { PeerError } from "../errors.ts";
-import { evictionBodyBytes, readEvictionWord, writeEvictionWord } from "./eviction-codec.ts";
+import {
+  BOOLEAN,
+  COUNT,
+  NODE_ID,
+  REMAINING_BYTES,
+  REMAINING_NODE_IDS,
+  enumeration,
+  type Field,
+} from "./fields.ts";
 import { FrameKind, GROUP_ID, type LinkEnds } from "./frame.ts";
-import { malformed } from "./frame-reader.ts";
 import type { FrameReader } from "./frame-reader.ts";
 import type { FrameWriter } from "./frame-writer.ts";
 import type { LinkPayload } from "./link-payload.ts";
-import { raftBodyBytes, readRaftMessage, writeRaftMessage } from "./raft-codec.ts";
-import { messageBodyBytes, readMessageWord, writeMessageWord } from "./message-codec.ts";
-import { loanBodyBytes, readLoan, writeLoan } from "./snapshot-codec.ts";
 import { NODE_ID_BYTES } from "./node-id-bytes.ts";
+import { raftBodyBytes, readRaftMessage, writeRaftMessage } from "./raft-codec.ts";
+import { ANNOUNCED_CHUNK, SNAPSHOT_OFFER } from "./snapshot-codec.ts";
 
-type LeadershipAsk = Extract<PeerPayload, { readonly kind: "leadershipAsk" }>;
-type ForwardRefusal = Extract<PeerPayload, { readonly kind: "forwardRefused" }>["reason"];
-
-/** The position in this list is the byte on the wire, so only append to it. */
-const REFUSAL_REASONS: readonly ForwardRefusal[] = ["notLeader", "busy", "noSpace", "gap"];
-
-/** The positions in the next two lists also go on the wire, so only append to them. */
-const WISHES: readonly LeadershipWish["kind"][] = ["transfer", "stepDown", "cancel"];
-const LEADERSHIP_ANSWERS: readonly LeadershipAnswer[] = [
-  "accepted",
-  "notLeader",
-  "nobody",
-  "underWay",
-  "nothing",
-];
-/** The placeholder for a missing target. */
+const WISH_KIND = enumeration(["transfer", "stepDown", "cancel"]);
 const NO_TARGET: NodeId = "00000000-0000-0000-0000-000000000000";
 
-const FIXED_BODY_BYTES = {
-  forwardRefused: 17,
-  copiesQuery: 32,
-  copiesAnswer: 16,
-  settleQuery: 16,
-  settleAnswer: 8,
-  appliedQuery: 8,
-  appliedAnswer: 8,
-  leadershipAsk: 34,
-  leadershipAnswer: 9,
-  wallClock: 8,
-  skipState: 18,
-  leaseRequest: 17,
-  leaseGrant: 32,
-  probeKey: 16 + PROBE_SECRET_BYTES,
-} as const;
+/** kind u8 | has target u8 | target, 16 bytes (zero without one) */
+const WISH: Field<LeadershipWish> = {
+  size: () => 2 + NODE_ID_BYTES,
+  write(writer, wish) {
+    const target = wish.kind === "transfer" ? wish.target : null;
+    WISH_KIND.write(writer, wish.kind);
+    BOOLEAN.write(writer, target !== null);
+    writer.nodeId(target ?? NO_TARGET);
+  },
+  read(reader, ends) {
+    const kind = WISH_KIND.read(reader, ends);
+    const hasTarget = reader.boolean();
+    const id = reader.nodeId();
+    return kind === "transfer" ? { kind, target: hasTarget ? id : null } : { kind };
+  },
+};
 
-/** The position in this list goes on the wire. */
-const SKIP_STATES = ["pending", "applied", "voted", "skipped", "refused"] as const;
+const PROBE_SECRET: Field<ProbeKey["secret"]> = {
+  size: () => PROBE_SECRET_BYTES,
+  write: (writer, secret) => writer.bytes(secret),
+  // The key is long-lived, so copy it instead of retaining the received chunk.
+  read: (reader) => Buffer.from(reader.bytes(PROBE_SECRET_BYTES)),
+};
+
+type TablePayload = Exclude<LinkPayload, { readonly kind: "raft" | "forward" }>;
+type FieldsOf<Payload> = { [Name in Exclude<keyof Payload, "kind">]: Field<Payload[Name]> };
+type Layouts = { [Payload in TablePayload as Payload["kind"]]: [FrameKind, FieldsOf<Payload>] };
+
+/** The frame kind and the fields of each payload. The order of the fields is their order on the wire. */
+const LAYOUTS: Layouts = {
+  forwardRefused: [
+    FrameKind.ForwardRefused,
+    {
+      incarnation: COUNT,
+      sequence: COUNT,
+      reason: enumeration(["notLeader", "busy", "noSpace", "gap"]),
+    },
+  ],
+  copiesQuery: [
+    FrameKind.CopiesQuery,
+    { requestId: COUNT, index: COUNT, wanted: COUNT, timeoutMs: COUNT },
+  ],
+  copiesAnswer: [FrameKind.CopiesAnswer, { requestId: COUNT, count: COUNT }],
+  settleQuery: [FrameKind.SettleQuery, { requestId: COUNT, index: COUNT }],
+  settleAnswer: [FrameKind.SettleAnswer, { requestId: COUNT }],
+  appliedQuery: [FrameKind.AppliedQuery, { index: COUNT }],
+  appliedAnswer: [FrameKind.AppliedAnswer, { index: COUNT }],
+  leadershipAsk: [FrameKind.LeadershipAsk, { requestId: COUNT, timeoutMs: COUNT, wish: WISH }],
+  leadershipAnswer: [
+    FrameKind.LeadershipAnswer,
+    {
+      requestId: COUNT,
+      answer: enumeration(["accepted", "notLeader", "nobody", "underWay", "nothing"]),
+    },
+  ],
+  snapshotAsk: [
+    FrameKind.SnapshotAsk,
+    { requestId: COUNT, minimumIndex: COUNT, to: NODE_ID, mayTake: BOOLEAN },
+  ],
+  snapshotOffer: [FrameKind.SnapshotOffer, { requestId: COUNT, offer: SNAPSHOT_OFFER }],
+  chunkNotice: [FrameKind.ChunkNotice, { chunk: ANNOUNCED_CHUNK }],
+  chunkRead: [
+    FrameKind.ChunkRead,
+    { requestId: COUNT, incarnation: COUNT, index: COUNT, offsetBytes: COUNT, lengthBytes: COUNT },
+  ],
+  chunkBytes: [FrameKind.ChunkBytes, { requestId: COUNT, data: REMAINING_BYTES }],
+  probeKey: [FrameKind.ProbeKey, { term: COUNT, serial: COUNT, secret: PROBE_SECRET }],
+  memoryLimit: [FrameKind.MemoryLimit, { bytes: COUNT }],
+  useQuestion: [FrameKind.UseQuestion, { requestId: COUNT, question: REMAINING_BYTES }],
+  useAnswer: [FrameKind.UseAnswer, { requestId: COUNT, answer: REMAINING_BYTES }],
+  messages: [FrameKind.Messages, { requestId: COUNT, bytes: REMAINING_BYTES }],
+  receivers: [FrameKind.Receivers, { requestId: COUNT, bytes: REMAINING_BYTES }],
+  subscriptionsAsk: [FrameKind.SubscriptionsAsk, { requestId: COUNT, bytes: REMAINING_BYTES }],
+  subscriptionsTell: [FrameKind.SubscriptionsTell, { requestId: COUNT, bytes: REMAINING_BYTES }],
+  wallClock: [FrameKind.WallClock, { wallMs: COUNT }],
+  skipState: [
+    FrameKind.SkipState,
+    {
+      index: COUNT,
+      command: COUNT,
+      state: enumeration(["pending", "applied", "voted", "skipped", "refused"]),
+      wantsReply: BOOLEAN,
+      members: REMAINING_NODE_IDS,
+    },
+  ],
+  leaseRequest: [
+    FrameKind.LeaseRequest,
+    { incarnation: COUNT, sequence: COUNT, isRelease: BOOLEAN },
+  ],
+  leaseGrant: [
+    FrameKind.LeaseGrant,
+    { incarnation: COUNT, sequence: COUNT, index: COUNT, durationMs: COUNT },
+  ],
+};
+
+/** A row of `LAYOUTS` without its types, prepared for iteration. */
+interface Layout {
+  readonly kind: string;
+  readonly frameKind: FrameKind;
+  readonly fields: readonly (readonly [name: string, field: Field<unknown>])[];
+}
+
+const LAYOUT_OF_KIND: Record<string, Layout> = {};
+const LAYOUT_OF_FRAME = new Map<number, Layout>();
+for (const [kind, [frameKind, fields]] of Object.entries(LAYOUTS)) {
+  LAYOUT_OF_KIND[kind] = { kind, frameKind, fields: Object.entries<Field<unknown>>(fields) };
+  LAYOUT_OF_FRAME.set(frameKind, LAYOUT_OF_KIND[kind]);
+}
 
 /** @throws PeerError notEncodable */
 export function payloadBodyBytes(payload: LinkPayload): number {
-  switch (payload.kind) {
-    case "raft":
-      return raftBodyBytes(payload.message);
-    case "forward":
-      return payload.batch.length;
-    case "snapshotAsk":
-    case "snapshotOffer":
-    case "chunkNotice":
-    case "chunkRead":
-    case "chunkBytes":
-      return loanBodyBytes(payload);
-    case "memoryLimit":
-    case "useQuestion":
-    case "useAnswer":
-      return evictionBodyBytes(payload);
-    case "messages":
-    case "receivers":
-    case "subscriptionsAsk":
-    case "subscriptionsTell":
-      return messageBodyBytes(payload);
-    case "skipState":
-      return FIXED_BODY_BYTES.skipState + NODE_ID_BYTES * payload.members.length;
-    default:
-      return FIXED_BODY_BYTES[payload.kind];
+  if (payload.kind === "raft") return raftBodyBytes(payload.message);
+  if (payload.kind === "forward") return payload.batch.length;
+  let bytes = 0;
+  for (const [name, field] of LAYOUT_OF_KIND[payload.kind].fields) {
+    bytes += field.size(Reflect.get(payload, name));
   }
+  return bytes;
 }
 
 /** Appends the payload's frame. `bodyBytes` comes from `payloadBodyBytes`. */
@@ -113,113 +153,18 @@ export function writePayload(
   senderTimeMs: number,
   bodyBytes: number,
 ): void {
-  switch (payload.kind) {
-    case "raft":
-      writeRaftMessage(writer, payload.message, senderTimeMs, bodyBytes);
-      return;
-    case "forward":
-      writer.begin(FrameKind.Forward, GROUP_ID, senderTimeMs, bodyBytes, 0);
-      writer.bytes(payload.batch);
-      return;
-    case "forwardRefused":
-      writer.begin(FrameKind.ForwardRefused, GROUP_ID, senderTimeMs, bodyBytes, bodyBytes);
-      writer.f64(payload.incarnation);
-      writer.f64(payload.sequence);
-      writer.u8(REFUSAL_REASONS.indexOf(payload.reason));
-      return;
-    case "copiesQuery":
-      writer.begin(FrameKind.CopiesQuery, GROUP_ID, senderTimeMs, bodyBytes, bodyBytes);
-      writer.f64(payload.requestId);
-      writer.f64(payload.index);
-      writer.f64(payload.wanted);
-      writer.f64(payload.timeoutMs);
-      return;
-    case "copiesAnswer":
-      writer.begin(FrameKind.CopiesAnswer, GROUP_ID, senderTimeMs, bodyBytes, bodyBytes);
-      writer.f64(payload.requestId);
-      writer.f64(payload.count);
-      return;
-    case "settleQuery":
-      writer.begin(FrameKind.SettleQuery, GROUP_ID, senderTimeMs, bodyBytes, bodyBytes);
-      writer.f64(payload.requestId);
-      writer.f64(payload.index);
-      return;
-    case "settleAnswer":
-      writer.begin(FrameKind.SettleAnswer, GROUP_ID, senderTimeMs, bodyBytes, bodyBytes);
-      writer.f64(payload.requestId);
-      return;
-    case "appliedQuery":
-      writer.begin(FrameKind.AppliedQuery, GROUP_ID, senderTimeMs, bodyBytes, bodyBytes);
-      writer.f64(payload.index);
-      return;
-    case "appliedAnswer":
-      writer.begin(FrameKind.AppliedAnswer, GROUP_ID, senderTimeMs, bodyBytes, bodyBytes);
-      writer.f64(payload.index);
-      return;
-    case "leadershipAsk":
-      writer.begin(FrameKind.LeadershipAsk, GROUP_ID, senderTimeMs, bodyBytes, bodyBytes);
-      writeLeadershipAsk(writer, payload);
-      return;
-    case "leadershipAnswer":
-      writer.begin(FrameKind.LeadershipAnswer, GROUP_ID, senderTimeMs, bodyBytes, bodyBytes);
-      writer.f64(payload.requestId);
-      writer.u8(LEADERSHIP_ANSWERS.indexOf(payload.answer));
-      return;
-    case "skipState":
-      writer.begin(FrameKind.SkipState, GROUP_ID, senderTimeMs, bodyBytes, bodyBytes);
-      writer.f64(payload.index);
-      writer.f64(payload.command);
-      writer.u8(SKIP_STATES.indexOf(payload.state));
-      writer.u8(payload.wantsReply ? 1 : 0);
-      for (const id of payload.members) writer.nodeId(id);
-      return;
-    case "leaseRequest":
-      writer.begin(FrameKind.LeaseRequest, GROUP_ID, senderTimeMs, bodyBytes, bodyBytes);
-      writer.f64(payload.incarnation);
-      writer.f64(payload.sequence);
-      writer.u8(payload.isRelease ? 1 : 0);
-      return;
-    case "leaseGrant":
-      writer.begin(FrameKind.LeaseGrant, GROUP_ID, senderTimeMs, bodyBytes, bodyBytes);
-      writer.f64(payload.incarnation);
-      writer.f64(payload.sequence);
-      writer.f64(payload.index);
-      writer.f64(payload.durationMs);
-      return;
-    case "wallClock":
-      writer.begin(FrameKind.WallClock, GROUP_ID, senderTimeMs, bodyBytes, bodyBytes);
-      writer.f64(payload.wallMs);
-      return;
-    case "probeKey":
-      writer.begin(FrameKind.ProbeKey, GROUP_ID, senderTimeMs, bodyBytes, bodyBytes);
-      writer.f64(payload.term);
-      writer.f64(payload.serial);
-      writer.bytes(payload.secret);
-      return;
-    case "memoryLimit":
-    case "useQuestion":
-    case "useAnswer":
-      writeEvictionWord(writer, payload, senderTimeMs, bodyBytes);
-      return;
-    case "messages":
-    case "receivers":
-    case "subscriptionsAsk":
-    case "subscriptionsTell":
-      writeMessageWord(writer, payload, senderTimeMs, bodyBytes);
-      return;
-    default:
-      writeLoan(writer, payload, senderTimeMs, bodyBytes);
+  if (payload.kind === "raft") {
+    writeRaftMessage(writer, payload.message, senderTimeMs, bodyBytes);
+  } else if (payload.kind === "forward") {
+    writer.begin(FrameKind.Forward, GROUP_ID, senderTimeMs, bodyBytes, 0);
+    writer.bytes(payload.batch);
+  } else {
+    const { frameKind, fields } = LAYOUT_OF_KIND[payload.kind];
+    const [lastName, last] = fields[fields.length - 1];
+    const dataBytes = last === REMAINING_BYTES ? last.size(Reflect.get(payload, lastName)) : 0;
+    writer.begin(frameKind, GROUP_ID, senderTimeMs, bodyBytes, bodyBytes - dataBytes);
+    for (const [name, field] of fields) field.write(writer, Reflect.get(payload, name));
   }
-}
-
-function writeLeadershipAsk(writer: FrameWriter, payload: LeadershipAsk): void {
-  const { wish } = payload;
-  const target = wish.kind === "transfer" ? wish.target : null;
-  writer.f64(payload.requestId);
-  writer.f64(payload.timeoutMs);
-  writer.u8(WISHES.indexOf(wish.kind));
-  writer.u8(target === null ? 0 : 1);
-  writer.nodeId(target ?? NO_TARGET);
 }
 
 /**
@@ -229,117 +174,23 @@ function writeLeadershipAsk(writer: FrameWriter, payload: LeadershipAsk): void {
 export function readPayload(kind: number, reader: FrameReader, ends: LinkEnds): LinkPayload {
   const message = readRaftMessage(kind, reader, ends);
   const payload: LinkPayload =
-    message === null
-      ? (readLoan(kind, reader, ends) ??
-        readEvictionWord(kind, reader) ??
-        readMessageWord(kind, reader) ??
-        readOther(kind, reader))
-      : { kind: "raft", message };
+    message === null ? readOther(kind, reader, ends) : { kind: "raft", message };
   reader.finish();
   return payload;
 }
 
-function readOther(kind: number, reader: FrameReader): LinkPayload {
-  switch (kind as FrameKind) {
-    case FrameKind.Forward:
-      return { kind: "forward", batch: reader.bytes(reader.remainingBytes) };
-    case FrameKind.ForwardRefused:
-      return {
-        kind: "forwardRefused",
-        incarnation: reader.count(),
-        sequence: reader.count(),
-        reason: readReason(reader),
-      };
-    case FrameKind.CopiesQuery:
-      return {
-        kind: "copiesQuery",
-        requestId: reader.count(),
-        index: reader.count(),
-        wanted: reader.count(),
-        timeoutMs: reader.count(),
-      };
-    case FrameKind.CopiesAnswer:
-      return { kind: "copiesAnswer", requestId: reader.count(), count: reader.count() };
-    case FrameKind.SettleQuery:
-      return { kind: "settleQuery", requestId: reader.count(), index: reader.count() };
-    case FrameKind.SettleAnswer:
-      return { kind: "settleAnswer", requestId: reader.count() };
-    case FrameKind.AppliedQuery:
-      return { kind: "appliedQuery", index: reader.count() };
-    case FrameKind.AppliedAnswer:
-      return { kind: "appliedAnswer", index: reader.count() };
-    case FrameKind.LeadershipAsk:
-      return readLeadershipAsk(reader);
-    case FrameKind.LeadershipAnswer:
-      return {
-        kind: "leadershipAnswer",
-        requestId: reader.count(),
-        answer: wordAt(LEADERSHIP_ANSWERS, reader.u8()),
-      };
-    case FrameKind.SkipState:
-      return {
-        kind: "skipState",
-        index: reader.count(),
-        command: reader.count(),
-        state: wordAt(SKIP_STATES, reader.u8()),
-        wantsReply: reader.boolean(),
-        members: Array.from({ length: reader.remainingBytes / NODE_ID_BYTES }, () =>
-          reader.nodeId(),
-        ),
-      };
-    case FrameKind.LeaseRequest:
-      return {
-        kind: "leaseRequest",
-        incarnation: reader.count(),
-        sequence: reader.count(),
-        isRelease: reader.boolean(),
-      };
-    case FrameKind.LeaseGrant:
-      return {
-        kind: "leaseGrant",
-        incarnation: reader.count(),
-        sequence: reader.count(),
-        index: reader.count(),
-        durationMs: reader.count(),
-      };
-    case FrameKind.WallClock:
-      return { kind: "wallClock", wallMs: reader.count() };
-    case FrameKind.ProbeKey:
-      return {
-        kind: "probeKey",
-        term: reader.count(),
-        serial: reader.count(),
-        // The key is long-lived, so copy it instead of retaining the received chunk.
-        secret: Buffer.from(reader.bytes(PROBE_SECRET_BYTES)),
-      };
-    default:
-      throw new PeerError(
-        "frameUnknownKind",
-        `A frame is of kind ${kind}, which this version does not know.`,
-      );
+function readOther(kind: number, reader: FrameReader, ends: LinkEnds): LinkPayload {
+  if (kind === FrameKind.Forward) {
+    return { kind: "forward", batch: reader.bytes(reader.remainingBytes) };
   }
-}
-
-function readLeadershipAsk(reader: FrameReader): LeadershipAsk {
-  const requestId = reader.count();
-  const timeoutMs = reader.count();
-  const kind = wordAt(WISHES, reader.u8());
-  const hasTarget = reader.boolean();
-  const id = reader.nodeId();
-  const target = hasTarget ? id : null;
-  const wish: LeadershipWish = kind === "transfer" ? { kind, target } : { kind };
-  return { kind: "leadershipAsk", requestId, wish, timeoutMs };
-}
-
-function readReason(reader: FrameReader): ForwardRefusal {
-  return wordAt(REFUSAL_REASONS, reader.u8());
-}
-
-/** Decodes an enumeration from its position in `words`. */
-function wordAt<T extends string>(words: readonly T[], place: number): T {
-  const word = words[place];
-  if (word === undefined) {
-    throw malformed(`${place} is none of ${words.join(", ")}`);
+  const layout = LAYOUT_OF_FRAME.get(kind);
+  if (layout === undefined) {
+    throw new PeerError(
+      "frameUnknownKind",
+      `A frame is of kind ${kind}, which this version does not know.`,
+    );
   }
-  return word;
+  const payload: Record<string, unknown> = { kind: layout.kind };
+  for (const [name, field] of layout.fields) payload[name] = field.read(reader, ends);
+  return payload as TablePayload;
 }
