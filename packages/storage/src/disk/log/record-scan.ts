@@ -101,31 +101,47 @@ function placeOf(context: ScanContext, offsetBytes: number): StorageErrorPlace {
 
 /** Whether the invalid bytes at `at`, which no intact record follows, look like a torn write. */
 export function isCutOffAt(bytes: Uint8Array, at: number, header: RecordHeader | null): boolean {
-  const extentEnd =
-    header === null ? at + recordAlignmentBytes : at + recordExtentBytes(header.bodyBytes);
-  return isCutOff(bytes, {
-    at,
-    end: endOfContent(bytes, at),
-    extentEnd,
-    headerFits: header !== null,
-  });
+  const end = endOfContent(bytes, at);
+  if (header === null) {
+    return (
+      hasNoRecordStart(bytes, at) || (hasNoRecordEnd(bytes, at) && end < at + recordHeaderBytes)
+    );
+  }
+  const extentEnd = offsetAfter(at, header);
+  // Records are written one at a time, so no data can follow a torn one.
+  if (end > extentEnd) return false;
+  return isCutRecordEnd(bytes, extentEnd) || hasEmptySector(bytes, at, extentEnd);
+}
+
+/** The first offset at which another record can start after the invalid record at `at`. */
+export function offsetAfter(at: number, header: RecordHeader | null): number {
+  return at + (header === null ? recordAlignmentBytes : recordExtentBytes(header.bodyBytes));
+}
+
+/** Returns null if the header's checksum does not match. Throws if a valid header has an unknown version. */
+export function readKnownHeader(
+  bytes: Uint8Array,
+  at: number,
+  segment: OpenedSegmentHeader,
+  file: string,
+): RecordHeader | null {
+  const header = readRecordHeader(bytes, at, segment.salt);
+  if (header === null || isKnownRecord(header)) return header;
+  throw new StorageError(
+    "unknownVersion",
+    `A log record has format version ${header.version} with flags ${header.flags}, which this program does not ` +
+      `know. Start the version that wrote it`,
+    { place: { file, offsetBytes: at } },
+  );
 }
 
 /** Returns the header if both checksums match, and otherwise null. Throws if a valid header has an unknown version or is misplaced. */
 function readWholeRecord(bytes: Uint8Array, at: number, context: ScanContext): RecordHeader | null {
-  const header = readRecordHeader(bytes, at, context.header.salt);
+  const header = readKnownHeader(bytes, at, context.header, context.file);
   if (header === null) {
     return null;
   }
-  if (!isKnownRecord(header)) {
-    throw new StorageError(
-      "unknownVersion",
-      `A log record has format version ${header.version} with flags ${header.flags}, which this program does not ` +
-        `know. Start the version that wrote it`,
-      { place: placeOf(context, at) },
-    );
-  }
-  if (!isInPlace(header, at, context)) {
+  if (!isInPlace(header, at, context.header)) {
     throw damaged(
       `A log record written for offset ${header.position} of segment ${header.segmentNumber} is in the wrong place`,
       placeOf(context, at),
@@ -168,8 +184,9 @@ export function openBody(
   return plain;
 }
 
-function isInPlace(header: RecordHeader, at: number, context: ScanContext): boolean {
-  return header.position === at && header.segmentNumber === context.header.number % 4_294_967_296;
+/** Whether the record was written for this offset of this segment. */
+export function isInPlace(header: RecordHeader, at: number, segment: OpenedSegmentHeader): boolean {
+  return header.position === at && header.segmentNumber === segment.number % 4_294_967_296;
 }
 
 function checkChain(
@@ -207,9 +224,7 @@ function judgeUnreadable(
     return 0;
   }
   const header = readRecordHeader(bytes, at, context.header.salt);
-  const extentEnd =
-    header === null ? at + recordAlignmentBytes : at + recordExtentBytes(header.bodyBytes);
-  const later = findRecord(bytes, extentEnd, context);
+  const later = findRecord(bytes, offsetAfter(at, header), context);
   if (later !== -1) {
     throw damaged(
       `Log record ${sequence + 1} does not match its checksum, but a later record is intact (at ` +
@@ -223,7 +238,7 @@ function judgeUnreadable(
       placeOf(context, at),
     );
   }
-  if (!isCutOff(bytes, { at, end, extentEnd, headerFits: header !== null })) {
+  if (!isCutOffAt(bytes, at, header)) {
     throw damaged(
       `Log record ${sequence + 1} does not match its checksum and is not a write that a crash ` +
         "interrupted",
@@ -231,30 +246,6 @@ function judgeUnreadable(
     );
   }
   return end - at;
-}
-
-function isCutOff(
-  bytes: Uint8Array,
-  record: {
-    readonly at: number;
-    readonly end: number;
-    readonly extentEnd: number;
-    readonly headerFits: boolean;
-  },
-): boolean {
-  if (!record.headerFits) {
-    const { at, end } = record;
-    return (
-      hasNoRecordStart(bytes, at) || (hasNoRecordEnd(bytes, at) && end < at + recordHeaderBytes)
-    );
-  }
-  if (record.end > record.extentEnd) {
-    // Records are written one at a time, so no data can follow a torn one.
-    return false;
-  }
-  return (
-    isCutRecordEnd(bytes, record.extentEnd) || hasEmptySector(bytes, record.at, record.extentEnd)
-  );
 }
 
 /** Whether any sector of the range is all zeros, apart from the first, which holds the header. */
@@ -273,7 +264,7 @@ function findRecord(bytes: Uint8Array, from: number, context: ScanContext): numb
   const salt = context.header.salt;
   for (let at = from; at + recordHeaderBytes <= bytes.length; at += recordAlignmentBytes) {
     const header = readRecordHeader(bytes, at, salt);
-    if (header !== null && isInPlace(header, at, context)) {
+    if (header !== null && isInPlace(header, at, context.header)) {
       return at;
     }
   }

@@ -10,14 +10,20 @@ import type { LogOptions } from "../log/log-options.ts";
 import { RecordOpener } from "../formats/record-cipher.ts";
 import {
   bodyChecksumFits,
-  isKnownRecord,
   readRecordHeader,
   recordAlignmentBytes,
   recordExtentBytes,
   recordHeaderBytes,
 } from "../formats/record-format.ts";
 import type { RecordHeader } from "../formats/record-format.ts";
-import { endOfContent, isCutOffAt, isZero } from "../log/record-scan.ts";
+import {
+  endOfContent,
+  isCutOffAt,
+  isInPlace,
+  isZero,
+  offsetAfter,
+  readKnownHeader,
+} from "../log/record-scan.ts";
 import {
   decodeSegmentHeader,
   isCutSegmentHeader,
@@ -222,19 +228,10 @@ class SurveyReader {
 
   /** Returns the header at `at` if its checksum and position are valid. The body may still be corrupt. */
   #headerAt(file: SegmentFile, segment: OpenedSegmentHeader, at: number): RecordHeader | null {
-    const header = readRecordHeader(file.bytes, at, segment.salt);
-    if (header !== null && !isKnownRecord(header)) {
-      throw new StorageError(
-        "unknownVersion",
-        `A log record has format version ${header.version} with flags ${header.flags}, which this program does not ` +
-          `know. Start the version that wrote it`,
-        { place: placeOf(file, at) },
-      );
-    }
+    const header = readKnownHeader(file.bytes, at, segment, file.path);
     const fits =
       header !== null &&
-      header.position === at &&
-      header.segmentNumber === segment.number % 4_294_967_296 &&
+      isInPlace(header, at, segment) &&
       at + recordExtentBytes(header.bodyBytes) <= file.bytes.length;
     return fits ? header : null;
   }
@@ -251,8 +248,7 @@ class SurveyReader {
     const { bytes } = file;
     const { at, header } = found;
     this.#noteStrays(bytes, at);
-    const from =
-      header === null ? at + recordAlignmentBytes : at + recordExtentBytes(header.bodyBytes);
+    const from = offsetAfter(at, header);
     for (let next = from; next + recordHeaderBytes <= bytes.length; next += recordAlignmentBytes) {
       if (this.#headerAt(file, segment, next) !== null) {
         const isAlone = next === from;
