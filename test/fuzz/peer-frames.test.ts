@@ -18,8 +18,8 @@ import {
   payloadBodyBytes,
   readPayload,
   writePayload,
+  type LinkPayload,
 } from "../../packages/node/src/cluster/transport/codec/payload-codec.ts";
-import type { LinkPayload } from "../../packages/node/src/cluster/transport/codec/link-payload.ts";
 import { announceSeed, fuzzSeed, roundName, roundRandom, rounds } from "./fuzz-seed.ts";
 import { mutateStream, piecesOf, randomBytes } from "./mutate.ts";
 

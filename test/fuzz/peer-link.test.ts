@@ -34,8 +34,8 @@ import type { Genesis } from "../../packages/node/src/engine/membership/member.t
 import {
   payloadBodyBytes,
   writePayload,
+  type LinkPayload,
 } from "../../packages/node/src/cluster/transport/codec/payload-codec.ts";
-import type { LinkPayload } from "../../packages/node/src/cluster/transport/codec/link-payload.ts";
 import type { Prng } from "../compat/prng.ts";
 import { report, TestCluster, until } from "../e2e/harness/cluster.ts";
 import { RawPeer } from "../e2e/peers/raw-peer.ts";

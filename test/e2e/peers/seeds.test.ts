@@ -2,7 +2,7 @@
 import { createServer, type Socket } from "node:net";
 import { afterEach, beforeEach, expect, it } from "vitest";
 import type { JoinRequest } from "../../../packages/node/src/engine/membership/membership-ports.ts";
-import type { SeedSource } from "../../../packages/node/src/cluster/transport/seed-source.ts";
+import type { SeedSource } from "../../../packages/node/src/cluster/transport/options.ts";
 import { PeerRoom, freeAddresses } from "./peer-fixture.ts";
 import type { NodeChanges, TestNode } from "./peer-fixture.ts";
 

@@ -1,8 +1,10 @@
 /** What a backup, or the disk of a node, was refused for, as one clear message. */
 import { BackupError } from "@ferrite/node/backup";
 import type { NodeConfig } from "@ferrite/node/config";
+import { createLogger } from "@ferrite/node/logging";
 import { CliError } from "../errors.ts";
 import { describeStartFailure } from "../start/start-failure.ts";
+import type { World } from "../world.ts";
 import { KEY_VARIABLE } from "./backup-secret.ts";
 
 /** Others stay what they are. */
@@ -28,4 +30,15 @@ export function asAtStart(error: unknown, config: NodeConfig): Error {
   const told = inOurWords(error);
   if (told instanceof CliError) return told;
   return new CliError("dataDirectory", describeStartFailure(told, config), { cause: error });
+}
+
+type Logger = ReturnType<typeof createLogger>;
+
+/** What the parts of a node have to say while none runs: warnings, as lines for the person at the terminal. */
+export function offlineLogger(world: World, { nodeName }: NodeConfig): Logger {
+  const write = (line: string): void => {
+    const { msg } = JSON.parse(line) as { readonly msg?: string };
+    if (msg !== undefined) world.complain(`ferrite: ${msg}`);
+  };
+  return createLogger({ level: "warn", nodeName, destination: { write } });
 }

@@ -67,8 +67,7 @@ export function recoverCommand(world: World): Command {
 async function recover(world: World, options: RecoverFlags): Promise<void> {
   const { config } = readSettings(world, options);
   const { Recovery } = await import("@ferrite/node/backup");
-  const { asAtStart } = await import("./backup-problem.ts");
-  const { offlineLogger } = await import("./offline-logger.ts");
+  const { asAtStart, offlineLogger } = await import("./backup-problem.ts");
   try {
     const recovery = new Recovery(config, offlineLogger(world, config));
     try {

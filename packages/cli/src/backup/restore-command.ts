@@ -62,8 +62,7 @@ async function restore(world: World, path: string, options: RestoreFlags): Promi
   const to = index === null && timeMs === null ? null : { index, timeMs };
   const { checkEmpty, createCluster } = await import("@ferrite/node/backup");
   const { loadRestored } = await import("./restore-source.ts");
-  const { asAtStart } = await import("./backup-problem.ts");
-  const { offlineLogger } = await import("./offline-logger.ts");
+  const { asAtStart, offlineLogger } = await import("./backup-problem.ts");
   try {
     checkEmpty(config.dataDir);
     const { machine, header } = await loadRestored(world, { path, to, flags: options, shardId });

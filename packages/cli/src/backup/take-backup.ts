@@ -4,14 +4,13 @@ import { writeBackup, type BackupFacts } from "@ferrite/node/backup";
 import { CliError } from "../errors.ts";
 import { ProgressLine } from "../terminal/progress-line.ts";
 import type { World } from "../world.ts";
-import { backupName, namedBackups, siblingName } from "./backup-names.ts";
+import { backupName, namedBackups, siblingName, type NamedBackup } from "./backup-names.ts";
 import type { BackupPlace } from "./backup-place.ts";
 import type { BackupSources } from "./backup-source.ts";
 import type { BackupStore } from "./backup-store.ts";
 import { reportStored, type HeldBackup } from "./held-backup.ts";
 import { withHeldParts, type HeldPart } from "./held-parts.ts";
 import { namedParts } from "./log-names.ts";
-import { outdatedBackups, type Retention } from "./retention.ts";
 
 export interface BackupRequest {
   readonly sources: BackupSources;
@@ -148,4 +147,33 @@ async function* mapPieces(
     see(piece);
     yield piece;
   }
+}
+
+export interface Retention {
+  readonly keep: number;
+  /** Of `--every`; null: nobody has said how often they are meant to be taken. */
+  readonly everyMs: number | null;
+}
+
+/** One that is on time may be earlier by so much of the interval, and by the second that its name leaves out. */
+const EARLY_SHARE = 0.1;
+const SECOND_MS = 1000;
+
+/**
+ * Which backups `--keep` removes. Some are taken before their time: at each start of the program, and where the log has a gap.
+ * These must not push out those of the days before, or a bad hour would leave nothing but backups of that hour.
+ * Of the backups of one cluster, oldest first. The newest `keep` stay, and one less than that of those that were on time.
+ */
+export function outdatedBackups(
+  backups: readonly NamedBackup[],
+  { keep, everyMs }: Retention,
+): readonly NamedBackup[] {
+  const apartMsMin = everyMs === null ? 0 : everyMs * (1 - EARLY_SHARE) - SECOND_MS;
+  const onTime: NamedBackup[] = [];
+  for (const backup of backups) {
+    const isEarly = backup.timeMs - (onTime.at(-1)?.timeMs ?? -Infinity) < apartMsMin;
+    if (!isEarly) onTime.push(backup);
+  }
+  const kept = new Set([...backups.slice(-keep), ...onTime.toReversed().slice(0, keep - 1)]);
+  return backups.filter((backup) => !kept.has(backup));
 }

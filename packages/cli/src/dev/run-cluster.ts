@@ -1,5 +1,11 @@
 /** Runs a development cluster from the first check to the last process. */
-import { fieldOfName, parseConfig, type NodeConfig } from "@ferrite/node/config";
+import {
+  fieldOfName,
+  parseConfig,
+  type NodeConfig,
+  plainVariable,
+  type FlagValue,
+} from "@ferrite/node/config";
 import { CliError } from "../errors.ts";
 import { listenForStop, type StopSignals } from "../start/stop-signals.ts";
 import { shortPath } from "../terminal/short-path.ts";
@@ -13,8 +19,13 @@ import { ControlSocket } from "./control-socket.ts";
 import { prepareDataDirectory } from "./data-directory.ts";
 import { DrillHandler } from "./drill-handler.ts";
 import { lastLogLines, shortLogLine } from "./log-lines.ts";
-import { nodeEnvironment } from "./node-environment.ts";
-import { configText, planCluster, type DevOptions, type PlannedNode } from "./plan.ts";
+import {
+  configText,
+  planCluster,
+  type DevOptions,
+  type PlannedNode,
+  FURTHER_PORTS,
+} from "./plan.ts";
 import { requireRoom } from "./room-check.ts";
 
 /** How often it is looked who leads, to tell when that changes. */
@@ -229,4 +240,51 @@ class Reporter implements ChildNodeEvents {
   #prefixed(node: ChildNode, text: string): string {
     return `${this.#world.style.dim(`${node.plan.name} |`)} ${text}`;
   }
+}
+
+const SETTING_VARIABLE = /^(FERRITE_|TLS_(CERT|KEY|CA)_FILE$)/i;
+
+/** Settings that identify one node, or that `ferrite dev` chooses itself. */
+const PER_NODE_SETTINGS: readonly RegExp[] = [
+  /^(node-name|dir|unixsocket)$/,
+  /^(shards|shard-id|first-shard(-file)?)$/,
+  /(^|-)(port|announce)$/,
+  /^(peers|peer-bind|peer-allowed-san|seeds.*|expected-members)$/,
+  /^(peer-)?tls-(cert|key|ca-cert|crl)-(file|dir|passphrase-file)$/,
+];
+
+export interface NodeEnvironment {
+  /** The environment of the nodes. Settings stay variables, so that no secret is written to a configuration file. */
+  readonly environment: World["environment"];
+  /** Optional ports, which are shifted for each node like those of `--set`. */
+  readonly ports: readonly FlagValue[];
+  /** The names of the variables that have no effect. */
+  readonly ignored: readonly string[];
+}
+
+/**
+ * Decides which `FERRITE_*` variables apply to every node of a development cluster.
+ * `flags` are the values of `--set`, which take precedence.
+ */
+export function nodeEnvironment(
+  given: World["environment"],
+  flags: readonly FlagValue[],
+): NodeEnvironment {
+  const environment = { ...given };
+  const ports: FlagValue[] = [];
+  const ignored: string[] = [];
+  const overridden = new Set(flags.map(({ name }) => fieldOfName(name)));
+  for (const variable of Object.keys(given).filter((name) => SETTING_VARIABLE.test(name))) {
+    const name =
+      /^FERRITE_([A-Z\d_]+)$/.exec(variable)?.[1].toLowerCase().replaceAll("_", "-") ?? "";
+    const field = fieldOfName(name);
+    const applies = field !== undefined && !overridden.has(field);
+    if (applies && !PER_NODE_SETTINGS.some((pattern) => pattern.test(name))) continue;
+    delete environment[variable];
+    const value = plainVariable(given, variable);
+    if (value === undefined) continue;
+    if (applies && FURTHER_PORTS.has(name)) ports.push({ name, value, flag: variable });
+    else ignored.push(variable);
+  }
+  return { environment, ports, ignored: ignored.toSorted() };
 }

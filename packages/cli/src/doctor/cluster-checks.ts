@@ -1,11 +1,9 @@
 /** What only shows when the answers of all nodes lie side by side. Pure. */
-import { error, good, warning, type CheckResult } from "@ferrite/node/checkup";
-import { SETTINGS } from "@ferrite/node/config";
+import { error, good, warning, type CheckResult, timeText, unknown } from "@ferrite/node/checkup";
+import { SETTINGS, parseHostPort } from "@ferrite/node/config";
 import { shellWord } from "../terminal/typed-command.ts";
 import { LAG_ENTRIES_MAX } from "../status/cluster-report.ts";
-import { clockChecks } from "./clock-checks.ts";
 import { isReachedByOthers, type AnsweringMember, type ExaminedMember } from "./examined-node.ts";
-import { linkChecks } from "./link-checks.ts";
 import { safeModeCheck } from "./safe-mode-check.ts";
 
 export function clusterChecks(members: readonly ExaminedMember[]): readonly CheckResult[] {
@@ -227,4 +225,80 @@ function alarmChecks(answering: readonly AnsweringMember[]): readonly CheckResul
       command: "redis-cli ferrite.state check   # compares the data of all members again",
     });
   });
+}
+
+const OFFSET_MS_MAX = 500;
+/** Certificates are made with so much room at most. */
+const OFFSET_MS_ERROR = 60_000;
+
+/** How far the clocks of the nodes are apart. */
+function clockChecks(answering: readonly AnsweringMember[]): readonly CheckResult[] {
+  const check = "clocks";
+  const clocks = answering.flatMap(({ name, answer: { clock } }) =>
+    clock === null ? [] : [{ name, ...clock }],
+  );
+  if (answering.length < 2) return [];
+  if (clocks.length < 2)
+    return [unknown(check, "this user is not allowed to run TIME on the nodes")];
+  const sorted = clocks.toSorted((a, b) => a.offsetMs - b.offsetMs);
+  const [first, last] = [sorted[0], sorted.at(-1)!];
+  const apartMs = last.offsetMs - first.offsetMs;
+  const doubtMs = first.doubtMs + last.doubtMs;
+  // What may as well be the way there and back is no difference.
+  if (apartMs - doubtMs < OFFSET_MS_MAX) {
+    return [good(check, `the clocks are at most ${timeText(apartMs + doubtMs)} apart`)];
+  }
+  const found = {
+    symptom: `the clock of ${last.name} is ${timeText(apartMs)} ahead of that of ${first.name}`,
+    cause:
+      "keys and users expire by the leader's clock unless it is far from the others, and each " +
+      "node checks certificates against its own clock",
+    command: `timedatectl set-ntp true && timedatectl   # on ${first.name} and ${last.name}`,
+  };
+  return [apartMs >= OFFSET_MS_ERROR ? error(check, found) : warning(check, found)];
+}
+
+/** Which nodes reach each other: a way between two of them can be cut while both answer here. */
+function linkChecks(answering: readonly AnsweringMember[]): readonly CheckResult[] {
+  const check = "links";
+  if (answering.length < 2) return [];
+  const pairs = answering.flatMap((from) =>
+    answering.filter((to) => to !== from).map((to) => ({ from, to, seen: seenFrom(from, to) })),
+  );
+  const cut = pairs.filter(({ seen }) => seen?.connected === false);
+  const results: CheckResult[] = cut.map(({ from, to, seen }) => {
+    const { host, port } = parseHostPort(seen?.peerAddress ?? "") ?? { host: "HOST", port: "PORT" };
+    return error(check, {
+      symptom: `${from.name} has no connection to ${to.name}, although both are reachable from here`,
+      cause:
+        "a firewall blocks its peer port, its address has changed, or one node rejects the " +
+        "other's certificate",
+      command:
+        `nc -vz ${host} ${port}   # on ${from.name}; its log says why a certificate was ` +
+        "rejected",
+    });
+  });
+  const silent = pairs.filter(
+    ({ seen }) =>
+      seen?.connected === true && (seen.health === "suspected" || seen.health === "failed"),
+  );
+  for (const { from, to } of silent) {
+    results.push(
+      warning(check, {
+        symptom: `${to.name} does not respond to pings from ${from.name}`,
+        cause:
+          "a firewall drops UDP between them, or the node stalls at times; failover from a hung " +
+          "leader will take longer",
+        command: `redis-cli config get gossip-port   # on ${to.name}: allow this port for UDP and TCP`,
+      }),
+    );
+  }
+  return results.length > 0 ? results : [good(check, "all responding nodes can reach each other")];
+}
+
+function seenFrom(
+  from: AnsweringMember,
+  to: AnsweringMember,
+): AnsweringMember["answer"]["status"]["members"][number] | undefined {
+  return from.answer.status.members.find(({ id }) => id === to.answer.status.nodeId);
 }

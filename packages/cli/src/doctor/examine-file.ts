@@ -11,7 +11,7 @@ import {
 import { dataDirectoryOwner } from "@ferrite/node/machine";
 import { isThere } from "@ferrite/node/text-files";
 import { CliError } from "../errors.ts";
-import { hostFacts } from "../start/host-facts.ts";
+import { hostFacts } from "../start/given-settings.ts";
 import { obstaclesOf } from "../start/other-ports.ts";
 import { shellWord, typedLine } from "../terminal/typed-command.ts";
 import type { World } from "../world.ts";

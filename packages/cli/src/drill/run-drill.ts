@@ -7,9 +7,11 @@ import { readShardList } from "../connection/shard-list.ts";
 import { CliError } from "../errors.ts";
 import { readStatus } from "../status/members.ts";
 import type { World } from "../world.ts";
-import { compareStates, lostKeys, removeKeys } from "./data-check.ts";
+import { refused } from "../connection/node-session.ts";
+import { RespError, type RespValue } from "../connection/resp-value.ts";
+import { readFields, text } from "../connection/reply-fields.ts";
 import { DevControl } from "./dev-control.ts";
-import { DrillClient } from "./drill-client.ts";
+import { DrillClient, valueOf } from "./drill-client.ts";
 import type { Drill } from "./drills.ts";
 import { WatchedCluster } from "./watched-cluster.ts";
 
@@ -160,4 +162,49 @@ async function untilAllWrite(clients: readonly DrillClient[]): Promise<void> {
     const text = `writes through ${idle.node} fail, so no failure was injected: ${idle.problem}`;
     throw new CliError("refused", text);
   }
+}
+
+const KEYS_AT_ONCE = 500;
+
+/**
+ * Looks through every node for what was acknowledged, and removes what the drill has written.
+ * The keys that do not have what was acknowledged, seen through this node by reads that are never stale.
+ */
+async function lostKeys(
+  world: World,
+  flags: ConnectionFlags,
+  keys: readonly string[],
+): Promise<readonly string[]> {
+  const lost: string[] = [];
+  await withSession(world, flags, async (session) => {
+    await session.askOne("FERRITE.CONSISTENCY", "linearizable");
+    for (let at = 0; at < keys.length; at += KEYS_AT_ONCE) {
+      const some = keys.slice(at, at + KEYS_AT_ONCE);
+      const values = (await session.askOne("MGET", ...some)) as readonly RespValue[];
+      lost.push(...some.filter((key, index) => values[index] !== valueOf(key)));
+    }
+  });
+  return lost;
+}
+
+/** What the nodes say of their data: `equal` is what it should be. */
+async function compareStates(world: World, flags: ConnectionFlags): Promise<string> {
+  return await withSession(world, flags, async (session) => {
+    const [reply = null] = await session.ask([["FERRITE.STATE", "CHECK"]]);
+    if (reply instanceof RespError) throw refused(reply);
+    const fields = readFields(reply);
+    return (fields === null ? null : text(fields, "outcome")) ?? "unknown";
+  });
+}
+
+async function removeKeys(
+  world: World,
+  flags: ConnectionFlags,
+  keys: readonly string[],
+): Promise<void> {
+  await withSession(world, flags, async (session) => {
+    for (let at = 0; at < keys.length; at += KEYS_AT_ONCE) {
+      await session.askOne("UNLINK", ...keys.slice(at, at + KEYS_AT_ONCE));
+    }
+  });
 }

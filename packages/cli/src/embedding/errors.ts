@@ -1,3 +1,4 @@
+import { releaseProblem } from "../node-release.ts";
 /** What embedding can fail with, besides the errors of the nodes themselves. */
 export type EmbeddingErrorCode =
   /** The options do not make sense. */
@@ -15,4 +16,22 @@ export class EmbeddingError extends Error {
     this.name = "EmbeddingError";
     this.code = code;
   }
+}
+
+/**
+ * What can be wrong with a call before anything is started.
+ * JavaScript has no compiler to notice a setting that was given as an option, and a password that is passed over leaves a
+ * node open.
+ * @throws EmbeddingError badArgument, oldNode
+ */
+export function checkCall(options: object, known: readonly string[]): void {
+  const problem = releaseProblem(process.versions.node);
+  if (problem !== null) throw new EmbeddingError("oldNode", `Ferrite cannot run: ${problem}`);
+  const unknown = Object.keys(options).find((name) => !known.includes(name));
+  if (unknown === undefined) return;
+  throw new EmbeddingError(
+    "badArgument",
+    `there is no option ${unknown}, only ${known.join(", ")}; configuration file settings ` +
+      "belong in settings",
+  );
 }

@@ -2,12 +2,11 @@
 import { join } from "node:path";
 import type { Logger } from "pino";
 import { LOCAL_NODES_MAX, NODE_COUNTS } from "../dev/plan.ts";
-import { checkCall } from "./check-call.ts";
+import { checkCall, EmbeddingError } from "./errors.ts";
 import { checkClusterSettings, planCluster } from "./cluster-plan.ts";
 import { openDataDirectory, type DataDirectory } from "./data-directory.ts";
 import { EmbeddedCluster, type Cluster } from "./embedded-cluster.ts";
 import type { EmbeddedSettings } from "./embedded-settings.ts";
-import { EmbeddingError } from "./errors.ts";
 import { releasePorts, reservePorts } from "./port-reservations.ts";
 
 export interface ClusterOptions {

@@ -2,7 +2,7 @@
 import { startNode as startConfiguredNode } from "@ferrite/node";
 import type { NodeHandle, StartNodeOptions } from "@ferrite/node";
 import type { Logger } from "pino";
-import { checkCall } from "./check-call.ts";
+import { checkCall } from "./errors.ts";
 import { clientUrl } from "./client-url.ts";
 import { openDataDirectory } from "./data-directory.ts";
 import { embeddedConfig, type EmbeddedSettings } from "./embedded-settings.ts";

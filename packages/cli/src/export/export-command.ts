@@ -99,7 +99,7 @@ async function text(
   wanted: RedisVersion | null,
 ): Promise<string> {
   // It loads the value type registry, which other commands must not wait for.
-  const { leftOutText } = await import("./left-out-text.ts");
+  const { leftOutText } = await import("./export-keys.ts");
   const { keys, index, sizeBytes, redis, leftOutTypes, leftOutSearchIndexes } = exported;
   const count = keys === 1 ? "1 key" : `${keys} keys`;
   const leftOut = [

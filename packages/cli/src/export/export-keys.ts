@@ -1,5 +1,6 @@
 /** Makes an RDB file of the state that a node holds for a backup, or of a backup. */
-import { openBackup, readStateKeys } from "@ferrite/node/backup";
+import { openBackup, readStateKeys, type StateKey, skippedKeysNoun } from "@ferrite/node/backup";
+import { rdbPieces, type WrittenKey, OLDEST_REDIS } from "@ferrite/node/rdb";
 import { telling } from "../backup/backup-problem.ts";
 import { readPlace } from "../backup/backup-place.ts";
 import { ArchiveSecrets } from "../backup/archive-secrets.ts";
@@ -8,11 +9,9 @@ import { BackupSources } from "../backup/backup-source.ts";
 import { withHeldParts } from "../backup/held-parts.ts";
 import { openShardPart } from "../backup/shard-parts.ts";
 import type { ConnectionFlags } from "../connection/connection-options.ts";
-import { KeyChoice } from "./key-choice.ts";
-import { versionText, type RedisVersion } from "./redis-version.ts";
 import { ProgressLine } from "../terminal/progress-line.ts";
 import type { World } from "../world.ts";
-import { rdbPieces, type WrittenKey } from "@ferrite/node/rdb";
+import { versionText, type RedisVersion } from "./redis-version.ts";
 
 export interface Exported {
   readonly keys: number;
@@ -134,4 +133,36 @@ async function exportState(
   } finally {
     line.clear();
   }
+}
+
+/** Which keys come into the file, and what has to be said of it then. */
+class KeyChoice {
+  keys = 0;
+  /** The oldest Redis that reads all that was taken. */
+  since: RedisVersion = OLDEST_REDIS;
+  /** How many were left out, by what TYPE answers. */
+  readonly leftOut: Record<string, number> = {};
+  readonly #redisMax: RedisVersion;
+
+  constructor(redisMax: RedisVersion | null) {
+    this.#redisMax = redisMax ?? Infinity;
+  }
+
+  takes({ type, redisSince }: StateKey): boolean {
+    if (redisSince === null || redisSince > this.#redisMax) {
+      this.leftOut[type] = (this.leftOut[type] ?? 0) + 1;
+      return false;
+    }
+    this.since = Math.max(this.since, redisSince);
+    this.keys++;
+    return true;
+  }
+}
+
+/** Names and counts keys that are not in a file. */
+export function leftOutText(types: Readonly<Record<string, number>>): string {
+  return Object.entries(types)
+    .map(([type, count]) => `${count} ${skippedKeysNoun(type, count)}`)
+    .toSorted()
+    .join(", ");
 }

@@ -2,17 +2,16 @@
 import { CliError } from "../errors.ts";
 import { ByteSource } from "../rdb/byte-source.ts";
 import { RdbError } from "../rdb/errors.ts";
-import { RdbReader } from "../rdb/rdb-reader.ts";
+import { RdbReader, type RdbKey } from "../rdb/rdb-reader.ts";
 import { ProgressLine } from "../terminal/progress-line.ts";
 import type { World } from "../world.ts";
 import type { DatabaseSessions } from "./database-sessions.ts";
-import { importKeys, type KeySink } from "./import-keys.ts";
 import { ImportReport } from "./import-report.ts";
-import { KeyWriters } from "./key-writers.ts";
 import type { OnConflict } from "./key-request.ts";
 import { writeLibraries } from "./library-writer.ts";
-import { VALUE_BYTES_MAX } from "./limits.ts";
+import { VALUE_BYTES_MAX, DATABASES } from "./limits.ts";
 import type { RdbFile } from "./rdb-file.ts";
+import { KeyWriter } from "./key-writer.ts";
 
 export interface CopyOptions {
   readonly onConflict: OnConflict;
@@ -102,5 +101,66 @@ async function readFile(world: World, file: RdbFile, reading: Reading): Promise<
     throw new CliError("damaged", text, { cause: error });
   } finally {
     line.clear();
+  }
+}
+
+export interface KeySink {
+  write(key: RdbKey): Promise<void>;
+}
+
+/**
+ * Goes through an RDB file and sorts its keys: to be written, or left out by name.
+ * Resolves with the code of each library of functions. @throws RdbError, and what `sink` throws
+ */
+async function importKeys(
+  reader: RdbReader,
+  report: ImportReport,
+  sink: KeySink,
+): Promise<readonly Buffer[]> {
+  // The clock of this machine: a key that ends within its error is told as the one or the other.
+  const nowMs = Date.now();
+  for (let key = await reader.next(); key !== null; key = await reader.next()) {
+    if (key.expireAtMs !== null && key.expireAtMs <= nowMs) report.leaveOut("expired", key.name);
+    else if (key.database >= DATABASES) report.leaveOut("database", key.name, String(key.database));
+    else if (key.value !== null || key.encoded !== null) await sink.write(key);
+    else if (key.kind === "string") report.leaveOut("tooLong", key.name);
+    else report.leaveOut("type", key.name, key.kind);
+  }
+  report.leftOutSearchIndexes = reader.searchIndexes;
+  return reader.libraries;
+}
+
+/** Writes each key to the database where it belongs. */
+class KeyWriters {
+  readonly #cluster: DatabaseSessions;
+  readonly #report: ImportReport;
+  readonly #onConflict: OnConflict;
+  readonly #byDatabase = new Map<number, KeyWriter>();
+
+  constructor(cluster: DatabaseSessions, report: ImportReport, onConflict: OnConflict) {
+    this.#cluster = cluster;
+    this.#report = report;
+    this.#onConflict = onConflict;
+  }
+
+  /** See KeyWriter.write. */
+  async write(key: RdbKey): Promise<void> {
+    let writer = this.#byDatabase.get(key.database);
+    if (writer === undefined) {
+      const session = await this.#cluster.of(key.database);
+      writer = new KeyWriter(session, this.#report, this.#onConflict);
+      this.#byDatabase.set(key.database, writer);
+    }
+    await writer.write(key);
+  }
+
+  /** @throws CliError for what the cluster has refused */
+  async finish(): Promise<void> {
+    for (const writer of this.#byDatabase.values()) await writer.finish();
+  }
+
+  /** After something went wrong: until the report has all that was written. */
+  async settle(): Promise<void> {
+    for (const writer of this.#byDatabase.values()) await writer.settle();
   }
 }

@@ -10,8 +10,12 @@ import { withSession } from "../connection/operator-login.ts";
 import { CliError } from "../errors.ts";
 import { findMembers, type Member } from "../status/members.ts";
 import type { World } from "../world.ts";
-import { outcomeByMembers } from "./change-outcome.ts";
-import { askChange, readMembership, type ChangeReport } from "./member-report.ts";
+import {
+  askChange,
+  readMembership,
+  type ChangeReport,
+  type MemberReport,
+} from "./member-report.ts";
 import { describeChange, isOver, progressLine } from "./render-members.ts";
 
 export interface ChangeFlags extends ConnectionFlags {
@@ -120,4 +124,34 @@ async function follow(following: Following, taken: ChangeReport): Promise<Change
     }
   }
   return change;
+}
+
+const NOT_DONE =
+  "another change superseded this one, and the membership differs from what was requested";
+
+/** How a change has ended whose place a later one has taken: nodes remember the last one only, but the members tell. */
+export function outcomeByMembers(
+  change: ChangeReport,
+  members: readonly MemberReport[],
+): ChangeReport {
+  return isDone(change, members)
+    ? { ...change, phase: "done", reason: null }
+    : { ...change, phase: "cancelled", reason: NOT_DONE };
+}
+
+function isDone(change: ChangeReport, members: readonly MemberReport[]): boolean {
+  const { kind, name, newcomer, targetId, replacedId } = change;
+  const has = (wanted: string, ...roles: readonly string[]): boolean =>
+    members.some((member) => member.name === wanted && roles.includes(member.role));
+  const isGone = (id: string | null): boolean => members.every((member) => member.id !== id);
+  switch (kind) {
+    case "remove":
+      return isGone(targetId);
+    case "promote":
+      return has(name, "voter");
+    case "demote":
+      return has(name, "learner");
+    default:
+      return has(newcomer ?? name, "voter", "learner") && isGone(replacedId);
+  }
 }

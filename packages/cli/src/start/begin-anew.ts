@@ -1,9 +1,7 @@
 /** What can only be said as a process begins: a node's takes its own place once more, with the same id, before it has done anything. */
 import { availableParallelism } from "node:os";
 import { canExecve, type ExecveFacts } from "../execve-support.ts";
-import { engineThreadWords } from "./engine-threads.ts";
 import { hasToAskForHugePages, withHugePages, type Environment } from "./huge-pages.ts";
-import { startupSnapshotOptions } from "./startup-snapshot.ts";
 import { youngGenerationOptions } from "./young-generation.ts";
 
 export interface Replaceable extends ExecveFacts {
@@ -50,4 +48,37 @@ export function runtimeOptions(
 
 function thisMachine(): Machine {
   return { cores: availableParallelism(), asksForHugePages: hasToAskForHugePages() };
+}
+
+/** Node.js accepts hyphens and underscores in the names of options. */
+const POOL_SIZE_OPTION = /--v8[-_]pool[-_]size/;
+const SNAPSHOT_OPTION = /--(no[-_])?node[-_]snapshot/;
+const THREADS_BY_DEFAULT = 4;
+
+/**
+ * Leaves one core to the main thread. Node.js starts four V8 threads on any machine, and all run during a garbage
+ * collection: on two cores the main thread then waits 16 ms or more.
+ */
+function engineThreadWords(
+  cores: number,
+  words: readonly string[],
+  environment: Environment,
+): readonly string[] {
+  if (cores > THREADS_BY_DEFAULT || isGiven(POOL_SIZE_OPTION, words, environment)) return [];
+  return [`--v8-pool-size=${Math.max(1, cores - 1)}`];
+}
+
+/**
+ * Disables the startup snapshot of Node.js. Every worker thread would get its own copy of that snapshot, about 2 MiB
+ * that it does not use. The price is about 60 ms of CPU time at each start.
+ */
+function startupSnapshotOptions(
+  execArgv: readonly string[],
+  environment: Environment,
+): readonly string[] {
+  return isGiven(SNAPSHOT_OPTION, execArgv, environment) ? [] : ["--no-node-snapshot"];
+}
+
+function isGiven(option: RegExp, execArgv: readonly string[], environment: Environment): boolean {
+  return [...execArgv, environment["NODE_OPTIONS"] ?? ""].some((word) => option.test(word));
 }

@@ -1,7 +1,13 @@
 /** The settings of a node, from the command line, the environment and its file: for all commands about its disk. */
-import { parseConfig, plainVariable, readConfigFile, type NodeConfig } from "@ferrite/node/config";
+import {
+  parseConfig,
+  plainVariable,
+  readConfigFile,
+  type NodeConfig,
+  type HostFacts,
+} from "@ferrite/node/config";
+import { isThere } from "@ferrite/node/text-files";
 import type { World } from "../world.ts";
-import { hostFacts } from "./host-facts.ts";
 import type { GivenStart } from "./other-ports.ts";
 import { givenFlags } from "./setting-options.ts";
 
@@ -29,4 +35,11 @@ export function readSettings(
     host,
   );
   return { config, warnings, given: { file, flags } };
+}
+
+/** What settings depend on besides themselves. */
+export function hostFacts(world: World): HostFacts {
+  const { hostname, workingDirectory, isTerminal, environment } = world;
+  const { HOME: homeDirectory = "" } = environment;
+  return { hostname, workingDirectory, isTerminal, homeDirectory, exists: isThere };
 }

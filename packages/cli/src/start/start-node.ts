@@ -1,11 +1,10 @@
 /** Runs one node until it is asked to stop, ends by itself, or loses its parent. */
 import type { NodeHandle } from "@ferrite/node";
 import { changedSettings, type NodeConfig } from "@ferrite/node/config";
-import type { Logger } from "pino";
+import { type Logger, multistream } from "pino";
+import { createLogger, standardDestination } from "@ferrite/node/logging";
 import { CliError } from "../errors.ts";
-import { SIGNAL_EXIT_CODES, type StopSignal, type World } from "../world.ts";
-import { bannerLines } from "./banner.ts";
-import { createNodeLogger } from "./node-logger.ts";
+import { SIGNAL_EXIT_CODES, type StopSignal, type World, type ProcessPort } from "../world.ts";
 import { lineWithFreePorts, type GivenStart } from "./other-ports.ts";
 import { ServiceManager } from "./service-manager.ts";
 import { describeStartFailure } from "./start-failure.ts";
@@ -167,4 +166,79 @@ async function within(work: Promise<void>, timeoutMs: number): Promise<boolean> 
   } finally {
     clearTimeout(timer);
   }
+}
+
+/**
+ * What a person who starts a node on a terminal wants to know first.
+ * The lines of the banner.
+ */
+function bannerLines(node: NodeHandle, config: NodeConfig, world: World): string[] {
+  const { style } = world;
+  const rows: (readonly [string, string])[] = [
+    ["clients", clientsText(node, world)],
+    ["tls", tlsText(node, config)],
+    ["peers", node.addresses.peer ?? "none (single-node cluster)"],
+    ["http", node.addresses.http === null ? "off" : `http://${node.addresses.http}/readyz?verbose`],
+    ["data", config.dataDir],
+  ];
+  return [
+    `${style.bold(`Ferrite ${world.version}`)}, node ${config.nodeName}`,
+    ...rows.map(([name, text]) => `  ${name.padEnd(8)} ${text}`),
+    "",
+  ];
+}
+
+/** Where plain clients come in, and how to be one. */
+function clientsText({ addresses }: NodeHandle, { style }: World): string {
+  const [first] = addresses.resp;
+  if (first === undefined) return "no plaintext port";
+  const port = first.slice(first.lastIndexOf(":") + 1);
+  return `${addresses.resp.join(", ")}   ${style.dim(`redis-cli -p ${port}`)}`;
+}
+
+/** Where clients with TLS come in, and whether they have to bring a certificate. */
+function tlsText(node: NodeHandle, config: NodeConfig): string {
+  const { tls } = node.addresses;
+  if (tls.length === 0) return "off";
+  const asks = config.tlsCaCertFile !== null || config.tlsCaCertDirectory !== null;
+  const asked: Readonly<Record<NodeConfig["tlsAuthClients"], string>> = {
+    yes: "client certificate required",
+    optional: "client certificate optional",
+    no: "client certificate not required",
+  };
+  return `${tls.join(", ")}   ${asked[asks ? config.tlsAuthClients : "no"]}`;
+}
+
+interface NodeLoggerOptions {
+  readonly color: boolean;
+  /** The parent that shows warnings, or null. */
+  readonly parent: ProcessPort | null;
+}
+
+/** Where a node's log lines go: standard output, made pretty for a terminal, and warnings also to the parent. */
+async function createNodeLogger(config: NodeConfig, options: NodeLoggerOptions): Promise<Logger> {
+  const { nodeName, logLevel: level } = config;
+  const format = config.logFormat === "pretty" ? await prettyFormat(options.color) : undefined;
+  const output = standardDestination(nodeName, format);
+  const { parent } = options;
+  if (parent === null) return createLogger({ level, nodeName, destination: output });
+  const toParent = {
+    write: (line: string): void => tellParent(parent, { kind: "warning", line }),
+  };
+  const destination = multistream([
+    { level: "trace", stream: output },
+    { level: "warn", stream: toParent },
+  ]);
+  return createLogger({ level, nodeName, destination });
+}
+
+/** Loaded on demand, because a node that logs JSON would only keep it in memory. */
+async function prettyFormat(colorize: boolean): Promise<(line: string) => string> {
+  const { default: pretty } = await import("pino-pretty");
+  return pretty.prettyFactory({
+    colorize,
+    translateTime: "SYS:HH:MM:ss.l",
+    ignore: "pid,hostname,node",
+    singleLine: true,
+  });
 }

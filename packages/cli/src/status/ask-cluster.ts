@@ -1,13 +1,18 @@
 /** Asks a node for its status, then every member that it names, in every shard. */
-import type { HostPort } from "@ferrite/node/config";
+import { type HostPort, formatHostPort } from "@ferrite/node/config";
 import { memberAddress } from "../connection/member-address.ts";
 import type { ShardList } from "../connection/shard-list.ts";
 import { CliError } from "../errors.ts";
 import type { World } from "../world.ts";
-import { askFirstNode } from "./ask-first-node.ts";
 import { askNode, askShardList, type AskOptions } from "./ask-node.ts";
 import { clusterReport, type MemberAnswer } from "./cluster-report.ts";
-import { groupOfShard, ownAddress, type Group, type MemberReport } from "./node-report.ts";
+import {
+  groupOfShard,
+  ownAddress,
+  type Group,
+  type MemberReport,
+  type NodeReport,
+} from "./node-report.ts";
 import { shardedReport, type GroupAnswer, type StatusReport } from "./sharded-report.ts";
 
 export interface AskedNode {
@@ -79,5 +84,38 @@ async function askMember(
   } catch (error) {
     if (!(error instanceof CliError)) throw error;
     return { kind: "silent", reason: error.message.slice(error.message.indexOf(": ") + 2) };
+  }
+}
+
+/**
+ * Asks the node that the person has named, and the person for a password where that node wants one.
+ * The options that it answered to are good for the other members too. @throws CliError
+ */
+async function askFirstNode(
+  world: World,
+  address: HostPort,
+  options: AskOptions,
+): Promise<{ readonly report: NodeReport; readonly options: AskOptions }> {
+  const isPasswordMissing = options.user !== null && options.password === null;
+  const seen = isPasswordMissing ? null : await askUnlessNeeded(world, address, options);
+  if (seen !== null) return { report: seen, options };
+  const who = options.user ?? "default";
+  const prompt = `Password of ${who} on ${formatHostPort(address)}: `;
+  const complete = { ...options, password: await world.input.readHidden(prompt) };
+  return { report: await askNode(address, complete), options: complete };
+}
+
+/** Null when a password is needed, and somebody is there to be asked for it. */
+async function askUnlessNeeded(
+  world: World,
+  address: HostPort,
+  options: AskOptions,
+): Promise<NodeReport | null> {
+  try {
+    return await askNode(address, options);
+  } catch (error) {
+    const isNeeded = error instanceof CliError && error.code === "passwordNeeded";
+    if (isNeeded && world.input.isTerminal) return null;
+    throw error;
   }
 }

@@ -1,13 +1,15 @@
 /** `ferrite user`: who may do what, in the whole cluster. */
 import { Command } from "commander";
 import type { World } from "../world.ts";
+import { withConnection, type ConnectionFlags } from "../connection/connection-options.ts";
+import { withSession } from "../connection/operator-login.ts";
 import { userDelete } from "./user-delete.ts";
 import { userExplain } from "./user-explain.ts";
-import { userList } from "./user-list.ts";
 import { userPasswd } from "./user-passwd.ts";
 import { userRecover } from "./user-recover.ts";
 import { userSet } from "./user-set.ts";
-import { userShow } from "./user-show.ts";
+import { AS_BYTES, readUsers, existingUser } from "./read-users.ts";
+import { userTable, userLines } from "./render-users.ts";
 
 const EXAMPLES = `
 Examples:
@@ -37,4 +39,26 @@ export function userCommand(world: World, finish: (code: number) => void): Comma
   ];
   for (const subcommand of subcommands) command.addCommand(subcommand);
   return command;
+}
+
+/** `ferrite user list` */
+function userList(world: World): Command {
+  return withConnection(new Command("list").alias("ls"))
+    .description("list all users")
+    .action(async (flags: ConnectionFlags) => {
+      const users = await withSession(world, flags, readUsers, AS_BYTES);
+      if (flags.json) world.print(JSON.stringify(users, null, 2));
+      else for (const line of userTable(users, world.style)) world.print(line);
+    });
+}
+
+/** `ferrite user show` */
+function userShow(world: World): Command {
+  return withConnection(new Command("show").argument("<name>", "the user name"))
+    .description("show a user's permissions")
+    .action(async (name: string, flags: ConnectionFlags) => {
+      const user = await withSession(world, flags, (session) => existingUser(session, name));
+      if (flags.json) world.print(JSON.stringify(user, null, 2));
+      else for (const line of userLines(user, world.style)) world.print(line);
+    });
 }

@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
 import { ArchiveBackups } from "../../src/backup/archive-backups.ts";
-import { ArchiveContents } from "../../src/backup/archive-contents.ts";
+import { ArchiveContents } from "../../src/backup/archive-log.ts";
 import { backupName } from "../../src/backup/backup-names.ts";
 import { partName } from "../../src/backup/log-names.ts";
 import { CliError } from "../../src/errors.ts";

@@ -1,7 +1,7 @@
 /** What `--keep` leaves of backups that were taken at some times. */
 import { expect, it } from "vitest";
 import { backupName, namedBackups } from "../../src/backup/backup-names.ts";
-import { outdatedBackups } from "../../src/backup/retention.ts";
+import { outdatedBackups } from "../../src/backup/take-backup.ts";
 
 const HOUR_MS = 3_600_000;
 const FIRST_MS = Date.UTC(2026, 11, 31, 23, 59, 58);

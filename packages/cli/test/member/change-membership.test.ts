@@ -2,9 +2,9 @@
 import { createServer, type AddressInfo, type Server } from "node:net";
 import { expect, it, onTestFinished } from "vitest";
 import { run } from "../../src/program.ts";
-import { outcomeByMembers } from "../../src/member/change-outcome.ts";
+import { outcomeByMembers } from "../../src/member/change-membership.ts";
 import { decodeMembership } from "../../src/member/member-report.ts";
-import { surplus } from "../../src/member/shrink-members.ts";
+import { surplus } from "../../src/member/member-command.ts";
 import { FakeWorld } from "../fixtures/fake-world.ts";
 
 type Reply = string | number | readonly Reply[];

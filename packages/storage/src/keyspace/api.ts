@@ -34,7 +34,7 @@ export { WALKED_RATIO } from "./pages/tree-walk.ts";
 export type { SetReader } from "./values/set/set-reader.ts";
 export type { CollectionLimits } from "./values/collection-limits.ts";
 export type { LexBound, LexRange } from "./values/sorted-set/lex-range.ts";
-export type { RankRange } from "./values/sorted-set/rank-range.ts";
+export type { RankRange } from "./values/sorted-set/scored-member.ts";
 export type { SortedSetWalk } from "./values/sorted-set/sorted-set-walk.ts";
 
 export interface KeyspaceOptions {

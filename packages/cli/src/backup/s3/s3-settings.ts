@@ -2,9 +2,9 @@
 import type { S3ClientConfig } from "@aws-sdk/client-s3";
 import { fromIni } from "@aws-sdk/credential-provider-ini";
 import { defaultProvider } from "@aws-sdk/credential-provider-node";
+import { decodeAsciiForm, isThere, readFileBytes, TextFileError } from "@ferrite/node/text-files";
 import { CliError } from "../../errors.ts";
 import type { World } from "../../world.ts";
-import { readProfile } from "./aws-profile.ts";
 
 interface CredentialSource {
   readonly credentials: NonNullable<S3ClientConfig["credentials"]>;
@@ -121,4 +121,47 @@ function readEndpoint(text: string | undefined): string | null {
 function readAttempts(text: string = ATTEMPTS_DEFAULT): number {
   if (/^[1-9]\d*$/.test(text)) return Number(text);
   throw new CliError("badArgument", "AWS_MAX_ATTEMPTS or max_attempts must be a positive integer");
+}
+
+const FILE_BYTES_MAX: number = 1024 * 1024;
+
+type Profile = ReadonlyMap<string, string>;
+
+/**
+ * Reads a profile from `~/.aws/credentials` or `~/.aws/config`. The SDK's own reader ignores `key: value` lines, which the
+ * AWS CLI accepts, and treats an unreadable file as an empty one.
+ * Null if the file or the profile does not exist. @throws CliError badArgument
+ */
+async function readProfile(path: string, sections: readonly string[]): Promise<Profile | null> {
+  try {
+    if (!isThere(path)) return null;
+    const { bytes } = await readFileBytes(path, { bytesMax: FILE_BYTES_MAX });
+    return parseProfile(decodeAsciiForm(bytes, path), sections);
+  } catch (error) {
+    if (!(error instanceof TextFileError)) throw error;
+    throw new CliError("badArgument", error.message, { cause: error });
+  }
+}
+
+function parseProfile(text: string, sections: readonly string[]): Profile | null {
+  const values = new Map<string, string>();
+  let exists = false;
+  let isWanted = false;
+  // A key without a value opens a block of further indented settings for a single service.
+  let blockIndent = Infinity;
+  for (const line of text.split("\n")) {
+    const title = /^\s*\[([^\]]*)\]/.exec(line)?.[1];
+    if (title !== undefined) {
+      isWanted = sections.includes(title.trim().replace(/^profile\s+/, "profile "));
+      exists ||= isWanted;
+      blockIndent = Infinity;
+    }
+    const setting = /^(\s*)([\w-]+)\s*[=:](.*)/.exec(line);
+    if (!isWanted || setting === null || setting[1].length > blockIndent) continue;
+    const [, indent, name, rest] = setting;
+    const value = rest.trim();
+    blockIndent = value === "" ? indent.length : Infinity;
+    if (value !== "") values.set(name.toLowerCase(), value);
+  }
+  return exists ? values : null;
 }

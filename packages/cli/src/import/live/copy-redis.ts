@@ -11,13 +11,13 @@ import { ImportReport } from "../import-report.ts";
 import { runLibraryCommand } from "../library-writer.ts";
 import { DatabaseSessions } from "../database-sessions.ts";
 import { BYTES } from "../open-patiently.ts";
-import { ChangeFeed } from "./change-feed.ts";
+import { ChangeFeed, type ChangedKey } from "./change-feed.ts";
 import { CommandKeys } from "./changed-keys.ts";
-import { ChangesCopier } from "./changes-copier.ts";
 import { ReplicaLink, type ReplicaPlace } from "./replica-link.ts";
 import { scanRedis } from "./scan-redis.ts";
 import { withSnapshot } from "./snapshot-file.ts";
 import { SOURCE_CREDENTIALS } from "./source-options.ts";
+import { KeyCopier } from "./key-copier.ts";
 
 const KEYS_AT_ONCE = 500;
 const ALL_ARE_HERE =
@@ -182,4 +182,40 @@ async function writtenOffset(control: Requester): Promise<number> {
     throw new CliError("refused", `${control.where}: INFO does not report a replication offset`);
   }
   return Number(offset);
+}
+
+interface ChangesCopierOptions {
+  readonly source: DatabaseSessions;
+  readonly cluster: DatabaseSessions;
+  readonly report: ImportReport;
+  /** See KeyCopierOptions. */
+  readonly hasExpireTime: boolean;
+}
+
+/** Makes keys of all databases in the cluster what they are at the source now. */
+export class ChangesCopier {
+  readonly #options: ChangesCopierOptions;
+  readonly #byDatabase = new Map<number, KeyCopier>();
+
+  constructor(options: ChangesCopierOptions) {
+    this.#options = options;
+  }
+
+  /** @throws CliError for what either side has refused */
+  async copy(changed: readonly ChangedKey[]): Promise<void> {
+    for (const [database, keys] of Map.groupBy(changed, (key) => key.database)) {
+      const copier = await this.#copierOf(database);
+      await copier.copy(keys.map(({ name }) => name));
+    }
+  }
+
+  async #copierOf(database: number): Promise<KeyCopier> {
+    const there = this.#byDatabase.get(database);
+    if (there !== undefined) return there;
+    const { source, cluster, report, hasExpireTime } = this.#options;
+    const sides = { source: await source.of(database), cluster: await cluster.of(database) };
+    const copier = new KeyCopier({ ...sides, report, pass: "later", hasExpireTime });
+    this.#byDatabase.set(database, copier);
+    return copier;
+  }
 }

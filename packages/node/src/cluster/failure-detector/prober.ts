@@ -6,7 +6,7 @@
  *   no reply        ping again, and ask others ──ask(m)──> they ping m themselves
  *                   <──────── reached / unreached      so the indirect probes also spread the suspicion
  *
- * A member is late when its reply takes much longer than its earlier ones did (response-times.ts).
+ * A member is late when its reply takes much longer than its earlier ones did (watched-member.ts).
  */
 import type { NodeId } from "@ferrite/raft";
 import { isMissing, type MemberHealth } from "../../engine/commands/views/liveness-view.ts";

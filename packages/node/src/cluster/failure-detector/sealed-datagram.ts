@@ -21,7 +21,7 @@ import {
   MESSAGE_BYTES,
   type ProbeMessage,
 } from "./message.ts";
-import { ReplayWindow } from "./replay-window.ts";
+import { REPLAY_WINDOW } from "./limits.ts";
 
 const FORM = 1;
 const KEY_ID_AT = 1;
@@ -140,4 +140,24 @@ function nonceOf(datagram: Buffer): Buffer {
   const nonce = Buffer.alloc(NONCE_BYTES);
   datagram.copy(nonce, 0, COUNTER_AT, HEAD_BYTES);
   return nonce;
+}
+
+/** A sliding window that rejects replayed datagrams from one sender. */
+class ReplayWindow {
+  /** The last accepted counter for each value of `counter % REPLAY_WINDOW`. */
+  readonly #taken = new Float64Array(REPLAY_WINDOW).fill(-1);
+  #newest = -1;
+
+  /** A counter older than the window is rejected, because it can no longer be checked. */
+  isNew(counter: number): boolean {
+    return (
+      counter > this.#newest - REPLAY_WINDOW && this.#taken[counter % REPLAY_WINDOW] !== counter
+    );
+  }
+
+  /** Call this only for an authenticated datagram, or an attacker could advance the window. */
+  take(counter: number): void {
+    this.#taken[counter % REPLAY_WINDOW] = counter;
+    this.#newest = Math.max(this.#newest, counter);
+  }
 }

@@ -1,15 +1,14 @@
 /** The options of the peer network. */
 import { parseHostPort } from "../../config/host-port.ts";
-import type { SentinelPorts } from "./codec/hello.ts";
 import type { HostPort } from "../../config/host-port.ts";
 import type { LiveCredentials } from "../../platform/tls/live-credentials.ts";
+import type { Genesis, NodeIdentity } from "../../engine/membership/member.ts";
+import { isNodeId } from "../../engine/membership/node-id.ts";
+import type { SentinelPorts } from "./codec/hello.ts";
 import { PeerError } from "./errors.ts";
 import { MEMBERS_MAX } from "./codec/hello.ts";
 import { checkPeerLimits } from "./limits.ts";
 import type { PeerLimits } from "./limits.ts";
-import type { Genesis, NodeIdentity } from "../../engine/membership/member.ts";
-import type { SeedSource } from "./seed-source.ts";
-import { isNodeId } from "../../engine/membership/node-id.ts";
 
 /** The certificate settings that can change at run time. */
 export interface PeerPolicy {
@@ -104,4 +103,14 @@ export function needsOthers(options: PeerNetworkOptions): boolean {
   const { genesis, peers, identity, discovery } = options;
   if (genesis === null) return peers.length > 0 || (discovery?.seeds ?? null) !== null;
   return genesis.members.some((member) => member.id !== identity.id);
+}
+
+/** A source of addresses where members may be found. It does not say which node is at each. */
+export interface SeedSource {
+  /** Resolves the seeds again, as host:port. It never rejects: a source that fails returns no addresses and reports the failure itself. */
+  look(): Promise<readonly string[]>;
+  /** A description of why addresses are missing, or null. */
+  readonly problem: string | null;
+  /** Calls the listener when the seeds may have changed. The returned function unsubscribes it. */
+  onChange(listener: () => void): () => void;
 }

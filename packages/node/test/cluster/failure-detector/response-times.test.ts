@@ -5,7 +5,7 @@ import {
   RESPONSE_MS_MAX,
   RESPONSES_KEPT,
 } from "../../../src/cluster/failure-detector/limits.ts";
-import { ResponseTimes } from "../../../src/cluster/failure-detector/response-times.ts";
+import { ResponseTimes } from "../../../src/cluster/failure-detector/watched-member.ts";
 
 function after(...responsesMs: readonly number[]): ResponseTimes {
   const times = new ResponseTimes();

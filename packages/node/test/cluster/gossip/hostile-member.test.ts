@@ -3,7 +3,7 @@ import { randomBytes } from "node:crypto";
 import { setTimeout as pause } from "node:timers/promises";
 import { RPC } from "@chainsafe/libp2p-gossipsub/message";
 import { afterEach, beforeEach, expect, it, onTestFinished, vi } from "vitest";
-import { nameOf } from "../../../src/cluster/gossip/libp2p/gossipsub-options.ts";
+import { nameOf } from "../../../src/cluster/gossip/libp2p/guarded-gossipsub.ts";
 import { Libp2pNetwork } from "../../../src/cluster/gossip/libp2p/libp2p-network.ts";
 import { peerOf } from "../../../src/cluster/gossip/libp2p/peer-keys.ts";
 import type { Neighbour } from "../../../src/cluster/gossip/network.ts";

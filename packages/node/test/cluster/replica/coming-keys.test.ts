@@ -1,7 +1,7 @@
 import { EntryKind } from "@ferrite/raft";
 import { expect, it } from "vitest";
 import { nameIn } from "../../../src/engine/commands/arguments/database.ts";
-import { ComingKeys } from "../../../src/cluster/replica/blocking/coming-keys.ts";
+import { ComingKeys } from "../../../src/cluster/replica/blocking/blocked-writes.ts";
 import { encodeRequest } from "../../../src/engine/resp/multibulk.ts";
 import { BatchBuilder, BatchKind, uuidBytes } from "../../../src/engine/state-machine/batch.ts";
 import { inDatabase } from "../../../src/engine/state-machine/command-record.ts";

@@ -1,6 +1,6 @@
 import type { PeerProgress, RaftCoreApi } from "@ferrite/raft";
 import { beforeEach, describe, expect, it } from "vitest";
-import { AppliedReports } from "../../../src/cluster/replica/users/applied-reports.ts";
+import { AppliedReports } from "../../../src/cluster/replica/users/users-access.ts";
 import { SettleWaiters } from "../../../src/cluster/replica/users/settle-waiters.ts";
 import { Settlements, SETTLEMENTS_MAX } from "../../../src/cluster/replica/users/settlements.ts";
 import type { PeerPayload } from "../../../src/cluster/replica/transport.ts";

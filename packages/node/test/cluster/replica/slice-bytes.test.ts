@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { SliceBytes } from "../../../src/cluster/replica/snapshots/slice-bytes.ts";
+import { SliceBytes } from "../../../src/cluster/replica/snapshots/snapshot-taker.ts";
 
 function taken(slice: SliceBytes, ...texts: string[]): Buffer {
   for (const text of texts) slice.append(Buffer.from(`<${text}>`), 1, text.length + 1);

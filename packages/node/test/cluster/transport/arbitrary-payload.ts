@@ -1,7 +1,7 @@
 /** Any payload that can travel, for properties. */
 import * as fc from "fast-check";
 import type { Message } from "@ferrite/raft";
-import type { LinkPayload } from "../../../src/cluster/transport/codec/link-payload.ts";
+import type { LinkPayload } from "../../../src/cluster/transport/codec/payload-codec.ts";
 import type { PeerPayload } from "../../../src/cluster/replica/transport.ts";
 
 export const FROM = "0f8fad5b-d9cb-469f-a165-70867728950e";

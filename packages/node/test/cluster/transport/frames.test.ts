@@ -1,17 +1,17 @@
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { scaled } from "../../../../../test/depth.ts";
-import type { LinkPayload } from "../../../src/cluster/transport/codec/link-payload.ts";
+import {
+  type LinkPayload,
+  payloadBodyBytes,
+  readPayload,
+  writePayload,
+} from "../../../src/cluster/transport/codec/payload-codec.ts";
 import { PeerError } from "../../../src/cluster/transport/errors.ts";
 import { FrameKind, GROUP_ID, HEADER_BYTES } from "../../../src/cluster/transport/codec/frame.ts";
 import { FrameDecoder } from "../../../src/cluster/transport/codec/frame-decoder.ts";
 import { FrameReader } from "../../../src/cluster/transport/codec/frame-reader.ts";
 import { COPY_BYTES_MAX, FrameWriter } from "../../../src/cluster/transport/codec/frame-writer.ts";
-import {
-  payloadBodyBytes,
-  readPayload,
-  writePayload,
-} from "../../../src/cluster/transport/codec/payload-codec.ts";
 import { CONFIGURATION_IDS_MAX } from "../../../src/cluster/transport/codec/snapshot-codec.ts";
 import { FROM, TO, anyPayload } from "./arbitrary-payload.ts";
 

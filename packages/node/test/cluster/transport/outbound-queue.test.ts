@@ -15,9 +15,11 @@ import { FrameReader } from "../../../src/cluster/transport/codec/frame-reader.t
 import { DEFAULT_PEER_LIMITS } from "../../../src/cluster/transport/limits.ts";
 import type { PeerLimits } from "../../../src/cluster/transport/limits.ts";
 import { OutboundQueue } from "../../../src/cluster/transport/link/outbound-queue.ts";
-import { readPayload } from "../../../src/cluster/transport/codec/payload-codec.ts";
+import {
+  readPayload,
+  type LinkPayload,
+} from "../../../src/cluster/transport/codec/payload-codec.ts";
 import { writeRefusal } from "../../../src/cluster/transport/codec/refusal.ts";
-import type { LinkPayload } from "../../../src/cluster/transport/codec/link-payload.ts";
 import { NO_POOL } from "../../../src/engine/state-machine/entry-pool.ts";
 import { FROM, TO } from "./arbitrary-payload.ts";
 import { FakeSocket } from "./fake-socket.ts";

@@ -17,16 +17,15 @@ import type { StorageError } from "../errors.ts";
 import type { FileSystem } from "../files/file-system.ts";
 import { voteFileOptions } from "../log/log-options.ts";
 import type { LogOptions } from "../log/log-options.ts";
-import { nextQuarantine, pruneQuarantines, quarantineFiles } from "./quarantine.ts";
+import { segmentFileName, segmentNumberOf } from "../formats/segment-format.ts";
+import { snapshotPositionOf } from "../formats/snapshot-format.ts";
+import { VoteFile } from "../log/vote-file.ts";
 import { endlessIndex } from "./repair-plan.ts";
 import type { RepairPlaces, RepairPlan } from "./repair-plan.ts";
 import { writeRepairedSegment } from "./repaired-segment.ts";
 import type { KeptLog } from "./repaired-segment.ts";
 import { readRepairNote, writeRepairNote } from "./repair-note.ts";
 import type { RepairNote } from "./repair-note.ts";
-import { segmentFileName, segmentNumberOf } from "../formats/segment-format.ts";
-import { snapshotPositionOf } from "../formats/snapshot-format.ts";
-import { VoteFile } from "../log/vote-file.ts";
 
 /** The outstanding state of an earlier repair. */
 export interface OpenRepair {
@@ -151,4 +150,54 @@ function quarantineSegments(
 /** Whether an error from opening storage means corruption, as opposed to files that belong to another node or release. */
 export function isDamage(error: StorageError): boolean {
   return error.code === "damaged" || error.code === "segmentMissing" || error.code === "logGap";
+}
+
+/** The number of newest repairs whose files are kept. Older files are removed when a repair ends. */
+const quarantinesKeptMax = 3;
+
+const quarantined: RegExp = /\.damaged-([0-9]+)$/;
+
+/** The number for a new repair, which is higher than any in these directories. */
+function nextQuarantine(fileSystem: FileSystem, directories: readonly string[]): number {
+  return 1 + Math.max(0, ...directories.flatMap((each) => numbersIn(fileSystem, each)));
+}
+
+/**
+ * Durably renames corrupt files to `<name>.damaged-<n>`, where n is the number of the repair (R42). They are never read
+ * again, and never deleted while the node still needs data from its peers. Missing files are skipped.
+ */
+function quarantineFiles(
+  fileSystem: FileSystem,
+  directory: string,
+  files: { readonly names: readonly string[]; readonly number: number },
+): void {
+  for (const name of files.names) {
+    const path = `${directory}/${name}`;
+    if (fileSystem.exists(path)) {
+      fileSystem.rename(path, `${path}.damaged-${files.number}`);
+    }
+  }
+  fileSystem.syncDirectory(directory);
+}
+
+/** Removes the files of all but the newest repairs. Call it only when they are no longer needed. */
+function pruneQuarantines(fileSystem: FileSystem, directories: readonly string[]): void {
+  const newest = nextQuarantine(fileSystem, directories) - 1;
+  for (const directory of directories) {
+    for (const name of namesIn(fileSystem, directory)) {
+      const number = numberOf(name);
+      if (number !== null && number <= newest - quarantinesKeptMax) {
+        fileSystem.remove(`${directory}/${name}`);
+      }
+    }
+  }
+}
+
+function numbersIn(fileSystem: FileSystem, directory: string): number[] {
+  return namesIn(fileSystem, directory).flatMap((name) => numberOf(name) ?? []);
+}
+
+function numberOf(name: string): number | null {
+  const match = quarantined.exec(name);
+  return match === null ? null : Number(match[1]);
 }

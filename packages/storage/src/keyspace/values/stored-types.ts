@@ -3,15 +3,20 @@
  * saves the bytes of an entry and hashes and saves its pages. The other half is `engine/commands/value-types.ts` in the node package.
  */
 import { assertInvariant } from "../entries/errors.ts";
+import { compareBytes } from "../pages/byte-order.ts";
+import { countStrings, endAt, startAt } from "../pages/prefixed.ts";
 import { ENCODING_PACKED, ENCODING_PAGED } from "./collection-entries.ts";
 import type { Collections } from "./collections.ts";
 import { EXPIRING_HASH } from "./hash/hash-pages.ts";
-import { isPackedHash, isPackedList, isPackedSet, isPackedSortedSet } from "./packed-check.ts";
 import type { PagedValue } from "./paged-value.ts";
-import { INTEGER_ENCODINGS } from "./set/set-layout.ts";
+import { INTEGER_ENCODINGS, widthOfEncoding } from "./set/set-layout.ts";
 import { CHANGED_STRING_TYPE_BYTE, STRING_TYPE_BYTE } from "./strings.ts";
 import { UNFINISHED_BYTES } from "./unfinished-trees.ts";
 import { TYPE_MASK, ValueType } from "./value-type.ts";
+import { Int64 } from "./set/int64.ts";
+import { areIntegersInOrder } from "./set/integer-row.ts";
+import { PACKED_HEAD_BYTES } from "./list/list-elements.ts";
+import { SCORE_BYTES } from "./sorted-set/score-bytes.ts";
 
 interface StoredType {
   /** The valid high nibbles of its type byte. From `ENCODING_PAGED` upward, the value has pages. */
@@ -102,4 +107,47 @@ export function pagedValueOf(collections: Collections, typeByte: number): PagedV
   const paged = storedTypeOf(typeByte)?.paged ?? null;
   assertInvariant(paged !== null, "an entry with pages has an unknown type");
   return paged(collections);
+}
+
+// ---- Validation of small collections that come from a snapshot ----
+
+const integer = new Int64();
+const before = new Int64();
+
+function isPackedHash(buffer: Uint8Array, start: number, end: number): boolean {
+  const strings = countStrings(buffer, start, end);
+  return strings > 0 && strings % 2 === 0;
+}
+
+function isPackedList(buffer: Uint8Array, start: number, end: number): boolean {
+  const elements = start + PACKED_HEAD_BYTES;
+  const count = elements < end ? countStrings(buffer, elements, end, true) : 0;
+  return count > 0 && count === (buffer[start] | (buffer[start + 1] << 8));
+}
+
+function isPackedSortedSet(buffer: Uint8Array, start: number, end: number): boolean {
+  return countStrings(buffer, start, end) > 0 && areScoredInOrder(buffer, start, end);
+}
+
+function isPackedSet(buffer: Uint8Array, start: number, end: number, encoding: number): boolean {
+  if (encoding === ENCODING_PACKED) return countStrings(buffer, start, end) > 0;
+  const width = widthOfEncoding(encoding);
+  return (
+    width > 0 && end > start && areIntegersInOrder(buffer, start, end, width, [before, integer])
+  );
+}
+
+/** Whether every string has a score and sorts after its predecessor. The length prefixes must already be validated. */
+function areScoredInOrder(buffer: Uint8Array, start: number, end: number): boolean {
+  let beforeStart = start;
+  let beforeEnd = start;
+  for (let at = start; at < end; at = beforeEnd) {
+    const from = startAt(buffer, at);
+    const to = endAt(buffer, at);
+    const isBehind = compareBytes(buffer, beforeStart, beforeEnd, buffer, from, to) < 0;
+    if (to - from < SCORE_BYTES || !isBehind) return false;
+    beforeStart = from;
+    beforeEnd = to;
+  }
+  return true;
 }

@@ -1,13 +1,72 @@
-/** gossipsub that asks about what a neighbour sends before it spends a signature check on it. */
+/** gossipsub for a group of members that know each other and say little. */
 import {
-  GossipSub,
   type GossipsubOpts,
+  GossipSub,
   type GossipSubComponents,
 } from "@chainsafe/libp2p-gossipsub";
 import type { RPC } from "@chainsafe/libp2p-gossipsub/message";
-import type { PeerId } from "@libp2p/interface";
+import type { Message, PeerId } from "@libp2p/interface";
+import { MESH_DEGREE } from "../limits.ts";
+import { GOSSIP_TOPICS, type GossipTopic } from "../network.ts";
 import { sizeOf, type RpcSize } from "./rpc-size.ts";
 
+/** Several messages with their control; more than the longest list of ids that an honest neighbour has. */
+const RPC_BYTES_MAX: number = 32 * 1024;
+const OUTBOUND_BYTES_MAX: number = 128 * 1024;
+const ENTRIES_MAX = 256;
+/** Of the author's key: enough that nobody finds another key with the same end, to hide somebody's messages behind its own. */
+const ID_KEY_BYTES = 8;
+
+export const GOSSIPSUB_OPTIONS: Partial<GossipsubOpts> = {
+  globalSignaturePolicy: "StrictSign",
+  allowedTopics: GOSSIP_TOPICS.map(nameOf),
+  // A node's own messages go to all neighbours at once: they are few, and the mesh takes a second to form.
+  floodPublish: true,
+  allowPublishToZeroTopicPeers: true,
+  ignoreDuplicatePublishError: true,
+  fallbackToFloodsub: false,
+  tagMeshPeers: false,
+  doPX: false,
+  // Peer exchange is the only caller of the peer store's `consumePeerRecord`, which accepts forged records: see SECURITY.md.
+  scoreThresholds: { acceptPXThreshold: Infinity },
+  D: MESH_DEGREE - 1,
+  Dlo: MESH_DEGREE - 1,
+  Dhi: MESH_DEGREE,
+  Dscore: 2,
+  Dout: 1,
+  Dlazy: 2,
+  maxInboundStreams: 2,
+  maxOutboundStreams: 2,
+  maxInboundDataLength: RPC_BYTES_MAX,
+  maxOutboundBufferSize: OUTBOUND_BYTES_MAX,
+  decodeRpcLimits: {
+    maxSubscriptions: ENTRIES_MAX,
+    maxMessages: ENTRIES_MAX,
+    maxIhaveMessageIDs: ENTRIES_MAX,
+    maxIwantMessageIDs: ENTRIES_MAX,
+    maxIdontwantMessageIDs: ENTRIES_MAX,
+    maxControlMessages: ENTRIES_MAX,
+    maxPeerInfos: 0,
+  },
+  // Members may well share a machine. Scores fade in steps of five seconds: each step wakes the thread.
+  scoreParams: { IPColocationFactorWeight: 0, decayInterval: 5000 },
+  msgIdFn: (message: Message): Uint8Array => {
+    if (message.type !== "signed") return new Uint8Array();
+    const key = message.key.raw.subarray(-ID_KEY_BYTES);
+    const sequence = Buffer.alloc(8);
+    sequence.writeBigUInt64BE(message.sequenceNumber);
+    return Buffer.concat([key, sequence]);
+  },
+  // Of a message that was found good the copies are known by this, without another check of the signature.
+  fastMsgIdFn: ({ from, seqno }: RPC.Message): string =>
+    Buffer.concat([from ?? new Uint8Array(), seqno ?? new Uint8Array()]).toString("latin1"),
+};
+
+export function nameOf(topic: GossipTopic): string {
+  return `ferrite/${topic}`;
+}
+
+/** gossipsub that asks about what a neighbour sends before it spends a signature check on it. */
 export class GuardedGossipSub extends GossipSub {
   readonly #admits: (from: PeerId, size: RpcSize) => boolean;
 

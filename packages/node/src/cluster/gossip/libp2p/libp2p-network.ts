@@ -23,8 +23,7 @@ import {
   type NetworkCounters,
   type NetworkEvents,
 } from "../network.ts";
-import { GOSSIPSUB_OPTIONS, nameOf } from "./gossipsub-options.ts";
-import { GuardedGossipSub } from "./guarded-gossipsub.ts";
+import { GOSSIPSUB_OPTIONS, nameOf, GuardedGossipSub } from "./guarded-gossipsub.ts";
 import { MemberGate } from "./member-gate.ts";
 import { NeighbourConnections } from "./neighbour-connections.ts";
 import { NeighbourTraffic } from "./neighbour-traffic.ts";

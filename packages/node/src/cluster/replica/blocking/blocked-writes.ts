@@ -6,9 +6,14 @@
  *                 │            └──timeout, CLIENT UNBLOCK, withdrawn, disconnect──▶ cancel in flight ─▶ ended, unless served first
  *                 └──▶ served
  */
-import type { Entry } from "@ferrite/raft";
-import { inDatabase } from "../../../engine/state-machine/command-record.ts";
-import { NODE_ACTOR_ID } from "../../../engine/state-machine/batch.ts";
+import { type Entry, EntryKind } from "@ferrite/raft";
+import {
+  inDatabase,
+  commandStart,
+  databaseOfRecord,
+  readCommandRecord,
+} from "../../../engine/state-machine/command-record.ts";
+import { NODE_ACTOR_ID, BatchKind, BatchReader } from "../../../engine/state-machine/batch.ts";
 import { ReleasingMap } from "../../../engine/state-machine/releasing-map.ts";
 import type { StateMachine } from "../../../engine/state-machine/state-machine.ts";
 import type { Waiter } from "../../../engine/state-machine/waiter.ts";
@@ -20,8 +25,9 @@ import type { WriteClient } from "../../../engine/state-machine/write-client.ts"
 import type { Reply } from "../../../engine/resp/reply.ts";
 import { InternalClient, type InternalOutcome } from "../internal-client.ts";
 import type { BlockedWriteRequest } from "../write-path.ts";
+import { nameIn } from "../../../engine/commands/arguments/database.ts";
+import { Argv } from "../../../engine/resp/argv.ts";
 import { GiveBacks, type GiveBackPorts } from "./give-backs.ts";
-import { ComingKeys } from "./coming-keys.ts";
 import { BlockedWrite, type BlockedWriteOwner } from "./blocked-write.ts";
 
 export interface BlockedWritesPorts extends GiveBackPorts {
@@ -307,5 +313,39 @@ export class BlockedWrites implements WaitingListener, BlockedWriteOwner {
     for (const { id, node } of clients.all()) {
       if (node === ownKey && !this.#inLine.has(id)) this.#write(encodeCancel(id), () => undefined);
     }
+  }
+}
+
+/** Other writes, such as transactions, scripts and LMOVE, are noticed only when they are applied. */
+const GIVING: ReadonlySet<string> = new Set(["lpush", "rpush", "zadd", "zincrby", "xadd"]);
+/** Parsing a longer record costs more time than it saves. */
+const RECORD_BYTES_MAX = 4096;
+
+/**
+ * Finds the keys to which uncommitted entries in the local log add elements, so that a blocked client can claim without waiting for the
+ * commit. This is safe because the claim follows the entry in the log, and finds nothing if the entry is discarded.
+ */
+export class ComingKeys {
+  readonly #reader: BatchReader = new BatchReader();
+  readonly #argv: Argv = new Argv();
+
+  /** Calls `found` with each key name (`nameIn`). Skips batches from `ownKey`, which serve this node's clients without a claim. */
+  visit(entries: readonly Entry[], ownKey: string, found: (key: string) => void): void {
+    const reader = this.#reader;
+    for (const { kind, data } of entries) {
+      if (kind !== EntryKind.Normal || !reader.open(data)) continue;
+      if (reader.kind !== BatchKind.Commands || reader.originKey === ownKey) continue;
+      while (reader.next()) this.#look(found);
+    }
+  }
+
+  #look(found: (key: string) => void): void {
+    const { buffer, recordStart, recordEnd } = this.#reader;
+    const argv = this.#argv;
+    if (recordEnd - recordStart > RECORD_BYTES_MAX) return;
+    const start = commandStart(buffer, recordStart, recordEnd);
+    if (!readCommandRecord(buffer, start, recordEnd, argv) || argv.count < 2) return;
+    if (!GIVING.has(argv.latin1(0).toLowerCase())) return;
+    found(nameIn(databaseOfRecord(buffer, recordStart, recordEnd), argv.latin1(1)));
   }
 }

@@ -1,8 +1,7 @@
 /** Keeps a node whose disk is full or stalled from leading, as far as possible. */
 import type { Message, RaftCoreApi } from "@ferrite/raft";
-import type { DiskWatch } from "./disk-watch.ts";
-import { DiskFullStepDown } from "./disk-full-step-down.ts";
 import type { ReplicaEvents } from "../options.ts";
+import type { DiskWatch } from "./disk-watch.ts";
 import { DiskStallStepDown, type DiskStallStepDownOptions } from "./disk-stall-step-down.ts";
 
 export class DiskStepDowns {
@@ -36,5 +35,28 @@ export class DiskStepDowns {
   /** Transfers leadership, if this node leads, because its disk is full. */
   leaveFull(nowMs: number): void {
     this.#full.leave(nowMs);
+  }
+}
+
+/** The interval between transfer attempts. */
+const RETRY_MS = 1000;
+
+/**
+ * A leader with a full disk cannot append and blocks the writes of all nodes, so it transfers leadership. If all disks are full, leadership
+ * rotates slowly until space is freed.
+ */
+class DiskFullStepDown {
+  readonly #core: RaftCoreApi;
+  #notBeforeMs = 0;
+
+  constructor(core: RaftCoreApi) {
+    this.#core = core;
+  }
+
+  /** Starts a transfer if this node leads and the interval has passed. */
+  leave(nowMs: number): void {
+    if (nowMs < this.#notBeforeMs || this.#core.role() !== "leader") return;
+    this.#notBeforeMs = nowMs + RETRY_MS;
+    this.#core.transferLeadership();
   }
 }

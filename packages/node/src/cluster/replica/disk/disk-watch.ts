@@ -88,7 +88,7 @@ export class DiskWatch implements LogWriter {
     this.#log.close(onClosed);
   }
 
-  /** A full disk is not a stall: its writes wait for free space, not for the device (disk-full-step-down.ts). */
+  /** A full disk is not a stall: its writes wait for free space, not for the device (disk-step-downs.ts). */
   diskFull(full: boolean): void {
     this.#isFull = full;
     if (!full) for (const write of this.#pending) write.handedOverMs = this.#ownMs;

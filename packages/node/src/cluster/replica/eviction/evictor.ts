@@ -17,8 +17,6 @@ import {
 import type { StateMachine } from "../../../engine/state-machine/state-machine.ts";
 import type { EvictionWord } from "../transport.ts";
 import { Candidates, chooseVictims, goesByUse, type Candidate } from "./candidates.ts";
-import { IndexRatio } from "./index-ratio.ts";
-import { MemoryLimits } from "./memory-limits.ts";
 import { answerQuestion, isAskedAbout, takeAnswer, writeQuestion } from "./use-question.ts";
 
 /** This share of the limit is kept free, up to `FREE_BYTES_MAX`. */
@@ -256,3 +254,66 @@ export class Evictor {
 }
 
 const NO_ANSWER = new Uint8Array(0);
+
+/**
+ * The bytes of search indexes per byte of data. An index frees the memory of an evicted key a moment after the eviction, so the
+ * measured ratio is too high until then, and following it would evict ever more keys. The ratio therefore falls at once, but rises only
+ * after it has been exceeded for `RISE_DELAY_MS`.
+ */
+const RISE_DELAY_MS = 1000;
+
+class IndexRatio {
+  #ratio = 0;
+  #confirmedAtMs = -Infinity;
+
+  update(indexBytes: number, dataBytes: number, nowMs: number): number {
+    const measured = dataBytes === 0 ? 0 : indexBytes / dataBytes;
+    if (measured <= this.#ratio || nowMs - this.#confirmedAtMs >= RISE_DELAY_MS) {
+      this.#ratio = measured;
+      this.#confirmedAtMs = nowMs;
+    }
+    return this.#ratio;
+  }
+}
+
+const TELL_INTERVAL_MS = 500;
+/** How long a reported limit stays valid. */
+const HEARD_MS = 2000;
+/** A member reports its limit once it uses this share of it. */
+const NEAR = 0.9;
+
+/**
+ * Each node has its own `maxmemory` but all hold the same keys, so the lowest limit applies. A member that nears its limit reports it to
+ * the leader.
+ */
+export class MemoryLimits {
+  /** Bytes; 0: this node has no limit. */
+  own: number;
+  readonly #told: Map<NodeId, { readonly bytes: number; readonly untilMs: number }> = new Map();
+  #nextTellMs = 0;
+
+  constructor(own: number) {
+    this.own = own;
+  }
+
+  /** Infinity if no member has a limit. */
+  lowest(nowMs: number): number {
+    let lowest = this.own === 0 ? Infinity : this.own;
+    for (const [id, { bytes, untilMs }] of this.#told) {
+      if (nowMs > untilMs) this.#told.delete(id);
+      else lowest = Math.min(lowest, bytes);
+    }
+    return lowest;
+  }
+
+  heard(from: NodeId, bytes: number, nowMs: number): void {
+    this.#told.set(from, { bytes, untilMs: nowMs + HEARD_MS });
+  }
+
+  /** Whether to report the limit now. */
+  isDue(usedBytes: number, nowMs: number): boolean {
+    if (this.own === 0 || usedBytes < this.own * NEAR || nowMs < this.#nextTellMs) return false;
+    this.#nextTellMs = nowMs + TELL_INTERVAL_MS;
+    return true;
+  }
+}

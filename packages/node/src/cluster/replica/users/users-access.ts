@@ -9,17 +9,16 @@ import type {
   UsersOutcome,
   UsersProposal,
 } from "../../../engine/commands/views/access-state.ts";
-import { AppliedReports } from "./applied-reports.ts";
 import { NODE_ACTOR_ID } from "../../../engine/state-machine/batch.ts";
-import { Freshness, type Confirmation } from "./freshness.ts";
 import { InternalClient, type InternalOutcome } from "../internal-client.ts";
 import { LOADING } from "../../../engine/commands/error-texts.ts";
-import { SettleWaiters } from "./settle-waiters.ts";
-import { Settlements } from "./settlements.ts";
 import type { PeerPayload } from "../transport.ts";
 import { encodeUsersWrite } from "../../../engine/state-machine/users-writes.ts";
 import type { WriteClient } from "../../../engine/state-machine/write-client.ts";
 import type { ShardActor } from "../../../engine/commands/views/shards-view.ts";
+import { Freshness, type Confirmation } from "./freshness.ts";
+import { SettleWaiters } from "./settle-waiters.ts";
+import { Settlements } from "./settlements.ts";
 
 /** The assumed maximum relative drift between the nodes' clocks. */
 const CLOCK_DRIFT = 0.01;
@@ -298,5 +297,28 @@ export class UsersAccess implements AccessState {
     return this.#settle(outcome.index, (errorText) =>
       done(errorText === null ? { ...outcome, change } : { ok: false, errorText }),
     );
+  }
+}
+
+/** A member's part in settling an ACL change: it notifies the leader once it has applied the requested index. */
+export class AppliedReports {
+  /** The newest requested index, by requesting node. */
+  readonly #wanted: Map<NodeId, Index> = new Map();
+  readonly #answer: (to: NodeId, appliedIndex: Index) => void;
+
+  constructor(answer: (to: NodeId, appliedIndex: Index) => void) {
+    this.#answer = answer;
+  }
+
+  asked(from: NodeId, index: Index): void {
+    this.#wanted.set(from, index);
+  }
+
+  check(appliedIndex: Index): void {
+    for (const [from, index] of this.#wanted) {
+      if (index > appliedIndex) continue;
+      this.#wanted.delete(from);
+      this.#answer(from, appliedIndex);
+    }
   }
 }

@@ -1,7 +1,7 @@
 /** Lets the entry pool count the references to a received frame, so that its buffer is reused when the log has released its entries. */
 import { entryBytes } from "../../../engine/state-machine/entry-bytes.ts";
 import type { EntryPool } from "../../../engine/state-machine/entry-pool.ts";
-import type { LinkPayload } from "./link-payload.ts";
+import type { LinkPayload } from "./payload-codec.ts";
 
 /**
  * Returns the payload to deliver. The entries of a frame share one buffer, so those that the pool cannot count are copied out of it.

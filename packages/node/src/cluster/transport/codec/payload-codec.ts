@@ -6,6 +6,7 @@ import type { NodeId } from "@ferrite/raft";
 import type { LeadershipWish } from "../../../engine/commands/views/leadership-control.ts";
 import { PROBE_SECRET_BYTES, type ProbeKey } from "../../../engine/membership/probe-links.ts";
 import { PeerError } from "../errors.ts";
+import type { PeerPayload } from "../../replica/transport.ts";
 import {
   BOOLEAN,
   COUNT,
@@ -18,10 +19,15 @@ import {
 import { FrameKind, GROUP_ID, type LinkEnds } from "./frame.ts";
 import type { FrameReader } from "./frame-reader.ts";
 import type { FrameWriter } from "./frame-writer.ts";
-import type { LinkPayload } from "./link-payload.ts";
 import { NODE_ID_BYTES } from "./node-id-bytes.ts";
 import { raftBodyBytes, readRaftMessage, writeRaftMessage } from "./raft-codec.ts";
 import { ANNOUNCED_CHUNK, SNAPSHOT_OFFER } from "./snapshot-codec.ts";
+
+/** Sent only to peers whose hello has `probes`, because others do not know this frame kind. */
+export type KeyPayload = { readonly kind: "probeKey" } & ProbeKey;
+
+/** The payloads of an open link: messages between replicas, and the key for probe datagrams. */
+export type LinkPayload = PeerPayload | KeyPayload;
 
 const WISH_KIND = enumeration(["transfer", "stepDown", "cancel"]);
 const NO_TARGET: NodeId = "00000000-0000-0000-0000-000000000000";

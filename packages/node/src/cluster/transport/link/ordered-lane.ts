@@ -9,9 +9,8 @@ import type { EntryPool } from "../../../engine/state-machine/entry-pool.ts";
 import { CutFrame } from "../codec/fragment.ts";
 import { FRAGMENT_BYTES, HEADER_BYTES } from "../codec/frame.ts";
 import { FrameWriter } from "../codec/frame-writer.ts";
-import { writePayload } from "../codec/payload-codec.ts";
+import { writePayload, type LinkPayload } from "../codec/payload-codec.ts";
 import { isRepeated } from "./urgency.ts";
-import type { LinkPayload } from "../codec/link-payload.ts";
 
 /** Complete frames of at most FRAGMENT_BYTES in total. */
 interface Run {

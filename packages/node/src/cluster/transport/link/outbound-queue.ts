@@ -15,10 +15,9 @@ import { FRAGMENT_BYTES, HEADER_BYTES } from "../codec/frame.ts";
 import { FrameWriter } from "../codec/frame-writer.ts";
 import type { PeerLimits } from "../limits.ts";
 import { OrderedLane } from "./ordered-lane.ts";
-import { payloadBodyBytes, writePayload } from "../codec/payload-codec.ts";
+import { payloadBodyBytes, writePayload, type LinkPayload } from "../codec/payload-codec.ts";
 import type { PeerClock } from "../ports.ts";
 import { isUrgent } from "./urgency.ts";
-import type { LinkPayload } from "../codec/link-payload.ts";
 
 /** The part of a socket that is used here. */
 export interface OutboundSocket {

@@ -3,7 +3,7 @@
  * an election. DESIGN.md in the parent folder explains why each reordering is safe.
  */
 import type { Message } from "@ferrite/raft";
-import type { LinkPayload } from "../codec/link-payload.ts";
+import type { LinkPayload } from "../codec/payload-codec.ts";
 
 const URGENT: Readonly<Record<Message["kind"], boolean>> = {
   preVoteRequest: true,

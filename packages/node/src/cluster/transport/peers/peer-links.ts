@@ -17,7 +17,7 @@ import type { DialFailure } from "../dialing/dial-attempt.ts";
 import { PeerError } from "../errors.ts";
 import { LinkFacts } from "./link-facts.ts";
 import type { LinkHandlers, PeerLink } from "../link/link.ts";
-import type { LinkPayload } from "../codec/link-payload.ts";
+import type { LinkPayload } from "../codec/payload-codec.ts";
 import { LinkWatch } from "./link-watch.ts";
 import { LogLimiter } from "../../../platform/logging/log-limiter.ts";
 import { linksOf, PeerDirectory } from "./peer-directory.ts";

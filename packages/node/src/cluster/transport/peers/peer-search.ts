@@ -19,7 +19,7 @@ import type { PeerDirectory } from "./peer-directory.ts";
 import type { PeerGate } from "../handshake/peer-gate.ts";
 import { reconnectDelayMs } from "../dialing/reconnect-delay.ts";
 import type { RefusalHandler } from "./refusal-handler.ts";
-import type { SeedSource } from "../seed-source.ts";
+import type { SeedSource } from "../options.ts";
 
 /** Every nth round also queries the addresses of connected peers, because a load balancer may have other nodes behind them. */
 const LOOKS_FOR_ALL = 4;

@@ -1,13 +1,13 @@
 /**
  * The twin of the real network, in memory and under virtual time. It does what gossipsub does with what gossipsub is told
- * (libp2p/gossipsub-options.ts), message by message: own messages to all neighbours, others' along a mesh, a heartbeat a second that mends the
+ * (libp2p/guarded-gossipsub.ts), message by message: own messages to all neighbours, others' along a mesh, a heartbeat a second that mends the
  * mesh and tells some of the others which messages there are. So its counts stand for those of real nodes; a test compares.
  */
 import { TokenBucket } from "../../../../src/platform/os/token-bucket.ts";
 import {
   GOSSIPSUB_OPTIONS,
   nameOf,
-} from "../../../../src/cluster/gossip/libp2p/gossipsub-options.ts";
+} from "../../../../src/cluster/gossip/libp2p/guarded-gossipsub.ts";
 import {
   FLOOD_PENALTY_MS,
   NEIGHBOUR_BYTES,

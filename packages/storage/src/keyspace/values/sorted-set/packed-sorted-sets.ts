@@ -15,9 +15,8 @@ import {
 } from "../../pages/prefixed.ts";
 import type { CollectionEntries } from "../collection-entries.ts";
 import { isAboveMin, isBelowMax, isNeverMet, type LexRange } from "./lex-range.ts";
-import type { RankRange } from "./rank-range.ts";
+import type { RankRange, ScoredMember } from "./scored-member.ts";
 import { readScore, SCORE_BYTES } from "./score-bytes.ts";
-import type { ScoredMember } from "./scored-member.ts";
 import type { RowOf } from "./sorted-set-walk.ts";
 
 export class PackedSortedSets {

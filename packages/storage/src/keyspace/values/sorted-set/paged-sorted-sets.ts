@@ -17,9 +17,8 @@ import { HASH_PREFIX_BYTES, HashedKey } from "../hashed-key.ts";
 import { buildHashedTree } from "../hashed-tree.ts";
 import type { MemberList } from "../member-list.ts";
 import { TreesInValue } from "../paged-value.ts";
-import type { RankRange } from "./rank-range.ts";
+import { type RankRange, ScoredMember } from "./scored-member.ts";
 import { readScore, SCORE_BYTES, writeScore } from "./score-bytes.ts";
-import { ScoredMember } from "./scored-member.ts";
 import { ScoresReader } from "./scores-reader.ts";
 import type { RowOf } from "./sorted-set-walk.ts";
 

@@ -54,3 +54,10 @@ export class ScoredMember implements ByteRange {
     }
   }
 }
+
+/** A range of zero-based ranks. */
+export interface RankRange {
+  readonly from: number;
+  /** Exclusive. The range is empty if this is at most `from`. */
+  readonly to: number;
+}
