@@ -2,9 +2,8 @@
 /** The program `ferrite`: what has to happen before the rest of it is loaded. */
 import { setFlagsFromString } from "node:v8";
 import { releaseProblem } from "./node-release.ts";
-import { beginAnew } from "./start/begin-anew.ts";
+import { beginAnew, resetYoungGenerationOption } from "./start/begin-anew.ts";
 import { useCompiledCode } from "./start/compiled-code.ts";
-import { resetYoungGenerationOption } from "./start/young-generation.ts";
 
 const problem = releaseProblem(process.versions.node);
 if (problem !== null) {

@@ -9,7 +9,7 @@ import {
   writeBackup,
   type BackupFacts,
 } from "@ferrite/node/backup";
-import type { NodeSession } from "../connection/node-session.ts";
+import { unsupportedReply, type NodeSession } from "../connection/node-session.ts";
 import { withSession } from "../connection/operator-login.ts";
 import { CliError } from "../errors.ts";
 import { number, readFields, text } from "../connection/reply-fields.ts";
@@ -116,10 +116,7 @@ async function beginToFollow(session: NodeSession): Promise<Followed> {
     fields === null ? null : text(fields, field),
   );
   if (fields === null || !name || !clusterId || !node) {
-    throw new CliError(
-      "unreachable",
-      `${session.where}: the reply has a format that this version does not support`,
-    );
+    throw unsupportedReply(session);
   }
   return { session, name, clusterId, node, index: number(fields, "index") };
 }

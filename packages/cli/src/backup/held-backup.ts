@@ -1,6 +1,6 @@
 /** A backup as a node holds it: what it says of it, and its bytes, read in parts. */
 import type { BackupFacts } from "@ferrite/node/backup";
-import type { NodeSession } from "../connection/node-session.ts";
+import { unsupportedReply, type NodeSession } from "../connection/node-session.ts";
 import { CliError } from "../errors.ts";
 import { number, readFields, text } from "../connection/reply-fields.ts";
 import type { World } from "../world.ts";
@@ -51,10 +51,7 @@ export async function holdBackup(session: NodeSession, isStale: boolean): Promis
     fields === null ? null : text(fields, field),
   );
   if (fields === null || !name || !clusterId || !configuration) {
-    throw new CliError(
-      "unreachable",
-      `${session.where}: the reply has a format that this version does not support`,
-    );
+    throw unsupportedReply(session);
   }
   return {
     name,
@@ -96,8 +93,5 @@ async function readPart(session: NodeSession, name: string, at: number): Promise
     String(PART_BYTES),
   );
   if (typeof reply === "string") return Buffer.from(reply, "latin1");
-  throw new CliError(
-    "unreachable",
-    `${session.where}: the reply has a format that this version does not support`,
-  );
+  throw unsupportedReply(session);
 }

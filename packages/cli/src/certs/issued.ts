@@ -4,7 +4,6 @@ import {
   normalSerial,
   readIndex,
   writeIndex,
-  type CertificateIndex,
   type CertificateUse,
   type IndexEntry,
 } from "./certificate-index.ts";
@@ -32,17 +31,10 @@ export async function recordIssued(
     revokedAt: null,
     reason: null,
   };
-  await changeIndex(authority, (index) => ({ ...index, entries: [...index.entries, entry] }));
-}
-
-/** Changes the index while nobody else does. */
-export async function changeIndex(
-  authority: IndexedAuthority,
-  change: (index: CertificateIndex) => CertificateIndex,
-): Promise<void> {
   const { indexFile } = authority.layout;
   await withLock(`${indexFile}.lock`, async () => {
-    await writeIndex(indexFile, change(await readIndex(indexFile, authority.fingerprint)));
+    const index = await readIndex(indexFile, authority.fingerprint);
+    await writeIndex(indexFile, { ...index, entries: [...index.entries, entry] });
   });
 }
 

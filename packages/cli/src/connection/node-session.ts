@@ -212,3 +212,10 @@ function open(address: NodeAddress, tls: TlsSettings | null): ReturnType<typeof 
 export function refused(reply: RespError): CliError {
   return new CliError("refused", reply.text.replace(/^ERR /, ""));
 }
+
+export function unsupportedReply({ where }: Requester): CliError {
+  return new CliError(
+    "unreachable",
+    `${where}: the reply has a format that this version does not support`,
+  );
+}

@@ -88,7 +88,7 @@ export class PatientSession extends Requester {
   }
 }
 
-function endSession(session: Promise<NodeSession>): void {
+export function endSession(session: Promise<{ close(): void }>): void {
   void session.then(
     (opened) => opened.close(),
     // One that was never opened needs no end.

@@ -1,4 +1,5 @@
 /** The nodes of a development cluster together: starting, watching who leads, stopping in order. */
+import { setTimeout as pause } from "node:timers/promises";
 import { BALANCE_STALL_MS_MAX, untilBalanced, type ShardBalance } from "../start/shard-balance.ts";
 import type { NodeStatus } from "../start/supervision.ts";
 import { CliError } from "../errors.ts";
@@ -164,8 +165,4 @@ export class DevCluster {
     await Promise.all(nodes.map((node) => node.exited));
     clearTimeout(timer);
   }
-}
-
-function pause(durationMs: number): Promise<void> {
-  return new Promise((resolve) => setTimeout(resolve, durationMs));
 }

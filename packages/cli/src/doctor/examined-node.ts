@@ -2,10 +2,10 @@
 import type { CheckResult } from "@ferrite/node/checkup";
 import type { NodeSession } from "../connection/node-session.ts";
 import { RespError, type RespValue } from "../connection/resp-value.ts";
-import { CliError } from "../errors.ts";
 import { decodeMembership, type MembershipReport } from "../member/member-report.ts";
-import { decodeStatus, type NodeReport } from "../status/node-report.ts";
+import type { NodeReport } from "../status/node-report.ts";
 import { readFields, text } from "../connection/reply-fields.ts";
+import { readStatus } from "../status/members.ts";
 
 /** A node's clock against ours. */
 export interface ClockOffset {
@@ -84,13 +84,7 @@ export async function examineNode(
   session: NodeSession,
   scope: "health" | "security",
 ): Promise<ExaminedNode> {
-  const status = decodeStatus(await session.askOne("FERRITE.STATUS"));
-  if (status === null) {
-    throw new CliError(
-      "unreachable",
-      `${session.where}: this is not a Ferrite node of a compatible version`,
-    );
-  }
+  const status = await readStatus(session);
   const clock = await compareClocks(session);
   const doctor = ["FERRITE.DOCTOR", ...(scope === "security" ? ["SECURITY"] : [])];
   const [membership = null, settings = null, results = null] = await session.ask([

@@ -4,9 +4,10 @@ import type { ConnectionFlags } from "../connection/connection-options.ts";
 import { withSession } from "../connection/operator-login.ts";
 import type { DescribedNode } from "../dev/control-messages.ts";
 import { CliError } from "../errors.ts";
-import { decodeStatus, type NodeReport } from "../status/node-report.ts";
+import type { NodeReport } from "../status/node-report.ts";
 import type { World } from "../world.ts";
 import type { DevControl } from "./dev-control.ts";
+import { readStatus } from "../status/members.ts";
 
 const POLL_MS = 50;
 /** A node that has lost its disk gets all data before it is whole. */
@@ -41,9 +42,7 @@ export class WatchedCluster {
   async statusOf(name: string): Promise<NodeReport | null> {
     const flags = { ...this.flagsOf(name), timeout: STATUS_TIMEOUT_MS };
     try {
-      return await withSession(this.#world, flags, async (session) =>
-        decodeStatus(await session.askOne("FERRITE.STATUS")),
-      );
+      return await withSession(this.#world, flags, readStatus);
     } catch (error) {
       if (error instanceof CliError) return null;
       throw error;

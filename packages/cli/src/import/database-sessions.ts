@@ -2,7 +2,7 @@
 import type { ConnectionFlags } from "../connection/connection-options.ts";
 import type { Requester } from "../connection/node-session.ts";
 import type { SessionWishes } from "../connection/operator-login.ts";
-import type { PatientSession } from "../connection/patient-session.ts";
+import { endSession, type PatientSession } from "../connection/patient-session.ts";
 import { readFields } from "../connection/reply-fields.ts";
 import { findShards } from "../connection/shard-discovery.ts";
 import { CliError } from "../errors.ts";
@@ -86,12 +86,6 @@ export class DatabaseSessions {
 
   close(): void {
     this.#router?.close();
-    for (const session of this.#sessions.values()) {
-      void session.then(
-        (opened) => opened.close(),
-        // One that was never opened needs no end.
-        () => undefined,
-      );
-    }
+    for (const session of this.#sessions.values()) endSession(session);
   }
 }

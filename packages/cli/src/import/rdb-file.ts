@@ -4,9 +4,8 @@ import { stat } from "node:fs/promises";
 import { systemProblem } from "@ferrite/node/text-files";
 import { CliError } from "../errors.ts";
 import type { World } from "../world.ts";
+import { STANDARD_INPUT } from "../connection/password-file.ts";
 
-/** What stands for standard input in the place of a file. */
-const STANDARD_INPUT = "-";
 const PIECE_BYTES = 256 * 1024;
 
 export interface RdbFile {

@@ -3,7 +3,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { hasSlot, slotOf } from "@ferrite/node/slots";
 import type { ConnectionFlags } from "../connection/connection-options.ts";
 import { Requester } from "../connection/node-session.ts";
-import { PatientSession } from "../connection/patient-session.ts";
+import { endSession, PatientSession } from "../connection/patient-session.ts";
 import { RespError, type RespValue, type Word } from "../connection/resp-value.ts";
 import {
   openShardSession,
@@ -76,13 +76,7 @@ export class ShardRouter extends Requester {
   }
 
   close(): void {
-    for (const session of this.#sessions.values()) {
-      void session.then(
-        (opened) => opened.close(),
-        // Whoever asked for it has the error.
-        () => undefined,
-      );
-    }
+    for (const session of this.#sessions.values()) endSession(session);
   }
 
   #ownerOf([name, ...words]: Request): number {

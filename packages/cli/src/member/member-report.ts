@@ -1,6 +1,6 @@
 /** What FERRITE.MEMBER says, read with care: it comes from another machine and maybe from another version. */
 import { CliError } from "../errors.ts";
-import type { NodeSession } from "../connection/node-session.ts";
+import { unsupportedReply, type NodeSession } from "../connection/node-session.ts";
 import type { RespValue } from "../connection/resp-value.ts";
 import { number, readFields, text, truth, type Fields } from "../connection/reply-fields.ts";
 
@@ -72,10 +72,7 @@ export async function askChange(
 
 function understood<Report>(session: NodeSession, report: Report | null): Report {
   if (report !== null) return report;
-  throw new CliError(
-    "unreachable",
-    `${session.where}: the reply has a format that this version does not support`,
-  );
+  throw unsupportedReply(session);
 }
 
 /** Null when what every version says is missing. */

@@ -2,7 +2,7 @@
 import { availableParallelism } from "node:os";
 import { canExecve, type ExecveFacts } from "../execve-support.ts";
 import { hasToAskForHugePages, withHugePages, type Environment } from "./huge-pages.ts";
-import { youngGenerationOptions } from "./young-generation.ts";
+import type { SetFlags } from "./engine.ts";
 
 export interface Replaceable extends ExecveFacts {
   readonly env: Environment;
@@ -81,4 +81,29 @@ function startupSnapshotOptions(
 
 function isGiven(option: RegExp, execArgv: readonly string[], environment: Environment): boolean {
   return [...execArgv, environment["NODE_OPTIONS"] ?? ""].some((word) => option.test(word));
+}
+
+const SEMI_SPACE_OPTION = /--max[-_]semi[-_]space[-_]size/;
+/** With half of this, pipelined writes took about 4% more CPU time. */
+const SEMI_SPACE_MIB = 16;
+
+/**
+ * Limits the young generation of the main thread. V8 sizes it by the machine's memory, at up to two semi-spaces of 64 MiB, and a
+ * node cycles through all of it although few of its objects outlive a request. The limit can only be set when the process starts.
+ */
+function youngGenerationOptions(
+  execArgv: readonly string[],
+  environment: Environment,
+): readonly string[] {
+  return isGiven(SEMI_SPACE_OPTION, execArgv, environment)
+    ? []
+    : [`--max-semi-space-size=${SEMI_SPACE_MIB}`];
+}
+
+/**
+ * The main thread keeps its limit. Left in place, the option would override the smaller limits of worker threads, and V8 would reject
+ * the code that Node.js has compiled in advance under the default options.
+ */
+export function resetYoungGenerationOption(execArgv: readonly string[], setFlags: SetFlags): void {
+  if (execArgv.some((word) => SEMI_SPACE_OPTION.test(word))) setFlags("--max-semi-space-size=0");
 }

@@ -3,7 +3,7 @@ import { isUtf8 } from "node:buffer";
 import { readableText } from "@ferrite/node/audit";
 import { CliError } from "../errors.ts";
 import { RespError, type RespValue } from "../connection/resp-value.ts";
-import { refused, type NodeSession } from "../connection/node-session.ts";
+import { unsupportedReply, refused, type NodeSession } from "../connection/node-session.ts";
 import { decodeUser, type UserReport } from "./user-report.ts";
 
 /** Requests sent at once: a node keeps what a client has sent and not been answered yet. */
@@ -21,7 +21,7 @@ export interface UserName {
 /** Names of all users, by a session `AS_BYTES`. @throws CliError */
 export async function readUserNames(session: NodeSession): Promise<readonly UserName[]> {
   const reply = await session.askOne("ACL", "USERS");
-  if (!Array.isArray(reply)) throw unknownForm(session);
+  if (!Array.isArray(reply)) throw unsupportedReply(session);
   return reply
     .map(String)
     .map((name) => ({ bytes: Buffer.from(name, "latin1"), text: textOf(name) }));
@@ -62,15 +62,8 @@ function toUser(session: NodeSession, name: string, reply: RespValue): UserRepor
   if (reply === null) return null;
   if (reply instanceof RespError) throw refused(reply);
   const user = decodeUser(name, reply);
-  if (user === null) throw unknownForm(session);
+  if (user === null) throw unsupportedReply(session);
   return user;
-}
-
-function unknownForm(session: NodeSession): CliError {
-  return new CliError(
-    "unreachable",
-    `${session.where}: the reply has a format that this version does not support`,
-  );
 }
 
 /** @throws CliError notFound */

@@ -1,13 +1,13 @@
 /** `ferrite user explain`: ACL EXPLAIN for people. */
 import type { Command } from "commander";
-import { CliError } from "../errors.ts";
 import type { RespValue } from "../connection/resp-value.ts";
 import { printable } from "../terminal/table.ts";
 import type { World } from "../world.ts";
 import { withConnection, type ConnectionFlags } from "../connection/connection-options.ts";
 import { withSession } from "../connection/operator-login.ts";
 import { RedisWordsCommand } from "./redis-words-command.ts";
-import { fieldsOf } from "./user-report.ts";
+import { unsupportedReply } from "../connection/node-session.ts";
+import { readFields } from "../connection/reply-fields.ts";
 
 interface Finding {
   /** 0: the user's own rules. */
@@ -46,8 +46,7 @@ export function userExplain(world: World, finish: (code: number) => void): Comma
         const reply = await session.askOne("ACL", "EXPLAIN", name, ...words);
         const decoded = decodeExplanation(reply);
         if (decoded !== null) return decoded;
-        const problem = "the reply has a format that this version does not support";
-        throw new CliError("unreachable", `${session.where}: ${problem}`);
+        throw unsupportedReply(session);
       });
       if (flags.json) world.print(JSON.stringify(explanation, null, 2));
       else for (const line of explanationLines(explanation, world)) world.print(line);
@@ -71,7 +70,7 @@ function explanationLines(
 
 /** Null when the reply is of another form. */
 function decodeExplanation(reply: RespValue): Explanation | null {
-  const fields = fieldsOf(reply);
+  const fields = readFields(reply);
   const list = fields?.get("findings");
   if (fields === null || !Array.isArray(list)) return null;
   const findings = list.map((item: RespValue) => decodeFinding(item));
@@ -85,7 +84,7 @@ function decodeExplanation(reply: RespValue): Explanation | null {
 }
 
 function decodeFinding(reply: RespValue): Finding | null {
-  const fields = fieldsOf(reply);
+  const fields = readFields(reply);
   const selector = fields?.get("selector");
   const text = fields?.get("text");
   const allowed = fields?.get("allowed");

@@ -1,4 +1,5 @@
 /** A user as ACL GETUSER describes it, read into named parts. Hashes of passwords are counted and left behind. */
+import { readFields } from "../connection/reply-fields.ts";
 import type { RespValue } from "../connection/resp-value.ts";
 
 export interface SelectorReport {
@@ -24,7 +25,7 @@ export interface UserReport extends SelectorReport {
 
 /** Null when the reply is of another form. */
 export function decodeUser(name: string, reply: RespValue): UserReport | null {
-  const fields = fieldsOf(reply);
+  const fields = readFields(reply);
   if (fields === null) return null;
   const flags = textsOf(fields.get("flags"));
   const passwords = textsOf(fields.get("passwords"));
@@ -45,22 +46,10 @@ export function decodeUser(name: string, reply: RespValue): UserReport | null {
   };
 }
 
-/** A map as RESP2 sends it: names and values alternately. */
-export function fieldsOf(reply: RespValue | undefined): ReadonlyMap<string, RespValue> | null {
-  if (!isList(reply) || reply.length % 2 !== 0) return null;
-  const fields = new Map<string, RespValue>();
-  for (let index = 0; index < reply.length; index += 2) {
-    const [name, value = null] = reply.slice(index, index + 2);
-    if (typeof name !== "string") return null;
-    fields.set(name, value);
-  }
-  return fields;
-}
-
 function decodeSelectors(reply: RespValue | undefined): readonly SelectorReport[] | null {
   if (!isList(reply)) return null;
   const selectors = reply.map((selector) => {
-    const fields = fieldsOf(selector);
+    const fields = readFields(selector);
     return fields === null ? null : decodeSelector(fields);
   });
   return selectors.includes(null) ? null : (selectors as SelectorReport[]);

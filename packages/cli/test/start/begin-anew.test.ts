@@ -1,7 +1,10 @@
 import { expect, it, vi } from "vitest";
-import { beginAnew, type Replaceable } from "../../src/start/begin-anew.ts";
+import {
+  beginAnew,
+  type Replaceable,
+  resetYoungGenerationOption,
+} from "../../src/start/begin-anew.ts";
 import { hasToAskForHugePages, withHugePages } from "../../src/start/huge-pages.ts";
-import { resetYoungGenerationOption } from "../../src/start/young-generation.ts";
 
 const MADVISE = { cores: 8, asksForHugePages: hasToAskForHugePages("always [madvise] never\n") };
 const YOUNG = "--max-semi-space-size=16";
