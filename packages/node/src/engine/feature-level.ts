@@ -1,19 +1,19 @@
 /**
- * What the members of a cluster may write into the log (O13). A later version that adds a kind of entry, or changes what a
- * command means inside apply, adds a level. An entry of a level stands in the log only behind the entry that raised the
- * cluster to it, and that one is proposed when every member has said that it supports the level.
+ * Feature levels, which decide what members may write to the log. A version that adds a kind of entry, or changes what
+ * a command does in apply, adds a level. An entry of a level may appear only after the entry that raised the cluster to
+ * it, which is proposed once every member has announced support.
  *
- *   0  entries of the first version: commands, expiry, users, anchors
- *   1  members, their changes, alarms and checks of the state
- *   2  collections and all other commands on keys that came with them, settings of the cluster, evictions
- *   3  transactions, commands that wait, scripts, probabilistic structures
- *   4  vector sets, payloads of Redis 8, databases other than 0; what is put right in the effect of earlier commands
- *   5  answers of language models with packed embeddings
- *   6  large sets, sorted sets and hashes that a command stores or restores are built a page at a time; functions that a
- *      script makes count for its memory; SORT copies only so much of what BY and GET name; rows of streams keep stems
- *   7  scripts pay for work that their steps do not show, and are told sizes of keys that are the same on all nodes
- *   8  scripts may give INFO
- *   9  t-digests of the largest numbers do not overflow; TOPK.INCRBY draws for a run of tries at once; DUMP gives no empty hash
+ *   0  commands, expiry, users, anchors
+ *   1  membership changes, alarms and state checks
+ *   2  collections and further key commands, cluster-wide settings, evictions
+ *   3  transactions, blocking commands, scripts, probabilistic structures
+ *   4  vector sets, Redis 8 payloads, databases other than 0; fixes to the effects of earlier commands
+ *   5  semantic cache entries with packed embeddings
+ *   6  large sets, sorted sets and hashes that a command stores or restores are built page by page; closures count towards a
+ *      script's memory; SORT limits what it copies for BY and GET; stream rows store stems
+ *   7  scripts are charged for work beyond their steps, and see key sizes that are equal on all nodes
+ *   8  scripts may call INFO
+ *   9  t-digests of huge numbers do not overflow; TOPK.INCRBY draws once for a run of attempts; DUMP returns no empty hash
  *  10  release 0.2.0: every request has a budget of work and memory; commands of Redis 8 and Valkey
  *  11  release 0.3.0: the cluster has a default read consistency; the work limit has its own setting
  */
@@ -39,46 +39,46 @@ export const APPLICATIONS_LEVEL = 3;
 /** Vector sets, and DUMP payloads of Redis 8. */
 export const VECTOR_SETS_LEVEL = 4;
 
-/** Commands on fields of hashes that came with Redis 8. */
+/** The hash field commands of Redis 8. */
 export const LATER_HASH_COMMANDS_LEVEL = 4;
 
-/** Keys in other databases than 0. */
+/** Keys in databases other than 0. */
 export const DATABASES_LEVEL = 4;
 
-/** Commands that did something wrong in apply do it right from here on: before, members of the version before would come to another state. */
+/** Fixes to the effects of commands in apply. Using them earlier would make older members diverge. */
 export const CORRECTIONS_LEVEL = 4;
 
-/** A member of the version before would keep such an answer, and never find it. */
+/** An older member would store a packed entry but never find it. */
 export const PACKED_ANSWERS_LEVEL = 5;
 
-/** A member of the version before would keep the same members in other pages, and so have another hash of its state. */
+/** An older member would lay out the same elements in other pages, and so compute another state hash. */
 export const BUILT_COLLECTIONS_LEVEL = 6;
 
-/** A member of the version before would let a script go on that this one ends, and load a library that takes more. */
+/** An older member would continue a script that this one aborts, and load a library that needs more memory. */
 export const SCRIPT_MEMORY_LEVEL = 6;
 
-/** A member of the version before would let a script go on that gives long arguments to its commands again and again. */
+/** An older member would continue a script that keeps passing long arguments to commands. */
 export const SCRIPT_ARGUMENTS_LEVEL = 6;
 
-/** A member of the version before would store what this one refuses. */
+/** An older member would store a result that this one refuses. */
 export const SORT_COPIES_LEVEL = 6;
 
-/** A member of the version before could not read such a row. */
+/** An older member could not read such a row. */
 export const STREAM_STEMS_LEVEL = 6;
 
-/** A member of the version before would let a script go on for hours that this one ends. */
+/** An older member would run a script for hours that this one aborts. */
 export const SCRIPT_WORK_LEVEL = 7;
 
-/** A member of the version before would tell a script what a key takes in its own memory. */
+/** An older member would give a script its own local size of a key. */
 export const AGREED_SIZES_LEVEL = 7;
 
-/** A member of the version before would end such a script with an error. */
+/** An older member would fail such a script. */
 export const INFO_IN_SCRIPTS_LEVEL = 8;
 
-/** A member of the version before would keep other means and counters. */
+/** An older member would compute other means and counters. */
 export const SKETCH_ARITHMETIC_LEVEL = 9;
 
-/** A member of the version before would give a script the bytes of an empty hash. */
+/** An older member would give a script the payload of an empty hash. */
 export const EXPIRED_HASH_DUMPS_LEVEL = 9;
 
 /** A leader that supports this level grants read leases to followers. */
@@ -108,7 +108,7 @@ export const WORK_LIMIT_LEVEL = 11;
 /** The first script that a process runs costs as much as later ones. In release 0.2.0 it costs a little more. */
 export const FIRST_SCRIPT_LEVEL = 11;
 
-/** Shards count epochs, move slots in parallel, and settle their ownership after one was restored. */
+/** Shards count epochs, move slots in parallel, and reconcile slot ownership after one was restored. */
 export const SHARD_REPAIR_LEVEL = 11;
 
 /** A move of slots sends large values in chunks, and each of its entries frees a bounded number of pages. */

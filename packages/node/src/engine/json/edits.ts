@@ -25,7 +25,7 @@ export class Editor {
     return selectMatches(segments, this.root, this.#charge);
   }
 
-  /** What is at the position now. A path can match the same position twice. */
+  /** The current value at the match's position. A path can match the same position twice. */
   current({ parent, key }: Match): JsonValue {
     const container = parent?.value;
     if (Array.isArray(container)) return container[key as number];

@@ -1,13 +1,13 @@
 /** Limits and metering. The limits are constants because they decide what a write does. */
 
-/** The number of arrays and objects that may enclose each other. */
+/** Maximum nesting of arrays and objects. */
 export const DEPTH_MAX = 128;
 /** The length of a document's compact text. */
 export const DOCUMENT_BYTES_MAX: number = 64 * 1024 * 1024;
 /** A `Map` does not hash longer strings, so an object with many of them would take quadratic time. */
 export const MEMBER_NAME_BYTES_MAX = 16_383;
 export const PATH_BYTES_MAX: number = 64 * 1024;
-/** The number of filters, parentheses and negations that may enclose each other in a path, and of groups in a regular expression. */
+/** Maximum nesting of filters, parentheses and negations in a path, and of groups in a regular expression. */
 export const PATH_DEPTH_MAX = 32;
 /** The number of states of a regular expression, after counted repetitions have been expanded. */
 export const REGEX_STATES_MAX = 10_000;

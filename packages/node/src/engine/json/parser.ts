@@ -235,7 +235,7 @@ class Parser {
     return Number.isFinite(value) ? floatValue(value) : this.#fail("number out of range");
   }
 
-  /** Reads at least one digit and returns their number. */
+  /** Reads at least one digit and returns the digit count. */
   #digits(): number {
     const bytes = this.#bytes;
     const start = this.#at;

@@ -27,7 +27,7 @@ const REPLY_BYTES_MAX = 4 * DOCUMENT_BYTES_MAX;
 const NATIVE_COPY_MIN = 32;
 const NUMBER_RUN_MAX = 512;
 
-/** By byte; empty if the byte stands for itself. */
+/** The escape sequence of each byte; empty if it needs none. */
 const ESCAPED: readonly string[] = Array.from({ length: 256 }, (_, byte) => {
   const text = JSON.stringify(String.fromCharCode(byte)).slice(1, -1);
   return text.length > 1 ? text : "";

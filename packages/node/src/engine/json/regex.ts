@@ -164,7 +164,7 @@ class Compiler {
     return { kind: "set", ranges, isNegated };
   }
 
-  /** What a character stands for, or the escape sequence that it begins. */
+  /** The code points that a character, or the escape sequence that it begins, matches. */
   #rangesFor(character: string): Ranges {
     let literal = character;
     if (character === "\\") {

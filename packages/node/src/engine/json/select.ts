@@ -9,7 +9,7 @@ export interface Match {
   readonly value: JsonValue;
   /** The array or object that holds it; null for the root. */
   readonly parent: Match | null;
-  /** Its index or member name there. */
+  /** Its index or member name in the parent. */
   readonly key: number | string;
 }
 

@@ -29,16 +29,16 @@ import {
 const TOO_LONG_FOR_V8 = "Invalid string length";
 
 /**
- * The libraries that scripts share, and the machine that runs them. Nothing that a script does stays behind in it, so one serves
- * for the life of a node, and every node answers alike.
+ * The interpreter and the libraries that scripts share. A script leaves no state behind, so one runtime serves for the
+ * life of a node and all nodes get the same results.
  */
 export class LuaRuntime {
   readonly #machine: Interpreter;
   readonly #random = new ScriptRandom();
   readonly #jsonSettings: JsonSettings = { ...DEFAULT_JSON_SETTINGS };
-  /** Of each call from now on. */
+  /** The limits for subsequent calls. */
   limits: LuaLimits;
-  /** Where random numbers begin, as long as a script gives no seed of its own: 32 bits. Asked by those that want any. */
+  /** Supplies the 32-bit seed when a script first needs a random number and has set no seed. */
   drawSeed: () => number = () => FIRST_SEED;
 
   constructor(limits: Partial<LuaLimits> = {}) {
@@ -49,14 +49,14 @@ export class LuaRuntime {
     this.#install();
   }
 
-  /** All variables that no function declares. To add one: `set`, and then `protect`. */
+  /** To add a global, call `set` and then `protect`. */
   get globals(): LuaTable {
     return this.#machine.globals;
   }
 
   /**
-   * Scripts can no longer change the globals, nor any table that is reached from them; and asking for one that is not there is an
-   * error. Who installs tables later calls it again.
+   * Makes the globals and all tables reachable from them read-only, and reading a missing global an error. Call it
+   * again after installing more tables.
    */
   protect(): void {
     const { globals } = this;
@@ -77,10 +77,10 @@ export class LuaRuntime {
   }
 
   /**
-   * Runs a function to its end and returns all its results. Throws a `LuaError` when the script raises one that it does not catch,
-   * or reaches a limit. A library function that wants to call back uses its `LuaCall` instead.
-   *
-   * `prepare` makes its arguments, or sets globals: tables that are made there are counted, and known by the same names everywhere.
+   * Runs a function and returns all its results. Throws a `LuaError` for an uncaught error or an exceeded limit.
+   * Library functions call back through their `LuaCall` instead.
+   * `prepare` creates the arguments or sets globals. Tables created there are metered and get the same identities on
+   * every node.
    */
   call(callee: LuaFunction, prepare: () => readonly LuaValue[] = () => []): readonly LuaValue[] {
     const machine = this.#machine;
@@ -100,7 +100,7 @@ export class LuaRuntime {
       machine.perform(0, values.length, -1);
       return thread.stack.slice(0, thread.top);
     } catch (error) {
-      // V8 has refused to join a text that nobody had to pay for yet.
+      // V8 refused a string that had not been charged yet; report the memory limit.
       if (error instanceof RangeError && error.message === TOO_LONG_FOR_V8) spendBytes(Infinity);
       throw error;
     } finally {
@@ -150,7 +150,7 @@ function protectTable(table: LuaTable): void {
   if (table.metatable !== null) protectTable(table.metatable);
 }
 
-/** A table of functions, with places for just so many as Lua makes: the order of `pairs` follows from it. */
+/** A table of functions with the same capacity as in Lua, which determines the order of `pairs`. */
 function libraryTable(functions: Readonly<Record<string, NativeFunction>>): LuaTable {
   const names = Object.keys(functions);
   const table = new LuaTable(0, names.length);

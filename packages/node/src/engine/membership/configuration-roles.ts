@@ -1,18 +1,18 @@
-/** What a configuration says of one member. */
+/** Queries about a member's role in a Raft configuration. */
 import type { Configuration, NodeId } from "@ferrite/raft";
 
-/** Everyone it names, in any office. */
+/** All voters and learners. */
 export function namedIn(configuration: Configuration): Set<NodeId> {
   const { voters, votersOutgoing, learners, learnersNext } = configuration;
   return new Set([...voters, ...votersOutgoing, ...learners, ...learnersNext]);
 }
 
-/** A vote of its counts, in either half. */
+/** Includes both halves of a joint configuration. */
 export function isVoterIn(configuration: Configuration, id: NodeId): boolean {
   return configuration.voters.includes(id) || configuration.votersOutgoing.includes(id);
 }
 
-/** No other node has to agree to anything. */
+/** Whether the node is the only voter. */
 export function isAloneIn(configuration: Configuration, id: NodeId): boolean {
   const { voters, votersOutgoing } = configuration;
   return votersOutgoing.length === 0 && voters.length === 1 && voters[0] === id;

@@ -1,30 +1,30 @@
-/** What the leader's driver of a change looks at, and what it may do next. */
+/** The inputs and possible steps of the leader's membership driver. */
 import type { Configuration, NodeId, PeerProgress, RaftStatus } from "@ferrite/raft";
 import type { LeaderMemberWrite } from "./member-writes.ts";
 import type { MembersTable } from "./members-table.ts";
 
 export type DriverStep =
-  /** An entry of the leader's own. */
+  /** Append a leader entry. */
   | { readonly step: "write"; readonly write: LeaderMemberWrite }
   | { readonly step: "raise"; readonly level: number }
   | { readonly step: "configure"; readonly configuration: Configuration }
-  /** Somebody else is to lead, and goes on. */
+  /** Transfer leadership; the next leader continues the change. */
   | { readonly step: "handOver" };
 
 export interface DriverFacts {
-  /** As applied. */
+  /** The applied state. */
   readonly members: MembersTable;
-  /** This node leads; its configuration is the one in force. */
+  /** The status of this node, which is the leader, with the latest configuration. */
   readonly status: RaftStatus;
-  /** For periods. */
+  /** For measuring durations. */
   readonly monotonicMs: number;
-  /** The cluster's time, which entries bear. */
+  /** The cluster time, as in log entries. */
   readonly timeMs: number;
   readonly electionTimeoutMs: number;
-  /** The feature level that this version knows. */
+  /** The highest feature level of this version. */
   readonly supportedLevel: number;
   connected(id: NodeId): boolean;
-  /** The feature level that a node says it supports; null without a link to it. */
+  /** The feature level that a node has announced; null if it is not connected. */
   levelOf(id: NodeId): number | null;
 }
 
@@ -43,7 +43,7 @@ export class DriverView {
     return this.facts.status.id;
   }
 
-  /** In force, committed or not. */
+  /** The latest configuration, committed or not. */
   get configuration(): Configuration {
     return this.facts.status.configuration;
   }
@@ -52,7 +52,7 @@ export class DriverView {
     return this.facts.status.progress.get(id);
   }
 
-  /** The leader heard of it within the last election timeout. */
+  /** The leader has heard from the node within the last election timeout. */
   isActive(id: NodeId): boolean {
     return id === this.selfId || this.progressOf(id)?.active === true;
   }
@@ -61,19 +61,19 @@ export class DriverView {
     return id === this.selfId || this.facts.connected(id);
   }
 
-  /** Its process surely runs. */
+  /** The node is certainly running. */
   isAlive(id: NodeId): boolean {
     return this.isActive(id) && this.isConnected(id);
   }
 
-  /** Nothing was heard of it, on any way. */
+  /** The node is neither active nor connected. */
   isGone(id: NodeId): boolean {
     return !this.isActive(id) && !this.isConnected(id);
   }
 
   /**
-   * Null when a majority of these voters is in contact with the leader; else the words of a refusal. A link that is gone counts
-   * at once: who was heard of a moment ago may have died since, and a configuration can not be taken back.
+   * Null if a quorum of these voters is in contact with the leader; otherwise the reason for refusing. A lost link
+   * counts at once, because a recently active node may have died, and a configuration cannot be undone.
    */
   quorumLoss(voters: readonly NodeId[]): string | null {
     const inContact = voters.filter((id) => this.isAlive(id)).length;

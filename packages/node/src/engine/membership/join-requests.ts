@@ -1,15 +1,15 @@
 /**
- * Nodes that knock at this one and want to become members. Each is written to the log, at its first knock and again as long as
- * it is there and nobody has taken it in: it may have been turned away for a reason that passes.
+ * Nodes that ask this one to join. A request is proposed when it first arrives, and again until the node is admitted or
+ * gone, because a refusal may be temporary.
  */
 import type { NodeId } from "@ferrite/raft";
 import { JOINER_KEPT_MS } from "./limits.ts";
 import type { MembersTable } from "./members-table.ts";
 import type { JoinRequest } from "./membership-ports.ts";
 
-/** Nodes that are remembered; the one that was silent for longest gives way. */
+/** Beyond this many requests, the least recently heard is dropped. */
 export const JOIN_REQUESTS_MAX = 64;
-/** The leader hears most of them itself; the others wait so long to see whether it has. */
+/** Followers wait this long before proposing, because the leader usually gets the request too. */
 export const STAGGER_MS = 1000;
 export const RETRY_MS = 5000;
 export const RETRY_MAX_MS = 60_000;
@@ -25,11 +25,11 @@ export interface JoinRequestsPorts {
   monotonicMs(): number;
   table(): MembersTable;
   leads(): boolean;
-  /** Every node that proves to be of this cluster may become a member. */
+  /** Whether any node with the cluster's credentials may join. */
   joinsAnybody(): boolean;
-  /** There is a link on which it waits. */
+  /** Whether the node is still connected. */
   isThere(id: NodeId): boolean;
-  /** Writes it to the log. */
+  /** Proposes the request. */
   submit(request: JoinRequest): void;
 }
 
@@ -71,12 +71,12 @@ export class JoinRequests {
     const { request } = knock;
     const table = this.#ports.table();
     const waits = table.joiner(request.id) !== undefined;
-    // It waits already: only so that it is not forgotten.
+    // A request that is already in the table only needs refreshing before it expires.
     knock.nextAtMs = nowMs + (waits ? JOINER_KEPT_MS / 2 : knock.retryMs);
     if (!waits) knock.retryMs = Math.min(knock.retryMs * 2, RETRY_MAX_MS);
     const isTaken = request.hasJoinToken || this.#ports.joinsAnybody();
     if (!isTaken && !table.isWelcome(request.name)) {
-      // As soon as it is invited it is welcome.
+      // Check on every tick, so that an invitation takes effect at once.
       knock.nextAtMs = nowMs;
       knock.retryMs = RETRY_MS;
       return;

@@ -1,23 +1,23 @@
-/** What membership is bounded by. Times are logical time, as the entries in the log bear it, in ms. */
+/** Limits of membership. Times are in milliseconds. */
 
-/** More members than one Raft group can work with: joining ones count. */
+/** Maximum members of a Raft group, including joining ones. */
 export const MEMBERS_MAX = 64;
-/** Disks that were removed and are remembered. The oldest is forgotten beyond it. */
+/** Removed node IDs that are remembered. Beyond this, the oldest is forgotten. */
 export const REMOVED_MEMBERS_MAX = 256;
-/** Nodes that ask to join at the same time. */
+/** Maximum pending join requests. */
 export const JOINERS_MAX = 16;
-/** A node that asked and was not heard of again makes room for another after this. */
+/** A join request that is not refreshed expires after this time. */
 export const JOINER_KEPT_MS = 60_000;
 export const ALARMS_MAX = 64;
-/** A change for which nobody comes to join is cancelled. */
+/** A change is cancelled if its node has not asked to join within this time. */
 export const WAIT_FOR_JOINER_MS = 3_600_000;
-/** A change whose node joined and is out of the leader's reach for this long is cancelled. */
+/** A change is cancelled if the joining node is unreachable for this long. */
 export const ABSENT_JOINER_MS = 600_000;
-/** A learner is promoted at an operator's word when it lacks no more entries than this. */
+/** The maximum lag of a learner that an operator promotes. */
 export const PROMOTE_LAG_ENTRIES_MAX = 1000;
-/** How often a leader that is to leave tries to hand over before it leaves as the leader. */
+/** Leadership transfers that a departing leader attempts before it removes itself. */
 export const TRANSFER_ATTEMPTS_MAX = 3;
-/** A running node that is removed has so long to hear of it, and of what became of its clients' blocking writes. */
+/** The time that a running node gets to learn of its removal and of the outcomes of its clients' blocking writes. */
 export const DEPARTURE_NOTICE_MS = 500;
 
 export const NAME_LENGTH_MAX = 253;

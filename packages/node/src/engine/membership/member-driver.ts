@@ -1,9 +1,8 @@
 /**
- * The leader's part in a change of the membership: looks at the state of things and says what is to be done next, one step
- * at a time. All that it goes by is in the replicated state, so that the next leader goes on where this one stopped; what it
- * keeps for itself are clocks.
+ * Decides the leader's next step in a membership change. All progress is in the replicated state, so a new leader
+ * continues where the last one stopped; only timers are local. In order of priority:
  *
- *   level ─▶ leftovers of a change that was given up ─▶ the change under way ─▶ nodes that ask to join
+ *   raise the level ─▶ clean up an abandoned change ─▶ continue the current change ─▶ admit a joining node
  */
 import { isJoint, type NodeId, type Index } from "@ferrite/raft";
 import { isVoterIn, namedIn } from "./configuration-roles.ts";
@@ -31,14 +30,14 @@ import {
 
 export class MemberDriver {
   readonly #catchUp: CatchUp = new CatchUp();
-  /** Since when the node that joins is out of reach, on the monotonic clock. */
+  /** Since when the joining node has been unreachable, on the monotonic clock. */
   #absent: { readonly id: NodeId; readonly sinceMs: number } | null = null;
-  /** How often leadership was offered to others, for which change. */
+  /** Leadership transfer attempts for a change. */
   #handOver: { readonly changeId: number; attempts: number } | null = null;
-  /** Until when the node that departs stays, for which change. */
+  /** The end of the departing node's notice period. */
   #notice: { readonly changeId: number; readonly untilMs: number } | null = null;
 
-  /** Another term: what was measured before says nothing any more. */
+  /** Resets the timers, as a new term requires. */
   forget(): void {
     this.#catchUp.forget();
     this.#absent = null;
@@ -46,10 +45,10 @@ export class MemberDriver {
     this.#notice = null;
   }
 
-  /** To be asked when everything that was done before is applied here. Null: nothing, for now. */
+  /** Call only when all earlier steps are applied. Returns null if there is nothing to do yet. */
   next(facts: DriverFacts): DriverStep | null {
     const view = new DriverView(facts);
-    // Whoever leads ends a joint configuration by itself (the core), and nothing else goes meanwhile.
+    // The Raft core leaves a joint configuration by itself, and nothing else may happen meanwhile.
     if (isJoint(view.configuration)) return null;
     const raise = raiseLevel(view);
     if (raise !== null || view.members.level < MEMBER_WRITES_LEVEL) return raise;
@@ -115,10 +114,11 @@ export class MemberDriver {
 
   #bringAbout(view: DriverView, change: MemberChange): DriverStep | null {
     const { configuration } = view;
-    // In force already, and about to be applied.
+    // The configuration is already in effect and will be applied soon.
     if (isFulfilled(change, configuration)) return null;
     const wanted = wantedConfiguration(change, configuration);
-    // No configuration for it is in this log, and what was in others is dead: it can be given up still.
+    // This log has no configuration for the change, and one in another log can no longer commit, so the change can
+    // still be refused.
     const loss = view.quorumLoss(wanted.voters);
     if (loss !== null) return move(change, "refused", { reason: loss });
     const leaves = isVoterIn(configuration, view.selfId) && !wanted.voters.includes(view.selfId);
@@ -139,7 +139,10 @@ export class MemberDriver {
     return nowMs < this.#notice.untilMs;
   }
 
-  /** A leader that is to go hands over first, which costs clients less. Where nobody takes it the core steps down at the end. */
+  /**
+   * A departing leader transfers leadership first, which disturbs clients less. If that fails, the core steps down at
+   * the end.
+   */
   #mayHandOver(view: DriverView, change: MemberChange): boolean {
     if (this.#handOver?.changeId !== change.id) {
       this.#handOver = { changeId: change.id, attempts: 0 };
@@ -152,7 +155,7 @@ export class MemberDriver {
   }
 }
 
-/** Everybody supports a higher level than the cluster is at (O13). Those out of reach can not be asked, and hold it up. */
+/** Raises the level to the highest that all nodes support. An unreachable node blocks this. */
 function raiseLevel(view: DriverView): DriverStep | null {
   let level = view.facts.supportedLevel;
   for (const id of namedIn(view.configuration)) {
@@ -162,7 +165,7 @@ function raiseLevel(view: DriverView): DriverStep | null {
   return level > view.members.level ? { step: "raise", level } : null;
 }
 
-/** Nodes that came with a change that was given up go again. */
+/** Removes nodes that joined with an abandoned change. */
 function clearLeftovers(view: DriverView): DriverStep | null {
   const leftover = view.members.all().find(({ isLeaving }) => isLeaving);
   if (leftover === undefined) return null;
@@ -171,7 +174,7 @@ function clearLeftovers(view: DriverView): DriverStep | null {
   return { step: "configure", configuration: withoutLearner(view.configuration, id) };
 }
 
-/** A change that was asked for: can the cluster afford it? */
+/** Accepts or refuses a requested change. */
 function look(view: DriverView, change: MemberChange): DriverStep {
   const { kind, name, target } = change;
   if (kind === "add" || (kind === "replace" && target === null)) return move(change, "waiting", {});
@@ -187,7 +190,7 @@ function look(view: DriverView, change: MemberChange): DriverStep {
   return reason === null ? move(change, "changing", {}) : move(change, "refused", { reason });
 }
 
-/** Why a learner can not become a voter now, or null. */
+/** Why a learner cannot be promoted now, or null. */
 function lagOf(view: DriverView, id: NodeId): string | null {
   const progress = view.progressOf(id);
   if (progress === undefined || !progress.active) {
@@ -210,12 +213,12 @@ function waitForJoiner(view: DriverView, change: MemberChange): DriverStep | nul
   if (reason !== null) return reason === change.reason ? null : move(change, "waiting", { reason });
   if (joiner === undefined) return null;
   const { replaces, name, newcomer } = change;
-  // Its last words may be on their way still.
+  // The old node's last messages may still be in flight.
   if (newcomer === name && replaces !== null && !view.isGone(replaces)) return null;
   return move(change, "catchingUp", { target: joiner.record.id });
 }
 
-/** Why this node can not be taken yet, for people; null when it can. */
+/** Why the node cannot be admitted yet, or null. */
 function hindrance(
   view: DriverView,
   { address, name, newcomer, replaces }: MemberChange,
@@ -230,7 +233,7 @@ function hindrance(
   return null;
 }
 
-/** The node that joins lost its disk meanwhile, and asks again as somebody else. */
+/** Finds a new request from the joining node after it has lost its disk and so changed its ID. */
 function newerDisk(view: DriverView, change: MemberChange): Joiner | undefined {
   const { target, newcomer } = change;
   return view.members
@@ -238,7 +241,7 @@ function newerDisk(view: DriverView, change: MemberChange): Joiner | undefined {
     .find(({ record }) => record.name === newcomer && record.id !== target);
 }
 
-/** Nobody asked for a change: a node that is welcome may begin one. */
+/** With no change in progress, a permitted join request starts one. */
 function takeJoiner(view: DriverView): DriverStep | null {
   for (const joiner of view.members.joiners()) {
     const step = welcome(view, joiner);
@@ -263,7 +266,7 @@ function welcome(view: DriverView, { record, anybody }: Joiner): DriverStep | nu
   });
 }
 
-/** O07: a member has come back with an empty disk. Its old self, which may have voted, is never mistaken for it. */
+/** A member has returned with an empty disk. It joins under a new ID, because its old identity may have voted. */
 function replaceDisk(view: DriverView, seat: Seat, id: NodeId): DriverStep | null {
   const { id: old, name } = seat.record;
   const about = { kind: "replace", name, target: id, replaces: old } as const;
@@ -299,21 +302,21 @@ function move(
 }
 
 /**
- * Has a learner caught up? Replication goes in rounds: each is as long as it takes the learner to get what the leader's log
- * held when it began. A round that is shorter than an election timeout shows that the rest is made up for in less time than
- * clients would wait for an election anyway (Raft thesis, section 4.2.1).
+ * Decides whether a learner has caught up. Each round of replication lasts until the learner has the log as it was at
+ * the round's start. A round shorter than an election timeout shows that the rest takes less time than an election
+ * would (Raft thesis, section 4.2.1).
  */
 class CatchUp {
   #learner: NodeId | null = null;
   #goal: Index = 0;
   #beganAtMs = 0;
 
-  /** Another learner, or none: the rounds begin anew. */
+  /** Restarts the rounds. */
   forget(): void {
     this.#learner = null;
   }
 
-  /** To be asked again and again; true from the first round on that was short enough. */
+  /** Poll this. It returns true once a round was short enough. */
   isDone(
     learner: { readonly id: NodeId; readonly matchIndex: Index },
     leader: {

@@ -1,19 +1,19 @@
 /**
- * What the cluster agrees on about its members, besides who counts (that is Raft's configuration). Part of the replicated
- * state: every node has the same records at the same log position, and a snapshot carries them.
+ * Replicated member records. They are equal on all nodes at a log position and included in snapshots. Only Raft's
+ * configuration decides who votes.
  */
 import type { NodeId } from "@ferrite/raft";
 import type { Member } from "./member.ts";
 
-/** A member as the cluster knows it. Addresses are hints that the member renews at each start (O05). */
+/** Addresses are hints that the member refreshes at each start. */
 export interface MemberRecord extends Member {
-  /** host:port where clients reach it over TLS; null when it does not offer that. */
+  /** host:port for TLS clients; null if the member has none. */
   readonly tlsAddress: string | null;
-  /** Higher leads rather; 0 never leads as long as another can. */
+  /** Higher is preferred as leader. A member with 0 leads only if no other can. */
   readonly priority: number;
   /** The highest feature level the member supports (feature-level.ts). */
   readonly featureLevel: number;
-  /** Its version, for people. */
+  /** The release version, for display. */
   readonly version: string;
 }
 
@@ -22,11 +22,13 @@ export type MemberRole = "voter" | "learner" | "joining" | "leaving";
 export type ChangeKind = "add" | "remove" | "replace" | "promote" | "demote";
 
 /**
- * asked      in the log; the leader has not looked at it
- * waiting    taken; the node that is to join has not come yet
- * catchingUp it receives the log as a learner
- * changing   the configuration that ends the change is on its way (joint, where more than one voter changes)
- * done, refused, cancelled: it is over
+ * The phases of a change:
+ *
+ *   asked        in the log, not yet checked by the leader
+ *   waiting      accepted; the joining node has not appeared yet
+ *   catchingUp   the node receives the log as a learner
+ *   changing     the final configuration is being committed (through a joint one if the voters change)
+ *   done, refused, cancelled   final
  */
 export type ChangePhase =
   | "asked"
@@ -37,46 +39,46 @@ export type ChangePhase =
   | "refused"
   | "cancelled";
 
-/** One change of the membership. There is at most one that is not over. */
+/** A membership change. At most one is in progress. */
 export interface MemberChange {
-  /** Grows by one with every change. */
+  /** Increases by one with each change. */
   readonly id: number;
   readonly kind: ChangeKind;
   /** The member's name. */
   readonly name: string;
-  /** Whom it is about; null as long as a node that is to join has not come. */
+  /** The affected node; null until a joining node has appeared. */
   readonly target: NodeId | null;
-  /** The disk that goes when `target` comes, or null. */
+  /** The node that `target` replaces, or null. */
   readonly replaces: NodeId | null;
-  /** Joins as a learner, and stays one. */
+  /** The node joins as a learner and stays one. */
   readonly asLearner: boolean;
-  /** The name under which a node is to join; null when nobody is. */
+  /** The name under which a node must join; null if none joins. */
   readonly newcomer: string | null;
-  /** Where the node that is to join must be; null: anywhere. */
+  /** The address that the joining node must have; null for any. */
   readonly address: string | null;
   readonly phase: ChangePhase;
-  /** Why it was refused or cancelled; what is being waited for. Null when there is nothing to say. */
+  /** Why the change was refused or cancelled, or what it is waiting for. */
   readonly reason: string | null;
-  /** Logical time of its beginning, Unix ms. */
+  /** The cluster time of its start, in Unix ms. */
   readonly startedMs: number;
 }
 
-/** Something that an operator has to know of a member, told by the leader and kept until it is over. */
+/** A problem with a member, which the leader records until it is resolved. */
 export interface MemberAlarm {
-  /** One word: what is wrong. */
+  /** One word that names the problem. */
   readonly kind: string;
   readonly nodeId: NodeId;
   readonly text: string;
-  /** Logical time of its beginning, Unix ms. */
+  /** The cluster time of its start, in Unix ms. */
   readonly sinceMs: number;
 }
 
-/** The change, unless it is over; else null. */
+/** Returns the change if it is in progress, or else null. */
 export function underWay(change: MemberChange | null): MemberChange | null {
   return change === null || OVER.has(change.phase) ? null : change;
 }
 
-/** The disk that the next configuration takes out of the cluster, or null. */
+/** The node that the next configuration removes, or null. */
 export function departing(change: MemberChange | null): NodeId | null {
   if (change?.phase !== "changing") return null;
   return change.kind === "remove" ? change.target : change.replaces;

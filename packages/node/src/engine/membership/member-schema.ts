@@ -1,4 +1,4 @@
-/** What the membership looks like in entries and snapshots: everything that is read is checked against these. */
+/** Schemas that validate membership data read from log entries and snapshots. */
 import { z } from "zod";
 import { isNodeId } from "./node-id.ts";
 import {
@@ -15,26 +15,26 @@ import {
 } from "./limits.ts";
 import type { MemberAlarm, MemberChange, MemberRecord } from "./member-record.ts";
 
-/** A member, and what is known of it that nobody outside has to know. */
+/** A member's record with internal bookkeeping. */
 export interface Seat {
   readonly record: MemberRecord;
-  /** What its configuration said last: PRIORITY holds until that changes. */
+  /** The priority that the member's settings last announced. An operator's PRIORITY holds until this changes. */
   readonly announcedPriority: number;
-  /** The change with which it came, 0 for the founders. Of two disks of one name the one with the higher is newer. */
+  /** The ID of the change that added it; 0 for initial members. Of two nodes with one name, the higher is newer. */
   readonly since: number;
-  /** It was to become a member and is not to any more. */
+  /** The node joined with a change that was abandoned. */
   readonly isLeaving: boolean;
 }
 
 /** A node that asks to join. */
 export interface Joiner {
   readonly record: MemberRecord;
-  /** The member that heard it lets anybody in who proves to be of this cluster. */
+  /** The member that received the request admits it without an invitation. */
   readonly anybody: boolean;
   readonly sinceMs: number;
 }
 
-/** As written into a snapshot. */
+/** The membership as stored in a snapshot. */
 export interface MembersSnapshot {
   readonly seats: readonly Seat[];
   readonly joiners: readonly Joiner[];
@@ -43,7 +43,7 @@ export interface MembersSnapshot {
   readonly change: MemberChange | null;
   readonly lastChangeId: number;
   readonly level: number;
-  /** The version that raised the level: one that surely knows it. */
+  /** The release that raised the level, and so certainly supports it. */
   readonly levelVersion: string;
   readonly alarms: readonly MemberAlarm[];
 }
@@ -108,7 +108,6 @@ const changeSchema: z.ZodType<MemberChange> = z.object({
   startedMs: z.number(),
 });
 
-/** The membership's part of a snapshot. */
 export const snapshotSchema: z.ZodType<MembersSnapshot> = z.object({
   seats: z
     .array(

@@ -1,12 +1,12 @@
 /**
- * Changes of the membership as entries of the log. A record's first word says what is written; the second one is JSON,
- * checked when it is applied. Who may write what:
+ * Membership writes as log records. A record's first word is its kind, and the second is JSON, which is validated in
+ * apply. Permitted writers:
  *
- *   any node, for itself            announce
- *   any member, for who it hears    join
- *   an operator, at any node        change, cancel, priority
- *   the leader, in entries that it appends itself and takes from nobody (BatchKind.Leader)
- *                                   begin, phase, drop, alarm
+ *   a member, about itself              announce
+ *   a member, for a joining node        join
+ *   an operator, through any node       change, cancel, priority
+ *   the leader, in entries that cannot be forwarded to it (BatchKind.Leader)
+ *                                       begin, phase, drop, alarm
  */
 import type { NodeId } from "@ferrite/raft";
 import { z } from "zod";
@@ -23,7 +23,7 @@ import {
   recordSchema,
 } from "./member-schema.ts";
 
-/** What a node says of itself, or of one that it hears. */
+/** A member's update of its own record. */
 export interface AnnounceWrite {
   readonly write: "announce";
   readonly record: MemberRecord;
@@ -32,18 +32,18 @@ export interface AnnounceWrite {
 export interface JoinWrite {
   readonly write: "join";
   readonly record: MemberRecord;
-  /** The member that heard it lets anybody in who proves to be of this cluster. */
+  /** The member that received the request admits it without an invitation. */
   readonly anybody: boolean;
 }
 
-/** What an operator asks for. */
+/** A change that an operator requests. */
 export interface AskedChange {
   readonly write: "change";
   readonly kind: ChangeKind;
   readonly name: string;
-  /** REPLACE ... BY; null: the same name on a new disk. */
+  /** REPLACE ... BY; null for the same name on a new disk. */
   readonly newcomer: string | null;
-  /** ADD ... ADDRESS: the node must join from there. */
+  /** ADD ... ADDRESS: the node must join from this address. */
   readonly address: string | null;
   readonly asLearner: boolean;
 }
@@ -57,7 +57,10 @@ export interface PriorityWrite {
 export type OperatorMemberWrite = AskedChange | { readonly write: "cancel" } | PriorityWrite;
 export type MemberWrite = AnnounceWrite | JoinWrite | OperatorMemberWrite;
 
-/** A change that nobody asked for: a node came that is welcome. With the phase "refused": it came, and can not be taken. */
+/**
+ * A change that the leader starts for a join request. With the phase "refused", it records that the node cannot be
+ * admitted.
+ */
 export interface BegunChange {
   readonly write: "begin";
   readonly kind: ChangeKind;
@@ -73,7 +76,7 @@ export interface PhaseStep {
   readonly changeId: number;
   readonly from: ChangePhase;
   readonly to: ChangePhase;
-  /** Null: as it was. */
+  /** Null keeps the current target. */
   readonly target: NodeId | null;
   readonly reason: string | null;
 }
@@ -82,11 +85,11 @@ export interface AlarmWrite {
   readonly write: "alarm";
   readonly kind: string;
   readonly nodeId: NodeId;
-  /** Null: it is over. */
+  /** Null clears the alarm. */
   readonly text: string | null;
 }
 
-/** What only a leader writes. `drop` forgets who asked to join, or was to join and is not to any more. */
+/** Writes that only the leader makes. `drop` forgets a join request, or a node of an abandoned change. */
 export type LeaderMemberWrite =
   | BegunChange
   | PhaseStep
@@ -135,7 +138,7 @@ const leaderWriteSchema: z.ZodType<LeaderMemberWrite> = z.discriminatedUnion("wr
   }),
 ]);
 
-/** JSON of ASCII alone: a word of the log is a byte string. */
+/** ASCII-only JSON, because the words of a log record are byte strings. */
 export function memberWriteText(write: MemberWrite | LeaderMemberWrite): string {
   return JSON.stringify(write).replaceAll(
     /[\u007f-\uffff]/g,
@@ -143,19 +146,19 @@ export function memberWriteText(write: MemberWrite | LeaderMemberWrite): string 
   );
 }
 
-/** Null when it is none. */
+/** Returns null for invalid input. */
 export function readMemberWrite(text: string): MemberWrite | null {
   const parsed = memberWriteSchema.safeParse(parseJson(text));
   return parsed.success ? parsed.data : null;
 }
 
-/** Null when it is none. */
+/** Returns null for invalid input. */
 export function readLeaderWrite(text: string): LeaderMemberWrite | null {
   const parsed = leaderWriteSchema.safeParse(parseJson(text));
   return parsed.success ? parsed.data : null;
 }
 
-/** The command by which an operator asks for it, and so the one that he has to be allowed to run. */
+/** The command for which the operator needs permission. */
 export function commandOf(write: OperatorMemberWrite): string {
   return `ferrite.member|${write.write === "change" ? write.kind : write.write}`;
 }

@@ -1,4 +1,4 @@
-/** Who the members are when a cluster is formed, and what is kept of it on disk. */
+/** The initial members of a cluster and a node's identity, as stored on disk. */
 import type { NodeId } from "@ferrite/raft";
 
 export interface Member {
@@ -11,14 +11,14 @@ export interface Member {
   readonly clientAddress: string;
 }
 
-/** Agreed once, when a cluster is formed; written and fsynced before the first vote. */
+/** Fixed when the cluster is formed, and fsynced before the first vote. */
 export interface Genesis {
   readonly clusterId: string;
   /** Sorted by name. */
   readonly members: readonly Member[];
 }
 
-/** Made once per data directory. */
+/** Created once per data directory. */
 export interface NodeIdentity {
   readonly id: NodeId;
   readonly name: string;

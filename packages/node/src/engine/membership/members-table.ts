@@ -1,13 +1,13 @@
 /**
- * The members, as the cluster agrees on them: a part of the replicated state, equal on all nodes at one log position. Who
- * counts is Raft's configuration; here is who they are, and the one change that is under way.
+ * The replicated membership: member records and the one change in progress. Only Raft's configuration decides who
+ * votes.
  *
  *   asked ──▶ waiting ──▶ catchingUp ──▶ changing ──▶ done
  *     │          │            │
  *     └──────────┴────────────┴──▶ refused, cancelled
  *
- * An operator's word begins a change, the leader's entries move it on (member-driver.ts), and the configuration that it is
- * about ends it. A phase says from which one it goes on, so that an entry of a leader that was late changes nothing.
+ * An operator's command or a join request starts a change, the leader's entries advance it (member-driver.ts), and its
+ * configuration ends it. Each step names the phase that it leaves, so that a stale leader's entry has no effect.
  */
 import type { Configuration, NodeId } from "@ferrite/raft";
 import type { Member } from "./member.ts";
@@ -28,10 +28,10 @@ import type {
 import { Seats } from "./seats.ts";
 import { isFulfilled } from "./wanted-configuration.ts";
 
-/** What an applied configuration did to the membership. */
+/** The members that an applied entry removed. */
 export interface Departures {
   readonly removed: readonly NodeId[];
-  /** Removed so long ago that nothing of them is kept any more. */
+  /** Nodes removed so long ago that they are no longer remembered. */
   readonly forgotten: readonly NodeId[];
 }
 
@@ -55,9 +55,9 @@ export class MembersTable {
     this.#found();
   }
 
-  // ---- What there is ----------------------------------------------------------------------------------------
+  // ---- Queries ----
 
-  /** The change under way, or the last one. */
+  /** The current or most recent change. */
   get change(): MemberChange | null {
     return this.#change;
   }
@@ -76,17 +76,17 @@ export class MembersTable {
     return this.#seats.get(id);
   }
 
-  /** Founders first, then in the order in which they came. */
+  /** Initial members first, then in the order of joining. */
   all(): readonly Seat[] {
     return this.#seats.all();
   }
 
-  /** The newest disk of that name. */
+  /** The newest node with this name. */
   named(name: string): Seat | undefined {
     return this.#seats.named(name);
   }
 
-  /** This disk was a member, and is none any more. */
+  /** Whether the node was once a member. */
   isRemoved(id: NodeId): boolean {
     return this.#seats.isRemoved(id);
   }
@@ -116,9 +116,9 @@ export class MembersTable {
     return configuration.learners.includes(id) ? "learner" : "joining";
   }
 
-  // ---- What nodes write -------------------------------------------------------------------------------------
+  // ---- Writes by nodes ----
 
-  /** A member renews what is known of it (O05). What it may do in the cluster is none of it (R31). */
+  /** A member refreshes its own record. This never changes its role. */
   announce(origin: NodeId, { record }: AnnounceWrite): string | null {
     const seat = this.#seats.get(origin);
     if (seat === undefined) return "ERR only a member may announce its record";
@@ -126,14 +126,14 @@ export class MembersTable {
       return "ERR a member may announce itself only, under the name it has";
     }
     const { priority: announcedPriority, ...facts } = record;
-    // An operator's word holds until the member's own configuration says something new.
+    // An operator's priority holds until the member's own setting changes.
     const isNews = announcedPriority !== seat.announcedPriority;
     const priority = isNews ? announcedPriority : seat.record.priority;
     this.#seats.put({ ...seat, announcedPriority, record: { ...facts, priority } });
     return null;
   }
 
-  /** A member hears a node that wants to join. */
+  /** Records a join request that a member has received. */
   join(origin: NodeId, asked: JoinWrite, timeMs: number): string | null {
     const { record, anybody } = asked;
     const { id, name } = record;
@@ -150,15 +150,15 @@ export class MembersTable {
     return this.#seats.ask({ record, anybody, sinceMs: timeMs });
   }
 
-  /** A member's name may come back on a new disk (O07); others are invited. */
+  /** A member's name may return on a new disk; any other name needs an invitation. */
   isWelcome(name: string): boolean {
     if (this.#seats.named(name) !== undefined) return true;
     return underWay(this.#change)?.newcomer === name;
   }
 
-  // ---- What operators write ---------------------------------------------------------------------------------
+  // ---- Writes by operators ----
 
-  /** Takes a change, or says why not. Whether the cluster can afford it the leader says later. */
+  /** Starts a change or refuses it. The leader later checks whether it is safe. */
   ask(asked: AskedChange, configuration: Configuration, timeMs: number): AskOutcome {
     const current = underWay(this.#change);
     if (current !== null) return refuse(`change in progress: ${describeChange(current)}`);
@@ -228,7 +228,7 @@ export class MembersTable {
     return { ok: true, changeId: this.#lastChangeId };
   }
 
-  /** Ends the change under way, as long as no configuration for it may be on its way that ends it otherwise. */
+  /** Cancels the current change, unless its configuration may already be in the log. */
   cancel(): AskOutcome {
     const change = underWay(this.#change);
     if (change === null) return refuse("no change is under way");
@@ -246,9 +246,9 @@ export class MembersTable {
     return null;
   }
 
-  // ---- What the leader writes -------------------------------------------------------------------------------
+  // ---- Writes by the leader ----
 
-  /** What is late, or of no use any more, changes nothing. Returns whose seat was given up, if any. */
+  /** Stale or obsolete writes have no effect. Returns the removed members. */
   lead(write: LeaderMemberWrite, configuration: Configuration, timeMs: number): Departures {
     switch (write.write) {
       case "begin":
@@ -320,23 +320,26 @@ export class MembersTable {
     this.#alarms.set(key, { kind, nodeId, text, sinceMs: known?.sinceMs ?? timeMs });
   }
 
-  /** All members support the level. Never goes back. */
+  /** The level never decreases. */
   raise(level: number, version: string): void {
     if (level <= this.#level) return;
     this.#level = level;
     this.#levelVersion = version;
   }
 
-  // ---- What configurations do -------------------------------------------------------------------------------
+  // ---- Configurations ----
 
-  /** A configuration entry was applied: members that it does not name any more are gone, and the change it ends is over. */
+  /**
+   * Applies a configuration entry: removes the members that it no longer names, and completes the change that it
+   * fulfils.
+   */
   configured(before: Configuration, now: Configuration): Departures {
     const after = namedIn(now);
     const gone = [...namedIn(before)].filter((id) => !after.has(id));
     const change = underWay(this.#change);
     const isDone = change !== null && isFulfilled(change, now);
     if (isDone) this.#change = { ...change, phase: "done", reason: null };
-    // Who never came as far as a configuration goes with the change that replaced it.
+    // A replaced node is removed even if no configuration ever named it.
     if (isDone && change.replaces !== null && !gone.includes(change.replaces))
       gone.push(change.replaces);
     return gone.length === 0 ? NOBODY : this.#remove(gone);
@@ -353,7 +356,7 @@ export class MembersTable {
     return { removed: ids, forgotten };
   }
 
-  /** Who came with a change that does not come to its end goes again. */
+  /** A node that joined with the abandoned change must leave again. */
   #end(change: MemberChange, phase: "refused" | "cancelled", reason: string | null): void {
     const { target } = change;
     if (target !== null && this.#seats.get(target)?.since === change.id) {
@@ -376,8 +379,8 @@ export class MembersTable {
   }
 
   /**
-   * Takes over the membership of a snapshot; `undefined` is what versions wrote that had none: the founders then.
-   * @throws MembersError BAD_MEMBERS when it can not be read
+   * Restores from a snapshot. `undefined`, from versions without membership data, gives the initial members.
+   * @throws MembersError BAD_MEMBERS if the data is invalid
    */
   restore(value: unknown): void {
     this.#alarms.clear();
@@ -418,7 +421,7 @@ export class MembersTable {
   }
 }
 
-/** For people: "replace n3". */
+/** For example "replace n3 (waiting)". */
 export function describeChange({ kind, name, phase }: MemberChange): string {
   return `${kind} ${name} (${phase})`;
 }
@@ -431,9 +434,8 @@ function refuse(reason: string): AskOutcome {
   return { ok: false, errorText: `REFUSED ${reason}` };
 }
 
-/** What the membership of a snapshot or an entry may be wrong about. */
 type MembersErrorCode =
-  /** The membership in a snapshot can not be read. */
+  /** The membership data in a snapshot is invalid. */
   | "BAD_MEMBERS"
   /** The cluster has reached a feature level that this version does not know. */
   | "FEATURE_LEVEL";

@@ -1,8 +1,8 @@
 /**
- * Carries the replicated membership to the rest of the node and back: tells the links whom they are for, writes down who
- * wants to join, announces this node when what is known of it is old, and ends it when its disk was removed.
+ * Connects the replicated membership with the rest of the node. It configures the links, proposes join requests,
+ * announces this node's record if it is outdated, and stops the node once it is removed.
  *
- *   table ──▶ links.setMembers         hello of a stranger ──▶ member.join
+ *   table ──▶ links.setMembers         hello of a non-member ──▶ member.join
  *   own record differs ──▶ announce    removed ──▶ the node stops
  */
 import type { NodeId } from "@ferrite/raft";
@@ -15,7 +15,7 @@ import type { JoinRequest, LinkedMembers, MemberLinks } from "./membership-ports
 import type { MembersTable } from "./members-table.ts";
 import type { AnnounceWrite, JoinWrite } from "./member-writes.ts";
 
-/** An announcement that did not come through is tried again after this. */
+/** The delay before a failed announcement is retried. */
 const ANNOUNCE_RETRY_MS = 1000;
 
 const REMOVED_TEXT =
@@ -23,11 +23,11 @@ const REMOVED_TEXT =
   "empty data directory (dir) and, unless its name still belongs to a member, an invitation " +
   "(FERRITE.MEMBER ADD)";
 
-/** The members as the cluster has agreed on them, and the way to write what this node has to say of them. */
+/** The replicated members, and the way to propose writes to them. */
 export interface AgreedMembers {
   readonly table: MembersTable;
   propose(write: AnnounceWrite | JoinWrite, actorId: null, done: () => void): void;
-  /** Told when an entry or a snapshot has changed members, configuration, change or level. */
+  /** Called when an entry or snapshot changes the members, configuration, current change or level. */
   onChanged(listener: () => void): void;
 }
 
@@ -36,28 +36,28 @@ export interface MembershipServicePorts {
   readonly members: AgreedMembers;
   readonly links: MemberLinks;
   monotonicMs(): number;
-  /** This node as it is at this start; its priority is that of its configuration. */
+  /** This node's current record, with the priority from its settings. */
   self(): MemberRecord;
-  /** member-join is "auto". */
+  /** Whether `member-join` is "auto". */
   joinsAnybody(): boolean;
   leads(): boolean;
-  /** What this node has applied is as new as what it has shown before. */
+  /** Whether the applied state is at least as new as any that this node has exposed before. */
   isCaughtUp(): boolean;
-  /** A change is over; not told of those that were over before this node was started. */
+  /** Called when a change ends, except for changes that ended before this node started. */
   changeEnded(change: MemberChange): void;
-  /** This node's disk is no member any more: it has to stop. Called once. */
+  /** Called once when this node has been removed and must stop. */
   removed(text: string): void;
 }
 
 export class MembershipService {
   readonly #ports: MembershipServicePorts;
   readonly #requests: JoinRequests;
-  /** What the links were told last. */
+  /** The membership last given to the links, as JSON. */
   #told = "";
   #announcing = false;
   #announceAtMs = -Infinity;
   #toldRemoved = false;
-  /** The last change that was told to be over. */
+  /** The last change reported as ended. */
   #endedId: number | null = null;
 
   constructor(ports: MembershipServicePorts) {
@@ -73,7 +73,7 @@ export class MembershipService {
     });
   }
 
-  /** From now on the links follow the table. */
+  /** Makes the links follow the table. */
   start(): void {
     const { members, links } = this.#ports;
     members.onChanged(() => this.#changed());
@@ -82,9 +82,9 @@ export class MembershipService {
     this.#changed();
   }
 
-  /** To be called a few times a second. */
+  /** Call a few times per second. */
   tick(): void {
-    // The setting may have changed, or the node have caught up.
+    // The setting may have changed, or the node may have caught up.
     this.#tellLinks();
     this.#requests.tick();
     this.#announce();
@@ -130,7 +130,7 @@ export class MembershipService {
     const { members } = this.#ports;
     const { id, name, peerAddress, clientAddress, tlsAddress, featureLevel, version } = request;
     const record = { id, name, peerAddress, clientAddress, tlsAddress, featureLevel, version };
-    // What is refused or lost comes again: the node knocks as long as it is there.
+    // The outcome is ignored, because the request is retried while the node is connected.
     members.propose(
       {
         write: "join",
@@ -161,7 +161,6 @@ export class MembershipService {
   }
 }
 
-/** Whom the links are for. */
 export function linkedMembers(table: MembersTable, anybody: boolean): LinkedMembers {
   const newest = new Map(table.all().map(({ record }) => [record.name, record]));
   const members = [...newest.values()].map(({ id, name, peerAddress, clientAddress }): Member => ({

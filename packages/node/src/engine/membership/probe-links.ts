@@ -1,19 +1,22 @@
-/** Between the pings on datagrams (probes/) and the mutual-TLS links, which carry what datagrams are trusted by. */
+/**
+ * The interface between the UDP failure detector and the mutual-TLS links, which carry the keys and addresses that
+ * authenticate its datagrams.
+ */
 import type { NodeId } from "@ferrite/raft";
 
-/** Where a node takes datagrams, as it says itself on its links. */
+/** A node's datagram endpoint, as announced on its links. */
 export interface ProbeContact {
   /** host:port, UDP. */
   readonly address: string;
-  /** Drawn at every start, 32 hex digits: nothing that an earlier life of the node has sealed opens as this one's. */
+  /** 32 random hex digits per start, so that datagrams from an earlier run of the node are rejected. */
   readonly session: string;
 }
 
-/** What all members seal datagrams under. Made by the leader of `term`; of two the one of the later term and serial counts. */
+/** The key with which all members seal datagrams, created by the leader of `term`. The highest term and serial wins. */
 export interface ProbeKey {
   readonly term: number;
   readonly serial: number;
-  /** PROBE_SECRET_BYTES from the system's generator. Never on a disk, never in a log. */
+  /** `PROBE_SECRET_BYTES` random bytes, never written to disk or to a log. */
   readonly secret: Buffer;
 }
 
@@ -21,15 +24,15 @@ export const PROBE_SECRET_BYTES = 32;
 
 /** Implemented by the peer network. */
 export interface ProbeLinks {
-  /** Said to every peer from now on, on links that are open too. */
+  /** Announces the contact to every peer, including on open links. */
   announceProbes(contact: ProbeContact): void;
-  /** What the member says of itself; null: it takes no datagrams, or there is no link. */
+  /** The member's contact; null if it takes no datagrams or is not connected. */
   probeContactOf(id: NodeId): ProbeContact | null;
-  /** Bytes that came on the link the member sends on; null without one. Every change is a sign of life. */
+  /** Bytes received from the member; null without a link. Any change shows that it is alive. */
   heardBytes(id: NodeId): number | null;
-  /** The member is busy: the time for which it has read nothing from its link starts again. */
+  /** Restarts the link's stall timer, because the member is known to be busy. */
   excuseStall(id: NodeId): void;
-  /** False when it was not sent: no link, or the member does not know what to do with it. */
+  /** Returns false if there is no link or the member does not support probe keys. */
   sendProbeKey(to: NodeId, key: ProbeKey): boolean;
   onProbeKey(listener: (from: NodeId, key: ProbeKey) => void): void;
 }

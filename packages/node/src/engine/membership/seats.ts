@@ -1,4 +1,4 @@
-/** Who is a member, who asks to be one, and whose disk was one: the three lists of the replicated membership. */
+/** The three lists of the replicated membership: members, join requests and removed nodes. */
 import type { NodeId } from "@ferrite/raft";
 import { JOINERS_MAX, JOINER_KEPT_MS, REMOVED_MEMBERS_MAX } from "./limits.ts";
 import type { MemberRecord } from "./member-record.ts";
@@ -7,7 +7,7 @@ import type { Joiner, MembersSnapshot, Seat } from "./member-schema.ts";
 export class Seats {
   readonly #seats: Map<NodeId, Seat> = new Map();
   readonly #joiners: Map<NodeId, Joiner> = new Map();
-  /** Oldest first; its name for people. */
+  /** Oldest first, with names for display. */
   readonly #removed: Map<NodeId, string> = new Map();
 
   get(id: NodeId): Seat | undefined {
@@ -18,14 +18,14 @@ export class Seats {
     return this.#seats.size;
   }
 
-  /** Founders first, then as they came; by name where several came at once. */
+  /** Initial members first, then in the order of joining, with ties broken by name. */
   all(): Seat[] {
     return [...this.#seats.values()].sort(
       (left, right) => left.since - right.since || (left.record.name < right.record.name ? -1 : 1),
     );
   }
 
-  /** The newest disk of that name. */
+  /** The newest node with this name. */
   named(name: string): Seat | undefined {
     return this.all().findLast(({ record }) => record.name === name);
   }
@@ -34,7 +34,7 @@ export class Seats {
     this.#seats.set(seat.record.id, seat);
   }
 
-  /** Changes what the record of a member says; never who it is. */
+  /** Updates a member's record, except for its ID and name. */
   amend(id: NodeId, facts: Partial<Omit<MemberRecord, "id" | "name">>): void {
     const seat = this.#seats.get(id);
     if (seat !== undefined) this.put({ ...seat, record: { ...seat.record, ...facts } });
@@ -45,7 +45,7 @@ export class Seats {
     if (seat !== undefined) this.put({ ...seat, isLeaving: true });
   }
 
-  /** The disk is a member no more, and never again. Returns whom there is no room to remember any more. */
+  /** Removes the node permanently. Returns the IDs that drop out of the list of removed nodes. */
   remove(id: NodeId): NodeId[] {
     const seat = this.#seats.get(id);
     this.#seats.delete(id);
@@ -67,18 +67,21 @@ export class Seats {
     return [...this.#removed.keys()];
   }
 
-  // ---- Who asks ---------------------------------------------------------------------------------------------
+  // ---- Join requests ----
 
   joiner(id: NodeId): Joiner | undefined {
     return this.#joiners.get(id);
   }
 
-  /** As they came. */
+  /** In the order of arrival. */
   joiners(): Joiner[] {
     return [...this.#joiners.values()];
   }
 
-  /** Returns the error, or null. One of a name, and no more than there is room for; who was silent for long gives way. */
+  /**
+   * Adds a join request, after dropping expired ones. Returns an error if the name is taken or the list is full, or
+   * else null.
+   */
   ask(joiner: Joiner): string | null {
     const { id, name } = joiner.record;
     for (const [other, { record, sinceMs }] of this.#joiners) {
@@ -95,7 +98,7 @@ export class Seats {
     return null;
   }
 
-  /** It asks no more: it has joined, or was turned away. */
+  /** Removes the request of a node that has joined or was refused. */
   answered(id: NodeId): void {
     this.#joiners.delete(id);
   }

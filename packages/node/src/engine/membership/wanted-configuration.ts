@@ -1,19 +1,17 @@
-/** The configuration that a change is about, and the way there. */
+/** The Raft configuration that a change aims at, and the steps towards it. */
 import { enterJoint, isJoint, type Configuration, type NodeId } from "@ferrite/raft";
 import { isVoterIn, namedIn } from "./configuration-roles.ts";
 import type { MemberChange } from "./member-record.ts";
 
-/** `current` with the node as a learner. */
 export function withLearner(current: Configuration, id: NodeId): Configuration {
   return { ...current, learners: [...current.learners, id] };
 }
 
-/** `current` without a learner that is not to stay. */
 export function withoutLearner(current: Configuration, id: NodeId): Configuration {
   return { ...current, learners: current.learners.filter((learner) => learner !== id) };
 }
 
-/** What a change makes of `current`, which is not joint. The change has a target. */
+/** The result of the change. `current` must not be joint, and the change must have a target. */
 export function wantedConfiguration(change: MemberChange, current: Configuration): Configuration {
   const target = change.target!;
   const voters = current.voters.filter((id) => id !== target && id !== change.replaces);
@@ -23,7 +21,7 @@ export function wantedConfiguration(change: MemberChange, current: Configuration
   return { voters, votersOutgoing: [], learners, learnersNext: [] };
 }
 
-/** Who takes the place of a learner is one, too. */
+/** A replacement inherits the role of the node that it replaces. */
 export function becomesVoter(change: MemberChange, current: Configuration): boolean {
   switch (change.kind) {
     case "add":
@@ -36,8 +34,8 @@ export function becomesVoter(change: MemberChange, current: Configuration): bool
 }
 
 /**
- * The next configuration on the way from `current` to `target`. Voters change by joint consensus also where only one does:
- * a leader that is cut off then needs a majority of the old voters to bring it about (R03).
+ * The next configuration from `current` towards `target`. Even a single voter changes by joint consensus, so that a
+ * partitioned leader needs a quorum of the old voters.
  */
 export function stepTowards(current: Configuration, target: Configuration): Configuration {
   const isSame =
@@ -46,7 +44,7 @@ export function stepTowards(current: Configuration, target: Configuration): Conf
   return isSame ? { ...target, voters: current.voters } : enterJoint(current, target);
 }
 
-/** Does this configuration say what the change was to bring about? Never while it is joint. */
+/** Whether the configuration completes the change. A joint one never does. */
 export function isFulfilled(change: MemberChange, configuration: Configuration): boolean {
   const { kind, target, replaces, asLearner } = change;
   if (target === null || isJoint(configuration)) return false;

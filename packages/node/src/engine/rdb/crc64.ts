@@ -1,6 +1,6 @@
 /**
- * The checksum at the end of an RDB file: CRC-64 with the polynomial of Jones (0xad93d23594c935a9), reflected, begun with
- * zero. Two halves of 32 bits, as a BigInt for each byte would take a hundred times as long.
+ * The checksum of RDB files: reflected CRC-64 with the Jones polynomial (0xad93d23594c935a9) and initial value 0. It
+ * uses two 32-bit halves, because BigInt would be a hundred times slower.
  */
 const POLYNOMIAL_HIGH = 0x95ac9329;
 const POLYNOMIAL_LOW = 0xac4bc9b5;
@@ -35,7 +35,7 @@ export class Crc64 {
     this.#low = low;
   }
 
-  /** As it stands in a file: eight bytes, the lowest first. */
+  /** The checksum as stored in a file: eight bytes, little-endian. */
   digest(): Buffer {
     const bytes = Buffer.alloc(8);
     bytes.writeInt32LE(this.#low, 0);
@@ -44,7 +44,7 @@ export class Crc64 {
   }
 }
 
-/** For the four bytes of a word that is followed by `behind` more. */
+/** Looks up the four bytes of a word that `behind` more bytes follow. */
 function lookUp(table: Int32Array, behind: number, word: number): number {
   const first = behind << 8;
   return (

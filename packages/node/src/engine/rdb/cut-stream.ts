@@ -1,4 +1,7 @@
-/** A stream as its entries and all the rest: RESTORE can take the rest, and XADD the entries a few at a time. */
+/**
+ * Splits a stream into its entries and the rest, so that RESTORE can create the rest and XADD can add the entries in
+ * batches.
+ */
 import type { EntryFields } from "./entry-fields.ts";
 import { RdbValueError } from "./errors.ts";
 import { readFacts, readGroups, readNode, STREAM_VERSIONS } from "./stream-reader.ts";
@@ -12,22 +15,22 @@ export interface StreamEntry {
 }
 
 export interface CutStream {
-  /** Type and value of a stream to which nothing was ever added, with the groups as they are and the highest id that was deleted. */
+  /** The type and value of an empty stream with the original groups and highest deleted ID. */
   readonly rest: Buffer;
-  /** Read as they are asked for. */
+  /** Read lazily. */
   readonly entries: Iterable<StreamEntry>;
   readonly facts: StreamFacts;
   readonly groups: readonly StreamGroup[];
 }
 
-/** 0-0, which every entry comes behind. */
+/** 0-0, which precedes every entry. */
 const NO_ID = Buffer.alloc(16);
 
 const ignore = (): void => undefined;
 
 /**
- * Takes type and value. Null when XADD and XSETID would refuse what it has, which no server writes.
- * @throws RdbValueError when it is no stream, or can not be read to its end
+ * `encoded` is the type and value. Returns null for a stream that XADD or XSETID would refuse, which no server writes.
+ * @throws RdbValueError if it is not a valid stream
  */
 export function cutStream(encoded: Buffer): CutStream | null {
   const version = STREAM_VERSIONS.get(encoded[0]);
@@ -53,14 +56,14 @@ export function cutStream(encoded: Buffer): CutStream | null {
   return { rest, entries: entriesOf(bytes), facts, groups };
 }
 
-/** Up to its groups. */
+/** An empty stream, without its groups. */
 function emptyStream(type: number, maxDeletedId: StreamId | null): Buffer {
   const output = new ValueOutput();
   output.byte(type);
-  // Nodes, entries, and the last id.
+  // Node count, entry count and last ID.
   for (const number of [0, 0, 0, 0]) output.length(number);
   if (maxDeletedId === null) return output.bytes;
-  // The first id, the highest deleted one, and entries ever added.
+  // First ID, highest deleted ID and count of entries ever added.
   const deleted = [maxDeletedId.readBigUInt64BE(0), maxDeletedId.readBigUInt64BE(8)];
   for (const number of [0, 0, ...deleted, 0]) output.length(number);
   return output.bytes;

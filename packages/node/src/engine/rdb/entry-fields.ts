@@ -12,7 +12,7 @@ export class EntryFields {
   readonly ends: number[] = [];
   /** Fields and values together. */
   count = 0;
-  /** The sum of their lengths. */
+  /** The total length of the fields and values. */
   bytes = 0;
   /** Where the field names of the node end. They lie at the start of the buffer, once for all its entries. */
   readonly #nameEnds: number[] = [];

@@ -1,4 +1,4 @@
-/** A value that is cut, damaged, or of a type that is not known. */
+/** A value is truncated, corrupt or of an unknown type. */
 export class RdbValueError extends Error {
   constructor(reason: string) {
     super(reason);

@@ -1,10 +1,10 @@
 /**
- * Writes keys as an RDB file that every Redis from 5 on loads, with streams those from 7.0 on: version 9 of the format has all
- * that is needed. Strings are written as they are; Redis finds out by itself which of them are integers.
+ * Writes keys as an RDB file of version 9, which Redis 5 and later can load (7.0 and later if it has streams). Strings
+ * are written raw; Redis detects integers itself.
  */
 import { Crc64 } from "./crc64.ts";
 
-/** The first byte of what is no key in an RDB file (`RDB_OPCODE_...` in Redis). */
+/** The opcodes of an RDB file (`RDB_OPCODE_...` in Redis). */
 export const Part = {
   SlotSizes: 244,
   Function: 245,
@@ -22,25 +22,25 @@ export const Part = {
 
 const STRING_TYPE = 0;
 const VERSION = "0009";
-/** Larger values are pieces of their own. */
+/** Output is yielded once it reaches this size. */
 const PIECE_BYTES = 256 * 1024;
 
 const LENGTH_6_MAX = 0x3f;
 const LENGTH_14_MAX = 0x3fff;
 
 export interface WrittenKey {
-  /** 0 when it is absent. */
+  /** Default: 0. */
   readonly database?: number;
   readonly name: Uint8Array;
-  /** Of a string. */
+  /** The value of a string key. */
   readonly value: Uint8Array | null;
-  /** Of everything else: type and value as Redis writes them. */
+  /** The RDB type and value of any other key. */
   readonly encoded?: Uint8Array | null;
   /** Unix ms. */
   readonly expireAtMs: number | null;
 }
 
-/** `facts` are what the file says of itself, such as ctime. */
+/** `facts` are the file's auxiliary fields, such as ctime. */
 export async function* rdbPieces(
   keys: AsyncIterable<WrittenKey>,
   facts: ReadonlyMap<string, string>,
@@ -106,7 +106,7 @@ class PieceBuilder {
     return piece;
   }
 
-  /** Of all that was taken. */
+  /** Covers all pieces taken so far. */
   checksum(): Buffer {
     return this.#checksum.digest();
   }

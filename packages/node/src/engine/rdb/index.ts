@@ -1,4 +1,4 @@
-/** Values as Redis writes them, for who reads and writes RDB files. */
+/** Redis's value encodings, for readers and writers of RDB files. */
 export { Crc64 } from "./crc64.ts";
 export { undoLzf } from "./lzf.ts";
 export { readKeptVector } from "./kept-vector.ts";

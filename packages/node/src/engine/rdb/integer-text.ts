@@ -16,7 +16,7 @@ export function visitInteger(
   visitor.element(TEXT, 0, writeInteger(TEXT, 0, value));
 }
 
-/** A number has at most 32 bits. Returns where the text ends. */
+/** A `number` must fit 32 bits. Returns the end of the text. */
 export function writeInteger(target: Buffer, at: number, value: number | bigint): number {
   if (typeof value === "bigint") return at + target.write(String(value), at, "latin1");
   let start = at;

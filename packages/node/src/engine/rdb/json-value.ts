@@ -1,5 +1,5 @@
 /**
- * JSON documents as RedisJSON 2 and valkey-json write them. Each part follows a mark that says what it is.
+ * JSON documents as RedisJSON 2 and valkey-json write them. Each part is preceded by its type marker.
  *
  *   version 3:  module ID and version | 5, JSON text | 0
  *   version 2:  module ID and version | 5, JSON text | 2, flag | if the flag is set: two strings about a search index | 0

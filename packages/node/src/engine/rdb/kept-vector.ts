@@ -1,25 +1,25 @@
-/** A vector that Redis has kept, as numbers again: about those that were sent. */
+/** A vector in Redis's stored form, from which the original numbers can be approximated. */
 
 export interface KeptVector {
   readonly buffer: Buffer;
   readonly vectorStart: number;
-  /** Floats, or for each number eight bits, or one. */
+  /** Floats, 8 bits per number, or 1 bit per number. */
   readonly quantization: number;
-  /** The length that it had, in space. */
+  /** The original Euclidean length. */
   readonly norm: number;
-  /** What 127 stands for, of eight bits. */
+  /** The value of 127 in 8-bit quantization. */
   readonly range: number;
 }
 
 const { fround } = Math;
 const BYTE_MAX = 127;
 const FLOAT_BYTES = 4;
-/** How vectors are kept. */
+/** Values of `quantization`. */
 const FLOATS = 0;
 export const BYTES = 1;
 const BITS = 2;
 
-/** Fills `numbers`, as Redis finds them: each step is rounded to a float. */
+/** Fills `numbers`, rounding each step to a float as Redis does. */
 export function readKeptVector(vector: KeptVector, numbers: Float32Array): void {
   const { buffer, vectorStart, quantization, norm, range } = vector;
   for (let at = 0; at < numbers.length; at++) {

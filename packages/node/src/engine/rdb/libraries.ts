@@ -1,6 +1,6 @@
 /**
- * What FUNCTION DUMP gives and FUNCTION RESTORE takes: as in RDB files, the code of each library behind a byte that announces it, and then
- * the footer of a payload.
+ * The payload of FUNCTION DUMP and FUNCTION RESTORE: an opcode and the source for each library, as in RDB files, and
+ * then the footer.
  *
  *   | 0xf5 | string | 0xf5 | string | ... | version of the format u16 | CRC-64 of all before |
  */
@@ -10,7 +10,7 @@ import { ValueInput } from "./value-input.ts";
 import { ValueOutput } from "./value-output.ts";
 
 const LIBRARY = 0xf5;
-/** Of a form that only candidates of Redis 7.0 have written. */
+/** The format of Redis 7.0's release candidates. */
 const EARLY_LIBRARY = 0xf6;
 const CODE_BYTES_MAX: number = 512 * 1024 * 1024;
 
@@ -25,7 +25,7 @@ export function dumpLibraries(codes: readonly string[]): Buffer {
   return output.bytes;
 }
 
-/** The code of each library, or an error in Redis' words. */
+/** Returns the source of each library, or Redis's error text. */
 export function readLibraries(
   payload: Buffer,
   versionMax: number,

@@ -1,4 +1,4 @@
-/** Builds a listpack (`packed-rows.ts` has its form) of strings and integers. */
+/** Builds a listpack of strings and integers. `packed-rows.ts` shows the format. */
 import { reverseLengthBytes } from "./packed-rows.ts";
 import { ValueOutput } from "./value-output.ts";
 
@@ -28,7 +28,7 @@ export class ListpackOutput {
     this.#end((length < 64 ? 1 : length < 4096 ? 2 : 5) + length);
   }
 
-  /** Of 64 bits. */
+  /** Takes up to 64 bits. */
   integer(value: number | bigint): void {
     const number = Number(value);
     if (number >= 0 && number < 0x80) {
@@ -47,7 +47,6 @@ export class ListpackOutput {
     }
   }
 
-  /** What was built. */
   finish(): Buffer {
     this.#output.byte(END);
     const { bytes } = this.#output;
@@ -56,7 +55,7 @@ export class ListpackOutput {
     return bytes;
   }
 
-  /** Behind each string stands its length, 7 bits a byte, the highest first, so that it can be read backwards. */
+  /** Ends an element with its length, big-endian at 7 bits per byte, so that the listpack can be read backwards. */
   #end(length: number): void {
     this.#count += 1;
     const bytes = reverseLengthBytes(length);

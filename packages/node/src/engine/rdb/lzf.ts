@@ -1,17 +1,17 @@
 /**
- * Undoes LZF, by which Redis compresses strings. The bytes are a row of
+ * Decompresses LZF, which Redis uses for strings. The input is a sequence of:
  *
- *   000lllll                     l + 1 bytes follow as they are
- *   lllddddd dddddddd            l + 2 bytes again that stand d + 1 bytes before the end of what there is (l from 1 to 6)
- *   111ddddd llllllll dddddddd   l + 9 bytes again
+ *   000lllll                     l + 1 literal bytes follow
+ *   lllddddd dddddddd            copy l + 2 bytes from d + 1 bytes back (l from 1 to 6)
+ *   111ddddd llllllll dddddddd   copy l + 9 bytes
  */
 export const LITERAL_LENGTHS = 32;
 const LONG_RUN = 7;
 const WORD_BYTES = 4;
-/** Three bytes bring 264 at most: a length that claims more is not true. */
+/** Three bytes expand to at most 264, so a larger claimed length is invalid. */
 export const LZF_GROWTH_MAX = 88;
 
-/** Null when the bytes are no such row, or not one of `length` bytes. */
+/** Returns null if the input is invalid or does not expand to `length` bytes. */
 export function undoLzf(packed: Uint8Array, length: number): Buffer | null {
   if (length > packed.length * LZF_GROWTH_MAX) return null;
   const out = Buffer.allocUnsafe(length);
@@ -43,7 +43,7 @@ export function undoLzf(packed: Uint8Array, length: number): Buffer | null {
     if (distance >= WORD_BYTES && end + WORD_BYTES <= length) {
       copyWords(target, to - distance, target, to, end);
     } else {
-      // One by one: the bytes may reach into those that are being written.
+      // Byte by byte, because the source may overlap the output.
       for (let at = to; at < end; at++) out[at] = out[at - distance];
     }
     to = end;
@@ -51,7 +51,7 @@ export function undoLzf(packed: Uint8Array, length: number): Buffer | null {
   return to === length ? out : null;
 }
 
-/** May write up to three bytes behind `end`, which the next run overwrites. */
+/** May write up to three bytes past `end`, which the next run overwrites. */
 function copyWords(
   source: DataView,
   from: number,

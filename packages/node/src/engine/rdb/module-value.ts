@@ -1,4 +1,4 @@
-/** The values of Redis modules share one RDB type byte. An ID behind it names the module's type and the version of its format. */
+/** The values of Redis modules share one RDB type byte. An ID after it names the module's type and format version. */
 import type { ValueInput } from "./value-input.ts";
 import type { ValueVisitor } from "./value-visitor.ts";
 

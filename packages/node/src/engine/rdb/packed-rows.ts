@@ -1,6 +1,6 @@
 /**
- * The rows of strings and integers into which Redis packs small collections: listpacks (from 7.0 on), ziplists (before), sets
- * of integers, and the zipmaps of very old hashes. Each gives its strings one by one; integers come as their text.
+ * Reads Redis's compact encodings of small collections: listpacks (7.0 and later), ziplists (earlier), intsets and
+ * zipmaps. Each yields its elements as strings, including integers.
  */
 import { RdbValueError } from "./errors.ts";
 
@@ -10,12 +10,10 @@ const ZIPLIST_HEADER_BYTES = 10;
 const INTEGER_SET_HEADER_BYTES = 8;
 const LONG_MARK = 254;
 
-/** Hands on what a row has. Throws RdbValueError when it is not whole. */
+/** Yields the elements. Throws RdbValueError for corrupt input. */
 export type PackedRow = (bytes: Buffer) => Generator<Buffer>;
 
-/**
- *   bytes u32 | strings u16 | ( head, string or integer | its own length, 7 bits a byte, to be read backwards ) ... | 255
- */
+/** Layout: bytes u32 | count u16 | ( header, string or integer | its length, 7 bits per byte, read backwards ) ... | 255 */
 export function* listpack(bytes: Buffer): Generator<Buffer> {
   const cells = new ListpackCursor(bytes);
   while (cells.next()) {
@@ -26,13 +24,13 @@ export function* listpack(bytes: Buffer): Generator<Buffer> {
 /** Walks over a listpack without creating an object for each cell. */
 export class ListpackCursor {
   readonly buffer: Buffer;
-  /** Where the current cell's string lies, if `integer` is null. */
+  /** The range of the current cell's string, if `integer` is null. */
   start = 0;
   end = 0;
-  /** A number unless it takes eight bytes. */
+  /** A bigint only for eight-byte integers. */
   integer: number | bigint | null = null;
   readonly #row: Row;
-  /** The length of the current cell, which is skipped on the way to the next. */
+  /** The size of the current cell's trailing length field. */
   #trailingBytes = 0;
   #count = 0;
 
@@ -42,7 +40,7 @@ export class ListpackCursor {
     demand(bytes.readUInt32LE(0) === bytes.length);
   }
 
-  /** False behind the last cell. */
+  /** Returns false after the last cell. */
   next(): boolean {
     const row = this.#row;
     row.skip(this.#trailingBytes);
@@ -85,9 +83,7 @@ export function reverseLengthBytes(length: number): number {
   return length < 268_435_455 ? 4 : 5;
 }
 
-/**
- *   bytes u32 | last string u32 | strings u16 | ( length of the one before | head, string or integer ) ... | 255
- */
+/** Layout: bytes u32 | tail offset u32 | count u16 | ( previous length | header, string or integer ) ... | 255 */
 export function* ziplist(bytes: Buffer): Generator<Buffer> {
   const row = new Row(bytes, ZIPLIST_HEADER_BYTES);
   demand(bytes.readUInt32LE(0) === bytes.length);
@@ -117,7 +113,7 @@ function ziplistString(row: Row): Buffer {
   return text((head & 0x0f) - 1);
 }
 
-/** | bytes of an integer u32 | integers u32 | integers in their order | */
+/** Layout: integer width u32 | count u32 | sorted integers */
 export function* integerSet(bytes: Buffer): Generator<Buffer> {
   demand(bytes.length >= INTEGER_SET_HEADER_BYTES);
   const width = bytes.readUInt32LE(0);
@@ -129,7 +125,7 @@ export function* integerSet(bytes: Buffer): Generator<Buffer> {
   }
 }
 
-/** | pairs u8 | ( length, name | length, unused bytes u8, value, unused ) ... | 255 */
+/** Layout: pairs u8 | ( length, name | length, free bytes u8, value, free ) ... | 255 */
 export function* zipmap(bytes: Buffer): Generator<Buffer> {
   const row = new Row(bytes, 1);
   while (row.peek() !== END) {
@@ -166,7 +162,7 @@ class Row {
     return this.#bytes[this.skip(1)];
   }
 
-  /** With a sign, the lowest byte first. */
+  /** Signed and little-endian. */
   integer(width: number): number {
     return this.#bytes.readIntLE(this.skip(width), width);
   }
@@ -175,7 +171,7 @@ class Row {
     return this.#bytes.subarray(this.skip(count), this.at);
   }
 
-  /** Returns where they begin. */
+  /** Returns the start of the skipped bytes. */
   skip(count: number): number {
     const start = this.at;
     demand(count <= this.#bytes.length - start);
@@ -183,7 +179,7 @@ class Row {
     return start;
   }
 
-  /** At the end mark, which is the last byte. */
+  /** Checks that the end marker is the last byte. */
   finish(): void {
     demand(this.at === this.#bytes.length - 1);
   }

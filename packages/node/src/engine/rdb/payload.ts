@@ -1,16 +1,16 @@
 /**
- * What DUMP gives and RESTORE takes:
+ * The payload of DUMP and RESTORE:
  *
- *   | type | value | version of the format u16 | CRC-64 of all before |
+ *   | type | value | format version u16 | CRC-64 of all preceding bytes |
  */
 import { Crc64 } from "./crc64.ts";
 
-/** The first two are written; from the second on fields of hashes may expire. */
+/** The two RDB versions that are written. The second adds expiring hash fields. */
 export const REDIS_7_0 = 10;
 export const REDIS_7_4 = 12;
-/** The newest that is read: later ones may mean other things by the same bytes. */
+/** The newest version that is read. Later ones may give the same bytes another meaning. */
 export const REDIS_8_6 = 13;
-/** From this type on. */
+/** The first RDB type for hashes with expiring fields. */
 const EXPIRING_HASH_MIN = 22;
 const CHECKSUM_BYTES = 8;
 const FOOTER_BYTES: number = 2 + CHECKSUM_BYTES;
@@ -27,13 +27,13 @@ export function footerOf(content: Uint8Array, version: number): Buffer {
   return footer;
 }
 
-/** Type and value, or null when version or checksum are wrong. */
+/** The type and value, or null if the version or checksum is wrong. */
 export function payloadContent(payload: Buffer, versionMax: number = REDIS_8_6): Buffer | null {
   const content = checkedContent(payload, versionMax);
   return content === null || content.length === 0 ? null : content;
 }
 
-/** What stands before the footer, which may be nothing; null when version or checksum are wrong. */
+/** The bytes before the footer, possibly none; null if the version or checksum is wrong. */
 export function checkedContent(payload: Buffer, versionMax: number): Buffer | null {
   const end = payload.length - FOOTER_BYTES;
   if (end < 0 || payload.readUInt16LE(end) > versionMax) return null;

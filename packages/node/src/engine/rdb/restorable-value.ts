@@ -1,32 +1,32 @@
-/** What `RESTORE` takes on every member, made of what newer servers have written. */
+/** Converts values from newer servers into a form that RESTORE accepts on every member. */
 import { ValueInput } from "./value-input.ts";
 import { isKnownValue, isKnownValueType } from "./value-reader.ts";
 
-/** Streams of Redis 7.2, and with what has come since. */
+/** The stream type of Redis 7.2. */
 const STREAM_7_2 = 21;
-/** Behind the groups stands what producers have sent, by which Redis knows entries that come twice. */
+/** Adds producers' deduplication state after the groups. */
 const STREAM_8_6 = 26;
-/** Behind each group stand the entries that were given back and belong to nobody. */
+/** Adds, after each group, the entries that were released and have no consumer. */
 const STREAM_8_8 = 27;
 
 const ID_BYTES = 16;
 const TIME_BYTES = 8;
-/** Number of entries, last id, first id, highest deleted id, entries ever added. */
+/** The numbers that make up the entry count, last ID, first ID, highest deleted ID and count of entries ever added. */
 const FACTS = 8;
 
-/** Whether there may be something of values that begin with this byte. */
+/** Whether some values of this type can be restored. */
 export function isRestorableType(type: number): boolean {
   return isKnownValueType(type) || type === STREAM_8_6 || type === STREAM_8_8;
 }
 
-/** Takes type and value; null: Ferrite holds no such values. @throws RdbValueError for a stream that is damaged */
+/** `encoded` is the type and value. Returns null for an unsupported value. @throws RdbValueError for a corrupt stream */
 export function restorableValue(encoded: Buffer): Buffer | null {
   const [type] = encoded;
   if (type === STREAM_8_6 || type === STREAM_8_8) return olderStream(encoded);
   return isKnownValue(encoded) ? encoded : null;
 }
 
-/** Without what only newer servers use. Null when entries were given back, which has no older form. */
+/** Drops the newer parts. Returns null if the stream has released entries, which the older form cannot express. */
 function olderStream(encoded: Buffer): Buffer | null {
   const bytes = encoded.subarray(1);
   const input = new ValueInput(bytes, Infinity);

@@ -1,8 +1,8 @@
 /**
- * Streams as Redis writes them: nodes, each a listpack under the id from which its entries count, then groups.
+ * Reads streams in Redis's format: nodes, each a base ID and a listpack, and then consumer groups.
  *
- *   a node: entries | deleted ones | fields | their names ... | 0 | entries ...
- *   an entry: flags | ms and sequence above those of the node | (fields) | names and values, or values alone | strings in it
+ *   node:  live count | deleted count | field count | field names ... | 0 | entries ...
+ *   entry: flags | ms and sequence relative to the base | (field count) | names and values, or only values | cell count
  */
 import { EntryFields } from "./entry-fields.ts";
 import { RdbValueError } from "./errors.ts";
@@ -13,16 +13,16 @@ import type { StreamFacts, StreamId, ValueVisitor } from "./value-visitor.ts";
 const ID_BYTES = 16;
 const FLAG_DELETED = 1;
 const FLAG_SAME_FIELDS = 2;
-/** Fields of an entry, and entries of a node: no client can send a request of more words. */
+/** Limits an entry's fields and a node's entries. No client request can have more words. */
 const COUNT_MAX: number = 1024 * 1024;
 
-/** The version of the layout, by the type of a value. */
+/** The layout version of each RDB type. */
 export const STREAM_VERSIONS: ReadonlyMap<number, number> = new Map([
   [15, 1],
   [19, 2],
   [21, 3],
 ]);
-/** Which version of the layout first has a part. */
+/** The layout versions that introduced these parts. */
 const WITH_FIRST_ID = 2;
 const WITH_ACTIVE_TIME = 3;
 
@@ -37,7 +37,7 @@ export function readStream(input: ValueInput, visitor: ValueVisitor, version: nu
   readGroups(input, visitor, version);
 }
 
-/** What stands behind the nodes, in which there were so many entries. */
+/** Reads the metadata after the nodes, which held `entries` entries. */
 export function readFacts(input: ValueInput, version: number, entries: number): StreamFacts {
   const length = input.length();
   if (length !== entries) throw new RdbValueError("a stream counts wrongly");
@@ -120,7 +120,7 @@ function idOf(ms: bigint, sequence: bigint): StreamId {
   return id;
 }
 
-/** Of the 64 bits at `at`. Sums wrap round, as those of Redis do. */
+/** Adds to the 64 bits at `at`, wrapping around as Redis does. */
 function writeSum(id: DataView, base: DataView, at: number, added: number | bigint): void {
   if (typeof added === "bigint") {
     id.setBigUint64(at, base.getBigUint64(at) + added);

@@ -1,16 +1,19 @@
 /**
- * How long a value is at most once its strings are unpacked, without reading it. Whatever looks like the head of a compressed string is
- * taken for one, wherever it stands: so this holds for every type and for damaged bytes, and chance adds a quarter to
- * bytes that are random.
+ * An upper bound on a value's decompressed size, found without parsing it. Anything that looks like the header of a
+ * compressed string counts as one. So the bound holds for every type and for corrupt input, and overestimates random
+ * bytes by a quarter.
  *
- *   | 0xc3 | packed length | length | the packed bytes, of which the first can repeat nothing |
+ *   | 0xc3 | compressed length | length | compressed bytes, which must start with a literal run |
  */
 import { LITERAL_LENGTHS, LZF_GROWTH_MAX } from "./lzf.ts";
 
 const COMPRESSED = 0xc3;
 const LENGTH_32 = 0x80;
 const LENGTH_64 = 0x81;
-/** So many are looked at in a few milliseconds; random bytes have as many in 16 MiB. With more, the worst is taken for granted. */
+/**
+ * Checking this many headers takes a few milliseconds, and 16 MiB of random bytes have as many. Beyond it, the worst
+ * case is assumed.
+ */
 export const HEADS_MAX = 65_536;
 
 export function unpackedLengthMax(bytes: Buffer): number {
@@ -24,7 +27,7 @@ export function unpackedLengthMax(bytes: Buffer): number {
   return Math.min(length, lengthMax);
 }
 
-/** 0 when no string would be made of what stands there. */
+/** Returns 0 if the bytes cannot be a valid compressed string. */
 function claimedLength(bytes: Buffer, packedLengthAt: number): number {
   const lengthAt = endOfLength(bytes, packedLengthAt);
   const packedAt = endOfLength(bytes, lengthAt);
@@ -36,7 +39,7 @@ function claimedLength(bytes: Buffer, packedLengthAt: number): number {
   return isPossible ? length : 0;
 }
 
-/** The end of all, or more, when no length stands there. */
+/** Returns at least `bytes.length` if there is no valid length at `at`. */
 function endOfLength(bytes: Buffer, at: number): number {
   if (at >= bytes.length) return at;
   const first = bytes[at];

@@ -1,4 +1,4 @@
-/** What a value holds, as a list that is the same for equal values, however each of them is written. */
+/** A canonical form of a value's contents, for comparing values regardless of their encoding. */
 import type { EntryFields } from "./entry-fields.ts";
 import { RdbValueError } from "./errors.ts";
 import { ValueInput } from "./value-input.ts";
@@ -13,7 +13,7 @@ import type {
   VectorSetFacts,
 } from "./value-visitor.ts";
 
-/** Takes type and value. Null for what is damaged, or of an unknown type. */
+/** `encoded` is the type and value. Returns null if it is corrupt or of an unknown type. */
 export function contentsOf(encoded: Buffer): readonly string[] | null {
   const contents = new Contents();
   try {

@@ -1,6 +1,6 @@
 /**
- * Reads lengths and strings as they stand in the values of RDB files and in the payloads of DUMP (the forms are drawn in
- * `value-output.ts`). Nothing is believed: a string is only as long as what there is of it, or as what that unpacks to.
+ * Reads the lengths and strings of RDB values and DUMP payloads; `value-output.ts` shows the encodings. The input is
+ * untrusted, so every length is checked against the available bytes.
  */
 import { RdbValueError } from "./errors.ts";
 import { visitInteger } from "./integer-text.ts";
@@ -17,14 +17,14 @@ export class ValueInput {
   readonly #beforeUnpacking: ((length: number) => void) | undefined;
   #at = 0;
 
-  /** No string is longer than `stringBytesMax`. */
+  /** Strings longer than `stringBytesMax` are rejected. */
   constructor(bytes: Buffer, stringBytesMax: number, beforeUnpacking?: (length: number) => void) {
     this.#beforeUnpacking = beforeUnpacking;
     this.#bytes = bytes;
     this.#stringBytesMax = stringBytesMax;
   }
 
-  /** Bytes that were taken. */
+  /** The number of bytes consumed. */
   get at(): number {
     return this.#at;
   }
@@ -33,12 +33,12 @@ export class ValueInput {
     return this.#at === this.#bytes.length;
   }
 
-  /** The next bytes, where they are. */
+  /** Returns a view, not a copy. */
   take(count: number): Buffer {
     return this.#bytes.subarray(this.#skip(count), this.#at);
   }
 
-  /** A length that something of at least one byte each has to follow. */
+  /** Reads an item count, and checks that at least one byte per item remains. */
   count(): number {
     const count = this.length();
     if (count > this.#bytes.length - this.#at) throw new RdbValueError("it announces too much");
@@ -119,7 +119,7 @@ export class ValueInput {
     return this.#bytes[this.#skip(1)];
   }
 
-  /** Returns where they begin. */
+  /** Returns the start of the skipped bytes. */
   #skip(count: number): number {
     const start = this.#at;
     if (count > this.#bytes.length - start) throw new RdbValueError("it ends in the middle");

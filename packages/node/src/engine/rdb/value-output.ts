@@ -1,17 +1,17 @@
 /**
  * Writes lengths and strings as Redis does:
  *
- *   00llllll                                   a length of 6 bits
- *   01llllll llllllll                          of 14 bits, the highest first
- *   10000000 + 4 bytes, 10000001 + 8           of 32 and 64 bits, the highest first
- *   11000000 + 1, 11000001 + 2, 11000010 + 4   in the place of a string: an integer, the lowest first
- *   11000011 length length bytes               the same: compressed by LZF; both lengths, the compressed one first
+ *   00llllll                                   6-bit length
+ *   01llllll llllllll                          14-bit length, big-endian
+ *   10000000 + 4 bytes, 10000001 + 8           32-bit and 64-bit lengths, big-endian
+ *   11000000 + 1, 11000001 + 2, 11000010 + 4   a string stored as a little-endian integer
+ *   11000011 length length bytes               an LZF string: compressed length, original length, data
  *
- * Strings are written as they are, or as integers; compression is only read.
+ * Strings are written raw or as integers. Compression is only read.
  */
 const ROOM_BYTES = 256;
 const INTEGER_TEXT_BYTES_MAX = 11;
-/** A call of the engine takes longer than a loop over so many. */
+/** Up to this length, a loop copies faster than a native call. */
 const LOOP_BYTES_MAX = 32;
 const NINE = 0x39;
 
@@ -19,7 +19,7 @@ export class ValueOutput {
   #bytes: Buffer = Buffer.allocUnsafe(ROOM_BYTES);
   #length = 0;
 
-  /** What was written. Good until more is. */
+  /** The output so far, valid until the next write. */
   get bytes(): Buffer {
     return this.#bytes.subarray(0, this.#length);
   }
@@ -65,13 +65,13 @@ export class ValueOutput {
     this.#length = this.#bytes.writeDoubleLE(value, this.#length);
   }
 
-  /** With a sign, the lowest byte first; `width` is 6 at most. */
+  /** Signed and little-endian; `width` is at most 6. */
   signed(value: number, width: number): void {
     this.#room(width);
     this.#length = this.#bytes.writeIntLE(value, this.#length, width);
   }
 
-  /** True when the string is an integer of 32 bits as it would be printed, and was written. */
+  /** Writes the string as an integer and returns true if it is the canonical text of an int32. */
   #integer(bytes: Uint8Array, start: number, end: number): boolean {
     if (bytes[start] > NINE) return false;
     const text = Buffer.prototype.toString.call(bytes, "latin1", start, end);

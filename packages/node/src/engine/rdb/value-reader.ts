@@ -1,7 +1,4 @@
-/**
- * What the value of a key holds, by the type that stands before it in an RDB file or in the payload of DUMP. The layouts are
- * those of `rdbLoadObject` in Redis 3.2 to 8.
- */
+/** Parses a value by its RDB type. The layouts are those of `rdbLoadObject` in Redis 3.2 to 8. */
 import { RdbValueError } from "./errors.ts";
 import { visitInteger } from "./integer-text.ts";
 import { JSON_MODULE, readJson } from "./json-value.ts";
@@ -27,12 +24,12 @@ import { readVectorSet, VECTOR_SET_MODULE } from "./vector-set-reader.ts";
 
 type ReadValue = (input: ValueInput, visitor: ValueVisitor) => void;
 
-/** Scores as text begin with their length; these stand for what has none. */
+/** A textual score starts with its length; these lengths mark special values. */
 const TEXT_NAN = 253;
 const TEXT_INFINITY = 254;
 const TEXT_MINUS_INFINITY = 255;
 
-/** How a node of a list is kept. */
+/** The container types of a quicklist node. */
 const NODE_PLAIN = 1;
 const NODE_PACKED = 2;
 
@@ -65,12 +62,12 @@ const READERS: Readonly<Record<number, ReadValue>> = {
   ...Object.fromEntries([...STREAM_VERSIONS].map(([type, version]) => [type, stream(version)])),
 };
 
-/** Whether values of this type can be read; of modules some. */
+/** True for the module type too, although only some modules are supported. */
 export function isKnownValueType(type: number): boolean {
   return READERS[type] !== undefined;
 }
 
-/** Whether it can be read, by its type and what it begins with. */
+/** Whether the value's type, and its module if it has one, are supported. */
 export function isKnownValue(encoded: Buffer): boolean {
   return (
     isKnownValueType(encoded[0]) &&
@@ -78,7 +75,7 @@ export function isKnownValue(encoded: Buffer): boolean {
   );
 }
 
-/** Throws RdbValueError when the value is cut, damaged or of an unknown type. */
+/** Throws RdbValueError if the value is truncated, corrupt or of an unknown type. */
 export function readValue(type: number, input: ValueInput, visitor: ValueVisitor): void {
   const read = READERS[type];
   if (read === undefined) throw new RdbValueError(`values of type ${type} are not known`);
@@ -135,7 +132,7 @@ function checkedScore(score: number): number {
   return score;
 }
 
-/** As Redis prints numbers. */
+/** Parses a number as Redis prints it. */
 function numberOf(text: Buffer): number {
   const word = text.toString("latin1");
   if (word === "inf" || word === "-inf") return word === "inf" ? Infinity : -Infinity;
@@ -202,7 +199,7 @@ function readPackedNode(node: Buffer, visitor: ValueVisitor): void {
   }
 }
 
-/** Redis 7.4: the earliest expiry; then each field with how much later than that it expires, plus 1, or 0. */
+/** Redis 7.4: the earliest expiry, then each field with its expiry's offset from that plus 1, or 0 for none. */
 function readExpiringHash(input: ValueInput, visitor: ValueVisitor): void {
   visitor.hash();
   const earliestMs = timeOf(input.take(8).readBigInt64LE(0));
@@ -213,7 +210,7 @@ function readExpiringHash(input: ValueInput, visitor: ValueVisitor): void {
   }
 }
 
-/** The same in one listpack: name, value, expiry or 0. */
+/** The same in one listpack of name, value, and expiry or 0. */
 function readExpiringPackedHash(input: ValueInput, visitor: ValueVisitor): void {
   visitor.hash();
   input.take(8);

@@ -1,13 +1,13 @@
-/** Who wants to know what is in a value. Buffers are parts of what is being read, or made for the call. */
+/** The visitor that receives the parts of a value. Buffers may be views of the input. */
 import type { EntryFields } from "./entry-fields.ts";
 
-/** 64 bits of ms, 64 bits of sequence, highest byte first: so ids are in the order of their bytes. */
+/** 64 bits of milliseconds and 64 of sequence, big-endian, so that IDs sort bytewise. */
 export type StreamId = Buffer;
 
 export interface StreamFacts {
   readonly length: number;
   readonly lastId: StreamId;
-  /** Null where an old version did not keep them. */
+  /** This and `entriesAdded` are null in old layouts. */
   readonly maxDeletedId: StreamId | null;
   readonly entriesAdded: bigint | null;
 }
@@ -15,7 +15,7 @@ export interface StreamFacts {
 export interface StreamGroup {
   readonly name: Buffer;
   readonly lastId: StreamId;
-  /** Null when it is not known; as a signed number, -1 says the same. */
+  /** Null if unknown. -1, read as a signed number, means the same. */
   readonly entriesRead: bigint | null;
 }
 
@@ -32,21 +32,21 @@ export interface StreamConsumer {
 
 export interface VectorSetFacts {
   readonly dimensions: number;
-  /** 0: floats, 1: eight bits for each number, 2: one. */
+  /** 0: floats; 1: 8 bits per number; 2: 1 bit per number. */
   readonly quantization: number;
-  /** 0 where an old version did not keep them. */
+  /** 0 in old layouts. */
   readonly links: number;
-  /** 0: vectors are kept as they were sent. */
+  /** 0 if the vectors are not reduced. */
   readonly inputDimensions: number;
-  /** By which they are reduced, as floats; null where nothing is said of it. */
+  /** The projection matrix as floats; null if the value has none. */
   readonly matrix: Buffer | null;
 }
 
 export interface VectorElement {
   readonly name: Buffer;
-  /** Empty: it has none. */
+  /** Empty for none. */
   readonly attribute: Buffer;
-  /** As it is kept. */
+  /** The stored, possibly quantized form. */
   readonly vector: Buffer;
   readonly norm: number;
   readonly range: number;
@@ -54,7 +54,7 @@ export interface VectorElement {
 
 export interface ValueVisitor {
   string(value: Buffer): void;
-  /** Elements, members and fields follow. */
+  /** `list`, `set`, `sortedSet` and `hash` each precede their elements. */
   list(): void;
   /** The bytes are valid during the call. */
   element(buffer: Buffer, start: number, end: number): void;
@@ -65,16 +65,16 @@ export interface ValueVisitor {
   hash(): void;
   /** `expireAtMs` is 0 for a field that does not expire. */
   field(name: Buffer, value: Buffer, expireAtMs: number): void;
-  /** Entries follow, then what is known of all, then groups with what is pending in them. */
+  /** Followed by the entries, the metadata, and the groups with their pending entries. */
   stream(): void;
   /** Both are reused for the next entry. */
   entry(id: StreamId, fields: EntryFields): void;
   streamFacts(facts: StreamFacts): void;
   group(group: StreamGroup): void;
-  /** Of the group before; its consumers follow. */
+  /** Belongs to the preceding group, whose consumers come next. */
   pending(pending: StreamPending): void;
   consumer(consumer: StreamConsumer): void;
-  /** Of the consumer before; one that was named by `pending`. */
+  /** An ID from `pending` that the preceding consumer owns. */
   consumerPending(id: StreamId): void;
   /** Elements follow. */
   vectorSet(facts: VectorSetFacts): void;

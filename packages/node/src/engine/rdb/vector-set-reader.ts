@@ -1,13 +1,13 @@
 /**
- * Vector sets, as the module of Redis 8 writes them. Before each part stands what it is: 2 a number, 5 a string.
+ * Reads vector sets as the module of Redis 8 writes them. A marker precedes each part: 2 for a number, 5 for a string.
  *
- *   id of the module and version, 64 bits | dimensions | elements | quantization, links << 8 | flags |
- *   with flag 1: ( dimensions of the input | matrix by which vectors are reduced ) |
- *   each element: ( name | with flag 2: attribute | vector | count | so many numbers ) | 0
+ *   module ID and version, 64 bits | dimensions | elements | quantization, links << 8 | flags |
+ *   with flag 1: ( input dimensions | projection matrix ) |
+ *   each element: ( name | with flag 2: attribute | vector | count | that many numbers ) | 0
  *
- * The numbers of an element are its links to others, and last the length that its vector had and what its largest number is, as two
- * floats. Only vectors of eight bits a number have that largest number: with others, Redis leaves there what its memory held before.
- * Version 1 is Ferrite's own: it has no links, which Redis could not do without, and no matrix, as there is only one.
+ * An element's numbers are its links and, last, two floats: the vector's norm and range. The range is valid only for
+ * 8-bit quantization; otherwise Redis writes uninitialized memory there.
+ * Version 1 is Ferrite's own. It omits the links, which Redis needs, and the matrix, which is fixed.
  */
 import { RdbValueError } from "./errors.ts";
 import { BYTES } from "./kept-vector.ts";
@@ -24,7 +24,10 @@ export const END_MARK = 0;
 export const FLAG_REDUCED = 1;
 export const FLAG_ATTRIBUTES = 2;
 
-/** Whether a value, type and all, has vectors that no client could send as they are kept: they were reduced before. */
+/**
+ * Whether the value (with its type byte) holds dimension-reduced vectors, which a client cannot send in their stored
+ * form.
+ */
 export function hasReducedVectors(encoded: Buffer): boolean {
   if (moduleOf(encoded) !== VECTOR_SET_MODULE) return false;
   const input = new ValueInput(encoded.subarray(1), 0);

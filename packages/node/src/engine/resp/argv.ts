@@ -1,6 +1,6 @@
 /**
- * The arguments of one command as ranges of one buffer: nothing is copied and nothing becomes a string until a
- * command asks for it. One instance is reused for all commands of a reader; whoever keeps arguments copies them.
+ * The arguments of one command as ranges of one buffer. Nothing is copied or decoded until a command asks for it. A
+ * reader reuses one instance, so code that keeps arguments must copy them.
  *
  *   buffer  *3\r\n$3\r\nSET\r\n$1\r\nk\r\n$1\r\nv\r\n
  *                     ^  ^        ^ ^      ^ ^
@@ -19,7 +19,7 @@ export class Argv {
     this.count = 0;
   }
 
-  /** Has the arguments of another, without a copy. One that does so must not read any itself: it would write into the other. */
+  /** Aliases the arguments of `other`. Do not decode into this instance afterwards: that would overwrite `other`. */
   show(other: Argv): void {
     this.buffer = other.buffer;
     this.count = other.count;
@@ -27,7 +27,7 @@ export class Argv {
     this.ends = other.ends;
   }
 
-  /** Takes the same arguments as `other`, in its own arrays. */
+  /** Copies the ranges of `other` into this instance's own arrays. */
   copyFrom({ buffer, count, starts, ends }: Argv): void {
     while (this.starts.length < count) this.#grow();
     const ownStarts = this.starts;

@@ -1,12 +1,11 @@
 /**
- * Buffers for answers, lent out and given back, so that answering does not allocate. Sizes are powers of two; a few
- * of each size are kept, and what is too large to be worth keeping is left to the collector.
+ * A pool of reply buffers, so that replying does not allocate. Sizes are powers of two, and very large buffers are not
+ * kept.
  */
 
 /**
- * Bytes of the smallest chunk: answers of ordinary size. When a batch of writes is applied every client that waits for
- * one holds a chunk at the same time, so it has to be small: hundreds of large ones would not stay in the processor's
- * cache, nor in the pool.
+ * The smallest chunk, for ordinary replies. When a batch of writes is applied, every waiting client holds one, and
+ * hundreds of large chunks would fit neither the CPU cache nor the pool.
  */
 export const CHUNK_BYTES_MIN: number = 1024;
 /** Bytes of the largest chunk that is kept. */
@@ -14,7 +13,7 @@ const CHUNK_BYTES_KEPT_MAX = 1024 * 1024;
 /** Bytes kept per size. */
 const KEPT_BYTES_PER_SIZE = 2 * 1024 * 1024;
 
-/** Memory with its views. To make one, or only to ask a Buffer for its memory, takes longer than to write a short answer. */
+/** A buffer with cached views, because creating a view takes longer than writing a short reply. */
 export class Chunk {
   readonly bytes: Buffer;
   readonly words: DataView;
@@ -28,7 +27,7 @@ export class Chunk {
     this.#front = this.bytes;
   }
 
-  /** Its first bytes. An answer is often as long as the one before it. */
+  /** A view of the first bytes. It is cached, as a reply often has the length of the previous one. */
   front(length: number): Buffer {
     if (this.#front.length !== length) this.#front = Buffer.from(this.#memory, 0, length);
     return this.#front;
@@ -36,17 +35,17 @@ export class Chunk {
 }
 
 export class ChunkPool {
-  /** By the number of doublings. */
+  /** Free lists by size class. */
   readonly #free: Chunk[][] = Array.from({ length: doublings(CHUNK_BYTES_KEPT_MAX) + 1 }, () => []);
 
-  /** A chunk of at least `bytes` bytes with old contents. */
+  /** Returns an uninitialized chunk of at least `bytes` bytes. */
   acquire(bytes: number): Chunk {
     const count = doublings(bytes);
     const kept = count < this.#free.length ? this.#free[count].pop() : undefined;
     return kept ?? new Chunk(Buffer.allocUnsafeSlow(CHUNK_BYTES_MIN * 2 ** count).buffer);
   }
 
-  /** Takes back a chunk once nobody reads it any more. */
+  /** Returns a chunk to the pool. It must no longer be in use. */
   takeBack(chunk: Chunk): void {
     const size = chunk.bytes.length;
     if (size > CHUNK_BYTES_KEPT_MAX) return;
@@ -54,20 +53,20 @@ export class ChunkPool {
     if ((free.length + 1) * size <= KEPT_BYTES_PER_SIZE) free.push(chunk);
   }
 
-  /** The same for a view that starts where its memory does, if that has the size of a chunk. */
+  /** Like `takeBack`, for a view at the start of a chunk-sized buffer. Other views are ignored. */
   release({ buffer, byteOffset }: Buffer): void {
     const size = buffer.byteLength;
     if (byteOffset !== 0 || size !== CHUNK_BYTES_MIN * 2 ** doublings(size)) return;
     this.takeBack(new Chunk(buffer));
   }
 
-  /** Bytes waiting to be lent. */
+  /** The total size of the free chunks. */
   get freeBytes(): number {
     return this.#free.flat().reduce((total, chunk) => total + chunk.bytes.length, 0);
   }
 }
 
-/** How often the smallest chunk has to be doubled to hold so many. */
+/** The size class: how often the smallest chunk must be doubled to hold `bytes`. */
 function doublings(bytes: number): number {
   let count = 0;
   for (let size = CHUNK_BYTES_MIN; size < bytes; size *= 2) count += 1;

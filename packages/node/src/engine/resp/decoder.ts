@@ -1,36 +1,34 @@
 /**
- * Reads requests out of a buffer: offsets only, no copies, no strings.
+ * Decodes requests into offsets, without copying or creating strings.
  *
- *   multibulk   *2\r\n $3\r\nGET\r\n $1\r\nk\r\n          what clients send
- *   inline      GET "a key"\r\n                           what people type
+ *   multibulk   *2\r\n $3\r\nGET\r\n $1\r\nk\r\n          sent by client libraries
+ *   inline      GET "a key"\r\n                           typed by people
  *
- * A request may arrive in any number of pieces. The decoder keeps what it knows of the unfinished one as distances
- * from its first byte, so that the bytes may move to another buffer between two calls, and no byte is looked at
- * twice, however small the pieces. One decoder per connection; the `Argv` may be shared by all.
- *
- * A large request that is not here yet can be refused by its first arguments (`gate`): the rest of it is then skipped as
- * it comes, without being kept, and the next request is found behind it.
+ * A request may arrive in any number of pieces. The state of an unfinished one is relative to its first byte, so the
+ * bytes may move to another buffer between calls and are never scanned twice. Each connection has its own decoder, but
+ * the `Argv` may be shared.
+ * The `gate` can refuse a large, incomplete request by its first arguments. The rest of it is then skipped without
+ * being buffered.
  */
 import { Argv } from "./argv.ts";
 import { splitInline } from "./inline.ts";
 import { DEFAULT_LIMITS, type DecoderLimits } from "./limits.ts";
 
 /**
- * Asked before the rest of a large request is kept: a client that may not run a command must not make us hold half a
- * gigabyte of its arguments first (S20, CVE-2025-46686).
+ * Checks a large request before it is buffered, so that a client without permission cannot make the node hold half a
+ * gigabyte of arguments (CVE-2025-46686).
  */
 export interface RequestGate {
   /**
-   * Null lets the request in, else it is the error to answer in its place. `argv` holds the arguments that are complete
-   * (there may be none: then the first one is large, which no command's name is); `argumentCount` is how many the request
-   * will have.
+   * Returns null to accept the request, or else the error reply. `argv` holds the complete arguments so far; if there
+   * are none, the first is too large for a command name. `argumentCount` is the announced total.
    */
   judge(argv: Argv, argumentCount: number): string | null;
 }
 
-/** The request is not complete: call again with the same first byte and more behind it. */
+/** The request is incomplete. Call again with the same first byte and more input. */
 export const NEED_MORE = -1;
-/** The stream makes no sense: answer `errorText`, close the connection. The decoder is of no further use. */
+/** The input is invalid. Reply with `errorText` and close the connection; the decoder is unusable. */
 export const PROTOCOL_ERROR = -2;
 
 const CARRIAGE_RETURN = 0x0d;
@@ -38,83 +36,80 @@ const LINE_FEED = 0x0a;
 const STAR = 0x2a;
 const DOLLAR = 0x24;
 
-/** A line is not complete, and the line is wrong: both outside of what a line can say (-2^53 < n). */
+/** Special results of line parsing, outside the range of valid integers. */
 const LINE_INCOMPLETE = -Infinity;
 const LINE_INVALID = Infinity;
-/** Digits read in the first pass; longer lines take the careful way. */
+/** Digits that the fast path reads. */
 const FAST_DIGITS_MAX = 15;
-/** An unfinished request with more arguments than this gives its bookkeeping back when it is done. */
+/** After a request with more arguments than this, its offset arrays are freed. */
 const PARTIAL_ARGUMENTS_KEPT = 1024;
 
 export class Decoder {
-  /** May be changed, or shared and changed, at any time; applies from the next line read. */
+  /** May be changed at any time, with effect from the next line. */
   limits: Readonly<DecoderLimits>;
-  /** False holds the request to the limits for strangers (S20). */
+  /** If false, the stricter limits for unauthenticated clients apply. */
   authenticated = true;
 
-  /** Asked before much of a request is kept; null keeps everything. */
+  /** Checks large requests; null accepts all. */
   gate: RequestGate | null = null;
 
   /** Protocol error for the client, without the leading `-`. */
   #errorText = "";
-  /** What the gate said of the request that is skipped; null when it was not told yet or is no news. */
+  /** The gate's error for the request just refused, or null. */
   #refusalText: string | null = null;
-  /** The gate was asked about the unfinished request, and let it through. */
+  /** The gate has already checked the unfinished request. */
   #isJudged = false;
-  /** Arguments of the refused request still to come, the one being skipped included. */
+  /** Remaining arguments of a refused request, including the current one. */
   #skippedArguments = 0;
-  /** Bytes still to come of the one being skipped, its line end included; 0 when its `$n` line was not read. */
+  /** Remaining bytes of the argument being skipped, with its line end; 0 before its `$n` line is read. */
   #skippedBytes = 0;
   #isInline = false;
   #requiredBytes = 0;
 
-  /** Of the unfinished request, from its first byte: where the next line or argument starts. 0 = nothing known. */
+  /** The offset of the next line or argument in the unfinished request; 0 at its start. */
   #position = 0;
-  /** Arguments still to come; -1 when the `*n` line was not read. */
+  /** Remaining arguments; -1 before the `*n` line is read. */
   #remaining = -1;
-  /** Bytes of the argument being read; -1 when its `$n` line was not read. */
+  /** The length of the current argument; -1 before its `$n` line is read. */
   #bulkLength = -1;
-  /** Bytes of the current line that hold no line end, from the start of the line. */
+  /** Bytes of the current line already searched for a line end. */
   #scanned = 0;
-  /** Arguments of the unfinished request, as distances from its first byte. */
+  /** The arguments of the unfinished request, relative to its first byte. */
   #partial: Argv | null = null;
-  /** Where the line just read ends, its line end included. */
+  /** The position after the line just read. */
   #lineEnd = 0;
 
   constructor(limits: Readonly<DecoderLimits> = DEFAULT_LIMITS) {
     this.limits = limits;
   }
 
-  /** What to answer after PROTOCOL_ERROR, as given to `Reply.error`. */
+  /** The error to pass to `Reply.error` after PROTOCOL_ERROR. */
   get errorText(): string {
     return this.#errorText;
   }
 
-  /**
-   * Whether the last complete request was inline: its bytes are not RESP, encode `argv` (multibulk.ts) before they go
-   * to the log.
-   */
+  /** Whether the last request was inline. Its bytes are then not RESP, so encode `argv` (multibulk.ts) for the log. */
   get isInline(): boolean {
     return this.#isInline;
   }
 
   /**
-   * After NEED_MORE: the least number of bytes the whole request has, from its first byte. Exact for an argument that
-   * is on its way, so that a buffer can be sized once for it. Bounded by the limits, never by what a client claims.
+   * After NEED_MORE: the minimum size of the request. It covers the whole current argument, so that a buffer needs to
+   * grow only once for it, and it is bounded by the limits.
    */
   get requiredBytes(): number {
     return this.#requiredBytes;
   }
 
   /**
-   * Not null right after `decode` has returned a request that the gate refused: what to answer in its place. `argv` holds
-   * the arguments that are here; they are not to be run.
+   * The error reply if the gate refused the request that `decode` just returned, or else null. `argv` then holds the
+   * arguments received so far, and must not be run.
    */
   get refusalText(): string | null {
     return this.#refusalText;
   }
 
-  /** Whether the rest of a refused request is on its way. */
+  /** Whether the rest of a refused request is still being skipped. */
   get isSkipping(): boolean {
     return this.#skippedArguments > 0;
   }
@@ -137,14 +132,11 @@ export class Decoder {
   }
 
   /**
-   * Reads the request whose first byte is `buffer[from]`, knowing the bytes before `to`.
-   *
-   * Returns where it ends (the next one starts there), or NEED_MORE, or PROTOCOL_ERROR. A request without arguments
-   * (`*0`, an empty line) leaves `argv.count` at 0 and is to be skipped without an answer. `argv` refers to `buffer`,
-   * except for an inline request with quotes, which has a buffer of its own.
-   *
-   * A request that the gate refuses "ends" where its bytes do for now, with `refusalText` set; what comes of it later is
-   * returned as requests without arguments.
+   * Decodes the request that starts at `buffer[from]`, with input available up to `to`.
+   * Returns its end, NEED_MORE or PROTOCOL_ERROR. An empty request (`*0` or an empty line) sets `argv.count` to 0 and
+   * gets no reply. `argv` refers to `buffer`, except for an inline request with quotes, which has its own buffer.
+   * A refused request ends with the available input and sets `refusalText`. Its remaining bytes are returned as empty
+   * requests.
    */
   decode(buffer: Buffer, from: number, to: number, argv: Argv): number {
     this.#refusalText = null;
@@ -174,7 +166,7 @@ export class Decoder {
       at = this.#lineEnd;
     }
 
-    // Straight into the caller's arguments when all is here at once; else into those kept between calls.
+    // A request that arrives whole is decoded straight into `argv`; a resumed one into `#partial`.
     let target = argv;
     let base = 0;
     if (resumed && this.#partial !== null) {
@@ -193,7 +185,7 @@ export class Decoder {
         at = this.#lineEnd;
       }
       const next = at + bulkLength + 2;
-      // What follows the argument is taken to be its line end, as Redis does.
+      // As in Redis, the two bytes after an argument are assumed to be CRLF.
       if (next > to) break;
       target.push(at - base, at + bulkLength - base);
       at = next;
@@ -215,24 +207,24 @@ export class Decoder {
     return at;
   }
 
-  // ---- requests that are refused before they are here ------------------------------------------------------------
+  // ---- refusing incomplete requests ----
 
   #mustBeJudged(): boolean {
     const isLarge = this.#requiredBytes > this.limits.unjudgedBytesMax;
     return isLarge && this.gate !== null && !this.#isJudged;
   }
 
-  /** Whether the unfinished request may be kept. Asked once: what is here when it gets large decides. */
+  /** Whether the unfinished request may be buffered. The gate is asked once, when the request becomes large. */
   #judge(argv: Argv, remaining: number): boolean {
     this.#refusalText = this.gate!.judge(argv, argv.count + remaining);
     this.#isJudged = true;
     return this.#refusalText === null;
   }
 
-  /** Gives up the bytes of the unfinished request before `to`; returns where those end. */
+  /** Discards the received part of a refused request, and returns its end. */
   #beginSkipping(state: { at: number; remaining: number; bulkLength: number }, to: number): number {
     const { at, remaining, bulkLength } = state;
-    // The search for the end of a line goes on where it was.
+    // The search for a line end resumes where it stopped.
     const scanned = this.#scanned;
     this.reset();
     this.#skippedArguments = remaining;
@@ -244,7 +236,7 @@ export class Decoder {
     return to;
   }
 
-  /** Reads over what came of a refused request. */
+  /** Skips the available bytes of a refused request. */
   #skip(buffer: Buffer, from: number, to: number, argv: Argv): number {
     argv.reset(buffer);
     let at = from;
@@ -268,7 +260,7 @@ export class Decoder {
 
   // ---- pieces ----------------------------------------------------------------------------------------------------
 
-  /** Remembers where the unfinished request stands. */
+  /** Saves the state of the unfinished request. */
   #suspend(from: number, state: { at: number; remaining: number; bulkLength: number }): number {
     this.#position = state.at - from;
     this.#remaining = state.remaining;
@@ -313,7 +305,7 @@ export class Decoder {
     return length;
   }
 
-  /** The integer of the line at `start` (a type byte, digits, a line end), which ends at `#lineEnd`. */
+  /** Parses the line at `start` (type byte, digits, line end) and sets `#lineEnd`. */
   #readLine(buffer: Buffer, start: number, to: number, what: "mbulk" | "bulk"): number {
     if (this.#scanned === 0 && (what === "mbulk" || buffer[start] === DOLLAR)) {
       const stop = start + FAST_DIGITS_MAX < to - 2 ? start + FAST_DIGITS_MAX : to - 2;
@@ -332,7 +324,7 @@ export class Decoder {
     return this.#readLineCarefully(buffer, start, to, what);
   }
 
-  /** Lines that are incomplete, long, negative or wrong. Continues the search for the line end where it stopped. */
+  /** The slow path, for incomplete, long, negative or invalid lines. It resumes the search for the line end. */
   #readLineCarefully(buffer: Buffer, start: number, to: number, what: "mbulk" | "bulk"): number {
     let at = start + this.#scanned;
     while (at < to && buffer[at] !== CARRIAGE_RETURN) at++;
@@ -389,7 +381,7 @@ export class Decoder {
   }
 }
 
-/** Moves the arguments kept between calls to the caller's, now that the request lies at `from`. */
+/** Copies the saved arguments into `argv`, for a request that now starts at `from`. */
 function restoreArguments(partial: Argv, argv: Argv, buffer: Buffer, from: number): void {
   argv.reset(buffer);
   for (let index = 0; index < partial.count; index++) {
@@ -397,7 +389,7 @@ function restoreArguments(partial: Argv, argv: Argv, buffer: Buffer, from: numbe
   }
 }
 
-/** Redis' strict reading: a minus at most, no plus, no leading zeros, nothing else. Beyond 2^53 is invalid here too. */
+/** Redis's strict syntax: an optional minus, no plus, no leading zeros. More than 16 digits are invalid too. */
 function parseInteger(buffer: Buffer, start: number, end: number): number {
   const negative = start < end && buffer[start] === 0x2d;
   const first = negative ? start + 1 : start;

@@ -4,14 +4,14 @@ import { shortDecimal } from "./short-decimal.ts";
 
 const SIGNIFICANT_DIGITS = 17;
 const DIGIT_0 = 0x30;
-/** Between these there is no exponent. */
+/** Numbers in this range print without an exponent. */
 const PLAIN_MIN = 1e-4;
 const PLAIN_MAX = 1e17;
 const SHORT_MAX = 1e5;
 const SHORT_PARTS = 2 ** 10;
-/** A tie has 18 digits, and so no more than 18 binary ones behind the point. */
+/** A rounding tie has 18 digits, and so at most 18 binary fraction digits. */
 const TIED_PARTS = 2 ** 18;
-/** From here on `toFixed` has exponents. */
+/** From this magnitude on, `toFixed` uses an exponent. */
 const TO_FIXED_MAX = 1e21;
 
 /**
@@ -24,7 +24,7 @@ export function formatDouble(value: number): string {
   if (Number.isSafeInteger(value)) return String(value);
   const magnitude = Math.abs(value);
   if (magnitude >= PLAIN_MIN && magnitude < PLAIN_MAX) {
-    // 15 digits at most: the shortest text is all there is.
+    // Such a number has at most 15 digits, so its shortest form is exact.
     if (magnitude < SHORT_MAX && Number.isInteger(value * SHORT_PARTS)) return String(value);
     if (!Number.isInteger(value * TIED_PARTS)) {
       return withoutZeros(value.toPrecision(SIGNIFICANT_DIGITS));
@@ -51,14 +51,14 @@ export function formatDoubleAs(redisVersion: number, value: number): string {
   return isInteger ? BigInt(value).toString() : shortDecimal(value);
 }
 
-/** C's `%.<digits>f`: ties go to the even digit, which `toFixed` does not do. One digit at least. */
+/** C's `%.<digits>f`, which rounds ties to even, unlike `toFixed`. `digits` must be at least 1. */
 export function formatFixed(value: number, digits: number): string {
   if (!Number.isFinite(value)) return formatDouble(value);
   if (Math.abs(value) >= TO_FIXED_MAX) return `${BigInt(value)}.${"0".repeat(digits)}`;
   const halves = value * 2 ** (digits + 1);
   const mayBeTie = Number.isInteger(halves) && halves % 2 !== 0;
   if (mayBeTie) {
-    // So few binary digits behind the point have as many decimal ones.
+    // A number with n binary fraction digits has exactly n decimal ones.
     const exact = value.toFixed(digits + 1);
     const isEven = "02468".includes(exact.at(-2)!);
     if (exact.endsWith("5") && isEven) return exact.slice(0, -1);
@@ -66,7 +66,7 @@ export function formatFixed(value: number, digits: number): string {
   return value.toFixed(digits);
 }
 
-/** Of a text with digits other than 0 behind its point. */
+/** Strips trailing zeros. The fraction must have a non-zero digit. */
 function withoutZeros(text: string): string {
   let end = text.length;
   while (text.charCodeAt(end - 1) === DIGIT_0) end--;
@@ -82,7 +82,7 @@ function roundDigits(value: number): { digits: string; exponent: number } {
   if (!isTie) return rounded;
   const kept = longer.digits.slice(0, SIGNIFICANT_DIGITS);
   const isEven = Number(kept.at(-1)) % 2 === 0;
-  // A tie whose kept part is even stays; the other goes up, which is what `toExponential` did.
+  // On a tie, an even last digit stays. An odd one rounds up, as `toExponential` did.
   return isEven ? { digits: kept, exponent: longer.exponent } : rounded;
 }
 

@@ -1,10 +1,10 @@
-/** An answer as bytes of their own: for what is sent later, or to many. */
+/** Encodes a reply into its own buffer, for sending later or to many clients. */
 import { RespReply } from "./encoder.ts";
 import type { Reply } from "./reply.ts";
 
 const scratch = new RespReply();
 
-/** What `write` answers, in a version of the protocol. `write` must not encode anything else meanwhile. */
+/** Not reentrant: `write` must not call `encodeReply`. */
 export function encodeReply(protocol: 2 | 3, write: (reply: Reply) => void): Buffer {
   scratch.protocol = protocol;
   write(scratch);

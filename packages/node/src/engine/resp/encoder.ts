@@ -1,8 +1,6 @@
 /**
- * Writes answers as RESP2 or RESP3 into one growing buffer per client. Nothing is allocated per answer: integers are
- * written digit by digit, bytes are copied straight from where they are stored.
- *
- * The buffer is borrowed from a pool with the first byte and handed over whole for one socket write; an idle client
+ * Encodes replies as RESP2 or RESP3 into one growing buffer per client, without allocating per reply.
+ * The buffer is taken from a pool with the first byte and handed over whole for one socket write, so an idle client
  * holds none.
  */
 import { formatDoubleAs } from "./double.ts";
@@ -33,19 +31,19 @@ const UNDERSCORE = 0x5f;
 const INTEGER_BOUND = 2 ** 63;
 /** Type byte, 20 digits with a sign, line end. */
 const HEADER_BYTES_MAX = 24;
-/** What stands around the bytes of a bulk string. */
+/** The maximum overhead of a bulk string. */
 const BULK_BYTES_BESIDES = HEADER_BYTES_MAX + 2;
-/** Up to here the buffer grows fourfold: the answers of a pipeline are copied twice at most. */
+/** Up to this size the buffer grows fourfold, so that a pipeline's replies are copied at most twice. */
 const STEEP_GROWTH_BYTES_MAX = 16 * 1024;
-/** Up to here a copy byte by byte is faster than a call into the runtime (measured: 15 to 37 ns a call, 1 ns a byte). */
+/** Up to this length a loop copies faster than a native call (measured: 15 to 37 ns per call, 1 ns per byte). */
 const LOOP_COPY_BYTES_MAX = 24;
 
 /** A smaller reply fits every budget. */
 const METERED_BYTES_MIN = 1024 * 1024;
 
-/** As a word of two bytes, lowest byte first. */
+/** CRLF as a little-endian 16-bit word. */
 const LINE_END = 0x0a0d;
-/** By length, of up to two digits: the first four bytes in front of a string. Behind one digit that is all, behind two a line feed follows. */
+/** The first four bytes of the bulk header for each length below 100. A two-digit header still needs its line feed. */
 const HEADS: Int32Array = Int32Array.from({ length: 100 }, (_, length) =>
   Buffer.from(`$${length}\r\n`).readInt32LE(),
 );
@@ -57,35 +55,34 @@ export class RespReply implements Reply {
   /** A function, because the setting can change while a client is connected. */
   announcedVersion: () => number = () => REDIS_7_0;
 
-  /** A limit was passed: what was answered is dropped, the client can not be served any more. */
+  /** The output limit was exceeded. Pending replies are dropped, and the client must be disconnected. */
   hasOverflowed = false;
-  /** It has come to the same by `breakOff`. */
+  /** `hasOverflowed` was set by `breakOff`. */
   isBrokenOff = false;
-  /** While a read replies, it may refuse a larger buffer by throwing. */
+  /** Set during a read command. It may refuse a larger buffer by throwing. */
   budget: { checkReply(bytes: number): void } | null = null;
   readonly #pool: ChunkPool;
   readonly #bytesMax: () => number;
   #chunk: Chunk = NO_CHUNK;
-  /** The bytes of the chunk, and their number. */
+  /** Cached fields of the chunk. */
   #buffer: Buffer = NO_CHUNK.bytes;
   #capacity = 0;
   #length = 0;
 
-  /** `bytesMax`: bytes that may wait, asked for when much does. One command can ask for more than there is memory. */
+  /**
+   * `bytesMax` limits the pending bytes and is consulted when the buffer grows, because one command can produce more
+   * than fits in memory.
+   */
   constructor(pool: ChunkPool = new ChunkPool(), bytesMax: () => number = () => Infinity) {
     this.#pool = pool;
     this.#bytesMax = bytesMax;
   }
 
-  /** Bytes waiting to be taken. */
   get pendingBytes(): number {
     return this.#length;
   }
 
-  /**
-   * All that was answered since the last call, for one socket write. The bytes belong to the caller, who gives them
-   * back to the pool when they are sent.
-   */
+  /** Takes all pending bytes for one socket write. The caller returns them to the pool once they are sent. */
   takePending(): Buffer {
     const taken = this.peekPending();
     this.#writeTo(NO_CHUNK);
@@ -94,19 +91,22 @@ export class RespReply implements Reply {
   }
 
   /**
-   * The same bytes, still owned by this reply: for a socket that takes them at once, after which `discard` makes room. No
-   * answer may be added between.
+   * The pending bytes, without transferring ownership. For a synchronous write followed by `discard`, with no reply
+   * added in between.
    */
   peekPending(): Buffer {
     return this.#chunk.front(this.#length);
   }
 
-  /** Where the next answer will start; see `truncate`. */
+  /** The start of the next reply; see `truncate`. */
   mark(): number {
     return this.#length;
   }
 
-  /** Drops what was answered since `mark` (CLIENT REPLY SKIP, an answer given up half-way). Not across `takePending`. */
+  /**
+   * Drops everything written since `mark`, for CLIENT REPLY SKIP or an aborted reply. A mark is invalid after
+   * `takePending`.
+   */
   truncate(mark: number): void {
     if (mark < this.#length) this.#length = mark;
     if (this.#length === 0) this.discard();
@@ -162,7 +162,7 @@ export class RespReply implements Reply {
     if (length <= LOOP_COPY_BYTES_MAX) {
       for (let offset = 0; offset < length; offset++) out[at + offset] = buffer[start + offset]!;
     } else {
-      // Buffer's copy makes no view on the way, which `set` of a `subarray` would.
+      // Unlike `set` with `subarray`, `copy` creates no view.
       Buffer.prototype.copy.call(buffer, out, at, start, end);
     }
   }
@@ -175,7 +175,7 @@ export class RespReply implements Reply {
     const { words } = this.#chunk;
     let at = this.#length;
     if (length < 100) {
-      // Most are so short, and a large answer has thousands of them.
+      // Fast path: most strings are this short, and a large reply has thousands.
       words.setInt32(at, HEADS[length], true);
       at += 4;
       if (length >= 10) words.setUint8(at++, LINE_FEED);
@@ -237,7 +237,7 @@ export class RespReply implements Reply {
 
   endSet(begin: number, length: number): void {
     if (this.hasOverflowed) return;
-    // The length goes behind the elements first, and they are moved behind it.
+    // Appends the header, then moves it in front of the elements.
     const end = this.#length;
     this.set(length);
     if (this.hasOverflowed) return;
@@ -256,7 +256,7 @@ export class RespReply implements Reply {
   }
 
   double(value: number): void {
-    // Most scores are whole numbers, which need no text on their way. 0 may be -0.
+    // Most scores are positive integers, which need no intermediate string. 0 is excluded because it may be -0.
     if (value <= 0 || !Number.isSafeInteger(value))
       this.decimal(formatDoubleAs(this.redisVersion, value));
     else if (this.protocol === 3) this.#header(COMMA, value);
@@ -292,14 +292,14 @@ export class RespReply implements Reply {
     this.#lineEnd();
   }
 
-  /** Bytes that are RESP already, e.g. an answer another node built. */
+  /** Appends bytes that are already RESP, such as a reply that another node built. */
   raw(bytes: Uint8Array): void {
     this.#reserve(bytes.length);
     this.#buffer.set(bytes, this.#length);
     this.#length += bytes.length;
   }
 
-  /** Clients read 64 bits at most. */
+  /** Clamps to 64 bits, the most that clients can read. */
   #inexactInteger(value: number): void {
     if (Number.isNaN(value)) this.error("ERR the result is not a number");
     else if (value >= INTEGER_BOUND) this.integer(BigInt(INTEGER_BOUND) - 1n);
@@ -319,7 +319,6 @@ export class RespReply implements Reply {
     this.#lineEnd();
   }
 
-  /** A type byte, an integer, a line end. */
   #header(type: number, value: number): void {
     this.#reserve(HEADER_BYTES_MAX);
     const buffer = this.#buffer;
@@ -341,7 +340,6 @@ export class RespReply implements Reply {
     this.#length = at + 2;
   }
 
-  /** A type byte, a text without line ends, a line end. */
   #line(type: number, text: string, length: number = text.length): void {
     this.#reserve(length + 3);
     const buffer = this.#buffer;
@@ -349,7 +347,7 @@ export class RespReply implements Reply {
     buffer[at++] = type;
     for (let index = 0; index < length; index++) {
       const code = text.charCodeAt(index);
-      // A line end in a text would let one answer forge the next (CVE-2025-67733).
+      // A line end in the text could forge the next reply (CVE-2025-67733).
       const isLineEnd = code === CARRIAGE_RETURN || code === LINE_FEED;
       buffer[at++] = isLineEnd ? SPACE : code > 0xff ? 0x3f : code;
     }
@@ -391,7 +389,7 @@ export class RespReply implements Reply {
   }
 }
 
-/** Redis cuts line ends off an error before it turns the others into spaces. */
+/** Redis trims trailing line ends from an error before it turns the others into spaces. */
 function lengthWithoutLineEnd(text: string): number {
   let length = text.length;
   while (length > 0) {
@@ -412,7 +410,7 @@ function countDigits(value: number): number {
   return digits;
 }
 
-/** Of a whole number above 0, so that they end before `end`. */
+/** Writes a positive integer so that its digits end at `end`. */
 function writeDigits(buffer: Buffer, end: number, value: number): void {
   let digit = end;
   let rest = value;

@@ -1,11 +1,11 @@
 /**
- * Splits a line people typed into arguments, by the rules of redis-cli and the server's inline requests:
+ * Splits an inline request into arguments, by the rules of redis-cli and the Redis server:
  *
- *   plain words      separated by blanks
- *   "double quotes"  \n \r \t \b \a \xHH and \ before any other character
+ *   plain words      separated by white space
+ *   "double quotes"  \n \r \t \b \a \xHH, and \ before any other character
  *   'single quotes'  only \' is special
  *
- * A quote may begin inside a word; a closing quote must be followed by a blank or the end.
+ * A quote may begin inside a word. A closing quote must be followed by white space or the end.
  */
 import type { Argv } from "./argv.ts";
 
@@ -14,9 +14,8 @@ const SINGLE_QUOTE = 0x27;
 const BACKSLASH = 0x5c;
 
 /**
- * Fills `argv` with the words of `buffer[start, end)`. Words of a line without quotes are ranges of `buffer`; others
- * get a buffer of their own, as what they mean differs from what was typed. False when a quote is not closed or
- * something clings to it.
+ * Fills `argv` with the words of `buffer[start, end)`. Without quotes they are ranges of `buffer`; otherwise they are
+ * unescaped into a new one. Returns false if a quote is unclosed or not followed by white space.
  */
 export function splitInline(buffer: Buffer, start: number, end: number, argv: Argv): boolean {
   for (let at = start; at < end; at++) {
@@ -41,7 +40,7 @@ function splitQuoted(
   line: { readonly start: number; readonly end: number },
   argv: Argv,
 ): boolean {
-  // What a word means is never longer than how it was typed.
+  // Unescaping never makes a word longer.
   const out = Buffer.allocUnsafe(line.end - line.start);
   argv.reset(out);
   const cursor = { at: line.start, length: 0 };
@@ -55,7 +54,7 @@ function splitQuoted(
 }
 
 interface Cursor {
-  /** Where reading goes on. */
+  /** The read position. */
   at: number;
   /** Bytes written. */
   length: number;
@@ -78,7 +77,7 @@ function readWord(buffer: Buffer, end: number, out: Buffer, cursor: Cursor): boo
   return true;
 }
 
-/** Reads up to and over the closing quote; false when there is none. */
+/** Consumes input through the closing quote. Returns false if there is none. */
 function readDoubleQuoted(buffer: Buffer, end: number, out: Buffer, cursor: Cursor): boolean {
   while (cursor.at < end) {
     const byte = buffer[cursor.at];
@@ -115,7 +114,7 @@ function readSingleQuoted(buffer: Buffer, end: number, out: Buffer, cursor: Curs
   return false;
 }
 
-/** The byte that the escape at `cursor` means; moves over it. At least one byte follows the backslash. */
+/** Consumes the escape at `cursor` and returns its byte. At least one byte must follow the backslash. */
 function readEscape(buffer: Buffer, end: number, cursor: Cursor): number {
   const code = buffer[cursor.at + 1];
   if (code === 0x78 && cursor.at + 3 < end) {
@@ -149,12 +148,12 @@ function hexValue(byte: number): number {
   return lower >= 0x61 && lower <= 0x66 ? lower - 0x57 : -1;
 }
 
-/** What may stand between words: space, \t \n \v \f \r. */
+/** Separators between words: space, \t \n \v \f \r. */
 function isBlank(byte: number): boolean {
   return byte === 0x20 || (byte >= 0x09 && byte <= 0x0d);
 }
 
-/** What ends a word. Redis leaves \v and \f in words, though it skips them between words. */
+/** Redis keeps \v and \f inside words, although it skips them between words. */
 function endsWord(byte: number): boolean {
   return byte === 0x20 || byte === 0x09 || byte === 0x0a || byte === 0x0d;
 }

@@ -1,6 +1,6 @@
 /**
- * How much of a request is believed before it is checked. Each limit ends a request with the error text Redis gives,
- * and each has a test that crosses it (test/engine/resp/decoder-limits.test.ts).
+ * Limits on requests. Exceeding one gives Redis's error text, and each has a test in
+ * test/engine/resp/decoder-limits.test.ts.
  */
 export interface DecoderLimits {
   /** Bytes of an inline request, or of a `*n` or `$n` line, without its line end. Redis: PROTO_INLINE_MAX_SIZE. */
@@ -14,16 +14,15 @@ export interface DecoderLimits {
   /** Bytes of one argument on a connection that has not authenticated (CVE-2021-32675). */
   unauthenticatedBulkBytesMax: number;
   /**
-   * Bytes of a request that are kept before the gate is asked. Smaller ones are always taken whole, so that what they
-   * are answered does not depend on how the network has cut them.
+   * Bytes of a request that are buffered before the gate is asked. Smaller requests are always read whole, so that
+   * their reply does not depend on how the network split them.
    */
   unjudgedBytesMax: number;
 }
 
 /**
- * What a listener starts with. `multibulkMax` is Redis' own number from before 7.0 (1024 * 1024): 7.0 raised it to
- * 2^31-1, which lets one request of empty arguments take 16 GiB of bookkeeping. A write has to fit in one log batch
- * anyway, so nothing that could succeed is refused.
+ * `multibulkMax` is Redis's limit from before 7.0. That version raised it to 2^31-1, which lets one request of empty
+ * arguments take 16 GiB of bookkeeping. A write must fit in one log batch anyway.
  */
 export const DEFAULT_LIMITS: Readonly<DecoderLimits> = {
   inlineBytesMax: 64 * 1024,
@@ -34,10 +33,7 @@ export const DEFAULT_LIMITS: Readonly<DecoderLimits> = {
   unjudgedBytesMax: 16 * 1024,
 };
 
-/**
- * For requests read back from the log: what was agreed once must decode for ever, whatever the limits were when it
- * came in.
- */
+/** For requests read from the log. A committed request must always decode, whatever the client limits are. */
 export const LOG_LIMITS: Readonly<DecoderLimits> = {
   inlineBytesMax: 64 * 1024,
   multibulkMax: 2 ** 31 - 1,

@@ -1,7 +1,7 @@
-/** Writes a request as RESP, for what comes in another form (inline) and goes to the log or to another node. */
+/** Encodes requests as RESP, for example an inline request that goes to the log or to another node. */
 import type { Argv } from "./argv.ts";
 
-/** The request as `*n $len arg ...`, in a buffer of its own. */
+/** Returns `*n $len arg ...` in a new buffer. */
 export function encodeMultibulk(argv: Argv): Buffer {
   let size = headerSize(argv.count);
   for (let index = 0; index < argv.count; index++) {
@@ -18,7 +18,7 @@ export function encodeMultibulk(argv: Argv): Buffer {
   return out;
 }
 
-/** The same for arguments that do not lie in one buffer. Strings are UTF-8. */
+/** Like `encodeMultibulk`, for separate arguments. Strings are encoded as UTF-8. */
 export function encodeRequest(words: readonly (string | Uint8Array)[]): Buffer {
   const lengths = words.map((word) => Buffer.byteLength(word));
   let size = headerSize(words.length);

@@ -8,15 +8,15 @@ export type ReplyValue =
       readonly kind: "status" | "error" | "integer" | "string" | "verbatim" | "other";
       /** Byte string. */
       readonly text: string;
-      /** Bytes that were passed over. */
+      /** Bytes skipped because of the limit. */
       readonly cutBytes: number;
     }
   | { readonly kind: "nil" }
   | {
       readonly kind: "list" | "map";
-      /** Of a map, keys and values in turn. */
+      /** For a map, alternating keys and values. */
       readonly items: readonly ReplyValue[];
-      /** Elements that were passed over. */
+      /** Elements skipped because of the limit. */
       readonly cutItems: number;
     };
 
@@ -29,7 +29,7 @@ interface Frame {
 
 interface Bulk {
   readonly kind: "string" | "verbatim" | "error";
-  /** With the line end behind it. */
+  /** Remaining bytes, including the line end. */
   left: number;
   text: string;
   readonly sizeBytes: number;
@@ -48,7 +48,7 @@ const BULK_KINDS: Readonly<Record<string, Bulk["kind"]>> = {
   "=": "verbatim",
   "!": "error",
 };
-/** Elements for each that is counted. */
+/** The kind of each aggregate, and its elements per counted item. */
 const FRAME_KINDS: Readonly<Record<string, readonly [kind: Frame["kind"], elements: number]>> = {
   "*": ["list", 1],
   "~": ["list", 1],
@@ -57,13 +57,13 @@ const FRAME_KINDS: Readonly<Record<string, readonly [kind: Frame["kind"], elemen
 };
 const LINE_FEED = 0x0a;
 const LINE_END_BYTES = 2;
-/** What an element takes at least of what may be kept. */
+/** The minimum that an element counts against the limit. */
 const ELEMENT_BYTES = 8;
 
-/** `end` is the offset behind the reply in the bytes that are being fed. */
+/** `end` is the offset after the reply in the bytes being fed. */
 export type OnReply = (reply: ReplyValue, end: number) => void;
 
-/** Sees the first line of each value, split behind its type byte, and the number of enclosing values. It throws to reject the value. */
+/** Gets each value's type byte, the rest of its first line, and its nesting depth. It throws to reject the value. */
 export type CheckLine = (sign: string, text: string, depth: number) => void;
 
 export class ReplyReader {
@@ -72,7 +72,7 @@ export class ReplyReader {
   #complete: ReplyValue | null = null;
   readonly #keptBytesMax: number;
   #keptBytes = 0;
-  /** A line whose end has not come yet. */
+  /** The incomplete current line. */
   #line = "";
   #bulk: Bulk | null = null;
   readonly #frames: Frame[] = [];

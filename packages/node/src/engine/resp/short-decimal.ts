@@ -1,8 +1,11 @@
-/** Doubles as Redis prints them from 7.2 on: the shortest digits that mean the number, and an exponent only where there would be many zeros. */
+/**
+ * Doubles as Redis prints them from 7.2 on: the shortest digits that round-trip, with an exponent only in place of many
+ * zeros.
+ */
 
-/** Whole numbers have up to so many zeros behind their digits. */
+/** Trailing zeros that an integer may have without an exponent. */
 const ZEROS_MAX = 7;
-/** Fractions below 0.001 have so few places, or an exponent. */
+/** Decimal places that a number below 0.001 may have without an exponent. */
 const PLACES_MAX = 6;
 const SMALL_EXPONENT = 4;
 

@@ -1,4 +1,4 @@
-/** An answer nobody hears: what a write says on the nodes that do not hold its client. */
+/** Discards the reply of a write on the nodes that do not hold its client. */
 import type { Reply } from "./reply.ts";
 import { REDIS_7_0 } from "./redis-versions.ts";
 

@@ -44,7 +44,7 @@ export class ArgumentReader {
     return this.#words[this.#at++];
   }
 
-  /** In uppercase. */
+  /** The next argument in upper case. */
   keyword(what: string): string {
     return keywordOf(this.text(what));
   }
@@ -65,7 +65,7 @@ export class ArgumentReader {
     return wholeNumberOf(this.text(what), what);
   }
 
-  /** Finite and not negative. */
+  /** Reads a finite, non-negative number. */
   number(what: string): number {
     const text = this.text(what);
     const number = numberOf(text);

@@ -7,13 +7,13 @@ import { quoted, SearchError, unsupported } from "./errors.ts";
 import type { IndexDefinition, IndexField, VectorField } from "./index-definition.ts";
 import { foldCase } from "./terms.ts";
 
-/** Of all arguments together, each counted with one more byte. */
+/** The total size of the arguments, counting one extra byte for each. */
 export const DEFINITION_BYTES_MAX: number = 64 * 1024;
 export const FIELDS_MAX = 256;
 export const PREFIXES_MAX = 64;
 export const DIMENSIONS_MAX = 32_768;
 
-/** They save memory in Redis, or concern ranking and highlighting. */
+/** In Redis these flags save memory, or affect ranking and highlighting. */
 const IGNORED_INDEX_FLAGS = new Set(["MAXTEXTFIELDS", "NOOFFSETS", "NOHL", "NOFIELDS", "NOFREQS"]);
 const UNSUPPORTED_INDEX_OPTIONS = new Set([
   "FILTER",
@@ -128,7 +128,7 @@ function readField(reader: ArgumentReader, keyType: IndexDefinition["keyType"]):
   return { ...base, type: "NUMERIC" };
 }
 
-/** Tells a field that is named "weight" or "separator" from the option. */
+/** Distinguishes a field named "weight" or "separator" from the option. */
 function startsField(reader: ArgumentReader): boolean {
   const second = reader.peek(1);
   const hasValue = ["WEIGHT", "SEPARATOR"].includes(reader.peek());

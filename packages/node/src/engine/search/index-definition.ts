@@ -43,7 +43,7 @@ export interface VectorField extends FieldBase {
   readonly type: "VECTOR";
   /** FLAT is exact. HNSW is approximate in a large index. */
   readonly algorithm: "FLAT" | "HNSW";
-  /** Of blobs in hashes and queries. The index keeps 32-bit floats. */
+  /** The type of blobs in hashes and queries. The index keeps 32-bit floats. */
   readonly dataType: "FLOAT32" | "FLOAT64";
   readonly dimensions: number;
   readonly metric: DistanceMetric;

@@ -19,11 +19,11 @@ import type { NearestQuery, Query, TermMatch, VectorQuery } from "./query.ts";
 import { QueryScanner, unescaped, WORD } from "./query-scanner.ts";
 import { foldCase, normalTag, stopWordsOf, vectorOfBlob, wordsOf } from "./terms.ts";
 
-/** Of brackets, negations and field names around a clause. */
+/** Maximum nesting of brackets, negations and field names around a clause. */
 export const QUERY_DEPTH_MAX = 256;
-/** Words, tags and ranges. A word counts once for each field that it is searched in. */
+/** Maximum words, tags and ranges. A word counts once for each field that it is searched in. */
 export const QUERY_TERMS_MAX = 65_536;
-/** Of KNN, and of the offset and count of LIMIT together. */
+/** Limits the count of KNN, and the offset plus count of LIMIT. */
 export const RESULTS_MAX = 1_000_000;
 
 export interface ParsedQuery {
@@ -31,7 +31,7 @@ export interface ParsedQuery {
   readonly nearest: NearestQuery | null;
   /** The names under which the query yields distances. */
   readonly distanceNames: readonly string[];
-  /** What counts toward `QUERY_TERMS_MAX` and `QUERY_BYTES_MAX`. */
+  /** The amounts counted against `QUERY_TERMS_MAX` and `QUERY_BYTES_MAX`. */
   readonly termCount: number;
   readonly bytes: number;
 }
@@ -48,7 +48,7 @@ const IS_MISSING = /ismissing\s*\(/iy;
 const VECTOR_RANGE = /vector_range\b/iy;
 const COMPARISON = /[=!]=|[<>]=?/y;
 const TAG_PIECE = /(?:[!-)+-[\]-{~-\u00ff]|\\[^])+/y;
-/** They tune how Redis finds or ranks results. */
+/** These attributes only tune how Redis finds or ranks results. */
 const IGNORED_VECTOR_ATTRIBUTES = new Set([
   "EPSILON",
   "HYBRID_POLICY",
@@ -103,7 +103,7 @@ class QueryParser {
     };
   }
 
-  /** The first character of what follows the separators. */
+  /** Skips separators and returns the next character. */
   #next(): string {
     this.#scanner.match(SEPARATORS);
     return this.#scanner.peek();
@@ -264,7 +264,7 @@ class QueryParser {
     return this.#counted({ kind: "term", field, term, match });
   }
 
-  /** With its escapes, and with one space for each run of whitespace inside it. */
+  /** Reads an unquoted tag, keeping its escapes and collapsing each run of white space to one space. */
   #bareTag(): string {
     const scanner = this.#scanner;
     const pieces: string[] = [];
@@ -354,7 +354,7 @@ class QueryParser {
     return query;
   }
 
-  /** Adds those that follow, by their uppercase names. It leaves the arrow of KNN alone. */
+  /** Adds any attributes that follow, by their upper-case names. It does not consume the arrow of KNN. */
   #readAttributes(attributes: Map<string, string>): void {
     const scanner = this.#scanner;
     const start = scanner.at;

@@ -2,7 +2,7 @@
 import { numberOf } from "./argument-reader.ts";
 import { quoted, SearchError } from "./errors.ts";
 
-/** Of the query together with each use of a parameter. */
+/** Limits the query together with each use of a parameter. */
 export const QUERY_BYTES_MAX: number = 1024 * 1024;
 
 /** The same bytes that make up a word of a document. */
@@ -17,7 +17,7 @@ export function unescaped(text: string): string {
 /** Methods that read something skip the whitespace before it, unless they say otherwise. They throw `SearchError`. */
 export class QueryScanner {
   at = 0;
-  /** What counts toward `QUERY_BYTES_MAX`. */
+  /** The amount counted against `QUERY_BYTES_MAX`. */
   bytes = 0;
   readonly #text: string;
   readonly #parameters: ReadonlyMap<string, string>;
@@ -64,7 +64,7 @@ export class QueryScanner {
     return pattern.test(this.#text);
   }
 
-  /** Without its escapes. `what` is for the error. */
+  /** Reads and unescapes a word. `what` names it in the error. */
   word(what: string): string {
     this.peek();
     const word = this.match(WORD);
@@ -72,7 +72,7 @@ export class QueryScanner {
     return unescaped(word);
   }
 
-  /** What stands between two quotes, with its escapes; null if no quote is next. Does not skip whitespace. */
+  /** The text between two quotes, with its escapes; null if no quote is next. Does not skip whitespace. */
   string(): string | null {
     const text = this.#text;
     const quote = text.charAt(this.at);
@@ -104,7 +104,7 @@ export class QueryScanner {
     return value + unescaped(rest);
   }
 
-  /** It may be infinite. A parameter may have a sign before it. */
+  /** Reads a number, which may be infinite. A parameter may be preceded by a sign. */
   number(): number {
     const sign = this.accept("-") ? -1 : 1;
     if (sign === 1) this.accept("+");

@@ -23,7 +23,7 @@ export interface ParsedSearch {
   readonly query: ParsedQuery;
   /** False: the reply has only keys. */
   readonly hasContent: boolean;
-  /** What RETURN names, by the name that it has in the reply. Null: the whole document. */
+  /** The fields of RETURN, by their name in the reply. Null returns the whole document. */
   readonly returned: ReadonlyMap<string, string> | null;
 }
 

@@ -28,7 +28,7 @@ export function foldCase(text: string): string {
   return Buffer.from(bytes.toString().toLowerCase().replaceAll("ς", "σ")).toString("latin1");
 }
 
-/** In their order, in lowercase and without stop words. */
+/** The words of a text in order, in lower case and without stop words. */
 export function wordsOf(text: string, stopWords: ReadonlySet<string>): string[] {
   const words: string[] = [];
   for (const word of foldCase(text).match(WORD) ?? []) {

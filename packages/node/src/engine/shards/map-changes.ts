@@ -50,21 +50,21 @@ export interface GroupReport {
   /** Null and empty for a group that has never been a shard. */
   readonly lineage: string | null;
   readonly owned: SlotRanges;
-  /** Absent below feature level 11, of the group or of the first shard. Such a group cannot take part in a repair. */
+  /** Absent if the group or the first shard is below feature level 11. Such a group cannot take part in a repair. */
   readonly status?: GroupStatus;
 }
 
 export interface GroupStatus {
   readonly level: number;
-  /** It was recovered or restored, and its slots are not settled yet. */
+  /** The group was recovered or restored, and its slots are not settled yet. */
   readonly isRestored: boolean;
   /** Null for a group that has never been a shard. */
   readonly known: MapKnowledge | null;
-  /** Null unless it takes part in a repair. */
+  /** Null unless the group takes part in a repair. */
   readonly claims: SlotClaims | null;
 }
 
-/** Names in one invitation, and members of one shard. */
+/** Limits the names in one invitation, and the members of one shard. */
 export const SHARD_NAMES_MAX = 64;
 
 const MOVING = "ERR slots are being moved; wait for that, or run FERRITE.SHARD CANCEL";
@@ -92,7 +92,7 @@ export function restoredMap(map: SlotMap, first: GroupReport): SlotMap {
   const shards = map.shards.map((shard) => {
     if (shard.id === FIRST_SHARD) return { ...shard, clusterId, members, membersIndex, slots };
     const invited = [...new Set([...shard.invited, ...shard.members.map(({ name }) => name)])];
-    // Its own log is ahead of the map if it was copied during one of its moves.
+    // The first shard's log is ahead of the map if it was backed up during one of its moves.
     const given = withoutSlots(map.shards[0].slots, slots);
     const taken = map.moves.at(0)?.to === shard.id ? given : [];
     const own = joinSlots(withoutSlots(shard.slots, slots), taken);
@@ -100,7 +100,7 @@ export function restoredMap(map: SlotMap, first: GroupReport): SlotMap {
   });
   const restored = revised(map, { shards, moves: [], isCancelling: false });
   if (first.status === undefined) return restored;
-  // Any of them may have moved slots since, and only their own logs can tell.
+  // Any shard may have moved slots since the backup, which only its own log records.
   const mayOwn = ({ id }: Shard): boolean => {
     const { clusterId: before, repair, slots: owned } = shardOf(map, id)!;
     return before !== null || repair !== undefined || owned.length > 0;
@@ -138,7 +138,7 @@ function withStatus(map: SlotMap, shard: Shard, { level, claims }: GroupStatus):
   return claims === null ? next : withClaims(next, shard.id, claims);
 }
 
-/** A group with a past, or one that replaces a group with slots, begins a repair or takes part in the current one. */
+/** A group that has been a shard before, or that replaces one with slots, begins a repair or joins the current one. */
 function withJoined(
   map: SlotMap,
   { level: _before, ...shard }: Shard,
@@ -157,7 +157,7 @@ function withJoined(
   const joined = withShard(map, { ...shard, level: status.level });
   const isNew = status.known === null && shard.slots.length === 0 && shard.repair === undefined;
   if (isNew && moveOf(map, id) === undefined) return joined;
-  // An intact log wins against the map, so the shards that the map names instead must give its slots up.
+  // An intact log overrides the map, so the shards to which the map assigns its slots must give them up.
   const rivals = status.isRestored
     ? []
     : map.shards.filter(({ slots }) => commonSlots(slots, owned).length > 0);
@@ -210,7 +210,7 @@ function joinRefusal(
   return null;
 }
 
-/** Without a repair, a group can take a shard's place only if it has exactly that shard's slots. */
+/** Without a repair, a group can replace a shard only if it has exactly that shard's slots. */
 function slotsRefusal(map: SlotMap, { id, slots }: Shard, group: GroupReport): string | null {
   if (moveOf(map, id) !== undefined) {
     return `ERR shard ${id} cannot be replaced during its move; cancel the move or restore all shards`;
@@ -267,7 +267,7 @@ function withInvitation(map: SlotMap, id: number, names: readonly string[]): Slo
   return nameConflict(map, id, names) ?? withShard(map, { ...shard, invited: names });
 }
 
-/** The `shards` setting asks for this many shards. */
+/** Whether to divide the slots now, because the `shards` setting has risen to `count`. */
 export function isDeclarationDue(map: SlotMap, count: number): boolean {
   const joined = joinedShards(map).length;
   return count > map.declaredCount && joined >= count && map.moves.length === 0 && isSettled(map);

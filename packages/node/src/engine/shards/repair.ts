@@ -55,7 +55,7 @@ export function withRepair(map: SlotMap, participants: readonly number[], cause:
   });
 }
 
-/** The shard owes new claims. */
+/** Marks the shard as a participant that must report new claims. */
 export function asParticipant(map: SlotMap, shard: Shard, hasRejoined: boolean): Shard {
   const id = `${map.shards[0].clusterId}:${map.revision}`;
   return { ...shard, repair: { id, hasRejoined, claims: null } };
@@ -99,7 +99,7 @@ export function waitsOnlyForEmptyShards(map: SlotMap): boolean {
   );
 }
 
-/** Ends such a repair. The empty shards stay invited. */
+/** Ends a repair that waits only for empty shards. They stay invited. */
 export function withoutEmptyParticipants(map: SlotMap): SlotMap {
   if (!waitsOnlyForEmptyShards(map)) return map;
   const silent = silentShards(map);
@@ -131,11 +131,11 @@ export function withAcceptedLoss(map: SlotMap, revision: number): SlotMap | stri
 
 /** A higher rank wins a slot whatever the epochs are. */
 const Rank = {
-  /** What a restored shard owns, and any shard's copies. */
+  /** A restored shard's slots, and any shard's copies. */
   Doubtful: 0,
-  /** What the map says of a shard that has not reported. It only routes requests until the shard does. */
+  /** The map's slots for a shard that has not reported. They only route requests until it does. */
   Presumed: 1,
-  /** What a shard with an intact log owns. */
+  /** The slots of a shard with an intact log. */
   Intact: 2,
   /** Two intact logs overlap only if a repair has ended without one of them. That one then has the original keys. */
   Returned: 3,

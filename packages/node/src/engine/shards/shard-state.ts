@@ -1,4 +1,4 @@
-/** What a Raft group's log says about its place in a sharded cluster. Only apply changes it. DESIGN.md describes a move. */
+/** A Raft group's replicated state as a shard. Only apply changes it. DESIGN.md describes a move. */
 import { FIRST_SHARD, hasEnded, type SlotClaims, type SlotMap } from "./slot-map.ts";
 import { isSlotRanges, SLOT_COUNT, slotOf, type SlotRanges } from "./slots.ts";
 
@@ -15,7 +15,7 @@ export const SlotState = {
 } as const;
 export type SlotState = (typeof SlotState)[keyof typeof SlotState];
 
-/** One try at a move. `attempt` is the index of the entry with which the source began it. */
+/** One attempt at a move. `attempt` is the index of the entry with which the source began it. */
 export interface MoveAttempt {
   readonly moveId: number;
   readonly attempt: number;
@@ -64,7 +64,10 @@ export interface ShardRecord {
   readonly definitionsRevision: number;
   /** On a further shard, the revision of the first shard's settings that it has copied. It is absent before the first copy. */
   readonly settingsRevision?: number;
-  /** On a further shard, the index at which it learned that it was removed or replaced. It is absent while it is a part of the cluster. */
+  /**
+   * On a further shard, the index at which it learned that it was removed or replaced. Absent while it is part of the
+   * cluster.
+   */
   readonly excludedIndex?: number;
   /** On the first shard, present once another shard may have a rule for isolation that differs from `refuse`. */
   readonly strictRule?: StrictRule;
@@ -87,7 +90,7 @@ export interface ShardRecord {
 /** What `ownerOf` returns for a slot that no shard is known to serve. */
 export const NO_OWNER = -1;
 
-/** What commands may ask. In an unsharded cluster every slot is owned. */
+/** The read-only view for commands. In an unsharded cluster every slot is owned. */
 export interface SlotOwnership {
   readonly isSharded: boolean;
   /** Users, function libraries and index definitions are copies of the first shard's. */
@@ -105,7 +108,7 @@ export interface SlotOwnership {
 export class ShardState implements SlotOwnership {
   isSharded = false;
   hasHiddenKeys = false;
-  /** On the node that copies slots: is told of every key in them that may have changed. It never affects apply. */
+  /** Set on the node that copies slots, and called for every key in them that may have changed. It never affects apply. */
   onCopiedKeyChanged: ((key: string) => void) | null = null;
   #record: ShardRecord | null = null;
   #states = new Uint8Array(0);
@@ -207,7 +210,7 @@ export function claimsOf({
   };
 }
 
-/** Keys of the slots that it has given away are being deleted. */
+/** Call when the deletion of the given-away slots' keys begins. */
 export function withoutIntactCopy(outgoing: OutgoingMove | null): OutgoingMove | null {
   if (outgoing?.intactEpoch === undefined) return outgoing;
   const { intactEpoch: _epoch, ...rest } = outgoing;

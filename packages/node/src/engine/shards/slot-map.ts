@@ -20,12 +20,15 @@ export interface ShardMember {
 
 export interface Shard {
   readonly id: number;
-  /** Of its Raft group. Null until the group has joined, and again after the first shard was restored from a backup. */
+  /**
+   * The cluster ID of its Raft group. Null until the group has joined, and again after the first shard was restored
+   * from a backup.
+   */
   readonly clusterId: string | null;
   readonly members: readonly ShardMember[];
   /** The index in the shard's log at which it had these members. */
   readonly membersIndex: number;
-  /** Names of nodes that may bring a group as this shard. */
+  /** Names of the nodes whose group may join as this shard. */
   readonly invited: readonly string[];
   readonly slots: SlotRanges;
   /** It is removed from the map once its slots have moved. */
@@ -98,7 +101,7 @@ export interface SlotMap {
   readonly removed: readonly string[];
 }
 
-/** What an operator can ask for. */
+/** A change that an operator can request. */
 export type ShardChange =
   /** Invites a group, by the names of its nodes. The first invitation makes an unsharded cluster the first shard. */
   | { readonly kind: "add"; readonly id: number; readonly names: readonly string[] }
@@ -161,10 +164,10 @@ export function withShard(map: SlotMap, shard: Shard): SlotMap {
   return revised(map, { shards: [...others, shard].toSorted((one, other) => one.id - other.id) });
 }
 
-/** Only so many removed groups are remembered. */
+/** The number of removed groups that are remembered. */
 const REMOVED_MAX = 256;
 
-/** Their groups cannot join again. */
+/** Removes the shards, whose groups cannot join again. */
 export function withoutShards(map: SlotMap, left: readonly Shard[]): SlotMap {
   const removed = [...map.removed, ...left.flatMap(({ clusterId }) => clusterId ?? [])];
   const shards = map.shards.filter((shard) => !left.includes(shard));

@@ -1,26 +1,26 @@
-/** What is looked for, as numbers of 8 bits that are multiplied with the codes of vectors. */
+/** A query quantized to 8-bit integers, which are multiplied with the codes of vectors. */
 import type { CompactVector } from "./compact-vector.ts";
 
 const NUMBER_MAX = 127;
-/** The codes themselves are multiplied, without the 15 that each level lies below twice its code. */
+/** A level is 2 * code - 15. The kernel multiplies codes and corrects for this offset afterwards. */
 const LEVEL_OFFSET = 15;
 
 export class CompactQuery {
   readonly numbers: Int8Array;
-  /** What the doubled product with the codes has too much. */
+  /** Subtracted from twice the product with the codes. */
   offset = 0;
-  /** Makes similarities of what is found; the order is the same without it. */
+  /** Converts scores to similarities. It does not affect their order. */
   factor = 0;
-  /** Between what is looked for and these numbers, at most. */
+  /** An upper bound on the angle between the query and its quantized form. */
   errorAngle = 0;
-  /** Of what is found the very nearest alone matters. */
+  /** Only the single nearest result matters. */
   wantsBest = false;
 
   constructor(dimensions: number) {
     this.numbers = new Int8Array(dimensions);
   }
 
-  /** @param numbers of length 1 */
+  /** @param numbers a unit vector */
   write(numbers: Float64Array): void {
     let largest = 0;
     for (let dimension = 0; dimension < numbers.length; dimension++) {
@@ -31,7 +31,7 @@ export class CompactQuery {
     let sum = 0;
     let squares = 0;
     for (let dimension = 0; dimension < this.numbers.length; dimension++) {
-      // Math.round asks of each whether it goes up, which no processor can guess.
+      // `Math.round` has a branch that the CPU cannot predict.
       const number = Math.floor(numbers[dimension] * steps + 0.5) | 0;
       this.numbers[dimension] = number;
       sum += number;
@@ -42,7 +42,7 @@ export class CompactQuery {
     this.errorAngle = Math.asin(Math.sqrt(this.numbers.length) / 2 / steps);
   }
 
-  /** Looks for what is near a vector that is there in its compact form only. */
+  /** Uses a compact vector as the query. */
   repeat(vector: CompactVector): void {
     let sum = 0;
     for (let dimension = 0; dimension < this.numbers.length; dimension++) {

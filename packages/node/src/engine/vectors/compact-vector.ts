@@ -1,9 +1,9 @@
-/** One vector in its compact form (row-form.ts), on its way into a store. */
+/** Scratch space for one vector in its compact form (row-form.ts). */
 import { BLOCK_BYTES, type RowForm } from "./row-form.ts";
 
 /**
- * Between two codes, when the numbers of a vector of length 1 and n dimensions are spread like a bell of width 1/sqrt(n): with
- * this step 16 levels lose least.
+ * The quantization step, in standard deviations, that minimizes the error of 16 levels. The components of a rotated
+ * unit vector are roughly normal, with deviation 1/sqrt(n).
  */
 export const CODE_STEP = 0.3352;
 const CODE_MAX = 15;
@@ -21,7 +21,7 @@ export class CompactVector {
     this.#codes = new Uint8Array(this.words.buffer);
   }
 
-  /** @param numbers of length 1, evenly spread by a `Rotation` */
+  /** @param numbers a unit vector after `Rotation` */
   write(numbers: Float64Array): void {
     const { form } = this;
     const steps = Math.sqrt(form.dimensions) / CODE_STEP;
@@ -43,7 +43,7 @@ export class CompactVector {
     this.floats[form.slackAt] = Math.sqrt(Math.max(0, squares / (product * product) - 1));
   }
 
-  /** From -15 to 15, odd. */
+  /** An odd number from -15 to 15. */
   level(dimension: number): number {
     return 2 * ((this.#codes[byteOf(dimension)] >> shiftOf(dimension)) & CODE_MAX) - CODE_MAX;
   }

@@ -1,9 +1,9 @@
-/** Which vectors of a graph each one is linked to, and how many link to it. */
+/** The outgoing links of each vector in a graph, and the counts of incoming links. */
 import type { GraphRows } from "./graph-rows.ts";
 
-/** With these, rows of the usual 384, 768 and 1536 dimensions begin where the processor's lines of 64 bytes do. */
+/** With this many links, rows of 384, 768 and 1,536 dimensions are aligned to 64-byte cache lines. */
 export const LINKS_MAX = 28;
-/** From here on nobody counts. */
+/** The incoming count saturates at this value. */
 const INCOMING_MANY = 255;
 
 export class GraphLinks {
@@ -17,12 +17,12 @@ export class GraphLinks {
     return this.#rows.memory.words[this.start(slot) - 1];
   }
 
-  /** Where the links begin in the words of the memory; their count stands before them. */
+  /** The word index of the first link. The count is in the preceding word. */
   start(slot: number): number {
     return this.#rows.wordOf(slot) + this.#rows.form.words;
   }
 
-  /** Seen where they are: gone with the next change. */
+  /** A view, valid until the next change. */
   of(slot: number): Uint32Array {
     const start = this.start(slot);
     return this.#rows.memory.words.subarray(start, start + this.count(slot));
@@ -38,7 +38,7 @@ export class GraphLinks {
     return false;
   }
 
-  /** Anybody links to it. */
+  /** Whether the slot has an incoming link. */
   isLinked(slot: number): boolean {
     return this.#rows.incoming[slot] > 0;
   }

@@ -1,18 +1,24 @@
 /**
- * Looks for the vectors of a graph, one after the other, and makes a way to each that is not found. Links go to near ones, so nothing
- * may lead from one crowd to another, as from the prompts of one template to those of the next; and what was found when it came
- * can be hidden by what came later.
+ * Searches for each vector of a graph in turn, and adds links to those that are not found. Links connect near vectors,
+ * so clusters (such as prompts from different templates) can be disconnected, and later inserts can hide earlier
+ * vectors.
  */
 import { CompactVector } from "./compact-vector.ts";
 import { type GraphLinks, LINKS_MAX } from "./graph-links.ts";
 import { type GraphRows, LIVING } from "./graph-rows.ts";
 import type { GraphSearch } from "./graph-search.ts";
 
-/** For each vector that comes or goes so many are looked for: more than one to get round, and a graph that does not change comes to rest. */
+/**
+ * Rows reviewed per insert or removal. More than one, so that the review completes its rounds; an unchanged graph needs
+ * no work.
+ */
 const ROWS_PER_CHANGE = 2;
-/** What a search holds, and a second one where the first has failed. Less than a query does, which is only near the vector and has to find it as well. */
+/**
+ * Beam widths of the first attempt and the retry. They are smaller than a query's, which is only near the vector and
+ * must find it too.
+ */
 const HELD: readonly number[] = [12, 32];
-/** So many of those at which the search has ended get a link to it. */
+/** This many of the search's results get a link to the missed vector. */
 const WAYS = 2;
 
 export class GraphReview {
@@ -34,7 +40,7 @@ export class GraphReview {
     this.#dueCount = Math.min(this.#dueCount + ROWS_PER_CHANGE, this.#rows.end);
   }
 
-  /** Looks at so many rows at most. False: nothing is to be done. */
+  /** Reviews at most `rowCount` rows. Returns false if there was nothing to do. */
   step(rowCount: number): boolean {
     const count = Math.min(rowCount, this.#dueCount);
     this.#dueCount -= count;
@@ -51,7 +57,7 @@ export class GraphReview {
     else this.#search.strays.add(slot);
   }
 
-  /** False: it is not found, and none of those that are has room for a link. */
+  /** Returns false if the vector is not found and no result has room for a link to it. */
   #leadTo(slot: number, held: number): boolean {
     const { items, size } = this.#search.glance(this.#vector, held);
     const ends = items.subarray(0, size);

@@ -1,16 +1,16 @@
-/** The vectors of a graph, with room for links behind each, and the slots that have become free. */
+/** The rows of a graph, each a vector followed by its links, and the free slots. */
 import type { CompactVector } from "./compact-vector.ts";
 import { ROWS_AT } from "./memory-map.ts";
 import { type RowForm, WORD_BYTES } from "./row-form.ts";
 import { similarityKernel } from "./similarity-kernel.ts";
 import { VectorMemory } from "./vector-memory.ts";
 
-/** Has no links: a search that comes by an old one goes no further. */
+/** A free row has no links, so a search that follows a stale link stops there. */
 export const FREE = 0;
 export const LIVING = 1;
-/** Searches pass through it, but do not find it. */
+/** Searches traverse a removed row but do not return it. */
 export const REMOVED = 2;
-/** Removed, and links to it are being replaced. */
+/** Removed, and the links to it are being replaced. */
 export const LEAVING = 3;
 
 const ROWS_FIRST = 256;
@@ -19,11 +19,11 @@ const GROWTH = 1 / 16;
 export class GraphRows {
   readonly form: RowForm;
   readonly memory: VectorMemory = new VectorMemory(similarityKernel());
-  /** One of the four above for each slot. */
+  /** The state of each slot. */
   states: Uint8Array = new Uint8Array(ROWS_FIRST);
-  /** How many links lead to each slot; `GraphLinks` counts. */
+  /** The incoming link count of each slot, maintained by `GraphLinks`. */
   incoming: Uint8Array = new Uint8Array(ROWS_FIRST);
-  /** Slots from here on were never used. */
+  /** Slots from this one on have never been used. */
   end = 0;
   readonly #words: number;
   readonly #free: number[] = [];
@@ -38,7 +38,7 @@ export class GraphRows {
     return this.memory.usedBytes + this.states.byteLength + this.incoming.byteLength;
   }
 
-  /** Makes room for one more. False: it is more than can be addressed. */
+  /** Makes room for one more row. Returns false if the address space is full. */
   reserve(): boolean {
     if (this.#free.length > 0) return true;
     if (this.end === this.states.length) {
@@ -48,7 +48,7 @@ export class GraphRows {
     return this.memory.reserve(this.end + 1, this.#words);
   }
 
-  /** After `reserve`. It has no links yet. */
+  /** Adds a row without links. Call `reserve` first. */
   take(id: number, vector: CompactVector): number {
     const slot = this.#free.pop() ?? this.end++;
     const row = this.wordOf(slot);
@@ -94,7 +94,7 @@ export class GraphRows {
     return this.memory.floats[this.wordOf(slot) + this.form.slackAt];
   }
 
-  /** For another vector with the same codes that lies farther from them. */
+  /** Widens the row's slack for another vector with the same codes, if that is farther from them. */
   widen(slot: number, vector: CompactVector): void {
     const { scaleAt, slackAt } = this.form;
     if (vector.floats[slackAt] <= this.slackOf(slot)) return;
@@ -102,7 +102,7 @@ export class GraphRows {
     this.memory.floats[this.wordOf(slot) + slackAt] = vector.floats[slackAt]!;
   }
 
-  /** Where the row begins in `memory.words`. */
+  /** The row's start in `memory.words`. */
   wordOf(slot: number): number {
     return ROWS_AT / WORD_BYTES + slot * this.#words;
   }

@@ -1,6 +1,6 @@
 /**
- * Finds what is near in a graph: by landmarks the region, then along the links. Landmarks are one in 128 of the vectors, in a
- * collection of their own, which becomes a graph with landmarks itself when it is large.
+ * Searches a graph: landmarks locate the region, and a walk follows the links from there. One vector in 128 is a
+ * landmark. Landmarks have their own collection, which becomes a graph with landmarks when it is large.
  */
 import { CompactQuery } from "./compact-query.ts";
 import type { CompactVector } from "./compact-vector.ts";
@@ -11,32 +11,32 @@ import { NOWHERE } from "./id-table.ts";
 import { mixedNumber } from "./mixed-number.ts";
 import { NearestFew } from "./nearest-few.ts";
 
-/** A few vectors of a graph, by which the way into it is found. */
+/** The entry points of a graph. */
 export interface Landmarks {
   readonly size: number;
   readonly usedBytes: number;
   add(id: number, vector: CompactVector): void;
   remove(id: number): boolean;
-  /** `held`: how many of the best a walk holds, where they are a graph. */
+  /** `held` is the beam width if the landmarks form a graph. */
   nearest(query: CompactQuery, found: NearestFew, held: number): void;
   work(): boolean;
   review(): boolean;
 }
 
 const LANDMARK_SHARE = 128;
-/** Landmarks that a search begins at. */
+/** The number of landmarks at which a search starts. */
 const ENTRIES = 4;
-/** A search holds so many of the best while it goes on: with more it misses less, and takes longer. */
+/** The beam width (HNSW's ef). A larger one misses less and takes longer. */
 const HELD_MIN = 192;
-/** The same where the walk ends once the best is far ahead: only those that find nothing near go so far. */
+/** The beam width for a single nearest result. Such walks stop early, so only queries with no near match use all of it. */
 const HELD_FOR_BEST = 320;
-/** The same for the neighbours of a new vector. */
+/** The beam width for finding a new vector's neighbours. */
 const HELD_LINKING = 72;
-/** The same among landmarks, of which near ones do as well as the nearest. */
+/** The beam width among landmarks, where any near one will do. */
 const HELD_LANDMARKS = 16;
 
 export class GraphSearch {
-  /** Slots to which no way could be made: each query looks at them. */
+  /** Slots that could not be made reachable. Every query scores them. */
   readonly strays: Set<number> = new Set();
   readonly #rows: GraphRows;
   readonly #landmarks: Landmarks;
@@ -56,13 +56,13 @@ export class GraphSearch {
     return this.#walk.usedBytes + this.#landmarks.usedBytes;
   }
 
-  /** Which vectors are landmarks follows from their ids, so that all nodes have the same. */
+  /** Landmarks are chosen by ID, so that the choice is deterministic. */
   add(id: number, slot: number, vector: CompactVector): void {
     const isLandmark = mixedNumber(id) % LANDMARK_SHARE === 0 || this.#landmarks.size === 0;
     if (isLandmark) this.#landmarks.add(slot, vector);
   }
 
-  /** @param vector is written over */
+  /** @param vector scratch space, which is overwritten */
   remove(slot: number, vector: CompactVector): void {
     this.strays.delete(slot);
     this.#landmarks.remove(slot);
@@ -73,7 +73,7 @@ export class GraphSearch {
     this.#landmarks.add(other, vector);
   }
 
-  /** Slots, best first, with similarities as the query has them. They last until the next search. */
+  /** Slots, best first, with unscaled scores. The result is valid until the next search. */
   nearest(
     query: CompactQuery,
     count: number,
@@ -84,7 +84,7 @@ export class GraphSearch {
     return near.sort();
   }
 
-  /** What a new vector may be linked with, with true similarities. */
+  /** Link candidates for a new vector, with scaled similarities. */
   nearVector(vector: CompactVector): NearestFew {
     this.#query.repeat(vector);
     const near = this.#search(this.#query, HELD_LINKING, HELD_LINKING).sort();
@@ -92,7 +92,7 @@ export class GraphSearch {
     return near;
   }
 
-  /** Where a short search for a vector ends. */
+  /** The results of a short search for the vector. */
   glance(vector: CompactVector, held: number): NearestFew {
     this.#query.repeat(vector);
     return this.#search(this.#query, held, held).sort();

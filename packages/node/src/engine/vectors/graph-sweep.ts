@@ -1,30 +1,33 @@
 /**
- * Takes removed vectors out of a graph. They stay as passages until there are many; then a sweep over all rows, in small steps,
- * leads links that end at them on to their neighbours. After it nothing links to them, and their slots are free.
+ * Removes vectors from a graph. They stay as tombstones until there are many. Then an incremental sweep over all rows
+ * redirects links from them to their neighbours, and frees their slots.
  */
 import { type GraphLinks, LINKS_MAX } from "./graph-links.ts";
 import { type GraphRows, LEAVING, LIVING, REMOVED } from "./graph-rows.ts";
 import type { LinkChoice } from "./link-choice.ts";
 
-/** Of all rows. More cost memory and time in searches, fewer a sweep for little. */
+/**
+ * The share of tombstones that starts a sweep. More would cost memory and search time, and fewer would cause needless
+ * sweeps.
+ */
 const REMOVED_SHARE = 1 / 8;
 const REMOVED_MIN = 32;
-/** A vector with fewer to choose from has lost its surroundings. */
+/** A vector with fewer link candidates than this is relinked from scratch. */
 const CHOICE_MIN = 8;
-/** To find neighbours anew takes as long as to mend so many rows. */
+/** Relinking costs as much as repairing this many rows. */
 const ANEW_ROWS = 8;
 
 export class GraphSweep {
   readonly #rows: GraphRows;
   readonly #links: GraphLinks;
   readonly #linkChoice: LinkChoice;
-  /** Finds neighbours for a vector as if it were new. */
+  /** Links a vector as if it were new. */
   readonly #relink: (slot: number) => void;
   readonly #choice = new Set<number>();
   #removed: number[] = [];
   #leaving: number[] = [];
   #next = 0;
-  /** Of this step. */
+  /** The remaining budget of the current step. */
   #rowsLeft = 0;
 
   constructor(
@@ -44,7 +47,7 @@ export class GraphSweep {
     this.#removed.push(slot);
   }
 
-  /** Looks at so many rows, or at fewer that take longer. False: nothing is to be done. */
+  /** Processes at most `rowCount` rows. Returns false if there was nothing to do. */
   step(rowCount: number): boolean {
     if (this.#leaving.length === 0 && !this.#begin()) return false;
     this.#rowsLeft = rowCount;
@@ -71,7 +74,7 @@ export class GraphSweep {
     return true;
   }
 
-  /** Whoever was found by its links only gets new ones. */
+  /** Also relinks vectors that were reachable only through this one. */
   #free(slot: number): void {
     const links = this.#links.of(slot).slice();
     this.#links.set(slot, new Uint32Array(0));
@@ -102,7 +105,7 @@ export class GraphSweep {
     this.#relink(slot);
   }
 
-  /** The living ones that it has links to, and those behind others that leave. False: none of them leaves. */
+  /** Collects the row's live neighbours, and those of its leaving neighbours. Returns false if none is leaving. */
   #collectChoice(slot: number): boolean {
     this.#choice.clear();
     let anyLeaves = false;

@@ -1,4 +1,4 @@
-/** Goes from vector to vector along the links, always on from the one that is most similar to the query. */
+/** A best-first search along the links of a graph. */
 import type { CompactQuery } from "./compact-query.ts";
 import type { GraphLinks } from "./graph-links.ts";
 import { type GraphRows, LIVING } from "./graph-rows.ts";
@@ -9,33 +9,33 @@ import { CODE_STEP } from "./compact-vector.ts";
 import { SAMPLE_BYTES, SAMPLE_STRIDE_BYTES } from "./row-form.ts";
 
 const ROUNDS_MAX = 255;
-/** The best is looked for in so many steps at least: the first ones may have led into another crowd. */
+/** The minimum steps before stopping early, because the first ones may have led into another cluster. */
 const STEPS_MIN = 64;
 /**
- * After those it is taken for the very nearest when all that lies ahead is farther from the query by this factor, and by a little
- * more for what similarities are off by. Distance is 1 less the cosine.
+ * After that, the walk stops when all remaining candidates are farther than the best by this factor, plus a margin for
+ * quantization error. Distance is 1 - cosine.
  */
 const FAR_FACTOR = 1.5;
 const FAR_MORE = 0.02;
-/** Beyond so many dimensions that becomes less, by their root. */
+/** Above this many dimensions, the margin shrinks with their square root. */
 const FAR_MORE_DIMENSIONS = 384;
 
 export class GraphWalk {
   readonly #rows: GraphRows;
   readonly #links: GraphLinks;
-  /** Where to go on from, with negative similarities, so that the best is first. */
+  /** The frontier, keyed by negated similarity so that the best is first. */
   readonly #ahead = new LeastHeap();
-  /** In which walk a slot was last seen. */
+  /** The round in which each slot was last visited. */
   #seen = new Uint8Array(0);
   #round = 0;
-  /** The best that this walk has met: those that are to be found, or more. */
+  /** The beam: the best rows so far, at least as many as are wanted. */
   #held = new NearestFew();
   readonly #more = this.#held;
-  /** What is less similar is far behind the best living one so far. It follows from the similarity of that one and the offset. */
+  /** Scores below this are far behind the best live row. It derives from that row's score and the offset. */
   #far = -Infinity;
   #farOffset = Infinity;
   #best = -Infinity;
-  /** Of those that were met, the ones that the first steps can come to. It takes none where nothing is ever far behind. */
+  /** The rows that the first `STEPS_MIN` steps can reach. It has capacity 0 if the walk never stops early. */
   readonly #first = new NearestFew();
   readonly #sieve = new RowSieve();
 
@@ -49,8 +49,8 @@ export class GraphWalk {
   }
 
   /**
-   * The memory of the rows has been asked the query. Removed vectors are passed through, however many there are: the walk ends
-   * when what lies ahead is worse than the `held` best living ones, or far worse than the only one that matters.
+   * The query must already be loaded into the rows' memory. Tombstones are traversed without limit. The walk ends when
+   * the frontier is worse than the `held` best live rows, or far worse than the best if only that matters.
    */
   nearest(query: CompactQuery, entries: NearestFew, held: number, found: NearestFew): void {
     this.#begin(query);
@@ -77,7 +77,7 @@ export class GraphWalk {
     }
   }
 
-  /** Behind `nearest`: living ones that it may not have come to. */
+  /** Call after `nearest` to score live rows that it may not have reached. */
   lookAt(slots: Iterable<number>, found: NearestFew): void {
     const { listed } = this.#rows.memory;
     let count = 0;
@@ -107,7 +107,7 @@ export class GraphWalk {
     this.#far = Math.max(this.#far, FAR_FACTOR * similarity - this.#farOffset);
   }
 
-  /** Returns how many are still listed. */
+  /** Returns the number of rows that stay listed. */
   #sift(count: number, floor: number): number {
     if (!this.#sieve.isUsed || floor === -Infinity) return count;
     const leastSum = this.#sieve.leastSum(floor, this.#best);
@@ -123,7 +123,8 @@ export class GraphWalk {
     const end = start + this.#links.count(from);
     for (let at = start; at < end; at++) {
       const slot = words[at];
-      // Without a branch: the processor can not guess which were seen. The sum has a ninth bit when the rounds differ.
+      // Branchless, because the CPU cannot predict which rows were visited. The sum has a ninth bit if the rounds
+      // differ.
       listed[count] = slot;
       count += ((seen[slot] ^ round) + ROUNDS_MAX) >> 8;
       seen[slot] = round;
@@ -151,28 +152,31 @@ export class GraphWalk {
   }
 }
 
-/** Of shorter rows a sample would say too little, or be too much of them. */
+/** For shorter rows, a sample would be too noisy or too large a part of the row. */
 const DIMENSIONS_MIN = 1024;
-/** In standard deviations of what a sample says: a row stays when it seems so far below what is worth going to, or below the best. */
+/**
+ * In standard deviations of the sample's estimate: a row is dropped only if it is this far below both the beam's floor
+ * and the best.
+ */
 const DOUBT_OF_WAY = 1.5;
 const DOUBT_OF_BEST = 4;
-/** The share of a vector that its codes do not have. */
+/** The share of a vector that quantization loses. */
 const ROUNDED_AWAY = 0.012;
-/** The code that would stand for 0. */
+/** The code that would represent 0. */
 const CODE_MIDDLE = 7.5;
 
 /**
- * Passes over long vectors that are plainly too far, by a sample of their numbers: most of a walk is waiting for rows to come from memory,
- * and most rows that it meets lead nowhere. Vectors are turned, so that any of their numbers stand for all.
+ * Skips long vectors that are clearly too far, judging by a sample of their dimensions. A walk mostly waits for memory,
+ * and most rows lead nowhere. The rotation makes any sample representative.
  */
 export class RowSieve {
-  /** False: for this query all rows are looked at whole. */
+  /** False if the current query scores whole rows only. */
   isUsed = false;
   #factor = 0;
-  /** Of the query's numbers times the codes of a sample: the sum for a cosine of 0, and how much more it is for 1. */
+  /** The sample's product with the query at a cosine of 0, and its increase up to a cosine of 1. */
   #sumAtZero = 0;
   #sumPerCosine = 0;
-  /** Of the cosine that a sample says, where the true one is 0. */
+  /** The standard deviation of the estimated cosine when the true one is 0. */
   #deviation = 0;
 
   ask({ numbers, factor, wantsBest }: CompactQuery): void {
@@ -194,7 +198,7 @@ export class RowSieve {
     this.#deviation = Math.sqrt((1 / share - 1) / numbers.length);
   }
 
-  /** For `siftListed`. Both are finite scores, as the query has them: what is worth going to, and the best so far. */
+  /** The threshold for `siftListed`. Both arguments are finite, unscaled scores. */
   leastSum(floor: number, best: number): number {
     const cosine = Math.min(this.#below(floor, DOUBT_OF_WAY), this.#below(best, DOUBT_OF_BEST));
     return Math.floor(this.#sumAtZero + this.#sumPerCosine * cosine);

@@ -1,22 +1,22 @@
-/** Which slot belongs to an id. 8 bytes each and some room: a `Map` takes five times as much. */
+/** An open-addressing hash table from ID to slot. It takes 8 bytes per bucket, a fifth of a `Map`. */
 import { mixedNumber } from "./mixed-number.ts";
 
 const CAPACITY_FIRST = 16;
-/** Beyond this share searches become long. */
+/** Probe sequences get long above this load factor. */
 const FILL_MAX = 0.8;
 const FILL_MIN = 0.1;
 export const NOWHERE = -1;
 
 export class IdTable {
   size = 0;
-  /** Pairs of id and slot + 1; 0: empty. */
+  /** Pairs of ID and slot + 1; 0 marks an empty bucket. */
   #pairs = new Uint32Array(2 * CAPACITY_FIRST);
 
   get usedBytes(): number {
     return this.#pairs.byteLength;
   }
 
-  /** `NOWHERE` for an id that is not there. */
+  /** Returns `NOWHERE` for an unknown ID. */
   get(id: number): number {
     return this.#pairs[2 * this.#placeOf(id) + 1] - 1;
   }
@@ -34,7 +34,7 @@ export class IdTable {
     this.size = 0;
   }
 
-  /** What stands behind it moves up, so that no search ends at the hole. */
+  /** Shifts later entries back, so that no probe stops at the hole. */
   delete(id: number): void {
     const pairs = this.#pairs;
     const mask = pairs.length / 2 - 1;
@@ -52,7 +52,7 @@ export class IdTable {
     if (capacity > CAPACITY_FIRST && this.size < capacity * FILL_MIN) this.#resize(1 / 2);
   }
 
-  /** Where the id is, or where it would be. */
+  /** The ID's bucket, or the empty one where it would go. */
   #placeOf(id: number): number {
     const pairs = this.#pairs;
     const mask = pairs.length / 2 - 1;

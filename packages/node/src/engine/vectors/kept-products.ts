@@ -1,6 +1,6 @@
 /**
- * Scalar products of one vector with others, all as Redis keeps them: by WebAssembly, or plainly where that is missing. Both come to the same
- * bits, as scripts compute them on every node.
+ * Dot products of a query with vectors in Redis's stored form, in WebAssembly or plain JavaScript. Both give the same
+ * bits, because scripts compute them on every node. Memory layout:
  *
  *   | sums of floats, 8 bytes | 64: the query | 327,680: rows ... |
  */
@@ -11,24 +11,24 @@ const PAGES = 12;
 const QUERY_AT = 64;
 const ROWS_AT: number = 5 * PAGE_BYTES;
 const FLOAT_BYTES = 4;
-/** Numbers that are taken at once. */
+/** Numbers per SIMD iteration. */
 const BLOCK = 16;
 const HALF_BLOCK = 8;
 
 interface Functions {
   ofBytes(row: number, length: number): number;
-  /** Leaves both sums at the beginning of memory. */
+  /** Leaves the two partial sums at the start of memory. */
   ofFloats(row: number, bytes: number): void;
 }
 
 export class KeptProducts {
-  /** Where rows are put, whole or several one behind the other; what stands behind the last one does not matter. */
+  /** The caller copies one or more rows here. Bytes after the last row do not matter. */
   readonly rows: Uint8Array;
   readonly #query: Uint8Array;
   readonly #view: DataView;
   readonly #functions: Functions | null;
 
-  /** `isPlain`: without WebAssembly. */
+  /** `isPlain` disables WebAssembly. */
   constructor(isPlain = false) {
     const compiled = isPlain ? null : compile();
     const buffer = compiled?.buffer ?? new PlainMemory(PAGES).buffer;
@@ -38,13 +38,13 @@ export class KeptProducts {
     this.rows = new Uint8Array(buffer, ROWS_AT);
   }
 
-  /** What is asked for next is about this vector. */
+  /** Sets the query for the following products. */
   setQuery(bytes: Uint8Array): void {
     this.#query.set(bytes);
     this.#query.fill(0, bytes.length, bytes.length + BLOCK);
   }
 
-  /** With the `length` numbers of eight bits at `offset` of the rows. */
+  /** The product with the `length` int8 values at `offset` in `rows`. */
   ofBytes(offset: number, length: number): number {
     const functions = this.#functions;
     if (functions !== null) return functions.ofBytes(ROWS_AT + offset, length);
@@ -56,7 +56,7 @@ export class KeptProducts {
     return sum;
   }
 
-  /** With the `length` floats at `offset` of the rows, each step rounded to a float. */
+  /** The product with the `length` floats at `offset` in `rows`, with each step rounded to a float. */
   ofFloats(offset: number, length: number): number {
     const functions = this.#functions;
     const view = this.#view;
@@ -90,7 +90,7 @@ export class KeptProducts {
   }
 }
 
-/** Null: the machine has no such instructions, or no addresses are left for another memory. */
+/** Returns null without SIMD support, or if no address space is left for another memory. */
 function compile(): { readonly buffer: ArrayBuffer; readonly functions: Functions } | null {
   const bytes = Uint8Array.from(atob(KEPT_PRODUCTS_MODULE), (sign) => sign.charCodeAt(0));
   if (webAssembly?.validate(bytes) !== true) return null;

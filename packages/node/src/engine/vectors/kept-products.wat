@@ -1,9 +1,9 @@
-;; Scalar products of a query with vectors as Redis keeps them (kept-products.ts says what is where in memory). Floats are added in the same
-;; order as there, each sum rounded: four products, one after the other, then in turn to the first and to the second sum.
+;; Dot products of a query with vectors in Redis's stored form; kept-products.ts has the memory layout. Floats are added in
+;; Redis's order, rounding each sum: four products in sequence, added alternately to the first and the second sum.
 (module
   (import "vectors" "memory" (memory 12 12))
 
-  ;; Of eight bits each, 16 at a time; the query has zeros behind its end.
+  ;; int8 values, 16 at a time. The query is padded with zeros.
   (func (export "ofBytes") (param $row i32) (param $length i32) (result i32)
     (local $query i32) (local $end i32) (local $left v128) (local $right v128) (local $sums v128)
     (local.set $query (i32.const 64))
@@ -25,7 +25,7 @@
       (i32.add (i32x4.extract_lane 0 (local.get $sums)) (i32x4.extract_lane 1 (local.get $sums)))
       (i32.add (i32x4.extract_lane 2 (local.get $sums)) (i32x4.extract_lane 3 (local.get $sums)))))
 
-  ;; Of floats, 16 at a time, `bytes` of them. Both sums are left at the beginning of memory.
+  ;; `bytes` bytes of floats, 16 floats at a time. Leaves both sums at the start of memory.
   (func (export "ofFloats") (param $row i32) (param $bytes i32)
     (local $query i32) (local $end i32) (local $first f32) (local $second f32) (local $sums v128)
     (local $a v128) (local $b v128) (local $c v128) (local $d v128) (local $low v128) (local $lower v128)

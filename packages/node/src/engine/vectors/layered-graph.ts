@@ -1,20 +1,18 @@
 /**
- * A graph as HNSW has it, and as Redis wants it with the vectors of a set: links go both ways, and there are layers, each with a quarter of
- * the one below. A search begins at the top, with few vectors that are far from each other, and goes on below from the nearest.
- *
- * In each layer every vector can be reached from every other one.
+ * An HNSW graph as Redis expects it with an exported vector set. Links are bidirectional, and each layer has a quarter
+ * of the vectors of the one below. Every layer is connected.
  */
 import { LayeredLinks, topLayerOf } from "./layered-links.ts";
 import { LeastHeap } from "./least-heap.ts";
 import { NearestFew } from "./nearest-few.ts";
 
-/** Vectors that are looked at before one is linked. */
+/** The beam width for linking a vector. */
 const EXPLORED = 128;
 
-/** How far from each other vectors are, which are known by their places. */
+/** Distances between vectors, which are identified by their positions. */
 export interface Distances {
   readonly count: number;
-  /** What follows is about this one. */
+  /** Sets the vector from which `to` measures. */
   from(vector: number): void;
   to(vector: number): number;
 }
@@ -22,17 +20,17 @@ export interface Distances {
 export class LayeredGraph {
   readonly links: LayeredLinks;
   readonly #distances: Distances;
-  /** Links that a vector looks for in a layer. Others look for it: it has room for as many again. */
+  /** Links that a new vector makes per layer. It has room for as many again from later vectors. */
   readonly #wanted: number;
   readonly #ways = new LeastHeap();
   readonly #found = new NearestFew();
-  /** In which search a vector was seen last. */
+  /** The search in which each vector was last visited. */
   readonly #seen: Uint32Array;
   #searches = 0;
   #size = 0;
   #entry = 0;
   #top = -1;
-  /** The last one that came to each layer. */
+  /** The last vector added to each layer. */
   readonly #newest: number[] = [];
 
   constructor(distances: Distances, wanted: number) {
@@ -62,7 +60,7 @@ export class LayeredGraph {
     this.#entry = vector;
   }
 
-  /** Finds the nearest in a layer, and returns the first of them. */
+  /** Collects the nearest vectors of a layer in `#found`, and returns the best. */
   #near(vector: number, entry: number, layer: number, count: number): number {
     const distances = this.#distances;
     const seen = this.#seen;
@@ -94,7 +92,7 @@ export class LayeredGraph {
     return found.sort().items[0];
   }
 
-  /** To those of the nearest that lie in different directions. */
+  /** Links to those of the nearest that lie in different directions. */
   #link(vector: number, layer: number): void {
     const { links } = this;
     const { items, similarities, size } = this.#found;
@@ -107,13 +105,13 @@ export class LayeredGraph {
       }
     }
     if (links.count(vector, layer) > 0) return;
-    // All around have links that must stay. The last one has those alone that it looked for.
+    // No neighbour has room. The newest vector does, since it has only its own links.
     const last = this.#newest[layer];
     this.#distances.from(vector);
     links.join(vector, last, layer, this.#distances.to(last));
   }
 
-  /** Whether nothing that the vector is linked to is nearer to the other one. */
+  /** HNSW's heuristic: true if no linked vector is nearer to `other` than `vector` is. */
   #isBesideLinked(vector: number, other: number, layer: number, distance: number): boolean {
     const { links } = this;
     const start = links.start(vector, layer);
@@ -126,7 +124,7 @@ export class LayeredGraph {
     return true;
   }
 
-  /** Takes the longest link from a vector that is longer than the new one, if its other end has enough without it. */
+  /** Drops the vector's longest link, if it is longer than the new one and its other end keeps enough links. */
   #makeRoom(vector: number, layer: number, distance: number): boolean {
     const { links } = this;
     const start = links.start(vector, layer);

@@ -1,16 +1,16 @@
-/** Links of vectors in the layers of a graph. They go both ways. The first link that a vector gets in a layer stays. */
+/** The bidirectional links of a layered graph. A vector's first link in a layer is never removed. */
 import { mixedNumber } from "./mixed-number.ts";
 
 export const LAYERS_MAX = 16;
 
 export class LayeredLinks {
-  /** How many links a vector may have in a layer. */
+  /** Maximum links per vector and layer. */
   readonly capacity: number;
-  /** To which vector a link leads, and how far away that is. Those of one vector in one layer lie one behind the other, from `start` on. */
+  /** The target and length of each link. A vector's links in one layer are contiguous from `start`. */
   readonly ends: Uint32Array;
   readonly distances: Float32Array;
   readonly #counts: Uint16Array;
-  /** Of the lowest layer; those above follow. */
+  /** Each vector's row for layer 0. Its higher layers follow. */
   readonly #rows: Uint32Array;
 
   constructor(vectors: number, capacity: number) {
@@ -48,7 +48,7 @@ export class LayeredLinks {
     this.#remove(other, one, layer);
   }
 
-  /** Whether it is the first link of the one that came later: by those all vectors of a layer hang together. */
+  /** Whether this is the later vector's first link. Those links keep the layer connected. */
   isKept(one: number, other: number, layer: number): boolean {
     return this.ends[this.start(Math.max(one, other), layer)] === Math.min(one, other);
   }
@@ -68,7 +68,7 @@ export class LayeredLinks {
   }
 }
 
-/** A quarter of each layer is in the next one, too: always the same vectors. */
+/** A deterministic quarter of each layer is also in the next. */
 export function topLayerOf(vector: number): number {
   let layer = 0;
   for (let mixed = mixedNumber(vector + 1); (mixed & 3) === 0 && layer < LAYERS_MAX - 1; layer++) {

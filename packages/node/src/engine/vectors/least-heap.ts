@@ -1,4 +1,4 @@
-/** Numbers with their keys, of which the one with the least key is at hand. */
+/** A binary min-heap of numbers with float keys. */
 
 const CAPACITY_FIRST = 128;
 
@@ -22,18 +22,18 @@ export class LeastHeap {
     items[place] = item;
   }
 
-  /** Takes out the first one, of which `keys[0]` and `items[0]` tell. */
+  /** Removes the minimum, which is at `keys[0]` and `items[0]`. */
   shift(): void {
     this.size--;
     this.#sink(this.keys[this.size], this.items[this.size]);
   }
 
-  /** Puts another one in the place of the first. */
+  /** Replaces the minimum. */
   replace(key: number, item: number): void {
     this.#sink(key, item);
   }
 
-  /** From here on it is no heap but a list, the greatest key first. */
+  /** Sorts in place by descending key, which destroys the heap order. */
   sort(): void {
     const { keys, items, size } = this;
     while (this.size > 1) {
@@ -50,7 +50,7 @@ export class LeastHeap {
     const { keys, items, size } = this;
     let place = 0;
     for (let child = 1; child < size; child = 2 * place + 1) {
-      // Added, as the processor can not guess which child it is.
+      // Branchless, because the CPU cannot predict the child.
       if (child + 1 < size) child += Number(keys[child + 1] < keys[child]);
       if (keys[child] >= key) break;
       keys[place] = keys[child]!;

@@ -3,16 +3,16 @@ import { type GraphLinks, LINKS_MAX } from "./graph-links.ts";
 import type { GraphRows } from "./graph-rows.ts";
 import { NearestFew } from "./nearest-few.ts";
 
-/** A new vector links to so many at most: others will link to it. */
+/** The most links that a new vector makes, which leaves room for links back. */
 const LINKS_NEW = 16;
 /**
- * And to so many at least. One in the middle of a crowd is nearer to all others than they are to each other: they would link to it
- * alone, and it can not link back to all.
+ * The fewest links. A vector at the centre of a cluster is nearer to all others than they are to each other. They would
+ * link only to it, and it cannot link back to all.
  */
 const LINKS_MIN = 10;
-/** Links to a vector that are kept where there is room: with one, two vectors that link to each other would do. */
+/** Incoming links that are preserved if there is room. With just one, two vectors could link only to each other. */
 const INCOMING_MIN = 4;
-/** So many are considered when links are chosen anew. */
+/** Candidates considered when links are chosen again. */
 const CONSIDERED_MAX = 64;
 
 export class LinkChoice {
@@ -25,14 +25,14 @@ export class LinkChoice {
     this.#links = links;
   }
 
-  /** @param near living vectors, best first, with their true similarities to that in `slot` */
+  /** @param near live vectors, best first, with their scaled similarities to the vector in `slot` */
   join(slot: number, near: NearestFew): void {
     const chosen = this.#choose(near, LINKS_NEW);
     this.#links.set(slot, chosen);
     for (const other of chosen) this.#linkBack(other, slot);
   }
 
-  /** Chooses links among the first `count` that the memory lists, and returns them. */
+  /** Chooses links among the first `count` listed rows, and returns them. */
   choose(slot: number, count: number): Uint32Array {
     const { memory } = this.#rows;
     memory.similarities.repeatRow(slot);
@@ -49,7 +49,7 @@ export class LinkChoice {
     return chosen;
   }
 
-  /** Nobody is left without links to it: it could not be found any more. */
+  /** Keeps links to vectors with few incoming ones, which could otherwise become unreachable. */
   #keepFound(slot: number): void {
     const { items, size } = this.#considered;
     for (let place = 0; place < size && this.#links.count(slot) < LINKS_MAX; place++) {
@@ -73,8 +73,8 @@ export class LinkChoice {
   }
 
   /**
-   * Those that are nearer to the vector than to any that was chosen before. So links go in all directions, also out of a crowd
-   * of vectors that are much alike. Where these are few, the nearest of the others too.
+   * HNSW's heuristic: takes candidates that are nearer to the vector than to any already chosen, so that links point in
+   * all directions and out of clusters. The nearest others fill up to `LINKS_MIN`.
    */
   #choose(near: NearestFew, countMax: number): Uint32Array {
     const { memory } = this.#rows;

@@ -1,5 +1,5 @@
 /**
- * What is where in the memory that similarities are computed in. `similarity.wat` has the same numbers.
+ * The layout of the memory in which similarities are computed. `similarity.wat` uses the same offsets.
  *
  *   0       blocks of a row u32 | bytes of a row u32 | offset of the query i32
  *   64      query, i8 each

@@ -1,4 +1,4 @@
-/** A whole number below 2^32 made of another one, as if thrown by dice, but always the same: the last steps of MurmurHash3. */
+/** Scrambles a 32-bit integer deterministically, with the finalizer of MurmurHash3. */
 export function mixedNumber(number: number): number {
   let mixed = number ^ (number >>> 16);
   mixed = Math.imul(mixed, 0x85ebca6b);

@@ -1,14 +1,14 @@
-/** The most similar of all that are offered. */
+/** Collects the k most similar of the items offered. */
 import { LeastHeap } from "./least-heap.ts";
 
 export interface Neighbour {
   readonly id: number;
-  /** Cosine of the angle between the two, about. */
+  /** The approximate cosine. */
   readonly similarity: number;
 }
 
 export class NearestFew {
-  /** What is not more similar is not taken. */
+  /** An item must be more similar than this to be accepted. */
   worst: number = -Infinity;
   capacity = 0;
   readonly #heap = new LeastHeap();
@@ -27,13 +27,13 @@ export class NearestFew {
     if (this.#heap.size === this.capacity) this.worst = this.#heap.keys[0]!;
   }
 
-  /** Best first. Nothing can be offered any more until `reset`. */
+  /** Sorts best first. Nothing may be offered afterwards until `reset`. */
   sort(): this {
     this.#heap.sort();
     return this;
   }
 
-  /** Makes similarities of all that was found with one query. */
+  /** Converts a query's scores to similarities. */
   scale(factor: number): void {
     for (let place = 0; place < this.size; place++) this.similarities[place] *= factor;
   }

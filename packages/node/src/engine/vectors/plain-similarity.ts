@@ -1,4 +1,4 @@
-/** What `similarity.wat` does, to the last bit, for machines without its instructions. */
+/** A bit-exact JavaScript version of `similarity.wat`, for machines without its instructions. */
 import { BLOCK_BYTES, SAMPLE_BYTES, SAMPLE_STRIDE_BYTES, WORD_BYTES } from "./row-form.ts";
 import {
   BLOCKS_AT,
@@ -13,13 +13,16 @@ import {
 } from "./memory-map.ts";
 
 export interface Similarities {
-  /** Scores rows one after another. */
+  /** Scores consecutive rows. */
   scoreRange(first: number, count: number): void;
-  /** Scores the rows that are listed. */
+  /** Scores the listed rows. */
   scoreListed(count: number): void;
-  /** Leaves those listed whose sample (row-form.ts) times the query comes to `least` or more, and returns how many they are. */
+  /**
+   * Keeps the listed rows whose sample (row-form.ts) has a product of at least `least` with the query, and returns
+   * their count.
+   */
   siftListed(count: number, least: number): number;
-  /** Makes the levels of a row the query. */
+  /** Loads a row's levels as the query. */
   repeatRow(slot: number): void;
 }
 
@@ -100,7 +103,7 @@ export class PlainSimilarities implements Similarities {
     return Math.fround(Math.fround(total) * this.#floats[(row + end) / WORD_BYTES]);
   }
 
-  /** Of the query and the codes in some whole blocks of a row; `start` and `end` are in bytes. */
+  /** The product of the query with whole blocks of a row. `start` and `end` are in bytes. */
   #product(row: number, start: number, end: number): number {
     const query = this.#query;
     const bytes = this.#bytes;
@@ -116,7 +119,7 @@ export class PlainSimilarities implements Similarities {
   }
 }
 
-/** Of the lower half of the next byte. The upper half of a block has the second 16 of its dimensions. */
+/** The dimension in the low half of the next byte. The high halves of a block hold its second 16 dimensions. */
 function nextDimension(dimension: number): number {
   return (dimension + 1) % BLOCK_BYTES === 0 ? dimension + 1 + BLOCK_BYTES : dimension + 1;
 }

@@ -1,11 +1,11 @@
 /**
- * Which vectors may be as similar as somebody asks, though only their compact form is known. Angles add up: a vector lies no
- * nearer to the query than its codes do, less the angle between it and them. `slack` is the tangent of that angle, and the
- * similarity that is computed is the cosine between query and codes, divided by the cosine of that angle.
+ * Decides from the compact form whether a vector can reach a minimum similarity. By the triangle inequality, its angle
+ * to the query is at least that of its codes minus the angle between vector and codes. `slack` is the tangent of the
+ * latter angle, and the computed similarity is the cosine between query and codes divided by its cosine.
  */
 import type { CompactQuery } from "./compact-query.ts";
 
-/** What floating point numbers of 32 bits lose. */
+/** A margin for float32 rounding. */
 const ROUNDING = 1e-6;
 
 export class Reach {

@@ -1,10 +1,8 @@
 /**
- * Turns vectors, all in the same way, so that what each says is spread evenly over its numbers. Angles stay as they are. What
- * embedding models give has a few dimensions that are far larger than the rest; with 4 bits for each number these would drown
- * the others.
- *
- * A turn is random-looking signs and a Hadamard transform, which mixes a power of two of numbers: in a first round those at the
- * start, in a second those at the end.
+ * A fixed rotation that spreads a vector's magnitude evenly over its dimensions and preserves angles. Embeddings often
+ * have a few very large dimensions, which would drown the others at 4 bits each.
+ * Each round applies pseudo-random signs and a Hadamard transform over a power of two of dimensions: the first ones,
+ * and then the last ones.
  */
 import { mixedNumber } from "./mixed-number.ts";
 
@@ -13,7 +11,7 @@ const ROUNDS = 2;
 export class Rotation {
   readonly #size: number;
   readonly #mixedCount: number;
-  /** For each round and number its sign, and what keeps the length of those that are mixed. */
+  /** For each round and dimension, the sign times the transform's normalization. */
   readonly #factors: readonly Float64Array[];
 
   constructor(size: number) {
@@ -44,7 +42,7 @@ export class Rotation {
   }
 }
 
-/** Two steps of the transform at a time, as most of the time goes into reading and writing; a single one first if they are odd. */
+/** Radix 4, because memory access dominates. An odd number of stages begins with one of radix 2. */
 function mix(numbers: Float64Array, from: number, count: number): void {
   const isOdd = Math.log2(count) % 2 === 1;
   if (isOdd) mixPairs(numbers, from, count);

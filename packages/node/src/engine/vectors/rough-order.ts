@@ -1,18 +1,21 @@
 /**
- * How many candidates have to be scored again. Mostly a few do; but vectors that are almost the same, as those of prompts from one template
- * are, come in nearly any order. The last candidates show which it is: those behind them will score about as they do, and scatter as much.
+ * Decides how many candidates to rescore. A few usually suffice, but nearly identical vectors, such as prompts from one
+ * template, come in almost random order. The last rescored candidates predict the mean and spread of those after them.
  */
 
-/** The last quarter tells, and so many at least. */
+/** The estimate uses the last quarter of the scores, and at least this many. */
 const WITNESSES_MIN = 8;
-/** Standard deviations. With 3 the nearest of a crowd is missed in 3 searches of 100, with 4 in less than one; 5 score nearly twice as many. */
+/**
+ * In standard deviations. With 3, the nearest of a cluster is missed in 3% of searches, and with 4 in under 1%. 5
+ * rescores nearly twice as many.
+ */
 const LEAD_MIN = 4;
-/** Four bits say nothing of the order of those that are so similar to the query. */
+/** Above this similarity, 4-bit codes say nothing about the order. */
 const INDISTINCT = 0.999;
-/** Of float32: copies of one vector are no rivals. */
+/** A margin for float32, so that copies of one vector do not count as rivals. */
 const ROUNDING = 1e-7;
 
-/** Whether no further candidate is likely to score above `score`. `scores`: cosines in full precision, in the order of the index. */
+/** Whether no further candidate is likely to beat `score`. `scores` are full-precision cosines in the index's order. */
 export function leadsClearly(score: number, scores: readonly number[]): boolean {
   const last = scores.slice(-Math.max(WITNESSES_MIN, scores.length >>> 2));
   const mean = last.reduce((sum, one) => sum + one, 0) / last.length;

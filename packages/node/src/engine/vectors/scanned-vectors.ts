@@ -1,4 +1,4 @@
-/** Vectors one after another, each of which is looked at in every search. */
+/** A flat array of vectors, all of which every search scores. */
 import type { CompactQuery } from "./compact-query.ts";
 import type { CompactVector } from "./compact-vector.ts";
 import { IdTable, NOWHERE } from "./id-table.ts";
@@ -11,7 +11,7 @@ import { similarityKernel } from "./similarity-kernel.ts";
 import { PAGE_BYTES } from "./web-assembly.ts";
 
 const GROWTH = 1.25;
-/** With fewer rows in use than this share the rest is given back. */
+/** The array shrinks when less than this share of it is used. */
 const FILL_MIN = 0.25;
 const ROWS_FIRST = 4;
 
@@ -51,7 +51,7 @@ export class ScannedVectors {
     this.#slots.set(id, slot);
   }
 
-  /** The last one moves to where it was. */
+  /** The last row moves into the gap. */
   remove(id: number): boolean {
     const slot = this.#slots.get(id);
     if (slot === NOWHERE) return false;
@@ -67,7 +67,7 @@ export class ScannedVectors {
     return true;
   }
 
-  /** Takes out the one that came last. Returns its id. */
+  /** Removes the last row into `vector`, and returns its ID. */
   takeLast(vector: CompactVector): number {
     const slot = this.size - 1;
     const { words } = this.#form;
@@ -79,7 +79,7 @@ export class ScannedVectors {
     return id;
   }
 
-  /** Takes out all of them, as rows with their ids (row-form.ts). */
+  /** Removes and returns all rows, with their IDs (row-form.ts). */
   takeAll(): Uint32Array {
     const rows = this.#words.slice(0, this.size * this.#form.words);
     forgetRows(this);
@@ -153,20 +153,20 @@ export class ScannedVectors {
   }
 }
 
-/** Copied at once: still in the processor's nearer memories when it is scored. */
+/** Rows are copied in chunks of this size, so that they are still in the CPU cache when scored. */
 const CHUNK_BYTES: number = 1024 * 1024;
-/** It never grows, which would count as memory that was moved. */
+/** The memory never grows, because that would detach its buffer. */
 const PAGES = Math.ceil((ROWS_AT + CHUNK_BYTES) / PAGE_BYTES);
 
 let memory: VectorMemory | undefined;
-/** Whose rows are there, all of them and unchanged. */
+/** The owner whose rows are all loaded and unchanged. */
 let holder: object | null = null;
 
 /**
- * Where rows are copied to be scored, one memory for all spaces of a thread: the addresses of a process suffice for some 13,000
- * memories, and there may be a space for each of many tenants.
- * @param rows up to CHUNK_BYTES
- * @param owner has these rows only; null: it has more
+ * Copies rows into the thread's shared scoring memory. A process has address space for only about 13,000 WebAssembly
+ * memories, and there may be a space per tenant.
+ * @param rows at most CHUNK_BYTES
+ * @param owner the owner if these are all its rows, or else null
  */
 function loadRows(form: RowForm, rows: Uint32Array, owner: object | null): VectorMemory {
   memory ??= new VectorMemory(similarityKernel(PAGES));
@@ -177,7 +177,7 @@ function loadRows(form: RowForm, rows: Uint32Array, owner: object | null): Vecto
   return memory;
 }
 
-/** For an owner whose rows change. */
+/** Call when the owner's rows change. */
 function forgetRows(owner: object): void {
   if (owner === holder) holder = null;
 }

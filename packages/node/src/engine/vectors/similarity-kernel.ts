@@ -1,18 +1,18 @@
-/** Memory together with what computes similarities in it: by WebAssembly, or plainly where that is missing. */
+/** A memory with the functions that score its rows, in WebAssembly or else in plain JavaScript. */
 import { PlainSimilarities, type Similarities } from "./plain-similarity.ts";
 import { SIMILARITY_MODULE } from "./similarity-module.ts";
 import { type PagedMemory, PlainMemory, webAssembly } from "./web-assembly.ts";
 
-/** 4 GB: all that 32 bits can address. */
+/** 4 GB, the limit of 32-bit addresses. */
 export const PAGES_MAX = 65_536;
 
 export interface SimilarityKernel {
   readonly memory: PagedMemory;
-  /** To be asked for again when the memory has grown. */
+  /** Call again after the memory has grown. */
   similarities(): Similarities;
 }
 
-/** `pages`: of its memory at first. */
+/** `pages` is the initial size of the memory. */
 export function similarityKernel(pages = 1): SimilarityKernel {
   return compiledKernel(pages) ?? plainKernel(pages);
 }
@@ -22,7 +22,7 @@ export function plainKernel(pages = 1): SimilarityKernel {
   return { memory, similarities: () => new PlainSimilarities(memory.buffer) };
 }
 
-/** Null: the machine has no such instructions, or no addresses are left for another memory. */
+/** Returns null without SIMD support, or if no address space is left for another memory. */
 export function compiledKernel(pages = 1): SimilarityKernel | null {
   const module = compiledModule();
   const memory = module === null ? null : compiledMemory(pages);
@@ -45,7 +45,7 @@ function compiledMemory(pages: number): PagedMemory | null {
   try {
     return new webAssembly!.Memory({ initial: pages, maximum: PAGES_MAX });
   } catch (error) {
-    // Each takes 10 GB of addresses, whatever it holds, and a process has them for about 13,000.
+    // Each memory reserves 10 GB of address space, so a process has room for about 13,000.
     if (error instanceof RangeError) return null;
     throw error;
   }

@@ -1,5 +1,5 @@
-;; How similar vectors in their compact form (row-form.ts) are to a query, `memory-map.ts` says what is where in
-;; memory. Sums are whole numbers, so that plain-similarity.ts comes to the same results.
+;; Scores compact vectors (row-form.ts) against a query; memory-map.ts has the memory layout. Sums are integers, so
+;; plain-similarity.ts gets the same results.
 (module
   (import "vectors" "memory" (memory 1 65536))
 
@@ -9,7 +9,7 @@
     (local.set $end (i32.add (local.get $row) (i32.shl (i32.load (i32.const 0)) (i32.const 4))))
     (local.set $query (i32.const 64))
     (local.set $lower (v128.const i32x4 0x0f0f0f0f 0x0f0f0f0f 0x0f0f0f0f 0x0f0f0f0f))
-    ;; Two blocks at a time. "Relaxed" is only what would become of codes above 127; ours end at 15. The sums of 16 bits have to
+    ;; Two blocks at a time. Relaxed SIMD is unspecified only for codes above 127, and these end at 15. The 16-bit sums must
     ;; hold 8 * 127 * 15.
     (loop $blocks
       (local.set $codes (v128.load (local.get $row)))
@@ -53,7 +53,7 @@
   (func $rowOf (param $slot i32) (result i32)
     (i32.add (i32.const 12352) (i32.mul (local.get $slot) (i32.load (i32.const 4)))))
 
-  ;; Scores rows one after another.
+  ;; Scores consecutive rows.
   (func (export "scoreRange") (param $first i32) (param $count i32)
     (local $row i32) (local $score i32) (local $end i32)
     (local.set $row (call $rowOf (local.get $first)))
@@ -66,11 +66,11 @@
         (local.set $score (i32.add (local.get $score) (i32.const 4)))
         (br $next)))))
 
-  ;; Listed rows lie anywhere, and waiting for memory takes longer than all sums: so they are touched first, each `stride` bytes up to `last`,
-  ;; which the processor does for many at a time. Across the rows, so that it looks for all their pages at once. One is listed at least.
+  ;; Listed rows are scattered, and memory latency dominates. So they are prefetched by touching every `stride` bytes up to `last`,
+  ;; across all rows first, so that the CPU overlaps the misses. At least one row must be listed.
   (func $touch (param $end i32) (param $stride i32) (param $last i32)
     (local $listed i32) (local $at i32) (local $touched i32)
-    ;; For $rowOf, written out: V8 would make a call for each row, as it would for $total.
+    ;; $rowOf is inlined by hand, because V8 would make a call per row, as it would for $total.
     (local $rowBytes i32)
     (local.set $rowBytes (i32.load (i32.const 4)))
     (loop $line
@@ -82,7 +82,7 @@
         (br_if $row (i32.lt_u (local.get $listed) (local.get $end))))
       (local.set $at (i32.add (local.get $at) (local.get $stride)))
       (br_if $line (i32.le_u (local.get $at) (local.get $last))))
-    ;; Stored, or it would be left out.
+    ;; The store keeps the loads from being optimized away.
     (i32.store (i32.const 12) (local.get $touched)))
 
   ;; Scores the rows that are listed.
@@ -99,7 +99,7 @@
       (local.set $listed (i32.add (local.get $listed) (i32.const 4)))
       (br_if $next (i32.lt_u (local.get $listed) (local.get $end)))))
 
-  ;; Leaves those listed whose sample (row-form.ts) times the query comes to `least` or more, and returns how many they are.
+  ;; Keeps the listed rows whose sample (row-form.ts) has a product of at least `least` with the query, and returns their count.
   (func (export "siftListed") (param $count i32) (param $least i32) (result i32)
     (local $listed i32) (local $end i32) (local $kept i32) (local $last i32) (local $row i32) (local $at i32) (local $query i32)
     (local $lower v128) (local $codes v128) (local $products v128) (local $sums v128)
@@ -150,7 +150,7 @@
       (br_if $next (i32.lt_u (local.get $listed) (local.get $end))))
     (local.get $kept))
 
-  ;; Makes the levels of a row the query: twice each code, less 15.
+  ;; Loads a row's levels (2 * code - 15) as the query.
   (func (export "repeatRow") (param $slot i32)
     (local $row i32) (local $end i32) (local $query i32)
     (local $codes v128) (local $lower v128) (local $upper v128) (local $sums v128)

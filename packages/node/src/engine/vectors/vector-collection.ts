@@ -1,6 +1,6 @@
 /**
- * Vectors in their compact form. New ones stand in a line that every search looks through. When it is long, they go on into a
- * graph, one by one: no call has to build much at once, and a small collection never needs a graph.
+ * A collection of compact vectors. New ones go into a buffer that every search scans. Once it is large, they move into
+ * a graph one by one, so no call builds much at once and a small collection needs no graph.
  */
 import type { CompactQuery } from "./compact-query.ts";
 import { CompactVector } from "./compact-vector.ts";
@@ -11,7 +11,7 @@ import { type RowForm, WORD_BYTES } from "./row-form.ts";
 import { ScannedVectors } from "./scanned-vectors.ts";
 import { VectorGraph } from "./vector-graph.ts";
 
-/** Numbers that one step of work may handle, so that it ends soon, whatever the dimensions. */
+/** Dimensions times vectors per step of work, which bounds a step's time for any vector size. */
 const LINKED_NUMBERS = 768;
 const REVIEWED_NUMBERS = 1536;
 const SWEPT_NUMBERS = 9216;
@@ -23,12 +23,12 @@ export class VectorCollection implements Landmarks {
   readonly #line: ScannedVectors;
   readonly #vector: CompactVector;
   #graph: VectorGraph | null = null;
-  /** Has lost most of its vectors; the others go back into the line, and its memory becomes free. */
+  /** A graph that has lost most of its vectors. The rest move back into the buffer, so that its memory can be freed. */
   #sparse: VectorGraph | null = null;
 
   /**
-   * @param scannedMax so many vectors are looked through; more make a graph
-   * @param linksLater only `work` makes it
+   * @param scannedMax the buffer size above which a graph is built
+   * @param linksLater if true, only `work` builds the graph
    */
   constructor(form: RowForm, scannedMax: number, linksLater = false) {
     this.#form = form;
@@ -59,7 +59,7 @@ export class VectorCollection implements Landmarks {
     if (!this.#linksLater && this.#line.size > this.#scannedMax) this.#linkOne();
   }
 
-  /** The same for rows that `takeAll` gave. */
+  /** Adds rows from `takeAll`. */
   addRows(rows: Uint32Array): void {
     const { words, idAt } = this.#form;
     const vector = new CompactVector(this.#form);
@@ -69,7 +69,7 @@ export class VectorCollection implements Landmarks {
     }
   }
 
-  /** Takes out all vectors; there is no graph. */
+  /** Removes and returns all vectors. There must be no graph. */
   takeAll(): Uint32Array {
     return this.#line.takeAll();
   }
@@ -89,12 +89,12 @@ export class VectorCollection implements Landmarks {
     for (const part of this.#parts()) part.within(query, reach, found);
   }
 
-  /** One in `step`. */
+  /** Samples one ID in every `step`. */
   some(step: number, ids: number[]): void {
     for (const part of this.#parts()) part.some(step, ids);
   }
 
-  /** One small step. False: nothing was to be done. */
+  /** Does one small step. Returns false if there was nothing to do. */
   work(): boolean {
     const linkedMax = Math.ceil(LINKED_NUMBERS / this.#form.dimensions);
     if (this.#sparse !== null && this.#line.size < this.#scannedMax) {
@@ -114,12 +114,15 @@ export class VectorCollection implements Landmarks {
     return isSwept || linkedCount > 0;
   }
 
-  /** The same for what may wait until `work` has nothing to do. */
+  /** Like `work`, for the lower-priority review. */
   review(): boolean {
     return this.#graph?.review(Math.ceil(REVIEWED_NUMBERS / this.#form.dimensions)) ?? false;
   }
 
-  /** False: nobody waits, or the graph has all that can be addressed. Then the line grows and searches take longer. */
+  /**
+   * Returns false if the buffer is empty or the graph is full. In the latter case the buffer grows and searches slow
+   * down.
+   */
   #linkOne(): boolean {
     this.#graph ??= new VectorGraph(this.#form, new VectorCollection(this.#form, this.#scannedMax));
     if (this.#line.size === 0 || !this.#graph.reserve()) return false;

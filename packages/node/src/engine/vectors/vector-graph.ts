@@ -1,4 +1,4 @@
-/** Vectors with links to some that are near them, in all directions. A search goes along the links and sees a small part of them. */
+/** A proximity graph: each vector links to near ones in all directions, and a search visits only a small part. */
 import type { CompactQuery } from "./compact-query.ts";
 import { CompactVector } from "./compact-vector.ts";
 import { GraphLinks, LINKS_MAX } from "./graph-links.ts";
@@ -13,9 +13,9 @@ import type { NearestFew, Neighbour } from "./nearest-few.ts";
 import type { Reach } from "./reach.ts";
 import type { RowForm } from "./row-form.ts";
 
-/** A graph that has a living vector in less than one of so many rows is not worth its memory. */
+/** A graph is rebuilt when fewer than one in this many rows is live. */
 const SPARSE_SHARE = 2;
-/** The product of a vector with its own codes is 1, but for rounding. */
+/** A vector's similarity to its own codes is 1, apart from rounding. */
 const SAME_CODES_MIN = 1 - 1e-5;
 
 export class VectorGraph {
@@ -26,7 +26,7 @@ export class VectorGraph {
   readonly #sweep: GraphSweep;
   readonly #review: GraphReview;
   readonly #vector: CompactVector;
-  /** Rows before this one have been taken out. */
+  /** `takeAny` has emptied the rows before this one. */
   #taken = 0;
 
   constructor(form: RowForm, landmarks: Landmarks) {
@@ -48,7 +48,6 @@ export class VectorGraph {
     return this.#rows.usedBytes + this.#ids.usedBytes + this.#search.usedBytes;
   }
 
-  /** Few of the rows have a living vector. */
   get isSparse(): boolean {
     return this.size < this.#rows.end / SPARSE_SHARE;
   }
@@ -57,12 +56,12 @@ export class VectorGraph {
     return this.#ids.slotOf(id) !== NOWHERE;
   }
 
-  /** Makes room for one more. False: it is more than can be addressed. */
+  /** Makes room for one more row. Returns false if the address space is full. */
   reserve(): boolean {
     return this.#rows.reserve();
   }
 
-  /** After `reserve`. */
+  /** Call `reserve` first. */
   add(id: number, vector: CompactVector): void {
     const near = this.#search.nearVector(vector);
     const twin = this.#twinOf(vector, near);
@@ -89,7 +88,7 @@ export class VectorGraph {
     return true;
   }
 
-  /** Takes out any one, from a graph that gets no new ones. Returns its id. */
+  /** Removes some vector into `vector` and returns its ID. The graph must get no new vectors. */
   takeAny(vector: CompactVector): number {
     const slot = this.#rows.states.indexOf(LIVING, this.#taken);
     this.#taken = slot;
@@ -108,7 +107,7 @@ export class VectorGraph {
     }
   }
 
-  /** Looks at every row. */
+  /** Scans every row. */
   within(query: CompactQuery, reach: Reach, found: Neighbour[]): void {
     const { memory, states, end } = this.#rows;
     memory.ask(query);
@@ -130,12 +129,12 @@ export class VectorGraph {
     }
   }
 
-  /** One small step, with `rowCount` rows at most. False: nothing is to be done. */
+  /** Does one step of at most `rowCount` rows. Returns false if there was nothing to do. */
   work(rowCount: number): boolean {
     return this.#sweep.step(rowCount) || this.#search.work();
   }
 
-  /** The same for what may wait until all else is done. */
+  /** Like `work`, for the lower-priority review. */
   review(rowCount: number): boolean {
     return this.#search.review() || this.#review.step(rowCount);
   }
@@ -148,10 +147,10 @@ export class VectorGraph {
     return NOWHERE;
   }
 
-  /** Finds neighbours for a vector that has lost its own, as if it were new. */
+  /** Links a vector that has lost its neighbours as if it were new. */
   #relink(slot: number): void {
     this.#rows.copyTo(this.#vector, slot);
-    // It is not to find itself.
+    // Hides the vector from its own search.
     this.#rows.states[slot] = REMOVED;
     const near = this.#search.nearVector(this.#vector);
     this.#rows.states[slot] = LIVING;
@@ -160,13 +159,13 @@ export class VectorGraph {
 }
 
 /**
- * Whose vector is in which row of a graph. Vectors with the same codes share a row: they would link to each other only, and
- * nobody would find the way out of such a crowd or into it.
+ * Maps IDs to rows. Vectors with equal codes share a row, because otherwise they would link only to each other and
+ * disconnect from the graph.
  */
 class GraphIds {
   readonly #rows: GraphRows;
   readonly #slots = new IdTable();
-  /** Ids besides that in the row. */
+  /** The IDs other than the one stored in the row. */
   readonly #others = new Map<number, Set<number>>();
 
   constructor(rows: GraphRows) {
@@ -181,7 +180,7 @@ class GraphIds {
     return this.#slots.usedBytes;
   }
 
-  /** For the id that the row was made with. */
+  /** Registers the ID of a new row. */
   begin(id: number, slot: number): void {
     this.#slots.set(id, slot);
   }
@@ -193,12 +192,12 @@ class GraphIds {
     else others.add(id);
   }
 
-  /** `NOWHERE` for an id that is not there. */
+  /** Returns `NOWHERE` for an unknown ID. */
   slotOf(id: number): number {
     return this.#slots.get(id);
   }
 
-  /** True: the row has no id any more. */
+  /** Returns true if the row has no ID left. */
   leave(id: number, slot: number): boolean {
     this.#slots.delete(id);
     const others = this.#others.get(slot);

@@ -1,4 +1,4 @@
-/** Rows of vectors where similarities are computed, seen as numbers. */
+/** Typed views of the memory in which rows are scored. */
 import type { CompactQuery } from "./compact-query.ts";
 import {
   BLOCKS_AT,
@@ -16,7 +16,7 @@ import { WORD_BYTES } from "./row-form.ts";
 import { PAGES_MAX, type SimilarityKernel } from "./similarity-kernel.ts";
 import { PAGE_BYTES } from "./web-assembly.ts";
 
-/** Of what there is, so much is added at once: growing often costs time, and growing far costs memory. */
+/** The relative growth step. Smaller steps cost time, and larger ones memory. */
 const GROWTH = 1 / 16;
 
 export class VectorMemory {
@@ -38,13 +38,13 @@ export class VectorMemory {
     return this.#kernel.memory.buffer.byteLength;
   }
 
-  /** Says what rows look like. */
+  /** Sets the row layout. */
   shape(blocks: number, rowWords: number): void {
     this.words[BLOCKS_AT / WORD_BYTES] = blocks;
     this.words[ROW_BYTES_AT / WORD_BYTES] = rowWords * WORD_BYTES;
   }
 
-  /** False: so many rows are more than can be addressed. */
+  /** Returns false if that many rows exceed the address space. */
   reserve(rows: number, rowWords: number): boolean {
     const pages = Math.ceil((ROWS_AT + rows * rowWords * WORD_BYTES) / PAGE_BYTES);
     const present = this.usedBytes / PAGE_BYTES;
@@ -61,12 +61,12 @@ export class VectorMemory {
     this.words[OFFSET_AT / WORD_BYTES] = query.offset;
   }
 
-  /** Puts rows where the first ones are. */
+  /** Copies rows to the start of the row area. */
   setRows(words: Uint32Array): void {
     this.words.set(words, ROWS_AT / WORD_BYTES);
   }
 
-  /** The memory is another one after it has grown. */
+  /** Recreates the views, because growing replaces the buffer. */
   #look(): void {
     const { buffer } = this.#kernel.memory;
     this.words = new Uint32Array(buffer);

@@ -1,4 +1,4 @@
-/** Vectors of one number of dimensions, and which of them are nearest to another. */
+/** An approximate nearest-neighbour index for vectors of one size. */
 import { DIMENSIONS_MAX } from "./memory-map.ts";
 import type { Neighbour } from "./nearest-few.ts";
 import { Reach } from "./reach.ts";
@@ -8,11 +8,11 @@ import { workbenchFor, type Workbench } from "./workbench.ts";
 
 export type { Neighbour } from "./nearest-few.ts";
 
-/** Vectors of so many bytes are looked through in less time than a search in a graph takes. */
+/** Scanning this many bytes is faster than a graph search. */
 const SCANNED_BYTES = 512 * 1024;
 /**
- * Who seems less similar than another by this, divided by the root of the dimensions, is so. A similarity is off by 0.11 of that
- * (standard deviation) where it is 0, and by less where it is greater: the difference of two by 0.15, of which this is five times.
+ * A similarity gap of this value over sqrt(dimensions) is significant. In that unit, one similarity has a standard
+ * deviation of at most 0.11 and a difference 0.15, so this is five deviations.
  */
 const RIVAL_GAP = 0.75;
 
@@ -22,8 +22,8 @@ export class VectorSpace {
   readonly #vectors: VectorCollection;
 
   /**
-   * @param scannedMax up to so many vectors are looked through one by one; more make a graph
-   * @param linksLater `work` alone puts vectors into the graph, and all others are looked through: many are there at once, and found
+   * @param scannedMax the number of vectors above which a graph is built
+   * @param linksLater if true, only `work` moves vectors into the graph, so bulk adds are fast and searchable at once
    */
   constructor(dimensions: number, scannedMax?: number, linksLater = false) {
     if (!Number.isInteger(dimensions) || dimensions < 1 || dimensions > DIMENSIONS_MAX) {
@@ -44,12 +44,12 @@ export class VectorSpace {
     return this.#vectors.usedBytes;
   }
 
-  /** Of those that every search looks through. */
+  /** The size of the unindexed buffer that every search scans. */
   get waitingBytes(): number {
     return this.#vectors.waitingBytes;
   }
 
-  /** `id` is a whole number below 2^32 that no living vector has; `vector` is finite and not zero. */
+  /** `id` must be an unused integer below 2^32, and `vector` finite and non-zero. */
   add(id: number, vector: Float32Array): void {
     if (this.#vectors.has(id)) throw new RangeError(`There is a vector with the id ${id} already.`);
     this.#check(vector);
@@ -57,7 +57,10 @@ export class VectorSpace {
     this.#vectors.add(id, this.#bench.vector);
   }
 
-  /** Takes out all vectors, for `addRows` of another space with as many dimensions. `work` was never called, and links nothing by itself. */
+  /**
+   * Removes all vectors, for `addRows` of another space of the same dimensions. Requires `linksLater`, and that `work`
+   * was never called.
+   */
   takeAll(): Uint32Array {
     return this.#vectors.takeAll();
   }
@@ -66,12 +69,15 @@ export class VectorSpace {
     this.#vectors.addRows(rows);
   }
 
-  /** False: there is none with this id. */
+  /** Returns false for an unknown ID. */
   remove(id: number): boolean {
     return this.#vectors.remove(id);
   }
 
-  /** Best first, at most `count`, of those that may be as similar. Whoever needs the very nearest asks for some more and scores them again. */
+  /**
+   * At most `count` vectors that may reach `similarityMin`, best first. For the exact nearest, ask for more and rescore
+   * them.
+   */
   nearest(query: Float32Array, count: number, similarityMin = -1): readonly Neighbour[] {
     this.#ask(query, false);
     const nearest = this.#nearest(count, Infinity);
@@ -79,13 +85,13 @@ export class VectorSpace {
     return nearest.filter(({ similarity }) => similarity >= similarityMin - this.#rivalGap());
   }
 
-  /** Those that may be the very nearest, to be scored again; best first, at most `count`. Found sooner than by `nearest`. */
+  /** At most `count` vectors that may be the very nearest, best first, for rescoring. Faster than `nearest`. */
   rivals(query: Float32Array, count: number): readonly Neighbour[] {
     this.#ask(query, true);
     return this.#nearest(count, this.#rivalGap());
   }
 
-  /** All that may be as similar, in no order, and some that are not quite: whoever asks scores them again. */
+  /** All vectors that reach `similarityMin`, unordered, and some slightly below it. The caller rescores them. */
   within(query: Float32Array, similarityMin: number): readonly Neighbour[] {
     this.#ask(query, false);
     const found: Neighbour[] = [];
@@ -93,19 +99,19 @@ export class VectorSpace {
     return found;
   }
 
-  /** The ids of some, taken at equal distances from all; at most `count`. */
+  /** An evenly spaced sample of at most `count` IDs. */
   some(count: number): readonly number[] {
     const found: number[] = [];
     if (count > 0) this.#vectors.some(Math.max(1, Math.ceil(this.size / count)), found);
     return found.slice(0, count);
   }
 
-  /** One small step of putting in order what has come and gone. False: nothing was to be done. */
+  /** Does one small step of indexing added and removed vectors. Returns false if there was nothing to do. */
   work(): boolean {
     return this.#vectors.work();
   }
 
-  /** One small step of seeing that all are found, for when `work` has nothing to do. False: nothing was to be done. */
+  /** Does one small step of checking reachability, for when `work` is idle. Returns false if there was nothing to do. */
   review(): boolean {
     return this.#vectors.review();
   }
@@ -114,7 +120,7 @@ export class VectorSpace {
     return RIVAL_GAP / Math.sqrt(this.#bench.form.dimensions);
   }
 
-  /** `gapMax`: in similarity, from the first to the last. */
+  /** `gapMax` is the largest similarity gap to the best result. */
   #nearest(count: number, gapMax: number): readonly Neighbour[] {
     const { query } = this.#bench;
     const found = this.#bench.found.reset(Math.min(count, this.size));

@@ -1,10 +1,10 @@
-/** The part of WebAssembly that is used here: TypeScript knows it as a thing of browsers only. */
+/** Types for the WebAssembly API used here, which TypeScript declares only for browsers. */
 
 export const PAGE_BYTES = 65_536;
 
 export interface PagedMemory {
   readonly buffer: ArrayBuffer;
-  /** @throws RangeError when there is no room */
+  /** @throws RangeError if the memory cannot grow */
   grow(pages: number): number;
 }
 
@@ -15,12 +15,12 @@ export interface WebAssemblyApi {
   readonly Instance: new (module: object, imports: object) => { readonly exports: unknown };
 }
 
-/** Undefined where Node.js runs without a compiler. */
+/** Undefined if Node.js runs without a JIT compiler. */
 export const webAssembly: WebAssemblyApi | undefined = (
   globalThis as { readonly WebAssembly?: WebAssemblyApi }
 ).WebAssembly;
 
-/** Grows as that of WebAssembly does, by being copied. */
+/** A stand-in for a WebAssembly memory that grows by copying. */
 export class PlainMemory implements PagedMemory {
   buffer: ArrayBuffer;
 

@@ -1,6 +1,6 @@
 /**
- * What turns vectors of one number of dimensions into their compact form. All spaces share it, as there may be one for each of many
- * tenants: nothing stays in it from one call to the next.
+ * Scratch state for converting vectors of one size to their compact form. It keeps nothing between calls, so all spaces
+ * share it.
  */
 import { CompactQuery } from "./compact-query.ts";
 import { CompactVector } from "./compact-vector.ts";
@@ -37,7 +37,7 @@ export class Workbench {
     this.query.write(this.#numbers);
   }
 
-  /** Leaves the vector in `#numbers`, turned and of length 1. */
+  /** Writes the normalized, rotated vector to `#numbers`. */
   #turn(vector: Float32Array): void {
     let squares = 0;
     for (let place = 0; place < vector.length; place++) squares += vector[place] * vector[place];

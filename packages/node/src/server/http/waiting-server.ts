@@ -1,18 +1,18 @@
-/** What a node answers over HTTP that has no cluster yet, or is busy with its disk. */
+/** The HTTP server of a node that has no cluster yet or is still loading its data. */
 import { sendText } from "./answer.ts";
 import { formatChecks, addStartupProbe } from "./probes.ts";
 import { createListener, listen, type HttpServerHandle, type ListenOptions } from "./listener.ts";
 
 export interface WaitingServerOptions extends ListenOptions {
-  /** What it waits for, for people. */
+  /** A description of what the node is waiting for. */
   problem(): string;
-  /** What the node is still doing for its start, or null: it only waits. */
+  /** The unfinished startup step, or null if the node only waits. */
   startupProblem(): string | null;
 }
 
 /**
- * Listens in the place of `startHttpServer` while a node waits for its cluster or reads its disk: it lives, and is not ready,
- * and says why. There is nothing to measure, to ask or to steer yet. Close it before the other one listens.
+ * Stands in for `startHttpServer`: reports that the node is alive but not ready, and why. Close it before starting the
+ * real server.
  */
 export async function startWaitingServer(options: WaitingServerOptions): Promise<HttpServerHandle> {
   const server = createListener(options.tls ?? null);

@@ -1,24 +1,27 @@
-/** Gives messages to the clients of this node who listen. */
+/** Delivers messages to this node's subscribers. */
 import type { Publication } from "../../engine/commands/views/pubsub-view.ts";
 import { encodeReply } from "../../engine/resp/encoded-reply.ts";
 import { HANDOUTS_PER_TURN_MAX } from "./limits.ts";
 import type { Listened, Subscriptions } from "./subscriptions.ts";
 import { decimalLength, writeDecimal } from "../../engine/commands/arguments/integer.ts";
 
-/** What is said before the message itself. */
+/** The first element of a delivered message. */
 const WORDS = { channel: "message", pattern: "pmessage", shard: "smessage" } as const;
 
 export interface DeliveryPorts {
-  /** Nobody hears anything otherwise: messages still come over links by which a revocation does not. */
+  /**
+   * False while the ACL state may be stale. Messages are then withheld, because they can arrive over links that a
+   * revocation cannot.
+   */
   knowsUsers(): boolean;
-  /** So often a message was not given for that reason. */
+  /** Counts withheld deliveries. */
   withheld(count: number): void;
 }
 
 export class Deliveries {
   readonly #subscriptions: Subscriptions;
   readonly #ports: DeliveryPorts;
-  /** Of RESP2 and RESP3. */
+  /** One for RESP2 and one for RESP3. */
   readonly #rolls: readonly [MessageRoll, MessageRoll] = [new MessageRoll(), new MessageRoll()];
 
   constructor(subscriptions: Subscriptions, ports: DeliveryPorts) {
@@ -26,7 +29,7 @@ export class Deliveries {
     this.#subscriptions = subscriptions;
   }
 
-  /** Returns how often it was given. */
+  /** Returns the number of receivers. */
   deliver(publication: Publication): number {
     if (!this.#ports.knowsUsers()) {
       this.#withhold(publication, 1);
@@ -36,8 +39,8 @@ export class Deliveries {
   }
 
   /**
-   * The same for the first that has no count in `receivers` yet, and those that follow it on its channel: they cost its listeners as much
-   * as one. Adds their counts, and returns how often a listener was given something.
+   * Delivers the first message without a count in `receivers`, and those directly after it on the same channel, which
+   * cost a subscriber no more than one. Appends their counts, and returns the number of hand-offs to subscribers.
    */
   deliverRun(publications: readonly Publication[], receivers: number[]): number {
     const first = publications[receivers.length];
@@ -49,7 +52,7 @@ export class Deliveries {
     }
     const hearers: Listened[] = [];
     const count = this.#subscriptions.each(first, (listened) => hearers.push(listened));
-    // Who listens in two ways hears each message twice before the next.
+    // A client with two matching subscriptions must get both copies of a message before the next message.
     const isOneByOne = hearers.length > 1;
     const lengthMax = isOneByOne ? HANDOUTS_PER_TURN_MAX / count : Infinity;
     const run = runFrom(publications, receivers.length, lengthMax);
@@ -59,7 +62,7 @@ export class Deliveries {
     return count * parts.length;
   }
 
-  /** It, and as many of its channel as make `length`. */
+  /** Counts `length` messages on this channel as withheld. */
   #withhold(publication: Publication, length: number): void {
     this.#ports.withheld(length * this.#subscriptions.each(publication, () => undefined));
   }
@@ -82,7 +85,7 @@ export class Deliveries {
   }
 }
 
-/** The one at `from`, and those of the same channel right behind it. */
+/** The message at `from`, and those directly after it on the same channel. */
 function runFrom(
   publications: readonly Publication[],
   from: number,
@@ -102,7 +105,7 @@ function isOfOneChannel(one: Publication, other: Publication): boolean {
   return true;
 }
 
-/** Pushes of RESP3, and the same as arrays in RESP2. */
+/** Encodes the messages as RESP3 pushes or RESP2 arrays. */
 function write(
   roll: MessageRoll,
   protocol: 2 | 3,
@@ -123,7 +126,7 @@ function write(
   }
 }
 
-/** All that is the same in every message: of a channel its name, too. */
+/** The prefix that all messages of a subscription share, including its channel or pattern. */
 function headOf(protocol: 2 | 3, { kind, name }: Listened): Buffer {
   return encodeReply(protocol, (reply) => {
     reply.push(kind === "pattern" ? 4 : 3);
@@ -133,27 +136,30 @@ function headOf(protocol: 2 | 3, { kind, name }: Listened): Buffer {
 }
 
 const CHUNK_BYTES: number = 64 * 1024;
-/** Type byte, digits of a length, line end. */
+/** An upper bound for a bulk string's type byte, length and line ends. */
 const HEADER_BYTES_MAX = 24;
 const DOLLAR = 0x24;
 const CARRIAGE_RETURN = 0x0d;
 const LINE_FEED = 0x0a;
 
 /**
- * Messages for this node's clients, encoded once for all who hear them and one behind the other:
+ * An append-only buffer of encoded messages, which all their subscribers share:
  *
- *   chunk   | message | message | message |      |      one roll for each version of the protocol
- *            <--- what a listener of one channel is sent after a burst: one range
+ *   chunk   | message | message | message |      |      one buffer per protocol version
+ *            <--- after a burst, a subscriber of one channel is sent a single range
  *
- * What was written does not change any more; a chunk is left to the collector when nobody has a range of it.
+ * Written bytes never change. A chunk is garbage-collected once no client holds a range of it.
  */
 class MessageRoll {
-  /** Where the last messages are: `memory[start, end)`. */
+  /** The latest messages are in `memory[start, end)`. */
   memory: Buffer = Buffer.alloc(0);
   start = 0;
   end = 0;
 
-  /** Begins messages that stay in one piece. `bytes`: of all that is given to `raw` and `bulk` for them; `bulks`: calls of the latter. */
+  /**
+   * Reserves contiguous space. `bytes` is the total that `raw` and `bulk` will get, and `bulks` the number of `bulk`
+   * calls.
+   */
   begin(bytes: number, bulks: number): void {
     const needed = bytes + bulks * HEADER_BYTES_MAX;
     if (this.end + needed > this.memory.length) {
@@ -163,7 +169,7 @@ class MessageRoll {
     this.start = this.end;
   }
 
-  /** `bytes` are RESP. */
+  /** Appends bytes that are already RESP. */
   raw(bytes: Uint8Array): void {
     this.memory.set(bytes, this.end);
     this.end += bytes.length;

@@ -1,6 +1,7 @@
 /**
- * Batches of other nodes that may be delivered, in their order. Mostly that is done as they come. With thousands of subscribers one takes
- * several turns, and none is begun while the last is still being sent: its publishers wait for the answer, and so keep their pace.
+ * Delivers other nodes' batches in order, usually at once. With thousands of subscribers a batch takes several event
+ * loop ticks, and the next one waits until sending has caught up. Publishers wait for the reply, which gives
+ * backpressure.
  */
 import type { Publication } from "../../engine/commands/views/pubsub-view.ts";
 import { BATCH_BYTES_MAX, DUE_BYTES_MAX, HANDOUTS_PER_TURN_MAX } from "./limits.ts";
@@ -15,9 +16,9 @@ export interface DueBatchesPorts {
 
 interface DueBatch {
   readonly bytes: Buffer;
-  /** Null until it is the first: short messages take many times their bytes as objects. */
+  /** Null until the batch is at the front, because short messages take many times their size as objects. */
   publications: readonly Publication[] | null;
-  /** Of those that were delivered. */
+  /** Receiver counts of the messages delivered so far. */
   readonly receivers: number[];
   readonly done: (receivers: readonly number[]) => void;
 }
@@ -32,17 +33,17 @@ export class DueBatches {
     this.#ports = ports;
   }
 
-  /** `done` is told how often each message was given. */
+  /** `done` gets the receiver count of each message. */
   add(bytes: Buffer, done: DueBatch["done"]): void {
     this.#batches.push({ bytes, publications: null, receivers: [], done });
     this.#sizeBytes += bytes.length;
     this.goOn();
   }
 
-  /** To be called when sending is not behind any more. */
+  /** Call when sending has caught up. */
   goOn(): void {
     let handoutsLeft = this.#isPlanned ? 0 : HANDOUTS_PER_TURN_MAX;
-    // All that has waited, given at once, might be more than a subscriber may have unsent.
+    // Delivering the whole backlog at once could exceed a subscriber's output buffer limit.
     let bytesLeft = BATCH_BYTES_MAX;
     while (this.#batches.length > 0) {
       const batch = this.#batches[0];

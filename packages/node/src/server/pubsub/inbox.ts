@@ -1,6 +1,6 @@
 /**
- * What was published at other nodes, for the clients of this one: in the order in which it was there, and not before this node has
- * applied what the publishers had written. Who reads a key when it is told of it finds the new value.
+ * Receives batches from other nodes. It delivers them in order, and only after this node has applied the publishers'
+ * earlier writes, so that a subscriber that reads a key on notification sees the new value.
  */
 import type { NodeId } from "@ferrite/raft";
 import type { MessageWord } from "../../cluster/replica/transport.ts";
@@ -17,7 +17,7 @@ interface Held {
   readonly sinceMs: number;
 }
 
-/** What has come from one node. */
+/** The state for one sending node. */
 class Sender {
   incarnation = 0;
   lastId = 0;
@@ -28,7 +28,7 @@ class Sender {
 export interface InboxPorts {
   readonly post: Post;
   readonly due: DueBatches;
-  /** A message was given so often. */
+  /** Counts the receivers of a message. */
   delivered(count: number): void;
   nowMs(): number;
 }
@@ -58,7 +58,7 @@ export class Inbox {
     else if (sender.held.length === 1) this.#catchUp(from, sender);
   }
 
-  /** To be called now and then: nothing waits for long, also where nobody leads. */
+  /** Call periodically, so that batches are not held indefinitely without a leader. */
   releaseLate(): void {
     const latestMs = this.#ports.nowMs() - HELD_MS_MAX;
     for (const [from, sender] of this.#senders) {
@@ -84,7 +84,7 @@ export class Inbox {
     });
   }
 
-  /** Delivers what is held, in order, as long as it may be. */
+  /** Delivers held batches in order while `mayGo` allows. */
   #release(from: NodeId, sender: Sender, mayGo: (held: Held) => boolean): void {
     const { held } = sender;
     const stays = held.findIndex((each) => !mayGo(each));
@@ -106,8 +106,8 @@ export class Inbox {
 }
 
 /**
- * Whether this comes behind all that came before. What is left on a link that has broken can arrive after what came on the next one:
- * rather lost than out of order.
+ * Whether the batch is newer than all earlier ones. Data from a broken link can arrive after data from its successor,
+ * and is dropped to preserve the order.
  */
 function isNext(sender: Sender, incarnation: number, requestId: number): boolean {
   if (incarnation < sender.incarnation) return false;

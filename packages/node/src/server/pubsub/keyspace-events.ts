@@ -1,10 +1,10 @@
-/** What happens to keys on this node, as messages to its clients (notify-keyspace-events). */
+/** Publishes keyspace notifications (`notify-keyspace-events`) to this node's clients. */
 import { EventChannels, KeyEvent } from "../../engine/commands/key-event.ts";
 import type { Publication } from "../../engine/commands/views/pubsub-view.ts";
 import type { ShardsView } from "../../engine/commands/views/shards-view.ts";
 
 export class KeyspaceEvents {
-  /** Which are told, and how: bits of KeyEvent and EventChannels. */
+  /** The enabled events and channels, as bits of `KeyEvent` and `EventChannels`. */
   readonly #classes: () => number;
   readonly #shards: Pick<ShardsView, "slots">;
   readonly #deliver: (publication: Publication) => void;
@@ -19,7 +19,7 @@ export class KeyspaceEvents {
     this.#deliver = deliver;
   }
 
-  /** There is an event for it. */
+  /** `keyEvent` reports the same change. */
   keyChanged(): void {
     return undefined;
   }
@@ -46,17 +46,17 @@ export class KeyspaceEvents {
     }
   }
 
-  /** A read has not found the key `buffer[start, end)`. */
+  /** Reports a read that missed the key `buffer[start, end)`. */
   keyMissed(buffer: Uint8Array, start: number, end: number, database: number): void {
     this.keyEvent(buffer, start, end, KeyEvent.Missed, "keymiss", database);
   }
 
-  /** FLUSHALL has no event for each key, in Redis either. */
+  /** As in Redis, FLUSHALL sends no per-key events. */
   allChanged(): void {
     return undefined;
   }
 
-  /** What has changed on the way there happened elsewhere. */
+  /** Changes that arrive in a snapshot send no events. */
   stateReplaced(): void {
     return undefined;
   }

@@ -1,22 +1,25 @@
-/** A node that has not answered by then is not waited for: its process or its machine stands still. */
+/** A peer that has not replied within this time counts as stalled and is no longer waited for. */
 export const ANSWER_MS_MAX = 1_000;
-/** What is large takes longer: so many bytes get a millisecond more. */
+/** The timeout grows by one millisecond per this many bytes. */
 export const ANSWER_BYTES_PER_MS: number = 10 * 1024;
 /** A batch that has not reached a node of another shard by then is dropped. It covers the time to dial. */
 export const SHARD_BATCH_TIMEOUT_MS = 5_000;
-/** Messages are gathered until the event loop has taken in what has come, or until they are this large. */
+/** Messages are batched until the event loop has read its pending input, or until they reach this size. */
 export const BATCH_BYTES_MAX: number = 1024 * 1024;
-/** From so many messages at a time on, those who have published them are waited for. */
+/** After a batch of at least this many messages, the next one waits for the same publishers. */
 export const GATHER_MESSAGES_MIN = 8;
-/** But not longer than this. */
+/** The longest such wait. */
 export const GATHER_MS_MAX = 3;
-/** After a wait for which less than half have come so many batches go at once. */
+/** If fewer than half of the expected messages came, this many batches are sent without waiting. */
 export const GATHER_PAUSE_BATCHES = 16;
-/** Messages wait for the log to be applied up to what their publishers had written; not longer than this. */
+/** How long messages wait for their publishers' writes to be applied. */
 export const HELD_MS_MAX = 1_000;
-/** And not when there are more of one node than this. */
+/** Beyond this many held bytes from one node, they are delivered without waiting. */
 export const HELD_BYTES_MAX: number = 16 * 1024 * 1024;
-/** So often subscribers are given something of other nodes at a time: some 20 ms. A run of messages on one channel counts once for each. */
+/**
+ * Hand-offs of remote messages per event loop tick, about 20 ms. A run of messages on one channel counts once per
+ * subscriber.
+ */
 export const HANDOUTS_PER_TURN_MAX = 200_000;
-/** So much of other nodes may wait for its turn; what is beyond is delivered at once. */
+/** Remote messages that may wait for delivery. Beyond this, they are delivered at once. */
 export const DUE_BYTES_MAX: number = 64 * 1024 * 1024;

@@ -1,10 +1,11 @@
 /**
- * What the clients of a node have published since the last time, for the other nodes:
+ * The wire format of a batch of published messages:
  *
  *   incarnation f64 | after f64 | messages
  *   message:  kind u8 | channel length u32 | message length u32 | channel | message
  *
- * `incarnation` grows with every start of the sender. `after`: who gets these has to have applied the log up to there.
+ * `incarnation` increases with every start of the sender. The receiver must apply the log up to `after` before
+ * delivering.
  */
 import type { Publication } from "../../engine/commands/views/pubsub-view.ts";
 
@@ -42,7 +43,7 @@ export class MessageBatch {
     this.count++;
   }
 
-  /** All of it as bytes that belong to the caller, to be given to nobody before `afterIndex`; the batch is empty then. */
+  /** Empties the batch and returns its bytes, which the caller owns. `afterIndex` can raise the batch's `after`. */
   take(incarnation: number, afterIndex = 0): Buffer {
     const bytes = this.#buffer.subarray(0, this.#length);
     bytes.writeDoubleLE(incarnation, 0);
@@ -61,7 +62,7 @@ export class MessageBatch {
   }
 }
 
-/** Without messages: it is answered when the log is applied so far. */
+/** A batch without messages, which a peer acknowledges once it has applied `afterIndex`. */
 export function emptyBatch({ incarnation, afterIndex }: BatchHead): Buffer {
   const bytes = Buffer.alloc(HEAD_BYTES);
   bytes.writeDoubleLE(incarnation, 0);
@@ -69,7 +70,7 @@ export function emptyBatch({ incarnation, afterIndex }: BatchHead): Buffer {
   return bytes;
 }
 
-/** Null: these bytes are no batch. */
+/** Returns null for an invalid batch. */
 export function readHead(bytes: Buffer): BatchHead | null {
   if (bytes.length < HEAD_BYTES) return null;
   const incarnation = bytes.readDoubleLE(0);
@@ -78,7 +79,7 @@ export function readHead(bytes: Buffer): BatchHead | null {
   return areCounts ? { incarnation, afterIndex } : null;
 }
 
-/** The messages, as views into `bytes`; what is no message ends them. */
+/** Returns views into `bytes`. Parsing stops at a truncated message. */
 export function readMessages(bytes: Buffer): readonly Publication[] {
   const messages: Publication[] = [];
   let at = HEAD_BYTES;

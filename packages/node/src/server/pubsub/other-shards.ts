@@ -18,7 +18,7 @@ export interface OtherShardsPorts extends Pick<OutboxPorts, "after" | "unconfirm
   readonly due: DueBatches;
   readonly soon: Post["soon"];
   readonly nowMs: () => number;
-  /** A message from another shard was given to so many clients of this node. */
+  /** Counts the local receivers of a message from another shard. */
   delivered(count: number): void;
 }
 
@@ -53,7 +53,7 @@ export class OtherShards {
     });
   }
 
-  /** `done` is told the number of receivers in the other shards, maybe at once. */
+  /** `done` gets the number of receivers in the other shards, possibly synchronously. */
   relay(publication: Publication, done: (receivers: number) => void): void {
     this.#outbox.add(publication, 0, done);
   }

@@ -1,7 +1,7 @@
 /**
- * What clients of this node publish, on its way to the others. All that comes at once goes as one; and what comes while a batch is on
- * its way waits until one of the others has it; and then for those who get their answers now (gathering.ts). So fifty clients that
- * publish again and again cost a batch and not twenty.
+ * Sends published messages to the other nodes in batches. While a batch is in flight, the next one waits for its first
+ * acknowledgement, and then briefly for more messages (`Gathering`). So fifty clients that publish in a loop cost one
+ * batch per round instead of twenty.
  */
 import type { Publication } from "../../engine/commands/views/pubsub-view.ts";
 import {
@@ -14,7 +14,7 @@ import { MessageBatch } from "./message-batch.ts";
 import type { PeerQuestions } from "./peer-questions.ts";
 import type { Post } from "./post.ts";
 
-/** Told how often a message was given to clients of other nodes. */
+/** Gets the number of receivers on other nodes. */
 type Done = (receivers: number) => void;
 
 const COUNT_BYTES = 4;
@@ -23,7 +23,7 @@ export interface OutboxPorts {
   readonly post: Post;
   readonly questions: PeerQuestions;
   readonly after: GatheringPorts["after"];
-  /** So many messages may be lost, each counted for every member that has not said in time that it has them. */
+  /** Counts messages that may be lost, once for each member that did not acknowledge them in time. */
   readonly unconfirmed: (count: number) => void;
 }
 
@@ -33,14 +33,14 @@ export class Outbox {
   readonly #questions: PeerQuestions;
   readonly #batch = new MessageBatch();
   #waiting: Done[] = [];
-  /** Something in the batch belongs to an entry that is being applied: it can not go before that is done. */
+  /** The batch holds a message of an entry that is being applied, and cannot be sent before that finishes. */
   #followsApplied = false;
-  /** Batches that were sent. */
+  /** The number of batches sent. */
   #sent = 0;
-  /** Nobody has answered the last one yet. */
+  /** The last batch has no acknowledgement yet. */
   #isOnItsWay = false;
   readonly #gathering: Gathering;
-  /** What is to happen when the messages that are being gathered go. */
+  /** Callbacks to run when the gathered messages are sent. */
   #companions: (() => void)[] = [];
   readonly #send: () => void = () => {
     if (!this.#isOnItsWay && !this.#gathering.isOn) this.#sendBatch();
@@ -68,7 +68,7 @@ export class Outbox {
     if (this.#batch.sizeBytes >= BATCH_BYTES_MAX && !this.#followsApplied) this.#sendBatch();
   }
 
-  /** Runs something with the next messages that go, if more of them are waited for now. False: it does not. */
+  /** Defers `run` until the gathered messages are sent. Returns false, without running it, if none are being gathered. */
   accompany(run: () => void): boolean {
     if (!this.#gathering.isOn) return false;
     this.#companions.push(run);
@@ -81,7 +81,7 @@ export class Outbox {
   }
 
   #sendBatch(): void {
-    // It was so large that it has gone already.
+    // The batch was already sent because it was full.
     if (this.#batch.count === 0) return;
     const waiting = this.#waiting;
     this.#waiting = [];
@@ -111,12 +111,12 @@ export class Outbox {
     if (!this.#isOnItsWay || batch !== this.#sent) return;
     this.#isOnItsWay = false;
     this.#gathering.begin(messages + this.#batch.count);
-    // After the answers that have come with this one: those who get them may publish again.
+    // Deferred past the replies to this batch, whose clients may publish again.
     if (this.#batch.count > 0) this.#post.soon(this.#send);
   }
 }
 
-/** As `countsOf` has written them. */
+/** Decodes the output of `countsOf`. */
 function addCounts(receivers: Float64Array, bytes: Buffer): void {
   const count = Math.min(receivers.length, Math.floor(bytes.length / COUNT_BYTES));
   for (let index = 0; index < count; index++) {
@@ -124,7 +124,7 @@ function addCounts(receivers: Float64Array, bytes: Buffer): void {
   }
 }
 
-/** How often each was given, as u32; nothing at all when none was. */
+/** The receiver count of each message as u32; empty if all are 0. */
 export function countsOf(receivers: readonly number[]): Buffer {
   if (receivers.every((count) => count === 0)) return Buffer.alloc(0);
   const bytes = Buffer.allocUnsafe(receivers.length * COUNT_BYTES);
@@ -134,28 +134,28 @@ export function countsOf(receivers: readonly number[]): Buffer {
 
 interface GatheringPorts {
   after(milliseconds: number, run: () => void): void;
-  /** All are there, or it has taken too long. */
+  /** Called when all expected messages have arrived, or on timeout. */
   ended(): void;
 }
 
 /**
- * Whether what is published now should wait a little for more. Clients that publish and wait for their answers get those of one batch
- * together, and soon publish again, one after the other: sent at once, the first of them would be a batch of their own, and each batch
- * costs every listener at every node a write.
+ * Delays a batch briefly to collect more messages. Clients that wait for their replies get them together and then
+ * publish again one by one. Sent at once, the first messages would form a batch of their own, and each batch costs one
+ * write per subscriber on every node.
  *
- *   batch of 50 ── answers ──> 50 are awaited ──┬─ they are there ───> batch
- *                                               └─ GATHER_MS_MAX ────> batch of those that are
+ *   batch of 50 ── replies ──> 50 expected ──┬─ all arrive ──────> batch
+ *                                            └─ GATHER_MS_MAX ───> batch of those that arrived
  *
- * When few have come the next batches wait for nobody.
+ * If few arrive, the next batches do not wait.
  */
 export class Gathering {
   readonly #ports: GatheringPorts;
-  /** Messages that are to come together; 0: nothing is waited for. */
+  /** The number of expected messages; 0 while not gathering. */
   #awaited = 0;
   #came = 0;
-  /** How many times it has begun. */
+  /** Identifies the current wait, so that stale timers are ignored. */
   #begun = 0;
-  /** Batches that wait for nothing, as the last wait was in vain. */
+  /** Batches left to send without waiting, after a wait that failed. */
   #pauses = 0;
 
   constructor(ports: GatheringPorts) {
@@ -166,7 +166,7 @@ export class Gathering {
     return this.#awaited > 0;
   }
 
-  /** Those who have published so many messages may do so again. */
+  /** Starts waiting for this many messages. */
   begin(messages: number): void {
     if (messages < GATHER_MESSAGES_MIN) return;
     if (this.#pauses > 0) {
@@ -183,7 +183,7 @@ export class Gathering {
     });
   }
 
-  /** So many have come. */
+  /** Reports the number of messages so far. */
   reached(messages: number): void {
     this.#came = messages;
     if (this.isOn && messages >= this.#awaited) this.#end();

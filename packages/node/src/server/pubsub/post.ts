@@ -1,4 +1,4 @@
-/** How messages get to other nodes. */
+/** The transport of messages to other nodes. */
 import type { MessagePost } from "../../cluster/replica/message-post.ts";
 
 export type Post = Pick<
@@ -15,7 +15,7 @@ export type Post = Pick<
   | "catchUp"
 >;
 
-/** Where there are no others. */
+/** A transport without peers. */
 export function postOfNobody(): Post {
   return {
     incarnation: 0,

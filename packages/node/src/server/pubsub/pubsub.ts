@@ -1,4 +1,4 @@
-/** Publish and subscribe: the clients of this node, and the way to those of the others. */
+/** Publish and subscribe: connects local subscriptions with the other nodes. */
 import type { NodeId } from "@ferrite/raft";
 import type { ClientView } from "../../engine/commands/views/client-view.ts";
 import type { SubscriptionKind } from "../../engine/commands/views/client-subscriptions.ts";
@@ -20,17 +20,17 @@ import type { Post } from "./post.ts";
 import { Subscriptions } from "./subscriptions.ts";
 import { Survey } from "./survey.ts";
 
-/** Since the start of the node. */
+/** Counted since the node started. */
 export interface PubSubCounters {
-  /** By clients of this node. */
+  /** Messages published by this node's clients. */
   published: number;
-  /** To clients of this node, each of a message's receivers counted. */
+  /** Deliveries to this node's clients, counted per receiver. */
   delivered: number;
-  /** Of those that were published here, each counted for every other member that has not said in time that it has it. */
+  /** Messages published here, counted once per member that did not acknowledge them in time. */
   unconfirmed: number;
-  /** What clients here were not given while this node did not know the users, each receiver counted. */
+  /** Deliveries skipped while this node's ACL state was stale. */
   withheld: number;
-  /** Subscribers that were closed because they did not take their messages. */
+  /** Subscribers disconnected for not reading their messages. */
   droppedClients: number;
 }
 
@@ -40,11 +40,11 @@ export interface PubSubPorts {
   nowMs(): number;
   after(milliseconds: number, run: () => void): void;
   publicationBytesMax(): number;
-  /** Clients are still being sent what they were given before. */
+  /** Whether earlier output is still being sent to clients. */
   isSendingBehind(): boolean;
-  /** Somebody listens to something now, or nobody does any more. */
+  /** Called when the first subscription starts or the last one ends. */
   audienceChanged(hasAny: boolean): void;
-  /** False while this node honours nobody. */
+  /** False while this node's ACL state is stale. */
   knowsUsers(): boolean;
 }
 
@@ -242,7 +242,7 @@ export class PubSub implements PubSubView, MessageReceiver {
     this.#questions.disconnected(peer);
   }
 
-  /** To be called a few times a second: nobody is waited for without end. */
+  /** Call a few times per second to enforce timeouts. */
   runMaintenance(): void {
     this.#questions.giveUpLate();
     this.#inbox.releaseLate();

@@ -1,4 +1,4 @@
-/** Who of this node's clients listens to what. */
+/** The subscriptions of this node's clients. */
 import { Glob } from "@ferrite/acl";
 import { NameMap, NameSet } from "../../engine/commands/registry/name-map.ts";
 import type { ClientView } from "../../engine/commands/views/client-view.ts";
@@ -10,14 +10,14 @@ import type { Publication } from "../../engine/commands/views/pubsub-view.ts";
 
 const KINDS: readonly SubscriptionKind[] = ["channel", "pattern", "shard"];
 
-/** What somebody listens to. */
+/** A channel or pattern with its subscribers. */
 export interface Listened {
   readonly kind: SubscriptionKind;
   readonly name: string;
-  /** Of a pattern. */
+  /** Null unless this is a pattern. */
   readonly glob: Glob | null;
   readonly clients: Set<ClientView>;
-  /** How each message to them begins, in RESP2 and RESP3; null: nobody has wanted to know. */
+  /** The encoded message prefix for RESP2 and RESP3; null until first needed. */
   readonly heads: (Buffer | null)[];
 }
 
@@ -83,7 +83,10 @@ export class Subscriptions {
     client.subscriptions = null;
   }
 
-  /** Calls `give` for all that this is to be heard by. Returns how many clients that are, once for each of their subscriptions. */
+  /**
+   * Calls `give` for each channel or pattern that matches. Returns the number of receivers, counting a client once per
+   * subscription.
+   */
   each(
     { isShard, channel }: Pick<Publication, "isShard" | "channel">,
     give: (listened: Listened) => void,
@@ -105,7 +108,7 @@ export class Subscriptions {
     return count;
   }
 
-  /** What is listened to, or of that what a pattern matches. */
+  /** The subscribed names, optionally filtered by a glob pattern. */
   names(kind: SubscriptionKind, pattern: string | null): readonly string[] {
     const names = [...this.#listened[kind].keys()];
     if (pattern === null) return names;

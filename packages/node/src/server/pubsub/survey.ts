@@ -1,10 +1,10 @@
 /**
- * What is subscribed to on all nodes (PUBSUB).
+ * Queries the subscriptions of all nodes, for PUBSUB.
  *
- *   question   0 | kind u8 | names: a pattern, or nothing      which names are there?
- *              1 | kind u8 | names                             how many clients has each?
- *   answer     names, or a count u32 for each
- *   names      length u32 | bytes, again and again
+ *   request   0 | kind u8 | names: one pattern or none      asks for the subscribed names
+ *             1 | kind u8 | names                           asks for the subscriber count of each
+ *   reply     names, or one count u32 per name
+ *   names     (length u32 | bytes), repeated
  */
 import { GLOB_BYTES_MAX } from "@ferrite/acl";
 import { NameSet } from "../../engine/commands/registry/name-map.ts";
@@ -62,7 +62,7 @@ export class Survey {
     });
   }
 
-  /** Of another node; empty when the question is none. */
+  /** Replies to another node's request; empty if it is invalid. */
   answer(question: Buffer): Buffer {
     const kind = KINDS[question[1]];
     if (question.length < HEAD_BYTES || kind === undefined) return Buffer.alloc(0);
@@ -87,7 +87,7 @@ function number(value: number): Buffer {
   return bytes;
 }
 
-/** What is no name ends them. */
+/** Parsing stops at a truncated name. */
 function readNames(bytes: Buffer, from: number): readonly string[] {
   const names: string[] = [];
   let at = from;

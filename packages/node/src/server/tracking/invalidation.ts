@@ -1,8 +1,8 @@
-/** What a client that caches is told: these keys have changed, or (null) all have. Made once for all who are told. */
+/** An invalidation message for some keys, or for all (null). It is encoded once for all its receivers. */
 import { encodeReply } from "../../engine/resp/encoded-reply.ts";
 import type { Reply } from "../../engine/resp/reply.ts";
 
-/** Where clients of RESP2 hear of it, on the connection that they redirect to. */
+/** RESP2 clients receive invalidations on this channel, on the connection that they redirect to. */
 const CHANNEL = "__redis__:invalidate";
 
 export class Invalidation {
@@ -40,7 +40,7 @@ export class Invalidation {
   }
 }
 
-/** In RESP3, when the client that is told in one's place is gone. */
+/** The RESP3 notice that a client's redirect target is gone. */
 export function redirectionBroken(clientId: number): Buffer {
   return encodeReply(3, (reply) => {
     reply.push(2);

@@ -1,4 +1,4 @@
-/** Clients that are told of all keys that begin in some way (BCAST), and which of those have changed since they were last told. */
+/** Broadcast tracking (BCAST): the clients of each prefix, and the keys changed since their last invalidation. */
 import { NameMap } from "../../engine/commands/registry/name-map.ts";
 import type { ClientView } from "../../engine/commands/views/client-view.ts";
 import { Invalidation } from "./invalidation.ts";
@@ -6,12 +6,12 @@ import { Invalidation } from "./invalidation.ts";
 interface Prefix {
   readonly text: string;
   readonly clients: Set<ClientView>;
-  /** With who has changed each last; null: no client of this node. */
+  /** Each changed key with its last writer; null if that is not a client of this node. */
   readonly changed: NameMap<ClientView | null>;
 }
 
 export class Prefixes {
-  /** By their length, then their text: thousands of tenants have few lengths, and a key is looked up once for each. */
+  /** By length, then by text. Even thousands of prefixes have few lengths, and a key needs one lookup per length. */
   readonly #byLength = new Map<number, NameMap<Prefix>>();
   #count = 0;
   #withNews: Prefix[] = [];
@@ -21,7 +21,7 @@ export class Prefixes {
     return this.#count;
   }
 
-  /** About so many `tell` would make. */
+  /** Roughly how many messages `tell` would send. */
   get dueMessages(): number {
     return this.#dueMessages;
   }
@@ -62,7 +62,7 @@ export class Prefixes {
     }
   }
 
-  /** Calls `tell` with what each client has to hear of since the last time. */
+  /** Passes each client's pending invalidations to the callback, and clears them. */
   tell(tell: (client: ClientView, invalidation: Invalidation) => void): void {
     if (this.#withNews.length === 0) return;
     this.#dueMessages = 0;

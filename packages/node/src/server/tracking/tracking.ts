@@ -1,6 +1,6 @@
 /**
- * Clients that cache what they read (CLIENT TRACKING). A read is remembered in the same step in which it is answered, and a change
- * is told in the step that applies it: what a client has heard of is never older than what it, or anybody, reads here.
+ * Client-side caching (CLIENT TRACKING). A read is recorded in the step that replies to it, and a change is reported in
+ * the step that applies it. So invalidations never lag behind reads on this node.
  */
 import { NameMap, NameSet } from "../../engine/commands/registry/name-map.ts";
 import type { CommandSpec, RunnableCommand } from "../../engine/commands/command.ts";
@@ -18,22 +18,22 @@ import { OldestEntries } from "../../platform/os/oldest-entries.ts";
 
 /** EVAL script numkeys key ... */
 const FIRST_KEY_OF_SCRIPT = 3;
-/** Beyond so many keys that wait for their removal, some are told more often than needed. */
+/** Beyond this many expired keys awaiting removal, some are invalidated more often than needed. */
 export const OVERDUE_KEYS_MAX = 10_000;
-/** Messages for prefixes that are made between two rounds of sending. Where all who are told also write, each would cost each a message. */
+/** Limits early broadcast messages per flush round. If every receiver also writes, the count would grow quadratically. */
 export const EARLY_MESSAGES_MAX = 256;
 
 const ALL_KEYS = new Invalidation(null);
 
 export interface TrackingPorts {
-  /** False while this node starts or is cut off: its clients have the rights of some time in the past. */
+  /** False while this node is starting or partitioned, when its ACL state may be stale. */
   knowsUsers(): boolean;
   clientById(id: number): ClientView | undefined;
-  /** tracking-table-max-keys; 0: any number. */
+  /** `tracking-table-max-keys`; 0 for no limit. */
   keysMax(): number;
-  /** Whose write is being applied; null: of no client of this node. */
+  /** The client whose write is being applied; null if it is not a client of this node. */
   writer(): ClientView | null;
-  /** Somebody tracks now, or nobody does any more: whether changes of keys are to be told at all. */
+  /** Called when the first client starts tracking or the last one stops, to switch key events on or off. */
   listens(isAnybody: boolean): void;
 }
 
@@ -42,7 +42,10 @@ export class Tracking implements TrackingView {
   readonly #clients = new Set<ClientView>();
   readonly #keys = new ReadKeys();
   readonly #prefixes = new Prefixes();
-  /** What was told before its removal, so that not every read of it tells it again: by `nameIn`, with the fields that were gone. */
+  /**
+   * Keys invalidated before their removal, so that further reads do not repeat that. Maps `nameIn` to the number of
+   * expired fields.
+   */
   readonly #overdue = new NameMap<number>();
   #earlyMessages = 0;
 
@@ -98,9 +101,9 @@ export class Tracking implements TrackingView {
     this.#ports.listens(false);
   }
 
-  /** The client has run a command, alone or in a transaction: what it has read is remembered. */
+  /** Records the keys that a command has read, alone or in a transaction. */
   ran(client: ClientView, command: RunnableCommand, argv: Argv): void {
-    // Of a script it depends on what that does (`scriptHasRead`).
+    // Scripts are handled by `scriptHasRead`.
     const isScript = command.kind === "write" && command.asRead !== undefined;
     if (isScript || !command.flags.includes("readonly") || !remembers(client)) return;
     for (const { index } of extractKeys(command, argv) ?? []) {
@@ -109,7 +112,7 @@ export class Tracking implements TrackingView {
     this.keepWithinLimit();
   }
 
-  /** A script of the client has read something. The keys of its call are remembered, whatever it was: they are all that is known of it. */
+  /** Records all declared keys of a script that has read anything. */
   scriptHasRead(client: ClientView, argv: Argv, keyCount: number): void {
     if (!remembers(client)) return;
     for (let index = FIRST_KEY_OF_SCRIPT; index < FIRST_KEY_OF_SCRIPT + keyCount; index++) {
@@ -118,10 +121,13 @@ export class Tracking implements TrackingView {
     this.keepWithinLimit();
   }
 
-  /** A request of the client is over, run or refused; null: it was no command. CLIENT CACHING has held for it, for all of a transaction. */
+  /**
+   * Call when a request has run or was refused; `command` is null if unknown. Ends CLIENT CACHING, which covers one
+   * request or one transaction.
+   */
   ended(client: ClientView, command: CommandSpec | null): void {
     const { tracking } = client;
-    // It is for what comes next, and that is no other word about the client.
+    // CLIENT CACHING applies to the next command that is not a CLIENT subcommand.
     if (tracking === null || command?.name.startsWith("client|") === true) return;
     tracking.isCachingGiven = false;
   }
@@ -140,7 +146,7 @@ export class Tracking implements TrackingView {
     this.#changed(key, this.#ports.writer());
   }
 
-  /** Who has read it is answered as if it were removed, which takes the leader a while. It is told again then. */
+  /** A read has treated the key as expired before the leader removed it. Invalidates it now; the removal does so again. */
   keyOverdue(
     buffer: Uint8Array,
     start: number,
@@ -156,7 +162,7 @@ export class Tracking implements TrackingView {
     this.#changed(key, null);
   }
 
-  /** A key that has only been used is no news. */
+  /** Events without a change invalidate nothing. */
   keyEvent(): void {
     return undefined;
   }
@@ -171,16 +177,17 @@ export class Tracking implements TrackingView {
     this.allChanged();
   }
 
-  /** Tells clients with prefixes of all that has changed since the last time. Before anything is sent. */
+  /** Sends all pending broadcast invalidations. Call before output is flushed. */
   tellGathered(): void {
     this.#earlyMessages = 0;
     this.#prefixes.tell((client, invalidation) => {
-      // Names are data, and these clients have not said them first. To say nothing would leave their caches stale.
+      // Key names are data that these clients may no longer be allowed to see, but sending nothing would leave their
+      // caches stale.
       this.#tell(client, this.#ports.knowsUsers() ? invalidation : ALL_KEYS);
     });
   }
 
-  /** The same before one of them is answered. False: there is something to be told, and it stays gathered. */
+  /** Like `tellGathered`, before replying to a broadcast client. Returns false if the limit keeps invalidations pending. */
   tellGatheredEarly(): boolean {
     const messages = this.#earlyMessages + this.#prefixes.dueMessages;
     if (messages > EARLY_MESSAGES_MAX) return false;
@@ -189,7 +196,7 @@ export class Tracking implements TrackingView {
     return true;
   }
 
-  /** Of a key that is forgotten the clients hear as if it had changed. */
+  /** Evicted keys are invalidated as if they had changed. */
   keepWithinLimit(): void {
     const max = this.#ports.keysMax();
     if (max === 0) return;
@@ -213,7 +220,7 @@ export class Tracking implements TrackingView {
     }
   }
 
-  /** Undefined: it is gone. */
+  /** Returns undefined if the redirect target is gone. */
   #receiver(client: ClientView, { redirectsTo }: TrackingMode): ClientView | undefined {
     return redirectsTo === 0 ? client : this.#ports.clientById(redirectsTo);
   }
@@ -234,7 +241,7 @@ export class Tracking implements TrackingView {
   }
 }
 
-/** Whether what the client reads now counts. */
+/** Whether the client's current reads are tracked. */
 function remembers({ tracking }: ClientView): boolean {
   if (tracking === null || tracking.isBroadcast) return false;
   return tracking.isOptIn
@@ -244,7 +251,10 @@ function remembers({ tracking }: ClientView): boolean {
 
 const NOBODY: ReadonlySet<number> = new Set();
 
-/** Which clients may have which keys in their caches, by the clients' ids: those of clients that are gone stay until the key changes. */
+/**
+ * The tracking table: the IDs of the clients that may have cached each key. IDs of disconnected clients stay until the
+ * key changes.
+ */
 class ReadKeys {
   readonly #readers = new NameMap<Set<number>>();
   readonly #oldest = new OldestEntries(this.#readers);
@@ -266,7 +276,7 @@ class ReadKeys {
     this.#itemCount += readers.size - before;
   }
 
-  /** Who has read the key; nobody has it from now on. */
+  /** Removes the key and returns its readers. */
   take(key: string): ReadonlySet<number> {
     const readers = this.#readers.get(key);
     if (readers === undefined) return NOBODY;
@@ -275,7 +285,7 @@ class ReadKeys {
     return readers;
   }
 
-  /** The key that was first read longest ago. */
+  /** The key that entered the table first. */
   oldest(): string | undefined {
     return this.#oldest.key();
   }

@@ -23,10 +23,10 @@ import { LuaTable } from "../values/table.ts";
 import { NULL_POINTER, typeNameOf, type LuaValue } from "../values/value.ts";
 import { compiledBytes } from "../values/prototype.ts";
 
-/** Where objects would begin in the memory of Redis. */
+/** The base of the fake addresses that `tostring` shows, chosen to resemble those in Redis. */
 const ADDRESS_BASE = 0x7f_00_00_00_00_00;
 const ADDRESS_STEP = 64;
-/** To compile a text. */
+/** The cost of compiling source text. */
 const STEPS_PER_CHARACTER = 8;
 const COMPILE_WORK = 128;
 const COLLECT_OPTIONS: ReadonlySet<string> = new Set([
@@ -39,7 +39,7 @@ const COLLECT_OPTIONS: ReadonlySet<string> = new Set([
   "setstepmul",
 ]);
 
-/** The functions that are variables themselves, but for those that catch errors. */
+/** The global functions, except `pcall` and `xpcall`. */
 export function baseFunctions(machine: Interpreter): Readonly<Record<string, NativeFunction>> {
   const next = nativeFunction(nextEntry);
   const nextElement = nativeFunction(nextArrayElement);
@@ -149,7 +149,7 @@ export function baseFunctions(machine: Interpreter): Readonly<Record<string, Nat
   };
 }
 
-/** `next` itself, as a variable. */
+/** The global function `next`. */
 export function nextEntry(call: LuaCall): LuaValue | readonly LuaValue[] {
   const table = call.table(1);
   const position = table.positionAfter(call.get(2));
@@ -164,7 +164,7 @@ function nextArrayElement(call: LuaCall): readonly LuaValue[] {
   return value === undefined ? NOTHING : [index, value];
 }
 
-/** What `tostring` says of a value without a handler of its own. */
+/** The result of `tostring` for a value without `__tostring`. */
 export function describe(value: LuaValue): string {
   switch (typeof value) {
     case "undefined":
@@ -183,7 +183,7 @@ export function describe(value: LuaValue): string {
   }
 }
 
-/** Of what the script may make: the same on every node, which a heap is not. */
+/** Derived from the meter, which unlike the heap is the same on every node. */
 function usedKilobytes(): number {
   if (meter.budget !== null) return meter.budget.usedBytes() / 1024;
   return Math.max(0, (2 ** 52 - meter.bytesLeft) % 2 ** 40) / 1024;
@@ -208,7 +208,7 @@ function load(
   }
 }
 
-/** The pieces that a function returns, until it returns nil or nothing. */
+/** Concatenates the reader's results until it returns nil or an empty string. */
 function readAll(call: LuaCall, reader: LuaValue): string {
   let source = "";
   for (;;) {
@@ -225,7 +225,7 @@ function readAll(call: LuaCall, reader: LuaValue): string {
 const DIGITS = /^[ \t\n\v\f\r]*([+-]?)([\da-z]+)[ \t\n\v\f\r]*$/i;
 const UNSIGNED_MAX = 2n ** 64n - 1n;
 
-/** A text as C's `strtoul` reads it, in a base of 2 to 36: 64 bits, of which a minus takes the opposite. undefined when it is none. */
+/** Parses like C's `strtoul`, in base 2 to 36: 64 bits, negated by a minus sign. Returns undefined for invalid text. */
 function parseUnsigned(text: string, base: number): number | undefined {
   const found = DIGITS.exec(text.split("\0", 1)[0]);
   if (found === null) return undefined;

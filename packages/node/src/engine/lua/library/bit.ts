@@ -1,6 +1,6 @@
 import type { LuaCall, NativeFunction } from "../values/function.ts";
 
-/** Adding it leaves the integer in the low bits of a double, rounded to the even one of two that are near. */
+/** Adding this leaves the integer, rounded half to even, in the low bits of the double. */
 const TO_BITS = 2 ** 52 + 2 ** 51;
 const double = new Float64Array(1);
 const doubleWords = new Int32Array(double.buffer);
@@ -10,7 +10,7 @@ function argument(call: LuaCall, index: number): number {
   return doubleWords[0];
 }
 
-/** In the order of the library's own list. */
+/** In the order of the C library's registration list. */
 export const bitFunctions: Readonly<Record<string, NativeFunction>> = {
   tobit: (call) => argument(call, 1),
   bnot: (call) => ~argument(call, 1),

@@ -1,7 +1,7 @@
-/** Numbers as bytes, one character each, the high byte first. */
+/** Converts between numbers and big-endian byte strings. */
 const view = new DataView(new ArrayBuffer(8));
 
-/** What is no number has the sign that 0/0 has on most processors. */
+/** NaN has the sign that 0/0 produces on x86. */
 const NOT_A_NUMBER = "\xff\xf8\0\0\0\0\0\0";
 const SHORT_NOT_A_NUMBER = "\xff\xc0\0\0";
 

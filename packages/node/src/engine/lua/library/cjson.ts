@@ -7,7 +7,7 @@ import { DEFAULT_JSON_SETTINGS, type JsonSettings } from "./json-settings.ts";
 
 const MAX_INT = 2 ** 31 - 1;
 
-/** `cjson`, version 2.1.0. Its settings are those of one table: `cjson.new()` makes another. */
+/** `cjson`, version 2.1.0. Settings belong to one table; `cjson.new()` creates another. */
 export function cjsonTable(settings: JsonSettings): LuaTable {
   const functions: Readonly<Record<string, NativeFunction>> = {
     encode: (call) => {

@@ -6,7 +6,7 @@ import type { LuaValue } from "../values/value.ts";
 import { doubleBytes, floatBytes, integerBytes } from "./byte-order.ts";
 import { MessageReader } from "./message-reader.ts";
 
-/** Tables inside each other; further down there is nil. */
+/** Tables nested deeper are encoded as nil. */
 const DEPTH_MAX = 16;
 const INTEGER_LIMIT = 2 ** 63;
 
@@ -64,7 +64,7 @@ function encode(call: LuaCall, value: LuaValue, depth: number): string {
   return header(count, 0x80, 0xde) + packed;
 }
 
-/** Whether its keys are 1 to their number. */
+/** Whether the keys are exactly 1 to n. */
 function isArray(table: LuaTable): boolean {
   let largest = 0;
   let count = 0;
@@ -104,7 +104,7 @@ function encodeNumber(value: number): string {
 function encodeInteger(value: bigint): string {
   if (value >= -32n && value <= 127n) return integerBytes(value, 1);
   const first = value >= 0n ? 0xcc : 0xd0;
-  // Unsigned ones have all their bits, signed ones a bit less.
+  // A negative number needs one more bit for its sign.
   const magnitude = value >= 0n ? value : 2n * -(value + 1n);
   let size = 0;
   while (size < 3 && magnitude >> BigInt(8 << size) !== 0n) size++;
@@ -116,7 +116,10 @@ function toInt(value: number): number {
   return Math.abs(value) < INTEGER_LIMIT ? value | 0 : 0;
 }
 
-/** All values, or up to `limit` from `offset` on, with the place of the next one before them; -1 when there is none. */
+/**
+ * Decodes all values, or up to `limit` from `offset`. In that case the first result is the next offset, or -1 at the
+ * end.
+ */
 function decode(call: LuaCall, limit: number, offset: number): readonly LuaValue[] {
   const text = call.string(1);
   if (offset < 0 || limit < 0) {

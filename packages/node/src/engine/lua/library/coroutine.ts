@@ -12,7 +12,10 @@ import {
 import { NESTED_CALLS_MAX } from "../values/limits.ts";
 import type { LuaValue } from "../values/value.ts";
 
-/** Coroutines have a stack of their own, so that one can be left in the middle of a function and entered there again. */
+/**
+ * The `coroutine` library. Each coroutine has its own stack, so it can be suspended and resumed in the middle of a
+ * function.
+ */
 export function coroutineFunctions(machine: Interpreter): Readonly<Record<string, NativeFunction>> {
   const main = machine.thread;
   return {
@@ -63,7 +66,7 @@ function threadAt(call: LuaCall): LuaThread {
   return value instanceof LuaThread ? value : call.failArgument(1, "coroutine expected");
 }
 
-/** What it yields or returns; or the error that ended it, or refused it. */
+/** Returns the yielded or returned values, or the error that ended or refused the coroutine. */
 function resume(
   machine: Interpreter,
   thread: LuaThread,
@@ -99,7 +102,7 @@ function resume(
   }
 }
 
-/** The values are arguments of the function, or results of the `yield` that it waits in. */
+/** The values become the function's arguments, or the results of the pending `yield`. */
 function enter(machine: Interpreter, thread: LuaThread, values: readonly LuaValue[]): void {
   if (thread.depth === 0) {
     machine.push(0, thread.stack[0], values);

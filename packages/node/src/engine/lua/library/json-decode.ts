@@ -5,7 +5,7 @@ import { LuaTable } from "../values/table.ts";
 import { NULL_POINTER, type LuaValue } from "../values/value.ts";
 import { JSON_DEPTH_MAX, type JsonSettings } from "./json-settings.ts";
 
-/** Tokens by their first character, under the names that errors give them. */
+/** Token names for error messages, by first character. */
 const SYMBOLS: Readonly<Record<string, string>> = {
   "{": "T_OBJ_BEGIN",
   "}": "T_OBJ_END",
@@ -26,20 +26,20 @@ const ESCAPES: Readonly<Record<string, string>> = {
   f: "\f",
   r: "\r",
 };
-/** As much of a text as C's `strtod` would take. */
+/** The prefix that C's `strtod` would consume. */
 const NUMBER =
   /[+-]?(?:0[xX](?:[\da-fA-F]+\.?[\da-fA-F]*|\.[\da-fA-F]+)(?:[pP][+-]?\d+)?|(?:\d+\.?\d*|\.\d+)(?:[eE][+-]?\d+)?|inf(?:inity)?|nan(?:\(\w*\))?)/iy;
 const INVALID_NUMBER = /\+|-?(?:0[xX\d]|inf|nan)/iy;
 const HEXADECIMAL = /^[\da-fA-F]{4}$/;
 
-/** Reads JSON, and what the library takes for it: a zero byte ends the text. `null` becomes `cjson.null`. */
+/** Decodes JSON as leniently as cjson does. A zero byte ends the text, and `null` becomes `cjson.null`. */
 export class JsonDecoder {
   readonly #call: LuaCall;
   readonly #settings: JsonSettings;
   readonly #text: string;
   #at = 0;
   #depth = 0;
-  /** The token: a name of `SYMBOLS`, or T_STRING, T_NUMBER, T_BOOLEAN, T_NULL, T_END; else what is wrong. */
+  /** The current token: a name from `SYMBOLS`, T_STRING, T_NUMBER, T_BOOLEAN, T_NULL, T_END, or an error description. */
   #token = "T_END";
   #value: LuaValue;
   #tokenStart = 0;
@@ -107,7 +107,7 @@ export class JsonDecoder {
       if (this.#isAt("T_OBJ_END")) break;
       if (!this.#isAt("T_COMMA")) this.#refuse("comma or object end");
       this.#next();
-      // A comma wants another entry.
+      // A trailing comma is an error.
       if (this.#isAt("T_OBJ_END")) this.#refuse("object key string");
     }
     this.#depth--;
@@ -215,7 +215,7 @@ export class JsonDecoder {
     this.#value = value;
   }
 
-  /** `\uXXXX`, or two of them that make one character, as UTF-8. Moves behind it. */
+  /** Consumes `\uXXXX`, or a surrogate pair of them, and returns its UTF-8. */
   #unicodeEscape(): string | undefined {
     const first = this.#codeUnit(this.#at);
     if (first === undefined) return undefined;
@@ -239,7 +239,7 @@ export class JsonDecoder {
   }
 }
 
-/** One character a byte. */
+/** Returns a byte string. */
 function utf8(code: number): string {
   if (code < 0x80) return String.fromCharCode(code);
   const last = 0x80 | (code & 0x3f);

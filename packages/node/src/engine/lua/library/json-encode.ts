@@ -12,10 +12,10 @@ import { LuaTable } from "../values/table.ts";
 import { NULL_POINTER, typeNameOf, type LuaValue } from "../values/value.ts";
 import { JSON_DEPTH_MAX, type JsonSettings } from "./json-settings.ts";
 
-/** All that is neither plain ASCII nor above it. */
+/** ASCII control characters. */
 const CONTROLS = /[^ -~\u0080-\u00FF]/g;
 const TO_ESCAPE = /["\\/]|[^ -~\u0080-\u00FF]/;
-/** For a character that has to be written as a number. */
+/** The cost of escaping one control character. */
 const ESCAPE_STEPS = 10;
 const SHORT_ESCAPES: Readonly<Record<string, string>> = {
   "\b": String.raw`\b`,
@@ -27,7 +27,7 @@ const SHORT_ESCAPES: Readonly<Record<string, string>> = {
 const ALL_TO_ESCAPE = new RegExp(TO_ESCAPE, "g");
 const DEFAULT_PRECISION = 14;
 
-/** Tables whose keys are numbers from 1 become arrays, all others objects, in the order of `pairs`. */
+/** Tables whose keys are all positive integers become arrays. Others become objects, in the order of `pairs`. */
 export function encodeJson(call: LuaCall, settings: JsonSettings, value: LuaValue): string {
   const text = new JsonEncoder(call, settings).encode(value, 0);
   spendString(text.length);
@@ -91,7 +91,7 @@ class JsonEncoder {
       : formatGeneral(value, numberPrecision, false);
   }
 
-  /** The largest key, or -1 when there are others than numbers from 1. */
+  /** The largest key, or -1 if the table must be encoded as an object. */
   #arrayLength(table: LuaTable): number {
     const { sparseRatio, sparseSafe, convertsSparse } = this.#settings;
     let largest = 0;
@@ -116,7 +116,7 @@ class JsonEncoder {
 function quote(text: string): string {
   spendString(text.length);
   if (!TO_ESCAPE.test(text)) return `"${text}"`;
-  // It would end below, after seconds.
+  // Fails early: the charge below would exceed the limit only after seconds of work.
   if (text.length >>> 1 > meter.stepsLeft) spendSteps(Infinity);
   spendMatches(text, ALL_TO_ESCAPE);
   let escaped = text.replaceAll("\\", String.raw`\\`);

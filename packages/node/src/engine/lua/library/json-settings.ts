@@ -1,4 +1,4 @@
-/** What scripts can set with `cjson.encode_...` and `cjson.decode_...`. */
+/** The settings behind `cjson.encode_...` and `cjson.decode_...`. */
 export interface JsonSettings {
   convertsSparse: boolean;
   sparseRatio: number;
@@ -11,7 +11,7 @@ export interface JsonSettings {
   keepsBuffer: boolean;
 }
 
-/** Arrays and objects inside each other, whatever is set: both directions work by recursion. */
+/** A hard nesting limit regardless of the settings, because encoder and decoder are recursive. */
 export const JSON_DEPTH_MAX = 1000;
 
 export const DEFAULT_JSON_SETTINGS: Readonly<JsonSettings> = {
@@ -26,7 +26,7 @@ export const DEFAULT_JSON_SETTINGS: Readonly<JsonSettings> = {
   keepsBuffer: true,
 };
 
-/** Before each script: field by field, which takes a tenth of the time of `Object.assign`. */
+/** Runs before each script. Assigning field by field takes a tenth of the time of `Object.assign`. */
 export function resetJsonSettings(settings: JsonSettings): void {
   const defaults = DEFAULT_JSON_SETTINGS;
   settings.convertsSparse = defaults.convertsSparse;

@@ -6,11 +6,11 @@ import { spendSteps } from "../values/meter.ts";
 import type { LuaValue } from "../values/value.ts";
 import type { ScriptRandom } from "./random.ts";
 
-/** What a sine, or the like, costs: they are computed at length. */
+/** The cost of a transcendental function, which is computed with big integers. */
 const SLOW_STEPS = 2000;
 const RADIANS_PER_DEGREE = Math.PI / 180;
 
-/** In the order of Lua's own list. */
+/** In the order of Lua's registration list. */
 export function mathFunctions(random: ScriptRandom): Readonly<Record<string, NativeFunction>> {
   return {
     abs: (call) => Math.abs(call.number(1)),
@@ -65,7 +65,7 @@ function slow(compute: (value: number) => number): NativeFunction {
   };
 }
 
-/** C looks at the second argument first, and so complains of it first. */
+/** Lua's C code evaluates the second argument first, and so reports its error first. */
 function ofTwo(compute: (first: number, second: number) => number): NativeFunction {
   return (call) => {
     const second = call.number(2);
@@ -82,7 +82,7 @@ function extreme(call: LuaCall, isBetter: (value: number, best: number) => boole
   return best;
 }
 
-/** A fraction from 1/2 to below 1, and the power of two that makes it the number. */
+/** C's `frexp`: a fraction in [0.5, 1) and an exponent of two. */
 function splitFraction(value: number): readonly LuaValue[] {
   if (value === 0 || !Number.isFinite(value)) return [value, 0];
   const { mantissa, exponent } = splitDouble(value);
@@ -92,7 +92,7 @@ function splitFraction(value: number): readonly LuaValue[] {
 
 function scale(value: number, exponent: number): number {
   let result = value;
-  // Beyond that every number has become 0 or infinite.
+  // Beyond this exponent, every result is 0 or infinite.
   let left = Math.max(-2200, Math.min(2200, exponent));
   while (left !== 0) {
     const step = Math.max(-1000, Math.min(1000, left));

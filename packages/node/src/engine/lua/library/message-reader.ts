@@ -4,10 +4,10 @@ import { LuaTable } from "../values/table.ts";
 import type { LuaValue } from "../values/value.ts";
 import { readDouble, readFloat, readInteger } from "./byte-order.ts";
 
-/** Arrays and maps inside each other. Redis gives up at some thousands, where its stack ends. */
+/** Maximum nesting. Redis fails at a few thousand levels, when its stack runs out. */
 const DEPTH_MAX = 1000;
 
-/** Reads MessagePack as `cmsgpack` does: unsigned integers of 64 bits come out signed. */
+/** Decodes MessagePack like `cmsgpack`, which reads unsigned 64-bit integers as signed. */
 export class MessageReader {
   at: number;
   readonly #call: LuaCall;
@@ -34,7 +34,7 @@ export class MessageReader {
     if (kind >= 0xa0 && kind < 0xc0) return this.#string(1, kind & 0x1f);
     if (kind < 0x90) return this.#map(this.#skip(1, kind & 0xf));
     if (kind < 0xa0) return this.#array(this.#skip(1, kind & 0xf));
-    // Not by way of `#readLong`, which would take room on the stack at every depth.
+    // Containers bypass `#readLong`, which would add a stack frame per level.
     if (kind < 0xdc) return this.#readLong(kind);
     const length = Number(this.#integer(kind % 2 === 0 ? 2 : 4));
     return kind < 0xde ? this.#array(length) : this.#map(length);
@@ -83,7 +83,7 @@ export class MessageReader {
     return value;
   }
 
-  /** Behind the byte that says what it is. */
+  /** Reads the integer after the type byte. */
   #integer(size: number): bigint {
     this.#need(1 + size);
     const value = readInteger(this.#text, this.at + 1, size);

@@ -26,11 +26,11 @@ const CLOSE_SET = 93;
 const CARET = 94;
 const DOLLAR = 36;
 
-/** Lengths of captures that have none. */
+/** Special capture lengths. */
 const UNFINISHED = -1;
 const POSITION = -2;
 
-/** Classes by their small letter; `%z` is the zero byte. */
+/** Character classes by lower-case letter. `%z`, the zero byte, is handled separately. */
 const CLASSES: Readonly<Record<string, number>> = {
   a: LETTER,
   c: CONTROL,
@@ -44,12 +44,12 @@ const CLASSES: Readonly<Record<string, number>> = {
 };
 
 /**
- * Patterns of Lua 5.1 against one text. A pattern ends at its first zero byte, as it does there. `fail` raises an error of the
- * library function that looks.
+ * Matches a Lua 5.1 pattern against one text. As in Lua, a pattern ends at its first zero byte. `fail` raises an error
+ * in the calling library function.
  */
 export class PatternMatcher {
   readonly text: string;
-  /** How many captures the last match has. */
+  /** The number of captures of the last match. */
   captureCount = 0;
   readonly #pattern: string;
   readonly #fail: (message: string) => never;
@@ -69,14 +69,14 @@ export class PatternMatcher {
     return this.#pattern.charCodeAt(0) === CARET;
   }
 
-  /** Where a match that begins at `start` ends, or -1. A pattern begins behind its anchor. */
+  /** The end of a match at `start`, or -1. `patternStart` skips an anchor. */
   matchAt(start: number, patternStart: number): number {
     this.captureCount = 0;
     this.#depth = 0;
     return this.#match(start, patternStart);
   }
 
-  /** A capture; without any, the first is the whole match. */
+  /** If the pattern has no captures, index 0 is the whole match. */
   capture(index: number, start: number, end: number): LuaValue {
     spendUnderBudget(1, ENTRY_BYTES);
     if (index >= this.captureCount) {
@@ -155,7 +155,7 @@ export class PatternMatcher {
     return !this.#isInSet(before, set, last) && this.#isInSet(behind, set, last) ? at : -1;
   }
 
-  /** Behind one character, escaped or not, or one set. */
+  /** The end of one pattern item: a character, an escape or a set. */
   #itemEnd(start: number): number {
     const pattern = this.#pattern;
     let p = start + 1;
@@ -282,7 +282,7 @@ function isDigit(code: number): boolean {
   return code >= 48 && code <= 57;
 }
 
-/** A class by its letter, of which the capital is the opposite; another character is itself. */
+/** An upper-case letter negates its class. Any other character matches itself. */
 function isInClass(code: number, letter: string): boolean {
   const small = letter.toLowerCase();
   const isSmall = small === letter;

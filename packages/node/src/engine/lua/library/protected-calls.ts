@@ -4,12 +4,12 @@ import type { NativeFunction } from "../values/function.ts";
 import { LuaTable } from "../values/table.ts";
 import type { LuaValue } from "../values/value.ts";
 
-/** Functions that catch what others raise. A limit that was reached is not caught. */
+/** `pcall` and `xpcall`. They do not catch limit errors. */
 export function protectedCalls(machine: Interpreter): Readonly<Record<string, NativeFunction>> {
   return {
-    /** Redis hands out the text of an error that a command has raised, not its table. */
+    /** Like Redis, returns the text of a command's error instead of its table. */
     pcall: (call) => {
-      // It finds a value of its own where the function should be.
+      // Redis's wrapper finds one of its own values in place of the function.
       if (call.count === 0) return [false, "attempt to call a boolean value"];
       const values = call.values(2);
       return guarded(machine, () => call.call(call.get(1), values), messageOf);
@@ -36,7 +36,7 @@ function guarded(
     return [true, ...run()];
   } catch (error) {
     if (!(error instanceof LuaError) || error.limit !== null) throw error;
-    // The handler still sees the calls that have led to the error.
+    // Runs before unwinding, so that the handler sees the failing calls.
     const values = handle(error.value);
     thread.close(thread.frames[depth].top);
     machine.unwind(thread, depth, nestedCalls);
@@ -53,7 +53,7 @@ function handleError(machine: Interpreter, handler: LuaValue, value: LuaValue): 
   }
 }
 
-/** Without such a text Redis hands out the table, and what it has found in place of one. */
+/** If `err` is not a string or number, Redis returns the table and that value. */
 function messageOf(value: LuaValue): readonly LuaValue[] {
   if (!(value instanceof LuaTable)) return [value];
   const message = value.get("err");

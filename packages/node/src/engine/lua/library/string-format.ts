@@ -9,10 +9,10 @@ import {
   spendMatches,
 } from "../values/meter.ts";
 
-/** For `%%`. */
+/** The cost of `%%`. */
 const ESCAPE_WORK = 24;
 const FLAGS = "-+ #0";
-/** From here on a string is taken as it is: C's buffer would be too small. */
+/** Like Lua, `%s` without a precision copies strings of this length unformatted. */
 const LONG_STRING = 100;
 const INTEGER_LIMIT = 2 ** 63;
 
@@ -90,7 +90,7 @@ function convert(
   switch (conversion) {
     case "c": {
       const code = call.int32(argument) & 255;
-      // A zero byte ends what C has written.
+      // C's output ends at a zero byte.
       return untilZero(pad(String.fromCharCode(code), directive, false));
     }
     case "d":
@@ -175,12 +175,12 @@ function unsigned(value: number, base: number, directive: Directive, prefix: str
   return pad(digits, directive, directive.precision < 0);
 }
 
-/** At least so many digits; none at all for a 0 of which none are wanted. */
+/** Pads to the minimum digit count. Precision 0 prints 0 as nothing. */
 function withPrecision(digits: string, precision: number): string {
   return precision === 0 && digits === "0" ? "" : digits.padStart(precision, "0");
 }
 
-/** As the processor turns a double into 64 bits. */
+/** Converts a double to int64 as x86 does. */
 function toSigned(value: number): bigint {
   if (!(Math.abs(value) < INTEGER_LIMIT)) return -(2n ** 63n);
   return BigInt(Math.trunc(value));

@@ -56,7 +56,7 @@ function find(call: LuaCall, wantsPlace: boolean): LuaValue | readonly LuaValue[
   return undefined;
 }
 
-/** As `indexOf`, which can take the length of a long word at every place of the text. */
+/** Like `indexOf`, but charges for comparisons, since a long needle can cost its length at every position. */
 function placeOf(text: string, word: string, start: number): number {
   if (word.length <= QUICK_WORD_BYTES) return text.indexOf(word, start);
   const head = word.slice(0, QUICK_WORD_BYTES);
@@ -142,7 +142,7 @@ function replacementOf(
   return describe(value);
 }
 
-/** `%0` is the match, `%1` a capture, any other character behind `%` itself. */
+/** `%0` is the match and `%1` a capture. Any other character after `%` stands for itself. */
 function expand(matcher: PatternMatcher, template: string, start: number, end: number): string {
   if (!template.includes("%")) return template;
   spendWork(template.length * 2);

@@ -8,7 +8,7 @@ import { searchFunctions } from "./string-search.ts";
 const LETTERS = /[A-Za-z]+/g;
 const OTHER_BYTES = /[\u0080-\u00FF]/;
 
-/** In the order of Lua's own list. */
+/** In the order of Lua's registration list. */
 export const stringFunctions: Readonly<Record<string, NativeFunction>> = {
   byte: (call) => bytes(call),
   char: (call) => {
@@ -60,12 +60,12 @@ export const stringFunctions: Readonly<Record<string, NativeFunction>> = {
   upper: (call) => changeCase(call, (text) => text.toUpperCase()),
 };
 
-/** A place in a string; those below 0 count from its end. */
+/** Resolves a string position; negative ones count from the end. */
 function relative(place: number, length: number): number {
   return Math.max(place < 0 ? place + length + 1 : place, 0);
 }
 
-/** Only letters of ASCII have another case. */
+/** Only ASCII letters change case. */
 function changeCase(call: LuaCall, change: (text: string) => string): string {
   const text = call.string(1);
   spendString(text.length);

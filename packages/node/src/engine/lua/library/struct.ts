@@ -30,7 +30,7 @@ const SIZES: Readonly<Record<string, number>> = {
 };
 const INTEGERS = "bBhHlLTiI";
 
-/** Values as C lays them out in memory. */
+/** The `struct` library, which packs values in C's memory layout. */
 export const structFunctions: Readonly<Record<string, NativeFunction>> = {
   pack: (call) => pack(call),
   unpack: (call) => unpack(call),
@@ -50,11 +50,11 @@ export const structFunctions: Readonly<Record<string, NativeFunction>> = {
   },
 };
 
-/** Reads a format, one option after the other. */
+/** Iterates over the options of a format string. */
 class StructFormat {
   option = "";
   size = 0;
-  /** Bytes before the value, that it may lie where it should. */
+  /** Alignment bytes before the value. */
   padding = 0;
   isBigEndian = false;
   readonly #call: LuaCall;
@@ -67,7 +67,7 @@ class StructFormat {
     this.#text = call.string(1).split("\0", 1)[0];
   }
 
-  /** False at the end. */
+  /** Returns false at the end. */
   next(position: number): boolean {
     if (this.#at >= this.#text.length) return false;
     spendSteps(5);
@@ -80,7 +80,7 @@ class StructFormat {
     return true;
   }
 
-  /** What is no value: the order of bytes, alignment, blanks. */
+  /** Handles options without a value: byte order, alignment and spaces. */
   control(): void {
     switch (this.option) {
       case " ":
@@ -104,7 +104,7 @@ class StructFormat {
     }
   }
 
-  /** Bytes in the order that is set, of those with the high byte first. */
+  /** Converts between big-endian and the selected byte order. */
   ordered(bytes: string): string {
     if (this.isBigEndian) return bytes;
     let reversed = "";
@@ -153,7 +153,7 @@ function pack(call: LuaCall): string {
       expect(call, argument, "string");
       const text = call.string(argument);
       const length = size === 0 ? text.length : size;
-      // The library counts on before it looks.
+      // The C library increments the argument index before this check.
       if (text.length < length) call.failArgument(argument + 1, "string too short");
       packed += text.slice(0, length) + (option === "s" ? "\0" : "");
     } else format.control();
@@ -164,12 +164,12 @@ function pack(call: LuaCall): string {
   return packed;
 }
 
-/** The library finds nil where there is no argument. */
+/** The C library reports a missing argument as nil. */
 function expect(call: LuaCall, argument: number, type: string): void {
   if (argument > call.count) call.failArgument(argument, `${type} expected, got nil`);
 }
 
-/** As C turns a double into 64 bits without a sign. */
+/** Converts a double to uint64 as C does. */
 function toBits(value: number): bigint {
   if (Number.isNaN(value)) return 2n ** 63n;
   if (value < 2 ** 63) return BigInt.asUintN(64, BigInt(toInteger(value)));
@@ -181,7 +181,7 @@ function unpack(call: LuaCall): readonly LuaValue[] {
   const data = call.string(2);
   const start = call.optionalInteger(3, 1);
   if (start === 0) call.failArgument(3, "offset must be 1 or greater");
-  // A place below 0 is a large one without a sign.
+  // The C library treats a negative offset as a huge unsigned one.
   let position = start < 0 ? Infinity : start - 1;
   const values: LuaValue[] = [];
   while (format.next(position)) {
@@ -226,7 +226,7 @@ function unpack(call: LuaCall): readonly LuaValue[] {
   return [...values, position + 1];
 }
 
-/** Integers longer than 64 bits keep their low ones. */
+/** Integers wider than 64 bits keep their low bits. */
 function fromBits(value: bigint, size: number, isSigned: boolean): number {
   const bits = BigInt.asUintN(64, value);
   return Number(isSigned && size > 0 ? BigInt.asIntN(Math.min(size, 8) * 8, bits) : bits);

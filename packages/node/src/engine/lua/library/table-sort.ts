@@ -6,8 +6,8 @@ import type { LuaValue } from "../values/value.ts";
 const BAD_ORDER = "invalid order function for sorting";
 
 /**
- * `table.sort`: a quicksort that takes the middle of three, step by step as Lua does it. So elements that are equal, and orders
- * that are none, end as they do in Redis.
+ * `table.sort`: Lua's median-of-three quicksort, step for step, so that equal elements and inconsistent comparators
+ * give the same result as in Redis.
  */
 export function sortTable(call: LuaCall): void {
   const table = call.table(1);
@@ -27,7 +27,7 @@ class TableSort {
     this.#order = order;
   }
 
-  /** Without recursion: the function that compares may sort, too, and so may its own, 200 times over. */
+  /** Iterative, because the comparator may itself sort, up to 200 levels deep. */
   sort(size: number): void {
     const bounds = [1, size];
     while (bounds.length > 0) {
@@ -46,7 +46,7 @@ class TableSort {
     }
   }
 
-  /** True when the two had to be exchanged. */
+  /** Returns true if it swapped the two. */
   #orderPair(left: number, right: number): boolean {
     const a = this.#get(left);
     const b = this.#get(right);

@@ -4,7 +4,7 @@ import { typeNameOf, type LuaValue } from "../values/value.ts";
 import { describe } from "./base.ts";
 import { sortTable } from "./table-sort.ts";
 
-/** In the order of Lua's own list. */
+/** In the order of Lua's registration list. */
 export const tableFunctions: Readonly<Record<string, NativeFunction>> = {
   concat: (call) => concatenate(call),
   foreach: (call) => {

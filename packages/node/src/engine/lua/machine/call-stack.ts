@@ -10,28 +10,31 @@ import { NativeCall, type CallHost } from "./native-call.ts";
 import { nameOfRegister } from "./operand-names.ts";
 import { LuaThread, type Frame } from "./thread.ts";
 
-/** In place of a register, for a value that lies in none. */
+/** The register number of a value that is not in a register. */
 export const NO_PLACE = -1;
-/** What a library function does takes as long as so many instructions, at least. */
+/** The minimum cost of a library call, in instructions. */
 const NATIVE_CALL_STEPS = 10;
 const CAUGHT_ERROR_STEPS = 200;
-/** Results of a native function that has yielded. */
+/** The result count of a native function that has yielded. */
 export const YIELDED = -1;
 
-/** Calls, and errors, which say where and in what calls they were raised. */
+/** Function calls, and errors with their source positions. */
 export abstract class CallStack implements CallHost {
   thread: LuaThread = new LuaThread();
-  /** Calls that library functions and metamethods have made inside each other: each takes a piece of JavaScript's stack. */
+  /** The depth of calls made by library functions and metamethods, each of which uses JavaScript's stack. */
   nestedCalls = 0;
   readonly #calls: NativeCall[] = [new NativeCall(this)];
 
-  /** Carries out compiled functions until the frame `entry` returns. False when the coroutine has yielded instead. */
+  /** Runs compiled code until the frame `entry` returns. Returns false if the coroutine yielded instead. */
   abstract run(thread: LuaThread, entry: number): boolean;
   abstract index(object: LuaValue, key: LuaValue, register?: number): LuaValue;
   abstract lessThan(left: LuaValue, right: LuaValue): boolean;
   abstract metamethod(value: LuaValue, name: string): LuaValue;
 
-  /** Calls what lies at `at` with the `count` values behind it. Results take its place; `thread.top` is behind them if all are wanted. */
+  /**
+   * Calls the value at `at` with the `count` values after it. Results overwrite it; if all are wanted, they end at
+   * `thread.top`.
+   */
   perform(at: number, count: number, wanted: number): void {
     this.nestedCalls++;
     if (this.nestedCalls >= NESTED_CALLS_MAX) this.#refuseNesting();
@@ -87,7 +90,7 @@ export abstract class CallStack implements CallHost {
       thread.stack[at + 1 + index] = values[index];
   }
 
-  /** A new frame for the compiled function at `at`. */
+  /** Pushes a frame for the compiled function at `at`. */
   enter(thread: LuaThread, at: number, count: number, wanted: number): Frame {
     const depth = thread.depth + 1;
     if (depth >= FRAMES_MAX) this.runError("stack overflow");
@@ -99,7 +102,7 @@ export abstract class CallStack implements CallHost {
     return frame;
   }
 
-  /** Parameters get their arguments, or nil. What is left for `...` stays before the registers. */
+  /** Sets the parameters to their arguments or nil. Extra arguments for `...` stay below the registers. */
   arrange(thread: LuaThread, frame: Frame, at: number, count: number): void {
     const { stack } = thread;
     const callee = stack[at] as LuaFunction;
@@ -126,7 +129,7 @@ export abstract class CallStack implements CallHost {
     frame.pc = 0;
   }
 
-  /** Returns how many results lie at `at`. */
+  /** Returns the number of results at `at`. */
   runNative(callee: LuaFunction, at: number, count: number, wanted: number): number {
     const { thread } = this;
     const { stack } = thread;
@@ -157,7 +160,7 @@ export abstract class CallStack implements CallHost {
     return wanted === 0 ? 0 : this.#storeResults(at, [result], wanted);
   }
 
-  /** `__call`: the value that was called becomes the first argument. Returns how many there are then. */
+  /** Applies `__call`: the called value becomes the first argument. Returns the new argument count. */
   insertCallable(at: number, count: number): number {
     const { thread } = this;
     const value = thread.stack[at];
@@ -172,7 +175,7 @@ export abstract class CallStack implements CallHost {
     return count + 1;
   }
 
-  /** An error of an instruction, or of what a library function asks of the machine. */
+  /** Raises an error of an instruction, or of an operation that a library function has requested. */
   runError(message: string): never {
     const { thread } = this;
     const isCompiled = thread.frames[thread.depth].callee.prototype !== null;
@@ -228,7 +231,7 @@ export abstract class CallStack implements CallHost {
     );
   }
 
-  /** `chunk:line: ` of the function that is so many calls up, "" when there is none to name. */
+  /** `chunk:line: ` for the function `level` calls up, or "" if it has no position. */
   place(level: number): string {
     const { frames } = this.thread;
     let { depth } = this.thread;
@@ -243,7 +246,7 @@ export abstract class CallStack implements CallHost {
     return `${shortChunkName(callee.prototype.chunkName)}:${callee.prototype.lines[pc]}: `;
   }
 
-  /** Behind an error that was caught: the state of calls from before. The steps since the last count are paid for, too. */
+  /** Restores the call state after a caught error, and charges the steps that were not yet counted. */
   unwind(thread: LuaThread, depth: number, nestedCalls: number): void {
     const frame = thread.frames[thread.depth];
     thread.spendLostSteps(depth);
@@ -253,7 +256,7 @@ export abstract class CallStack implements CallHost {
     spendSteps(CAUGHT_ERROR_STEPS + (frame.callee.prototype === null ? 0 : frame.pc));
   }
 
-  /** How the native function that runs was named where it is called. */
+  /** The name by which the running native function was called. */
   #calledName(): ReturnType<typeof nameOfRegister> {
     const { frames, depth } = this.thread;
     const caller = frames[depth - 1];
@@ -281,7 +284,7 @@ export abstract class CallStack implements CallHost {
   }
 
   #refuseNesting(): never {
-    // A handler of the first refusal may still call something.
+    // Leaves some depth for the handler of the first overflow.
     if (this.nestedCalls > NESTED_CALLS_MAX + NESTED_CALLS_MAX / 8) {
       this.raise("error in error handling");
     }

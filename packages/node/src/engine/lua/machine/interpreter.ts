@@ -7,19 +7,18 @@ import { toNumber } from "./conversion.ts";
 import { Metamethods, raiseTo, spendComparison } from "./metamethods.ts";
 import type { LuaThread } from "./thread.ts";
 
-/** So many steps are counted before they are paid for. */
+/** Steps accumulate up to this count before they are charged. */
 const STEPS_UNPAID_MAX = 255;
 const RESULTS_UNPAID_MAX = 16;
 
 /**
- * Carries out instructions, which `source/opcodes.ts` explains. It is one long function because V8 keeps what a function uses in
- * registers, and the numbers of instructions are written out because V8 makes a table of jumps of numbers only; a test compares
- * them with the names behind them.
+ * Executes the instructions of `source/opcodes.ts`. `run` is one long function so that V8 keeps its state in registers.
+ * Opcodes are literals because V8 builds jump tables only for those; a test checks them against the names in the
+ * comments.
  */
 export class Interpreter extends Metamethods {
-  /** Variables that no function declares. */
   globals: LuaTable = new LuaTable();
-  /** The functions that `pairs` and `ipairs` hand to a `for`, which does itself what they do. */
+  /** The iterators of `pairs` and `ipairs`, which a generic `for` recognizes and inlines. */
   next: LuaFunction | null = null;
   nextElement: LuaFunction | null = null;
 
@@ -30,7 +29,8 @@ export class Interpreter extends Metamethods {
     let { code, constants, hashes } = callee.prototype!;
     let { top } = thread;
     let steps = 0;
-    // Shared by all instructions: V8 gives each variable a place of its own on the stack, and scripts call themselves.
+    // Shared by all instructions, because V8 gives each variable its own stack slot and `run` is re-entered
+    // recursively.
     let left: LuaValue;
     let right: LuaValue;
     let value: LuaValue;
@@ -715,7 +715,7 @@ export class Interpreter extends Metamethods {
     }
   }
 
-  /** The three numbers of a loop may be strings. Returns the last one. */
+  /** Coerces the three values of a numeric `for`, which may be strings. Returns the step. */
   #loopNumbers(at: number): number {
     const { stack } = this.thread;
     const names = ["initial value", "limit", "step"];
@@ -727,7 +727,7 @@ export class Interpreter extends Metamethods {
     return stack[at + 2] as number;
   }
 
-  /** What `next` answers, without the call. */
+  /** `next`, inlined. */
   #nextEntry(at: number, table: LuaTable, wanted: number): void {
     const { stack } = this.thread;
     const position = table.positionAfter(stack[at + 2]);
@@ -748,7 +748,7 @@ export class Interpreter extends Metamethods {
   }
 }
 
-/** A table that has what is in it, and nothing else. */
+/** Whether the value is a table without a metatable. */
 function isPlain(object: LuaValue): boolean {
   return object instanceof LuaTable && object.metatable === null;
 }

@@ -8,7 +8,7 @@ import { CallStack, NO_PLACE } from "./call-stack.ts";
 import { textOf, toNumber } from "./conversion.ts";
 
 const LONG_STRING = 1024;
-/** Tables that stand in for each other by `__index`. */
+/** The maximum length of an `__index` or `__newindex` chain. */
 const CHAIN_MAX = 100;
 const CHAIN_WORK = 8;
 const INDEX_HASH = hashString("__index");
@@ -16,9 +16,9 @@ const NEWINDEX_HASH = hashString("__newindex");
 
 export type ArithmeticEvent = "__add" | "__sub" | "__mul" | "__div" | "__mod" | "__pow" | "__unm";
 
-/** Operations on values for which an instruction has no short way: metamethods, strings that are numbers, errors. */
+/** The slow paths of instructions: metamethods, string coercion and errors. */
 export abstract class Metamethods extends CallStack {
-  /** Of all strings: their methods. */
+  /** The metatable that all strings share. */
   stringMetatable: LuaTable | null = null;
 
   metatableOf(value: LuaValue): LuaTable | null {
@@ -30,7 +30,7 @@ export abstract class Metamethods extends CallStack {
     return this.metatableOf(value)?.getString(name, hashString(name));
   }
 
-  /** `register` says where `object` lies, for errors. */
+  /** `register` holds `object`, and is used for error messages. */
   index(object: LuaValue, key: LuaValue, register: number = NO_PLACE): LuaValue {
     let from = object;
     for (let turn = 0; turn < CHAIN_MAX; turn++) {
@@ -61,7 +61,7 @@ export abstract class Metamethods extends CallStack {
           old !== undefined || to.metatable === null || to.isReadonly
             ? undefined
             : to.metatable.getString("__newindex", NEWINDEX_HASH);
-        // Lua makes room for the key first, and then looks for the handler.
+        // Lua allocates the key's slot before it looks for the handler.
         this.rawSet(to, key, handler === undefined ? value : undefined);
         if (handler === undefined) return;
       } else {
@@ -105,7 +105,7 @@ export abstract class Metamethods extends CallStack {
     return this.typeError("get length of", value, register);
   }
 
-  /** The values in `first` to `last` of the stack, from the right. `base` is where registers begin. */
+  /** Concatenates the stack values `first` to `last`, from the right. `base` is the first register. */
   concatenate(first: number, last: number, base: number): LuaValue {
     const { stack } = this.thread;
     let at = last;
@@ -160,7 +160,7 @@ export abstract class Metamethods extends CallStack {
     return opposite === undefined ? this.#refuseOrder(left, right) : !opposite;
   }
 
-  /** undefined when the two do not have the same handler. */
+  /** Returns undefined unless both operands have the same handler. */
   #order(event: "__lt" | "__le", left: LuaValue, right: LuaValue): boolean | undefined {
     if (typeNameOf(left) !== typeNameOf(right)) return undefined;
     const handler = this.metamethod(left, event);
@@ -179,7 +179,7 @@ export abstract class Metamethods extends CallStack {
   }
 }
 
-/** What a power costs that has to be computed at length. */
+/** The cost of a power that needs big integers. */
 const POWER_STEPS = 2000;
 
 export function raiseTo(base: number, exponent: number): number {
@@ -189,7 +189,7 @@ export function raiseTo(base: number, exponent: number): number {
   return power(base, exponent);
 }
 
-/** Long strings are compared byte by byte. */
+/** Charges for comparing long strings. */
 export function spendComparison(left: string, right: string): void {
   const length = Math.min(left.length, right.length);
   if (length > LONG_STRING) spendSteps(length >>> 6);

@@ -3,12 +3,12 @@ import { LuaTable } from "../values/table.ts";
 import { typeNameOf, type LuaValue } from "../values/value.ts";
 import { textOf, toNumber } from "./conversion.ts";
 
-/** What a call needs of the machine. */
+/** The interpreter operations that a native call needs. */
 export interface CallHost {
-  /** A text with the place that has called the library function. */
+  /** Raises a message with the position of the library function's caller. */
   fail(message: string): never;
   raise(value: LuaValue): never;
-  /** By the name that the function was called with. */
+  /** The message uses the name by which the function was called. */
   failArgument(index: number, reason: string): never;
   callWith(callee: LuaValue, values: readonly LuaValue[]): readonly LuaValue[];
   callOne(callee: LuaValue, first: LuaValue, second: LuaValue): LuaValue;
@@ -19,7 +19,7 @@ export interface CallHost {
 
 const INTEGER_LIMIT = 2 ** 63;
 
-/** The arguments lie on the stack; one such object serves all calls that a function makes one after the other. */
+/** A view of the arguments on the stack. One object is reused for all calls at the same nesting depth. */
 export class NativeCall implements LuaCall {
   stack: readonly LuaValue[] = [];
   first = 0;
@@ -124,7 +124,7 @@ export class NativeCall implements LuaCall {
   }
 }
 
-/** A double as C turns it into 64 bits: what does not fit is the smallest integer. */
+/** Converts a double to int64 as C does on x86: out-of-range values become the minimum. */
 export function toInteger(value: number): number {
   return Math.abs(value) < INTEGER_LIMIT ? Math.trunc(value) + 0 : -INTEGER_LIMIT;
 }

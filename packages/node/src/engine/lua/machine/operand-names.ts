@@ -1,6 +1,6 @@
 /**
- * Names for errors: "attempt to index local 'a' (a nil value)". Nothing is kept for them while a script runs. The code of the
- * function is read again to see what has written the register last, as Lua does.
+ * Finds variable names for errors such as "attempt to index local 'a' (a nil value)". Like Lua, it tracks nothing at
+ * run time, and instead rescans the code for the register's last writer.
  */
 import { Op, wordCount } from "../source/opcodes.ts";
 import { spendWork } from "../values/meter.ts";
@@ -11,7 +11,7 @@ export interface OperandName {
   readonly name: string;
 }
 
-/** What lies in a register when the instruction at `pc` is carried out; null when that has no name. */
+/** The name of the register's value at `pc`, or null if it has none. */
 export function nameOfRegister(
   prototype: Prototype,
   pc: number,
@@ -47,7 +47,7 @@ export function nameOfRegister(
   }
 }
 
-/** Passes over what a jump forward passes over. */
+/** Follows forward jumps. */
 function lastWriter(code: Int32Array, end: number, register: number): number {
   let last = -1;
   for (let pc = 0; pc < end;) {
@@ -85,7 +85,7 @@ function writes(word: number, register: number): boolean {
     case Op.CLOSE:
       return false;
     case Op.TEST:
-      // So it is counted in Lua: `a or b` has no name.
+      // As in Lua, so that `a or b` has no name.
       return register === b;
     case Op.LOADNIL:
       return a <= register && register <= b;

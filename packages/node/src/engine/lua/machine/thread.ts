@@ -4,29 +4,29 @@ import { meter, spendBytes, spendWork } from "../values/meter.ts";
 import type { Prototype } from "../values/prototype.ts";
 import { LuaObject, type LuaTypeName, type LuaValue } from "../values/value.ts";
 
-/** A call that has not returned. Used again by the next one at the same depth. */
+/** An active call. The object is reused by the next call at the same depth. */
 export interface Frame {
   callee: LuaFunction;
-  /** Where the function lies; results go there, too. */
+  /** The stack index of the function, and of its results. */
   at: number;
-  /** Its first argument, or register. */
+  /** The stack index of the first argument or register. */
   base: number;
-  /** Free places begin here. */
+  /** The first free stack index. */
   top: number;
-  /** The instruction that is being carried out, kept before anything that can fail or call. */
+  /** The current instruction, saved before anything that can fail or call. */
   pc: number;
   /** How many results the caller wants, -1 for all. */
   wanted: number;
-  /** Arguments for `...`, which lie before `base`. */
+  /** The number of arguments for `...`, which are below `base`. */
   extraCount: number;
-  /** Callers that gave their frame to this one. */
+  /** The number of tail calls that reused this frame. */
   tailCalls: number;
 }
 
 export type ThreadStatus = "suspended" | "running" | "normal" | "dead";
 
 const NO_FUNCTION = nativeFunction(() => NOTHING);
-/** What stays when a script has ended. */
+/** The stack slots and frames kept between scripts. */
 const KEPT_PLACES = 256;
 const KEPT_FRAMES = 32;
 const PLACE_BYTES = 8;
@@ -39,18 +39,18 @@ const UPVALUE_BYTES = 48;
 export class LuaThread extends LuaObject {
   readonly stack: LuaValue[] = [];
   readonly frames: Frame[] = [createFrame()];
-  /** The frame in use. 0 is nobody's. */
+  /** The index of the current frame. Frame 0 is a placeholder. */
   depth = 0;
-  /** Behind values of which only the machine knows how many there are. */
+  /** The end of a variable number of values. */
   top = 0;
   status: ThreadStatus = "suspended";
-  /** What `yield` hands out, while it does. */
+  /** The values of a `yield` in progress. */
   yielded: readonly LuaValue[] | null = null;
-  /** Nested calls when it was resumed: only there it can yield. */
+  /** The nested call depth at the last resume. It can yield only at that depth. */
   resumedAt = 0;
-  /** Behind the last place that was asked for since `reset`. */
+  /** The highest `end` reserved since `reset`. */
   #used = 0;
-  /** Upvalues that lie on the stack, by their place. */
+  /** Open upvalues, sorted by stack index. */
   readonly #open: Upvalue[] = [];
 
   constructor() {
@@ -66,7 +66,7 @@ export class LuaThread extends LuaObject {
     return this.#open.length;
   }
 
-  /** All places below `end` are there. */
+  /** Ensures that all slots below `end` exist. */
   reserve(end: number): void {
     const { stack } = this;
     if (end > this.#used) this.#used = end;
@@ -84,7 +84,7 @@ export class LuaThread extends LuaObject {
     return frames[depth];
   }
 
-  /** A function that is made in `outer`, whose registers begin at `base`. */
+  /** Creates a closure inside `outer`, whose registers begin at `base`. */
   closure(prototype: Prototype, outer: LuaFunction, base: number): LuaFunction {
     const { openCount } = this;
     const upvalues = prototype.captures.map((source) =>
@@ -107,7 +107,7 @@ export class LuaThread extends LuaObject {
     return upvalue;
   }
 
-  /** An error ends the calls above `depth`, which may not have paid for any of their instructions yet. */
+  /** Charges for the calls above `depth` that an error aborts, whose instructions may not have been counted. */
   spendLostSteps(depth: number): void {
     for (let at = this.depth; at > depth; at--) {
       const { callee, pc } = this.frames[at];
@@ -115,7 +115,7 @@ export class LuaThread extends LuaObject {
     }
   }
 
-  /** Variables from there on leave the stack. */
+  /** Closes the upvalues at or above `from`. */
   close(from: number): void {
     const open = this.#open;
     while (open.length > 0 && open[open.length - 1].index >= from) {
@@ -125,7 +125,7 @@ export class LuaThread extends LuaObject {
     }
   }
 
-  /** Forgets what a script has left. The next one finds as many places as this one did, and so pays as much for more. */
+  /** Clears the stack and restores its initial size, so that every script pays the same for growing it. */
   reset(): void {
     this.close(0);
     this.depth = 0;

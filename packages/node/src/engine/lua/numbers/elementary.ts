@@ -1,6 +1,6 @@
 /**
- * Exponentials, logarithms, sines and what is made of them, rounded to the nearest double. Each takes some ten microseconds: the
- * price of being the same everywhere.
+ * Exponential, logarithmic and trigonometric functions, rounded to the nearest double. Each takes about ten microseconds,
+ * which is the price of identical results everywhere.
  */
 import {
   divide,
@@ -15,13 +15,13 @@ import {
   toFixedPoint,
 } from "./fixed-point.ts";
 
-/** Below it sin x, tan x, sinh x and their inverses are x, as near as a double can be. */
+/** Below this, sin x, tan x, sinh x and their inverses round to x. */
 const SMALL = 2 ** -30;
-/** exp of more, or of less than its opposite, is no double. */
+/** Beyond this magnitude, exp overflows or underflows. */
 const EXPONENT_MAX = 750;
-/** From here on tanh is 1. */
+/** Above this, tanh rounds to 1. */
 const TANGENT_MAX = 22;
-/** Behind the point, for angles of up to 2^1024. */
+/** Fraction bits of pi, enough to reduce angles up to 2^1024. */
 const PI_PRECISION = 1300;
 
 const LN_2 = (2n * inverseTangentOfPart(3n, BigInt(PRECISION + 16), 1n)) >> 16n;
@@ -45,7 +45,7 @@ export function exp(x: number): number {
   return expFixed(toFixedPoint(x));
 }
 
-/** Of a fixed-point number, as a double. */
+/** exp of a fixed-point number, as a double. */
 export function expFixed(x: bigint): number {
   const { value, exponent } = expParts(x);
   return toDouble(value, exponent);
@@ -75,11 +75,11 @@ export function log10(x: number): number {
   return x === Infinity ? x : toDouble(divide(logFixed(x), LN_10));
 }
 
-/** Of a finite number above 0. */
+/** The fixed-point logarithm of a finite positive number. */
 export function logFixed(x: number): bigint {
   const { mantissa, exponent } = splitDouble(x);
   const bits = mantissa.toString(2).length;
-  // Between 3/4 and 3/2, where the series is short.
+  // Scales to between 3/4 and 3/2, where the series converges quickly.
   let value = (mantissa << BigInt(PRECISION)) >> BigInt(bits - 1);
   let power = BigInt(exponent + bits - 1);
   if (2n * value > 3n * ONE) {
@@ -90,7 +90,7 @@ export function logFixed(x: number): bigint {
   return 2n * inverseTangent(part, 1n) + power * LN_2;
 }
 
-/** Of what is well below 1: hyperbolic, or with a sign the one of angles. */
+/** The series for artanh (`sign` 1) or arctan (`sign` -1), for arguments well below 1. */
 function inverseTangent(part: bigint, sign: 1n | -1n): bigint {
   const square = sign * multiply(part, part);
   let power = part;
@@ -168,13 +168,13 @@ export function atan2(y: number, x: number): number {
   );
 }
 
-/** The angle of the point (x, y), of which neither is 0. */
+/** The angle of the point (x, y). Neither coordinate may be 0. */
 function angleOf(y: bigint, x: bigint): bigint {
   const height = y < 0n ? -y : y;
   const width = x < 0n ? -x : x;
   const isSteep = height > width;
   const part = isSteep ? divide(width, height) : divide(height, width);
-  // From 45 degrees, when that is nearer.
+  // Measures from 45 degrees if that is nearer.
   const isFar = 5n * part > 2n * ONE;
   const rest = isFar ? divide(part - ONE, part + ONE) : part;
   let angle = inverseTangent(rest, -1n) + (isFar ? pi() / 4n : 0n);

@@ -1,6 +1,6 @@
 /**
- * Numbers as integers, scaled by 2^PRECISION: what lies behind exponentials, sines and the like. The engine's own may end in another
- * digit on another processor or version; with these a script computes the same on every node.
+ * Fixed-point arithmetic on integers scaled by 2^PRECISION, for the transcendental functions. Those of `Math` may
+ * differ in the last digit between CPUs and versions, and a script must compute the same on every node.
  */
 export const PRECISION = 192;
 const SHIFT = BigInt(PRECISION);
@@ -10,7 +10,7 @@ export const ONE: bigint = 1n << SHIFT;
 const double = new Float64Array(1);
 const doubleBits = new BigUint64Array(double.buffer);
 
-/** A finite number is `mantissa` times 2 to the power of `exponent`. */
+/** Splits a finite number into `mantissa` * 2^`exponent`. */
 export function splitDouble(value: number): { mantissa: bigint; exponent: number } {
   double[0] = Math.abs(value);
   const power = Number(doubleBits[0] >> 52n);
@@ -19,20 +19,20 @@ export function splitDouble(value: number): { mantissa: bigint; exponent: number
   return { mantissa: value < 0 ? -mantissa : mantissa, exponent: Math.max(power, 1) - 1075 };
 }
 
-/** Scaled by 2^precision; what is smaller is cut off. */
+/** Scales by 2^precision and drops the fraction. */
 export function toFixedPoint(value: number, precision: number = PRECISION): bigint {
   const { mantissa, exponent } = splitDouble(value);
   const shift = exponent + precision;
   return shift >= 0 ? mantissa << BigInt(shift) : mantissa >> BigInt(-shift);
 }
 
-/** The nearest double of `value` times 2^(exponent - PRECISION). */
+/** The double nearest to `value` * 2^(exponent - PRECISION). */
 export function toDouble(value: bigint, exponent = 0): number {
-  // What is too large for a double now may not be so when it is scaled.
+  // A value too large for a double may fit after scaling.
   const excess = Math.max(0, value.toString(16).length * 4 - LARGE_BITS);
   let result = Number(value >> BigInt(excess));
   let left = exponent + excess - PRECISION;
-  // In steps: 2 to the power of all of it may be no double.
+  // Scales in steps, because the full power of two may overflow or underflow.
   while (left !== 0) {
     const step = Math.max(-1000, Math.min(1000, left));
     result *= 2 ** step;
@@ -49,7 +49,7 @@ export function divide(a: bigint, b: bigint): bigint {
   return (a << SHIFT) / b;
 }
 
-/** Of a number that is not negative. */
+/** `value` must not be negative. */
 export function squareRoot(value: bigint): bigint {
   const square = value << SHIFT;
   if (square === 0n) return 0n;
@@ -62,7 +62,7 @@ export function squareRoot(value: bigint): bigint {
   }
 }
 
-/** The sum of `first`, and of terms that `next` makes of the one before, until they vanish. */
+/** Sums a series until its terms vanish. `next` derives each term from the previous one. */
 export function series(first: bigint, next: (term: bigint, index: bigint) => bigint): bigint {
   let sum = first;
   let term = first;
@@ -73,7 +73,7 @@ export function series(first: bigint, next: (term: bigint, index: bigint) => big
   return sum;
 }
 
-/** The inverse hyperbolic or, with a sign, the inverse tangent of 1 / n. */
+/** artanh(1 / n) for `sign` 1, or arctan(1 / n) for `sign` -1. */
 export function inverseTangentOfPart(n: bigint, precision: bigint, sign: 1n | -1n): bigint {
   let power = (1n << precision) / n;
   let sum = power;

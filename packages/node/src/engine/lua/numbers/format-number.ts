@@ -1,22 +1,22 @@
 import { spendWork } from "../values/meter.ts";
 
-/** Digits of a number that becomes a string: C's %.14g. */
+/** Lua formats numbers with %.14g. */
 const DIGITS = 14;
 const PLAIN_MIN = 1e-4;
 const PLAIN_MAX = 1e14;
 const SHORT_MAX = 1e4;
 const SHORT_PARTS = 2 ** 10;
-/** A tie has 15 digits, and so no more than 18 binary ones behind the point. */
+/** A rounding tie has 15 digits, and so at most 18 binary fraction digits. */
 const TIED_PARTS = 2 ** 20;
 
-/** As `tostring` has it. */
+/** Formats like `tostring`. */
 export function formatNumber(value: number): string {
   const magnitude = Math.abs(value);
   if (Number.isInteger(value) && magnitude < PLAIN_MAX) {
     return value === 0 && 1 / value < 0 ? "-0" : String(value);
   }
   if (magnitude >= PLAIN_MIN && magnitude < PLAIN_MAX) {
-    // 14 digits at most: the shortest text is all there is.
+    // Such a number has at most 14 digits, so its shortest form is exact.
     if (magnitude < SHORT_MAX && Number.isInteger(value * SHORT_PARTS)) return String(value);
     if (!Number.isInteger(value * TIED_PARTS)) {
       const text = value.toPrecision(DIGITS);
@@ -61,7 +61,7 @@ export function formatExponential(value: number, precision: number, keepsPoint: 
   return (isNegative(value) ? "-" : "") + exponential(digits, exponent, keepsPoint);
 }
 
-/** What is no number has a sign in C. 0/0 has a minus on the processors that most people have. */
+/** C prints the sign of NaN, and 0/0 is negative on x86. */
 function formatInfinite(value: number): string {
   if (Number.isNaN(value)) return "-nan";
   return value > 0 ? "inf" : "-inf";
@@ -84,7 +84,7 @@ function withoutLastZeros(digits: string, least = 1): string {
   return digits.slice(0, end);
 }
 
-/** Zeros behind the point, and the point when nothing is left behind it. */
+/** Strips trailing zeros of the fraction, and the point if none is left. */
 function withoutZeros(text: string): string {
   if (!text.includes(".")) return text;
   const trimmed = withoutLastZeros(text);
@@ -92,14 +92,14 @@ function withoutZeros(text: string): string {
 }
 
 const MANTISSA_BITS = 52;
-/** Of small numbers; the integers of large ones are longer. */
+/** The base cost of scaling; large exponents add to it. */
 const SCALING_WORK = 40;
 const double = new Float64Array(1);
 const doubleBits = new BigUint64Array(double.buffer);
 
 /**
- * Doubles in decimal, exactly: C rounds a tie to the even digit, which `toPrecision` and `toFixed` do not.
- * `magnitude` times 10 to the power of `decimals`, rounded to an integer. It is finite and not negative.
+ * `magnitude` * 10^`decimals`, rounded exactly, with ties to even as in C and unlike `toPrecision` and `toFixed`.
+ * `magnitude` must be finite and not negative.
  */
 function scaledInteger(magnitude: number, decimals: number): bigint {
   double[0] = magnitude;
@@ -123,14 +123,14 @@ function scaledInteger(magnitude: number, decimals: number): bigint {
 
 interface Digits {
   readonly digits: string;
-  /** The power of ten that the first digit counts. */
+  /** The power of ten of the first digit. */
   readonly exponent: number;
 }
 
-/** So many significant digits. */
+/** Rounds to `count` significant digits. */
 function significantDigits(magnitude: number, count: number): Digits {
   if (magnitude === 0) return { digits: "0".repeat(count), exponent: 0 };
-  // The shortest text can name the power above the true one: the one below is tried first.
+  // The shortest form can have an exponent one too high, so start one lower.
   let exponent = Number(magnitude.toExponential().split("e")[1]) - 1;
   for (;;) {
     const digits = scaledInteger(magnitude, count - 1 - exponent).toString();

@@ -1,6 +1,6 @@
 /**
- * Strings as numbers, the way Lua 5.1 has them from C: blanks around, decimals, hexadecimal ones with a binary exponent, `inf`
- * and `nan`. A zero byte ends the string.
+ * Parses numbers as Lua 5.1 does through C: surrounding white space, decimals, hexadecimals with a binary exponent,
+ * `inf` and `nan`. A zero byte ends the string.
  */
 const DECIMAL = /^[+-]?(?:\d+(?:\.\d*)?|\.\d+)(?:[eE][+-]?\d+)?$/;
 const HEXADECIMAL = /^([+-]?)0[xX]([\da-fA-F]*)(?:\.([\da-fA-F]*))?(?:[pP]([+-]?\d+))?$/;
@@ -9,10 +9,10 @@ const NOT_A_NUMBER = /^[+-]?nan(?:\(\w*\))?$/i;
 const BLANKS_BEFORE = /^[ \t\n\v\f\r]+/;
 const BLANKS = " \t\n\v\f\r";
 const PLAIN_DIGITS_MAX = 15;
-/** Powers of two between these are normal doubles. */
+/** Powers of two up to this exponent, positive or negative, are normal doubles. */
 const EXPONENT_MAX = 1000;
 
-/** undefined when it is none. */
+/** Returns undefined if the text is not a number. */
 export function parseNumber(text: string): number | undefined {
   const plain = parsePlain(text);
   if (plain >= 0) return plain;
@@ -28,7 +28,7 @@ export function parseNumber(text: string): number | undefined {
   return NOT_A_NUMBER.test(word) ? NaN : undefined;
 }
 
-/** Digits only, which most are; else -1. */
+/** The fast path for plain digits; otherwise returns -1. */
 function parsePlain(text: string): number {
   const length = text.length;
   if (length === 0 || length > PLAIN_DIGITS_MAX) return -1;
@@ -48,7 +48,7 @@ function parseHexadecimal([, sign, whole = "", fraction = "", exponent = "0"]: R
   const mantissa = Number(BigInt(`0x${whole}${fraction}`));
   let scale = Number(exponent) - fraction.length * 4;
   let value = sign === "-" ? -mantissa : mantissa;
-  // In steps: 2 to the power of the scale alone may be no double where the product is one.
+  // Scales in steps, because the power of two alone may be out of range although the product is not.
   while (scale !== 0 && value !== 0 && Number.isFinite(value)) {
     const step = Math.max(-EXPONENT_MAX, Math.min(EXPONENT_MAX, scale));
     value *= 2 ** step;

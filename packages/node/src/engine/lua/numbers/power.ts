@@ -2,16 +2,16 @@ import { expFixed, logFixed } from "./elementary.ts";
 import { PRECISION, splitDouble, toDouble, toFixedPoint } from "./fixed-point.ts";
 
 const EXPONENT_MAX = 750n;
-/** Of the integer that is raised exactly. */
+/** The maximum size of an exactly computed power. */
 const EXACT_BITS_MAX = 1000;
 
-/** x to the power of y where that takes no time, and is the same everywhere; else undefined. */
+/** x^y if it is cheap and the same on every platform; otherwise undefined. */
 export function quickPower(x: number, y: number): number | undefined {
   if (y === 2) return x * x;
   if (y === 1) return x;
   if (y === 0 || x === 1) return 1;
   if (x === -1 && !Number.isFinite(y) && !Number.isNaN(y)) return 1;
-  // Infinities, zeros and what is no number follow from rules alone.
+  // The language defines the results for infinities, zeros and NaN exactly.
   if (x === 0 || !Number.isFinite(x) || !Number.isFinite(y)) return x ** y;
   if (x < 0 && !Number.isInteger(y)) return NaN;
   if (y === 0.5) return Math.sqrt(x);
@@ -34,7 +34,7 @@ export function power(x: number, y: number): number {
   const exponent = split.exponent + zeros;
   const bits = mantissa.toString(2).length;
   if (Number.isInteger(y) && y > 0 && bits * y <= EXACT_BITS_MAX) {
-    // Exactly, because the result may lie in the middle of two doubles.
+    // Computed exactly, because the result may lie halfway between two doubles.
     return toDouble(mantissa ** BigInt(y), exponent * y + PRECISION);
   }
   const sign = x < 0 && Math.abs(y % 2) === 1 ? -1 : 1;

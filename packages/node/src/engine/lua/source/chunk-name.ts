@@ -1,8 +1,8 @@
-/** How long the name of a chunk may be in errors while a script runs, and while it is read. */
+/** Maximum lengths of a chunk name in runtime errors and in syntax errors. */
 export const RUNNING_LENGTH = 60;
 export const READING_LENGTH = 80;
 
-/** The name of a chunk as errors show it: `@file` and `=name` without their sign, others as a piece of their text. */
+/** A chunk name as errors show it: `@file` and `=name` without their prefix, and source text as an excerpt. */
 export function shortChunkName(name: string, length: number = RUNNING_LENGTH): string {
   if (name.startsWith("=")) return name.slice(1, length);
   if (name.startsWith("@")) {

@@ -15,15 +15,15 @@ import {
 import { Op } from "./opcodes.ts";
 import { applyUnary, beginBinary, endBinary, PRIORITIES, UNARY_PRIORITY } from "./operators.ts";
 
-/** Elements of a table constructor that are written at once. */
+/** Elements of a table constructor per SETLIST instruction. */
 const ELEMENTS_PER_WRITE = 50;
 
-/** Reads expressions and writes their code in one pass, as Lua does: lines and limits in errors come out the same. */
+/** Parses expressions and emits their code in one pass, as Lua does, so that errors have the same lines and limits. */
 export abstract class ExpressionParser {
   protected readonly lexer: Lexer;
-  /** The function that is being read. */
+  /** The function being compiled. */
   protected abstract code: FunctionBuilder;
-  /** Calls around the compiler count, too: this one works by recursion. */
+  /** The recursion depth, including the calls that enclose the compiler. */
   #levels: number;
 
   constructor(lexer: Lexer, levels: number) {
@@ -62,7 +62,7 @@ export abstract class ExpressionParser {
     if (!this.accept(token)) this.lexer.fail(`'${describeToken(token)}' expected`);
   }
 
-  /** What closes something that was opened in that line. */
+  /** Expects the token that closes `opening`, which is on `line`. */
   protected expectClosing(token: string, opening: string, line: number): void {
     if (this.accept(token)) return;
     if (line === this.lexer.line) this.lexer.fail(`'${token}' expected`);
@@ -99,7 +99,7 @@ export abstract class ExpressionParser {
     return result;
   }
 
-  /** The last one is left open, so that a call there can give more values. */
+  /** The last expression is left open, so that a call there can return several values. */
   protected expressionList(): { last: Operand; count: number } {
     let last = this.expression();
     let count = 1;
@@ -111,7 +111,7 @@ export abstract class ExpressionParser {
     return { last, count };
   }
 
-  /** A variable, a field, a call. */
+  /** Parses a variable, field access or call. */
   protected primaryExpression(): Operand {
     const { lexer } = this;
     let e = this.#prefixExpression();
@@ -144,7 +144,7 @@ export abstract class ExpressionParser {
     }
   }
 
-  /** `.name`, of a variable that is being named. */
+  /** Parses `.name` or `:name` in a function name. */
   protected field(e: Operand): Operand {
     toAnyRegister(this.code, e);
     this.lexer.advance();
@@ -218,7 +218,7 @@ export abstract class ExpressionParser {
     return key;
   }
 
-  /** `e` becomes the function, with the object behind it. */
+  /** Turns `e` into the method, with the object in the next register. */
   #self(e: Operand, name: string): void {
     const { code } = this;
     const object = toAnyRegister(code, e);
@@ -324,7 +324,7 @@ export abstract class ExpressionParser {
   }
 }
 
-/** A key that goes into the instruction. */
+/** Whether the key can be encoded in the instruction. */
 function isPlainKey(key: Operand): boolean {
   if (key.kind !== "constant" || hasJumps(key)) return false;
   const { value } = key;
@@ -333,7 +333,7 @@ function isPlainKey(key: Operand): boolean {
   return isInteger || typeof value === "string";
 }
 
-/** Lua keeps the sizes of constructors as numbers of three digits, in base two. */
+/** Lua rounds constructor sizes up to a float with three fraction bits (`luaO_int2fb`). */
 function roundedSize(size: number): number {
   let digits = size;
   let shift = 0;

@@ -7,27 +7,27 @@ import { Op } from "./opcodes.ts";
 const LOCALS_MAX = 200;
 const UPVALUES_MAX = 60;
 const REGISTERS_MAX = 250;
-/** In place of a register: a jump that keeps no value. */
+/** The register of a jump that carries no value. */
 export const NO_REGISTER = 255;
 
 export interface Block {
   readonly previous: Block | null;
   readonly isLoop: boolean;
-  /** Local variables outside of it. */
+  /** The number of local variables outside the block. */
   readonly activeCount: number;
   readonly breaks: number[];
-  /** Whether a function inside uses a variable of it. */
+  /** Whether an inner function captures one of its variables. */
   isShared: boolean;
 }
 
-/** A function while it is compiled. Local variables have the first registers, in their order; what is being computed those behind. */
+/** A function being compiled. Local variables take the first registers in order, and temporaries follow. */
 export class FunctionBuilder {
   readonly parent: FunctionBuilder | null;
   readonly code: number[] = [];
   readonly prototypes: Prototype[] = [];
   /** Variables in scope, by register. */
   readonly active: LocalName[] = [];
-  /** The first register that is free. */
+  /** The first free register. */
   free = 0;
   block: Block | null = null;
   parameterCount = 0;
@@ -42,7 +42,10 @@ export class FunctionBuilder {
   readonly #captures: number[] = [];
   readonly #upvalueNames: string[] = [];
   readonly #locals: LocalName[] = [];
-  /** The registers of `active` by name, the one that hides the others last: a global is looked for in every function around it. */
+  /**
+   * The registers of `active` by name, innermost last. It speeds up globals, which are looked up in every enclosing
+   * function.
+   */
   readonly #registers = new Map<string, number[]>();
   #registerCount = 2;
 
@@ -78,7 +81,7 @@ export class FunctionBuilder {
     };
   }
 
-  /** Returns where the instruction begins. Its line is that of the last token that was read. */
+  /** Returns the instruction's position. Its line is that of the last token read. */
   emit(op: number, a = 0, b = 0, c = 0): number {
     this.#lines.push(this.#lexer.lastLine);
     return this.code.push(op | (a << 8) | (b << 16) | (c << 24)) - 1;
@@ -95,12 +98,12 @@ export class FunctionBuilder {
     this.code.push(word);
   }
 
-  /** A jump whose target follows. */
+  /** Emits a jump whose target is patched later. */
   emitJump(): number {
     return this.emitLong(Op.JUMP, [0], 0);
   }
 
-  /** Takes back the last instruction, of one word. */
+  /** Removes the last instruction, which must be one word long. */
   removeLast(): void {
     this.code.pop();
     this.#lines.pop();
@@ -129,7 +132,7 @@ export class FunctionBuilder {
     this.#registerCount = Math.max(this.#registerCount, needed);
   }
 
-  /** Room behind the registers in use, for a call that is made there. */
+  /** Ensures space for a call above the registers in use. */
   checkRoom(count: number): void {
     this.reserve(count);
     this.free -= count;
@@ -139,7 +142,7 @@ export class FunctionBuilder {
     if (register >= this.active.length) this.free--;
   }
 
-  /** One more variable is about to come, behind `waiting` others. */
+  /** Checks the limit for one more local variable, after `waiting` undeclared ones. */
   checkLocal(waiting: number): void {
     if (this.active.length + waiting >= LOCALS_MAX) this.refuse(LOCALS_MAX, "local variables");
   }
@@ -167,7 +170,7 @@ export class FunctionBuilder {
     return this.#registers.get(name)?.at(-1) ?? -1;
   }
 
-  /** The number of a variable of a function around this one, or -1 when it is a global. */
+  /** The upvalue index of a variable of an enclosing function, or -1 for a global. */
   findUpvalue(name: string): number {
     const { parent } = this;
     if (parent === null) return -1;
@@ -180,7 +183,7 @@ export class FunctionBuilder {
     return outer < 0 ? -1 : this.#upvalue(name, ~outer);
   }
 
-  /** A function inside uses that variable. */
+  /** Marks the variable as captured by an inner function. */
   share(register: number): void {
     let block = this.block;
     while (block !== null && block.activeCount > register) block = block.previous;

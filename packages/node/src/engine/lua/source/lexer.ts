@@ -3,7 +3,7 @@ import { classesOf, CONTROL, DIGIT, LETTER, SPACE } from "../values/character-cl
 import { LuaError } from "../values/errors.ts";
 import { READING_LENGTH, shortChunkName } from "./chunk-name.ts";
 
-/** Tokens with a value. All others are what they look like. */
+/** Tokens that have a value. Every other token is its own text. */
 export const NAME = "<name>";
 export const NUMBER = "<number>";
 export const STRING = "<string>";
@@ -34,14 +34,14 @@ const EQUALS = 61;
 const OPENING = 91;
 const UNDERSCORE = 95;
 
-/** Cuts a chunk into tokens, as Lua 5.1 does and with its errors. */
+/** Splits a chunk into tokens, with the rules and errors of Lua 5.1. */
 export class Lexer {
   token: string = END_OF_FILE;
-  /** Of a name, a number or a string. */
+  /** The value of a name, number or string token. */
   value: string | number = "";
-  /** Where the token ends. */
+  /** The line on which the token ends. */
   line = 1;
-  /** Where the token before it ended. */
+  /** The line on which the previous token ended. */
   lastLine = 1;
   readonly #source: string;
   readonly #chunkName: string;
@@ -66,7 +66,7 @@ export class Lexer {
     this.#ahead = null;
   }
 
-  /** The token behind this one. */
+  /** Returns the next token without advancing. */
   peek(): string {
     const { token, value } = this;
     const ahead = this.#scan();
@@ -76,12 +76,12 @@ export class Lexer {
     return ahead;
   }
 
-  /** A syntax error at the token. */
+  /** Raises a syntax error near the current token. */
   fail(message: string): never {
     this.failNear(message, this.#describe(this.token));
   }
 
-  /** One that is about more than a token. */
+  /** Raises a syntax error that names no token. */
   failWithout(message: string): never {
     const place = `${shortChunkName(this.#chunkName, READING_LENGTH)}:${this.line}: `;
     throw new LuaError(place + message);
@@ -137,7 +137,7 @@ export class Lexer {
     return character;
   }
 
-  /** A pair of different line ends is one. */
+  /** CR LF and LF CR count as one line end. */
   #skipLineEnd(): void {
     const first = this.#code();
     this.#at++;
@@ -191,7 +191,7 @@ export class Lexer {
     }
   }
 
-  /** Passes over a bracket and the signs behind it, and says how many there were before the same bracket again; else less than 0. */
+  /** Skips a bracket and its `=` signs. Returns their count if the same bracket follows, or else a negative number. */
   #bracketLevel(): number {
     const bracket = this.#code();
     this.#at++;
@@ -217,7 +217,7 @@ export class Lexer {
     return STRING;
   }
 
-  /** From the second bracket on. */
+  /** Starts at the second opening bracket. */
   #scanLong(level: number, isString: boolean): string {
     this.#at++;
     if (this.#code() === LINE_FEED || this.#code() === CARRIAGE_RETURN) this.#skipLineEnd();
@@ -289,7 +289,7 @@ export class Lexer {
   }
 }
 
-/** A token that is expected, or one without a value. */
+/** The text of a token without a value, for error messages. */
 export function describeToken(token: string): string {
   const isControl = token.length === 1 && (classesOf[token.charCodeAt(0)] & CONTROL) !== 0;
   return isControl ? `char(${token.charCodeAt(0)})` : token;

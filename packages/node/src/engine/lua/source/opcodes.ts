@@ -1,10 +1,10 @@
 /**
- * Instructions of compiled functions. The first word is drawn below; some have one or two more.
+ * The instruction set. The first word is shown below; some instructions have one or two more.
  *
  *     31      24 23      16 15       8 7        0
  *    |    c     |    b     |    a     |  opcode  |
  *
- * `r` is a register of the function, `k` a constant. A jump is taken to the word `to`.
+ * `r` is a register and `k` a constant. A jump's target is in word 1.
  */
 export const Op = {
   /** r[a] = r[b] */
@@ -13,7 +13,7 @@ export const Op = {
   LOADK: 1,
   /** r[a] to r[b] = nil */
   LOADNIL: 2,
-  /** r[a] = b is 1; the next instruction, of one word, is passed over when c is 1 */
+  /** r[a] = (b == 1); if c is 1, skips the next instruction, which is one word long */
   LOADBOOL: 3,
   GETUPVALUE: 4,
   SETUPVALUE: 5,
@@ -30,11 +30,11 @@ export const Op = {
   SETINDEX: 11,
   /** r[a] = r[b][k[word 1]], r[a + 1] = r[b] */
   SELF: 12,
-  /** r[a] = {}, with room for so many elements (word 1) and entries (word 2) */
+  /** r[a] = {}, with an array size (word 1) and a hash size (word 2) */
   NEWTABLE: 13,
   /** r[a][word 1 + n] = r[a + n] for n from 1 to b; b is 0 for all up to the top */
   SETLIST: 14,
-  /** r[a] = r[b] + r[c]; those with K have k[c] */
+  /** r[a] = r[b] + r[c]; the K variants use k[c] */
   ADD: 15,
   SUB: 16,
   MUL: 17,
@@ -53,11 +53,11 @@ export const Op = {
   /** r[a] = r[b] .. ... .. r[c] */
   CONCAT: 30,
   JUMP: 31,
-  /** jump when r[b] counts as true and a is 1, or neither */
+  /** jump if the truth of r[b] equals a */
   TEST: 32,
-  /** the same with c, and r[a] = r[b] when it jumps */
+  /** jump if the truth of r[b] equals c, and then set r[a] = r[b] */
   TESTSET: 33,
-  /** jump when (r[b] == r[c]) is what a says; those with K have k[c] */
+  /** jump if (r[b] == r[c]) equals a; the K variants use k[c] */
   EQ: 34,
   LT: 35,
   LE: 36,
@@ -70,16 +70,16 @@ export const Op = {
   /** r[a], ... = r[a](r[a + 1], ...): b - 1 arguments, c - 1 results; 0 for all up to the top */
   CALL: 42,
   TAILCALL: 43,
-  /** return r[a], ...: b - 1 values, or 0 */
+  /** return r[a], ...: b - 1 values; b is 0 for all up to the top */
   RETURN: 44,
   FORPREP: 45,
   FORLOOP: 46,
   /** r[a + 3], ... = r[a](r[a + 1], r[a + 2]), c of them; jump unless the first is nil */
   TFORLOOP: 47,
   CLOSURE: 48,
-  /** r[a], ... = ...: b - 1 values, or 0 */
+  /** r[a], ... = ...: b - 1 values; b is 0 for all */
   VARARG: 49,
-  /** Variables from r[a] on leave the stack; functions that share them keep them. */
+  /** Closes the upvalues at or above r[a]. */
   CLOSE: 50,
   /** r[a] = r[b][word 1] */
   GETELEMENT: 51,
@@ -87,7 +87,7 @@ export const Op = {
   SETELEMENT: 52,
 } as const;
 
-/** Words of an instruction. */
+/** The length of an instruction in words. */
 export function wordCount(op: number): number {
   switch (op) {
     case Op.NEWTABLE:

@@ -1,6 +1,6 @@
 /**
- * Expressions while they are compiled. Code for one is written as late as possible: a variable may be used where it lies, a
- * constant go into the instruction, a comparison become the jump of an `if`.
+ * Expression descriptors. Code is emitted as late as possible, so that a variable can be used in its register, a
+ * constant can go into the instruction, and a comparison can become the jump of an `if`.
  */
 import type { LuaValue } from "../values/value.ts";
 import { NO_REGISTER, type FunctionBuilder } from "./function-builder.ts";
@@ -21,18 +21,18 @@ export type OperandKind =
 
 export interface Operand {
   kind: OperandKind;
-  /** A register, an upvalue or a constant; for jump, unplaced, call and vararg where the instruction is. */
+  /** A register, upvalue or constant index. For jump, unplaced, call and vararg, the instruction's position. */
   info: number;
   /** The register of an index, or `~n` for the constant n. */
   key: number;
-  /** Of a constant. */
+  /** The value of a constant. */
   value: LuaValue;
-  /** Jumps out of it when it is true, and when it is false. */
+  /** Pending jumps for a true and a false result. */
   whenTrue: number[];
   whenFalse: number[];
 }
 
-/** What fits into a field of an instruction. */
+/** The largest constant index that fits an instruction field. */
 const SHORT_CONSTANT_MAX = 255;
 
 export function operand(kind: OperandKind, info = 0, value?: LuaValue): Operand {
@@ -58,7 +58,7 @@ export function patchHere(code: FunctionBuilder, jumps: readonly number[]): void
   patchTo(code, jumps, code.code.length);
 }
 
-/** A call or `...` gives as many values as wanted; -1 for all. */
+/** Sets the result count of a call or `...`; -1 for all. */
 export function wantValues(code: FunctionBuilder, e: Operand, count: number): void {
   if (e.kind === "call") setField(code, e.info, 24, count + 1);
   else if (e.kind === "vararg") {
@@ -68,7 +68,7 @@ export function wantValues(code: FunctionBuilder, e: Operand, count: number): vo
   }
 }
 
-/** One value, of which the register is known or still to be said. */
+/** Reduces the expression to one value, whose register may still be unassigned. */
 export function discharge(code: FunctionBuilder, e: Operand): void {
   switch (e.kind) {
     case "local":
@@ -121,7 +121,7 @@ export function toAnyRegister(code: FunctionBuilder, e: Operand): number {
   return toNextRegister(code, e);
 }
 
-/** Computed, and maybe not placed yet. A constant stays one. */
+/** Evaluates the expression without necessarily assigning a register. A constant stays a constant. */
 export function toValue(code: FunctionBuilder, e: Operand): void {
   if (hasJumps(e)) toAnyRegister(code, e);
   else discharge(code, e);
@@ -161,7 +161,7 @@ export function place(code: FunctionBuilder, e: Operand, register: number): void
   e.whenFalse = [];
 }
 
-/** Goes on only when the value is true; otherwise it leaves by `whenFalse`. */
+/** Falls through if the value is true; otherwise jumps through `whenFalse`. */
 export function goWhenTrue(code: FunctionBuilder, e: Operand): void {
   discharge(code, e);
   if (e.kind === "jump") {
@@ -215,7 +215,7 @@ export function store(code: FunctionBuilder, target: Operand, e: Operand): numbe
   return at;
 }
 
-/** Into a table, `target` being indexed. */
+/** Emits a store into a table. `target` must be an indexed operand. */
 export function emitStore(code: FunctionBuilder, target: Operand, register: number): number {
   if (target.key >= 0) return code.emit(Op.SETINDEX, target.info, target.key, register);
   const key = code.constantAt(~target.key);
@@ -269,7 +269,7 @@ function toTemporary(code: FunctionBuilder, e: Operand): number {
   return e.info;
 }
 
-/** A jump that is taken when the value counts as true (1) or false (0), and can take the value along. */
+/** Emits a jump that is taken if the value's truth equals `condition`, and that can carry the value. */
 function jumpWhen(code: FunctionBuilder, e: Operand, condition: number): number {
   if (e.kind === "unplaced" && (code.code[e.info] & 255) === Op.NOT) {
     const register = (code.code[e.info] >>> 16) & 255;
@@ -281,7 +281,7 @@ function jumpWhen(code: FunctionBuilder, e: Operand, condition: number): number 
   return code.emitLong(Op.TESTSET, [NO_REGISTER, register, condition], 0);
 }
 
-/** Whether a jump leaves without a value. */
+/** Whether any of the jumps carries no value. */
 function lacksValue(code: FunctionBuilder, jumps: readonly number[]): boolean {
   return jumps.some((at) => (code.code[at] & 255) !== Op.TESTSET);
 }
@@ -299,7 +299,7 @@ function patchValues(
   }
 }
 
-/** A jump takes its value into that register, or just looks at it. */
+/** Makes a TESTSET store into `register`, or turns it into a plain TEST. */
 function dropValue(code: FunctionBuilder, at: number, register: number): void {
   const word = code.code[at];
   if ((word & 255) !== Op.TESTSET) return;

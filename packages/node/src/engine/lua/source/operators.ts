@@ -16,7 +16,7 @@ import {
 } from "./operand.ts";
 import { Op } from "./opcodes.ts";
 
-/** How tightly an operator holds what is left and right of it. */
+/** The left and right binding power of each binary operator. */
 export const PRIORITIES: Readonly<Record<string, readonly [left: number, right: number]>> = {
   "+": [6, 6],
   "-": [6, 6],
@@ -44,7 +44,7 @@ const ARITHMETIC: Readonly<Record<string, number>> = {
   "%": Op.MOD,
   "^": Op.POW,
 };
-/** From an operation on registers to the same with a constant. */
+/** The distance from an arithmetic opcode to its constant variant. */
 const TO_CONSTANT = Op.ADDK - Op.ADD;
 
 export function applyUnary(code: FunctionBuilder, operator: string, e: Operand): void {
@@ -62,7 +62,7 @@ export function applyUnary(code: FunctionBuilder, operator: string, e: Operand):
   e.kind = "unplaced";
 }
 
-/** The operator has been read, what is right of it has not. */
+/** Call after reading the operator and before its right operand. */
 export function beginBinary(code: FunctionBuilder, operator: string, left: Operand): void {
   if (operator === "and") goWhenTrue(code, left);
   else if (operator === "or") goWhenFalse(code, left);
@@ -79,7 +79,7 @@ export function endBinary(
 ): void {
   if (operator === "and") {
     discharge(code, right);
-    // To the longer list: `a and b and c ...` would be copied again and again.
+    // Appends to the left list, or `a and b and c ...` would take quadratic time.
     const { whenFalse } = left;
     for (const at of right.whenFalse) whenFalse.push(at);
     Object.assign(left, right, { whenFalse });
@@ -93,7 +93,7 @@ export function endBinary(
   else compare(code, operator, left, right);
 }
 
-/** A constant may go into the instruction: it is left as it is. */
+/** Leaves a constant alone if it fits into the instruction. */
 function toRegisterOrConstant(code: FunctionBuilder, e: Operand): void {
   if (shortConstant(code, e) < 0) toAnyRegister(code, e);
 }
@@ -113,7 +113,7 @@ function calculate(code: FunctionBuilder, operator: string, left: Operand, right
   Object.assign(left, operand("unplaced", code.emit(op, 0, leftRegister, rightField)));
 }
 
-/** What is known of two numbers while the script is read. What would be no number is left to the script. */
+/** Constant folding. An operation that would give NaN is left to run time. */
 function fold(operator: string, left: Operand, right: Operand): number | undefined {
   if (!isNumeral(left) || !isNumeral(right)) return undefined;
   const a = left.value as number;
@@ -143,7 +143,7 @@ function calculateNumbers(operator: string, a: number, b: number): number {
 function concatenate(code: FunctionBuilder, left: Operand, right: Operand): void {
   toValue(code, right);
   if (right.kind === "unplaced" && (code.code[right.info] & 255) === Op.CONCAT) {
-    // One instruction joins them all.
+    // Extends the existing CONCAT instruction.
     releaseOperand(code, left);
     const at = right.info;
     code.code[at] = (code.code[at] & ~(255 << 16)) | (left.info << 16);

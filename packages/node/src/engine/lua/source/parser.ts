@@ -19,8 +19,8 @@ import { Op } from "./opcodes.ts";
 const BLOCK_ENDS: ReadonlySet<string> = new Set(["else", "elseif", "end", "until", END_OF_FILE]);
 
 /**
- * Compiles a chunk; a text that is none raises an error as Lua words it. `levels` says how deep the calls around it are.
- * `chunkName` begins with `@` or `=` unless it is a text itself.
+ * Compiles a chunk, or raises Lua's syntax error. `levels` is the depth of the enclosing calls. `chunkName` begins with
+ * `@` or `=` unless it is source text.
  */
 export function compile(source: string, chunkName: string, levels = 0): Prototype {
   return new Parser(new Lexer(source, chunkName), chunkName, levels).chunk();
@@ -92,7 +92,7 @@ class Parser extends ExpressionParser {
     this.leaveLevel();
   }
 
-  /** True when nothing may follow in the block. */
+  /** Returns true if the statement must be the last of its block. */
   #statement(): boolean {
     const { lexer } = this;
     const { line } = lexer;
@@ -158,7 +158,7 @@ class Parser extends ExpressionParser {
     this.#leaveBlock();
   }
 
-  /** Where it goes when the condition is false. */
+  /** Returns the jumps taken if the condition is false. */
   #condition(): readonly number[] {
     const e = this.expression();
     goWhenTrue(this.code, e);
@@ -217,7 +217,7 @@ class Parser extends ExpressionParser {
     this.#statements();
     this.expectClosing("until", "repeat", line);
     const again = this.#condition();
-    // All ways back end in a jump: that is where turns are counted.
+    // Every back edge is a JUMP, because that is where steps are charged.
     if (scope.isShared) code.emit(Op.CLOSE, scope.activeCount);
     const done = code.emitJump();
     patchHere(code, again);
@@ -308,7 +308,7 @@ class Parser extends ExpressionParser {
     this.#declare(names);
   }
 
-  /** So many registers get the values of a list: what is missing is nil, what is too much is computed and dropped. */
+  /** Fits a value list to `wanted` registers: missing values are nil, and extra ones are evaluated and dropped. */
   #adjust(wanted: number, list: { last: Operand; count: number }): void {
     const { code } = this;
     const { last, count } = list;
@@ -401,7 +401,7 @@ class Parser extends ExpressionParser {
     targets.push(target);
   }
 
-  /** From the last to the first, as Lua does it. */
+  /** Assigns from last to first, as Lua does. */
   #assign(targets: readonly Operand[], list: { last: Operand; count: number }): void {
     const { code } = this;
     let left = targets.length;
@@ -419,7 +419,7 @@ class Parser extends ExpressionParser {
     }
   }
 
-  /** A local variable is assigned that a target before it uses as table or key: that one uses a copy. */
+  /** If an earlier target uses the assigned local as its table or key, it gets a copy of the old value. */
   #keepOldValue(targets: readonly Operand[], register: number): void {
     const { code } = this;
     const copy = code.free;

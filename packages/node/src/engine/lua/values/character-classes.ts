@@ -1,4 +1,4 @@
-/** Classes of bytes in C's own locale: nothing above 127 is a letter. */
+/** Character classes of the C locale. Bytes above 127 belong to none. */
 export const LETTER = 1;
 export const DIGIT = 2;
 export const LOWER = 4;
@@ -8,7 +8,7 @@ export const CONTROL = 32;
 export const PUNCTUATION = 64;
 export const HEXADECIMAL = 128;
 
-/** By byte. */
+/** The class bits of each byte. */
 export const classesOf: Uint8Array = Uint8Array.from({ length: 256 }, (_, byte) => classify(byte));
 
 function classify(byte: number): number {

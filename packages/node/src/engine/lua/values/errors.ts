@@ -1,21 +1,21 @@
 import type { LuaValue } from "./value.ts";
 
-/** Limits that end a script whatever it does. */
+/** Limits whose errors a script cannot catch. */
 export type LuaLimitName = "lua-step-limit" | "lua-memory-limit" | "budget";
 
-/** What a script raises. No other error leaves this room. */
+/** An error raised in a script. The interpreter throws no other kind. */
 export class LuaError extends Error {
-  /** What was given to `error`: a text with its place, or any other value. */
+  /** The argument of `error`: a message with its position, or any other value. */
   readonly value: LuaValue;
-  /** The chunk in which it was raised, as it was named (`@user_script`); "=[C]" when that was a library function. */
+  /** The name of the chunk that raised it (`@user_script`), or "=[C]" for a library function. */
   source = "=[C]";
-  /** -1 when it is not known. */
+  /** -1 if unknown. */
   line = -1;
-  /** The limit that was reached. `pcall` lets such an error through. */
+  /** The exceeded limit. `pcall` does not catch such an error. */
   readonly limit: LuaLimitName | null;
 
   constructor(value: LuaValue, limit: LuaLimitName | null = null) {
-    // Scripts raise and catch errors as they like, and JavaScript's calls say nothing about them.
+    // Scripts may raise errors often, and a JavaScript stack trace says nothing about them.
     const { stackTraceLimit } = Error;
     Error.stackTraceLimit = 0;
     super(typeof value === "string" ? value : "a value was raised");

@@ -3,42 +3,42 @@ import type { LuaTable } from "./table.ts";
 import { LuaObject, type LuaTypeName, type LuaValue } from "./value.ts";
 
 /**
- * What a library function sees of its call. Arguments are counted from 1. Those that check raise the errors that Lua's own
- * functions raise ("bad argument #1 to 'sub' (string expected, got nil)").
+ * A library function's view of its call. Arguments count from 1. The checking accessors raise Lua's own errors ("bad
+ * argument #1 to 'sub' (string expected, got nil)").
  */
 export interface LuaCall {
   readonly count: number;
-  /** nil behind the last. */
+  /** Returns nil beyond the last argument. */
   get(index: number): LuaValue;
   values(from?: number): LuaValue[];
-  /** That there is an argument, be it nil. */
+  /** Requires the argument to be present, though it may be nil. */
   any(index: number): LuaValue;
-  /** Numbers become strings. */
+  /** Coerces numbers. */
   string(index: number): string;
   optionalString(index: number, otherwise: string): string;
-  /** Strings that say a number become one. */
+  /** Coerces numeric strings. */
   number(index: number): number;
-  /** Without its fraction, as C has it in 64 bits. */
+  /** Truncates like a C cast to int64. */
   integer(index: number): number;
   optionalInteger(index: number, otherwise: number): number;
-  /** The same in 32 bits. */
+  /** Like `integer`, keeping the low 32 bits. */
   int32(index: number): number;
   optionalInt32(index: number, otherwise: number): number;
   table(index: number): LuaTable;
   function(index: number): LuaFunction;
-  /** Raises a text, with the line that has called. */
+  /** Raises a message with the caller's position. */
   fail(message: string): never;
-  /** Raises any value, as it is. */
+  /** Raises the value unchanged. */
   raise(value: LuaValue): never;
   failArgument(index: number, reason: string): never;
-  /** Calls a function, or what has `__call`. */
+  /** Calls a function, or a value with `__call`. */
   call(callee: LuaValue, values: readonly LuaValue[]): readonly LuaValue[];
-  /** The same for up to two arguments and one result, without a list. */
+  /** Like `call`, for two arguments and one result, without allocating arrays. */
   callOne(callee: LuaValue, first: LuaValue, second: LuaValue): LuaValue;
   /** `object[key]`, with metamethods. */
   index(object: LuaValue, key: LuaValue): LuaValue;
   lessThan(left: LuaValue, right: LuaValue): boolean;
-  /** Refuses to change a table that is protected, and keys that can not be. */
+  /** Raises an error for a read-only table, or a nil or NaN key. */
   rawSet(table: LuaTable, key: LuaValue, value: LuaValue): void;
 }
 
@@ -48,7 +48,7 @@ export type NativeFunction = (call: LuaCall) => LuaValue | readonly LuaValue[];
 /** No results, which is not the same as nil. */
 export const NOTHING: readonly LuaValue[] = Object.freeze([]);
 
-/** A variable that functions share: a place on the stack, later a place of its own. */
+/** A captured variable. It refers to a stack slot while open, and to its own array once closed. */
 export class Upvalue {
   slots: LuaValue[];
   index: number;
@@ -59,7 +59,7 @@ export class Upvalue {
   }
 }
 
-/** Either compiled or native. */
+/** A compiled or a native function. */
 export class LuaFunction extends LuaObject {
   readonly prototype: Prototype | null;
   readonly upvalues: readonly Upvalue[];
@@ -87,7 +87,7 @@ export function nativeFunction(native: NativeFunction): LuaFunction {
   return new LuaFunction(null, NO_UPVALUES, native);
 }
 
-/** A chunk stands alone: it has no upvalues. */
+/** A chunk has no upvalues. */
 export function chunkFunction(prototype: Prototype): LuaFunction {
   return new LuaFunction(prototype, NO_UPVALUES, null);
 }

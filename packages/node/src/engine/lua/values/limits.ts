@@ -1,17 +1,23 @@
-/** What a script may use. `LuaLimits` are settings of the runtime, the others are Lua's own. */
+/** Limits of scripts. `LuaLimits` are settings of the runtime; the others are Lua's own. */
 export interface LuaLimits {
   /**
-   * `lua-step-limit`: instructions, and what library functions do in their place. Ten million take a fifth of a second, and a whole
-   * one where a script calls nothing but the dearest functions. Nobody else is served meanwhile, on any node.
+   * `lua-step-limit`: instructions, and the equivalent work of library functions. Ten million take 0.2 s, or 1 s with
+   * only the most expensive functions. Every node is blocked meanwhile.
    */
   readonly stepsMax: number;
-  /** `lua-memory-limit`: bytes of all strings, tables and functions that are made, also of those that are forgotten again. */
+  /** `lua-memory-limit`: bytes of all strings, tables and functions created, including garbage. */
   readonly bytesMax: number;
-  /** `lua-memory-limit`, too: the longest string. JSON can make six bytes of one, and JavaScript has strings up to 512 MiB. */
+  /**
+   * The longest string, also reported as `lua-memory-limit`. JSON can expand a byte to six, and V8's strings end at 512
+   * MiB.
+   */
   readonly stringBytesMax: number;
-  /** False: functions take nothing of `bytesMax`. For scripts that have run so once, and have to come out the same. */
+  /** If false, closures do not count towards `bytesMax`. This replays old log entries with the same outcome. */
   readonly countsClosures: boolean;
-  /** False: there is no end to work beside the steps (`meter.ts`), and the texts of errors take nothing of `bytesMax`. The same. */
+  /**
+   * If false, work beyond steps (`meter.ts`) is unlimited and error texts do not count towards `bytesMax`. Also for old
+   * log entries.
+   */
   readonly countsWork: boolean;
 }
 
@@ -23,15 +29,15 @@ export const DEFAULT_LIMITS: LuaLimits = {
   countsWork: true,
 };
 
-/** Work that a script may cause for each step that it may take. */
+/** The work allowed per allowed step. */
 export const WORK_PER_STEP = 32;
 
-/** Functions that have called each other and not returned: "stack overflow". */
+/** Maximum call depth: "stack overflow". */
 export const FRAMES_MAX = 20_000;
-/** Calls that library functions and metamethods make inside each other, and levels of syntax: "C stack overflow". */
+/** Maximum depth of calls from library functions and metamethods, and of syntax levels: "C stack overflow". */
 export const NESTED_CALLS_MAX = 200;
-/** Values that a library function may take or return: "too many results to unpack" and its like. */
+/** Maximum values that a library function takes or returns: "too many results to unpack" and similar errors. */
 export const STACK_VALUES_MAX = 8000;
-/** Parts of a pattern that wait for the rest: "pattern too complex". */
+/** Maximum recursion depth of a pattern match: "pattern too complex". */
 export const PATTERN_DEPTH_MAX = 200;
 export const CAPTURES_MAX = 32;

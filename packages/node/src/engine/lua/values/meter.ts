@@ -1,14 +1,13 @@
 /**
- * What the script that runs may still use. Scripts run one after the other, so there is one meter for the process: tables and
- * library functions reach it without being handed anything.
- *
- * Instructions cost *steps*. Whatever else takes time by the size of something is *work*, in the same unit. Under a budget both come out of
- * `workLeft`. Without one, which is how old log entries are replayed, each has its own allowance.
+ * The running script's remaining resources. Scripts run one at a time, so the process has a single meter that tables
+ * and library functions use directly.
+ * Instructions cost *steps*. Anything else whose time depends on a size is *work*, in the same unit. Under a budget
+ * both come out of `workLeft`. Without one, which is how old log entries are replayed, each has its own allowance.
  */
 import { limitError, type LuaError } from "./errors.ts";
 
 const UNLIMITED = 2 ** 52;
-/** What a string, a table or an entry costs besides its bytes. */
+/** The overhead of a string, table or entry. */
 export const ENTRY_BYTES = 24;
 
 /** V8 takes about twice as much for tables and functions as their nominal sizes, with which old log entries are replayed. */
@@ -29,7 +28,7 @@ export interface Meter {
   stepsLeft: number;
   workLeft: number;
   bytesLeft: number;
-  /** The longest string that may be made. */
+  /** The maximum length of a string. */
   stringBytesMax: number;
   countsClosures: boolean;
   countsWork: boolean;
@@ -45,7 +44,7 @@ export const meter: Meter = {
   countsWork: false,
 };
 
-/** Outside of scripts nothing is counted. */
+/** Nothing is metered outside scripts. */
 export function stopMeter(): void {
   meter.budget?.stopped();
   meter.budget = null;
@@ -69,10 +68,10 @@ export function spendWork(count: number): void {
   spendSteps(Infinity);
 }
 
-/** Bytes of a text that may be made for nothing. */
+/** Texts up to this length are charged only under a budget. */
 const FREE_TEXT_BYTES = 1024;
 
-/** Before a text is made that steps do not pay for, as that of an error. */
+/** Call before creating a text that steps do not pay for, such as an error message. */
 export function spendText(length: number): void {
   if (!meter.countsWork || length <= FREE_TEXT_BYTES) return spendUnderBudget(0, length);
   checkLength(length);
@@ -98,12 +97,12 @@ export function spendUnderBudget(work: number, bytes: number): void {
   spendWork(work);
 }
 
-/** A string that grows piece by piece. */
+/** Checks the length of a string that grows piece by piece. */
 export function checkLength(length: number): void {
   if (length > meter.stringBytesMax) spendBytes(Infinity);
 }
 
-/** Before a string of that length is made by copying: a step pays for 64 bytes. */
+/** Call before copying a string of this length. A step pays for 64 bytes. */
 export function spendString(length: number): void {
   checkLength(length);
   spendExactBytes(length + ENTRY_BYTES);
@@ -113,8 +112,8 @@ export function spendString(length: number): void {
 const SHORT_BYTES_MAX = 256 * 1024;
 
 /**
- * Before two strings are joined. V8 joins without copying, and scripts build texts by joining small pieces to a growing one:
- * charged in full, a text of 100 KB would cost a gigabyte.
+ * Call before concatenating two strings. V8 does that without copying, and scripts often append small pieces: charged
+ * in full, building 100 KB would cost a gigabyte.
  */
 export function spendJoin(length: number): void {
   checkLength(length);
@@ -131,7 +130,7 @@ export function spendPieces(count: number): void {
   spendUnderBudget(count, count * PIECE_BYTES);
 }
 
-/** Before the matches of a global pattern are replaced. */
+/** Call before replacing the matches of a global pattern. */
 export function spendMatches(text: string, pattern: RegExp): void {
   if (meter.budget === null) return;
   for (const matches = text.matchAll(pattern); matches.next().done !== true;)

@@ -1,30 +1,30 @@
 import type { LuaValue } from "./value.ts";
 
-/** A local variable, for those who explain errors. */
+/** Debug information about a local variable, for error messages. */
 export interface LocalName {
   readonly name: string;
   readonly register: number;
-  /** The instructions between which it is there. */
+  /** The range of instructions in which it is in scope. */
   readonly start: number;
   end: number;
 }
 
-/** A function as it was compiled. Instructions are drawn in `source/opcodes.ts`. */
+/** A compiled function. `source/opcodes.ts` describes the instructions. */
 export interface Prototype {
   readonly code: Int32Array;
   /** The line of each word of `code`. */
   readonly lines: Int32Array;
   readonly constants: readonly LuaValue[];
-  /** Of constants that are strings, 0 for others. */
+  /** The hash of each string constant; 0 for other constants. */
   readonly hashes: readonly number[];
   readonly prototypes: readonly Prototype[];
-  /** Where a new closure finds its upvalues: a register of the function around it, or `~n` for that function's upvalue n. */
+  /** The source of each upvalue: a register of the enclosing function, or `~n` for that function's upvalue n. */
   readonly captures: readonly number[];
   readonly upvalueNames: readonly string[];
   readonly locals: readonly LocalName[];
   readonly parameterCount: number;
   readonly isVararg: boolean;
-  /** A vararg function without `...` in it gets what came in a table, `arg`, as in Lua 5.0. */
+  /** As in Lua 5.0, a vararg function that does not use `...` gets its arguments in the table `arg`. */
   readonly wantsArgumentTable: boolean;
   readonly registerCount: number;
   readonly chunkName: string;
@@ -33,7 +33,7 @@ export interface Prototype {
 const BYTES_PER_CHARACTER = 16;
 const BYTES_PER_FUNCTION = 800;
 
-/** About the memory of a source text and its compiled form, without compiling it. */
+/** Estimates the memory of a source text and its compiled form, without compiling it. */
 export function compiledBytes(source: string): number {
   let functions = 1;
   for (let at = source.indexOf("function"); at >= 0; at = source.indexOf("function", at + 1))

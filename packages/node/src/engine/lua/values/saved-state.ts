@@ -1,15 +1,18 @@
-/** All that functions could keep from one call to the next, saved so that it can be put back: the variables around them, and tables in those. */
+/**
+ * Saves and restores the state that functions could keep between calls: their upvalues and all tables reachable from
+ * them.
+ */
 import { LuaFunction, type Upvalue } from "./function.ts";
 import { LuaTable } from "./table.ts";
 import { LuaObject, SCRIPT_IDENTITIES, type LuaValue } from "./value.ts";
 
-/** What an object counts for beside its contents; a place has room for one value. */
+/** The overhead of an object, in slots of one value each. */
 const OBJECT_PLACES = 16;
 const BYTES_PER_PLACE = 8;
 
 /**
- * Returns what puts it back. Null: it takes more than `placesMax`, or has something that can not be saved, as the function that `gmatch`
- * returns.
+ * Returns a function that restores the state. Returns null if the state exceeds `placesMax` slots or contains something
+ * that cannot be saved, such as a `gmatch` iterator.
  */
 export function saveState(
   functions: readonly LuaFunction[],
@@ -17,7 +20,7 @@ export function saveState(
 ): (() => void) | null {
   const variables = new Map<Upvalue, LuaValue>();
   const tables: (() => void)[] = [];
-  // Grows while it is gone through.
+  // A work list that grows during the iteration.
   const reached = new Set<LuaObject>();
   let places = 0;
   const reach = (value: LuaValue): void => {
@@ -43,7 +46,7 @@ export function saveState(
   };
 }
 
-/** Such as `redis`, and its functions: nobody can change them. */
+/** Built-in objects such as `redis` are read-only and need no saving. */
 function isOfRuntime({ identity }: LuaObject): boolean {
   return identity < SCRIPT_IDENTITIES;
 }

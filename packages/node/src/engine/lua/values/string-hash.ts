@@ -1,9 +1,9 @@
 import { spendSteps } from "./meter.ts";
 
-/** Up to here a step of the script pays for it. */
+/** Hashing a string up to this length is covered by the instruction's step. */
 const SHORT = 64;
 
-/** The hash by which Redis' Lua places strings in tables. With it `pairs` has the order that it has there. */
+/** The string hash of Redis's Lua, which gives `pairs` the same order as there. */
 export function hashString(text: string): number {
   const length = text.length;
   if (length > SHORT) spendSteps(length >>> 3);

@@ -1,47 +1,47 @@
 /**
- * Tables as Lua 5.1 lays them out: an array part for keys from 1, and a hash part whose colliding entries take free places from
- * the end. The layout decides the order of `pairs` and what `#` answers for an array with holes, so it is followed exactly:
- * scripts get from us what they get from Redis, on every node.
+ * Tables with the layout of Lua 5.1: an array part for keys from 1, and a hash part in which colliding entries take
+ * free slots from the end. The layout decides the order of `pairs` and the result of `#` for an array with holes, so it
+ * is followed exactly to match Redis on every node.
  */
 import { ENTRY_BYTES, spendBytes, spendSteps, spendWork } from "./meter.ts";
 import { hashString } from "./string-hash.ts";
 import { LuaObject, type LuaTypeName, type LuaValue } from "./value.ts";
 
-/** An entry of the hash part takes three places: key, value, and where the next one of its chain is, or -1. */
+/** A hash entry takes three elements: key, value, and the index of the next entry in its chain or -1. */
 const ENTRY = 3;
 const TABLE_BYTES = 100;
-/** A hash part without places for entries. Never written. */
+/** The shared empty hash part. It is never written. */
 const NO_ENTRIES: LuaValue[] = [undefined, undefined, -1];
-/** What it costs to find out that the first entry has no place. */
+/** The cost of the rehash that the first insert into an empty table triggers. */
 const EMPTY_REHASH_STEPS = 2;
 const NO_ELEMENTS: LuaValue[] = [];
-/** Entries of a chain that cost nothing to pass. */
+/** Chain entries that can be traversed free of charge. */
 const FREE_PASSES = 16;
-/** Empty places that cost nothing to pass, and bytes of a key that cost nothing to compare. */
+/** Empty slots that can be skipped, and key bytes that can be compared, free of charge. */
 const FREE_PLACES = 64;
 const FREE_KEY_BYTES = 256;
 const ARRAY_BITS_MAX = 26;
 const MAX_INT = 2 ** 31 - 1;
 
-/** How many keys lie in (2^(n-1), 2^n], while sizes are chosen. */
+/** Scratch space for a rehash: the number of keys in (2^(n-1), 2^n]. */
 const keyCounts = new Int32Array(ARRAY_BITS_MAX + 1);
 const double = new Float64Array(1);
 const doubleWords = new Uint32Array(double.buffer);
 
 export class LuaTable extends LuaObject {
   metatable: LuaTable | null = null;
-  /** Scripts can not change it, `rawset` included. */
+  /** Scripts cannot change a read-only table, even with `rawset`. */
   isReadonly = false;
   #array: LuaValue[] = NO_ELEMENTS;
   #entries: LuaValue[] = NO_ENTRIES;
-  /** Places for entries less one. */
+  /** The hash size minus one. */
   #mask = 0;
-  /** Behind it no entry is free. */
+  /** No entry at or after this index is free. */
   #lastFree = 0;
-  /** Where `entryFrom` has found something last. */
+  /** The hash entry that `entryFrom` found last. */
   #cursor = 0;
 
-  /** With room for so many elements and entries, which is part of what decides the order. */
+  /** The initial sizes affect the iteration order. */
   constructor(arraySize = 0, hashSize = 0) {
     super();
     spendBytes(TABLE_BYTES);
@@ -57,7 +57,7 @@ export class LuaTable extends LuaObject {
     return this.#array.length;
   }
 
-  /** Places of the hash part, taken or not. */
+  /** The capacity of the hash part. */
   get hashSize(): number {
     return this.#entries === NO_ENTRIES ? 0 : this.#mask + 1;
   }
@@ -72,7 +72,7 @@ export class LuaTable extends LuaObject {
     return at < 0 ? undefined : this.#entries[at + 1];
   }
 
-  /** For those who know the hash: names in scripts have theirs computed once. */
+  /** Takes a precomputed hash, as string constants have. */
   getString(key: string, hash: number): LuaValue {
     spendKey(key, 1);
     const entries = this.#entries;
@@ -82,7 +82,7 @@ export class LuaTable extends LuaObject {
     return at < 0 ? undefined : entries[at + 1];
   }
 
-  /** False when there is no such key: nil and NaN. Looks neither at metatables nor at `isReadonly`. */
+  /** Returns false for a nil or NaN key. Ignores metatables and `isReadonly`. */
   set(key: LuaValue, value: LuaValue): boolean {
     if (typeof key === "number" && key > 0 && key <= this.#array.length && (key | 0) === key) {
       this.#array[key - 1] = value;
@@ -108,8 +108,8 @@ export class LuaTable extends LuaObject {
   }
 
   /**
-   * Puts an element behind the `count` ones of a list that has no other keys. It comes out as with `set`, also in what the script pays;
-   * only that nothing is looked for.
+   * Appends to a list that has `count` elements and no other keys. Layout and charges equal those of `set`, without the
+   * lookup.
    */
   append(count: number, value: LuaValue): void {
     const size = this.#array.length;
@@ -120,7 +120,7 @@ export class LuaTable extends LuaObject {
     this.#array[count] = value;
   }
 
-  /** A table with one field, as if it had been set in an empty one. */
+  /** A table with one field, laid out and charged as if the field were set in an empty table. */
   static ofField(name: string, hash: number, value: LuaValue): LuaTable {
     spendSteps(EMPTY_REHASH_STEPS);
     const table = new LuaTable(0, 1);
@@ -128,7 +128,7 @@ export class LuaTable extends LuaObject {
     return table;
   }
 
-  /** What `#` answers: a key that has a value while the next one has none, or 0. */
+  /** The result of `#`: a key whose successor has no value, or 0. */
   get length(): number {
     const array = this.#array;
     const size = array.length;
@@ -145,7 +145,7 @@ export class LuaTable extends LuaObject {
     return known;
   }
 
-  /** Room for elements that are about to come. */
+  /** Grows the array part to at least `size`. */
   reserveArray(size: number): void {
     if (size > this.#array.length) {
       this.#resize(size, this.hashSize);
@@ -153,8 +153,8 @@ export class LuaTable extends LuaObject {
   }
 
   /**
-   * To go through a table: `entryFrom` finds the first entry at a position or behind it, `keyAt` and `valueAt` say what it is, and
-   * `positionAfter` finds back by the key. 0 is the first position, -1 stands for none.
+   * For iteration: `entryFrom` finds the first entry at or after a position, `keyAt` and `valueAt` read it, and
+   * `positionAfter` resumes from a key. Positions start at 0, and -1 means none.
    */
   positionAfter(key: LuaValue): number {
     if (key === undefined) return 0;
@@ -174,14 +174,14 @@ export class LuaTable extends LuaObject {
     let at = position;
     while (at < size && array[at] === undefined) at++;
     if (at >= size) while (at < end && entries[at - size + 1] === undefined) at += ENTRY;
-    // A table keeps its places when it is emptied.
+    // An emptied table keeps its slots, and skipping them is work.
     if (at - position > FREE_PLACES) spendWork((at - position) >>> 3);
     if (at >= end) return -1;
     if (at >= size) this.#cursor = at - size;
     return at;
   }
 
-  /** The entry behind one that was found. */
+  /** The entry after the one at `position`. */
   entryAfter(position: number): number {
     return this.entryFrom(position + (position < this.#array.length ? 1 : ENTRY));
   }
@@ -196,7 +196,10 @@ export class LuaTable extends LuaObject {
     return position < size ? this.#array[position] : this.#entries[position - size + 1];
   }
 
-  /** Returns what makes it as it is now, down to its layout, by which scripts pay. All that it holds is shown to `reach`. */
+  /**
+   * Returns a function that restores the table, including its layout, on which charges depend. Passes every contained
+   * value to `reach`.
+   */
   save(reach: (value: LuaValue) => void): () => void {
     const { metatable } = this;
     const array = copyOf(this.#array);
@@ -213,7 +216,7 @@ export class LuaTable extends LuaObject {
     };
   }
 
-  /** Where an entry lies when no other is in its way. */
+  /** The key's slot if there is no collision. */
   #mainPosition(key: LuaValue): number {
     if (typeof key === "string") return (hashString(key) & this.#mask) * ENTRY;
     if (typeof key === "number") {
@@ -229,7 +232,7 @@ export class LuaTable extends LuaObject {
     return this.#entries[main] === key ? main : this.#findBehind(key, main);
   }
 
-  /** Who knows the hash can choose keys that all lie in one chain: long ways are paid for. */
+  /** Long chains are charged, because a script can choose keys that collide. */
   #findBehind(key: LuaValue, main: number): number {
     const entries = this.#entries;
     let at = entries[main + 2] as number;
@@ -243,7 +246,7 @@ export class LuaTable extends LuaObject {
     return at;
   }
 
-  /** The key is not there yet. */
+  /** The key must be absent. */
   #insert(key: LuaValue, main: number, value: LuaValue): void {
     const entries = this.#entries;
     let at = main;
@@ -260,7 +263,7 @@ export class LuaTable extends LuaObject {
         entries[main + 2] = free;
         at = free;
       } else {
-        // Who lies here belongs elsewhere and makes room.
+        // The occupant is not in its main position, so move it to the free slot.
         let previous = owner;
         while (entries[previous + 2] !== main) previous = entries[previous + 2] as number;
         entries[previous + 2] = free;
@@ -282,7 +285,7 @@ export class LuaTable extends LuaObject {
     return -1;
   }
 
-  /** There is no room for one more key: new sizes for both parts. */
+  /** Resizes both parts to fit one more key. */
   #rehash(extra: LuaValue): void {
     spendSteps((this.#mask + 1) * 2 + (this.#array.length >>> 2));
     keyCounts.fill(0);
@@ -327,7 +330,7 @@ export class LuaTable extends LuaObject {
 
   #growArray(size: number): void {
     spendBytes((size - this.#array.length) * 8);
-    // The first `push` would take room for 17, and KEYS most often has one.
+    // The first `push` would allocate 17 elements, and KEYS usually has one.
     if (this.#array === NO_ELEMENTS) this.#array = [undefined];
     const array = this.#array;
     while (array.length < size) array.push(undefined);
@@ -358,7 +361,7 @@ export class LuaTable extends LuaObject {
       known = next;
       next *= 2;
       if (next > MAX_INT) {
-        // Somebody has set just the keys that this looks at.
+        // The script has set exactly the probed keys, so fall back to a linear search.
         known = 1;
         while (has(known)) known++;
         spendSteps(known);
@@ -378,7 +381,7 @@ function copyOf(part: LuaValue[]): LuaValue[] {
   return part === NO_ELEMENTS || part === NO_ENTRIES ? part : part.slice();
 }
 
-/** For so many comparisons with other keys. */
+/** Charges for comparing a long key this many times. */
 function spendKey(key: string, comparisons: number): void {
   if (key.length > FREE_KEY_BYTES) spendWork(comparisons * (key.length >>> 8));
 }
@@ -387,7 +390,7 @@ function bitsFor(count: number): number {
   return 32 - Math.clz32(count - 1);
 }
 
-/** 1 when the key could lie in an array part. */
+/** Returns 1, and counts the key, if it could be in an array part. */
 function countIndex(key: LuaValue): number {
   if (typeof key !== "number" || key <= 0 || (key | 0) !== key) return 0;
   if (key > 2 ** ARRAY_BITS_MAX) return 0;
@@ -395,7 +398,7 @@ function countIndex(key: LuaValue): number {
   return 1;
 }
 
-/** The largest power of two of which more than half would be in use, and how many keys go there. */
+/** The largest power of two that would be more than half full, and the number of keys that it would hold. */
 function chooseArraySize(indexes: number): { size: number; count: number } {
   let size = 0;
   let count = 0;

@@ -1,4 +1,4 @@
-/** Values of Lua are JavaScript's own where there are any. A string has one character a byte. */
+/** Lua values are JavaScript primitives where possible. Strings are byte strings. */
 export type LuaValue = undefined | boolean | number | string | LuaObject;
 
 export type LuaTypeName =
@@ -12,27 +12,27 @@ export type LuaTypeName =
   | "userdata";
 
 /**
- * Where the numbers of new objects begin, which scripts can see: for what the host makes between scripts, such as KEYS, and for what
- * a script makes. Libraries have the first ones. So none follows from what has run on a node before.
+ * Object identities are visible to scripts, so they must not depend on what ran earlier. Libraries get the lowest,
+ * objects that the host creates between scripts start at the first constant, and a script's own at the second.
  */
 export const HOST_IDENTITIES: number = 2 ** 19;
 export const SCRIPT_IDENTITIES: number = 2 ** 20;
 
 let lastIdentity = 0;
 
-/** A script has to meet the same identities on every node, whatever has run there before it. */
+/** Resets the counter, so that a script sees the same identities on every node. */
 export function countIdentitiesFrom(count: number): void {
   lastIdentity = count;
 }
 
-/** What is the same only as itself: tables, functions, coroutines, userdata. */
+/** A value compared by identity: a table, function, coroutine or userdata. */
 export abstract class LuaObject {
-  /** Stands for the address that Redis has: in `tostring`, and in the order of a table with such keys. */
+  /** Replaces the memory address that Redis uses in `tostring` and for hashing. */
   readonly identity: number = ++lastIdentity;
   abstract get typeName(): LuaTypeName;
 }
 
-/** The one userdata that scripts see: what `null` in JSON becomes, `cjson.null`. */
+/** `cjson.null`, the only userdata that scripts see. */
 class NullPointer extends LuaObject {
   get typeName(): LuaTypeName {
     return "userdata";

@@ -1,11 +1,11 @@
-;; Numbers of a list in JSON as nearly all of an embedding are written: `-?0\.\d+`, a comma between them, perhaps with a blank behind it.
-;; number-list.ts says what is where in memory.
+;; Parses JSON numbers in the usual form of an embedding: `-?0\.\d+`, separated by a comma and an optional space.
+;; number-list.ts has the memory layout.
 (module
   (import "list" "memory" (memory 4 4))
 
-  ;; Reads numbers from `at` on, where one begins, and puts them at `to`, before `end`. Returns where the first one begins that is written in
-  ;; another way; or, with all its bits turned, where something else than a comma stands behind a number. Where the next number is to be put
-  ;; is left at the beginning of memory.
+  ;; Reads numbers starting at `at` and stores them from `to` up to `end`. Returns the start of the first number in another form,
+  ;; or the bitwise complement of the position where something other than a comma follows a number. Leaves the next output
+  ;; position at the start of memory.
   (func (export "read") (param $at i32) (param $to i32) (param $end i32) (result i32)
     (local $isNegative i32) (local $digitsAt i32) (local $count i32) (local $behind i32) (local $digits v128) (local $whole i64)
     (block $other
@@ -15,7 +15,7 @@
         (local.set $digitsAt (i32.add (local.get $at) (local.get $isNegative)))
         (br_if $other (i32.ne (i32.load16_u (local.get $digitsAt)) (i32.const 0x2e30)))
         (local.set $digitsAt (i32.add (local.get $digitsAt) (i32.const 2)))
-        ;; Digits are counted without a branch, as no processor can guess how many there are: 118 more makes 128 of all that is above 9.
+        ;; Counts digits without a branch, which would be unpredictable: adding 118 sets the top bit of every value above 9.
         (local.set $digits (i8x16.sub (v128.load (local.get $digitsAt)) (i8x16.splat (i32.const 0x30))))
         (local.set $count (i32.ctz (i32.or
           (i8x16.bitmask (i8x16.add_sat_u (local.get $digits) (i8x16.splat (i32.const 118))))
@@ -24,9 +24,9 @@
               (i8x16.sub (v128.load offset=16 (local.get $digitsAt)) (i8x16.splat (i32.const 0x30)))
               (i8x16.splat (i32.const 118))))
             (i32.const 16)))))
-        ;; None, or 32 and perhaps more.
+        ;; No digits, or at least 32.
         (br_if $other (i32.eqz (i32.and (local.get $count) (i32.const 31))))
-        ;; Zeros fill them up to 16, then two, four, eight and all are taken together.
+        ;; Pads to 16 digits with zeros, then combines groups of two, four, eight and sixteen.
         (local.set $digits (v128.and (local.get $digits)
           (i8x16.gt_s (i8x16.splat (local.get $count)) (v128.const i8x16 0 1 2 3 4 5 6 7 8 9 10 11 12 13 14 15))))
         (local.set $digits (i32x4.dot_i16x8_s
@@ -38,7 +38,7 @@
         (local.set $whole (i64.add
           (i64.mul (i64.extend_i32_u (i32x4.extract_lane 0 (local.get $digits))) (i64.const 100000000))
           (i64.extend_i32_u (i32x4.extract_lane 1 (local.get $digits)))))
-        ;; More digits say nothing to 32 bits, unless most of those before were zeros.
+        ;; Further digits do not matter to a float32, unless most of the earlier ones were zeros.
         (if (i64.lt_u (local.get $whole) (i64.const 1000000000)) (then
           (br_if $other (i32.gt_u (local.get $count) (i32.const 16)))))
         (local.set $digitsAt (i32.add (local.get $digitsAt) (local.get $count)))

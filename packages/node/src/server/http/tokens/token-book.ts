@@ -1,7 +1,7 @@
 /**
- * The tokens that count now: that of `auth-token`, and those of `auth-token-file`, which is looked at again when somebody asks
- * and a second has gone by: a node that nobody asks does nothing. A file that is not good, or gone, leaves the tokens of
- * before in force and is told: it neither opens the node nor locks everybody out because of a typing error.
+ * The valid tokens: that of `auth-token` and those in `auth-token-file`. The file is reread on a request if a second
+ * has passed, so an idle node does nothing. An invalid or missing file is logged and leaves the previous tokens in
+ * force, so that a typo neither opens the node nor locks everyone out.
  */
 import { timingSafeEqual, hash, randomBytes } from "node:crypto";
 import type { AuditTrail } from "../../../security/audit/audit-trail.ts";
@@ -11,9 +11,9 @@ import type { ServerLogger } from "../../../platform/logging/server-logger.ts";
 import { describeTokens, readTokenFile, SETTING_TOKEN_NAME, type TokenFile } from "./token-file.ts";
 import { digestOf, TOKEN_SCOPES, type Token } from "./token.ts";
 
-/** How old what is known of the file may be. */
+/** How long the file's contents are cached. */
 export const TOKEN_FILE_AGE_MS_MAX = 1000;
-/** A disk that hangs does not keep those out who want to know why. */
+/** Requests wait only this long for the file, so that a hung disk does not lock out operators. */
 const READING_MS_MAX = 1000;
 
 export type TokenSettings = Pick<NodeConfig, "authToken" | "authTokenFile">;
@@ -22,7 +22,6 @@ export interface TokenBookOptions {
   readonly settings: () => TokenSettings;
   readonly audit: Pick<AuditTrail, "record">;
   readonly logger: ServerLogger;
-  /** ms from any origin, never going back. */
   readonly monotonicNowMs: () => number;
 }
 
@@ -34,14 +33,14 @@ export class TokenBook {
   #lookedAtMs = -Infinity;
   #looking: Promise<void> | null = null;
   #refusal: string | null = null;
-  /** The last one that was good. */
+  /** The last valid file. */
   #file: TokenFile | null = null;
 
   private constructor(options: TokenBookOptions) {
     this.#options = options;
   }
 
-  /** @throws TextFileError, TokenFileError when the file is not good: a node does not start with less than it was told. */
+  /** @throws TextFileError or TokenFileError for an invalid file, which prevents the start */
   static async open(options: TokenBookOptions): Promise<TokenBook> {
     const book = new TokenBook(options);
     const { authTokenFile } = options.settings();
@@ -49,18 +48,18 @@ export class TokenBook {
     return book;
   }
 
-  /** Whether anybody is meant to show a token. Not whether there is one: an empty file lets nobody in. */
+  /** Whether tokens are required. An empty file counts, and admits no one. */
   get isConfigured(): boolean {
     const { authToken, authTokenFile } = this.#options.settings();
     return authToken !== "" || authTokenFile !== null;
   }
 
-  /** Why the file is not good and the tokens of before count; null: it is. */
+  /** Why the file was rejected, or null. */
   get refusal(): string | null {
     return this.#refusal;
   }
 
-  /** To be waited for before `find`: what is known of the file is not too old then. Never rejects. */
+  /** Await this before `find`, to reread the file if needed. Never rejects. */
   async refresh(): Promise<void> {
     const ageMs = this.#options.monotonicNowMs() - this.#lookedAtMs;
     if (ageMs >= TOKEN_FILE_AGE_MS_MAX || this.#looking !== null) await this.#lookInTime();
@@ -74,7 +73,7 @@ export class TokenBook {
     return ofFile ?? (isOfSetting ? ofSetting : null);
   }
 
-  /** Reads the file now. Never rejects: what is wrong has been told. */
+  /** Reads the file now. Never rejects; errors are logged. */
   look(): Promise<void> {
     this.#looking ??= this.#look().finally(() => {
       this.#looking = null;
@@ -164,8 +163,8 @@ function isSame(before: readonly Token[], after: readonly Token[]): boolean {
 }
 
 /**
- * Finds a token by its digest, as quickly among a thousand as among two. They are filed by a hash with a secret of this set: how
- * long the search takes says nothing of how near a guess was.
+ * Finds a token by its digest in constant time. Keys are hashed with a random secret, so timing does not reveal how
+ * near a guess was.
  */
 class TokenSet {
   readonly #secret = randomBytes(16);

@@ -1,13 +1,13 @@
 /**
- * The file of `auth-token-file`, a token a line:
+ * Parses `auth-token-file`, which has one token per line:
  *
  *     # name      may          token, or its SHA-256
  *     grafana     read         sha256:2bb80d537b1da3e38bd30361aa855686bde0eacd7162fef6a25fe97bf527a25b
  *     deploy      read,admin   6b1f0e2c...
  *     shop        user=shop    sha256:...
  *
- * A name may stand on several lines: while a token is replaced, the old and the new one both count. What is wrong is told by
- * line, never by content.
+ * A name may appear on several lines, so that an old and a new token are both valid during a rotation. Errors give the
+ * line number, never a token.
  */
 import { hash } from "node:crypto";
 import type { Stats } from "node:fs";
@@ -17,7 +17,7 @@ import { digestOf, TOKEN_SCOPES, type Token, type TokenRights, type TokenScope }
 
 export const TOKEN_FILE_LIMITS = { bytesMax: 262_144, tokensMax: 1000 } as const;
 
-/** How the token of the setting `auth-token` is called: no line of a file may say that it was that one. */
+/** The name of the `auth-token` setting's token, which a file may not use. */
 export const SETTING_TOKEN_NAME = "auth-token";
 
 const NAME = /^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$/;
@@ -28,9 +28,9 @@ const OTHERS_READ = 0o004;
 
 export interface TokenFile {
   readonly tokens: readonly Token[];
-  /** Equal for equal bytes. */
+  /** A hash of the file's contents. */
   readonly digest: string;
-  /** Every user of this machine may read it. */
+  /** Whether the file is world-readable. */
   readonly isOpenToOthers: boolean;
 }
 
@@ -42,8 +42,8 @@ export class TokenFileError extends Error {
 }
 
 /**
- * While it says what it said `before`, those very tokens are given back: to take a thousand apart holds up all clients.
- * @throws TextFileError, TokenFileError: messages name the setting, the file and the line
+ * Reuses the tokens of `before` if the contents are unchanged, because parsing a thousand tokens blocks the event loop.
+ * @throws TextFileError or TokenFileError, naming the setting, the file and the line
  */
 export async function readTokenFile(
   path: string,
@@ -66,7 +66,7 @@ export async function readTokenFile(
   }
 }
 
-/** For CONFIG SET: why the file of `auth-token-file` would not be taken, or null. */
+/** For CONFIG SET: why the file would be rejected, or null. */
 export async function tokenFileProblem({
   authTokenFile,
 }: {
@@ -105,7 +105,7 @@ function hexOf({ digest }: Token): string {
   return Buffer.from(digest).toString("hex");
 }
 
-/** The token, or what is wrong with the line. */
+/** Returns the token, or an error message. */
 function parseLine(words: readonly string[]): Token | string {
   const [name, rightsText, secret] = words;
   if (words.length !== 3) {
@@ -129,7 +129,7 @@ function parseLine(words: readonly string[]): Token | string {
 
 function parseRights(text: string): TokenRights | string {
   const user = USER.exec(text)?.[1];
-  // Names of users are byte strings.
+  // User names are byte strings.
   if (user !== undefined) return { kind: "user", user: Buffer.from(user).toString("latin1") };
   const words = text.split(",");
   const scopes = words.filter((word): word is TokenScope =>
@@ -141,7 +141,7 @@ function parseRights(text: string): TokenRights | string {
         "user=<name>";
 }
 
-/** For the trail: who may do what, without the tokens. */
+/** Names and rights for the audit log, without the secrets. */
 export function describeTokens(tokens: readonly Token[]): string {
   return tokens
     .map(({ name, rights }) =>
