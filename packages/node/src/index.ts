@@ -1,4 +1,4 @@
-/** The door of the node package: start a node, and what its configuration is made of. */
+/** The main entry point of the node package: starting a node, and its configuration. */
 export * from "./config/index.ts";
 export { createLogger, type LoggerOptions, type LogLevel } from "./platform/logging/logger.ts";
 export type { NodeAddresses, NodeHandle, StartNodeOptions } from "./app/startup/node-handle.ts";

@@ -1,6 +1,6 @@
 /**
- * The second door of this package: the parts of a node that run on any clock, disk and network. The simulator puts virtual ones
- * under them; nothing in production imports this file.
+ * The simulator's entry point: the components of a node that run on a virtual clock, disk and network. Production code
+ * never imports this file.
  */
 import { PEER_FRAME_BYTES_MAX_DEFAULT } from "./cluster/transport/codec/frame.ts";
 import { adoptEntries } from "./cluster/transport/codec/adopt-entries.ts";
@@ -145,7 +145,7 @@ export function encodePayload(payload: PeerPayload, writer: FrameWriter): readon
   return writer.take();
 }
 
-/** What a receiver makes of the bytes of one frame. */
+/** Decodes one frame as a receiving node would. */
 export function decodePayload(
   bytes: Buffer,
   ends: { readonly from: string; readonly to: string },
@@ -157,7 +157,7 @@ export function decodePayload(
     onFrame: (header, buffer, start, end) => {
       reader.open(buffer, start, end);
       const payload = adoptEntries(readPayload(header.kind, reader, ends), pool);
-      // Replicas do not know of the key of the datagrams.
+      // The failure detector's key is not a payload for the replica.
       if (payload.kind !== "probeKey") payloads.push(payload);
     },
   };

@@ -1,16 +1,13 @@
-/** One thing that is wrong with the settings: where it was given, what is wrong and what to do about it. */
+/** The error for an invalid configuration. */
 export interface ConfigProblem {
-  /** The setting it is about, or null when it is about none in particular. */
+  /** Null if the problem concerns no particular setting. */
   readonly setting: string | null;
   /** Where the value came from: `--port`, `FERRITE_PORT`, `ferrite.conf:12`, `default`. */
   readonly source: string;
   readonly text: string;
 }
 
-/**
- * The settings can not be used. All problems are reported at once, so that one attempt shows everything there is to
- * repair.
- */
+/** Lists all problems, so that one attempt shows everything that must be fixed. */
 export class ConfigError extends Error {
   readonly code = "FERRITE_CONFIG_INVALID";
   readonly problems: readonly ConfigProblem[];

@@ -1,4 +1,7 @@
-/** Settings that are legal alone and do not fit together. CONFIG SET runs the same checks before it changes anything. */
+/**
+ * Finds settings that are valid alone but conflict with each other. CONFIG SET runs the same checks before it changes
+ * anything.
+ */
 import { checkAtRest } from "./table/at-rest-settings.ts";
 import type { ConfigProblem } from "./config-error.ts";
 import { formatBytes } from "./kinds/value-kinds.ts";
@@ -9,10 +12,10 @@ import { clientTlsFiles, peerTlsFiles } from "./tls-files.ts";
 import { SETTINGS, type SettingField } from "./schema.ts";
 import { PEER_FRAME_OVERHEAD_BYTES } from "./table/cluster-settings.ts";
 
-/** Heartbeats that may be lost before a follower believes that the leader is gone. */
+/** The election timeout must span at least this many heartbeats. */
 const HEARTBEATS_PER_ELECTION_MIN = 3;
 
-/** Every pair of settings that does not fit. `sourceOf` says where a value was given. */
+/** Returns every conflict. `sourceOf` returns where a value was configured. */
 export function crossCheck(
   config: NodeConfig,
   sourceOf: (field: SettingField) => string,
@@ -66,7 +69,7 @@ export function crossCheck(
 
 type Report = (field: SettingField, text: string) => void;
 
-/** TLS that was asked for and can not be is an error, never a port that is silently not there. */
+/** Incomplete TLS settings are an error, so that a TLS port is never silently missing. */
 function checkTls(config: NodeConfig, report: Report): void {
   const files = clientTlsFiles(config);
   if (files === null && (config.tlsCertFile !== null || config.tlsKeyFile !== null)) {
@@ -106,7 +109,7 @@ function checkTls(config: NodeConfig, report: Report): void {
   }
 }
 
-/** With peers, and where others may join a cluster of one. */
+/** True with peers, and for a single node that others may join. */
 function hasPeerPort(config: NodeConfig): boolean {
   return config.peerPort !== null && (seeksOthers(config) || config.peerTlsCertFile !== null);
 }
@@ -137,7 +140,7 @@ function settingOfOthers({ peers, seeds }: NodeConfig): SettingField {
   return seeds.length > 0 ? "seeds" : "seedsFile";
 }
 
-/** What is later in the list is told that it has the port of an earlier one. */
+/** A duplicate port is reported for the later setting in the list. */
 function checkPorts(config: NodeConfig, report: Report): void {
   const ports: readonly (readonly [SettingField, number | null])[] = [
     ["port", config.port],

@@ -1,11 +1,11 @@
-/** What follows for ports and addresses from what was said of others. */
+/** Derives the ports and announced addresses that were not configured. */
 import type { ConfigProblem } from "./config-error.ts";
 import { formatHostPort, parseHostPort } from "./host-port.ts";
 import type { HostFacts, NodeConfig } from "./node-config.ts";
 import type { SettingValues } from "./schema.ts";
 import { DEFAULT_SOURCE, type CollectedSettings } from "./sources.ts";
 
-/** The port for RESP over TLS when there is a certificate and nothing was said. */
+/** The default if a certificate is configured. */
 const DEFAULT_TLS_PORT = 6380;
 /** The distance between the client port and the port for peers, as in Redis Cluster. */
 const PEER_PORT_OFFSET = 10_000;
@@ -13,7 +13,7 @@ const PORT_MAX = 65_535;
 
 type Ports = Pick<NodeConfig, "port" | "tlsPort" | "peerPort" | "peerAnnounce" | "clientAnnounce">;
 
-/** `ownAddress` is what a shared list of peers says of this node: where it listens, unless it was told otherwise. */
+/** `ownAddress` is this node's entry in a shared `peers` list. It is the default for the peer port and address. */
 export function derivePorts(
   collected: CollectedSettings,
   host: HostFacts,
@@ -41,7 +41,7 @@ export function derivePorts(
   return { ports, problems };
 }
 
-/** Nobody wants a node that nobody can reach: without another way in, none is one that the system picks. */
+/** If the node would have no client listener at all, it picks a free port. */
 function plainPort(values: SettingValues, tlsPort: number | null): number | null {
   const hasOtherWay = tlsPort !== null || values.unixSocket !== null;
   return values.port ?? (hasOtherWay ? null : 0);
@@ -71,7 +71,7 @@ function derivePeerPort(
   return 0;
 }
 
-/** A wildcard is good to listen on and useless to dial: others are told the host name instead. */
+/** A wildcard address cannot be dialed, so the host name is announced instead. */
 function announce(bind: string, port: number, host: HostFacts): string {
   const wildcard = bind === "0.0.0.0" || bind === "::";
   return formatHostPort({ host: wildcard ? host.hostname : bind, port });

@@ -1,4 +1,4 @@
-/** Edits that still count as a slip of the fingers; beyond that a suggestion would only confuse. */
+/** The largest edit distance that counts as a typo. */
 const DISTANCE_MAX = 3;
 
 /**
@@ -12,7 +12,7 @@ export function closestName(word: string, candidates: Iterable<string>): string 
   let bestDistance = Math.min(DISTANCE_MAX, Math.floor(word.length / 2)) + 1;
   for (const candidate of candidates) {
     if (candidate === lastPart) part = candidate;
-    // An edit changes the length by one at most.
+    // The difference in length is a lower bound of the distance.
     if (Math.abs(candidate.length - word.length) >= bestDistance) continue;
     const distance = editDistance(word, candidate);
     if (distance < bestDistance) {

@@ -1,4 +1,4 @@
-/** docs/reference/configuration.md, written from the table of settings so that it can not be out of date. */
+/** Generates docs/reference/configuration.md from the table of settings. */
 import { FIXED_SETTINGS, shownFixed } from "./redis/fixed-settings.ts";
 import { IDLE_DIRECTIVES } from "./redis/idle-directives.ts";
 import {
@@ -104,7 +104,6 @@ ${fixedTable()}
 `;
 }
 
-/** The whole page. */
 export function configurationMarkdown(): string {
   const groups = Object.keys(GROUP_TITLES) as SettingGroup[];
   return [introduction(), ...groups.map(groupSection)].join("\n");

@@ -1,6 +1,6 @@
 /**
- * Settings from the environment. What sets variables (shells, env files, compose files, orchestrators) leaves its own
- * marks in them: a variable for a value that is not there is empty, quotes and line ends are kept.
+ * Reads settings from environment variables. Tolerates what shells, env files and orchestrators produce: empty
+ * variables for missing values, and leftover quotes and line endings.
  */
 import { secretOf, TextFileError } from "../platform/files/index.ts";
 import { didYouMean } from "./did-you-mean.ts";
@@ -16,7 +16,7 @@ import type { SettingField } from "./schema.ts";
 
 type Environment = Readonly<Record<string, string | undefined>>;
 
-/** Variables with our prefix that are no settings: read by the command line. */
+/** Variables with the FERRITE_ prefix that are not settings. The CLI reads them. */
 const RESERVED_VARIABLES: ReadonlySet<string> = new Set([
   "FERRITE_BACKUP_KEY",
   "FERRITE_CONFIG",
@@ -29,7 +29,7 @@ export function readEnvironment(environment: Environment, given: Given): void {
     const setting: Setting<unknown> = SETTINGS[field];
     const own = acceptedNames(field).map(environmentName);
     for (const variable of own) known.add(variable);
-    // The last one that is set counts: our own name is stronger than that of others.
+    // The last variable that is set wins, so a setting's own name overrides its aliases.
     const variables = [...(setting.environmentAliases ?? []).toReversed(), ...own.toReversed()];
     for (const variable of variables) takeVariable(environment, { variable, field }, given);
   }
@@ -47,12 +47,12 @@ export function readEnvironment(environment: Environment, given: Given): void {
   }
 }
 
-/** What a variable says, or undefined: one that is empty is as good as none. */
+/** Returns undefined for an unset or empty variable. */
 export function plainVariable(environment: Environment, variable: string): string | undefined {
   return plainText(environment[variable] ?? "") || undefined;
 }
 
-/** The text of a variable that is no secret. */
+/** Strips surrounding whitespace and quotes. Not for secrets. */
 function plainText(variable: string): string {
   const text = variable.trim();
   const quoted = /^(?:"([^"]*)"|'([^']*)')$/.exec(text);
@@ -67,7 +67,7 @@ function takeVariable(
   const raw = environment[variable];
   if (raw === undefined || plainText(raw) === "" || isServiceLink(variable, raw)) return;
   const { name, secret } = SETTINGS[field] as Setting<unknown>;
-  // What Node.js puts in the place of bytes that are no text.
+  // Node.js substitutes U+FFFD for invalid UTF-8.
   if (raw.includes("\ufffd")) {
     given.refuse(variable, `${name}: the variable is not UTF-8`, name);
     return;
@@ -76,10 +76,13 @@ function takeVariable(
   if (text !== null) given.take(field, { text, source: variable, origin: "environment" });
 }
 
-/** Passwords and tokens that are set with this. Other secrets exist already: they have to be what they are elsewhere. */
+/**
+ * These settings define a new secret, so a suspicious value is rejected. Other secrets must match an existing value and
+ * only cause a warning.
+ */
 const NEW_SECRETS: ReadonlySet<string> = new Set(["requirepass", "auth-token"]);
 
-/** Null when it was refused. */
+/** Returns null if the value was rejected. */
 function secretText(
   raw: string,
   { variable, name }: { readonly variable: string; readonly name: string },
@@ -102,8 +105,8 @@ function secretText(
 }
 
 /**
- * A mistyped FERRITE_REQUIREPASS must not leave a node open, and neither one in small letters or with the byte order mark
- * of its env file before it.
+ * A misspelled FERRITE_REQUIREPASS must not leave a node open. That includes lowercase names and a byte order mark from
+ * an env file.
  */
 function refuseUnknown(variable: string, known: ReadonlySet<string>, given: Given): void {
   const meant = variable
@@ -119,8 +122,8 @@ function refuseUnknown(variable: string, known: ReadonlySet<string>, given: Give
 }
 
 /**
- * Kubernetes and old Docker links put the address of a service called "ferrite" into variables such as
- * FERRITE_PORT=tcp://10.0.0.1:6379 of every container beside it. Those are not meant for us.
+ * Kubernetes and Docker links inject variables such as FERRITE_PORT=tcp://10.0.0.1:6379 for a service named "ferrite".
+ * They are not settings.
  */
 function isServiceLink(variable: string, text: string): boolean {
   return (

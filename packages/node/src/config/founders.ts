@@ -1,4 +1,4 @@
-/** Who forms the cluster, by what the settings say. */
+/** Derives the founding members of the cluster from the settings. */
 import type { NodeConfig } from "./node-config.ts";
 import { formatSeed } from "./seed.ts";
 
@@ -7,7 +7,7 @@ type Membership = Pick<
   "nodeName" | "peers" | "seeds" | "seedsFile" | "expectedMembers"
 >;
 
-/** Is the node to find others, as opposed to being a cluster by itself, which others may join? */
+/** Whether the node has peers or seeds to contact. Otherwise it forms a cluster alone. */
 export function seeksOthers(config: Omit<Membership, "nodeName" | "expectedMembers">): boolean {
   return config.peers.length > 0 || hasSeeds(config);
 }
@@ -16,7 +16,7 @@ export function hasSeeds(config: Pick<Membership, "seeds" | "seedsFile">): boole
   return config.seeds.length > 0 || config.seedsFile !== null;
 }
 
-/** Where the others are looked for, as it was given: host:port, names of SRV records, a file. */
+/** The configured peer addresses, seeds and seeds file. */
 export function placesOfOthers(
   config: Pick<Membership, "peers" | "seeds" | "seedsFile">,
 ): readonly string[] {
@@ -26,8 +26,8 @@ export function placesOfOthers(
 }
 
 /**
- * The names that form the cluster, sorted; null: this node forms none and joins one. All nodes with the same settings come to
- * the same names, whomever they have found so far: otherwise two halves could each take themselves for the whole.
+ * The sorted names of the founding members, or null if this node only joins a cluster. The result depends on the
+ * settings alone and not on the nodes found so far; otherwise two halves could each form a cluster.
  */
 export function foundersOf(config: Membership): readonly string[] | null {
   const { nodeName, peers, expectedMembers } = config;
@@ -40,8 +40,8 @@ export function foundersOf(config: Membership): readonly string[] | null {
 }
 
 /**
- * `ferrite-0` to `ferrite-2` for 3, whichever of their kind the name is. The number ends the first part of a name with dots.
- * Null when there is none.
+ * For `ferrite-1` and 3, returns `ferrite-0` to `ferrite-2`. The ordinal must end the name's first label. Returns null
+ * without one.
  */
 export function numberedNames(name: string, count: number): readonly string[] | null {
   const match = /^([^.]*?)(?:0|[1-9]\d*)(\..*)?$/.exec(name);

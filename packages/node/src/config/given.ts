@@ -1,4 +1,7 @@
-/** What was said of each setting so far, the weakest source first: what comes later replaces it. */
+/**
+ * Collects the raw value of each setting. Sources are read in increasing precedence, so a later value replaces an
+ * earlier one.
+ */
 import type { ConfigProblem } from "./config-error.ts";
 import { didYouMean } from "./did-you-mean.ts";
 import type { RenamedCommand, UserLine } from "./node-config.ts";
@@ -12,7 +15,7 @@ export interface GivenValue {
   /** `--port`, `FERRITE_PORT`, `ferrite.conf:12`. */
   readonly source: string;
   readonly origin: Origin;
-  /** A comment stood behind it: to be said when the value is refused, in case the # was meant to belong to it. */
+  /** The value had a trailing comment. Errors mention this, in case the # was meant as part of the value. */
   readonly hasComment?: boolean;
 }
 
@@ -23,10 +26,10 @@ export interface UnknownName {
   readonly noun: "setting" | "directive";
 }
 
-/** What a name is made of; what stands behind it on the line may be a secret and is never repeated. */
+/** Errors quote only the name, because the rest of the line may be a secret. */
 const NAME = /^[\w.-]*/;
 
-/** `${REDIS_PASSWORD}` of a template: whoever knows that could log in with it. */
+/** An unexpanded template variable such as `${REDIS_PASSWORD}`, which would be a guessable secret. */
 const UNREPLACED = /^(?:\$\{\w+\}|\$\(\w+\)|\$[A-Z][A-Z\d]*_[A-Z\d_]+|\{\{[^{}]*\}\})$/;
 
 export class Given {
@@ -34,7 +37,7 @@ export class Given {
   readonly warnings: string[] = [];
   readonly users: UserLine[] = [];
   readonly renamedCommands: RenamedCommand[] = [];
-  /** Of Redis, and without a meaning here. */
+  /** The Redis directives that are not Ferrite settings. */
   readonly redis: RedisLeftovers = new RedisLeftovers();
   readonly #values = new Map<SettingField, GivenValue>();
 
@@ -65,7 +68,7 @@ export class Given {
     this.problems.push({ setting, source, text });
   }
 
-  /** A name that is no setting of ours: fine when it is one of Redis that may be passed over. */
+  /** Accepts a Redis directive that can be ignored, and reports any other unknown name. */
   takeUnknown({ name, words, source, noun }: UnknownName): void {
     const verdict = this.redis.take({ name, words, source });
     if (verdict === "taken") return;
@@ -84,16 +87,13 @@ export class Given {
   }
 }
 
-/**
- * A flag of `--requirepass "$PASSWORD"` is empty when the variable is not set, and would open what a file has locked.
- * Whoever wants that takes the line out of the file.
- */
+/** `--requirepass "$PASSWORD"` is empty if the variable is unset, which must not erase a security setting from the file. */
 function isTakenAway(setting: Setting<unknown>, before: GivenValue, value: GivenValue): boolean {
   const isLock = setting.secret === true || setting.group === "tls" || setting.kind.isPath === true;
   return isLock && value.origin === "flag" && value.text === "" && before.text !== "";
 }
 
-/** `requirepass=secret`, `requirepass: secret`, or a blank that is none, as copied from a web page. */
+/** Describes the wrong separator in `requirepass=secret` or `requirepass: secret`, or a non-ASCII space. */
 function nameOfSign(rest: string): string {
   const [sign = ""] = rest;
   const code = (sign.codePointAt(0) ?? 0).toString(16).toUpperCase().padStart(4, "0");

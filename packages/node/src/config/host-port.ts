@@ -4,10 +4,7 @@ export interface HostPort {
   readonly port: number;
 }
 
-/**
- * Reads `host:port`, `10.0.0.1:7000` or `[::1]:7000`; null when it is not one of them. An IPv6 address needs its
- * brackets, else nobody can tell where it ends.
- */
+/** Parses `host:port`, `10.0.0.1:7000` or `[::1]:7000`, or returns null. An IPv6 address needs brackets. */
 export function parseHostPort(text: string): HostPort | null {
   const match = /^(?:\[([0-9a-fA-F:.]+(?:%[\w.-]+)?)\]|([^\s:[\]/@]+)):(\d{1,5})$/.exec(text);
   if (match === null) return null;

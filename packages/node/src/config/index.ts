@@ -1,6 +1,6 @@
 /**
- * Settings without the server: what a program needs to read, check and show a configuration. Apart from the package's
- * main door, because loading a whole server to print a help text would take longer than the help text takes to read.
+ * Entry point for reading, validating and showing a configuration. It is separate from the main one, so that the CLI
+ * can print its help without loading the server.
  */
 export { ConfigError, type ConfigProblem } from "./config-error.ts";
 export { closestName } from "./did-you-mean.ts";

@@ -1,6 +1,6 @@
 /**
- * A key-encryption key as people and their tools write it down: 32 bytes in base64 or hexadecimal, with a name before it
- * if they like (`2026-11:base64`). What was read is never part of what is said about it.
+ * Parses a key-encryption key: 32 bytes in base64 or hexadecimal, with an optional label (`2026-11:base64`). Errors
+ * never quote the input.
  */
 import { createHmac } from "node:crypto";
 
@@ -8,13 +8,12 @@ import { createHmac } from "node:crypto";
 const KEY_BYTES = 32;
 const LABEL_CHARACTERS_MAX = 64;
 const LABEL = /^[A-Za-z0-9._-]+$/;
-/** The shortest fingerprint that does not meet another by accident. */
+/** Long enough to rule out accidental collisions. */
 const FINGERPRINT_BYTES = 8;
 
 export interface LocalKey {
-  /** What a person called it; null when nobody did. */
   readonly label: string | null;
-  /** Says which key it is and nothing about it: 16 hexadecimal digits. */
+  /** Identifies the key without revealing it: 16 hexadecimal digits. */
   readonly fingerprint: string;
   readonly bytes: Uint8Array;
 }
@@ -27,7 +26,7 @@ function refuse(problem: string): ParsedKey {
   return { ok: false, problem };
 }
 
-/** Reads one key, with or without a label, also in the quotes of an env file. */
+/** Also accepts the quotes that an env file leaves around the value. */
 export function parseKeyText(text: string): ParsedKey {
   const trimmed = unquoted(text.trim());
   const colon = trimmed.indexOf(":");
@@ -42,12 +41,12 @@ export function parseKeyText(text: string): ParsedKey {
   return keyOf(bytes, label);
 }
 
-/** No key has quotes of its own. */
+/** Safe, because neither encoding contains quotes. */
 function unquoted(text: string): string {
   return /^(["']).*\1$/.test(text) ? text.slice(1, -1).trim() : text;
 }
 
-/** Takes 32 bytes as they are. A text of that length is no key: it has too few bits, and was probably meant otherwise. */
+/** Accepts 32 raw bytes. Rejects text of that length, which has too little entropy and is probably a mistake. */
 export function rawKey(bytes: Uint8Array): ParsedKey {
   if (bytes.length !== KEY_BYTES) return refuse(`a raw key has ${KEY_BYTES} bytes`);
   if (bytes.every((byte) => (byte >= 0x20 && byte < 0x7f) || byte === 0x0a || byte === 0x0d)) {
@@ -68,7 +67,7 @@ function decode(text: string): Buffer | null {
   return bytes.length === KEY_BYTES ? bytes : null;
 }
 
-/** A one-way function of the key, apart from everything else the key is used for. */
+/** The fixed message separates this HMAC from every other use of the key. */
 function fingerprintOf(bytes: Uint8Array): string {
   const digest = createHmac("sha256", bytes).update("ferrite at rest, name of a key 1").digest();
   return digest.subarray(0, FINGERPRINT_BYTES).toString("hex");

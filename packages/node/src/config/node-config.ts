@@ -28,7 +28,7 @@ interface DerivedConfig {
 
 export interface NodeConfig
   extends Omit<SettingValues, keyof DerivedConfig | "clientOutputBufferLimits">, DerivedConfig {
-  /** Lets CONFIG SET and CONFIG REWRITE resolve paths and files as the start did. */
+  /** Lets CONFIG SET and CONFIG REWRITE resolve paths and files as startup did. */
   readonly origin?: SettingsOrigin;
   readonly firstUsers?: readonly UserLine[];
   readonly renamedCommands?: readonly RenamedCommand[];
@@ -39,14 +39,14 @@ export interface NodeConfig
 export type TlsConfig = Pick<NodeConfig, keyof ClientTlsConfig | keyof PeerTlsConfig>;
 
 export interface SettingsOrigin {
-  /** The file, absolute; null: there was none. */
+  /** The absolute path of the configuration file, or null. */
   readonly file: string | null;
-  /** Of it and those that it includes, as they were read. */
+  /** Which of the file and its includes contained secrets when they were read. */
   readonly filesWithSecrets: readonly string[];
   readonly host: HostFacts;
 }
 
-/** A line `user <name> <rules>` of the file of settings: one of the first users of a new cluster. Holds secrets. */
+/** A `user <name> <rules>` line, which defines an initial user of a new cluster. Contains secrets. */
 export interface UserLine {
   readonly name: string;
   readonly rules: readonly string[];
@@ -54,7 +54,7 @@ export interface UserLine {
   readonly source: string;
 }
 
-/** `rename-command`: clients of this node call `from` by `to`, or not at all when that is empty. */
+/** `rename-command`: clients of this node call `from` as `to`. An empty `to` disables the command. */
 export interface RenamedCommand {
   readonly from: string;
   readonly to: string;
@@ -64,12 +64,11 @@ export interface RenamedCommand {
 /** Facts about the machine, passed in so that parsing is a pure function. */
 export interface HostFacts {
   readonly hostname: string;
-  /** Where the node was started. */
   readonly workingDirectory: string;
   /** Logs go to a terminal. */
   readonly isTerminal: boolean;
-  /** What `~` stands for; without it that is refused. */
+  /** The expansion of `~`. If absent, `~` is rejected. */
   readonly homeDirectory?: string;
-  /** Is there a file or directory? Without it a relative path is taken to be in the first place where it may be. */
+  /** If absent, a relative path resolves against the first candidate directory. */
   readonly exists?: (path: string) => boolean;
 }

@@ -1,4 +1,4 @@
-/** Between `client-output-buffer-limit`, which speaks of all classes of clients, and the fields of a configuration. */
+/** Converts between the `client-output-buffer-limit` setting and the fields of `NodeConfig`. */
 import { NO_LIMIT, type BufferLimit, type OutputBufferLimits } from "./kinds/output-buffer-kind.ts";
 import type { NodeConfig } from "./node-config.ts";
 
@@ -20,12 +20,11 @@ export function outputBufferLimitsOf(config: OutputBufferFields): OutputBufferLi
   return { ...config.otherOutputBufferLimits, normal };
 }
 
-/** What may wait for a client that has subscribed to something. */
 export function subscriberLimitOf({ otherOutputBufferLimits }: OutputBufferFields): BufferLimit {
   return otherOutputBufferLimits?.pubsub ?? NO_LIMIT;
 }
 
-/** With the classes that are named changed, and the others as they were. */
+/** Classes that `limits` omits keep their values from `before`. */
 export function outputBufferFields(
   limits: OutputBufferLimits,
   before: OutputBufferLimits,

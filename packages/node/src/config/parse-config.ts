@@ -1,4 +1,4 @@
-/** From the collected settings to the configuration of a node: what was left out is derived, what does not fit together is refused. */
+/** Builds a node's configuration from the collected settings: derives omitted values and rejects conflicts. */
 import { join } from "node:path";
 import { atRestWarnings } from "./table/at-rest-settings.ts";
 import { tokenWarnings } from "./table/security-settings.ts";
@@ -17,13 +17,13 @@ import { crossCheck } from "./cross-check.ts";
 
 export interface ParsedConfig {
   readonly config: NodeConfig;
-  /** Things that are legal and probably not meant. */
+  /** Settings that are valid but probably unintended. */
   readonly warnings: readonly string[];
 }
 
 /**
- * Merges flag, environment, file and default (in this order of strength) into a configuration.
- * Throws ConfigError with every problem found.
+ * Merges flags, environment, file and defaults, in this order of precedence. @throws ConfigError that lists every
+ * problem
  */
 export function parseConfig(sources: ConfigSources, host: HostFacts): ParsedConfig {
   const { collected, config, problems } = readSettings(sources, host);
@@ -42,7 +42,7 @@ export function parseConfig(sources: ConfigSources, host: HostFacts): ParsedConf
   };
 }
 
-/** The same, with the problems beside what the configuration would be. */
+/** Like `parseConfig`, but returns the problems instead of throwing. */
 export function readSettings(
   sources: ConfigSources,
   host: HostFacts,
@@ -111,7 +111,7 @@ function build(building: Building): NodeConfig {
   };
 }
 
-/** Redis takes arguments of 512mb: what they have to fit into grows with them, unless it was set as well. */
+/** Raises the frame and query buffer limits to fit `proto-max-bulk-len`, unless they are set explicitly. */
 function roomForArguments({ values, originOf }: CollectedSettings): Partial<NodeConfig> {
   const { protoMaxBulkBytes, peerFrameBytesMax, clientQueryBufferBytesMax } = values;
   const frameBytes = protoMaxBulkBytes + PEER_FRAME_OVERHEAD_BYTES;
@@ -125,21 +125,21 @@ function roomForArguments({ values, originOf }: CollectedSettings): Partial<Node
   };
 }
 
-/** Host names can hold characters that a certificate's name can not; such a machine needs node-name to join others. */
+/** A host name may be invalid in a certificate. Such a machine needs `node-name` to join a cluster. */
 function defaultNodeName(hostname: string): string {
   return isNodeName(hostname) ? hostname : "ferrite";
 }
 
 /**
- * `min-replicas-to-write`: a write is answered when a majority has it, so that it is kept with enough nodes and would be
- * given up silently with too few.
+ * Writes are acknowledged by a quorum. So `min-replicas-to-write` holds if the quorum is large enough, and must not be
+ * ignored silently otherwise.
  */
 function checkReplicas(
   { replicasToWrite }: CollectedSettings,
   config: NodeConfig,
 ): readonly ConfigProblem[] {
   const founders = foundersOf(config);
-  // Who joins learns from the others how many there are.
+  // A joining node does not know the size of the cluster yet.
   if (founders === null) return [];
   const others = Math.floor(founders.length / 2);
   if (replicasToWrite.count <= others) return [];
@@ -151,7 +151,7 @@ function checkReplicas(
 
 function exposureWarnings(config: NodeConfig): string[] {
   const open = config.bind.filter((address) => !isLoopback(address));
-  // In protected mode nobody is let in from elsewhere without a password.
+  // Protected mode rejects remote clients that have no password.
   if (open.length === 0 || config.requirepass !== "" || config.protectedMode) return [];
   return [
     `protected-mode is off: clients can reach this node on ${open.join(", ")} without a ` +
@@ -159,7 +159,7 @@ function exposureWarnings(config: NodeConfig): string[] {
   ];
 }
 
-/** Where Redis keeps its data unless it is told otherwise. */
+/** The default names of Redis's data files. */
 const REDIS_DATA = ["dump.rdb", "appendonlydir"];
 
 function redisDataWarnings({ dataDir }: NodeConfig, { exists }: HostFacts): string[] {

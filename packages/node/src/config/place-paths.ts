@@ -1,7 +1,6 @@
 /**
- * Where the files and directories are that settings name. In Redis all are relative to `dir`, as it works there; what is
- * typed at a prompt is relative to where one stands. So a relative path counts from `dir` when a file of settings says it,
- * and from the working directory when a flag or a variable does; where nothing is there, the other place is tried.
+ * Resolves the paths in settings. A relative path in a file is resolved against `dir`, as in Redis, and one in a flag
+ * or variable against the working directory. If nothing exists there, the other directory is tried.
  */
 import { isAbsolute, resolve } from "node:path";
 import type { ConfigProblem } from "./config-error.ts";
@@ -10,14 +9,14 @@ import type { HostFacts, NodeConfig } from "./node-config.ts";
 import { SETTING_FIELDS, SETTINGS, type Setting, type SettingField } from "./schema.ts";
 import type { CollectedSettings } from "./sources.ts";
 
-/** All settings that name a file or a directory, but for `dir` itself. */
+/** All path settings except `dir`. */
 export const PATH_FIELDS: readonly SettingField[] = SETTING_FIELDS.filter(
   (field) => (SETTINGS[field] as Setting<unknown>).kind.isPath === true && field !== "dataDir",
 );
 
 export interface PlacedPaths {
   readonly dataDir: string;
-  /** By field; null where nothing is named. */
+  /** The absolute path of each field, or null if it is not set. */
   readonly paths: Partial<NodeConfig>;
   readonly problems: readonly ConfigProblem[];
 }
@@ -40,7 +39,7 @@ export function placePaths(collected: CollectedSettings, host: HostFacts): Place
   const paths: Record<string, string | null> = {};
   for (const field of PATH_FIELDS) {
     const text = values[field] as string | null;
-    // A directory that nobody chose is no place to look for files.
+    // If `dir` is at its default, the working directory comes first for every source.
     const origin = originOf("dataDir") === "default" ? "flag" : originOf(field);
     paths[field] =
       text === null ? null : place(field, text, placesFor(origin, dataDir, host.workingDirectory));
@@ -48,7 +47,7 @@ export function placePaths(collected: CollectedSettings, host: HostFacts): Place
   return { dataDir, paths, problems };
 }
 
-/** Where a relative path is looked for, the first place first. */
+/** The base directories for a relative path, in search order. */
 export function placesFor(origin: Origin, dataDir: string, workingDirectory: string): string[] {
   return origin === "file" ? [dataDir, workingDirectory] : [workingDirectory, dataDir];
 }
@@ -57,7 +56,10 @@ export type PlacedPath =
   | { readonly ok: true; readonly path: string }
   | { readonly ok: false; readonly problem: string };
 
-/** Where a file is that somebody has named: from home, from the root, or in the first of some places that has it. */
+/**
+ * Expands `~`, or resolves a relative path against the first of `places` in which it exists, and otherwise the first of
+ * all.
+ */
 export function placePath(
   text: string,
   places: readonly string[],

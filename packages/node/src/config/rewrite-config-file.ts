@@ -1,7 +1,6 @@
 /**
- * CONFIG REWRITE: the file of settings says afterwards what the node is set to. As in Redis, that is also what flags and
- * variables have said; unlike there nothing is written that the file, with those that it includes, says already, and no
- * secret ever is.
+ * CONFIG REWRITE saves the node's current settings to its file, including values from flags and variables, as Redis
+ * does. Unlike Redis, it never writes secrets, or values that the file and its includes already yield.
  */
 import { realpath, stat } from "node:fs/promises";
 import {
@@ -28,7 +27,7 @@ import { CONFIG_FILE_BYTES_MAX, readConfigFile } from "./file/read-config-file.t
 import type { ConfigFile } from "./file/read-directives.ts";
 import { quoteWord } from "./words.ts";
 
-/** Resolves with an error as Redis words it, or with null. */
+/** Resolves with an error in the wording of Redis, or with null. */
 export async function rewriteConfigFile(
   path: string,
   host: HostFacts,
@@ -38,7 +37,7 @@ export async function rewriteConfigFile(
     const file = readConfigFile(path, host);
     const { bytes } = await readFileBytes(path, { bytesMax: CONFIG_FILE_BYTES_MAX });
     const text = rewritten({ ...file, content: textAsItIs(bytes, path) }, config, host);
-    // What a link points to is changed, not the link.
+    // Replace the target of a symbolic link, not the link.
     const target = await realpath(path);
     await replaceFile(target, Buffer.from(text, "utf8"), await rightsOf(target));
     return null;
@@ -47,7 +46,7 @@ export async function rewriteConfigFile(
   }
 }
 
-/** The text with all that differs from `config` changed. @throws ConfigError when it can not be read as it is now */
+/** The file's text with every differing setting updated. @throws ConfigError if the current file is invalid */
 export function rewritten(file: ConfigFile, config: NodeConfig, host: HostFacts): string {
   const text = new ConfigText(file.content);
   const read = (): NodeConfig => {
@@ -59,7 +58,7 @@ export function rewritten(file: ConfigFile, config: NodeConfig, host: HostFacts)
     return said;
   };
   let said = read();
-  // In the order of the table: what others follow from comes before them.
+  // In table order, a setting comes before those derived from it.
   for (const field of SETTING_FIELDS) {
     const setting = SETTINGS[field] as Setting<unknown>;
     if (setting.secret === true || isSame(field, said, config)) continue;
@@ -68,7 +67,7 @@ export function rewritten(file: ConfigFile, config: NodeConfig, host: HostFacts)
     text.replace({ names: [name, ...acceptedNames(field)], manyWords: kind.manyWords, values });
     said = read();
     if (isSame(field, said, config)) continue;
-    // A file that is included further below says something else.
+    // A later include overrides the replaced line.
     for (const value of values) text.append(name, value);
     said = read();
   }
@@ -88,7 +87,7 @@ function fileValues(field: SettingField, config: NodeConfig): readonly string[] 
   return [kind.manyWords && text !== "" ? text : quoteWord(text)];
 }
 
-/** With its byte order mark and line ends where it is in UTF-8, which it is afterwards in any case. */
+/** Keeps the byte order mark and line endings of a UTF-8 file. Other encodings are converted to UTF-8. */
 function textAsItIs(bytes: Buffer, path: string): string {
   const text = decodeText(bytes, path);
   const raw = bytes.toString("utf8");
@@ -104,6 +103,6 @@ async function rightsOf(path: string): Promise<FileRights> {
 function reasonOf(error: unknown): string {
   if (error instanceof FileNotWrittenError) return error.reason;
   if (error instanceof TextFileError) return `it ${error.reason}`;
-  // The client that asks is told, whatever it is: nobody else waits for this.
+  // Even an unexpected error goes to the client, because no other caller would handle it.
   return error instanceof Error ? error.message.replaceAll("\n", "; ") : String(error);
 }

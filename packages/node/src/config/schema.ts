@@ -1,6 +1,6 @@
 /**
- * Every setting of a node, once: its name (redis.conf's where Redis has the setting), its kind, its default and what
- * it means. Flags, environment variables, the file, CONFIG GET and SET and docs/reference/configuration.md all come from here.
+ * The table of all settings, with the name, kind, default and description of each. Flags, environment variables, the
+ * file, CONFIG GET, CONFIG SET and docs/reference/configuration.md all use it.
  */
 import type { AgreedField, AgreedSettings } from "../engine/commands/agreed-settings.ts";
 import { AGREED_SETTINGS } from "./table/agreed-settings.ts";
@@ -81,12 +81,11 @@ const FIELD_BY_NAME: ReadonlyMap<string, SettingField> = new Map(
   SETTING_FIELDS.flatMap((field) => acceptedNames(field).map((name) => [name, field] as const)),
 );
 
-/** The field of a setting's outside name (any case), or undefined when there is no such setting. */
+/** Looks up a setting by any of its names, ignoring case. */
 export function fieldOfName(name: string): SettingField | undefined {
   return FIELD_BY_NAME.get(name.toLowerCase());
 }
 
-/** What a setting is when nobody says anything. */
 export function defaultOf<Field extends SettingField>(field: Field): SettingValues[Field] {
   const { name, kind, defaultText } = SETTINGS[field] as Setting<SettingValues[Field]>;
   const parsed = kind.parse(defaultText);
@@ -94,7 +93,7 @@ export function defaultOf<Field extends SettingField>(field: Field): SettingValu
   return parsed.value;
 }
 
-/** All outside names, in the order of the table. */
+/** The listed names of all settings, in table order. */
 export function settingNames(): string[] {
   return SETTING_FIELDS.flatMap(listedNames);
 }

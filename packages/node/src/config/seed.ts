@@ -1,18 +1,18 @@
-/** A place where members of the cluster are found, without saying who is there. */
+/** An address at which cluster members can be found, without their names. */
 import { isIP } from "node:net";
 import { formatHostPort, parseHostPort, type HostPort } from "./host-port.ts";
 
 export type Seed =
-  /** An address, or a name with any number of them. */
+  /** An IP address, or a host name with any number of addresses. */
   | ({ readonly kind: "host" } & HostPort)
-  /** A name of SRV records, which say hosts and ports. */
+  /** The name of SRV records, which supply hosts and ports. */
   | { readonly kind: "service"; readonly name: string };
 
 const HOST_NAME = /^[A-Za-z0-9_.-]{1,253}$/;
 const SERVICE_NAME = /^[A-Za-z0-9_-]{1,63}(?:\.[A-Za-z0-9_-]{1,63})+\.?$/;
 const NAME_LENGTH_MAX = 253;
 
-/** `host:port`, or a name of SRV records, which has no port; null when it is neither. */
+/** Parses `host:port`, or an SRV name, which has no port. Returns null otherwise. */
 export function parseSeed(text: string): Seed | null {
   const address = parseHostPort(text);
   if (address !== null) {

@@ -1,6 +1,6 @@
 /**
- * The settings of a running node: what CONFIG GET shows and CONFIG SET changes. The configuration itself never
- * changes; a successful SET makes a new one and hands it to the listeners, who take from it what concerns them.
+ * The settings of a running node, behind CONFIG GET and CONFIG SET. A `NodeConfig` is immutable, so a successful SET
+ * creates a new one and passes it to the listeners.
  */
 import { Glob } from "@ferrite/acl";
 import type { SettingsView } from "../engine/commands/views/settings-view.ts";
@@ -18,8 +18,8 @@ import { shownValue } from "./show.ts";
 export type SettingsListener = (config: NodeConfig, changed: ReadonlySet<keyof NodeConfig>) => void;
 
 /**
- * Asked before a change is made, for what takes time to find out: files that have to be read. Null when it has nothing
- * against it, else a sentence.
+ * Validates a change asynchronously before it is made, for example by reading files. Resolves with the problem, or
+ * null.
  */
 export type SettingsCheck = (
   next: NodeConfig,
@@ -32,12 +32,12 @@ export class Settings implements SettingsView {
   readonly #checks: { readonly fields: ReadonlySet<string>; readonly check: SettingsCheck }[] = [];
   readonly #agreed = new Map<SettingField, () => string | undefined>();
   readonly #automatic = new Map<SettingField, () => string>();
-  /** As they were asked for: `auto` stays that, whatever port it became. */
+  /** The configured ports, so that CONFIG REWRITE keeps `auto` instead of the bound port. */
   readonly #askedPorts: Pick<NodeConfig, "port" | "tlsPort">;
-  /** The last CONFIG REWRITE that was asked for: one is written after the other. */
+  /** The latest CONFIG REWRITE. Chaining on it serializes the writes. */
   #rewritten: Promise<unknown> = Promise.resolve();
 
-  /** For CONFIG GET cluster-enabled. The log decides this, and no setting does. */
+  /** For CONFIG GET cluster-enabled, which depends on the replicated state. */
   isSharded: () => boolean = () => false;
 
   constructor(config: NodeConfig) {
@@ -45,17 +45,16 @@ export class Settings implements SettingsView {
     this.#askedPorts = { port: config.port, tlsPort: config.tlsPort };
   }
 
-  /** The configuration in force now. */
   current(): NodeConfig {
     return this.#config;
   }
 
-  /** What became known after the start (the port that was really bound). Nobody is told. */
+  /** Records facts from startup, such as the bound ports, without notifying listeners. */
   adopt(config: NodeConfig): void {
     this.#config = config;
   }
 
-  /** A setting of the whole cluster: CONFIG GET shows what was agreed, where something was. */
+  /** Makes CONFIG GET show the cluster-wide value of a setting, unless `value` returns undefined. */
   showAgreed(field: SettingField, value: () => string | undefined): void {
     this.#agreed.set(field, value);
   }
@@ -71,7 +70,7 @@ export class Settings implements SettingsView {
     return () => this.#listeners.delete(listener);
   }
 
-  /** `check` is asked by `prepare` when one of these fields would change. */
+  /** `prepare` runs `check` if one of these fields would change. */
   checkBefore(fields: readonly (keyof NodeConfig)[], check: SettingsCheck): void {
     this.#checks.push({ fields: new Set(fields), check });
   }
@@ -101,8 +100,8 @@ export class Settings implements SettingsView {
   }
 
   /**
-   * Name and value of every setting that a pattern matches, each once. A pattern without wildcards answers under the
-   * spelling it was asked with, as Redis does.
+   * The name and value of every matching setting, each once. As in Redis, a pattern without wildcards is echoed in the
+   * client's spelling.
    */
   match(patterns: readonly string[]): readonly (readonly [string, string])[] {
     const found = new Map<string, readonly [string, string]>();
@@ -122,8 +121,8 @@ export class Settings implements SettingsView {
   }
 
   /**
-   * CONFIG SET: all pairs or none. Returns the error as Redis words it, or null after the change has been made and the
-   * listeners were told.
+   * CONFIG SET: applies all pairs or none, and notifies the listeners. Returns an error in the wording of Redis, or
+   * null.
    */
   set(pairs: readonly (readonly [string, string])[]): string | null {
     const next = this.#after(pairs);
@@ -132,15 +131,15 @@ export class Settings implements SettingsView {
     return null;
   }
 
-  /** What `set` would answer, without changing anything. */
+  /** Returns the error that `set` would return, without changing anything. */
   check(pairs: readonly (readonly [string, string])[]): string | null {
     const next = this.#after(pairs);
     return typeof next === "string" ? next : null;
   }
 
   /**
-   * To be waited for before `set`: null when nothing has to be, else a promise of the error or of null. What `check` would
-   * refuse is left to `set`.
+   * Runs the asynchronous checks; await the result before `set`. Returns null if none applies, or if `set` will reject
+   * the pairs anyway.
    */
   prepare(pairs: readonly (readonly [string, string])[]): Promise<string | null> | null {
     const next = this.#after(pairs);
@@ -189,7 +188,7 @@ export class Settings implements SettingsView {
     return turn;
   }
 
-  /** With what the cluster has agreed on in place of what this node was told. */
+  /** The configuration with cluster-wide values in place of this node's own. */
   #inForce(): NodeConfig {
     const agreed = [...this.#agreed].flatMap(([field, value]) => {
       const text = value();
@@ -200,7 +199,7 @@ export class Settings implements SettingsView {
     return { ...this.#config, ...(Object.fromEntries(agreed) as Partial<NodeConfig>) };
   }
 
-  /** The configuration that the pairs make of the present one, or why they can not. */
+  /** The configuration with the pairs applied, or an error. */
   #after(pairs: readonly (readonly [string, string])[]): NodeConfig | string {
     const refusal = refuseNames(pairs.map(([name]) => name));
     if (refusal !== null) return refusal;
@@ -235,7 +234,7 @@ export class Settings implements SettingsView {
     return failed(culprit?.[0] ?? "", own ? problem.text.slice(prefix.length) : problem.text);
   }
 
-  /** As in a file: relative to `dir`. */
+  /** Resolves a path as in a file, relative to `dir` first. */
   #place(path: string): PlacedPath {
     const { dataDir, origin } = this.#config;
     const { workingDirectory = dataDir, ...host } = origin?.host ?? {};
@@ -258,7 +257,7 @@ function allNames(): string[] {
   return [...settingNames(), ...FIXED_SETTINGS.map((setting) => setting.name)];
 }
 
-/** What Redis checks before it looks at any value: the name is known, may be changed, and is given once. */
+/** The checks that Redis makes before it parses any value: each name is known, mutable and not repeated. */
 function refuseNames(names: readonly string[]): string | null {
   const seen = new Set<string>();
   for (const name of names) {
@@ -285,10 +284,7 @@ function failed(name: string, problem: string): string {
   return `ERR CONFIG SET failed (possibly related to argument '${name}') - ${problem}`;
 }
 
-/**
- * Glob patterns over the names of settings, as CONFIG GET takes them.
- * Whether the text is a pattern and not a plain name. Redis looks for the same four characters.
- */
+/** Redis treats the same four characters as wildcards. */
 function isNamePattern(text: string): boolean {
   return /[*?[\]]/.test(text);
 }

@@ -1,4 +1,4 @@
-/** How each field of a configuration is shown to people and to CONFIG GET, secrets hidden. */
+/** Formats settings for logs and CONFIG GET, with secrets hidden. */
 import type { NodeConfig } from "./node-config.ts";
 import { outputBufferLimitsOf } from "./output-buffers.ts";
 import {
@@ -10,10 +10,13 @@ import {
   type SettingValues,
 } from "./schema.ts";
 
-/** What stands in the place of a secret that is set. An empty secret is shown as empty: "no password" is worth knowing. */
+/**
+ * Replaces a secret that is set. An empty secret is shown as empty, so that operators can see that there is no
+ * password.
+ */
 export const REDACTED = "(redacted)";
 
-/** The value of one setting as CONFIG GET answers it. */
+/** The value as CONFIG GET returns it. */
 export function shownValue(config: NodeConfig, field: SettingField): string {
   const setting = SETTINGS[field] as Setting<unknown>;
   const shown = setting.kind.print(settingValue(config, field));
@@ -21,8 +24,8 @@ export function shownValue(config: NodeConfig, field: SettingField): string {
 }
 
 /**
- * The settings that are not at their defaults, by name, secrets hidden: what may be logged at start. What was derived
- * (a peer port from the port) counts as changed, since the default does not say it.
+ * The settings that differ from their defaults, with secrets hidden, for the startup log. Derived values, such as the
+ * peer port, count as changed.
  */
 export function changedSettings(config: NodeConfig): Record<string, string> {
   const shown: Record<string, string> = {};
@@ -41,7 +44,7 @@ export function settingValue<Field extends SettingField>(
   return settingValues(config)[field];
 }
 
-/** The configuration taken apart again, as if every derived value had been given. */
+/** Converts a configuration back to setting values, as if every derived value had been configured. */
 function settingValues(config: NodeConfig): SettingValues {
   const optional = new Set(config.bindOptional ?? []);
   const tlsOptional = new Set(config.tlsBindOptional ?? []);

@@ -1,7 +1,4 @@
-/**
- * Collects what flags, environment and file say, checks each value, and lets the strongest source win:
- * flag, environment, file, default.
- */
+/** Parses the settings from all sources. The order of precedence is flag, environment, file, default. */
 import type { ConfigProblem } from "./config-error.ts";
 import { readEnvironment } from "./environment.ts";
 import { readFile, type ConfigFile } from "./file/read-directives.ts";
@@ -17,7 +14,7 @@ import {
   type SettingValues,
 } from "./schema.ts";
 
-/** A setting given on the command line. `flag` is what the person typed, for errors. */
+/** A setting from the command line. `flag` is the original spelling, for errors. */
 export interface FlagValue {
   readonly name: string;
   readonly value: string;
@@ -27,7 +24,7 @@ export interface FlagValue {
 export interface ConfigSources {
   readonly flags?: readonly FlagValue[];
   readonly environment?: Readonly<Record<string, string | undefined>>;
-  /** As `readConfigFile` returns it; a name (for errors) and a content will do when it includes no others. */
+  /** The result of `readConfigFile`. A file without includes needs only `path` and `content`. */
   readonly file?: ConfigFile | null;
 }
 
@@ -39,16 +36,15 @@ export interface CollectedSettings {
   readonly hasComment: (field: SettingField) => boolean;
   readonly users: readonly UserLine[];
   readonly renamedCommands: readonly RenamedCommand[];
-  /** Replicas that have to have a write, by `min-replicas-to-write`, and where that was said. */
+  /** The value of `min-replicas-to-write` and its source. */
   readonly replicasToWrite: { readonly count: number; readonly source: string };
   readonly problems: readonly ConfigProblem[];
   readonly warnings: readonly string[];
 }
 
-/** What a value came from when nobody gave it. */
 export const DEFAULT_SOURCE = "default";
 
-/** Merges the sources. A value that is refused leaves the default in its place and a problem in the list. */
+/** An invalid value is reported in `problems` and replaced by the default. */
 export function collectSettings(sources: ConfigSources): CollectedSettings {
   const given = new Given();
   if (sources.file) readFile(sources.file, given);
@@ -95,7 +91,7 @@ function readFlags(flags: readonly FlagValue[], given: Given): void {
       given.takeUnknown({ name, words: [value], source: flag, noun: "setting" });
       continue;
     }
-    // Text of a Windows editor that went through a shell keeps a carriage return.
+    // A script saved on Windows leaves a carriage return in the argument.
     const text = value.replace(/(?<![\r\n])[\r\n]+$/, "");
     given.take(field, { text, source: flag, origin: "flag" });
   }

@@ -1,6 +1,6 @@
 /**
- * Which files each port of a node takes its certificates from. Peers use those of clients unless they have their own;
- * with authorities of their own they have their own revocation lists too.
+ * Selects the certificate files for each port. Peers fall back to the client files. With their own CAs, they do not
+ * inherit the clients' revocation lists.
  */
 import { seeksOthers } from "./founders.ts";
 import type { NodeConfig, TlsConfig } from "./node-config.ts";
@@ -20,8 +20,8 @@ export function clientTlsFiles(config: TlsConfig): TlsFiles | null {
 }
 
 /**
- * The files for links to other nodes; null for none. A cluster of one has them only when they were given for that
- * (peer-tls-cert-file): then others may join it. Certificates for clients alone open no port for nodes.
+ * The files for peer links, or null. A single node has them only with `peer-tls-cert-file`, which lets others join.
+ * Client certificates alone never open the peer port.
  */
 export function peerTlsFiles(config: NodeConfig): TlsFiles | null {
   if (!seeksOthers(config) && config.peerTlsCertFile === null) return null;

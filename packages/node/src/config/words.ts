@@ -1,13 +1,12 @@
 /**
- * The words of a line of redis.conf, by the rules of Redis (those of its inline protocol as well): blanks part them,
- * "double" quotes know escapes, 'single' ones only \'. An escape such as \xc3 is a byte, as in Redis: two of them
- * can make one character.
+ * Splits a line of redis.conf into words, by the rules of Redis. Whitespace separates words. Double quotes support
+ * escapes, and single quotes only \'. An escape such as \xc3 is one byte, so several may form one character.
  */
 import { isUtf8 } from "node:buffer";
 
 export interface Word {
   readonly text: string;
-  /** Where it stands in the line, with its quotes. */
+  /** The word's range in the line, including quotes. */
   readonly start: number;
   readonly end: number;
   readonly isQuoted: boolean;
@@ -35,7 +34,7 @@ export function readWords(line: string): ReadWords {
   return { ok: true, words };
 }
 
-/** Words written so that `readWords` gives them back: in quotes only where it has to be. */
+/** The inverse of `readWords`. Quotes a word only if necessary. */
 export function joinWords(words: readonly string[]): string {
   return words.map(quoteWord).join(" ");
 }
@@ -61,7 +60,7 @@ const ESCAPES: Readonly<Record<string, string>> = {
   a: "\u0007",
 };
 
-/** Reads one word. Bytes that were escaped are kept apart from text until both are known to be UTF-8 together. */
+/** Reads one word. Escaped bytes are collected separately until the whole word can be validated as UTF-8. */
 class WordReader {
   readonly #line: string;
   text = "";
@@ -74,7 +73,7 @@ class WordReader {
     this.end = start;
   }
 
-  /** Null, or what is wrong. */
+  /** Returns the syntax error, or null. */
   read(): string | null {
     const line = this.#line;
     this.#readPlain();
@@ -89,7 +88,7 @@ class WordReader {
     return this.#joinBytes();
   }
 
-  /** Up to a quote, a blank or the end. */
+  /** Reads up to a quote, whitespace or the end of the line. */
   #readPlain(): void {
     const line = this.#line;
     const start = this.end;

@@ -1,4 +1,4 @@
-/** A backup as a stream of bytes, written and read without ever being in memory as a whole. */
+/** Writes and reads a backup as a stream, without holding all of it in memory. */
 import { randomBytes } from "node:crypto";
 import { pipeline, Readable, type Duplex } from "node:stream";
 import zlib from "node:zlib";
@@ -18,12 +18,12 @@ const HAS_ZSTD = typeof zlib.createZstdCompress === "function";
 const GZIP = { level: 1, chunkSize: FRAME_BYTES };
 const NONCE_BYTES = 16;
 
-/** What the one who writes a backup knows of it. */
+/** The header fields that the caller supplies. */
 export type BackupFacts = Omit<BackupHeader, "compression" | "encryption" | "nonce">;
 
 export interface BackupBody {
   readonly pieces: AsyncIterable<Buffer>;
-  /** What it is encrypted with; null: it is not. */
+  /** The passphrase, or null for an unencrypted backup. */
   readonly secret: string | null;
 }
 
@@ -48,16 +48,16 @@ export async function* writeBackup(
 export interface OpenBackup {
   readonly name: string;
   readonly header: BackupHeader;
-  /** What `writeBackup` was given. Whatever is wrong with the rest is thrown while it is read. */
+  /** The uncompressed body. Corruption is reported by throwing during iteration. */
   body(secret: string | null): AsyncIterable<Buffer>;
   close(): Promise<void>;
 }
 
-/** Reads the header; the rest when it is asked for. @throws BackupError FOREIGN, NEWER, DAMAGED, CUT */
+/** Reads only the header; the body is read on demand. @throws BackupError FOREIGN, NEWER, DAMAGED, CUT */
 export async function openBackup(name: string, pieces: AsyncIterable<Buffer>): Promise<OpenBackup> {
   const source = new ByteSource(name, pieces);
   const prefix = await source.read(PREFIX_BYTES).catch((error: unknown) => {
-    // A file that is not there, or a store that is not reached, says so itself.
+    // A missing file or an unreachable store keeps its own error.
     if (!(error instanceof BackupError)) throw error;
     throw new BackupError("FOREIGN", `${name} is not a Ferrite backup`, { cause: error });
   });
@@ -85,7 +85,7 @@ async function* readBody(
   const frames = openFrames(source, { key, headerDigest });
   for await (const bytes of decompressed(frames, header.compression)) {
     sizeBytes += bytes.length;
-    // At once: a few bytes can be made to unpack to more than any memory holds.
+    // Stop at once, because a small crafted input can decompress to any size.
     if (sizeBytes > header.sizeBytes) break;
     yield bytes;
   }
@@ -133,7 +133,7 @@ function decompressed(
   );
 }
 
-/** What goes wrong on either side ends the stream, and is thrown to who reads it. */
+/** An error in the source or the transform destroys the stream and is thrown to its reader. */
 function through(pieces: AsyncIterable<Buffer>, stream: Duplex): AsyncIterable<Buffer> {
   return pipeline(Readable.from(pieces), stream, () => undefined) as AsyncIterable<Buffer>;
 }

@@ -1,9 +1,9 @@
 /**
- * What stands at the beginning of a backup, readable without a key:
+ * The start of a backup file, which is readable without a key:
  *
  *   "FERRITEB" | length of the header, u32 | header, JSON in UTF-8 | frames (frames.ts)
  *
- * Numbers are little-endian. Every frame is bound to these bytes, so that a header can not be changed either.
+ * Numbers are little-endian. Every frame's tag covers these bytes, so a changed header is detected too.
  */
 import { createHash } from "node:crypto";
 import type { Configuration } from "@ferrite/raft";
@@ -12,7 +12,7 @@ import { BackupError } from "../export/errors.ts";
 
 export const BACKUP_MAGIC: Buffer = Buffer.from("FERRITEB");
 const FORMAT = 1;
-/** Names, numbers and a configuration of a few dozen members. */
+/** Ample for a configuration of a few dozen members. */
 export const HEADER_BYTES_MAX: number = 256 * 1024;
 
 const count: z.ZodType<number> = z.int().min(0);
@@ -23,7 +23,7 @@ export interface BackupEncryption {
   readonly kdf: "scrypt" | "scrypt-hkdf";
   readonly cost: number;
   readonly salt: string;
-  /** Tells a wrong key from damage. */
+  /** Distinguishes a wrong key from corruption. */
   readonly check: string;
 }
 
@@ -40,37 +40,37 @@ export interface BackupHeader {
   /** "state": all keys and users at `index`. "log": the entries from `firstIndex` to `index`. */
   readonly kind: "state" | "log";
   readonly clusterId: string;
-  /** Of the node that it was read from. */
+  /** The node that the backup was read from. */
   readonly node: string;
   readonly version: string;
   readonly firstIndex: number;
   readonly index: number;
   readonly term: number;
-  /** Unix ms of the newest write in it, by the clock of the cluster. */
+  /** Cluster time of the newest write, in Unix ms. */
   readonly timeMs: number;
-  /** Of the oldest write in it; for "state" the same as `timeMs`. */
+  /** Cluster time of the oldest write. Equals `timeMs` for "state". */
   readonly firstTimeMs: number;
-  /** Unix ms at which it was made. */
+  /** Creation time in Unix ms. */
   readonly createdMs: number;
-  /** In the state; 0 for "log". */
+  /** The number of keys; 0 for "log". */
   readonly keys: number;
   readonly users: number;
   readonly featureLevel: number;
-  /** Of what the frames hold when it is not compressed. */
+  /** Size of the uncompressed body. */
   readonly sizeBytes: number;
   readonly configuration: Configuration;
   /** Absent for an unsharded cluster. */
   readonly shard?: BackupShard | undefined;
   readonly compression: "zstd" | "gzip" | "none";
   readonly encryption: BackupEncryption | null;
-  /** So that no two backups are alike, and no frame fits into another one. */
+  /** Makes each header unique, so that a frame is not valid in any other backup. */
   readonly nonce: string;
 }
 
 const encryptionSchema: z.ZodType<BackupEncryption> = z.object({
   cipher: z.literal("aes-256-gcm"),
   kdf: z.enum(["scrypt", "scrypt-hkdf"]),
-  /** Bounded: who reads a backup gives it memory, 1 KiB for each. */
+  /** Bounded, because scrypt makes the reader allocate 1 KiB per unit. */
   cost: z
     .int()
     .min(2 ** 14)
@@ -108,7 +108,7 @@ const headerSchema: z.ZodType<BackupHeader> = z.object({
 
 export interface EncodedHeader {
   readonly bytes: Buffer;
-  /** What frames are bound to. */
+  /** Included in every frame's tag. */
   readonly digest: Buffer;
 }
 
@@ -120,10 +120,10 @@ export function encodeBackupHeader(header: BackupHeader): EncodedHeader {
   return { bytes, digest: digestOf(bytes) };
 }
 
-/** Bytes before the header's own: magic and length. */
+/** The magic and the length field. */
 export const PREFIX_BYTES: number = BACKUP_MAGIC.length + 4;
 
-/** How long the header is, from the first `PREFIX_BYTES`. @throws BackupError FOREIGN, DAMAGED */
+/** Reads the header's length from the first `PREFIX_BYTES`. @throws BackupError FOREIGN, DAMAGED */
 export function headerLength(prefix: Buffer, name: string): number {
   if (!prefix.subarray(0, BACKUP_MAGIC.length).equals(BACKUP_MAGIC)) {
     const isRdb = /^(REDIS|VALKEY)\d/.test(prefix.toString("latin1"));

@@ -1,19 +1,19 @@
 /**
- * The key of an encrypted backup: from a passphrase or the text of a key file by scrypt, which is slow on purpose, and from that
- * and the backup's nonce by HKDF, which is not. So an archive of many parts costs one scrypt, and still each part has a key of
- * its own, under which frames can be counted from 0.
+ * Derives the key of an encrypted backup: scrypt stretches the secret, then HKDF combines the result with the backup's
+ * nonce. An archive of many parts thus costs one scrypt run, yet each part has its own key and can number its frames
+ * from 0.
  */
 import { createHmac, hkdfSync, randomBytes, scrypt, timingSafeEqual } from "node:crypto";
 import type { BackupEncryption, BackupHeader } from "./backup-header.ts";
 import { BackupError } from "../export/errors.ts";
 
-/** 128 MiB and a third of a second. */
+/** Takes 128 MiB and about a third of a second. */
 const SCRYPT_COST = 2 ** 17;
 const BLOCK_SIZE = 8;
 const KEY_BYTES = 32;
 const SALT_BYTES = 32;
 const CHECK_BYTES = 8;
-/** Of one process: what it writes has one salt, and what it reads mostly few. */
+/** The cache of scrypt results can be small: a process writes with one salt and usually reads few others. */
 const STRETCHED_MAX = 16;
 
 const salt = randomBytes(SALT_BYTES);
@@ -62,7 +62,7 @@ async function fittingKey(
 ): Promise<Buffer | null> {
   const { kdf, cost, check } = encryption;
   const stretched = await stretch(secret, Buffer.from(encryption.salt, "base64"), cost);
-  // The first backups had a salt of their own each, and no step behind it.
+  // Backups with the older "scrypt" KDF have their own salt and no HKDF step.
   const key = kdf === "scrypt" ? stretched : keyOf(stretched, Buffer.from(nonce, "base64"));
   const expected = Buffer.from(check, "base64");
   return expected.length === CHECK_BYTES && timingSafeEqual(expected, checkOf(key)) ? key : null;
@@ -78,7 +78,7 @@ function checkOf(key: Buffer): Buffer {
 
 const stretchedKeys = new Map<string, Promise<Buffer>>();
 
-/** Once for each secret and salt. */
+/** Runs scrypt, cached by secret, salt and cost. */
 function stretch(secret: string, ownSalt: Buffer, cost: number): Promise<Buffer> {
   const name = createHmac("sha256", salt)
     .update(ownSalt)

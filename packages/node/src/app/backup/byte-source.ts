@@ -1,8 +1,8 @@
-/** Bytes from a stream, asked for by their number. */
+/** Reads exact byte counts from a stream of buffers. */
 import { BackupError } from "../export/errors.ts";
 
 export class ByteSource {
-  /** For messages: the file. */
+  /** The file name, for error messages. */
   readonly name: string;
   readonly #pieces: AsyncIterator<Buffer>;
   #held: Buffer = Buffer.alloc(0);
@@ -13,12 +13,12 @@ export class ByteSource {
     this.#pieces = pieces[Symbol.asyncIterator]();
   }
 
-  /** Of the next byte. */
+  /** The position of the next unread byte. */
   get offset(): number {
     return this.#offset;
   }
 
-  /** @throws BackupError CUT when there are not so many */
+  /** @throws BackupError CUT if the stream ends first */
   async read(length: number): Promise<Buffer> {
     const pieces = [this.#held];
     let heldBytes = this.#held.length;
@@ -49,7 +49,6 @@ export class ByteSource {
     return true;
   }
 
-  /** The stream is not needed any more. */
   async close(): Promise<void> {
     await this.#pieces.return?.();
   }

@@ -1,17 +1,17 @@
 /**
- * Puts a recovered node into the place of the one from which it was made, inside of its data directory, which may be a volume
- * of its own and can not be renamed.
+ * Replaces a node's files with the recovered ones. The swap happens inside the data directory, because that may be a
+ * mount point, which cannot be renamed.
  *
- *   recovered/             the new one, complete once it has an identity.json
- *   before-recovery-<n>/   what was there before; nothing is deleted
+ *   recovered/             the new files, complete once identity.json exists
+ *   before-recovery-<n>/   the old files; nothing is deleted
  *
- * A crash anywhere leaves a directory on which no node starts, and which the next `finishExchange` finishes.
+ * After a crash at any step, the node refuses to start and the next `finishExchange` completes the swap.
  */
 import { rmSync } from "node:fs";
 import { isSealed, type FileSystem } from "@ferrite/storage";
 import { recoveredDirectory } from "../startup/identity/half-recovered.ts";
 
-/** The new identity comes last: it is what says that the new one is complete. */
+/** `identity.json` moves last, because its presence in `recovered/` marks the swap as unfinished. */
 const PARTS = [
   "log",
   "snapshots",
@@ -23,15 +23,15 @@ const PARTS = [
   "genesis.json",
   "identity.json",
 ];
-/** More than the magic of a sealed file. */
+/** Enough to hold the magic of a sealed file. */
 const HEAD_BYTES = 64;
 
-/** What an earlier try has left, if it was not complete. */
+/** Removes the files of an incomplete earlier attempt. */
 export function clearUnfinished(dataDirectory: string): void {
   rmSync(recoveredDirectory(dataDirectory), { recursive: true, force: true });
 }
 
-/** Returns the folder in which the old files are. */
+/** Returns the directory that holds the old files. */
 export function finishExchange(fileSystem: FileSystem, dataDirectory: string): string {
   const from = recoveredDirectory(dataDirectory);
   const aside = asideDirectory(fileSystem, dataDirectory);
@@ -39,7 +39,7 @@ export function finishExchange(fileSystem: FileSystem, dataDirectory: string): s
   for (const name of [...PARTS.slice(0, -1), "acl.conf", ...PARTS.slice(-1)]) {
     const [fresh, current] = [`${from}/${name}`, `${dataDirectory}/${name}`];
     const isOld = fileSystem.exists(current) && !fileSystem.exists(`${aside}/${name}`);
-    // The file of a person stays; one that the old node has encrypted nobody can read any more.
+    // A plaintext ACL file stays. One encrypted with the old node's keys would be unreadable, so it is moved.
     const stays = name === "acl.conf" && !isSealedFile(fileSystem, current);
     if (isOld && !stays) fileSystem.rename(current, `${aside}/${name}`);
     if (fileSystem.exists(fresh)) fileSystem.rename(fresh, current);
@@ -50,7 +50,10 @@ export function finishExchange(fileSystem: FileSystem, dataDirectory: string): s
   return aside;
 }
 
-/** The newest one goes on as long as the identity of before is not in it, or the new one not in its place. */
+/**
+ * Reuses the newest directory of an interrupted swap: one that lacks the old identity, or whose new identity is not
+ * installed yet.
+ */
 function asideDirectory(fileSystem: FileSystem, dataDirectory: string): string {
   const pathOf = (number: number): string => `${dataDirectory}/before-recovery-${number}`;
   let number = 1;

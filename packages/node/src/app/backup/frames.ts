@@ -1,11 +1,11 @@
 /**
- * The body of a backup, in frames that are checked one by one, so that it can be written and read as a stream:
+ * The body of a backup. Frames are verified one by one, so the body can be streamed:
  *
- *   length u32, its highest bit in the last frame | tag (16) | bytes
+ *   length u32, highest bit set in the last frame | tag (16) | bytes
  *
- * With a key the tag is that of AES-256-GCM, and the bytes are encrypted: nobody without the key can make or change one.
- * Without it is a digest, which finds what disks and networks do. Both cover the header's digest, the frame's number and its
- * length: a frame in another place or file does not fit, and one that is missing at the end is noticed.
+ * With a key, the bytes are encrypted and the tag is that of AES-256-GCM, so frames cannot be forged. Without a key,
+ * the tag is a digest that detects accidental corruption. Both cover the header's digest, the frame's number and its
+ * length, which detects frames that are reordered, taken from another file or missing at the end.
  */
 import { createCipheriv, createDecipheriv, createHash, timingSafeEqual } from "node:crypto";
 import type { ByteSource } from "./byte-source.ts";
@@ -18,12 +18,12 @@ const HEAD_BYTES = 4 + TAG_BYTES;
 const LAST = 0x80000000;
 
 export interface FrameBinding {
-  /** Null: the frames are not encrypted. */
+  /** Null if the frames are not encrypted. */
   readonly key: Buffer | null;
   readonly headerDigest: Buffer;
 }
 
-/** Frames of the bytes that come, whatever pieces they come in. */
+/** Regroups the input into frames of `FRAME_BYTES`, followed by a shorter last frame. */
 export async function* sealFrames(
   pieces: AsyncIterable<Buffer>,
   binding: FrameBinding,
@@ -85,7 +85,7 @@ function seal(bytes: Buffer, place: FramePlace): Buffer {
   return Buffer.concat([word, cipher.getAuthTag(), encrypted]);
 }
 
-/** Null when the tag does not fit. */
+/** Returns null if the tag does not match. */
 function open(
   { head, bytes }: { readonly head: Buffer; readonly bytes: Buffer },
   place: FramePlace,
@@ -101,7 +101,7 @@ function open(
   try {
     decipher.final();
   } catch {
-    // Node.js has one error for it, and this is what it says.
+    // `final` throws if authentication fails.
     return null;
   }
   return plain;
@@ -117,7 +117,7 @@ function associatedData({ binding, number }: FramePlace, word: Buffer): Buffer {
   return Buffer.concat([binding.headerDigest, nonceOf(number), word]);
 }
 
-/** The key is that of one backup, so the number never comes again under it. */
+/** Each backup has its own key, so the frame number is a unique GCM nonce. */
 function nonceOf(number: number): Buffer {
   const nonce = Buffer.alloc(12);
   nonce.writeBigUInt64LE(BigInt(number));

@@ -1,4 +1,4 @@
-/** Backups, and data directories that are made or recovered while no node runs on them. */
+/** Entry point for backups and for restoring or recovering the data directory of a stopped node. */
 export { openBackup, writeBackup, type BackupFacts, type OpenBackup } from "./backup-file.ts";
 export type { BackupHeader } from "./backup-header.ts";
 export { isEncryptedWith } from "./backup-key.ts";

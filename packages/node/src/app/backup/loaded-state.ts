@@ -1,6 +1,6 @@
 /**
- * A state machine without a node: filled from a snapshot's bytes, brought on by entries of the log. By the same code as in a
- * node, so that what comes out is what the cluster had at that position.
+ * A standalone state machine that loads a snapshot and replays log entries. It runs the same code as a node, so the
+ * result is the cluster's state at that position.
  */
 import type { Configuration, Entry, Index, Term } from "@ferrite/raft";
 import { createCommandTable } from "../../engine/commands/all-commands.ts";
@@ -12,13 +12,16 @@ import { SnapshotReader } from "../../engine/state-machine/snapshot-format.ts";
 import { StateMachine } from "../../engine/state-machine/state-machine.ts";
 import { sha1 } from "../../platform/os/sha1.ts";
 
-/** An error may quote what a client has written. */
+/** An error message may quote client data. */
 const UNPRINTABLE = /\p{Cc}/gu;
 
-/** Tells the person who restores; the work goes on. */
+/** Reports a problem to the operator without stopping the restore. */
 export type Warn = (text: string) => void;
 
-/** Nobody waits for anything here. Behind a command that throws it goes on as a node does, but has no other state to compare with. */
+/**
+ * Continues after a command that throws, as a node does, but warns because there is no other replica to compare the
+ * result with.
+ */
 export function replayListener({ index }: Entry, warn: Warn): ApplyListener {
   return {
     batch: () => null,
@@ -39,7 +42,7 @@ export interface StatePosition {
   readonly configuration: Configuration;
 }
 
-/** Empty, as the cluster of that id began. */
+/** The initial state of the cluster with this ID. */
 export function emptyState(
   clusterId: string,
   configuration: Configuration,
@@ -56,7 +59,7 @@ export function emptyState(
   });
 }
 
-/** Takes the pieces of a snapshot's body. @throws ReplicaError, KeyspaceError when they are none */
+/** Loads a snapshot's body. @throws ReplicaError, KeyspaceError if it is invalid */
 export async function loadState(
   machine: StateMachine,
   at: StatePosition,
@@ -69,7 +72,7 @@ export async function loadState(
   reader.end();
 }
 
-/** Applies what follows on the state; entries that it has already are passed over. */
+/** Skips the entries that are already applied. */
 export function replay(machine: StateMachine, entries: Iterable<Entry>, warn: Warn): void {
   for (const entry of entries) {
     if (entry.index > machine.appliedIndex) machine.apply(entry, replayListener(entry, warn));

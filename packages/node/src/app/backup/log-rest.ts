@@ -1,4 +1,4 @@
-/** The log from one of its commands on: what that is, and the log without it. */
+/** Splits a log at a command: returns the entries before it, or describes the discarded remainder. */
 import type { Entry } from "@ferrite/raft";
 import type { LogPlace } from "../../cluster/replica/safe-mode/log-place.ts";
 import {
@@ -20,7 +20,7 @@ export function entriesBefore(entries: readonly Entry[], place: LogPlace): reado
   return [...before, { ...entry, data: withFirstRecords(entry.data, place.command - 1) }];
 }
 
-/** `users` as they are at that place. @throws BackupError NO_PLACE */
+/** `users` must be the user table at that position. @throws BackupError NO_PLACE */
 export function restOfLog(
   entries: readonly Entry[],
   place: LogPlace,

@@ -1,6 +1,6 @@
 /**
- * Writes a data directory that starts as a new cluster of one, from which others join. Cluster and disk get ids that nobody has
- * had: no member of the old cluster takes this one for its own, and the other way round.
+ * Writes the data directory of a new single-node cluster that other nodes can join. The cluster and the node get new
+ * IDs, so the old and the new cluster never accept each other's members.
  */
 import { randomUUID } from "node:crypto";
 import { setImmediate as nextTurn } from "node:timers/promises";
@@ -22,9 +22,9 @@ import type { StateMachine } from "../../engine/state-machine/state-machine.ts";
 
 export interface NewClusterOptions {
   readonly fileSystem: FileSystem;
-  /** Its data directory, its name, its addresses, and whether it encrypts what is on disk. */
+  /** Supplies the data directory, node name, addresses and at-rest settings. */
   readonly config: NodeConfig;
-  /** Ids that this disk had; files that stay beside the new ones may name them. */
+  /** Earlier node IDs of this directory. Files that remain there may refer to them. */
   readonly formerIds: readonly string[];
   readonly logger: Logger;
 }
@@ -35,8 +35,8 @@ export interface NewCluster {
 }
 
 /**
- * The last thing written is `identity.json`: without it no node starts on the rest.
- * @throws StorageError, AtRestError, or a system error
+ * Writes `identity.json` last, because no node starts on the other files without it. @throws StorageError, AtRestError,
+ * or a system error
  */
 export async function writeNewCluster(
   machine: StateMachine,
@@ -58,7 +58,7 @@ export async function writeNewCluster(
   try {
     const encryption = atRest?.keys() ?? null;
     const places = repairPlaces({ ...config, clusterId, encryption });
-    // A log that ends before its snapshot begins anew behind it; a snapshot without any has lost its votes.
+    // An empty log is needed: at startup it is reset to follow the snapshot, whereas a missing log means lost votes.
     const { log } = SegmentedLog.open(fileSystem, places.log);
     log.append({ hardState: { term: machine.appliedTerm, vote: null, commit: 0 }, entries: [] });
     log.sync();
@@ -107,7 +107,7 @@ async function takeSnapshot(
   });
 }
 
-/** Keys, users and time go on. Who wrote, and who was a member, is over with the old cluster. */
+/** Keeps keys, users and cluster time. Drops the old cluster's sessions, audit anchors and members. */
 function headerFor(machine: StateMachine, self: Member): StateHeader {
   const { level, levelVersion } = machine.members;
   const members: MembersSnapshot = {
@@ -133,7 +133,7 @@ function headerFor(machine: StateMachine, self: Member): StateHeader {
     levelVersion,
     alarms: [],
   };
-  // Nobody's clients wait there.
+  // The new cluster has no blocked clients.
   const { waiting: _waiting, ...header } = machine.header();
   return { ...header, sessions: [], anchors: [], members };
 }

@@ -1,4 +1,4 @@
-/** The quorum is lost for good: one disk that is left goes on as a new cluster (O09). */
+/** Disaster recovery after permanent quorum loss: turns one surviving data directory into a new cluster (O09). */
 import { lockDataDirectory, NodeFileSystem, type DataDirectoryLock } from "@ferrite/storage";
 import type { Logger } from "pino";
 import type { NodeConfig } from "../../config/node-config.ts";
@@ -9,13 +9,13 @@ import { writeNewCluster } from "./new-cluster.ts";
 import { readSlowRest, readSurvivor, type DiskParts, type Survivor } from "./survivor.ts";
 
 export interface Recovered {
-  /** Null when an earlier recovery was finished. */
+  /** Null if this run only completed an interrupted recovery. */
   readonly clusterId: string | null;
-  /** Where the files of before are. */
+  /** The directory that holds the old files. */
   readonly asideDirectory: string;
 }
 
-/** The directory of a node that does not run, kept from being started meanwhile. */
+/** Locks the data directory, so that no node starts during the recovery. */
 export class Recovery {
   readonly #fileSystem = new NodeFileSystem();
   readonly #config: NodeConfig;
@@ -29,7 +29,7 @@ export class Recovery {
     this.#lock = lockDataDirectory(config.dataDir);
   }
 
-  /** An earlier one was broken off when nothing was left to be decided. */
+  /** True if an interrupted recovery has written the new files and only needs `finish`. */
   get isHalfDone(): boolean {
     return isHalfRecovered(this.#fileSystem, this.#config.dataDir);
   }
@@ -39,12 +39,12 @@ export class Recovery {
     return { clusterId: null, asideDirectory };
   }
 
-  /** Changes nothing. `before`: that command of the log is left out, and all behind it. */
+  /** Changes nothing. With `before`, omits that command and all later ones. */
   read(before: LogPlace | null = null): Promise<Survivor> {
     return readSurvivor(this.#parts(), before);
   }
 
-  /** Changes nothing on the disk. Behind one that is found, this process can not `read`. */
+  /** Changes nothing on disk. After it has found a command, this process must not call `read`. */
   findSlowCommand(timeoutMs: number): Promise<LogRest | null> {
     return readSlowRest(this.#parts(), timeoutMs);
   }

@@ -1,4 +1,4 @@
-/** A backup becomes the data directory of a new cluster. */
+/** Restores a backup as the data directory of a new cluster. */
 import { rmSync } from "node:fs";
 import { lockDataDirectory, NodeFileSystem } from "@ferrite/storage";
 import type { Logger } from "pino";
@@ -9,19 +9,16 @@ import { BackupError } from "../export/errors.ts";
 import { emptyState, loadState } from "./loaded-state.ts";
 import { writeNewCluster, type NewCluster } from "./new-cluster.ts";
 
-/** What file systems put into a new volume, and the lock. */
+/** Entries that an empty data directory may contain. */
 const NOT_OURS: ReadonlySet<string> = new Set(["lost+found", "lock"]);
 
 export interface RestoreTarget {
-  /** `dir` has to be empty, or not there. */
+  /** `dir` must be empty or absent. */
   readonly config: NodeConfig;
   readonly logger: Logger;
 }
 
-/**
- * Everything in the backup, as its cluster had it. Whatever is wrong with the file is thrown here.
- * @throws BackupError, ReplicaError, KeyspaceError
- */
+/** Reads and verifies the entire backup. @throws BackupError, ReplicaError, KeyspaceError */
 export async function loadBackup(backup: OpenBackup, secret: string | null): Promise<StateMachine> {
   const { header, name } = backup;
   if (header.kind !== "state") {
@@ -32,7 +29,7 @@ export async function loadBackup(backup: OpenBackup, secret: string | null): Pro
   return machine;
 }
 
-/** @throws BackupError DIRECTORY when there is something in it */
+/** @throws BackupError DIRECTORY if it is not empty */
 export function checkEmpty(dataDirectory: string): void {
   const fileSystem = new NodeFileSystem();
   if (!fileSystem.exists(dataDirectory)) return;
@@ -44,7 +41,7 @@ export function checkEmpty(dataDirectory: string): void {
   );
 }
 
-/** Writes the directory. When that fails it is as empty as it was. @throws BackupError DIRECTORY, StorageError, AtRestError */
+/** Writes the data directory, and leaves it empty on failure. @throws BackupError DIRECTORY, StorageError, AtRestError */
 export async function createCluster(
   machine: StateMachine,
   { config, logger }: RestoreTarget,

@@ -1,4 +1,4 @@
-/** Bringing a restored state on by the archived log, up to a moment or an index. */
+/** Point-in-time recovery: replays the archived log on a restored state, up to a time or an index. */
 import { EntryKind, type Index, type Entry, type Term } from "@ferrite/raft";
 import { decodeEntries } from "@ferrite/storage";
 import type { StateMachine } from "../../engine/state-machine/state-machine.ts";
@@ -7,17 +7,17 @@ import { BackupError } from "../export/errors.ts";
 import { replay, type Warn } from "./loaded-state.ts";
 import { BatchReader } from "../../engine/state-machine/batch.ts";
 
-/** Both null: as far as the log goes. */
+/** If both fields are null, the entire archive is replayed. */
 export interface RestorePoint {
-  /** The last entry that is wanted. */
+  /** The last entry to apply. */
   readonly index: Index | null;
-  /** Unix ms: what was written later is left out. */
+  /** Later writes are omitted. In Unix ms. */
   readonly timeMs: number | null;
 }
 
 /**
- * Applies one part. True: the point was reached, and nothing behind it is to be applied.
- * @throws BackupError FOREIGN, NOT_REACHED when entries are missing before it
+ * Applies one archived part. Returns true if the restore point was reached. @throws BackupError FOREIGN, or NOT_REACHED
+ * if entries are missing before this part
  */
 export async function replayPart(
   machine: StateMachine,
@@ -59,13 +59,13 @@ export async function replayPart(
 export interface LogPartFacts {
   readonly count: number;
   readonly lastTerm: Term;
-  /** Unix ms of the oldest and the newest write in it; null when there is none. */
+  /** Unix ms of the oldest and the newest write, or null if the part has none. */
   readonly times: { readonly first: number; readonly last: number } | null;
 }
 
 /**
- * A part of the committed log, as an archive keeps it: a backup of kind "log" whose body is entries, one behind the other.
- * @param bytes what FERRITE.BACKUP LOG answers @throws BackupError DAMAGED
+ * Summarizes a part of the committed log, which is archived as a backup of kind "log". `bytes` are the consecutive
+ * entries that FERRITE.BACKUP LOG returns. @throws BackupError DAMAGED
  */
 export function logPartFacts(bytes: Buffer, firstIndex: Index): LogPartFacts {
   const entries = entriesOf(bytes, firstIndex, "what the node sent");
@@ -86,7 +86,7 @@ function entriesOf(bytes: Buffer, firstIndex: Index, name: string): readonly Ent
 
 const reader = new BatchReader();
 
-/** The leader's clock when it was written; null for entries without one. */
+/** The leader's timestamp in the entry, or null if it has none. */
 function timeOf({ kind, data }: Entry): number | null {
   return kind === EntryKind.Normal && reader.open(data) ? reader.timeMs : null;
 }

@@ -5,7 +5,7 @@ import { FIRST_SHARD, hasEnded, isRepairing, shardOf } from "../../engine/shards
 import { formatSlots } from "../../engine/shards/slots.ts";
 import type { ShardFacts } from "../export/state-head.ts";
 
-/** Null if every slot is in exactly one of the snapshots, and the first shard's knows of everything that the others have seen. */
+/** Returns null if every slot is in exactly one snapshot and no shard's snapshot is ahead of the first shard's. */
 export function shardSetProblem(parts: readonly ShardFacts[]): string | null {
   const first = parts.find(({ record }) => record.id === FIRST_SHARD);
   if (first === undefined) return "the first shard is missing";

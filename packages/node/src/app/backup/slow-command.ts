@@ -1,4 +1,4 @@
-/** Finds the command of a log that takes too long, without waiting for its end. */
+/** Finds a command in the log that runs too long, without waiting for it to finish. */
 import { createContext, Script } from "node:vm";
 import type { Entry } from "@ferrite/raft";
 import { BatchReader } from "../../engine/state-machine/batch.ts";
@@ -7,12 +7,16 @@ import { replayListener, type Warn } from "./loaded-state.ts";
 import { openCommands } from "../../cluster/replica/safe-mode/logged-command.ts";
 import type { LogPlace } from "./log-rest.ts";
 
-/** To set the watch takes a thread. So it is set for all commands that begin within so long, and rings so much later. */
+/**
+ * Each `vm` timeout starts a thread. So one timeout covers all commands that start within this time, and is extended by
+ * it.
+ */
 const TURN_MS = 50;
 
 /**
- * Applies `entries`, which follow on the state, up to the first command that takes more than `timeoutMs`; null when none does. That one
- * is ended wherever it stands: then this process has to apply nothing more, and only the users of `machine` are right.
+ * Applies `entries` up to the first command that takes more than `timeoutMs`, and returns its position or null. That
+ * command is aborted midway. Afterwards this process must apply nothing more, and only the users of `machine` are
+ * valid.
  */
 export function findSlowCommand(
   machine: StateMachine,
@@ -22,9 +26,9 @@ export function findSlowCommand(
 ): LogPlace | null {
   const reader = new BatchReader();
   let at = 0;
-  /** Of the entry `at`. */
+  /** The number of finished commands in `entries[at]`. */
   let ran = 0;
-  /** It stays when the turn is over: the watch may ring just behind a slow one. */
+  /** Does not advance at the end of a time slice, because the timeout may fire just after the slow command finishes. */
   const running = { index: 0, command: 0 };
   let turnEndMs = 0;
   const pace = {
@@ -52,7 +56,7 @@ export function findSlowCommand(
   const watched = new Script("turn()");
   const context = createContext({ turn });
   while (at < entries.length) {
-    // What a leader does by itself is bounded, and has no place that could be named.
+    // Entries without client commands do bounded work and have no command position to report.
     if (!hasCommands()) step();
     else if (isEndedEarly(() => watched.runInContext(context, { timeout: timeoutMs + TURN_MS }))) {
       return running;

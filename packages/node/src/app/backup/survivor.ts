@@ -1,4 +1,4 @@
-/** What a node that does not run has on its disk: snapshot and log, put together as at a start. */
+/** Reads the snapshot and log of a stopped node and combines them as startup does. */
 import type { Entry, Index, SnapshotMeta } from "@ferrite/raft";
 import {
   FileSnapshotStore,
@@ -29,12 +29,12 @@ const READ_BYTES: number = 1024 * 1024;
 export interface Survivor {
   readonly identity: GenesisOwner;
   readonly genesis: Genesis;
-  /** With everything that is in the log and not left out, also what this node never heard to be agreed. */
+  /** Includes all entries except `leftOut`, even those not known to be committed. */
   readonly machine: StateMachine;
   readonly leftOut: LogRest | null;
-  /** Up to here it knew the log to be agreed. */
+  /** The highest index that the node knew to be committed. */
   readonly commitIndex: Index;
-  /** Damage took entries that this disk had, and they did not come back. */
+  /** Entries were lost to corruption and have not been fetched again. */
   readonly lacksEntries: boolean;
 }
 
@@ -44,14 +44,14 @@ export interface DiskParts {
   readonly logger: Logger;
 }
 
-/** `machine` has the snapshot; `entries` follow on it. */
+/** `machine` holds the snapshot, and `entries` follow it. */
 interface Disk extends Omit<Survivor, "leftOut"> {
   readonly entries: readonly Entry[];
 }
 
 /**
- * Without the command at `before` and all behind it.
- * @throws BackupError DIRECTORY, NO_PLACE; StartError, StorageError, AtRestError as at a start
+ * Omits the command at `before` and all later ones. @throws BackupError DIRECTORY, NO_PLACE; StartError, StorageError,
+ * AtRestError as at startup
  */
 export async function readSurvivor(parts: DiskParts, before: LogPlace | null): Promise<Survivor> {
   const { entries, ...disk } = await readDisk(parts);
@@ -64,7 +64,10 @@ export async function readSurvivor(parts: DiskParts, before: LogPlace | null): P
   return { ...disk, leftOut: before === null ? null : restOfLog(entries, before, machine.users) };
 }
 
-/** The log from the first command on that takes more than `timeoutMs`, or null. @throws like `readSurvivor` */
+/**
+ * Describes the log from the first command that takes more than `timeoutMs`, or returns null. @throws like
+ * `readSurvivor`
+ */
 export async function readSlowRest(parts: DiskParts, timeoutMs: number): Promise<LogRest | null> {
   const { machine, entries } = await readDisk(parts);
   const place = findSlowCommand(machine, entries, timeoutMs, (text) => parts.logger.warn(text));

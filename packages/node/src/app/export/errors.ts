@@ -1,24 +1,24 @@
-/** Why a backup can not be used, or a data directory not be made or recovered. The message says what to do. */
+/** Errors of backup, restore and recovery. Each message says what to do. */
 export type BackupErrorCode =
-  /** The file is no backup. */
+  /** The file is not a backup of the expected kind. */
   | "FOREIGN"
-  /** A later version wrote it. */
+  /** A later version wrote the file. */
   | "NEWER"
-  /** It ends before its end. */
+  /** The file is truncated. */
   | "CUT"
-  /** Bytes in it have changed. */
+  /** The file is corrupt. */
   | "DAMAGED"
-  /** It is encrypted, and no key was given. */
+  /** The file is encrypted, and no key was given. */
   | "KEY_NEEDED"
-  /** It is encrypted with another key. */
+  /** The file is encrypted with another key. */
   | "WRONG_KEY"
   /** This release of Node.js has no zstd. */
   | "NO_ZSTD"
-  /** The data directory is not what the command is for. */
+  /** The data directory is in the wrong state for the command. */
   | "DIRECTORY"
-  /** The archive does not reach from the backup to what was asked for. */
+  /** The archive has a gap between the backup and the restore point. */
   | "NOT_REACHED"
-  /** The log has no command where one was named. */
+  /** The log has no command at the given position. */
   | "NO_PLACE";
 
 export class BackupError extends Error {

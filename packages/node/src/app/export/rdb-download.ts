@@ -21,7 +21,7 @@ export interface RdbDownloadPorts {
   readonly backups: Pick<BackupsView, "begin" | "read" | "end">;
   readonly logger: Pick<Logger, "warn">;
   readonly freeMemoryBytes: () => number;
-  /** Work follows that may block the event loop, which the other members must not take for a failure. */
+  /** Announces work that may block the event loop, so that the other members do not suspect a failure. */
   readonly mayBlock: () => void;
   readonly stallMsMax?: number;
 }

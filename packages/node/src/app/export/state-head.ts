@@ -1,6 +1,6 @@
 /**
- * What the first bytes of a state say of it: see engine/state-machine/snapshot-format.ts, and keyspace/entries/snapshot-format.ts of
- * storage.
+ * Reads metadata from the first bytes of a snapshot. The formats are in engine/state-machine/snapshot-format.ts and in
+ * the storage package's keyspace/entries/snapshot-format.ts.
  */
 import { decodeMessagePack } from "@ferrite/storage";
 import { SNAPSHOT_HEADER_BYTES_MAX } from "../../engine/state-machine/snapshot-format.ts";
@@ -20,10 +20,10 @@ export interface ShardFacts {
   readonly aclRevision: number;
 }
 
-/** "FKS", a version, and how many entries follow. */
+/** "FKS", a version byte and the number of entries. */
 const KEYSPACE_START_BYTES = 12;
 
-/** Where the keyspace begins. Null when there are too few bytes to tell. @throws BackupError FOREIGN when it is no state */
+/** The offset of the keyspace, or null if more bytes are needed. @throws BackupError FOREIGN if this is not a snapshot */
 export function keyspaceStart(bytes: Buffer): number | null {
   if (bytes.length < 4) return null;
   const length = bytes.readUInt32LE(0);
@@ -31,12 +31,11 @@ export function keyspaceStart(bytes: Buffer): number | null {
   throw new BackupError("FOREIGN", "the node did not send a snapshot of its state");
 }
 
-/** What stands before the keyspace. */
 export function stateHeader(bytes: Buffer, keyspaceAt: number): StateHeader {
   return decodeMessagePack(bytes.subarray(4, keyspaceAt)) as StateHeader;
 }
 
-/** Null when there are too few bytes to tell. @throws BackupError FOREIGN when it is no state */
+/** Returns null if more bytes are needed. @throws BackupError FOREIGN if this is not a snapshot */
 export function readStateFacts(bytes: Buffer): StateFacts | null {
   const keyspaceAt = keyspaceStart(bytes);
   if (keyspaceAt === null || bytes.length < keyspaceAt + KEYSPACE_START_BYTES) return null;

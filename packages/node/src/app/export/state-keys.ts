@@ -1,4 +1,4 @@
-/** The keys in a state that comes in pieces, such as the one that a node holds for a backup. */
+/** Iterates over the keys of a streamed snapshot. */
 import { setImmediate } from "node:timers/promises";
 import { Keyspace, ValueType, type EntryRef } from "@ferrite/storage";
 import type { Exporter, ValueTypeSpec } from "../../engine/commands/value-type-spec.ts";
@@ -10,26 +10,26 @@ import type { StateHeader } from "../../engine/state-machine/state-header.ts";
 import { BackupError } from "./errors.ts";
 import { keyspaceStart, stateHeader } from "./state-head.ts";
 
-/** Probabilistic structures have neither `value` nor `encoded`: a Redis could not read them. */
+/** Probabilistic structures have neither `value` nor `encoded`, because Redis could not read them. */
 export interface StateKey {
   readonly database: number;
   readonly name: Buffer;
-  /** As TYPE answers. */
+  /** The reply of TYPE. */
   readonly type: string;
-  /** Of a string: the string. */
+  /** Set for strings. */
   readonly value: Buffer | null;
-  /** Of everything else: type and value as Redis writes them. */
+  /** Set for the other types: the RDB type byte and value. */
   readonly encoded: Buffer | null;
   /** The oldest Redis that reads `value` or `encoded`; 704 is 7.4. Null if the key has neither. */
   readonly redisSince: number | null;
-  /** Unix ms; keys that have expired since may be among them. */
+  /** In Unix ms. May be in the past. */
   readonly expireAtMs: number | null;
 }
 
 export interface KeyReading {
   /** Keys of a type that this version of Redis cannot read in any form come without `encoded`. Default: no limit. */
   readonly redisMax?: number;
-  /** Called now and then while a value takes long to encode, with its finished elements and the noun for its type. */
+  /** Called periodically while a large value is encoded, with the number of finished elements and the noun for its type. */
   readonly onProgress?: (elements: number, noun: string) => void;
   /** Called with the number of search indexes, whose definitions are not among the keys. */
   readonly onSearchIndexes?: (count: number) => void;
@@ -42,9 +42,9 @@ export function skippedKeysNoun(name: string, count: number): string {
 }
 
 /**
- * Strings come as they are read, one piece at a time. Collections are held until the end, as their parts lie anywhere.
- * Of a shard's state, only the keys in its own slots come.
- * @throws BackupError, or KeyspaceError for what is cut or damaged
+ * Yields strings as they are read. Collections are buffered until the end, because their parts can be anywhere in the
+ * snapshot. For a shard, yields only the keys in its own slots. @throws BackupError, or KeyspaceError if the snapshot
+ * is truncated or corrupt
  */
 export async function* readStateKeys(
   pieces: AsyncIterable<Buffer>,
@@ -58,7 +58,7 @@ export async function* readStateKeys(
     if (slots.hides(buffer, keyStart, keyEnd)) return;
     strings.push({
       database,
-      // The reader uses its memory again.
+      // Copied, because the reader reuses its buffer.
       name: Buffer.from(buffer.subarray(keyStart, keyEnd)),
       type: typeName(ValueType.String),
       value: Buffer.from(buffer.subarray(keyEnd, valueEnd)),
@@ -141,7 +141,7 @@ class ValueEncoder {
   }
 }
 
-/** Behind it stands the keyspace alone. */
+/** Passes the state header to `onHeader` and yields the keyspace bytes after it. */
 async function* withoutHeader(
   pieces: AsyncIterable<Buffer>,
   onHeader: (header: StateHeader) => void,

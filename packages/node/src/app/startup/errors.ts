@@ -1,20 +1,20 @@
-/** Why a node does not start, or did not end in order. The message says what to do; a start that fails has changed nothing on disk. */
+/** Errors of startup and shutdown. Each message says what to do. A failed start has changed nothing on disk. */
 export type StartErrorCode =
-  /** A file in the data directory is not what this version writes. */
+  /** A file in the data directory is corrupt or has an unknown format. */
   | "DAMAGED_FILE"
-  /** A part of the data directory is gone while the others are there. */
+  /** A part of the data directory is missing while others exist. */
   | "MISSING_FILE"
   /** The data directory belongs to a node of another name. */
   | "WRONG_NAME"
-  /** The cluster has removed this disk, or replaced it: it can not come back. */
+  /** The cluster has removed or replaced this node, so it cannot rejoin with this data directory. */
   | "REMOVED"
-  /** The configuration does not fit what the data directory was made with. */
+  /** The configuration does not match the cluster in the data directory. */
   | "WRONG_CLUSTER"
-  /** An address or a port that the node is to listen on can not be had. */
+  /** A listen address or port is unavailable. */
   | "CANNOT_LISTEN"
-  /** This process may not have as many open files as a node needs. */
+  /** The open file limit is too low. */
   | "TOO_FEW_OPEN_FILES"
-  /** A setting names a command that there is none of, or that can not be changed so. */
+  /** `rename-command` names an unknown command or an invalid new name. */
   | "WRONG_COMMAND";
 
 export class StartError extends Error {
@@ -27,13 +27,13 @@ export class StartError extends Error {
   }
 }
 
-/** What keeps a node from listening somewhere. */
+/** One reason why the node cannot listen. */
 export interface ListenObstacle {
   /** The setting that could be changed, like "http-port". */
   readonly setting: string;
-  /** Setting, port and who is in the way. */
+  /** Names the setting, the port and the cause. */
   readonly text: string;
-  /** A port that is free and could be set instead; null when another port is no remedy. */
+  /** A free port to suggest, or null if another port would not help. */
   readonly freePort: number | null;
 }
 
@@ -51,7 +51,7 @@ export class ListenError extends StartError {
   }
 }
 
-/** The node has ended, and not all of it was closed: a disk that hangs, or something that waits for it. */
+/** Some components did not close in time during shutdown, typically because of a stalled disk. */
 export class UnclosedError extends Error {
   readonly code = "UNCLOSED";
 

@@ -1,27 +1,27 @@
 /**
- * A cluster that has just been formed is at the lowest feature level for as long as its first leader needs to raise it: a write to the
- * log. Nobody is served before, as the commands of later levels would be refused to the first who come.
+ * A new cluster is at the lowest feature level until its first leader commits an entry that raises it. Startup waits
+ * for that, because the first clients would otherwise have newer commands rejected.
  */
 import { setTimeout as sleep } from "node:timers/promises";
 import { FEATURE_LEVEL_MIN } from "../../engine/feature-level.ts";
 
-/** A founder that is down or runs the first version holds the level where it is: the others serve without it. */
+/** The wait if a founder is down or supports only the lowest level. The other nodes then serve at that level. */
 export const FOUNDER_WAIT_MS = 1000;
-/** Where none is seen to, the level comes as soon as the disks have it: unless they are full, or the leader sees less than this node. */
+/** The wait otherwise. It runs out only if the disks are full or the leader reaches fewer members than this node. */
 export const FIRST_LEVEL_WAIT_MS = 10_000;
 const LOOK_MS = 5;
 
 export interface FirstLevelParts {
-  /** That of the cluster. */
+  /** The cluster's feature level. */
   readonly level: () => number;
-  /** What each member says it supports, this node too; null without a link to it. */
+  /** The level that each member supports, including this node; null for a member without a link. */
   readonly supportedLevels: () => readonly (number | null)[];
   readonly monotonicNowMs: () => number;
   /** Aborted when the node stops. */
   readonly signal: AbortSignal;
 }
 
-/** Resolves when the cluster has left its first level, or does not soon, or the node stops. */
+/** Resolves when the level is raised, the wait times out or the node stops. */
 export async function firstLevelRaised(parts: FirstLevelParts): Promise<void> {
   const beganMs = parts.monotonicNowMs();
   while (parts.level() === FEATURE_LEVEL_MIN && !parts.signal.aborted) {

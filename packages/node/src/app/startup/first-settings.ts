@@ -1,6 +1,6 @@
 /**
- * Settings of the cluster at the start of a node. One that has agreed on none yet begins with what the configuration says of them;
- * in any other what is agreed counts, and what the configuration says otherwise is only reported.
+ * Initializes the cluster-wide settings from this node's configuration if the cluster has none yet. Otherwise the
+ * cluster's values apply, and differences are only logged.
  */
 import { setTimeout as sleep } from "node:timers/promises";
 import {
@@ -16,7 +16,7 @@ const RETRY_DELAY_MS = 100;
 
 export interface FirstSettingsParts {
   readonly settings: Pick<ReplicatedSettings, "isOpen" | "begin" | "current">;
-  /** Calls whenever the feature level may have changed; the returned function ends that. */
+  /** The listener runs whenever the feature level may have changed. Returns a function that unsubscribes. */
   readonly onMembersChanged: (listener: () => void) => () => void;
   readonly configured: AgreedSettings;
   readonly logger: ServerLogger;
@@ -25,8 +25,8 @@ export interface FirstSettingsParts {
 }
 
 /**
- * Resolves when the cluster has its settings, so that the first writes find them. Where some members do not know of any yet
- * nobody waits for that: it is done when they do.
+ * Resolves when the cluster has its settings, so that they apply to the first writes. If the feature level does not
+ * support them yet, resolves at once and proposes them when it does.
  */
 export async function beginSettings(parts: FirstSettingsParts): Promise<void> {
   const { settings, signal } = parts;
@@ -35,7 +35,7 @@ export async function beginSettings(parts: FirstSettingsParts): Promise<void> {
   const end = parts.onMembersChanged(() => {
     if (!settings.isOpen) return;
     end();
-    // Not from within apply.
+    // The listener runs inside apply, which must not propose.
     setImmediate(() => void begin(parts));
   });
   signal.addEventListener("abort", end, { once: true });
@@ -56,7 +56,7 @@ async function begin(parts: FirstSettingsParts): Promise<void> {
   if (!signal.aborted) reportDifferences(parts);
 }
 
-/** A value that is the default may not have been given at all. */
+/** Ignores default values, because they may not have been configured at all. */
 function reportDifferences({ settings, configured, logger }: FirstSettingsParts): void {
   const defaults = defaultAgreedSettings();
   for (const field of AGREED_FIELDS) {

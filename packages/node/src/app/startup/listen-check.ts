@@ -1,6 +1,6 @@
 /**
- * Looks whether a node can listen wherever it is to, before it does anything: with peers it would else find out when the
- * cluster has formed and counts on it.
+ * Checks every listen address at the beginning of startup. Otherwise a node would fail only after the cluster has
+ * formed and depends on it.
  */
 import { placesOfOthers } from "../../config/founders.ts";
 import { clientTlsFiles, peerTlsFiles } from "../../config/tls-files.ts";
@@ -12,14 +12,14 @@ import { peerListenAddress } from "../../cluster/transport/listen-address.ts";
 import { ListenError, type ListenObstacle } from "./errors.ts";
 
 interface ListenPort extends WantedPort {
-  /** The setting that says which port, and the one that says which addresses. */
+  /** The names of the settings for the port and for its addresses. */
   readonly setting: string;
   readonly bindSetting: string;
-  /** Others know the port: another one is not set on this node alone. */
+  /** Other nodes are configured with this port, so no alternative is suggested. */
   readonly isFixed?: boolean;
 }
 
-/** @throws ListenError with everything that is in the way */
+/** @throws ListenError that lists every problem */
 export async function checkListening(config: NodeConfig): Promise<void> {
   const ports = [...clientPorts(config), ...httpPorts(config), ...(await peerPorts(config))];
   const own = new Set(ports.map(({ port }) => port));

@@ -1,4 +1,7 @@
-/** `rename-command`: what clients of this node call its commands. Only they are concerned: log, rules and trail keep the names. */
+/**
+ * `rename-command`. It affects only this node's clients; the Raft log, ACL rules and the audit log use the original
+ * names.
+ */
 import { FORESEEN_COMMANDS } from "../../engine/commands/registry/foreseen-commands.ts";
 import type { CommandTable } from "../../engine/commands/registry/table.ts";
 import { didYouMean } from "../../config/did-you-mean.ts";
@@ -12,7 +15,7 @@ export interface ClientCommands {
   readonly writePath: WritePath;
 }
 
-/** The commands as clients call them; `path` takes them by their own names. */
+/** Returns the table with the new names, and a write path that translates them back. */
 export function clientCommands(
   table: CommandTable,
   path: WritePath,
@@ -25,8 +28,8 @@ export function clientCommands(
 }
 
 /**
- * What clients call commands by, by their own names; empty where nobody may call them.
- * @throws StartError WRONG_COMMAND that names the line: one that is mistyped would leave a command open that was to be closed
+ * Maps original names to new ones. An empty name disables the command. @throws StartError WRONG_COMMAND, because a typo
+ * would leave a command enabled
  */
 export function namesForClients(
   table: CommandTable,
@@ -42,7 +45,7 @@ export function namesForClients(
     const shown = Buffer.from(to, "utf8").toString("latin1").toLowerCase();
     if (own.includes("|"))
       throw refuse("only a top-level command can be renamed; use ACL rules for subcommands");
-    // One that Redis has and this version does not can not be called by any name.
+    // A Redis command that this version lacks is unavailable anyway.
     if (!names.has(own) && foreseen.has(own)) continue;
     if (!names.delete(own)) throw refuse(`there is no such command${didYouMean(own, names)}`);
     if (names.has(shown)) throw refuse("another command has its new name");

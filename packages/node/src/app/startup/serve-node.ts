@@ -1,6 +1,6 @@
 /**
- * What is served of a node that has its cluster and its state: who may do what, HTTP, the ports for clients. Whatever
- * answers somebody from outside is put together here; what it stands on, in start-node.ts.
+ * Assembles the client-facing parts of a node: access control, indexes, HTTP and the RESP ports. start-node.ts
+ * assembles the replica beneath them.
  */
 import { randomInt } from "node:crypto";
 import type { FileSystem } from "@ferrite/storage";
@@ -51,16 +51,16 @@ import { printEventClasses } from "../../engine/commands/key-event.ts";
 import { createShards } from "./wiring/node-shards.ts";
 import { memoryRefusal } from "../../server/redis/dispatch/command-runner.ts";
 
-/** Both come to their end by themselves (draining.ts, server/redis/limits.ts); this is for when they do not. */
+/** Backstops: both steps have their own shorter timeouts (draining.ts, server/redis/limits.ts). */
 const HANDOVER_TIMEOUT_MS = 10_000;
 const CLIENTS_TIMEOUT_MS = 8_000;
 /**
- * Behind a balancer an id of a client is used at another node than that which gave it, and must name nobody there. So each node
- * begins at its own number, below this one: a billion connections later it still fits into 32 bits with a sign.
+ * Behind a load balancer, a client ID may be used on another node, where it must not match a different client. So each
+ * node starts at a random ID below this one. After a billion connections, IDs still fit in a signed 32-bit integer.
  */
 const FIRST_CLIENT_ID_END = 1_000_000_000;
 
-/** What serving stands on. */
+/** The components that start-node.ts has already created. */
 export interface NodeCore {
   readonly config: NodeConfig;
   readonly settings: Settings;
@@ -73,9 +73,9 @@ export interface NodeCore {
   readonly newNames: ReturnType<typeof namesForClients>;
   readonly links: ClusterLinks;
   readonly running: RunningReplica;
-  /** Grows at every start. */
+  /** Increases at every start. */
   readonly incarnation: number;
-  /** Null: nobody is pinged. */
+  /** Null if the failure detector is off. */
   readonly probes: ProbeService | null;
   readonly view: LiveReplicaView;
   readonly audit: AuditService;
@@ -87,11 +87,11 @@ export interface NodeCore {
 export interface ServedNode {
   readonly addresses: NodeAddresses;
   readonly readiness: Readiness;
-  /** Resolves when the first users are known: with null, or with why they can not be. */
+  /** Resolves with null when the initial users are known, or with the error that prevents it. */
   readonly booted: Promise<Error | null>;
 }
 
-/** Begins to serve; each part that has to be closed again is added to `parts`. */
+/** Starts serving, and adds every component that must be closed to `parts`. */
 export async function serveNode(core: NodeCore, parts: Parts): Promise<ServedNode> {
   const { config, settings, certificates, links, running, view, audit, atRest, draining } = core;
   const { table, logger } = core;
@@ -115,7 +115,7 @@ export async function serveNode(core: NodeCore, parts: Parts): Promise<ServedNod
     attachAtRest(atRest, { settings, fileSystem, running, audit, aclFile, logger });
     parts.add("encryption keys", () => atRest.close());
   }
-  // What is wrong stops the start before anybody is served.
+  // Invalid user settings fail the start before any client is served.
   await access.check();
   const readiness = new Readiness({
     replica: view,
@@ -123,7 +123,7 @@ export async function serveNode(core: NodeCore, parts: Parts): Promise<ServedNod
     isDrained: () => draining.isDrained,
     isForming: () =>
       running.replica.machine.members.level === FEATURE_LEVEL_MIN &&
-      // Whoever is away can not be asked, and is not waited for.
+      // The level cannot be raised while a member is disconnected, so do not wait for it.
       view.members().every(({ connected }) => connected),
     lacksKeys: () => running.replica.service.lacksKeys,
     shortage: () => running.replica.service.shortage,
@@ -261,7 +261,7 @@ export async function serveNode(core: NodeCore, parts: Parts): Promise<ServedNod
     (error: Error) => error,
   );
   void booted.then(() => {
-    // Only over HTTP is anybody going to ask.
+    // Without HTTP, no client can query this node's semantic cache directly.
     if (http !== null) answers.beginIfMany(Math.random);
   });
   const handOver = (): Promise<void> => draining.handOver(running.replica, config);
@@ -283,7 +283,7 @@ export async function serveNode(core: NodeCore, parts: Parts): Promise<ServedNod
   };
 }
 
-/** CONFIG SET reaches whatever goes by settings. */
+/** Connects CONFIG GET and CONFIG SET to the components that use the settings. */
 function followSettings(
   core: NodeCore,
   { server, access }: { readonly server: RespServer; readonly access: NodeAccess },

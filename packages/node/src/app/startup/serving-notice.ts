@@ -1,23 +1,23 @@
-/**
- * The line of the log that says when clients are served. Ports are open before, as clients wait better at a node that says
- * LOADING than at one that refuses connections; so nothing that is logged earlier may be taken for it.
- */
+/** Log messages about the node's state: that it is ready, and that its clock differs from cluster time. */
 import type { Logger } from "pino";
 import { CLOCK_OFFSET_MS_MAX } from "../../cluster/replica/majority-clock.ts";
 
-/** Redis' words: scripts and test containers wait for them. */
+/**
+ * The wording of Redis, which scripts and test containers wait for. The ports open earlier, because clients handle
+ * LOADING better than a refused connection, so no earlier message may resemble this one.
+ */
 const SERVING = "Ready to accept connections";
 const LOOK_INTERVAL_MS = 50;
 
 export interface ServingNoticePorts {
-  /** Resolves when the first users are known: with null, or with why they can not be. */
+  /** Resolves with null when the initial users are known, or with the error that prevents it. */
   readonly booted: Promise<Error | null>;
-  /** What PING is answered, or null: clients are served. */
+  /** The error that PING returns, or null if clients are served. */
   readonly refusal: () => string | null;
   readonly logger: Logger;
 }
 
-/** Writes it once, as soon as it is true. Returns how to stop looking. */
+/** Logs the message once, as soon as clients are served. Returns a function that stops the polling. */
 export function announceServing({ booted, refusal, logger }: ServingNoticePorts): () => void {
   let isOver = false;
   let timer: NodeJS.Timeout | undefined;
@@ -46,7 +46,7 @@ const AHEAD =
 const BEHIND =
   "this node's clock is ahead of the cluster's time; keys expire by the cluster's time";
 
-/** Tells when the time by which keys expire is far from this node's clock, and when it is no longer. */
+/** Logs when cluster time, which determines key expiry, drifts far from this node's clock, and when it returns. */
 export class ClockNotice {
   readonly #logger: Pick<Logger, "warn" | "info">;
   #told: string | null = null;
@@ -55,7 +55,7 @@ export class ClockNotice {
     this.#logger = logger;
   }
 
-  /** `offsetMs`: the cluster's time less this node's. */
+  /** `offsetMs` is cluster time minus this node's time. */
   look(offsetMs: number): void {
     const way = offsetMs > 0 ? AHEAD : BEHIND;
     const text = Math.abs(offsetMs) > CLOCK_OFFSET_MS_MAX ? way : null;

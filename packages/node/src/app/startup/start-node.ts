@@ -1,6 +1,6 @@
 /**
- * The composition root: puts a node together from its parts, in order, and takes it apart in reverse. The only place
- * where real clock, timers, disk and network are chosen. Both the CLI and programs that embed a node come through here.
+ * The composition root: assembles a node in order and shuts it down in reverse. The CLI and embedding programs both
+ * start nodes here.
  */
 import { keepSpareRoom, lockDataDirectory, NodeFileSystem } from "@ferrite/storage";
 import { pino, type Logger } from "pino";
@@ -42,16 +42,17 @@ import { serveNode } from "./serve-node.ts";
 import { announceServing } from "./serving-notice.ts";
 import { NodeSafeMode } from "./safe-mode/node-safe-mode.ts";
 
-/** How often it is looked at whether a cluster of one has applied its log. */
+/** The interval for checking whether a single node has applied its log. */
 const CATCH_UP_POLL_MS = 2;
 
-/** What is left for the disk to take; a disk that hangs takes nothing. */
+/** The time allowed for the last log writes, in case the disk is stalled. */
 const LOG_CLOSE_TIMEOUT_MS = 10_000;
 
 /**
- * Starts a node. Resolves when it takes connections; with peers that is after the cluster was formed. A cluster of one
- * then has everything it ever acknowledged; a node with peers may wait for them, and answers reads with LOADING until then.
- * @throws StartError, StorageError, PeerError, ServerError with a message that names the file or address and the fix
+ * Starts a node. Resolves when it accepts connections, which with peers is after the cluster has formed. A single node
+ * then has every write that it ever acknowledged. A node with peers may still be waiting for them, and replies LOADING
+ * to reads until then. @throws StartError, StorageError, PeerError, ServerError with a message that names the file or
+ * address and the fix
  */
 export async function startNode(options: StartNodeOptions): Promise<NodeHandle> {
   const { config, signal, ownsProcess = false } = options;
@@ -77,7 +78,7 @@ export async function startNode(options: StartNodeOptions): Promise<NodeHandle> 
   }
 }
 
-/** Writes nowhere: pino's own destination would listen for the end of the process, also when nothing is logged. */
+/** Uses its own destination, because pino's default registers a process exit listener even when it is disabled. */
 function silentLogger(): Logger {
   return pino({ enabled: false }, { write: () => undefined });
 }
@@ -108,11 +109,11 @@ async function assemble(starting: Starting, parts: Parts): Promise<NodeHandle> {
   const lock = lockDataDirectory(config.dataDir);
   let isWriting = false;
   parts.add("data directory lock", () => {
-    // Another node may not write where this one still does.
+    // Keep the lock if the log did not close, so that two nodes never write to one directory.
     if (!isWriting) lock.release();
   });
   refuseHalfRecovered(fileSystem, config.dataDir);
-  // Before anything is written, listens or dials: files that are not good stop the start.
+  // Invalid certificates fail the start before anything is written or any socket is opened.
   const certificates = await NodeCertificates.open(config, systemCertificatePorts(logger));
   parts.add("certificates", () => certificates.close());
   await checkSyslogFiles(config);
@@ -281,7 +282,7 @@ async function assemble(starting: Starting, parts: Parts): Promise<NodeHandle> {
     const problem = await booted;
     if (problem !== null) throw problem;
   } else {
-    // Waits for the other nodes.
+    // Booting needs other nodes, so it continues in the background.
     void booted.then((problem) => {
       if (problem !== null) fail(problem);
     });
@@ -308,13 +309,13 @@ async function assemble(starting: Starting, parts: Parts): Promise<NodeHandle> {
   };
 }
 
-/** Is this node all that its cluster counts on, as far as its log says? */
+/** Whether this node is the only member in the log's configuration. */
 function isAlone(running: RunningReplica, nodeId: string): boolean {
   const { voters, votersOutgoing, learners } = running.replica.core.status().configuration;
   return [...voters, ...votersOutgoing, ...learners].every((id) => id === nodeId);
 }
 
-/** Waits until reads are answered. @throws what ended the node meanwhile. */
+/** Waits until reads are served. @throws the error that stopped the node in the meantime */
 async function caughtUp(running: RunningReplica, ended: Promise<Error | null>): Promise<void> {
   const end = ended.then((error) => ({ error }));
   while (!running.replica.service.isCaughtUp) {

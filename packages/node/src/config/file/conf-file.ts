@@ -4,21 +4,21 @@ import { fieldOfName, SETTINGS, type Setting } from "../schema.ts";
 import type { ConfigFile } from "./read-directives.ts";
 
 export interface Directive {
-  /** As written. */
+  /** In its original letter case. */
   readonly name: string;
-  /** What follows the name. */
+  /** The words after the name. */
   readonly words: readonly Word[];
   /** Counted from 1. */
   readonly line: number;
 }
 
-/** A line that can not be read. */
+/** A line with a syntax error. */
 export interface BadLine {
   readonly problem: string;
   readonly line: number;
 }
 
-/** What stands in a file, line by line. One that can not be read does not keep the others from being read. */
+/** Parses a file line by line, and continues after syntax errors. */
 export function* readLines(content: string): Generator<Directive | BadLine, void> {
   let start = content.startsWith("\uFEFF") ? 1 : 0;
   for (let line = 1; start <= content.length; line++) {
@@ -33,14 +33,14 @@ export function* readLines(content: string): Generator<Directive | BadLine, void
   }
 }
 
-/** Nothing but a comment, or nothing at all. */
+/** Also true for a blank line. */
 export function isComment(line: string): boolean {
   return /^\s*(?:#|$)/.test(line);
 }
 
 /**
- * The values of a directive without the comment behind them. In Redis a comment has a line of its own, and a `#` within
- * one is an error for most directives; people write it all the same. Null where the `#` could be a part of a secret.
+ * Strips a trailing comment, which Redis does not allow but people write anyway. Returns null if the `#` could be part
+ * of a secret.
  */
 export function withoutComment(
   words: readonly Word[],
@@ -55,10 +55,7 @@ export function withoutComment(
   return mayBeSecret ? null : words.slice(0, at);
 }
 
-/**
- * Which files of settings must be kept from others.
- * Of this file and all that it includes, those on disk with a password, its hash, a token or a key.
- */
+/** The paths of this file and its includes that contain a password, password hash, token or key. */
 export function filesWithSecrets(file: ConfigFile): string[] {
   const hasSecret = [...readLines(file.content)].some((line) => "name" in line && isSecret(line));
   const included = [...(file.included?.values() ?? [])].flatMap((each) =>
@@ -70,7 +67,8 @@ export function filesWithSecrets(file: ConfigFile): string[] {
 function isSecret({ name, words }: Directive): boolean {
   if (name.toLowerCase() === "user") return words.some(({ text }) => /^[>#]./.test(text));
   const field = fieldOfName(name);
-  // That one keeps clusters apart, and lets nobody in who has no certificate: deployments take their name for it.
+  // `cluster-token` only separates clusters and admits no node without a certificate. Deployments often set it to their
+  // name.
   if (field === undefined || field === "clusterToken") return false;
   const { secret } = SETTINGS[field] as Setting<unknown>;
   return secret === true && words.some(({ text }) => text !== "");

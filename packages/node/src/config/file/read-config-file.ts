@@ -1,7 +1,4 @@
-/**
- * The rim of config/: where it reads the disk. A file comes with those that it includes, and those that they include, so
- * that what they say can be read without looking at the disk again.
- */
+/** Reads a configuration file and all its includes from disk, so that parsing needs no further I/O. */
 import { existsSync, realpathSync, readdirSync, statSync } from "node:fs";
 import { homedir } from "node:os";
 import { dirname, join } from "node:path";
@@ -13,19 +10,15 @@ import { placePath } from "../place-paths.ts";
 import { readLines, type Directive } from "./conf-file.ts";
 import type { ConfigFile, Included } from "./read-directives.ts";
 
-/** A configuration file of more bytes than this is not one. */
 export const CONFIG_FILE_BYTES_MAX: number = 4 * 1024 ** 2;
-/** Files that include files that include files: more than a person can follow. */
 const INCLUDE_DEPTH_MAX = 16;
 const INCLUDED_FILES_MAX = 1000;
 
 type Surroundings = Pick<HostFacts, "workingDirectory" | "homeDirectory">;
 
 /**
- * Reads a configuration file with all that it includes. `host`: what relative paths and `~` mean; by default what they mean
- * to this process.
- * @throws ConfigError that names the file when it can not be read, is no text or far too large. What is wrong with
- * included files is told with the rest, by parseConfig.
+ * `host` resolves relative paths and `~`; it defaults to this process's directories. @throws ConfigError if the file is
+ * unreadable, too large or not text. Problems with included files are reported later, by `parseConfig`.
  */
 export function readConfigFile(
   path: string,
@@ -51,7 +44,7 @@ export function readConfigFile(
 
 class IncludeReader {
   readonly #host: Surroundings & Pick<HostFacts, "exists">;
-  /** Where Redis would be by now: it goes to `dir` as soon as it reads it. */
+  /** The directory that Redis would be in at this line, because it changes to `dir` as soon as it reads that directive. */
   #directory: string;
   #count = 0;
 
@@ -60,7 +53,7 @@ class IncludeReader {
     this.#directory = host.workingDirectory;
   }
 
-  /** `above`: the files that this one was included by. */
+  /** `above` is the chain of files that include this one. */
   read(path: string, content: string, above: readonly string[]): ReadonlyMap<number, Included> {
     const included = new Map<number, Included>();
     const chain = [...above, realPath(path)];
@@ -80,7 +73,7 @@ class IncludeReader {
 
   #include({ words }: Directive, chain: readonly string[]): Included {
     const [word] = words;
-    // Too many or too few: told by who reads the line.
+    // read-directives.ts reports the wrong number of arguments.
     if (word === undefined || words.length !== 1) return { ok: true, files: [] };
     const { workingDirectory } = this.#host;
     const places = [this.#directory, workingDirectory, dirname(chain.at(-1) ?? "/")];
@@ -129,17 +122,17 @@ class IncludeReader {
   }
 }
 
-/** A pipe has none. */
+/** A pipe has no real path. */
 function realPath(path: string): string {
   return existsSync(path) ? realpathSync(path) : path;
 }
 
-/** Paths with wildcards, as `include /etc/ferrite.d/*.conf` has them: those of glob(3), which Redis asks. */
+/** `include` takes the wildcards of glob(3), as in Redis. */
 function hasWildcards(path: string): boolean {
   return /[*?[]/.test(path);
 }
 
-/** The files that an absolute pattern names, by the order of their names. What can not be looked into has none. */
+/** The files that match an absolute pattern, sorted by name. Unreadable directories are skipped. */
 function expandPattern(pattern: string): readonly string[] {
   const segments = pattern.split("/").filter((segment) => segment !== "");
   let paths: readonly string[] = ["/"];

@@ -1,16 +1,16 @@
-/** What the lines of a file say of each setting. Files that it includes are read where their line stands, as in Redis. */
+/** Turns the directives of a file into setting values. As in Redis, an included file is processed at its `include` line. */
 import type { Given } from "../given.ts";
 import { fieldOfName, SETTINGS, type Setting, type SettingField } from "../schema.ts";
 import { readLines, withoutComment, type Directive } from "./conf-file.ts";
 import { joinWords, type Word } from "../words.ts";
 
 export interface ConfigFile {
-  /** As errors name it. */
+  /** The name used in errors. */
   readonly path: string;
   readonly content: string;
-  /** Where it is on disk, when it was read from there. */
+  /** Set if the file was read from disk. */
   readonly absolutePath?: string;
-  /** By the number of an `include` line: the files that it names, or why they can not be read. */
+  /** The result of each `include`, by line number. */
   readonly included?: ReadonlyMap<number, Included>;
 }
 
@@ -28,13 +28,13 @@ export function readFile(file: ConfigFile, given: Given): void {
   }
 }
 
-/** Words with blanks keep their quotes, unless the whole list stands in one pair and has them within. */
+/** Quotes the words that contain spaces again, unless the list is one quoted word with its own quotes inside. */
 function listText(words: readonly string[]): string {
   const [first = ""] = words;
   return words.length === 1 && /["']/.test(first) ? first : joinWords(words);
 }
 
-/** Quotes of a word processor, and characters that nobody sees: copied, and not meant. */
+/** Typographic quotes and invisible characters, which usually come from copy and paste. */
 const TYPOGRAPHIC_QUOTE = /^[\u2018-\u201f\u00ab\u00bb]/;
 const INVISIBLE = /[\u00a0\u00ad\u2000-\u200f\u2028-\u202f\u205f-\u206f\u3000\ufeff]/;
 
@@ -114,7 +114,7 @@ class DirectiveReader {
     this.#given.take(field, { text, source: this.#source, origin: "file", hasComment });
   }
 
-  /** The last line counts, as in Redis; who parts a list over two lines of one file will not expect that. */
+  /** The last line wins, as in Redis. That would surprise a user who has split a list over two lines of one file. */
   #warnOfLoss(field: SettingField, text: string): void {
     const { name, kind } = SETTINGS[field] as Setting<unknown>;
     const before = this.#given.of(field);

@@ -1,8 +1,8 @@
-/** The kinds of values that only encryption at rest has: a key as text, the address of a Vault, names within it. */
+/** Value kinds for encryption at rest: keys, Vault addresses and Vault names. */
 import { parseKeyText } from "../key-text.ts";
 import { accept, refuse, type ValueKind } from "./value-kinds.ts";
 
-/** A key-encryption key. What was given is in no refusal. Empty for none. */
+/** A key-encryption key, or empty for none. Errors never quote the value. */
 export const keyText: ValueKind<string> = {
   label: "32 bytes in base64, optionally prefixed with `id:`",
   range: "",
@@ -19,7 +19,7 @@ export const keyText: ValueKind<string> = {
 
 const ADDRESS_CHARACTERS_MAX = 2048;
 
-/** Where a Vault listens: scheme, host, port, and a path when it is behind one. Null when empty. */
+/** Vault's base URL, optionally with a path. Null when empty. */
 export const vaultAddress: ValueKind<string | null> = {
   label: "address (`https://vault.example.org:8200`)",
   range: "",
@@ -50,7 +50,7 @@ function isLoopback(hostname: string): boolean {
 
 const NAME_CHARACTERS_MAX = 256;
 
-/** A mount, namespace or key: it goes into a path, so that nothing may lead out of its place. */
+/** A mount, namespace or key name. It becomes part of a URL path, so path traversal is rejected. */
 export const vaultName: ValueKind<string> = {
   label: "name",
   range: "",

@@ -1,4 +1,4 @@
-/** The kinds of values that say how the members of a cluster find each other. */
+/** Value kinds for the discovery of cluster members. */
 import { isIP } from "node:net";
 import { parseHostPort } from "../host-port.ts";
 import { formatSeed, parseSeed, type Seed } from "../seed.ts";
@@ -7,13 +7,12 @@ import { accept, integer, refuse, type ValueKind } from "./value-kinds.ts";
 
 const SEEDS_MAX = 16;
 const DNS_SERVERS_MAX = 8;
-/** One node is a cluster without being told, and with an empty disk it would be another one. */
+/** A single founder needs no setting, and would form a second cluster if it restarted with an empty disk. */
 const EXPECTED_MEMBERS_MIN = 2;
 const EXPECTED_MEMBERS_MAX = 16;
-/** What is shorter can be found by trying. */
+/** A shorter token could be guessed. */
 const JOIN_TOKEN_LENGTH_MIN = 16;
 
-/** Addresses without names, and names of SRV records. */
 export const seedList: ValueKind<readonly Seed[]> = {
   label: "`host:port,...` or SRV record names",
   range: `at most ${SEEDS_MAX}`,
@@ -47,7 +46,7 @@ export const dnsServers: ValueKind<readonly string[]> = {
   print: (value) => value.join(","),
 };
 
-/** How many there are, where their names are numbered, or their names. Null when empty. */
+/** The number of members with ordinal names, or a list of names. Null when empty. */
 export const expectedMembers: ValueKind<number | readonly string[] | null> = {
   label: "number or names",
   range: `${EXPECTED_MEMBERS_MIN} to ${EXPECTED_MEMBERS_MAX}`,
@@ -69,7 +68,7 @@ export const expectedMembers: ValueKind<number | readonly string[] | null> = {
     value === null ? "" : typeof value === "number" ? String(value) : value.join(","),
 };
 
-/** A secret that only machines know. Empty: none. */
+/** Empty means none. */
 export const joinToken: ValueKind<string> = {
   label: "text",
   range: `at least ${JOIN_TOKEN_LENGTH_MIN} characters`,

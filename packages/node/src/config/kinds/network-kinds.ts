@@ -1,9 +1,9 @@
-/** The kinds of values that name machines: node names, addresses, ports and the list of peers. */
+/** Value kinds for node names, addresses, ports and the list of peers. */
 import { isIP } from "node:net";
 import { parseHostPort } from "../host-port.ts";
 import { accept, integer, refuse, type ValueKind } from "./value-kinds.ts";
 
-/** A node's name: what a DNS name of a certificate can hold. Null when empty. */
+/** A node name, which must fit in a certificate's DNS name. Null when empty. */
 export const nodeName: ValueKind<string | null> = {
   label: "name",
   range: "letters, digits, `.`, `_`, `-`; at most 253",
@@ -60,8 +60,8 @@ export function webUrl(protocols: readonly string[]): ValueKind<string | null> {
 const PORT_MAX = 65_535;
 
 /**
- * A port to listen on. Null for none, which is `no`; 0 for one that the system picks, which is `auto`. `zero` says which of
- * them `0` is: none where Redis has the setting, a free one where it is ours. `shown` is how none is written back.
+ * A listen port. `no` parses to null, and `auto` to 0, which picks a free port. `zero` is the meaning of `0`: "none"
+ * for settings that Redis has, "free" for the others. `shown` is how null is printed.
  */
 export function listenPort(zero: "none" | "free", shown: "0" | "no"): ValueKind<number | null> {
   const port = integer({ min: 0, max: PORT_MAX });
@@ -86,10 +86,10 @@ export function listenPort(zero: "none" | "free", shown: "0" | "no"): ValueKind<
   };
 }
 
-/** Of a listener that Redis does not have. */
+/** The port of a listener that Redis does not have. */
 export const ownPort: ValueKind<number | null> = listenPort("free", "no");
 
-/** The same, or "derived" when empty: it follows from others. */
+/** Like `ownPort`, but "derived" when empty. */
 export const derivedPort: ValueKind<number | null | "derived"> = {
   ...ownPort,
   parse: (value) => (value === "" ? accept("derived") : ownPort.parse(value)),
@@ -108,7 +108,7 @@ export const listenAddress: ValueKind<string> = {
   print: (value) => value,
 };
 
-/** The same, or null when empty: found out when the node starts. */
+/** Like `listenAddress`, but null when empty, in which case startup chooses the address. */
 export const optionalListenAddress: ValueKind<string | null> = {
   ...listenAddress,
   parse: (value) => (value === "" ? accept(null) : listenAddress.parse(value)),
@@ -145,7 +145,7 @@ export const bindAddresses: ValueKind<readonly BindAddress[]> = {
     value.map((entry) => (entry.optional ? `-${entry.address}` : entry.address)).join(" "),
 };
 
-/** The same, or null when empty: what another listener has. */
+/** Like `bindAddresses`, but null when empty, in which case `bind` applies. */
 export const optionalBindAddresses: ValueKind<readonly BindAddress[] | null> = {
   ...bindAddresses,
   parse: (value) => (value === "" ? accept(null) : bindAddresses.parse(value)),
@@ -154,14 +154,14 @@ export const optionalBindAddresses: ValueKind<readonly BindAddress[] | null> = {
 
 const HOST_NAME = /^[A-Za-z0-9_.-]{1,253}$/;
 
-/** Null for an address or a name to listen on; else what is wrong, which otherwise shows when it is listened on. */
+/** Catches invalid addresses that would otherwise fail only at `listen`. Returns null for a valid address or host name. */
 function addressProblem(value: string): string | null {
   if (value === "*" || isIP(value) !== 0) return null;
   const withPort = parseHostPort(value);
   if (withPort !== null) {
     return `"${value}" includes a port, which is a separate setting: the address is ${withPort.host}`;
   }
-  // What ends in a number is taken for an address by the system, and `bind 0` would be all of them.
+  // The system parses a name that ends in a number as an address, so `bind 0` would mean all interfaces.
   const isName = HOST_NAME.test(value) && !/(?:^|\.)(?:\d+|0x[\da-f]*)\.?$/i.test(value);
   return isName ? null : `"${value}" is not an address to listen on`;
 }
@@ -175,7 +175,7 @@ export interface PeerAddress {
 /** More members than this do not make a cluster safer, only slower. */
 const PEERS_MAX = 15;
 
-/** `name=host:port`, separated by commas or blanks. */
+/** `name=host:port` entries, separated by commas or spaces. */
 export const peerList: ValueKind<readonly PeerAddress[]> = {
   label: "`name=host:port,...`",
   range: `at most ${PEERS_MAX}`,

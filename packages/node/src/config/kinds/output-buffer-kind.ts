@@ -1,6 +1,6 @@
 /**
- * Redis' `client-output-buffer-limit`: groups of `class hard soft seconds`, several on one line or a line each. There are
- * no replicas among the clients of a node: their limit is kept and shown, and limits nobody.
+ * Parses `client-output-buffer-limit`: groups of `class hard soft seconds`. Replicas are never clients in Ferrite, so
+ * the limit of their class is stored and shown but has no effect.
  */
 import {
   accept,
@@ -11,10 +11,10 @@ import {
   type ValueKind,
 } from "./value-kinds.ts";
 
-/** Bytes of replies that may wait for a client that does not read. 0 is no limit. */
+/** Limits on the replies buffered for a client. 0 means no limit. */
 export interface BufferLimit {
   readonly hardBytes: number;
-  /** Closed as well when there are more than these for longer than `softSeconds`. */
+  /** A client that stays above this for longer than `softSeconds` is disconnected too. */
   readonly softBytes: number;
   readonly softSeconds: number;
 }
@@ -33,7 +33,7 @@ const CLASSES: ReadonlyMap<string, ClientClass> = new Map([
   ["pubsub", "pubsub"],
 ]);
 const CLASS_NAMES: readonly ClientClass[] = ["normal", "replica", "pubsub"];
-/** As CONFIG GET of Redis names them. */
+/** The class names that CONFIG GET shows in Redis. */
 const SHOWN: readonly (readonly [string, ClientClass])[] = [
   ["normal", "normal"],
   ["slave", "replica"],

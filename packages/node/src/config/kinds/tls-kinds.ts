@@ -1,9 +1,9 @@
-/** The kinds of values that only TLS has: protocol versions, ciphers, days of warning, patterns of names. */
+/** Value kinds for TLS: protocol versions, ciphers, user maps, expiry warnings and name patterns. */
 import { createSecureContext } from "node:tls";
 import { joinWords, readWords } from "../words.ts";
 import { accept, refuse, type ValueKind } from "./value-kinds.ts";
 
-/** Versions of TLS that are spoken. Older ones are not safe and do not exist here. */
+/** Older versions are insecure and not supported. */
 export type TlsProtocol = "TLSv1.2" | "TLSv1.3";
 
 const PROTOCOLS: readonly TlsProtocol[] = ["TLSv1.2", "TLSv1.3"];
@@ -12,7 +12,7 @@ function words(value: string): string[] {
   return value.split(/[\s,]+/).filter((word) => word !== "");
 }
 
-/** Versions in Redis' syntax: `"TLSv1.2 TLSv1.3"`. Redis' older ones are refused by name. */
+/** Versions in the syntax of Redis: `"TLSv1.2 TLSv1.3"`. */
 export const tlsProtocols: ValueKind<readonly TlsProtocol[]> = {
   label: "`TLSv1.2`, `TLSv1.3` or both",
   range: "",
@@ -23,7 +23,7 @@ export const tlsProtocols: ValueKind<readonly TlsProtocol[]> = {
     if (unknown !== undefined) {
       return refuse(`"${unknown}" is not supported, only ${PROTOCOLS.join(" and ")}`);
     }
-    // As in Redis, an empty text stands for all that are safe.
+    // As in Redis, an empty value selects all secure versions.
     return accept(
       asked.length === 0
         ? PROTOCOLS
@@ -33,12 +33,12 @@ export const tlsProtocols: ValueKind<readonly TlsProtocol[]> = {
   print: (value) => value.join(" "),
 };
 
-/** What lets a connection be read or forged by others. A leading `!` or `-` takes it out, which is always legal. */
+/** Insecure ciphers. Excluding one with a leading `!` or `-` is always allowed. */
 const UNSAFE_CIPHER = /^(?![!-]).*(NULL|ADH|AECDH|EXP|RC2|RC4|DES|MD5|SEED|IDEA|COMPLEMENTOF)/i;
 /** OpenSSL's levels 0 and 1 allow keys and digests that are broken or nearly so. */
 const LOW_SECURITY_LEVEL = /@SECLEVEL=[01]\b/i;
 
-/** Ciphers of TLS 1.2 in OpenSSL's words: `ECDHE+AESGCM:!AES256`. Empty for our own choice. */
+/** TLS 1.2 ciphers in OpenSSL syntax: `ECDHE+AESGCM:!AES256`. Empty selects the defaults. */
 export const cipherList: ValueKind<string> = {
   label: "OpenSSL cipher list",
   range: "",
@@ -74,7 +74,7 @@ const CIPHERSUITES: readonly string[] = [
   "TLS_AES_128_CCM_8_SHA256",
 ];
 
-/** Cipher suites of TLS 1.3 by their names. Empty for our own choice. */
+/** Names of TLS 1.3 cipher suites. Empty selects the defaults. */
 export const ciphersuiteList: ValueKind<string> = {
   label: "names of cipher suites",
   range: "",
@@ -89,7 +89,10 @@ export const ciphersuiteList: ValueKind<string> = {
   print: (value) => value,
 };
 
-/** A word is one rule, with its blanks; or several in one pair of quotes, when each part is a rule by itself. */
+/**
+ * A quoted word is split into several rules if each part is a rule. Otherwise it is one rule whose name contains
+ * spaces.
+ */
 function rulesIn(word: string): readonly string[] {
   const parts = word.split(/\s+/).filter((part) => part !== "");
   return parts.every((part) => /.=./.test(part)) ? parts : [word];
@@ -97,7 +100,7 @@ function rulesIn(word: string): readonly string[] {
 
 /** One rule of tls-auth-clients-user-map: a certificate's name, and the user that it stands for. */
 export interface CertificateUserRule {
-  /** The name, or with `isPrefix` what it begins with. */
+  /** The full name, or its prefix if `isPrefix` is set. */
   readonly name: string;
   readonly isPrefix: boolean;
   readonly user: string;
@@ -106,8 +109,8 @@ export interface CertificateUserRule {
 const USER_RULES_MAX = 64;
 
 /**
- * `name=user` and `prefix*=user`, first fit. The last `=` parts them: names may hold some themselves, users may not here. A
- * rule with a blank in the name stands in quotes.
+ * `name=user` and `prefix*=user` rules; the first match wins. The last `=` is the separator, because names may contain
+ * others. A rule with a space in the name must be quoted.
  */
 export const certificateUserMap: ValueKind<readonly CertificateUserRule[]> = {
   label: 'rules (`name=user prefix*=user "Full Name=user"`)',
@@ -130,7 +133,6 @@ export const certificateUserMap: ValueKind<readonly CertificateUserRule[]> = {
       if (star >= 0 && star < pattern.length - 1) {
         return refuse(`"${word}": * is only allowed at the end of the name`);
       }
-      // Every certificate of the authority would be that user.
       if (pattern === "*") return refuse(`"${word}" would map every certificate to ${user}`);
       const name = star < 0 ? pattern : pattern.slice(0, -1);
       rules.push({ name, isPrefix: star >= 0, user });
@@ -144,7 +146,7 @@ export const certificateUserMap: ValueKind<readonly CertificateUserRule[]> = {
 const WARNINGS_MAX = 8;
 const WARNING_DAYS_MAX = 3650;
 
-/** Days before an end, largest first. */
+/** Days before expiry, in descending order. */
 export const dayList: ValueKind<readonly number[]> = {
   label: "numbers of days (`30 7 1`)",
   range: `at most ${WARNINGS_MAX}, each 1 to ${WARNING_DAYS_MAX}; empty for none`,
@@ -165,7 +167,7 @@ export const dayList: ValueKind<readonly number[]> = {
 
 const PATTERNS_MAX = 16;
 
-/** Patterns of DNS or URI names; which of them is meant shows in `://`. */
+/** DNS or URI name patterns. A URI pattern contains `://`. */
 export const sanPatterns: ValueKind<readonly string[]> = {
   label: "patterns",
   range: `at most ${PATTERNS_MAX}`,
@@ -173,7 +175,7 @@ export const sanPatterns: ValueKind<readonly string[]> = {
   parse(value) {
     const patterns = words(value);
     if (patterns.length > PATTERNS_MAX) return refuse(`at most ${PATTERNS_MAX} patterns`);
-    // A pattern of nothing but stars would let every certificate of the authority in.
+    // A pattern of only wildcards would admit every certificate from the CA.
     const open = patterns.find(
       (pattern) => !/[A-Za-z0-9]/.test(pattern.replace(/^[a-z]+:\/\//, "")),
     );
@@ -187,7 +189,7 @@ export const sanPatterns: ValueKind<readonly string[]> = {
   print: (value) => value.join(" "),
 };
 
-/** `node-*.example.org` would match nothing, ever. */
+/** A pattern such as `node-*.example.org` would never match. */
 function hasPartialStar(pattern: string): boolean {
   const at = pattern.indexOf("://");
   const [host = "", ...segments] = at < 0 ? [pattern] : pattern.slice(at + 3).split("/");

@@ -1,14 +1,14 @@
 /**
- * The kinds of values a setting can have: how each is read from text and written back. The words of a refusal are
- * those of Redis 7.0 where Redis has the kind, because CONFIG SET passes them on to clients.
+ * The general value kinds, which parse and print the values of settings. Errors use the wording of Redis 7.0 where it
+ * has the kind, because CONFIG SET returns them to clients.
  */
 import { KeyEvent, printEventClasses, readEventClasses } from "../../engine/commands/key-event.ts";
 
-/** Visible ASCII; a blank may stand inside. */
+/** Visible ASCII, with inner spaces allowed. */
 const TOKEN = /^[!-~](?:[ -~]*[!-~])?$/;
 const IN_QUOTES = /^(["']).*\1$/s;
 const CONTROL = /\p{Cc}/u;
-/** `$HOME/data` and `${DATA}`: nobody replaces them here, and they would become names of directories. */
+/** `$HOME/data` and `${DATA}` are not expanded, and would become literal directory names. */
 const VARIABLE = /(?:^|\/)\$(?:[A-Za-z_]\w*|\{[^}/]*\}|\([^)/]*\))(?=\/|$)/;
 const PERCENTILES_MAX = 16;
 
@@ -17,21 +17,21 @@ export type Parsed<T> =
   | { readonly ok: false; readonly problem: string };
 
 export interface ValueKind<T> {
-  /** What the value is, for the documentation: "bytes (64mb)". */
+  /** The type as the documentation shows it: "bytes (64mb)". */
   readonly label: string;
-  /** Legal values in words; empty when every text is legal. */
+  /** The valid values in words, or empty if any text is valid. */
   readonly range: string;
-  /** A directive of this kind takes several words in a file, joined by a blank. */
+  /** In a file, the directive takes several words, which are joined with spaces. */
   readonly manyWords: boolean;
-  /** Words may hold blanks: those that do are in quotes in the text, as in a file. */
+  /** Words that contain spaces stay quoted in the joined text. */
   readonly quotesWords?: true;
-  /** Each line of a file, and each stronger source, adds to what was said before. */
+  /** Further lines and sources are appended to the earlier value instead of replacing it. */
   readonly addsUp?: true;
-  /** Names a file or a directory: see place-paths.ts. */
+  /** The value is a file or directory, which place-paths.ts resolves. */
   readonly isPath?: true;
   parse(text: string): Parsed<T>;
   print(value: T): string;
-  /** How a file says it, a line each; as it is printed when left out. */
+  /** The lines that CONFIG REWRITE writes. Defaults to the result of `print`. */
   fileLines?(value: T): readonly string[];
 }
 
@@ -54,7 +54,6 @@ function inRange(value: number, range: Range): Parsed<number> {
     : refuse(`argument must be between ${range.min} and ${range.max} inclusive`);
 }
 
-/** A whole number in decimal digits. */
 export function integer(range: Range): ValueKind<number> {
   return {
     label: "number",
@@ -72,10 +71,10 @@ export function integer(range: Range): ValueKind<number> {
 
 const LONG_MAX = 9223372036854775807n;
 
-/** How many of something: up to 2^63-1 as in Redis. What is beyond the exact numbers here is as good as no limit. */
+/** A count of up to 2^63-1, as in Redis. Values are clamped to MAX_SAFE_INTEGER, which is unlimited in practice. */
 export const count: ValueKind<number> = countFrom(0n);
 
-/** The same, or -1 for never. */
+/** A count, or -1 for off. */
 export const countOrOff: ValueKind<number> = countFrom(-1n);
 
 function countFrom(min: bigint): ValueKind<number> {
@@ -106,7 +105,7 @@ const BYTES_PER_UNIT: ReadonlyMap<string, number> = new Map([
   ["gb", 1024 ** 3],
 ]);
 
-/** Reads an amount of memory as Redis does (`64mb` is binary, `64m` decimal); null when it is none. */
+/** Parses a size as Redis does (`64mb` is binary, `64m` decimal). Returns null if it is invalid. */
 export function parseBytes(text: string): number | null {
   const match = /^(\d{1,20})([a-z]*)$/i.exec(text);
   const factor = BYTES_PER_UNIT.get(match?.[2]?.toLowerCase() ?? "?");
@@ -162,7 +161,7 @@ export const yesNoAuto: ValueKind<boolean | "auto"> = {
   print: (value) => (value === "auto" ? value : yesNo.print(value)),
 };
 
-/** One of some words; `aliases` are further spellings that mean one of them. */
+/** One of `words`. `aliases` maps further spellings to them. */
 export function choice<T extends string>(
   words: readonly T[],
   aliases: Readonly<Record<string, T>> = {},
@@ -194,7 +193,7 @@ export const permissions: ValueKind<number> = {
   parse(text) {
     if (!/^[0-7]{1,6}$/.test(text)) return refuse("argument couldn't be parsed into an integer");
     const value = Number.parseInt(text, 8);
-    // Redis then leaves it to the umask, and means anything but a socket for nobody.
+    // In Redis, 0 leaves the mode to the umask. It does not mean an inaccessible socket.
     if (value === 0) return accept(PERMISSIONS_DEFAULT);
     return value <= PERMISSIONS_MAX
       ? accept(value)
@@ -203,7 +202,7 @@ export const permissions: ValueKind<number> = {
   print: (value) => value.toString(8),
 };
 
-/** A password: any text at all, byte for byte as it was given. */
+/** Any text, unchanged. */
 export const password: ValueKind<string> = {
   label: "text",
   range: "",
@@ -224,7 +223,7 @@ export const eventClasses: ValueKind<number> = {
       : accept(classes);
   },
   print: printEventClasses,
-  // What is printed may leave an `n` out.
+  // `printEventClasses` may omit the `n`, which the file must keep.
   fileLines: (value) => [
     printEventClasses(value & ~KeyEvent.New) + ((value & KeyEvent.New) === 0 ? "" : "n"),
   ],
@@ -248,10 +247,7 @@ export const percentiles: ValueKind<readonly number[]> = {
   print: (value) => value.join(" "),
 };
 
-/**
- * The kind of values that name a file or a directory.
- * Null when empty. What it is relative to, and what `~` stands for, is said by place-paths.ts.
- */
+/** A file or directory; null when empty. place-paths.ts resolves relative paths and `~`. */
 export const path: ValueKind<string | null> = {
   label: "path",
   range: "",
@@ -271,13 +267,10 @@ export const path: ValueKind<string | null> = {
   print: (value) => value ?? "",
 };
 
-/**
- * A bearer token: what the header `Authorization: Bearer ...` of HTTP can carry.
- * Of a token; the headers of a request together have 8 KiB.
- */
+/** A token must fit in the request headers, which are limited to 8 KiB in total. */
 const TOKEN_CHARACTERS_MAX = 1024;
 
-/** What was given is in no refusal. Empty for none. */
+/** A value for `Authorization: Bearer`, or empty for none. Errors never quote it. */
 export const bearerToken: ValueKind<string> = {
   label: "text",
   range: `visible ASCII, at most ${TOKEN_CHARACTERS_MAX} characters`,

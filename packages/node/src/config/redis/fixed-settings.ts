@@ -1,16 +1,16 @@
 /**
- * Settings of Redis that tools ask for or that stand in every redis.conf, and whose answer is always the same here.
- * CONFIG SET refuses another value with the reason. In a file it is passed over and told, as most of these are promises
- * that are kept here in any case; where a node would be something else than it was told to be, the start is refused.
+ * Redis settings that tools query or that every redis.conf contains, and that have a fixed value in Ferrite. CONFIG SET
+ * rejects another value. In a file, another value causes a warning, or fails the start if the node would otherwise take
+ * a different role than the file describes.
  */
 export interface FixedSetting {
   readonly name: string;
   readonly value: string;
-  /** CONFIG SET of this one is refused even in Redis. */
+  /** Redis rejects CONFIG SET of this setting too. */
   readonly immutable: boolean;
-  /** Another value stops the start. */
+  /** Another value fails the start. */
   readonly isRequired: boolean;
-  /** Why it is so, as an answer to someone who wants another value. */
+  /** The explanation shown to a user who sets another value. */
   readonly reason: string;
 }
 
@@ -50,7 +50,7 @@ export function fixedSetting(name: string): FixedSetting | undefined {
   return BY_NAME.get(name.toLowerCase());
 }
 
-/** `value`, with quotes when there is nothing to be seen. */
+/** Shows an empty value as `""`. */
 export function shownFixed({ value }: FixedSetting): string {
   return value === "" ? '""' : value;
 }

@@ -1,19 +1,16 @@
-/**
- * Directives of Redis (7.0 to 8.6) and Valkey (8 to 9.1) that mean nothing here, whatever their value: a file may hold them. With them the
- * setting that does their job, where there is one.
- */
+/** Directives of Redis (7.0 to 8.6) and Valkey (8 to 9.1) that a file may contain but that have no effect in Ferrite. */
 
-/** Null: nothing here corresponds to it. */
+/** The equivalent Ferrite setting, or null if there is none. */
 type Instead = string | null;
 
 const IDLE_GROUPS: readonly (readonly [Instead, string])[] = [
-  // How Redis keeps its data on disk.
+  // Persistence.
   [null, "rdbcompression rdbchecksum dbfilename rdb-del-sync-files rdb-save-incremental-fsync"],
   [null, "appendfilename appenddirname auto-aof-rewrite-percentage auto-aof-rewrite-min-size"],
   [null, "aof-load-truncated aof-use-rdb-preamble aof-timestamp-enabled aof-disable-auto-gc"],
   [null, "aof-rewrite-incremental-fsync sanitize-dump-payload rdb-key-save-delay key-load-delay"],
   [null, "loading-process-events-interval-bytes aof-load-corrupt-tail-max-size rdb-version-check"],
-  // How its servers copy from each other.
+  // Replication.
   [null, "repl-diskless-sync repl-diskless-sync-delay repl-diskless-sync-max-replicas"],
   [null, "repl-diskless-load repl-disable-tcp-nodelay repl-ping-replica-period"],
   [null, "repl-ping-slave-period repl-timeout repl-backlog-ttl replica-read-only slave-read-only"],
@@ -55,7 +52,7 @@ const IDLE_GROUPS: readonly (readonly [Instead, string])[] = [
   [null, "lazyfree-lazy-expire lazyfree-lazy-server-del lazyfree-lazy-user-del"],
   [null, "lazyfree-lazy-user-flush active-expire-effort"],
   ["client-output-buffer-limit", "maxmemory-clients"],
-  // The process and its machine.
+  // Process and operating system.
   [null, "always-show-logo set-proc-title proc-title-template pidfile hz dynamic-hz io-threads"],
   [null, "io-threads-do-reads server_cpulist bio_cpulist aof_rewrite_cpulist bgsave_cpulist"],
   [null, "oom-score-adj oom-score-adj-values disable-thp ignore-warnings crash-log-enabled"],
@@ -68,7 +65,7 @@ const IDLE_GROUPS: readonly (readonly [Instead, string])[] = [
   // Connections.
   [null, "tcp-backlog bind-source-addr socket-mark-id max-new-connections-per-cycle"],
   [null, "max-new-tls-connections-per-cycle tls-session-cache-size tls-dh-params-file"],
-  // Commands that are not here, or not to be had at all.
+  // ACLs, scripts, modules and the command log.
   [null, "acl-pubsub-default"],
   [null, "lua-replicate-commands enable-protected-configs"],
   [null, "enable-module-command"],
@@ -78,7 +75,7 @@ const IDLE_GROUPS: readonly (readonly [Instead, string])[] = [
   [null, "commandlog-reply-larger-than commandlog-large-reply-max-len"],
 ];
 
-/** By name, the setting that does the job. */
+/** Maps each directive to its equivalent setting. */
 export const IDLE_DIRECTIVES: ReadonlyMap<string, Instead> = new Map(
   IDLE_GROUPS.flatMap(([instead, names]) => names.split(" ").map((name) => [name, instead])),
 );

@@ -1,6 +1,6 @@
 /**
- * What a redis.conf says that is no setting here. Nothing of it is passed over without a word: what means nothing is named
- * once, and what would leave a node less safe than its file says stops the start.
+ * Handles redis.conf directives that are not Ferrite settings. None is ignored silently: those without effect are
+ * logged once, and those that would leave the node less safe than the file says fail the start.
  */
 import { FIXED_SETTINGS, fixedSetting, shownFixed, type FixedSetting } from "./fixed-settings.ts";
 import { IDLE_DIRECTIVES } from "./idle-directives.ts";
@@ -11,10 +11,10 @@ export interface RedisDirective {
   readonly source: string;
 }
 
-/** The name is that of the setting which the refusal is about; null when it is about none of ours. */
+/** `name` is the setting concerned, or null if Ferrite has no such setting. */
 type Refusal = { readonly refusal: string; readonly name: string | null };
 
-/** Why these can not be passed over, and what to do. */
+/** Directives that cannot be ignored, with advice. */
 const REFUSED_DIRECTIVES: ReadonlyMap<string, string> = new Map([
   ["loadmodule", "Ferrite cannot load modules; remove the line if nothing depends on it"],
   [
@@ -57,12 +57,11 @@ export class RedisLeftovers {
     return "taken";
   }
 
-  /** All that are known here. */
   names(): readonly string[] {
     return REDIS_DIRECTIVES;
   }
 
-  /** One sentence for each that is otherwise here, and one for all that mean nothing. */
+  /** One warning for each overridden fixed setting, and one for all ignored directives. */
   warnings(): readonly string[] {
     const otherwise = [...this.#otherwise].map(
       ([fixed, source]) => `${source}: ${fixed.name} stays ${shownFixed(fixed)}: ${fixed.reason}`,
@@ -81,7 +80,7 @@ export class RedisLeftovers {
   #takeFixed(fixed: FixedSetting, { words, source }: RedisDirective): "taken" | Refusal {
     const value = words.join(" ").trim().toLowerCase();
     if (value === fixed.value) return "taken";
-    // The only one of several words: a flag could have taken the name of a file behind them for one more.
+    // Only `save` takes several words, so as a flag it could have swallowed a following file name.
     if (fixed.name === "save" && !/^\d+(?: \d+)+$/.test(value)) {
       return { refusal: "save: takes pairs of numbers (seconds and changes)", name: null };
     }

@@ -1,4 +1,4 @@
-/** The settings that the cluster agrees on (engine/commands/agreed-settings.ts). */
+/** The cluster-wide settings (engine/commands/agreed-settings.ts). */
 import {
   agreedName,
   defaultAgreedSettings,
@@ -13,7 +13,7 @@ import { bytes, choice, count, integer, type ValueKind } from "../kinds/value-ki
 import type { Setting, SettingTable } from "./setting.ts";
 
 const INT_MAX = 2147483647;
-/** Less would end scripts of a few lines. */
+/** A lower limit would abort even short scripts. */
 const SCRIPT_STEPS_MIN = 1000;
 const anyBytes = bytes({ min: 0, max: Number.MAX_SAFE_INTEGER });
 

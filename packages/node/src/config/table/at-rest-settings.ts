@@ -130,7 +130,7 @@ export const AT_REST_SETTINGS: SettingTable<AtRestConfig> = {
   },
 };
 
-/** Those that say where the key-encryption key is. */
+/** The settings that locate the key-encryption key. */
 export const AT_REST_SOURCE_FIELDS: readonly (keyof AtRestConfig)[] = [
   "atRestKeyFile",
   "atRestKey",
@@ -142,7 +142,7 @@ export const AT_REST_SOURCE_FIELDS: readonly (keyof AtRestConfig)[] = [
 
 type Report = (field: keyof AtRestConfig, text: string) => void;
 
-/** Exactly one place for the key, and all that the place needs. */
+/** Requires exactly one key source, with all the settings that it needs. */
 export function checkAtRest(config: AtRestConfig, report: Report): void {
   const sources = SOURCES.filter(([, isSet]) => isSet(config)).map(([field]) => field);
   const names = SOURCES.map(([field]) => AT_REST_SETTINGS[field].name);
@@ -180,7 +180,6 @@ function checkVault(config: AtRestConfig, report: Report): void {
   }
 }
 
-/** What is legal and probably not meant. */
 export function atRestWarnings(config: AtRestConfig): string[] {
   const hasKey = SOURCES.some(([, isSet]) => isSet(config));
   if (config.atRestEncryption || !hasKey) return [];

@@ -1,4 +1,4 @@
-/** The settings of the audit trail. */
+/** The settings of the audit log. */
 import { webUrl } from "../kinds/network-kinds.ts";
 import type { SettingTable } from "./setting.ts";
 import { path, bytes, choice, integer, password, yesNo } from "../kinds/value-kinds.ts";

@@ -1,4 +1,4 @@
-/** The settings of the port for clients and of what a client may take. */
+/** The settings of the client port, client limits, memory and notifications. */
 import { ANNOUNCED_VERSIONS, REDIS_VERSION } from "../../engine/commands/redis-version.ts";
 import { bindAddresses, hostPort, listenPort, type BindAddress } from "../kinds/network-kinds.ts";
 import { outputBufferLimits, type OutputBufferLimits } from "../kinds/output-buffer-kind.ts";
@@ -9,7 +9,7 @@ const MEBIBYTE = 1024 ** 2;
 const GIBIBYTE = 1024 ** 3;
 const INT_MAX = 2147483647;
 const SECONDS_MAX = INT_MAX;
-/** Redis takes more, and says itself that 10 come close to the truth. */
+/** Redis allows more, but documents that 10 samples are close to exact. */
 const SAMPLES_MAX = 64;
 
 export interface ClientConfig {

@@ -1,4 +1,4 @@
-/** The settings of the cluster: who its members are, how they reach each other and who leads. */
+/** The settings of peers, membership and leader election. */
 import { PRIORITY_DEFAULT, PRIORITY_MAX } from "../../engine/membership/limits.ts";
 import { hostPort, optionalListenAddress, derivedPort, peerList } from "../kinds/network-kinds.ts";
 import { bytes, choice, integer, password } from "../kinds/value-kinds.ts";
@@ -8,7 +8,7 @@ const HOUR_MS = 3_600_000;
 const MEBIBYTE = 1024 ** 2;
 const GIBIBYTE = 1024 ** 3;
 
-/** The largest frame overhead of one write that travels between nodes: headers of batch, entry and frame. */
+/** An upper bound for the batch, entry and frame headers around one write between nodes. */
 export const PEER_FRAME_OVERHEAD_BYTES: number = 1024 ** 2;
 
 export interface ClusterConfig {

@@ -1,4 +1,4 @@
-/** The settings by which the members of a cluster find each other and are let in. */
+/** The settings of discovery, joining and gossip. */
 import { dnsServers, expectedMembers, joinToken, seedList } from "../kinds/discovery-kinds.ts";
 import { path } from "../kinds/value-kinds.ts";
 import type { SettingTable } from "./setting.ts";

@@ -1,4 +1,4 @@
-/** The settings of TLS between nodes. What is left out is that of clients: tls-files.ts. */
+/** The settings of TLS between nodes. Unset files fall back to those for clients; see tls-files.ts. */
 import { path } from "../kinds/value-kinds.ts";
 import { sanPatterns } from "../kinds/tls-kinds.ts";
 import type { SettingTable } from "./setting.ts";

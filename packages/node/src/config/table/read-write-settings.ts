@@ -1,4 +1,4 @@
-/** The settings of reads and writes: what a client may rely on. */
+/** The settings of read consistency, leases and write limits. */
 import {
   CONSISTENCY_LEVELS,
   READ_BOUND_MS_MAX,

@@ -1,4 +1,4 @@
-/** The settings about who is let in. */
+/** The settings of authentication, ACLs and HTTP tokens. */
 import { DEFAULT_ITERATIONS } from "@ferrite/acl";
 import type { SettingTable } from "./setting.ts";
 import { path, integer, permissions, choice, yesNo, bearerToken } from "../kinds/value-kinds.ts";
@@ -223,10 +223,9 @@ export const SECURITY_SETTINGS: SettingTable<SecurityConfig> = {
   },
 };
 
-/** Fewer can be guessed when they are words. */
+/** A shorter token made of words could be guessed. */
 const TOKEN_CHARACTERS_MIN = 16;
 
-/** What is legal and probably not meant. */
 export function tokenWarnings({ authToken }: Pick<SecurityConfig, "authToken">): string[] {
   if (authToken === "" || authToken.length >= TOKEN_CHARACTERS_MIN) return [];
   return [

@@ -1,4 +1,4 @@
-/** What is known of one setting, whatever its kind. */
+/** The description of one setting in the table. */
 import type { ValueKind } from "../kinds/value-kinds.ts";
 
 export type SettingGroup =
@@ -17,17 +17,17 @@ export interface Setting<T> {
   readonly name: string;
   readonly group: SettingGroup;
   readonly kind: ValueKind<T>;
-  /** As it would stand in a file. */
+  /** The default as it would be written in a file. */
   readonly defaultText: string;
-  /** What the default means when its text does not say it. */
+  /** Explains a default whose text is not self-explanatory. */
   readonly defaultMeaning?: string;
   /** Sentences for the documentation and `--help`; the first one alone is the short help. */
   readonly about: string;
-  /** CONFIG SET changes it while the node runs. Only where every part that reads it reads it anew. */
+  /** CONFIG SET can change it. Set this only if every component that uses the value picks up changes. */
   readonly live?: true;
   /** Never shown: not by CONFIG GET, not in logs, not in errors. */
   readonly secret?: true;
-  /** Listed by `ferrite start --help`; the others are reached by their flag all the same. */
+  /** Listed by `ferrite start --help`. Unlisted settings have flags too. */
   readonly common?: true;
   /** A newer name that works wherever `name` does, and that the manual shows. `name` stays for existing programs. */
   readonly preferredName?: string;

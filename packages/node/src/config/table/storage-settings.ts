@@ -1,4 +1,4 @@
-/** The settings of what is on disk. */
+/** The settings of the Raft log and snapshots. */
 import { bytes, yesNo } from "../kinds/value-kinds.ts";
 import type { SettingTable } from "./setting.ts";
 

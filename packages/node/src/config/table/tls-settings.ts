@@ -1,4 +1,4 @@
-/** The settings of TLS for clients and HTTP. What they mean together: tls-files.ts. */
+/** The settings of TLS for clients and HTTP. tls-files.ts selects the files for each port. */
 import { optionalBindAddresses, listenPort, type BindAddress } from "../kinds/network-kinds.ts";
 import type { SettingTable } from "./setting.ts";
 import {
@@ -15,7 +15,7 @@ import { path, choice, integer, yesNo } from "../kinds/value-kinds.ts";
 const DAY_SECONDS = 86_400;
 const MINUTE_MS = 60_000;
 
-/** The name in a client's certificate that is its user. */
+/** The field of a client certificate that names its user. */
 export type CertificateUserField = "off" | "CN" | "SAN-URI" | "SAN-DNS" | "SAN-EMAIL";
 
 export interface ClientTlsConfig {

@@ -1,4 +1,4 @@
-/** The certificates of a node: those that a running one uses, and those in the files of one that does not run. */
+/** Checks the certificates that a running node uses, or those in the files of a stopped node. */
 import { endsSoon, NOTICE_DAYS, type Validity } from "../../platform/tls/end-notice.ts";
 import { inspectCredentials } from "../../platform/tls/inspect.ts";
 import type { CredentialHealth, CredentialUse } from "../../platform/tls/live-credentials.ts";
@@ -68,7 +68,7 @@ function healthChecks(health: CredentialHealth, nowMs: number): readonly CheckRe
     certificateDaysLeft(authorityUntilMs, nowMs) < NOTICE_DAYS
   ) {
     const subject = `a CA for ${use}`;
-    // They live long.
+    // A start of 0 makes the CA count as long-lived, so it gets the full notice period.
     const validity = { validFromMs: 0, validUntilMs: authorityUntilMs };
     results.push(ageCheck(check, { subject, certFile, ...validity, nowMs }));
   }
@@ -99,7 +99,7 @@ function ageCheck(
   });
 }
 
-/** As the start of the node will look at them, and as others will when they meet it. */
+/** Validates the files as startup would, and as other nodes would in a handshake. */
 async function fileChecks(
   use: CredentialUse,
   files: TlsFiles,

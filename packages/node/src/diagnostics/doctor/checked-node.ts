@@ -1,4 +1,4 @@
-/** What the checks look at: a node that runs, or the settings of one that does not. */
+/** The input of the checks: a node's configuration and, if it is running, its state. */
 import type { UserTable } from "@ferrite/acl";
 import type { CredentialHealth } from "../../platform/tls/live-credentials.ts";
 import type { AtRestView } from "../../engine/commands/views/at-rest-view.ts";
@@ -11,11 +11,10 @@ import { originOfAddress } from "../../security/authentication/client-origin.ts"
 
 export interface CheckedNode {
   readonly config: NodeConfig;
-  /** Null: it does not run. */
+  /** Null if the node is not running. */
   readonly live: LiveNode | null;
 }
 
-/** What only a running node knows. */
 export interface LiveNode {
   readonly users: UserTable;
   readonly atRest: AtRestView;
@@ -24,24 +23,24 @@ export interface LiveNode {
   readonly certificates: readonly CredentialHealth[];
   /** Bytes of keys and values. */
   readonly usedBytes: number;
-  /** Of the whole process. */
+  /** The resident memory of the process. */
   readonly residentBytes: number;
-  /** By what the wall clock was set since the start. */
+  /** The sum of wall clock jumps since startup. */
   readonly clockStepMs: number;
-  /** The cluster's time less the wall clock. */
+  /** Cluster time minus the wall clock. */
   readonly clockOffsetMs: number;
   /** The cluster's default-read-consistency. */
   readonly defaultConsistency: string;
   /** On the leader, the members whose read lease is suspended. */
   readonly suspendedHolders: readonly string[];
-  /** Why answers of language models are not searched by meaning; null: they are. */
+  /** Why the semantic cache cannot search by similarity, or null. */
   readonly answersRefusal: string | null;
   /** How many Redis Sentinel processes monitor the node. */
   readonly externalSentinels: number;
   readonly nowMs: number;
 }
 
-/** What to type to give a setting this value: at once where that can be done, else for the next start. */
+/** The shell command that sets a value: CONFIG SET if possible, otherwise a flag or a line for the file. */
 export function toSet(node: CheckedNode, field: SettingField, value: string): string {
   const { name, live } = SETTINGS[field];
   const { origin } = node.config;
@@ -54,19 +53,19 @@ export function toSet(node: CheckedNode, field: SettingField, value: string): st
     : `echo ${shellWord(`${name} ${value}`)} >> ${shellWord(file)}   # then restart the node`;
 }
 
-/** As far as it is known from here: who needs a password or TLS adds what belongs to it. */
+/** Omits password and TLS options, which the user must add. */
 export function redisCli({ clientAnnounce, port }: NodeConfig): string {
   const address = parseHostPort(clientAnnounce);
   const host = address === null || address.host === "127.0.0.1" ? "" : ` -h ${address.host}`;
   return `redis-cli${host} -p ${port ?? address?.port ?? 6379}`;
 }
 
-/** What can be pasted into a shell. */
+/** Quotes a word for the shell if necessary. */
 export function shellWord(text: string): string {
   return /^[\w./:=,@+-]+$/.test(text) ? text : `'${text.replaceAll("'", `'\\''`)}'`;
 }
 
-/** Whether a setting names this machine and no other can come that way. */
+/** Whether the host is a loopback address, which other machines cannot reach. */
 export function isThisMachine(host: string): boolean {
   return host === "localhost" || originOfAddress(host) === "loopback";
 }

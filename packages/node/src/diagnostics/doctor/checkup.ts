@@ -1,4 +1,4 @@
-/** All checks of one node, in the order in which they are told. */
+/** Runs all checks of one node. Results are reported in the order of the groups. */
 import type {
   CheckResult,
   CheckupScope,
@@ -28,10 +28,10 @@ const HEALTH: Readonly<Record<string, Group>> = {
 
 const SECURITY: Readonly<Record<string, Group>> = { security: securityChecks };
 
-/** A disk or a name server can keep a call for ever. */
+/** A call to a disk or a DNS server may never return. */
 const GROUP_TIMEOUT_MS = 10_000;
 
-/** A check that fails itself is told as one that could not be made, and keeps none of the others from being made. */
+/** A group that throws or times out is reported as unknown, and does not affect the others. */
 export async function checkNode(
   node: CheckedNode,
   scope: CheckupScope,
@@ -54,11 +54,11 @@ function tooLate(name: string): Promise<readonly CheckResult[]> {
   });
 }
 
-/** What a running node offers with FERRITE.DOCTOR. */
+/** Implements FERRITE.DOCTOR. */
 export class NodeCheckup implements CheckupView {
   readonly #config: () => NodeConfig;
   readonly #live: () => LiveNode;
-  /** Who asks while the same is looked for gets that answer: many who ask are no load for the disk. */
+  /** Concurrent requests for one scope share a run, so they add no load to the disk. */
   readonly #underWay = new Map<CheckupScope, Promise<readonly CheckResult[]>>();
 
   constructor(config: () => NodeConfig, live: () => LiveNode) {

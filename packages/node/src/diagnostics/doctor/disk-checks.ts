@@ -1,4 +1,4 @@
-/** The disk under the data directory: how soon it has what is written, and how much room it has left. */
+/** Checks the sync latency, free space and corruption of the data directory's disk. */
 import { dirname } from "node:path";
 import type { CheckResult } from "../../engine/commands/views/checkup-view.ts";
 import { diskSpace } from "../../platform/os/disk-space.ts";
@@ -7,7 +7,7 @@ import { isThere } from "../../platform/files/index.ts";
 import { shellWord, type CheckedNode } from "./checked-node.ts";
 import { error, good, sizeText, timeText, unknown, warning } from "./results.ts";
 
-/** Every write waits for one sync at least; disks made for it need a tenth of this. */
+/** Every write waits for at least one sync. Suitable disks take a tenth of this time. */
 export const SYNC_MS_MAX = 20;
 const LATENCY = "disk-latency";
 const ROOM = "disk-room";
@@ -22,7 +22,7 @@ export async function diskChecks(node: CheckedNode): Promise<readonly CheckResul
   ];
 }
 
-/** A node that was never started has no directory yet: the disk is that of the folder it will be made in. */
+/** The nearest existing ancestor, because a node that has never started has no data directory yet. */
 function existingPart(directory: string): string {
   const parent = dirname(directory);
   return isThere(directory) || parent === directory ? directory : existingPart(parent);
@@ -33,7 +33,7 @@ async function latencyCheck(node: CheckedNode, directory: string): Promise<Check
   const stallMs = diskStallTimeoutMs > 0 ? diskStallTimeoutMs : electionTimeoutMs;
   const who = "iostat -x 1 5   # shows other load on the disk; dmesg shows disk errors";
   const stalledMs = node.live?.disk.stalledMs ?? null;
-  // One more write would only wait behind the others.
+  // On a stalled disk, a test write would only queue behind the others.
   const trial = stalledMs === null ? await tryDisk(directory) : null;
   if (trial === "ENOSPC" || trial === "EDQUOT") {
     return unknown(
@@ -68,7 +68,7 @@ async function latencyCheck(node: CheckedNode, directory: string): Promise<Check
     const cause =
       `a leader transfers leadership when a disk write takes ${timeText(stallMs)}, and clients ` +
       "wait during the transfer";
-    // One of them can be bad luck.
+    // A single slow sync may be an outlier.
     const found = { symptom: seen, cause, command: who };
     return medianMs >= stallMs ? error(LATENCY, found) : warning(LATENCY, found);
   }
@@ -79,7 +79,7 @@ async function latencyCheck(node: CheckedNode, directory: string): Promise<Check
   return warning(LATENCY, { symptom: seen, cause, command: who });
 }
 
-/** A text: the code with which the system refuses a file there. */
+/** Returns the error code if the file cannot be written, and null on a timeout. */
 async function tryDisk(directory: string): Promise<SyncTrial | string | null> {
   try {
     return await trySync(directory);
@@ -113,7 +113,7 @@ async function roomCheck(node: CheckedNode, directory: string): Promise<CheckRes
       "rejects writes with NOSPACE";
     return error(ROOM, { symptom: seen, cause, command });
   }
-  // The next snapshot is written beside the one before.
+  // The previous snapshot stays on disk while the next one is written.
   const neededBytes = (node.live?.usedBytes ?? 0) + snapshotLogBytes + 4 * logSegmentBytes;
   if (freeBytes >= neededBytes) return good(ROOM, seen);
   const cause = `the next snapshot and the log can need ${sizeText(neededBytes)}`;

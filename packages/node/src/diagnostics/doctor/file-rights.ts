@@ -1,11 +1,11 @@
-/** Which files of a node others on its machine can reach, and as whom it runs. */
+/** Checks the permissions of a node's sensitive files, and the user that it runs as. */
 import { stat } from "node:fs/promises";
 import type { CheckResult } from "../../engine/commands/views/checkup-view.ts";
 import type { NodeConfig } from "../../config/node-config.ts";
 import { shellWord, type CheckedNode } from "./checked-node.ts";
 import { error, good, warning } from "./results.ts";
 
-/** Bits of group and others. */
+/** The permission bits of group and others. */
 const OTHERS = 0o077;
 
 const SECRET_PATHS = [
@@ -43,7 +43,7 @@ export async function fileRightChecks(node: CheckedNode): Promise<readonly Check
 
 function secretFiles(config: NodeConfig): readonly string[] {
   const { origin } = config;
-  // CONFIG REWRITE may have put it there since.
+  // With a password set, the file counts as secret even if it held none at startup.
   const rewritten = config.requirepass === "" ? null : (origin?.file ?? null);
   const files = [
     rewritten,
@@ -53,14 +53,14 @@ function secretFiles(config: NodeConfig): readonly string[] {
   return [...new Set(files.filter((path) => path !== null))];
 }
 
-/** What is not there, or closed to us, is told by other checks. */
+/** Other checks report missing or inaccessible files. */
 async function isReachable(path: string): Promise<boolean> {
   const found = await stat(path).catch(() => null);
   return found !== null && (found.mode & OTHERS) !== 0;
 }
 
 function userCheck({ live }: CheckedNode): readonly CheckResult[] {
-  // Whoever looks at a file of settings is not the node.
+  // Without a running node, this process is the CLI and its user is irrelevant.
   if (live === null) return [];
   const check = "process-user";
   if (process.getuid?.() !== 0) return [good(check, "the node does not run as root")];

@@ -1,4 +1,4 @@
-/** Looking for what is wrong with a node. Also for a program that only has the settings of one. */
+/** Entry point for the checks of `ferrite doctor`, which also work on a configuration alone. */
 export type { CheckResult, CheckState } from "../../engine/commands/views/checkup-view.ts";
 export { checkNode } from "./checkup.ts";
 export { error, good, sizeText, timeText, unknown, warning } from "./results.ts";

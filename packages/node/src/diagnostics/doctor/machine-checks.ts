@@ -1,4 +1,4 @@
-/** What the machine gives a node: memory, open files, a clock. */
+/** Checks the machine's memory, open file limit and clock. */
 import { getHeapStatistics } from "node:v8";
 import type { CheckResult } from "../../engine/commands/views/checkup-view.ts";
 import { memoryLimit, type MemoryLimit } from "../../platform/os/memory-limit.ts";
@@ -8,13 +8,13 @@ import { redisCli, toSet, type CheckedNode } from "./checked-node.ts";
 import { error, good, sizeText, timeText, unknown, warning } from "./results.ts";
 
 const MEBIBYTE = 1024 * 1024;
-/** Code, tables, connections and the heap's own slack of a node that is busy. */
+/** The overhead of a busy node: code, tables, connections and heap slack. */
 const PROCESS_BYTES = 256 * MEBIBYTE;
-/** From then on a node alone on its machine is told of memory. */
+/** Without `maxmemory` or a cgroup limit, warn when the data exceeds this share of memory. */
 const LARGE_SHARE = 0.5;
-/** From then on a node is told of it whatever maxmemory is. */
+/** Warn when the process exceeds this share of memory, whatever `maxmemory` is. */
 const NEARLY_ALL_SHARE = 0.9;
-/** With the holes between keys, a sixteenth at most, that stays below nearly all. */
+/** Stays below `NEARLY_ALL_SHARE` even with the keyspace's maximum fragmentation of a sixteenth. */
 const ADVISED_SHARE = 0.84;
 const CLOCK_STEP_MS_MAX = 500;
 
@@ -27,7 +27,7 @@ export function machineChecks(node: CheckedNode): readonly CheckResult[] {
   ];
 }
 
-/** `heapBytesMax`: what V8 may take for itself. */
+/** `heapBytesMax` is V8's heap limit. */
 export function memoryCheck(
   node: CheckedNode,
   limit: MemoryLimit,
@@ -79,7 +79,7 @@ export function memoryCheck(
   return warning(name, { symptom: seen, cause, command });
 }
 
-/** `max`, `count`: null where the system does not say. */
+/** `max` and `count` are null if the system does not report them. */
 export function openFilesCheck(
   node: CheckedNode,
   { max, count }: { readonly max: number | null; readonly count: number | null },
@@ -104,7 +104,7 @@ export function openFilesCheck(
   }
   const { maxClients, maxClientsReserved } = node.config;
   const neededFiles = maxClients + 2 * maxClientsReserved + OPEN_FILES_RESERVED;
-  // The start has lowered maxclients to what there is room for.
+  // If startup has lowered `maxclients` to fit the limit, the two numbers are equal.
   if (max > neededFiles) return good(name, seen);
   const cause = `the open file limit allows only ${maxClients} clients, regardless of maxclients`;
   return warning(name, { symptom: seen, cause, command });
@@ -129,7 +129,7 @@ function clockCheck({ live, config }: CheckedNode): CheckResult {
   });
 }
 
-/** Nothing to speak of where it is this node's. */
+/** Reports nothing if cluster time is close to this node's clock. */
 function clusterTimeChecks({ live }: CheckedNode): readonly CheckResult[] {
   const offsetMs = live?.clockOffsetMs ?? 0;
   if (Math.abs(offsetMs) <= CLOCK_OFFSET_MS_MAX) return [];

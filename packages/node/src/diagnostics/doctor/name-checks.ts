@@ -1,4 +1,4 @@
-/** Whether the names in the settings lead somewhere, asked as the node itself asks. */
+/** Checks that the host names in the settings resolve, with the resolvers that the node uses. */
 import { isIP } from "node:net";
 import type { CheckResult } from "../../engine/commands/views/checkup-view.ts";
 import { parseHostPort } from "../../config/host-port.ts";
@@ -8,7 +8,6 @@ import { shellWord, type CheckedNode } from "./checked-node.ts";
 import { error, good } from "./results.ts";
 
 const NAME = "names";
-/** A name server that says nothing for so long is as good as none. */
 const ANSWER_TIMEOUT_MS = 3000;
 
 interface NamedPlace {
@@ -64,7 +63,7 @@ function namesIn(config: NodeConfig): readonly NamedPlace[] {
   return places.filter((place, at) => places.findIndex(({ name }) => name === place.name) === at);
 }
 
-/** Null: it leads somewhere. */
+/** Returns null if the name resolves. */
 async function lookUp(
   { setting, name, kind }: NamedPlace,
   resolver: NameResolver,

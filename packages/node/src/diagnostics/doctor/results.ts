@@ -1,11 +1,11 @@
-/** Results of checks, made with few words. */
+/** Constructors and number formatting for check results. */
 import type { CheckResult } from "../../engine/commands/views/checkup-view.ts";
 
 export function good(check: string, symptom: string): CheckResult {
   return { check, state: "good", symptom, cause: null, command: null };
 }
 
-/** It could not be looked at, and why. */
+/** The check could not run, and `symptom` says why. */
 export function unknown(
   check: string,
   symptom: string,
@@ -14,7 +14,7 @@ export function unknown(
   return { check, state: "unknown", symptom, cause: null, command };
 }
 
-/** What only a person can look at. */
+/** An item that only an operator can verify. */
 export function manual(check: string, symptom: string, command: string | null = null): CheckResult {
   return { check, state: "manual", symptom, cause: null, command };
 }

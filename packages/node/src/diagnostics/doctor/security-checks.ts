@@ -1,4 +1,4 @@
-/** Holds a node against the list for production: each point that a machine can judge, and by name those that it can not. */
+/** Checks a node against the production security checklist, and lists the items that need manual review. */
 import type { CheckResult } from "../../engine/commands/views/checkup-view.ts";
 import type { NodeConfig } from "../../config/node-config.ts";
 import { peerTlsFiles } from "../../config/tls-files.ts";
@@ -33,7 +33,6 @@ export async function securityChecks(node: CheckedNode): Promise<readonly CheckR
   ];
 }
 
-/** What no program can see from here. */
 const MANUAL: readonly CheckResult[] = [
   manual(
     "firewall",
@@ -60,7 +59,7 @@ const MANUAL: readonly CheckResult[] = [
   ),
 ];
 
-/** Clients from other machines reach a port where nothing is encrypted. */
+/** A non-loopback address with a plaintext port, if there is one. */
 function plainAddress({ port, sentinelPort, bind }: NodeConfig): string | undefined {
   return (port ?? sentinelPort) === null
     ? undefined

@@ -1,4 +1,4 @@
-/** What a running node needs of others: keys for its disk, receivers of its trail. */
+/** Checks a node's services: encryption keys, audit sinks, the semantic cache, Sentinel, read consistency and leases. */
 import type { CheckResult } from "../../engine/commands/views/checkup-view.ts";
 import { redisCli, toSet, type CheckedNode } from "./checked-node.ts";
 import { error, good, manual, unknown, warning } from "./results.ts";
@@ -54,7 +54,7 @@ function sentinelChecks(node: CheckedNode): readonly CheckResult[] {
   ];
 }
 
-/** Most nodes have no answers: nothing is said of what is well. */
+/** Reports only failures, because most nodes do not use the semantic cache. */
 function answerChecks({ config, live }: CheckedNode): readonly CheckResult[] {
   const refusal = live?.answersRefusal ?? null;
   if (refusal === null) return [];

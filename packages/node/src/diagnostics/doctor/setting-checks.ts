@@ -1,4 +1,4 @@
-/** Settings that are good by themselves and work against each other. What can not be at all is refused by the start. */
+/** Finds valid settings that work badly together. Startup already rejects invalid combinations. */
 import type { CheckResult } from "../../engine/commands/views/checkup-view.ts";
 import { parseHostPort } from "../../config/host-port.ts";
 import { isThisMachine, redisCli, toSet, type CheckedNode } from "./checked-node.ts";
@@ -13,7 +13,7 @@ export function settingChecks(node: CheckedNode): readonly CheckResult[] {
   return [good(SETTINGS_CHECK, "no settings conflict")];
 }
 
-/** The longest that an election takes when nothing is in its way: a wait is drawn from [t, 2t). */
+/** The longest election timeout, which is drawn from [t, 2t). */
 function electionMs({ config }: CheckedNode): number {
   return 2 * config.electionTimeoutMs;
 }
@@ -58,7 +58,7 @@ function announceCheck(node: CheckedNode): Found | null {
   };
 }
 
-/** Somebody has opened the port and wonders why nobody gets in. */
+/** Explains why remote clients are rejected although the port is open. */
 function protectedCheck({ config, live }: CheckedNode): Found | null {
   const { bind, tlsBind, protectedMode } = config;
   const open = [...bind, ...tlsBind].find((address) => !isThisMachine(address));

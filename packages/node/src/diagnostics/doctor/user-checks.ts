@@ -1,13 +1,13 @@
-/** Who gets in, and as whom. */
+/** Checks the ACL users for missing passwords and excessive permissions. */
 import type { User } from "@ferrite/acl";
 import type { CheckResult } from "../../engine/commands/views/checkup-view.ts";
 import { redisCli, shellWord, type CheckedNode } from "./checked-node.ts";
 import { error, good, manual, unknown, warning } from "./results.ts";
 
-/** Names shown of a longer list. */
+/** Longer lists of names are truncated. */
 const NAMES_MAX = 10;
 
-/** `isOpen`: clients from other machines reach a port. */
+/** `isOpen` is true if remote clients can reach a port. */
 export function userChecks(node: CheckedNode, isOpen: boolean): readonly CheckResult[] {
   const { live } = node;
   if (live === null) {
@@ -87,7 +87,7 @@ function wideUsersCheck({ config }: CheckedNode, users: readonly User[]): CheckR
   return manual(check, text, `${redisCli(config)} acl list`);
 }
 
-/** Also who may only read all keys, or only write them. */
+/** Includes read-only and write-only access to all keys. */
 function isWide({ keys }: { readonly keys: string }): boolean {
   return keys.split(" ").some((rule) => /^(?:%[RW])?~\*+$/.test(rule));
 }

@@ -1,4 +1,4 @@
-/** The certificates of this node: when they end, and whether their files are good. No names. */
+/** Metrics of certificate expiry and reloads. They contain no certificate names. */
 import { Counter, Gauge, type Metric } from "prom-client";
 import { gaugeBy } from "./metric.ts";
 import type { CertificatesView } from "../../engine/commands/views/certificates-view.ts";
@@ -39,7 +39,7 @@ function expiryGauge(source: CertificatesView): Gauge {
   });
 }
 
-/** Of several authorities and lists the one that ends first: that is the one to do something about. */
+/** Of several CAs or revocation lists, only the first to expire is reported. */
 function endsOf(health: CredentialHealth): readonly (readonly [kind: string, untilMs: number])[] {
   const [authority] = health.authoritiesUntilMs;
   const [list] = health.listsUntilMs;
@@ -50,7 +50,7 @@ function endsOf(health: CredentialHealth): readonly (readonly [kind: string, unt
   ];
 }
 
-/** So that an alert can tell what is renewed every few days from what somebody has forgotten. */
+/** Lets an alert distinguish a short-lived, automatically renewed certificate from a forgotten one. */
 function lifetimeGauge(source: CertificatesView): Gauge {
   return new Gauge({
     name: "ferrite_certificate_lifetime_seconds",

@@ -1,7 +1,7 @@
 /**
- * How late the event loop comes to what is due. Node.js has a monitor for that, which wakes the process a hundred times a
- * second: that alone is more than all else an idle node does. So a timer of ours looks as often only while the loop is busy,
- * and seldom while it sleeps; a delay that begins then holds up the next look, and is found by it.
+ * Measures event loop delay. The monitor of Node.js wakes the process a hundred times a second, which costs more than
+ * everything else on an idle node. So this timer samples at that rate only while the loop is busy, and rarely
+ * otherwise. A long stall while idle still delays the next sample and is detected.
  */
 import { createHistogram, performance, type RecordableHistogram } from "node:perf_hooks";
 import { setImmediate } from "node:timers/promises";
@@ -11,13 +11,13 @@ import { gauge } from "./metric.ts";
 
 const BUSY_LOOK_MS = 10;
 const IDLE_LOOK_MS = 500;
-/** A loop that was at work for this part of the time since the last look is busy. */
+/** The loop counts as busy at this utilization since the last sample. */
 const BUSY_UTILIZATION_MIN = 0.1;
 
-/** prom-client has metrics of these names, which are made with that monitor. */
+/** These metrics replace those of prom-client, which use the Node.js monitor. */
 const LAG = "ferrite_nodejs_eventloop_lag";
 
-/** What is told of the delays since the last scrape, in seconds. */
+/** Statistics of the delays since the last scrape, in seconds. */
 const STATISTICS = [
   { name: "min", help: "The minimum recorded event loop delay." },
   { name: "max", help: "The maximum recorded event loop delay." },
@@ -30,7 +30,7 @@ const STATISTICS = [
 
 type Delays = Readonly<Record<(typeof STATISTICS)[number]["name"], number>>;
 
-/** Begins to look, for as long as the process lives. */
+/** Starts sampling for the lifetime of the process. */
 export function registerEventLoopMetrics(registry: Registry): void {
   const histogram = createHistogram();
   watch(histogram);
@@ -41,7 +41,7 @@ export function registerEventLoopMetrics(registry: Registry): void {
     help: "Lag of event loop in seconds.",
     registers: [],
     async collect() {
-      // The first of them in the registry: the others follow what it finds.
+      // This gauge is collected first, so it computes the statistics for the others.
       delays = delaysIn(histogram);
       histogram.reset();
       const askedAtMs = performance.now();
@@ -74,7 +74,7 @@ function watch(histogram: RecordableHistogram): void {
     setTimeout(look, delayMs).unref();
   };
   const look = (): void => {
-    // Nanoseconds, from 1. A timer may come a little early.
+    // The histogram takes nanoseconds of at least 1, and a timer may fire slightly early.
     histogram.record(Math.max(1, Math.round((performance.now() - dueAtMs) * 1e6)));
     const now = performance.eventLoopUtilization();
     const { utilization } = performance.eventLoopUtilization(now, before);

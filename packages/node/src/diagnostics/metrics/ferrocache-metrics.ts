@@ -1,6 +1,6 @@
 /**
- * The numbers of answers under the names that ferrocache has for them, so that its dashboards go on working. Without its labels for places:
- * these hold names of tenants, and everybody may ask for metrics.
+ * Semantic cache metrics under ferrocache's names, so that its dashboards keep working. Its namespace labels are
+ * omitted, because they contain tenant names and metrics need no authentication.
  */
 import { Registry } from "prom-client";
 import type { AnswerCounts } from "../../server/http/semantic-cache/answer-counts.ts";
@@ -8,13 +8,12 @@ import { counter, gauge, histogram, registerMetrics } from "./metric.ts";
 
 export interface FerrocacheMetricsSource {
   readonly counts: AnswerCounts;
-  /** Answers that this node has. */
   readonly entryCount: () => number;
   readonly compactions: () => number;
   readonly members: () => readonly { readonly connected: boolean }[];
 }
 
-/** What never happens here: every node has all answers, and nothing is forwarded or repaired by itself. */
+/** Always 0, because Raft replicates the entries and Ferrite has no ring or read repair. */
 const NEVER = [
   "replication_forwards",
   "replication_failures",

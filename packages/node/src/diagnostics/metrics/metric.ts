@@ -92,8 +92,8 @@ export function histogram(name: string, help: string, read: () => DurationCounts
 type Values = MetricObjectWithValues<MetricValueWithName<"le">>;
 
 /**
- * prom-client's own histogram counts one observation at a time, into itself. Ours are counted in batches, where no metrics
- * are known; only their form is taken from it.
+ * Exposes `DurationCounts` as a histogram. prom-client's own class takes one observation at a time, whereas these are
+ * counted in batches by code that does not import it.
  */
 export class DurationHistogram extends Histogram<"le"> {
   readonly #text: MetricText;
@@ -119,7 +119,7 @@ export class DurationHistogram extends Histogram<"le"> {
     return { ...this.#text, type: "histogram", aggregator: "sum", values } as unknown as Values;
   }
 
-  /** What the registry asks a histogram for, if it has it. */
+  /** The registry calls this instead of `get` if a metric has it. */
   getForPromString(): Promise<Values> {
     return this.get();
   }

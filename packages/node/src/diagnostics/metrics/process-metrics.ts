@@ -1,15 +1,15 @@
-/** What the process takes of the machine, and which build it is. */
+/** Metrics of the process and its version. */
 import { collectDefaultMetrics, Gauge, Registry, type Metric } from "prom-client";
 import { lostLogLines } from "../../platform/logging/line-output.ts";
 import { registerEventLoopMetrics } from "./event-loop-metrics.ts";
 import { counter, registerMetrics } from "./metric.ts";
 
-/** A day: the monitor that prom-client begins can not be left out, and is not asked (event-loop-metrics.ts). */
+/** prom-client's event loop monitor cannot be disabled, so it samples once a day. event-loop-metrics.ts replaces it. */
 const NEVER_MS = 86_400_000;
 
 /**
- * Shared by all nodes of a process, and made once: what watches the garbage collector and the event loop can not be ended
- * again, and would stay behind each node that was stopped.
+ * Shared by all nodes of a process, because the GC and event loop observers cannot be stopped and would leak with each
+ * node.
  */
 let processRegistry: Registry | null = null;
 
@@ -38,6 +38,6 @@ function processMetrics(): readonly Metric[] {
     const help = "Log lines dropped because the disk was full or the output was not being read.";
     processRegistry.registerMetric(counter("ferrite_log_lost_lines_total", help, lostLogLines));
   }
-  // The types promise descriptions; these are the metrics themselves.
+  // The declared type is a description, but the array holds the metrics themselves.
   return processRegistry.getMetricsAsArray() as unknown as readonly Metric[];
 }

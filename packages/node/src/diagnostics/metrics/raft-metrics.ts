@@ -1,4 +1,4 @@
-/** What the consensus does: who leads, how far the log is, who is connected. */
+/** Metrics of Raft: leadership, the log and its disk, members, state checks and leases. */
 import type { Metric } from "prom-client";
 import { counter, gauge, gaugeBy } from "./metric.ts";
 import { underWay } from "../../engine/membership/member-record.ts";

@@ -1,4 +1,4 @@
-/** Puts the metrics of all subsystems into one registry of the node's own: several nodes may live in one process. */
+/** Collects the metrics of all subsystems. Each node has its own registry, because several nodes may share a process. */
 import { Registry } from "prom-client";
 import { AT_REST_OFF } from "../../security/encryption-at-rest/at-rest-off.ts";
 import {
@@ -68,23 +68,22 @@ export interface MetricsSources {
   readonly backups: BackupMetricsSource;
   readonly answers: AnswersMetricsSource;
   readonly answerCounts: AnswerCounts;
-  /** Absent where searches look at every element. */
+  /** Absent if there is no vector set index. */
   readonly elements?: ElementIndexMetricsSource;
   /** Absent where there are no search indexes. */
   readonly search?: SearchMetricsSource;
-  /** Absent: nothing is encrypted on disk. */
+  /** Absent without encryption at rest. */
   readonly atRest?: AtRestMetricsSource;
   /** Absent where there are no links to other nodes. */
   readonly peers?: PeerMetricsSource;
   /** Absent where there is no gossip. */
   readonly gossip?: GossipMetricsSource;
-  /** Absent where nobody is pinged. */
+  /** Absent if the failure detector is off. */
   readonly probes?: ProbeMetricsSource;
   /** Absent for a server that cannot be part of a sharded cluster. */
   readonly shards?: ShardMetricsSource;
 }
 
-/** A registry with everything a node measures. Values are read when it is scraped. */
 export function createMetricsRegistry(sources: MetricsSources): Registry {
   const registry = new Registry();
   registerProcessMetrics(registry, { version: sources.server.ferriteVersion });

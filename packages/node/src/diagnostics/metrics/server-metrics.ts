@@ -196,7 +196,7 @@ export function latencyMetrics(source: LatencyMetricsSource): Metric[] {
 
 export interface HttpMetricsSource {
   readonly refusals: Readonly<HttpRefusals>;
-  /** Why the file of tokens is not good, or null. */
+  /** Why the token file is invalid, or null. */
   tokenFileRefusal(): string | null;
 }
 

@@ -1,4 +1,4 @@
-/** This node's shard, its contact with the other shards, and moves of slots. */
+/** Metrics of this node's shard, its contact with other shards, and slot moves. */
 import type { Metric } from "prom-client";
 import { counter, gauge, gaugeBy, histogram } from "./metric.ts";
 import type { ShardsView } from "../../engine/commands/views/shards-view.ts";

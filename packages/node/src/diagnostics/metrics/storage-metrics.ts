@@ -4,10 +4,7 @@ import { Gauge, type Metric } from "prom-client";
 import { gauge, counter, gaugeBy } from "./metric.ts";
 import type { AtRestStatus, AtRestView } from "../../engine/commands/views/at-rest-view.ts";
 
-/**
- * What these metrics read. The keyspace is asked for at each scrape, because installing a snapshot puts another one in
- * its place.
- */
+/** The keyspace is fetched at each scrape, because installing a snapshot replaces it. */
 export interface KeyspaceMetricsSource {
   keyspace(): Pick<
     KeyspaceApi,
@@ -15,7 +12,7 @@ export interface KeyspaceMetricsSource {
   >;
   /** maxmemory, 0 = no limit. */
   memoryLimitBytes(): number;
-  /** Whether there are keys that maxmemory-policy lets go. */
+  /** Whether `maxmemory-policy` allows any key to be evicted. */
   hasEvictable(): boolean;
 }
 
@@ -53,18 +50,18 @@ export function keyspaceMetrics(source: KeyspaceMetricsSource): Metric[] {
 }
 
 export interface DiskSpace {
-  /** For this process: what is kept for root is not in it. */
+  /** Excludes the blocks reserved for root. */
   readonly freeBytes: number;
   readonly sizeBytes: number;
 }
 
 export interface DiskMetricsSource {
   space(): Promise<DiskSpace>;
-  /** Writes are refused because the log lacks room, or an open file. */
+  /** Whether writes are rejected for lack of disk space or file descriptors. */
   isShort(): boolean;
 }
 
-/** A disk that hangs must not keep anybody from reading the other metrics. */
+/** A hung disk must not block the rest of the scrape. */
 const LOOK_MS_MAX = 250;
 
 export function diskMetrics(disk: DiskMetricsSource): Metric[] {
@@ -97,7 +94,7 @@ export function diskMetrics(disk: DiskMetricsSource): Metric[] {
   ];
 }
 
-/** One look for all that ask meanwhile. */
+/** Concurrent callers share one query of the free space. */
 class SpaceLook {
   readonly #space: () => Promise<DiskSpace>;
   #looking: Promise<DiskSpace | null> | null = null;
@@ -106,7 +103,7 @@ class SpaceLook {
     this.#space = space;
   }
 
-  /** Null when it can not be told, or not in time. */
+  /** Returns null on an error or a timeout. */
   async get(): Promise<DiskSpace | null> {
     this.#looking ??= this.#space()
       .catch(() => null)

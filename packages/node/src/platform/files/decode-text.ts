@@ -1,28 +1,24 @@
 /**
- * The one place where the bytes of a file that a person saved become text. UTF-8 and UTF-16 are read, with a byte order mark
- * or without; every line ends with one line feed, whatever the editor wrote. Anything else is refused by its name: what is
- * guessed at here would be a setting, a user or a password there.
+ * Decodes user-written files. UTF-8 and UTF-16 are accepted with or without a byte order mark, and line endings become
+ * `\n`. Other encodings are rejected, because a wrong guess would corrupt a setting, user name or password.
  */
 import { isUtf8 } from "node:buffer";
 import { TextFileError, type TextFileProblem } from "./errors.ts";
 import { fileKindOf } from "./file-kind.ts";
 
 const MARK_BYTES_MAX = 4;
-/** So much of a file without a mark is looked at. */
+/** The sample used to detect the encoding of a file without a byte order mark. */
 const SAMPLE_BYTES = 4096;
 
 const SAVE_AS_UTF8 = "save it as UTF-8";
-/** Files that were joined have marks at the beginning of lines. */
+/** Concatenated files have byte order marks at the start of later lines. */
 const MARKS = /(^|\n)\ufeff+/g;
-/** Ctrl-Z: `copy a+b c` of Windows ends a text with it. */
+/** Ctrl-Z, which `copy a+b c` appends on Windows. */
 const END_OF_FILE = "\x1a";
 // eslint-disable-next-line no-control-regex -- control characters are what is looked for
 const CONTROLS_OF_BINARIES = /[\x01-\x08\x0e-\x1a\x1c-\x1f]/;
 
-/**
- * The text of a file; `file` is how errors speak of it.
- * @throws TextFileError encoding, notText
- */
+/** `file` names the file in errors. @throws TextFileError encoding, notText */
 export function decodeText(bytes: Uint8Array, file: string): string {
   const view = viewOf(bytes);
   const kind = fileKindOf(view);
@@ -37,9 +33,8 @@ export function decodeText(bytes: Uint8Array, file: string): string {
 }
 
 /**
- * The same for forms in which only ASCII counts, as PEM: what stands beside it is for people, in whatever encoding they
- * had, and is taken as Latin-1 where it is not UTF-8.
- * @throws TextFileError encoding
+ * Like `decodeText`, for formats such as PEM in which only ASCII matters. Falls back to Latin-1, because the
+ * surrounding comments may have any encoding. @throws TextFileError encoding
  */
 export function decodeAsciiForm(bytes: Uint8Array, file: string): string {
   return plainLines(decode(viewOf(bytes), file, "latin1"));
@@ -88,7 +83,7 @@ function decodeUtf16(bytes: Buffer, file: string, encoding: TextEncoding): strin
   });
 }
 
-/** `>>` of Windows PowerShell adds UTF-16 to a file that is in something else. */
+/** In Windows PowerShell, `>>` appends UTF-16 whatever the file's encoding is. */
 function zeroProblem(bytes: Buffer, zeroAt: number): TextFileProblem {
   const line = lineAt(bytes, zeroAt);
   return {
@@ -131,7 +126,7 @@ function plainLines(text: string): string {
 
 export type TextEncoding = "utf-8" | "utf-16le" | "utf-16be" | "utf-32";
 
-/** The longer ones first: that of UTF-32LE begins as that of UTF-16LE. */
+/** Longest first, because the UTF-32LE mark begins with the UTF-16LE mark. */
 const BYTE_ORDER_MARKS: readonly (readonly [string, TextEncoding])[] = [
   ["fffe0000", "utf-32"],
   ["0000feff", "utf-32"],
@@ -141,7 +136,7 @@ const BYTE_ORDER_MARKS: readonly (readonly [string, TextEncoding])[] = [
 ];
 const LATIN_LETTER_OF_UTF_32 = /^(?:000000(?!00)..|(?!00)..000000)/;
 
-/** Which of Unicode's forms a text is in: by its byte order mark, or without one where it is plain to see. */
+/** Detects the encoding from the byte order mark, or else from the pattern of zero bytes. */
 function encodingOf(bytes: Buffer): TextEncoding {
   const start = bytes.toString("hex", 0, MARK_BYTES_MAX);
   const marked = BYTE_ORDER_MARKS.find(([mark]) => start.startsWith(mark));
@@ -149,8 +144,8 @@ function encodingOf(bytes: Buffer): TextEncoding {
 }
 
 /**
- * Latin letters, digits and signs have a zero in one half of each unit of UTF-16, always the same half. A text in which
- * most units are such, and in which the other half is never zero, is nothing else.
+ * In UTF-16, Latin characters have a zero byte, always in the same half of the code unit. A text counts as UTF-16 if at
+ * least half of its units do and the other half is never zero.
  */
 function unmarkedEncoding(bytes: Buffer): TextEncoding {
   if (LATIN_LETTER_OF_UTF_32.test(bytes.toString("hex", 0, 4))) return "utf-32";

@@ -1,38 +1,38 @@
-/** Why a file that a person saved is not taken. Nothing of what stands in it is ever part of this. */
+/** Errors for user-written files. They never quote the file's contents. */
 import { existsSync } from "node:fs";
 
-/** Stable names of what can be wrong with a text file. */
+/** These codes are stable. */
 export type TextFileErrorCode =
   | "missing"
-  /** It is there and the system does not let it be read. */
+  /** The file exists, but the system refuses to read it. */
   | "unreadable"
-  /** A directory, a device, a pipe where none is taken. */
+  /** A directory, a device, or a pipe where none is accepted. */
   | "notAFile"
   | "tooLarge"
-  /** Text in an encoding that is not read. */
+  /** Text in an unsupported encoding. */
   | "encoding"
-  /** A program's file: an archive, a document, a key store. */
+  /** A binary file, such as an archive, a document or a key store. */
   | "notText"
-  /** Nothing stands in it, or nothing but blanks. */
+  /** Empty or only whitespace. */
   | "empty"
-  /** One line is wanted. */
+  /** Only one line is allowed. */
   | "severalLines"
-  /** A secret that holds what was most likely not meant to be part of it. */
+  /** A secret contains characters that are probably unintended. */
   | "doubtful";
 
 export interface TextFileProblem {
   readonly code: TextFileErrorCode;
-  /** What goes behind the name of the file: "is not UTF-8 in line 3". */
+  /** Follows the file name in the message: "is not UTF-8 in line 3". */
   readonly reason: string;
-  /** What to do, as a command: "save it as UTF-8". */
+  /** An instruction such as "save it as UTF-8". */
   readonly fix: string;
-  /** From 1; null when it is about the file as a whole. */
+  /** Counted from 1; null if the problem concerns the whole file. */
   readonly line?: number | null;
 }
 
 export class TextFileError extends Error {
   readonly code: TextFileErrorCode;
-  /** As the caller speaks of it: a path, or a setting and its path. */
+  /** The caller's name for the file: a path, or a setting and its path. */
   readonly file: string;
   readonly reason: string;
   readonly fix: string;
@@ -60,10 +60,7 @@ export const IS_NO_FILE: TextFileProblem = {
   fix: "name one",
 };
 
-/**
- * What the operating system says of a file that can not be read, in words.
- * Why the system did not let a file be read, and what to do about it.
- */
+/** Translates a system error into a reason and a fix. */
 export function systemProblem(
   path: string,
   { code, message }: NodeJS.ErrnoException,
@@ -104,7 +101,7 @@ export function systemProblem(
   }
 }
 
-/** Windows hides the endings of files, and Notepad adds one. */
+/** Suggests the `.txt` file, because Notepad adds that extension and Windows hides it. */
 function elsewhere(path: string): string {
   return existsSync(`${path}.txt`)
     ? `${path}.txt is there: rename it, or name that one`

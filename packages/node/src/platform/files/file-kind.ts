@@ -1,4 +1,4 @@
-/** Tells by its first bytes what a file is that was given in the place of a text. */
+/** Recognizes common non-text files by their first bytes, for error messages. */
 
 export type FileKindId =
   | "pkcs12"
@@ -17,7 +17,7 @@ export interface FileKind {
   readonly name: string;
 }
 
-/** The first bytes in hexadecimal; `..` is any byte. Long enough that no password begins so by chance. */
+/** Signatures in hexadecimal, where `..` is any byte. They are long enough that no password matches by chance. */
 const BEGINNINGS: readonly (readonly [string, FileKindId, string])[] = [
   ["1f8b", "archive", "a gzip archive"],
   ["504b0304", "archive", "a zip archive (or a document of Word or Excel)"],
@@ -50,7 +50,7 @@ const BEGINNING_BYTES_MAX = 16;
 const WEB_PAGE = /^\s*<(?:!doctype html|html|head)\b/i;
 const WEB_PAGE_BYTES_MAX = 256;
 
-/** Null when it is none that is known here: a text, most likely. */
+/** Returns null for an unrecognized file, which is probably text. */
 export function fileKindOf(bytes: Uint8Array): FileKind | null {
   const view = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
   const start = view.toString("hex", 0, BEGINNING_BYTES_MAX);

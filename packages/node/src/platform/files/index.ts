@@ -1,4 +1,4 @@
-/** Files as people save them: their bytes, their text, and the secrets in them. */
+/** Entry point for reading, watching and replacing user-written files and secrets. */
 export { decodeAsciiForm, decodeText } from "./decode-text.ts";
 export { TextFileError, type TextFileErrorCode, type TextFileProblem } from "./errors.ts";
 export { fileKindOf, type FileKind, type FileKindId } from "./file-kind.ts";

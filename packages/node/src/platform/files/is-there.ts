@@ -1,12 +1,11 @@
-/** Whether something has a name, as opposed to whether it can be read. */
+/** Checks whether a path exists and what kind of file it is. */
 import { statSync, lstatSync } from "node:fs";
 
-/** The system's ways to say that nothing is there. */
 const ABSENT = new Set(["ENOENT", "ENOTDIR"]);
 
 /**
- * False only when there is certainly nothing. What can not be looked at (no permission, a bad block, links in a circle)
- * counts as there: who reads it is told why that fails, and nobody goes on with something else in its place.
+ * False only if the path certainly does not exist. Any other error (permissions, I/O, a link loop) counts as existing,
+ * so that the reader reports it instead of falling back to something else.
  */
 export function isThere(path: string): boolean {
   try {
@@ -17,7 +16,7 @@ export function isThere(path: string): boolean {
   }
 }
 
-/** False also for what can not be looked at. */
+/** False on any error. */
 export function isFolder(path: string): boolean {
   try {
     return statSync(path).isDirectory();
@@ -26,10 +25,7 @@ export function isFolder(path: string): boolean {
   }
 }
 
-/**
- * Whether a path is a symbolic link itself, wherever that leads.
- * False too where nothing is, or nothing can be looked at: who reads it finds out why.
- */
+/** Whether the path itself is a symbolic link. False on any error, which a later read reports. */
 export function isLink(path: string): boolean {
   try {
     return lstatSync(path).isSymbolicLink();

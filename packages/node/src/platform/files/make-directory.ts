@@ -1,10 +1,13 @@
-/** Directories whose names a crash does not take back, with all that was made durable inside. */
+/** Creates directories durably, so that a crash cannot lose them together with the files synced inside. */
 import { mkdir, open } from "node:fs/promises";
 import { dirname } from "node:path";
 
 const DIRECTORY_MODE = 0o700;
 
-/** With its parents. (Node's own `recursive` never ends where a directory can not be made in one that is there.) */
+/**
+ * Also creates the parents. Node's `recursive` option loops forever if mkdir reports ENOENT inside an existing
+ * directory.
+ */
 export async function makeDirectory(path: string): Promise<void> {
   try {
     await makeOneDirectory(path);

@@ -1,7 +1,4 @@
-/**
- * Reads the files that people name: whole, up to a limit, and with the reason in words where the system does not let it be.
- * At once for what is read at a start, and without holding up the event loop for the rest.
- */
+/** Reads user-specified files up to a size limit, with readable errors. The synchronous variants are for startup. */
 import { closeSync, constants, fstatSync, openSync, readSync, type Stats } from "node:fs";
 import { open, readdir } from "node:fs/promises";
 import { decodeText } from "./decode-text.ts";
@@ -15,26 +12,26 @@ import {
 
 export interface ReadOptions {
   readonly bytesMax: number;
-  /** How errors speak of the file, `tls-cert-file /etc/node.crt`; the path when left out. */
+  /** Names the file in errors, as in `tls-cert-file /etc/node.crt`. Defaults to the path. */
   readonly name?: string;
   /**
-   * Whether a pipe will do, as `<(command)` of a shell makes one: for what is read once. Its end is waited for. Default:
-   * only a regular file is read, as what is read again has to be there again.
+   * Accepts a pipe, such as a shell's `<(command)`, and waits for its end. Only for files that are read once. Default
+   * false.
    */
   readonly acceptsPipe?: boolean;
   /** Default true. */
   readonly followsLinks?: boolean;
-  /** Throws when the file, which is open and has not been read, is not one to be trusted. */
+  /** Runs after opening and before reading. It throws to reject an untrusted file. */
   readonly check?: (stats: Stats) => void;
 }
 
 export interface FileBytes {
   readonly bytes: Buffer;
-  /** The permissions, as chmod has them. */
+  /** The permission bits. */
   readonly mode: number;
 }
 
-/** @throws TextFileError missing, unreadable, notAFile, tooLarge; what `check` throws */
+/** @throws TextFileError missing, unreadable, notAFile, tooLarge; any error of `check` */
 export async function readFileBytes(path: string, options: ReadOptions): Promise<FileBytes> {
   try {
     const handle = await open(path, openFlags(options));
@@ -54,7 +51,7 @@ export async function readFileBytes(path: string, options: ReadOptions): Promise
   }
 }
 
-/** @throws TextFileError missing, unreadable, notAFile, tooLarge; what `check` throws */
+/** @throws TextFileError missing, unreadable, notAFile, tooLarge; any error of `check` */
 export function readFileBytesSync(path: string, options: ReadOptions): FileBytes {
   try {
     const file = openSync(path, openFlags(options));
@@ -73,12 +70,12 @@ export function readFileBytesSync(path: string, options: ReadOptions): FileBytes
   }
 }
 
-/** The text of a file, every line of it ended by one line feed. @throws TextFileError */
+/** Line endings are converted to `\n`. @throws TextFileError */
 export async function readTextFile(path: string, options: ReadOptions): Promise<string> {
   return decodeText((await readFileBytes(path, options)).bytes, options.name ?? path);
 }
 
-/** The same at once, for what is read before anything runs. @throws TextFileError */
+/** @throws TextFileError */
 export function readTextFileSync(path: string, options: ReadOptions): string {
   return decodeText(readFileBytesSync(path, options).bytes, options.name ?? path);
 }
@@ -100,14 +97,14 @@ export async function readDirectory(path: string, name: string = path): Promise<
 }
 
 function openFlags({ acceptsPipe = false, followsLinks = true }: ReadOptions): number {
-  // A named pipe without a writer would keep the open waiting for ever.
+  // Without O_NONBLOCK, opening a named pipe that has no writer would block forever.
   const wait = acceptsPipe ? 0 : constants.O_NONBLOCK;
   return constants.O_RDONLY | wait | (followsLinks ? 0 : constants.O_NOFOLLOW);
 }
 
 const PIPE_ROOM_BYTES = 64 * 1024;
 
-/** Where the bytes of one file go. Those that were moved elsewhere are wiped: they may be a secret's. */
+/** The growing buffer for one file. Outgrown buffers are wiped, because they may hold a secret. */
 class Target {
   readonly #path: string;
   readonly #options: ReadOptions;
@@ -124,7 +121,7 @@ class Target {
     if (!stats.isFile() && options.acceptsPipe !== true) throw this.#refuse(IS_NO_FILE);
     options.check?.(stats);
     if (stats.size > options.bytesMax) throw this.#tooLarge();
-    // One byte more, by which a file that has grown is noticed.
+    // The extra byte detects a file that has grown.
     this.#buffer = Buffer.alloc(stats.isFile() ? stats.size + 1 : PIPE_ROOM_BYTES);
   }
 
@@ -158,7 +155,7 @@ class Target {
   }
 }
 
-/** Errors of the system in words; others as they are. */
+/** Converts system errors to `TextFileError`, and passes others through. */
 function refusal(path: string, name: string, error: unknown): unknown {
   if (typeof (error as NodeJS.ErrnoException).errno !== "number") return error;
   const problem = systemProblem(path, error as NodeJS.ErrnoException);

@@ -1,4 +1,4 @@
-/** Writing a file that must be there whole or not at all, without stopping the event loop for the disk. */
+/** Replaces a file atomically, without blocking the event loop. */
 import { randomBytes } from "node:crypto";
 import { lstat, open, rename, rm, type FileHandle } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
@@ -17,10 +17,10 @@ const SYSTEM_REASONS: Readonly<Record<string, string>> = {
   EISDIR: "it is a directory",
 };
 
-/** After which the old contents are there. */
+/** The old contents are still in place after this error. */
 export class FileNotWrittenError extends Error {
   readonly code = "FILE_NOT_WRITTEN";
-  /** "this user may not write there". */
+  /** For example, "this user may not write there". */
   readonly reason: string;
 
   constructor(path: string, reason: string, options?: ErrorOptions) {
@@ -30,7 +30,7 @@ export class FileNotWrittenError extends Error {
   }
 }
 
-/** Whose the new file is, and what others may do with it. */
+/** The owner and mode of the new file. */
 export interface FileRights {
   readonly mode: number;
   readonly uid: number;
@@ -38,9 +38,8 @@ export interface FileRights {
 }
 
 /**
- * Puts `bytes` at `path`, for this user alone unless `rights` say otherwise: a temporary file beside it, fsync, rename,
- * fsync of the directory. The directory is made when there is none. After an error, or a crash, the old contents are there.
- * @throws FileNotWrittenError
+ * Writes a temporary file, syncs it, renames it to `path` and syncs the directory, which is created if needed. The mode
+ * is 0600 unless `rights` is given. An error or a crash never leaves a partial file. @throws FileNotWrittenError
  */
 export async function replaceFile(
   path: string,
@@ -48,7 +47,7 @@ export async function replaceFile(
   rights: FileRights | null = null,
 ): Promise<void> {
   const directory = dirname(path);
-  // Nobody else uses this name: two programs that write at once do not mix their bytes.
+  // A unique name keeps concurrent writers from mixing their bytes.
   const suffix = randomBytes(6).toString("hex");
   const temporaryPath = join(directory, `.${basename(path)}.${suffix}.tmp`);
   try {
@@ -58,7 +57,7 @@ export async function replaceFile(
     await rename(temporaryPath, path);
     await syncDirectory(directory);
   } catch (error) {
-    // What went wrong before is what is told; a disk that refuses the removal, too, adds nothing to it.
+    // Report the original error even if the cleanup fails too.
     await rm(temporaryPath, { force: true }).catch(() => undefined);
     if (error instanceof FileNotWrittenError) throw error;
     const { code = "", message } = error as NodeJS.ErrnoException;
@@ -66,7 +65,7 @@ export async function replaceFile(
   }
 }
 
-/** The rename would put the file in the link's place, and what it points to would be out of date from then on. */
+/** The rename would replace the link itself and leave its target out of date. */
 async function refuseLink(path: string): Promise<void> {
   const stats = await lstat(path).catch((error: NodeJS.ErrnoException) => {
     if (error.code === "ENOENT") return null;
@@ -88,7 +87,7 @@ async function writeNew(path: string, bytes: Uint8Array, rights: FileRights | nu
   }
 }
 
-/** Before there is anything in it. The mode comes last: giving a file away takes bits of it. */
+/** Runs while the file is empty. The mode is set last, because chown clears some of its bits. */
 async function give(handle: FileHandle, { mode, uid, gid }: FileRights): Promise<void> {
   const stats = await handle.stat();
   if (stats.uid !== uid || stats.gid !== gid) await handle.chown(uid, gid);

@@ -1,6 +1,6 @@
 /**
- * The one place that reads a secret out of a file: one line, of which neither a byte order mark nor the line end is a
- * part. Errors say what is wrong and never what stands there; the bytes are wiped when their text was taken.
+ * Reads a one-line secret, without its byte order mark or line ending. Errors never quote it, and its bytes are wiped
+ * after decoding.
  */
 import { decodeText } from "./decode-text.ts";
 import { TextFileError, type TextFileProblem } from "./errors.ts";
@@ -8,21 +8,21 @@ import { TextFileError, type TextFileProblem } from "./errors.ts";
 export interface Secret {
   readonly text: string;
   /**
-   * What was most likely not meant to be part of it, and may be all the same. A secret that is new is refused for it
-   * (`readNewSecret`); one that already exists is tried, and this explains why it does not fit.
+   * Describes characters that are probably unintended. `readNewSecret` rejects such a secret. An existing secret is
+   * tried as it is, and this explains a failure.
    */
   readonly doubt: Pick<TextFileProblem, "reason" | "fix"> | null;
 }
 
-/** Straight and typographic ones, as word processors put them. */
+/** Straight and typographic quotes around the whole text. */
 const QUOTES =
   /^(?:"[^]*"|'[^]*'|[\u201c\u201e\u201d][^]*[\u201c\u201d]|[\u2018\u201a\u2019][^]*[\u2018\u2019])$/;
 const BLANK_AT_AN_END = /^\s|\s$/;
 const CONTROL = /\p{Cc}/u;
-/** Marks, zero-width spaces and marks of direction, as copied from web pages and certificate dialogues. */
+/** Byte order marks, zero-width spaces and direction marks, as copied from web pages and certificate dialogs. */
 const INVISIBLE = /[\u00ad\u200b\u200e\u200f\u202a-\u202e\u2060\u2066-\u2069\ufeff]/;
 
-/** In the order in which they are told. */
+/** The first match is reported. */
 const DOUBTS: readonly (readonly [RegExp, string, string])[] = [
   [QUOTES, "holds a secret in quotes, which would be part of it", "remove the quotes"],
   [
@@ -35,9 +35,8 @@ const DOUBTS: readonly (readonly [RegExp, string, string])[] = [
 ];
 
 /**
- * The secret in the bytes of a file, which are wiped; `file` is how errors speak of it. With `first` it is the first line,
- * whatever follows: OpenSSL takes passphrases so.
- * @throws TextFileError encoding, notText, empty, severalLines
+ * Wipes `bytes`. `file` names the file in errors. With "first", later lines are ignored, as OpenSSL does for
+ * passphrases. @throws TextFileError encoding, notText, empty, severalLines
  */
 export function readSecret(
   bytes: Uint8Array,
@@ -53,8 +52,8 @@ export function readSecret(
 }
 
 /**
- * The same for a secret that came as text, in a variable: shells and container tools leave line ends and quotes there too.
- * @throws TextFileError empty, severalLines
+ * Like `readSecret`, for text such as an environment variable, in which shells and container tools also leave line
+ * endings and quotes. @throws TextFileError empty, severalLines
  */
 export function secretOf(given: string, source: string): Secret {
   const text = withoutEmptyLines(given.replaceAll("\r\n", "\n"));
@@ -76,15 +75,15 @@ export function secretOf(given: string, source: string): Secret {
   return { text, doubt: found === undefined ? null : { reason: found[1], fix: found[2] } };
 }
 
-/** Without the line end, and lines behind it in which nothing stands. Blanks on the line of the secret stay. */
+/** Strips the line ending and trailing blank lines. Spaces on the secret's own line stay. */
 function withoutEmptyLines(text: string): string {
   const end = text.indexOf("\n", text.trimEnd().length);
   return end === -1 ? text : text.slice(0, end);
 }
 
 /**
- * The same for a secret that is set with this: whoever could not mean it is asked first.
- * @throws TextFileError encoding, notText, empty, severalLines, doubtful
+ * Reads a secret that is being defined, and rejects one with suspicious characters. @throws TextFileError encoding,
+ * notText, empty, severalLines, doubtful
  */
 export function readNewSecret(bytes: Uint8Array, file: string): string {
   const { text, doubt } = readSecret(bytes, file);

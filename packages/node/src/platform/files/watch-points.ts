@@ -1,6 +1,6 @@
 /**
- * Where a path can change. A file is reached through links, and each can be turned to another place: Kubernetes turns
- * `..data`, not the file.
+ * Watches files for changes, including changes of any symbolic link on the way to them. Kubernetes, for example, swaps
+ * `..data` instead of the file.
  *
  *   /etc/certs/tls.crt -> ..data/tls.crt,  ..data -> ..2026_01_01
  *   watched: tls.crt and ..data in /etc/certs, tls.crt in /etc/certs/..2026_01_01
@@ -8,13 +8,11 @@
 import { lstatSync, readlinkSync, watch, type FSWatcher } from "node:fs";
 import { dirname, join, parse, resolve, sep, basename } from "node:path";
 
-/** Links that are followed from a path to its file. */
 export const LINKS_MAX = 32;
 
-/** Names in a directory that matter, or all of them. */
 export type WatchedNames = Set<string> | "all";
 
-/** By directory. A path that ends in a separator is a directory of which every file matters. */
+/** The names to watch in each directory. A path that ends in a separator watches every file in that directory. */
 export function watchPoints(paths: readonly string[]): ReadonlyMap<string, WatchedNames> {
   const points = new Map<string, WatchedNames>();
   for (const path of paths) {
@@ -24,7 +22,7 @@ export function watchPoints(paths: readonly string[]): ReadonlyMap<string, Watch
   return points;
 }
 
-/** Where the path ends, after all links; null when it leads nowhere. */
+/** Adds the watch points along a path. Returns its final target, or null if there is none. */
 function follow(path: string, points: Map<string, WatchedNames>): string | null {
   let place = parse(path).root;
   let rest = partsOf(path);
@@ -55,7 +53,7 @@ function partsOf(path: string): readonly string[] {
     .filter((part) => part !== "");
 }
 
-/** Null: no link. Undefined: nothing is there, or it can not be looked at. */
+/** Returns null if the path is not a link, and undefined if it is missing or inaccessible. */
 function linkTarget(path: string): string | null | undefined {
   try {
     return lstatSync(path).isSymbolicLink() ? readlinkSync(path) : null;
@@ -71,10 +69,9 @@ function add(points: Map<string, WatchedNames>, directory: string, name: string)
 }
 
 /**
- * Tells when a file may have changed, however programs save it: in place, by a rename, or by a link that is turned.
- * Calls `onChange` when something happens in a directory on the way to one of the files, links included, until the returned
- * function is called. A directory that can not be watched (it is not there, the system's watches are used up) is told to
- * `onUnwatched`: whoever needs the file looks at it from time to time as well.
+ * Calls `onChange` when a file may have been written, renamed or relinked, until the returned function is called. A
+ * directory that cannot be watched (it is missing, or the system is out of watches) is reported to `onUnwatched`, so
+ * callers must also poll.
  */
 export function watchPaths(
   paths: readonly string[],
@@ -86,7 +83,7 @@ export function watchPaths(
     try {
       const own = basename(directory);
       const watcher = watch(directory, { persistent: false }, (_event, name) => {
-        // Its own name is that of a directory that is gone.
+        // An event with the directory's own name means that it was removed.
         if (name === null || names === "all" || names.has(name) || name === own) onChange();
       });
       watcher.on("error", (error) => {

@@ -1,32 +1,32 @@
 /**
- * Lines to a descriptor that may refuse them: the volume of a log file is full, who reads a pipe has gone away or stands still.
- * None of that may end a node or hold it up, so a line that can not be written is lost. How many there were is told as soon as
- * a line can be written again, and counted for all outputs of the process.
+ * Writes lines to a descriptor that may fail or block, such as a file on a full disk or a pipe that is not read. That
+ * must never stop or stall a node, so such lines are dropped and counted. A notice reports the count once the output
+ * works again.
  *
- *   write ──▶ queue ──▶ descriptor      refused, or the queue is full: lost
- *                           ▲            └── once a second: "so many lines were lost" ──▶ queue
- *                           pipes, terminals: in the same step, and again later while nobody reads
- *                           files: by another thread, as their disk may not answer
+ *   write ──▶ queue ──▶ descriptor      write error or full queue: the line is dropped
+ *                           ▲            └── once a second: notice of dropped lines ──▶ queue
+ *                           pipes, terminals: synchronous, retried on EAGAIN
+ *                           files: in the thread pool, because the disk may hang
  */
 import { fstatSync, writeSync, writev } from "node:fs";
 
 export interface LostLines {
   readonly count: number;
-  /** Of the first of them. */
+  /** Why the first line was dropped. */
   readonly reason: string;
 }
 
-/** What waits for a reader that is slow, or for a disk; more is lost. */
+/** Further lines are dropped while the queue is full. */
 export const LINE_QUEUE_BYTES_MAX: number = 1024 ** 2;
 const TRY_AGAIN_MS = 20;
 const TELL_INTERVAL_MS = 1000;
 const NEWLINE = Buffer.from("\n");
-/** Chunks that one call takes; systems allow 1024. */
+/** The batch size of one `writev`. Systems allow 1024. */
 const BATCH_CHUNKS_MAX = 512;
 
 interface Chunk {
   readonly bytes: Buffer;
-  /** So much of it is written. */
+  /** The number of bytes already written. */
   at: number;
   readonly done: (error: Error | null) => void;
 }
@@ -37,7 +37,7 @@ function pause(ms: number): Promise<void> {
   return new Promise((resolve) => setTimeout(resolve, ms));
 }
 
-/** Since the process was started, of all its outputs. */
+/** The total for all outputs since the process started. */
 export function lostLogLines(): number {
   return lostInProcess;
 }
@@ -45,49 +45,50 @@ export function lostLogLines(): number {
 export class LineOutput {
   readonly #descriptor: number;
   readonly #isFile: boolean;
-  /** So many chunks at the head of the queue are being written by another thread. */
+  /** The number of chunks at the head of the queue that the thread pool is writing. */
   #chunksAside = 0;
   #isOver = false;
-  /** The line that tells of lost ones, made as those who read this output expect it. */
+  /** Formats the notice of dropped lines. The logger replaces it to match its own format. */
   describeLost: (lost: LostLines) => string = ({ count, reason }) =>
     `${count} lines could not be written here: ${reason}\n`;
   #queue: Chunk[] = [];
   #queuedBytes = 0;
   #lost: LostLines | null = null;
-  /** The last chunk was cut: what follows begins a new line. */
+  /** The last chunk was written partly, so the next write starts with a newline. */
   #isTorn = false;
 
-  /** `descriptor`: a pipe or socket must not block, or the whole thread waits for who reads it. */
+  /** A pipe or socket must be non-blocking, or a slow reader would stall the thread. */
   constructor(descriptor: number) {
     this.#descriptor = descriptor;
-    // Node.js keeps the result of a plain stat where its module loader looks: after one of a pipe, that follows no more links.
+    // A non-bigint stat overwrites a buffer that Node's module loader reads. After a stat of a pipe, the loader stops
+    // following links.
     this.#isFile = fstatSync(descriptor, { bigint: true }).isFile();
   }
 
-  /** One line or more, each with its end. */
+  /** `text` is one or more complete lines. */
   write(text: string): void {
     this.#add(Buffer.from(text), (error) => {
       if (error !== null) this.#lose(error);
     });
   }
 
-  /** Rejects when it could not be written: it is still the caller's then, and does not count as lost. */
+  /** Rejects if the write fails. The caller keeps the data, so it does not count as dropped. */
   deliver(bytes: Buffer): Promise<void> {
     return new Promise((resolve, reject) => {
       this.#add(bytes, (error) => (error === null ? resolve() : reject(error)));
     });
   }
 
-  /** Waits until nothing is queued any more; not for longer than `timeoutMs`. */
+  /** Waits until the queue is empty, for at most `timeoutMs`. */
   async flush(timeoutMs: number): Promise<void> {
     const deadlineMs = performance.now() + timeoutMs;
     while (this.#queue.length > 0 && performance.now() < deadlineMs) await pause(1);
   }
 
-  /** Writes what is queued, as far as it is taken at once. For the last moment of a process that did not come to `flush`. */
+  /** Synchronously writes as much of the queue as the descriptor accepts. For a process that exits without `flush`. */
   finish(): void {
     this.#isOver = true;
-    // The process waits for the thread that has them.
+    // The process waits for the thread pool to write these.
     this.#queue.splice(0, this.#chunksAside);
     this.#writeQueue();
   }
@@ -121,7 +122,7 @@ export class LineOutput {
     });
   }
 
-  /** So many bytes of the queue are in the file. */
+  /** Advances the queue by `count` written bytes. */
   #written(count: number): void {
     if (count >= 0) this.#isTorn = false;
     for (let left = count; left > 0;) {
@@ -133,7 +134,7 @@ export class LineOutput {
     }
   }
 
-  /** The first chunk is done with. */
+  /** Completes the first chunk. */
   #end(error: Error | null): void {
     const chunk = this.#queue.shift()!;
     if (error !== null) this.#isTorn ||= chunk.at > 0;
@@ -141,7 +142,7 @@ export class LineOutput {
     chunk.done(error);
   }
 
-  /** True when the queue is empty. */
+  /** Returns true if the queue was emptied. */
   #writeQueue(): boolean {
     for (let [chunk] = this.#queue; chunk !== undefined; [chunk] = this.#queue) {
       const error = this.#writeChunk(chunk);
@@ -151,7 +152,7 @@ export class LineOutput {
     return true;
   }
 
-  /** Null when all of it is written. */
+  /** Returns null if the whole chunk was written. */
   #writeChunk(chunk: Chunk): NodeJS.ErrnoException | null {
     try {
       if (this.#isTorn) {

@@ -1,4 +1,4 @@
-/** The node's logger: structured lines, secrets hidden whatever is logged. */
+/** The node's logger, which writes structured lines and redacts secrets. */
 import { pino, type DestinationStream, type Logger } from "pino";
 import { standardOutput } from "./standard-output.ts";
 
@@ -8,16 +8,13 @@ export type LogLevel = "trace" | "debug" | "info" | "warn" | "error";
 
 export interface LoggerOptions {
   readonly level: LogLevel;
-  /** In every line, so that the lines of several nodes can be told apart. */
+  /** Included in every line, to distinguish the nodes in a shared log. */
   readonly nodeName: string;
-  /** Where lines go; default: `standardDestination`. */
+  /** Defaults to `standardDestination`. */
   readonly destination?: DestinationStream;
 }
 
-/**
- * Fields that hold secrets, at the top and one level down. A guard against a slip: nobody should log them in the first
- * place.
- */
+/** Redacted at the top level and one level down. This is only a safety net: code should not log these fields. */
 const SECRET_FIELDS: readonly string[] = [
   "password",
   "requirepass",
@@ -31,7 +28,7 @@ const SECRET_FIELDS: readonly string[] = [
   "key",
 ];
 
-/** Makes a logger. JSON lines with the level as a word and the time in ISO form, unless the destination changes that. */
+/** Writes JSON lines with the level as a word and an ISO timestamp. */
 export function createLogger(options: LoggerOptions): Logger {
   return pino(
     {
@@ -45,10 +42,7 @@ export function createLogger(options: LoggerOptions): Logger {
   );
 }
 
-/**
- * Standard output. A line that can not be written is lost, and the log says so when it can be written again. `format` makes
- * something else of the JSON.
- */
+/** Writes to standard output, and logs a warning after lines were dropped. `format` converts each JSON line. */
 export function standardDestination(
   nodeName: string,
   format: (line: string) => string = (line) => line,

@@ -6,7 +6,7 @@ export interface ServerLogger {
   error(fields: Record<string, unknown>, message: string): void;
 }
 
-/** Says nothing; for tests and for programs that embed a server without logs. */
+/** For tests and embedded servers without logs. */
 export const silentLogger: ServerLogger = {
   debug: () => undefined,
   info: () => undefined,

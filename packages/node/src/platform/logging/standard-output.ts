@@ -1,6 +1,6 @@
 /**
- * What the process says, to whoever reads it. Node.js's own streams are no use for what has to go on: they are closed for good
- * with the first line that can not be written. They are only touched, as they make pipes and sockets not block.
+ * The process's standard output and error. Node's own streams close permanently after one failed write, so they are not
+ * used for writing. They are still accessed, because that makes pipes and sockets non-blocking.
  */
 import { LineOutput } from "./line-output.ts";
 
@@ -17,7 +17,7 @@ export function standardError(): LineOutput {
   return errorOutput;
 }
 
-/** `descriptor`: in threads the stream has none. */
+/** `descriptor` is the fallback for worker threads, whose streams have no `fd`. */
 function open(stream: { readonly fd?: number }, descriptor: number): LineOutput {
   const opened = new LineOutput(stream.fd ?? descriptor);
   process.once("exit", () => opened.finish());

@@ -1,4 +1,4 @@
-/** Whether somebody has set the wall clock since a moment. What only runs a little faster or slower is no step. */
+/** Detects steps of the wall clock since this object was created. Gradual slewing does not count. */
 import { BOOT_CLOCK_STEP_MS, machineTime, type TimeSources } from "./continuous-clock.ts";
 
 export class ClockSteps {
@@ -10,7 +10,7 @@ export class ClockSteps {
     this.#wallAheadMs = time.wallMs() - time.sinceBootMs();
   }
 
-  /** By what all steps together have moved it, ahead when above 0. The time since boot goes on while the machine sleeps. */
+  /** The sum of all steps; positive means forward. Suspensions do not count, because the time since boot includes them. */
   sumMs(): number {
     const movedMs = this.#time.wallMs() - this.#time.sinceBootMs() - this.#wallAheadMs;
     return Math.abs(movedMs) <= 2 * BOOT_CLOCK_STEP_MS ? 0 : Math.round(movedMs);

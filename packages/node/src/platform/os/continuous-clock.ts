@@ -1,28 +1,31 @@
 /**
- * A monotonic clock that goes on while the machine sleeps.
+ * A monotonic clock that includes the time for which the machine was suspended.
  *
  *   awake ──────────────┐ suspended ┌────────────── awake
- *   running clock  1 2 3│           │4 5 6           CLOCK_MONOTONIC: all that timers and performance.now() know
- *   time since boot 1 2 3 4 5 6 7 8 9 ...            counts it, but costs a system call and tells hundredths of a second
- *   wall clock                       ↑ jumps ahead in the same moment
+ *   running clock  1 2 3│           │4 5 6           CLOCK_MONOTONIC, used by timers and performance.now()
+ *   time since boot 1 2 3 4 5 6 7 8 9 ...            includes it, but needs a system call and has 10 ms resolution
+ *   wall clock                       ↑ jumps ahead on resume
  *
- * So the wall clock, which is cheap, says when to look at the time since boot, and that says how long it was. When only
- * the wall clock has jumped, somebody has set it, and this clock goes on as before.
+ * A jump of the cheap wall clock triggers a reading of the time since boot, which gives the length of the suspension.
+ * If only the wall clock has jumped, it was set, and this clock is unaffected.
  */
 import { uptime } from "node:os";
 
 export interface TimeSources {
   /** Unix ms. */
   wallMs(): number;
-  /** Monotonic; stands still while the machine is suspended. */
+  /** Monotonic; stops while the machine is suspended. */
   runningMs(): number;
-  /** Whole steps of `BOOT_CLOCK_STEP_MS`; goes on while the machine is suspended. */
+  /** A multiple of `BOOT_CLOCK_STEP_MS`; includes suspensions. */
   sinceBootMs(): number;
 }
 
-/** What Linux tells in /proc/uptime is cut to hundredths of a second. */
+/** The resolution of /proc/uptime on Linux. */
 export const BOOT_CLOCK_STEP_MS = 10;
-/** The wall clock has jumped when it gained more between two looks: it is told in whole ms, and reading two clocks takes time. */
+/**
+ * A larger gain between two readings counts as a jump. The margin covers rounding to whole ms and the time between
+ * reading two clocks.
+ */
 const JUMP_MS = 10;
 
 export const machineTime: TimeSources = {
@@ -34,13 +37,13 @@ export const machineTime: TimeSources = {
 export class ContinuousClock {
   readonly #sources: TimeSources;
   readonly #onSuspended: (suspendedMs: number) => void;
-  /** By what the time since boot is at most ahead of the running clock, sleep apart. */
+  /** An upper bound of the time since boot minus the running clock, excluding suspensions. */
   readonly #bootAheadMs: number;
   #wallAheadMs: number;
-  /** All suspensions since this clock was made. Rather too little than too much, by two steps of the clock since boot. */
+  /** The total since this clock was created. It errs low, by up to two steps of the boot clock. */
   #suspendedMs = 0;
 
-  /** `onSuspended` hears of each suspension when it is found. */
+  /** `onSuspended` is called when a suspension is detected. */
   constructor(sources: TimeSources, onSuspended: (suspendedMs: number) => void) {
     this.#sources = sources;
     this.#onSuspended = onSuspended;
@@ -53,12 +56,12 @@ export class ContinuousClock {
     return this.#sources.wallMs();
   }
 
-  /** Ms since some fixed moment, with every suspension that `checkedMs` has found. Never runs back. */
+  /** Milliseconds since an arbitrary moment, including the suspensions that `checkedMs` has detected. Never decreases. */
   monotonicMs(): number {
     return this.#sources.runningMs() + this.#suspendedMs;
   }
 
-  /** The same, after a look whether the machine was suspended. */
+  /** Like `monotonicMs`, but checks for a suspension first. */
   checkedMs(): number {
     const runningMs = this.#sources.runningMs();
     const wallAheadMs = this.#sources.wallMs() - runningMs;

@@ -3,11 +3,11 @@ import { statfs } from "node:fs/promises";
 export interface DiskSpace {
   readonly freeBytes: number;
   readonly sizeBytes: number;
-  /** There is room for no other file, however small; some file systems make room for them as they go. */
+  /** No inodes are left. Always false on file systems that allocate them dynamically. */
   readonly lacksFiles: boolean;
 }
 
-/** Of the volume that `path` is on. Does not answer while a network volume is gone. */
+/** The space on the volume of `path`. Hangs while a network volume is unreachable. */
 export async function diskSpace(path: string): Promise<DiskSpace> {
   const { bsize, bavail, blocks, files, ffree } = await statfs(path);
   return {

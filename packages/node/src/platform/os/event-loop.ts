@@ -1,19 +1,19 @@
-/** Time and turns of the event loop, for parts that also run where both are simulated. */
+/** An interface to the clock and the event loop, for components that also run in the simulator. */
 
-/** A call that is to come. */
+/** A pending timer. */
 export interface PlannedCall {
-  /** Its time begins anew. */
+  /** Restarts the delay. */
   refresh(): void;
-  /** It does not come. */
+  /** Cancels the timer. */
   close(): void;
 }
 
 export interface EventLoop {
-  /** Of a clock that never jumps. */
+  /** A monotonic time. */
   nowMs(): number;
-  /** In a turn of its own: others come between. */
+  /** Runs in a later iteration of the event loop. */
   soon(run: () => void): void;
-  /** Does not hold the process. */
+  /** The timer does not keep the process alive. */
   after(delayMs: number, run: () => void): PlannedCall;
 }
 

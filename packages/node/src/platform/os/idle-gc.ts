@@ -1,27 +1,30 @@
 /**
- * V8 collects when more is allocated. A node that comes to rest allocates next to nothing, and would keep what its last work left
- * behind: the buffers of a snapshot, or all keys after FLUSHALL.
+ * Collects garbage when the node is idle. V8 collects only on allocation, so an idle node would keep the garbage of its
+ * last work, such as snapshot buffers or all keys after FLUSHALL.
  */
 import { getHeapSpaceStatistics, getHeapStatistics } from "node:v8";
 import { measureMemory } from "node:vm";
 import { untouchedBytes } from "@ferrite/storage";
 
 export const MOMENT_MS = 1000;
-/** Rest is so many moments in a row in which the loop works for less than this part, and less than this is added. */
+/** The node is idle after this many consecutive samples with lower utilization and less growth than the next two limits. */
 export const REST_MOMENTS = 2;
 export const REST_UTILIZATION = 0.05;
 export const REST_GROWTH_BYTES: number = 512 * 1024;
-/** Less is not worth a collection, which takes some 60 ms of a core. */
+/** Less garbage is not worth a collection, which takes about 60 ms of CPU time. */
 export const GARBAGE_BYTES_MIN: number = 4 * 1024 * 1024;
 
 export interface Moment {
-  /** The part of it in which the event loop worked. */
+  /** The event loop's utilization during the sample. */
   readonly utilization: number;
-  /** What the process holds at its end besides keys, values and cached log entries. */
+  /** The memory in use at the end of the sample, excluding keys, values and cached log entries. */
   readonly overheadBytes: number;
 }
 
-/** Decides. What is garbage can not be seen: it is looked for when the overhead has grown since the last collection. */
+/**
+ * Decides when to collect. Garbage cannot be measured, so growth of the overhead since the last collection stands in
+ * for it.
+ */
 export class IdleWatch {
   #leastBytes: number;
   #lastBytes: number;
@@ -45,7 +48,7 @@ export class IdleWatch {
   }
 }
 
-/** For the whole process, until a collection fails. Returns what ends it. */
+/** Affects the whole process, and stops if a collection fails. Returns a function that stops it. */
 export function collectWhenIdle(
   datasetBytes: () => number,
   failed: (error: unknown) => void,
@@ -66,16 +69,16 @@ export function collectWhenIdle(
   return () => clearInterval(timer);
 }
 
-/** Without the young generation, which heartbeats fill and which is emptied by itself. */
+/** Excludes the young generation, which heartbeats fill and V8 empties by itself. */
 function lastingBytes(): number {
   const old = getHeapSpaceStatistics().filter((space) => !space.space_name.startsWith("new_"));
   const heapBytes = old.reduce((sum, space) => sum + space.space_used_size, 0);
   return heapBytes + getHeapStatistics().external_memory - untouchedBytes();
 }
 
-/** To measure is the one way to begin a collection between whose steps clients are served. */
+/** `measureMemory` is the only way to start an incremental collection, during which clients are still served. */
 async function collectInSteps(): Promise<void> {
-  // Node.js says once that this is experimental, in a line that is no JSON and that no operator can act on.
+  // Suppresses Node's one-time ExperimentalWarning, which is not JSON and which operators cannot act on.
   const emitWarning: unknown = Reflect.get(process, "emitWarning");
   Reflect.set(process, "emitWarning", () => undefined);
   let measured: Promise<unknown>;

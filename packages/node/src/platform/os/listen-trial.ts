@@ -1,28 +1,25 @@
-/** Tries whether a port can be listened on, by doing so for a moment. */
+/** Tests whether a port is available by listening on it briefly. */
 import { createServer, type AddressInfo } from "node:net";
 
-/** A port as a setting asks for it. */
 export interface WantedPort {
-  /** 0 takes any, so it is always free. */
+  /** 0 picks any port, so it is always available. */
   readonly port: number;
   readonly hosts: readonly string[];
-  /** Those of `hosts` whose lack is no reason to stop (`bind -::1`). */
+  /** The hosts that this machine may lack (`bind -::1`). */
   readonly optionalHosts: readonly string[];
-  /** `::` leaves the port of 0.0.0.0 alone. */
+  /** Listening on `::` does not claim the IPv4 port. */
   readonly ipv6Only: boolean;
 }
 
-/** Errors that say that a machine has no such address: those without IPv6 are many. */
+/** Errors that mean that the machine lacks the address, as is common without IPv6. */
 const ADDRESS_LACKING: ReadonlySet<string> = new Set([
   "EADDRNOTAVAIL",
   "EAFNOSUPPORT",
   "EPROTONOSUPPORT",
 ]);
-/** How far up a free port is looked for. */
 const FREE_PORT_ATTEMPTS = 1000;
 const PORT_MAX = 65_535;
 
-/** What the system says against listening. */
 export interface ListenProblem {
   readonly code: string;
   readonly host: string;
@@ -30,12 +27,12 @@ export interface ListenProblem {
   readonly message: string;
 }
 
-/** Whether a node does without this address, after `code` came back for it. */
+/** Whether a node can run without this address after `listen` failed with `code`. */
 export function mayLack(host: string, code: string, optional: boolean): boolean {
   return ADDRESS_LACKING.has(code) && (optional || host === "::1" || host === "::");
 }
 
-/** Null when a node could listen there now. */
+/** Returns null if a node could listen there now. */
 export async function listenProblem(wanted: WantedPort): Promise<ListenProblem | null> {
   if (wanted.port === 0) return null;
   for (const host of wanted.hosts) {

@@ -1,13 +1,13 @@
-/** How many files this process may have open at once. Connections are files, too. */
+/** The process's limit and count of file descriptors, which include connections. */
 import { readdirSync, readFileSync } from "node:fs";
 
 /**
- * Not for clients: log and snapshots, threads, links to other nodes, the audit trail, HTTP. A node of a cluster of three has
- * about 50 open when nobody is connected.
+ * Reserved for the log, snapshots, threads, peer links, the audit log and HTTP. A node in a cluster of three uses about
+ * 50 without clients.
  */
 export const OPEN_FILES_RESERVED = 128;
 
-/** `ulimit -n`, as high as the system lets it go (Node.js raises it itself); null where it does not say (not on Linux). */
+/** The soft limit, which Node.js raises to the hard limit. Null outside Linux. */
 export function openFilesMax(): number | null {
   let limits: string;
   try {
@@ -20,7 +20,7 @@ export function openFilesMax(): number | null {
   return softLimit === "" ? null : Number(softLimit);
 }
 
-/** How many it has open now; null where the system does not say, or has no file left to say it with. */
+/** Returns null outside Linux, or if no descriptor is left to read /proc with. */
 export function openFilesCount(): number | null {
   try {
     return readdirSync("/proc/self/fd").length;

@@ -1,6 +1,9 @@
 import type * as Http from "node:http";
 
-/** `node:http`. An `import` of it looks at all that it offers, which loads a client for WebSockets: a twentieth of a node's start. */
+/**
+ * Returns `node:http`. An `import` would evaluate all its exports and load the WebSocket client, which adds 5% to a
+ * node's startup time.
+ */
 export function plainHttp(): typeof Http {
   return process.getBuiltinModule("node:http");
 }

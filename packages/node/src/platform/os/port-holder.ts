@@ -1,20 +1,20 @@
-/** Which process listens on a port or a Unix socket, as far as Linux tells in /proc; elsewhere nobody is known. */
+/** Finds the process that listens on a port or Unix socket, through /proc. Works only on Linux. */
 import { existsSync, readdirSync, readFileSync, readlinkSync } from "node:fs";
 import { basename, resolve } from "node:path";
 import { isIPv6, SocketAddress } from "node:net";
 
 export interface Holder {
-  /** Null: a process of another user, which is not shown to us. */
+  /** Null for another user's process, whose descriptors are not readable. */
   readonly pid: number | null;
-  /** The program, without its arguments: they may hold secrets. */
+  /** Excludes the arguments, which may contain secrets. */
   readonly program: string | null;
   readonly user: string | null;
 }
 
-/** In the state column of /proc/net/tcp and of /proc/net/unix. */
+/** The listening state in /proc/net/tcp, and the corresponding flag in /proc/net/unix. */
 const TCP_LISTEN = "0A";
 const UNIX_LISTENING_FLAG = 0x1_00_00;
-/** Programs that are named by the script they run. */
+/** For these programs, the script's name is shown too. */
 const INTERPRETER = /^(node|deno|bun|python|ruby|perl|php|java)[\d.]*$/;
 
 interface Listening {
@@ -22,7 +22,7 @@ interface Listening {
   readonly userId: string | null;
 }
 
-/** `host` is an address; a process that listens on all of them is found as well. Null when nobody can be named. */
+/** `host` is an IP address. Also finds a listener on the wildcard address. Returns null if none is found. */
 export function portHolder(host: string, port: number): Holder | null {
   const found = [...tcpListeners("/proc/net/tcp"), ...tcpListeners("/proc/net/tcp6")].filter(
     (listener) => listener.port === port,
@@ -34,7 +34,7 @@ export function portHolder(host: string, port: number): Holder | null {
   return listener === undefined ? null : holderOf(listener);
 }
 
-/** Null when nobody can be named. */
+/** Returns null if no listener is found. */
 export function socketHolder(path: string): Holder | null {
   for (const line of linesOf("/proc/net/unix")) {
     const [, , , flags = "", , , inode = "", ...name] = line
@@ -68,7 +68,7 @@ function tcpListeners(path: string): TcpListener[] {
   });
 }
 
-/** The kernel prints each 32 bits as a number of the machine, which has the lowest byte first. */
+/** The kernel prints each 32-bit word in host byte order, assumed to be little-endian. */
 function addressOf(hex: string): string {
   const bytes = Buffer.from(hex, "hex");
   bytes.swap32();
@@ -108,7 +108,7 @@ function programOf(pid: number): string | null {
   const program = basename(command.split(" ")[0] ?? "");
   if (program === "") return null;
   const script = INTERPRETER.test(program) ? args.find((arg) => !arg.startsWith("-")) : undefined;
-  // What stands there may also be code (`node -e`), or a word for an option.
+  // The argument may instead be inline code (`node -e`) or an option's value.
   const isFile = script !== undefined && existsSync(resolve(`/proc/${pid}/cwd`, script));
   return isFile ? `${program} ${script}` : program;
 }
@@ -122,10 +122,7 @@ function linesOf(path: string): string[] {
   return textOf(path).split("\n");
 }
 
-/*
- * What can not be read says nothing: another system has no /proc, a process may have ended since it was listed, and those of
- * other users are closed to us. A port is in use all the same.
- */
+/** Errors are ignored: there may be no /proc, the process may have exited, or it may belong to another user. */
 
 function textOf(path: string): string {
   try {

@@ -1,22 +1,22 @@
 /**
- * What comes again and again at no exact time comes at full intervals of the running clock, so that an idle process wakes up
- * once for all of it. Waking up costs more than most of what is then done.
+ * Aligns periodic work to multiples of its interval, so that an idle process wakes up once for all of it. Waking up
+ * costs more than most of that work.
  */
 
-// The real ones, also where a program's test has made up a clock meanwhile: other nodes of the process wait for the same timer.
+// The real timers, even if an embedding program's test installs fake ones, because all nodes of the process share them.
 import { clearTimeout, setTimeout } from "node:timers";
 
-/** Until the next full interval; when this one was only just missed or is about to come, until the one behind it. */
+/** The time until the next multiple of the interval that is at least half an interval away. */
 export function msToSharedWake(intervalMs: number, runningMs: number): number {
   return (Math.round(runningMs / intervalMs) + 1) * intervalMs - runningMs;
 }
 
-/** What is called at one interval is called by one timer: several would not ring at the same moment, however they were set. */
+/** One timer per interval, because separate timers would never fire at exactly the same moment. */
 const wakes = new Map<number, SharedWake>();
 
-/** Calls `run` about every `intervalMs`; the returned function ends it. Does not keep the process alive. */
+/** Calls `run` about every `intervalMs` until the returned function is called. Does not keep the process alive. */
 export function everyInterval(intervalMs: number, run: () => void): () => void {
-  // Its own, so that the same function can be there twice.
+  // A new closure lets the same function be registered twice.
   const call = (): void => run();
   const wake = wakes.get(intervalMs) ?? new SharedWake(intervalMs);
   wakes.set(intervalMs, wake);

@@ -1,16 +1,15 @@
-/** What has the name of a Unix socket already: nothing, a socket that was left behind, or something in the way. */
+/** Checks whether the path of a Unix socket is free, holds a stale socket or is in use. */
 import { lstatSync, type Stats } from "node:fs";
 import { connect } from "node:net";
 import { describeHolder, socketHolder } from "./port-holder.ts";
 
-/** Bytes of a path that the kernel takes (sun_path without its end); a longer one would be cut off silently. */
+/** The size of sun_path without its terminator. A longer path would be truncated silently. */
 const PATH_BYTES_MAX = 107;
 
 export type SocketPlace =
   | "free"
-  /** Nobody listens there: the file may be removed. */
+  /** A stale socket, which may be removed. */
   | "left"
-  /** In words for a person. */
   | { readonly problem: string };
 
 export async function socketPlace(path: string): Promise<SocketPlace> {
@@ -29,13 +28,13 @@ export async function socketPlace(path: string): Promise<SocketPlace> {
   if (code === null)
     return { problem: `${describeHolder(socketHolder(path))} listens there already` };
   if (code === "ENOENT") return "free";
-  // Anything but a refusal leaves open whether somebody listens.
+  // Only a refused connection proves that there is no listener.
   return code === "ECONNREFUSED"
     ? "left"
     : { problem: `the listener on it cannot be identified (${code})` };
 }
 
-/** Null when somebody listens there, else the error's code. */
+/** Returns the error code, or null if a listener accepts the connection. */
 function connectionProblem(path: string): Promise<string | null> {
   return new Promise((resolve) => {
     const socket = connect({ path });

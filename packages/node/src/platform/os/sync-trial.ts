@@ -1,4 +1,4 @@
-/** Tries how long a disk takes until something is on it, by writing a small file again and again for a moment. */
+/** Measures a disk's sync latency by repeatedly appending to a small file. */
 import { randomBytes } from "node:crypto";
 import { open, rm } from "node:fs/promises";
 import { join } from "node:path";
@@ -9,15 +9,15 @@ export interface SyncTrial {
   readonly syncs: number;
 }
 
-/** As much as a group of small writes. */
+/** The size of a batch of small writes. */
 const WRITE_BYTES = 4096;
 const SYNCS = 20;
-/** A slow disk is known after fewer. */
+/** Ends the test early on a slow disk. */
 const TRIAL_MS = 1000;
-/** Without an answer for so long it hangs. The call itself can not be ended. */
+/** After this time the disk counts as hung. The system call itself cannot be cancelled. */
 const ANSWER_TIMEOUT_MS = 5000;
 
-/** Null: the disk did not answer. @throws a system error when there can be no file in `directory` */
+/** Returns null on a timeout. @throws a system error if no file can be created in `directory` */
 export async function trySync(
   directory: string,
   timeoutMs: number = ANSWER_TIMEOUT_MS,
@@ -27,7 +27,7 @@ export async function trySync(
     timer = setTimeout(() => resolve(null), timeoutMs);
   });
   const trial = measure(join(directory, `sync-trial-${randomBytes(6).toString("hex")}.tmp`));
-  // When its time was up nobody waits for how it ends.
+  // Prevents an unhandled rejection after a timeout.
   trial.catch(() => undefined);
   try {
     return await Promise.race([trial, late]);

@@ -1,11 +1,11 @@
 /**
- * Gives way to the other threads of the process. Node sets priorities of processes only, but on Linux a thread is what
- * the kernel schedules, and its id is taken where a process id is.
+ * Lowers the priority of a worker thread. Node.js sets only process priorities, but Linux accepts a thread ID in place
+ * of a process ID.
  */
 import { readlinkSync } from "node:fs";
 import { constants, setPriority } from "node:os";
 
-/** `least`: it runs when nobody else wants the core. `less`: it gets a tenth of what the others get. */
+/** With `least`, the thread runs almost only on an idle core. With `less`, it gets a tenth of a normal thread's share. */
 export type ThreadPriority = "least" | "less";
 
 const PRIORITIES: Readonly<Record<ThreadPriority, number>> = {
@@ -13,11 +13,11 @@ const PRIORITIES: Readonly<Record<ThreadPriority, number>> = {
   less: constants.priority.PRIORITY_BELOW_NORMAL,
 };
 
-/** Lowers the calling thread. Null, or why it could not. */
+/** Applies to the calling thread. Returns the reason for a failure, or null. */
 export function lowerThreadPriority(to: ThreadPriority): string | null {
   if (process.platform !== "linux") return `not possible on ${process.platform}`;
   try {
-    // "<process id>/task/<thread id>"; a symbolic link that each thread reads differently.
+    // The link's target is "<process id>/task/<thread id>" of the reading thread.
     const threadId = Number(readlinkSync("/proc/thread-self").split("/").at(-1));
     if (!Number.isSafeInteger(threadId) || threadId <= 0) return "the thread's id is not known";
     setPriority(threadId, PRIORITIES[to]);

@@ -1,18 +1,17 @@
 /**
- * Reading TLS connections into a buffer that is used again, as server/redis/sockets/static-read.ts does for plain ones: what OpenSSL has
- * decrypted is copied there, without a buffer and a stream chunk of its own for each read.
- *
- * For a socket that connects this is the option `onread`; a TLS socket around an accepted connection ignores that option.
- * So the fields that the option fills are filled here. Node does not document them: each is looked for first, `false`
- * means that something is different, and the caller reads by "data" events. A test notices when that happens.
+ * Reads TLS connections into a reused buffer, as server/redis/sockets/static-read.ts does for plain ones. This avoids
+ * allocating a buffer and a stream chunk per read.
+ * Outgoing sockets have the `onread` option for this, but accepted TLS sockets ignore it, so this file sets the
+ * option's undocumented fields directly. If one is missing, the function returns false and the caller falls back to
+ * "data" events. A test detects that case.
  */
 import type { TLSSocket } from "node:tls";
 
 type Fields = Record<symbol, unknown>;
 
 /**
- * To be called when the handshake is done and before anything was read (`readableLength` is 0): what was read already only
- * events bring. `onBytes` gets the number of bytes that lie at the start of `buffer`.
+ * Call after the handshake and while `readableLength` is 0, because buffered data is delivered only through events.
+ * `onBytes` receives the number of bytes at the start of `buffer`.
  */
 export function readTlsIntoStaticBuffer(
   socket: TLSSocket,
@@ -42,7 +41,7 @@ function takesBuffer(handle: unknown): handle is BufferTaker {
   return typeof (handle as Partial<BufferTaker>).useUserBuffer === "function";
 }
 
-/** The socket's own field of that name, when there is one and nobody has filled it. */
+/** The socket's own symbol with that name, if it exists and its value is null. */
 function emptyField(socket: TLSSocket, name: string): symbol | null {
   const field = Object.getOwnPropertySymbols(socket).find((each) => each.description === name);
   return field !== undefined && (socket as unknown as Fields)[field] === null ? field : null;

@@ -1,9 +1,13 @@
-/** The first write to new memory, on a thread of the pool: there nobody waits while the system finds a large page for it. */
+/**
+ * Writes to new memory from the thread pool first, so that the main thread does not wait for the kernel to allocate a
+ * huge page.
+ */
 import { randomFill } from "node:crypto";
 
 /**
- * For parts of a region in their order, each smaller than a large page: so the last byte of each reaches them all. Random bytes are what
- * Node.js writes in its pool without an open file. Should that fail, the page comes when it is first used.
+ * Call for consecutive parts of a region, each smaller than a huge page, so that their last bytes touch every page.
+ * `randomFill` is used because it writes from the pool without an open file. If it fails, the page is allocated on
+ * first use.
  */
 export function touchMemory(bytes: Uint8Array, done: () => void): void {
   randomFill(bytes, bytes.length - 1, 1, () => done());

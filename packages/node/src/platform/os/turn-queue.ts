@@ -1,23 +1,23 @@
-/** Lets only so much work of one kind begin in a turn of the event loop; the rest waits for the next turns, in its order. */
+/** Limits how much work of one kind starts per event loop iteration. The rest waits in FIFO order. */
 
 export interface TurnWaiter {
-  /** For how many its work counts. */
+  /** The work's share of the limit. */
   readonly weight: number;
   giveTurn(): void;
 }
 
 export class TurnQueue {
   readonly #perTurnMax: number;
-  /** The one that came first, first. */
+  /** In order of arrival. */
   readonly #waiting = new Set<TurnWaiter>();
-  /** Since a turn was last waited for, which is done only when there are enough. */
+  /** The weight admitted since the last reset. A reset is scheduled only when the limit is reached. */
   #givenCount = 0;
 
   constructor(perTurnMax: number) {
     this.#perTurnMax = perTurnMax;
   }
 
-  /** False: it is given one later. */
+  /** Returns true if the work may start now. Otherwise `giveTurn` is called later. */
   take(waiter: TurnWaiter): boolean {
     const hasRoom = this.#hasRoom();
     if (hasRoom) this.#count(waiter);
@@ -25,7 +25,7 @@ export class TurnQueue {
     return hasRoom;
   }
 
-  /** Now, or in its turn. */
+  /** Runs the work now, or queues it. */
   run(work: () => void): void {
     if (this.take({ weight: 1, giveTurn: work })) work();
   }

@@ -1,4 +1,7 @@
-/** Those who have much to do get a slice of time each, one in a turn of the event loop: many do not hold it up longer than one. */
+/**
+ * Gives long-running tasks one time slice per event loop iteration between them, so that many tasks block the loop no
+ * longer than one does.
+ */
 import type { EventLoop } from "./event-loop.ts";
 
 export class Turns {

@@ -1,4 +1,4 @@
-/** The authorities of a file and of a directory. */
+/** Reads the trusted CA certificates from a bundle and a directory. */
 import type { X509Certificate } from "node:crypto";
 import { setImmediate } from "node:timers/promises";
 import { readCertificates, type CertificateFile } from "./certificate-file.ts";
@@ -8,15 +8,14 @@ import { certificateError, type CertificateProblem } from "./errors.ts";
 import { CERTIFICATES_MAX } from "./limits.ts";
 import { nameOf, type RawFile } from "./read-files.ts";
 
-/** Certificates that are read without a pause: about 10 ms. */
+/** Parsing this many takes about 10 ms. */
 const AUTHORITIES_AT_ONCE = 20;
-/** Certificates that a remark names. */
+/** The number of skipped certificates that a warning names. */
 const NAMED_MAX = 3;
 
 /**
- * Each once. A file that is named holds authorities and nothing else: a certificate of another kind there is a mistake. A
- * directory may be one that others fill as well (/etc/ssl/certs), so there it is passed over, and said.
- * @throws CertificateError
+ * Returns each CA once. A non-CA certificate is an error in the bundle. In the directory, which may be shared
+ * (/etc/ssl/certs), it is skipped with a warning. @throws CertificateError
  */
 export async function readAuthorities(
   files: readonly RawFile[],
@@ -40,7 +39,7 @@ export async function readAuthorities(
           "only CA certificates belong there.";
         throw certificateError("badAuthority", text);
       }
-      // A system's whole trust store must not keep clients waiting.
+      // Yield, so that a large trust store does not block clients.
       if (found.size % AUTHORITIES_AT_ONCE === 0) await setImmediate();
     }
   }
@@ -54,7 +53,7 @@ export async function readAuthorities(
   if (others.length > 0) {
     const [directory] = files.filter(({ isFromDirectory }) => isFromDirectory === true);
     const text = `${directory.setting} holds files that are not CA certificates: ${listed(others)}.`;
-    // Without any, nobody would be asked for a certificate.
+    // Without any CA, clients would not be asked for a certificate at all.
     if (found.size === 0) throw certificateError("badAuthority", `${text} There is no other one.`);
     remarks.push(`${text} They were skipped.`);
   }
@@ -71,7 +70,7 @@ function listed(names: readonly string[]): string {
   return names.length > NAMED_MAX ? `${named} and ${names.length - NAMED_MAX} more` : named;
 }
 
-/** Some chain has to be able to end somewhere. */
+/** Requires at least one unexpired CA at which a chain can end. */
 export function anchorProblems(
   anchors: TrustAnchors,
   file: RawFile,

@@ -1,13 +1,14 @@
 /**
- * What is in a certificate and `X509Certificate` does not say: constraints, usages, exact bytes of names and number.
+ * Reads what `X509Certificate` does not expose: constraints, key usages, and the exact bytes of names and the serial
+ * number.
  *
  *   Certificate     { tbsCertificate, signatureAlgorithm, signature }
  *   tbsCertificate  { [0] version?, serialNumber, signature, issuer, validity, subject, subjectPublicKeyInfo,
  *                     [1] issuerUniqueID?, [2] subjectUniqueID?, [3] extensions? }
  *   extensions      { { OBJECT IDENTIFIER, critical BOOLEAN?, OCTET STRING }, ... }
  *
- * OpenSSL has parsed it before. Stepping through it once more takes a tenth of the 2 ms that the ASN.1 library needs for
- * a whole certificate, which each new connection would pay; what is inside of extensions is the library's.
+ * OpenSSL has already parsed the certificate. Walking it by hand takes a tenth of the 2 ms that the ASN.1 library would
+ * cost each new connection. The library still parses the values of extensions.
  */
 import { AsnParser } from "@peculiar/asn1-schema";
 import {
@@ -24,7 +25,7 @@ import { parseNameConstraints, type NameConstraints } from "./name-constraints.t
 export const SERVER_AUTH = "1.3.6.1.5.5.7.3.1";
 export const CLIENT_AUTH = "1.3.6.1.5.5.7.3.2";
 
-/** Object identifiers as they are encoded, hex: 2.5.29.19, .15, .37, .17. */
+/** The DER encodings of 2.5.29.19, .15, .37 and .17, in hex. */
 const BASIC_CONSTRAINTS = "551d13";
 const KEY_USAGE = "551d0f";
 const EXTENDED_KEY_USAGE = "551d25";
@@ -37,7 +38,7 @@ const EXTENSIONS = 0xa3;
 
 const NAME_CONSTRAINTS = "551d1e";
 
-/** An `X509Certificate`, of which only the bytes matter here. */
+/** The part of `X509Certificate` that this file needs. */
 export interface EncodedCertificate {
   /** DER */
   readonly raw: Buffer;
@@ -45,29 +46,29 @@ export interface EncodedCertificate {
 
 export interface CertificateContents {
   readonly isAuthority: boolean;
-  /** How many authorities may stand below it; null: any number. */
+  /** The maximum number of CAs below this one; null means no limit. */
   readonly pathLength: number | null;
-  /** Null: the extension is absent and nothing is ruled out. */
+  /** Null if there is no key usage extension, which allows everything. */
   readonly mayIssueCertificates: boolean | null;
   readonly mayIssueLists: boolean | null;
-  /** Object identifiers; null: the extension is absent. */
+  /** Object identifiers, or null if the extension is absent. */
   readonly extendedUsages: readonly string[] | null;
-  /** Object identifier of the algorithm that it was signed with. */
+  /** An object identifier. */
   readonly signatureAlgorithm: string;
-  /** The number's bytes as they stand in the certificate, without leading zeros, as latin1. */
+  /** The serial number's bytes without leading zeros, as latin1. */
   readonly serial: string;
-  /** The names as they are compared (distinguished-name.ts). */
+  /** The names in canonical form (distinguished-name.ts). */
   readonly issuerName: string;
   readonly subjectName: string;
-  /** Exact bytes (DER). */
+  /** The subject in DER. */
   readonly subject: Buffer;
-  /** The content of the extension with further names (DER), or null. */
+  /** The subjectAltName extension in DER, or null. */
   readonly alternativeNames: Buffer | null;
-  /** For which names it may sign; null: for all. */
+  /** Null if the CA may sign for any name. */
   readonly nameConstraints: NameConstraints | null;
 }
 
-/** @throws Error when the certificate is not what RFC 5280 says it is */
+/** @throws Error if the certificate violates RFC 5280 */
 export function certificateContents(certificate: EncodedCertificate): CertificateContents {
   const outer = new DerReader(certificate.raw);
   const parts = new DerReader(outer.next(TAG.sequence).content);
@@ -100,7 +101,7 @@ export function certificateContents(certificate: EncodedCertificate): Certificat
   };
 }
 
-/** Its names alone, without the cost of all the rest: a bundle can have ten thousand authorities. @throws DerError */
+/** Parses only the two names, because a bundle can have ten thousand CAs. @throws DerError */
 export function comparableNamesOf(
   certificate: EncodedCertificate,
 ): Pick<CertificateContents, "issuerName" | "subjectName"> {
@@ -114,13 +115,13 @@ export function comparableNamesOf(
   return { issuerName, subjectName: comparableName(body.next(TAG.sequence).whole) };
 }
 
-/** Whether issuer and subject are the same, whoever has signed it. @throws DerError */
+/** Compares issuer and subject only, without checking the signature. @throws DerError */
 export function isSelfIssued(certificate: EncodedCertificate): boolean {
   const { issuerName, subjectName } = comparableNamesOf(certificate);
   return issuerName === subjectName;
 }
 
-/** By identifier. Of two that contradict each other each reader would believe another one (RFC 5280, 4.2). */
+/** Maps identifiers to values. Rejects duplicates, which parsers would resolve differently (RFC 5280, 4.2). */
 function extensionsOf(content: Buffer | null): ReadonlyMap<string, Buffer> {
   const extensions = new Map<string, Buffer>();
   if (content === null) return extensions;
@@ -162,7 +163,7 @@ function limitsOf(extensions: ReadonlyMap<string, Buffer>): Limits {
   };
 }
 
-/** A form in which two numbers can be compared; broken tools pad with zeros. */
+/** A comparable form of a serial number. Some tools pad it with zeros. */
 export function serialText(integer: Buffer): string {
   let start = 0;
   while (start < integer.length - 1 && integer[start] === 0) start++;

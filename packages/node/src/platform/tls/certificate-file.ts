@@ -1,4 +1,4 @@
-/** The certificates of a file: those of the node with what stands above it, or authorities. */
+/** Reads the certificates in a file: a node's own chain, or CAs. */
 import { X509Certificate } from "node:crypto";
 import { subjectText } from "./chain.ts";
 import { DerReader, TAG } from "./der.ts";
@@ -11,19 +11,18 @@ import { nameOf, type RawFile } from "./read-files.ts";
 
 const TRUSTED = "TRUSTED CERTIFICATE";
 const LABELS: ReadonlySet<string> = new Set(["CERTIFICATE", "X509 CERTIFICATE", TRUSTED]);
-/** They hold certificates as well: left out, an authority would be missing and nobody would know. */
+/** These containers are rejected, because skipping one would silently omit the certificates inside. */
 const COLLECTIONS: ReadonlySet<string> = new Set(["PKCS7", "PKCS #7 SIGNED DATA", "CMS"]);
 
 export interface CertificateFile {
   readonly certificates: readonly X509Certificate[];
-  /** What people should know of it, though it serves. Sentences. */
+  /** Warnings that do not prevent the file from being used. */
   readonly remarks: readonly string[];
 }
 
 /**
- * One certificate or many, in PEM or DER, in the order of the file. None only of a directory, where a key or parameters may
- * lie beside the authorities.
- * @throws CertificateError malformedCertificate, tooLarge
+ * Reads PEM or DER certificates in file order. The result is empty only for a file from a CA directory, which may also
+ * hold keys or parameters. @throws CertificateError malformedCertificate, tooLarge
  */
 export function readCertificates(
   file: RawFile,
@@ -72,7 +71,7 @@ function parse(file: RawFile, { label, der }: PemBlock, index: number): X509Cert
 class TrustSettings extends Error {}
 
 /**
- * What `openssl x509 -trustout` writes: the certificate, and behind it
+ * `openssl x509 -trustout` writes the certificate followed by:
  *
  *   CertAux { trust SEQUENCE OF OID?, reject [0] SEQUENCE OF OID?, alias UTF8String?, keyid OCTET STRING?, .. }
  */

@@ -1,7 +1,7 @@
 /**
- * The names in a certificate, read from its DER and only there (S30). The text that Node or OpenSSL makes of names is for
- * people: commas, zero bytes and `DNS:` can stand inside a name, and then the text says what somebody else wanted
- * (CVE-2021-44532, CVE-2021-44533). What can be read in two ways is not read at all: the certificate is malformed.
+ * Reads the names in a certificate from its DER (S30). The text forms of Node.js and OpenSSL are only for display: a
+ * name can contain commas, zero bytes or `DNS:`, and so imitate other names (CVE-2021-44532, CVE-2021-44533). A
+ * certificate with an ambiguous name is rejected as malformed.
  *
  *   Name        SEQUENCE of RDN; RDN: SET of AttributeTypeAndValue { OBJECT IDENTIFIER, a string }
  *   SAN         SEQUENCE of GeneralName: [1] e-mail, [2] DNS, [6] URI, each an IA5String
@@ -11,12 +11,12 @@ import { DerError, elementsOf, DerReader, TAG } from "./der.ts";
 import { decodeName, decodePlain } from "./directory-string.ts";
 import { NAMES_MAX } from "./limits.ts";
 
-/** 2.5.4.3, as it is encoded. */
+/** The DER encoding of 2.5.4.3. */
 const COMMON_NAME = Buffer.from([0x55, 0x04, 0x03]);
 
 const GENERAL_NAME = { email: 0x81, dns: 0x82, uri: 0x86 } as const;
 
-/** Every name of each kind, in the order of the certificate. How many there may be is for whoever uses them to say. */
+/** All names of each kind, in certificate order. The caller decides how many it accepts. */
 export interface CertificateNames {
   readonly commonNames: readonly string[];
   readonly dnsNames: readonly string[];
@@ -24,7 +24,7 @@ export interface CertificateNames {
   readonly emails: readonly string[];
 }
 
-/** The certificate says something that can be understood in more than one way. `reason` is for logs. */
+/** The certificate's names are invalid or ambiguous. `reason` is for logs. */
 export interface MalformedNames {
   readonly malformed: true;
   readonly reason: string;
@@ -43,10 +43,7 @@ export function certificateNames(
   }
 }
 
-/**
- * A common name that shares its RDN with another attribute is refused: what it is a name of is then a matter of opinion,
- * and printed forms differ.
- */
+/** Rejects a common name in a multi-valued RDN, which programs interpret and print differently. */
 function commonNames(subject: Buffer): readonly string[] {
   const found: string[] = [];
   for (const rdn of sequenceOf(subject)) {

@@ -1,9 +1,8 @@
 /**
- * What was found out about certificates and stays true: contents and signatures of given bytes. After a change of
- * revocation lists ten thousand connections are looked at again, nearly all with the same few issuers.
- *
- * Also the certificates that stood between others' and their authority, in chains that were good: a resumed session brings
- * only its leaf, and would be refused for want of them. They are not trusted, only offered to the search.
+ * Caches parsed certificates and signature checks, whose results never change. After a revocation list changes,
+ * thousands of connections with the same few issuers are verified again.
+ * It also keeps the intermediate certificates of valid chains, because a resumed session presents only its leaf. They
+ * are candidates for path building, not trust anchors.
  */
 import type { X509Certificate } from "node:crypto";
 import {
@@ -18,7 +17,7 @@ export class ChainMemory {
   readonly #signatures = new BoundedMap<boolean>();
   readonly #intermediates = new BoundedMap<Intermediate>();
 
-  /** Null: the certificate is malformed. */
+  /** Returns null if the certificate is malformed. */
   contents(certificate: X509Certificate): CertificateContents | null {
     return this.#contents.getOrSet(certificate.fingerprint256, () => {
       try {
@@ -30,8 +29,8 @@ export class ChainMemory {
   }
 
   /**
-   * Whether `issuer` has signed `subject`. Names, constraints and dates are not looked at. A stranger may show an issuer
-   * whose key is of no kind that there is, or no key at all: that one has signed nothing.
+   * Checks only the signature, not names, constraints or dates. An unauthenticated client may present an issuer with an
+   * invalid key, which counts as false.
    */
   hasSigned(issuer: X509Certificate, subject: X509Certificate): boolean {
     const key = `${issuer.fingerprint256}/${subject.fingerprint256}`;
@@ -51,7 +50,7 @@ export class ChainMemory {
     }));
   }
 
-  /** `name` as names are compared. */
+  /** `name` must be in canonical form. */
   intermediatesNamed(name: string): readonly X509Certificate[] {
     const found: X509Certificate[] = [];
     for (const each of this.#intermediates.values()) {
@@ -66,7 +65,7 @@ interface Intermediate {
   readonly name: string;
 }
 
-/** Forgets what was not asked for the longest. */
+/** An LRU cache. */
 class BoundedMap<T> {
   readonly #entries = new Map<string, T>();
 

@@ -1,11 +1,9 @@
 /**
- * Verifies a chain (RFC 5280, 6) up to an authority: signatures, constraints, dates, usages, revocation lists. OpenSSL has
- * done most of it in the handshake; this is for what it can not do: look again at a connection that is open, or at one that
- * was resumed, and say exactly what is wrong.
- *
- * A chain ends at an authority of the bundle with no other one of the bundle above it. Mostly that is a self-signed one; it
- * may as well be an intermediate one, which is all that some are given (cert-manager's `ca.crt`). Those below another one
- * help to find the way and end nothing, so that the lists of the one above count for them.
+ * Verifies a certificate chain (RFC 5280, 6): signatures, constraints, dates, key usages and revocation. OpenSSL does
+ * most of this in a full handshake, but cannot verify an open or resumed connection or give a precise error.
+ * A chain ends at a CA of the bundle whose issuer is not in the bundle, or that is self-signed. So it may end at an
+ * intermediate CA, which is all that some deployments get (cert-manager's `ca.crt`). A CA whose issuer is in the bundle
+ * never ends a chain, so that the issuer's revocation list applies to it.
  */
 import type { X509Certificate } from "node:crypto";
 import {
@@ -36,7 +34,7 @@ const USAGE_TEXT: Readonly<Record<ChainUsage, string>> = {
   both: "serverAuth and clientAuth",
 };
 
-/** What one generation of files lets a chain be judged by. */
+/** The CAs and revocation lists of one generation of files. */
 export class TrustAnchors {
   readonly authorities: readonly X509Certificate[];
   readonly lists: RevocationLists;
@@ -56,7 +54,7 @@ export class TrustAnchors {
     this.#byName = Map.groupBy(authorities, (each) => comparableNamesOf(each).subjectName);
   }
 
-  /** In the bundle, and signed by itself or by none of the bundle: a chain may end here. */
+  /** Whether a chain may end here: the certificate is in the bundle, and is self-signed or has no issuer there. */
   isEnd(certificate: X509Certificate): boolean {
     if (!this.#fingerprints.has(certificate.fingerprint256)) return false;
     const hasSigned = (issuer: X509Certificate): boolean =>
@@ -65,20 +63,20 @@ export class TrustAnchors {
     return !this.authoritiesNamed(comparableNamesOf(certificate).issuerName).some(hasSigned);
   }
 
-  /** Those that may have issued it, by name alone: a bundle can hold thousands. */
+  /** Candidate issuers, selected by name because a bundle can hold thousands. */
   namedAsIssuerOf(certificate: X509Certificate): readonly X509Certificate[] {
     const name = this.memory.contents(certificate)?.issuerName;
     if (name === undefined) return [];
     return [...this.authoritiesNamed(name), ...this.memory.intermediatesNamed(name)];
   }
 
-  /** `name` as names are compared. */
+  /** `name` must be in canonical form. */
   authoritiesNamed(name: string): readonly X509Certificate[] {
     return this.#byName.get(name) ?? [];
   }
 }
 
-/** Null: the chain is good. `chain` has the leaf first; the order of the rest does not matter. */
+/** Returns null if the chain is valid. The leaf must be first, and the rest may be in any order. */
 export function verifyChain(
   anchors: TrustAnchors,
   chain: readonly X509Certificate[],
@@ -118,8 +116,8 @@ function checkDates(certificate: X509Certificate, nowMs: number): CertificateRef
 }
 
 /**
- * Without the extension every use is allowed, as OpenSSL has it. Not for `both`: a node's certificate says that it is one,
- * or any certificate of the authority could open the peer port (S31).
+ * As in OpenSSL, a missing extension allows every use. Peers ("both") must have it, or any certificate from the CA
+ * could connect to the peer port (S31).
  */
 function checkUsage(
   contents: CertificateContents,
@@ -133,7 +131,7 @@ function checkUsage(
   return { reason: "wrongUse", text };
 }
 
-/** Looks for a way from the leaf to an authority, depth first. The first obstacle that was found is the one reported. */
+/** Searches depth-first for a path from the leaf to a trust anchor. The first failure found is the one reported. */
 class PathSearch {
   readonly #anchors: TrustAnchors;
   readonly #presented: readonly X509Certificate[];
@@ -177,7 +175,7 @@ class PathSearch {
     return null;
   }
 
-  /** Why this issuer may not be one, with so many authorities below it. */
+  /** Why the certificate cannot act as an issuer with `below` CAs under it, or null. */
   #obstacle(issuer: X509Certificate, below: number): CertificateRefusal | null {
     const contents = this.#anchors.memory.contents(issuer);
     if (contents === null) return malformed(issuer);
@@ -199,7 +197,7 @@ class PathSearch {
     return checkDates(issuer, this.#nowMs);
   }
 
-  /** What an authority issued to itself is not looked at, unless it is the leaf (RFC 5280, 6.1.3 b). */
+  /** Checks name constraints. Self-issued certificates are exempt, except for the leaf (RFC 5280, 6.1.3 b). */
   #forbidden(
     issuer: X509Certificate,
     below: readonly X509Certificate[],
@@ -224,7 +222,7 @@ class PathSearch {
   }
 }
 
-/** Those that an authority issued to itself, to change its key, do not count (RFC 5280, 6.1.4 l). */
+/** Self-issued certificates, as used for key rollover, do not count (RFC 5280, 6.1.4 l). */
 function authoritiesBelow(path: readonly X509Certificate[]): number {
   return path.slice(1).filter((each) => !isSelfIssued(each)).length;
 }
@@ -234,12 +232,12 @@ function malformed(certificate: X509Certificate): CertificateRefusal {
   return { reason: "malformed", text };
 }
 
-/** A name for messages only: OpenSSL writes each part on a line of its own and escapes what is not printable. */
+/** The quoted subject, for messages only. OpenSSL escapes unprintable characters. */
 export function shown(certificate: X509Certificate): string {
   return `"${subjectText(certificate)}"`;
 }
 
-/** The subject on one line, for people. Never to be compared or taken apart. */
+/** The subject on one line, for display. Never compare or parse it. */
 export function subjectText(certificate: X509Certificate): string {
   const text = subjectOf(certificate).replaceAll("\n", ", ");
   return text === "" ? `serial number ${certificate.serialNumber}` : text;

@@ -1,23 +1,23 @@
-/** What is known of a client that came over TLS. */
+/** The TLS details of a client connection. */
 import type { X509Certificate } from "node:crypto";
 import { subjectOf } from "./name-text.ts";
 
-/** The certificate that a client has shown and that was found good. */
+/** A verified client certificate. */
 export interface ClientCertificate {
-  /** Leaf first, with what the client sent between it and the authority. */
+  /** The leaf, followed by the intermediate certificates. */
   readonly chain: readonly X509Certificate[];
   /** SHA-256 in upper-case hex without colons. */
   readonly fingerprint: string;
   /** Serial number in upper-case hex. */
   readonly serial: string;
-  /** `CN=alice, O=example`, escaped by OpenSSL, as a byte string. For people: nothing is decided by it. */
+  /** `CN=alice, O=example`, escaped by OpenSSL, as a byte string. For display only. */
   readonly subject: string;
   /** Unix ms. */
   readonly validUntilMs: number;
 }
 
 export interface ClientTls {
-  /** Null: it has shown none, or was not asked. */
+  /** Null if the client presented none or was not asked for one. */
   readonly certificate: ClientCertificate | null;
 }
 

@@ -1,6 +1,6 @@
 /**
- * Files that are not those of a node's ports: for connections to a syslog server, to Vault, from the command line to a node,
- * and whatever `ferrite certs` is given. They are read in the same way, and handed on in the one form that OpenSSL knows.
+ * Reads certificate files for outgoing connections (syslog, Vault, the CLI) and for `ferrite certs`. It accepts the
+ * same formats as a node's ports do, and returns normalized PEM for OpenSSL.
  */
 import { readFileBytes, TextFileError } from "../files/index.ts";
 import { readCertificates } from "./certificate-file.ts";
@@ -9,32 +9,32 @@ import { blocksOf, pemText } from "./pem.ts";
 import { hasEncryptedKey, openPrivateKey, type Passphrase } from "./private-key.ts";
 import { nameOf, readingError, type RawFile } from "./read-files.ts";
 
-/** How errors name a file: by a setting or an option, and its path. */
+/** A path, with the setting or option that errors name. */
 export interface NamedFile {
-  /** Empty: by its path alone. */
+  /** If empty, errors name only the path. */
   readonly setting: string;
   readonly path: string;
-  /** Whether a pipe will do: for what is read once. Default false. */
+  /** Accepts a pipe; only for files that are read once. Default false. */
   readonly acceptsPipe?: boolean;
 }
 
 const KNOWN_LABELS = /^(?:(?:X509 |TRUSTED )?CERTIFICATE|X509 CRL|(?:.+ )?PRIVATE KEY)$/;
 
-/** The authorities that may have signed the other side's certificate, in PEM. @throws CertificateError */
+/** The trusted CA certificates, in PEM. @throws CertificateError */
 export async function readAuthorityFile(file: NamedFile): Promise<readonly string[]> {
   const { certificates } = readCertificates(await read(file), "authority");
   return certificates.map((each) => each.toString());
 }
 
-/** The own certificate with those above it, in PEM. @throws CertificateError */
+/** A certificate and its chain, in PEM. @throws CertificateError */
 export async function readCertificateFile(file: NamedFile): Promise<string> {
   const { certificates } = readCertificates(await read(file), "certificate");
   return certificates.map((each) => each.toString()).join("");
 }
 
 /**
- * The key in PEM, open. `passphrase` is asked for one that is encrypted.
- * @throws CertificateError; what `passphrase` throws
+ * The decrypted key, in PEM. `passphrase` is called only for an encrypted key. @throws CertificateError, or any error
+ * of `passphrase`
  */
 export async function readKeyFile(
   file: NamedFile,
@@ -45,7 +45,7 @@ export async function readKeyFile(
   return key.export({ type: "pkcs8", format: "pem" }) as string;
 }
 
-/** Everything in a file of certificates, keys and lists, in PEM and in its order. @throws CertificateError */
+/** All blocks of a file as PEM, in their original order. @throws CertificateError */
 export async function readPemFile(file: NamedFile): Promise<string> {
   const raw = await read(file, REVOCATION_FILE_BYTES_MAX);
   const blocks = blocksOf(raw, "anything", (label) => KNOWN_LABELS.test(label));

@@ -1,18 +1,18 @@
-/** What happens to the certificates of a node, for the log and the audit trail. */
+/** Certificate events for the log and the audit log. */
 import type { CredentialChange, CredentialUse, ReloadCause } from "./live-credentials.ts";
 
 export type EndingKind = "leaf" | "authority" | "revocation_list";
 
-/** What has an end: the own certificate, an authority, a list that is to be replaced. */
+/** An item that expires: the node's certificate, a CA or a revocation list. */
 export interface Ending {
   readonly kind: EndingKind;
-  /** Told apart by this: the fingerprint. */
+  /** The kind and fingerprint. */
   readonly id: string;
-  /** For people. */
+  /** For display. */
   readonly name: string;
   /** Unix ms. */
   readonly untilMs: number;
-  /** From when on. */
+  /** The start of the validity period, in Unix ms. */
   readonly fromMs: number;
 }
 

@@ -1,4 +1,4 @@
-/** What is not as it should be about files that serve all the same. */
+/** Warnings about certificate files that are still usable. */
 import { subjectText, type TrustAnchors } from "./chain.ts";
 import { missingIssuer } from "./missing-issuer.ts";
 import { chainProblem, type OwnCertificate } from "./own-certificate.ts";
@@ -7,7 +7,7 @@ import type { RevocationList } from "./revocation-list.ts";
 import { isStale } from "./revocation-lists.ts";
 import type { CredentialSource } from "./source.ts";
 
-/** What will not pass by itself, and is told when the files begin to serve. Sentences. */
+/** Warnings that do not depend on the time. They are logged when the files are put to use. */
 export function lastingWarnings(
   own: OwnCertificate,
   { use, settings }: CredentialSource,
@@ -24,7 +24,7 @@ export function lastingWarnings(
   ];
 }
 
-/** What is so at this moment. Sentences. */
+/** Warnings that hold at `nowMs`. */
 export function passingWarnings(
   own: OwnCertificate,
   source: CredentialSource,

@@ -1,13 +1,13 @@
-/** Files in DER: what they hold is told by how it begins, as no label says it. */
+/** Reads DER files. They have no label, so the type is inferred from the structure. */
 import { DerReader, TAG } from "./der.ts";
 import type { PemBlock } from "./pem-block.ts";
 
 const CONTEXT_0 = 0xa0;
 const VERSION_OF_PKCS12 = 3;
-/** Line ends that editors and shells add behind the last byte, and the Ctrl-Z of Windows' copy. */
+/** Line endings that editors and shells append, and the Ctrl-Z of the Windows copy command. */
 const PADDING: ReadonlySet<number> = new Set([0x0a, 0x0d, 0x1a]);
 
-/** Null when the file is not in DER from its first byte to its last: text that begins with `0` looks like it. */
+/** Returns null unless the entire file is DER, because text that begins with `0` also looks like DER at first. */
 export function derBlocks(bytes: Buffer): readonly PemBlock[] | null {
   const parts = sequencesIn(bytes);
   if (parts === null || parts.length === 0) return null;
@@ -20,7 +20,7 @@ function sequencesIn(bytes: Buffer): readonly Buffer[] | null {
     for (let at = 0; at < bytes.length;) {
       const { whole } = new DerReader(bytes.subarray(at)).next(TAG.sequence);
       parts.push(whole);
-      // Its length alone says where it ends: the last byte of a signature may look like padding.
+      // Use the encoded length, because the last byte of a signature may look like padding.
       at += whole.length;
       while (PADDING.has(bytes[at])) at++;
     }
@@ -30,7 +30,7 @@ function sequencesIn(bytes: Buffer): readonly Buffer[] | null {
   }
 }
 
-/** What a block of PEM with the same bytes is called. */
+/** The label that the same bytes would have in PEM. */
 function labelOf(der: Buffer): string {
   try {
     const parts = new DerReader(new DerReader(der).next(TAG.sequence).content);

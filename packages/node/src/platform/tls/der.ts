@@ -1,6 +1,6 @@
 /**
- * Steps through DER (X.690), for the two places where the ASN.1 library can not be used: it gives up on lists with more
- * than 10,000 parts, and it turns names into text leniently, which for names is a hole (S30).
+ * A strict DER (X.690) reader. The ASN.1 library fails on lists of more than 10,000 elements, and decodes names
+ * leniently, which is a security hole (S30).
  *
  *   +-----+----------------------+-----------------+
  *   | tag | length               | content         |
@@ -8,8 +8,8 @@
  *   |     | 0x8n: n bytes follow |                 |
  *   +-----+----------------------+-----------------+
  *
- * Only tags of one byte and definite, shortest lengths: DER allows nothing else, and what allows more than one reading of
- * the same bytes is not read at all.
+ * It accepts only one-byte tags and definite lengths in their shortest form, so that the same bytes have only one
+ * interpretation.
  */
 
 export const TAG = {
@@ -33,12 +33,12 @@ export const TAG = {
   set: 0x31,
 } as const;
 
-/** The bytes are not DER, or not what was expected of them. */
+/** The bytes are not DER, or do not have the expected structure. */
 export class DerError extends Error {
   override readonly name = "DerError";
 }
 
-/** One element. Its views are made when asked for. */
+/** One element. Its buffer views are created on demand. */
 export class DerElement {
   readonly tag: number;
   readonly #bytes: Buffer;
@@ -54,12 +54,11 @@ export class DerElement {
     this.#end = end;
   }
 
-  /** What is inside. */
   get content(): Buffer {
     return this.#bytes.subarray(this.#contentStart, this.#end);
   }
 
-  /** With tag and length. */
+  /** Includes the tag and length. */
   get whole(): Buffer {
     return this.#bytes.subarray(this.#start, this.#end);
   }
@@ -67,7 +66,7 @@ export class DerElement {
 
 export class DerReader {
   #bytes: Buffer;
-  /** Behind the element that was read last. */
+  /** The offset after the last element read. */
   #at = 0;
   #end: number;
   #start = 0;
@@ -82,12 +81,12 @@ export class DerReader {
     return this.#at === this.#end;
   }
 
-  /** The tag of what comes next, or null at the end. */
+  /** Null at the end. */
   get nextTag(): number | null {
     return this.isDone ? null : this.#bytes[this.#at];
   }
 
-  /** Where the content of the element that was read last begins and ends in the bytes. */
+  /** The content offsets of the last element read. */
   get contentStart(): number {
     return this.#contentStart;
   }
@@ -102,7 +101,7 @@ export class DerReader {
     return new DerElement(this.#bytes, this.#start, this.#contentStart, this.#at);
   }
 
-  /** Reads the next element and makes nothing of it: for lists with a million. @throws DerError as `next` */
+  /** Advances like `next` without allocating, for lists of a million entries. @throws DerError */
   step(expectedTag?: number): void {
     const bytes = this.#bytes;
     const start = this.#at;
@@ -122,19 +121,19 @@ export class DerReader {
     this.#at = from + length;
   }
 
-  /** Goes on inside of the element that `outer` has read last. */
+  /** Points this reader at the content of the last element that `outer` read. */
   enter(outer: DerReader): void {
     this.#bytes = outer.#bytes;
     this.#at = outer.#contentStart;
     this.#end = outer.#at;
   }
 
-  /** What comes next if it has this tag. */
+  /** Reads the next element only if it has this tag. */
   optional(tag: number): DerElement | null {
     return this.nextTag === tag ? this.next(tag) : null;
   }
 
-  /** @throws DerError when something is left */
+  /** @throws DerError if bytes remain */
   end(): void {
     if (!this.isDone) throw new DerError("more data than expected");
   }

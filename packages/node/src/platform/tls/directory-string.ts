@@ -1,7 +1,6 @@
 /**
- * Turns the strings of X.509 into text, or refuses them. Kinds of which two programs may make different text
- * (TeletexString, whose bytes have meant Latin-1 to some and T.61 to others) are refused, and so are control characters:
- * a name with a zero byte was cut there by some and not by others.
+ * Decodes X.509 strings strictly. It rejects TeletexString, which some programs read as Latin-1 and others as T.61. It
+ * also rejects control characters, because some programs truncate a name at a zero byte.
  */
 import { isUtf8 } from "node:buffer";
 import { DerError, TAG, type DerElement } from "./der.ts";
@@ -9,7 +8,7 @@ import { NAME_BYTES_MAX } from "./limits.ts";
 
 /** X.680, 41.4 */
 const PRINTABLE = /^[A-Za-z0-9 '()+,\-./:=?]*$/;
-/** C0, DEL and C1, and what turns text around or hides in it: it would not look like what it is. */
+/** Control, bidirectional and invisible characters, which can disguise a name. */
 const UNSEEN = /[\p{Cc}\p{Cf}\p{Zl}\p{Zp}\p{Cs}\p{Co}\p{Cn}]/u;
 const ASCII = /^[\x20-\x7e]*$/;
 
@@ -20,7 +19,7 @@ export function decodeName(element: DerElement): string {
   return checkText(decodeKind(tag, content));
 }
 
-/** The name of a machine, resource or mailbox: ASCII without control characters. @throws DerError */
+/** A DNS name, URI or email address: printable ASCII only. @throws DerError */
 export function decodePlain(content: Buffer): string {
   checkLength(content);
   const text = content.toString("latin1");
@@ -47,7 +46,7 @@ function decodeKind(tag: number, content: Buffer): string {
   }
 }
 
-/** A string in one of the forms of Unicode, with whatever characters; null for other kinds. @throws DerError */
+/** Decodes the Unicode string types without checking characters. Returns null for other types. @throws DerError */
 export function decodeUnicode(tag: number, content: Buffer): string | null {
   switch (tag) {
     case TAG.utf8String:
@@ -62,7 +61,7 @@ export function decodeUnicode(tag: number, content: Buffer): string | null {
   }
 }
 
-/** Not by a TextDecoder: to make one takes longer than all the rest of a handshake's names. */
+/** Avoids TextDecoder, whose construction costs more than decoding all names of a handshake. */
 function decodeUtf8(content: Buffer): string {
   if (!isUtf8(content)) throw new DerError("a name is not valid utf-8");
   return content.toString("utf8");
@@ -76,7 +75,7 @@ function decodeUtf16(content: Buffer): string {
   }
 }
 
-/** Four bytes a character. */
+/** UTF-32BE. */
 function decodeUniversal(content: Buffer): string {
   if (content.length % 4 !== 0) throw new DerError("part of a character in a UniversalString");
   let text = "";

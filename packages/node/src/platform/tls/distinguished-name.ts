@@ -1,10 +1,9 @@
 /**
- * When two distinguished names are the same (RFC 5280, 7.1). Programs encode a name anew when they sign something: Go writes
- * PrintableString where the certificate has UTF8String, others change case or spaces. Compared by bytes, a revocation list
- * would belong to nobody, and whom it names would get in.
- *
- * The form is that of OpenSSL, so that both of us find the same issuer: strings as Unicode, ASCII letters small, white space
- * as one space and none at the ends. Other values (a NumericString, too) are compared as they are encoded.
+ * Compares distinguished names (RFC 5280, 7.1). Signers re-encode names: Go writes PrintableString where the
+ * certificate has UTF8String, and others change case or spaces. With a byte comparison, a revocation list might match
+ * no CA, and its revoked certificates would be accepted.
+ * The canonical form matches OpenSSL's, so that both find the same issuer: strings are decoded, ASCII letters are
+ * lowercased, and whitespace is collapsed and trimmed. Other values, including NumericString, are compared as encoded.
  *
  *   Name  SEQUENCE of RDN; RDN: SET of { OBJECT IDENTIFIER, value }
  */
@@ -17,12 +16,12 @@ const BYTE_STRINGS: ReadonlySet<number> = new Set([
   TAG.teletexString,
   TAG.ia5String,
 ]);
-/** Nearly every value: nothing is to be done but to make its letters small. */
+/** The common case, which only needs lowercasing. */
 const SIMPLE = /^(?:[!-~]+ )*[!-~]+$/;
 const CAPITALS = /[A-Z]+/g;
 const SPACES = /[ \t\n\v\f\r]+/g;
 
-/** A text that is the same for names that are. Only to be compared, never to be shown. @throws DerError */
+/** The canonical form of a name, for comparison and never for display. @throws DerError */
 export function comparableName(name: Buffer): string {
   const reader = new DerReader(name);
   const { content } = reader.next(TAG.sequence);
@@ -30,7 +29,7 @@ export function comparableName(name: Buffer): string {
   return elementsOf(content).map(comparablePart).join(",");
 }
 
-/** The order within one part means nothing. */
+/** The order of attributes within an RDN is irrelevant. */
 function comparablePart({ content }: DerElement): string {
   const attributes = elementsOf(content);
   const [first] = attributes;
@@ -48,7 +47,7 @@ function comparableAttribute({ content }: DerElement): string {
     : decodeUnicode(string.tag, string.content);
   if (text === null) return `${type}#${string.whole.toString("hex")}`;
   const value = plain(text);
-  // With its length, as it may hold what stands between values here.
+  // The length prefix is needed because the value may contain the separators.
   return `${type}=${value.length}:${value}`;
 }
 

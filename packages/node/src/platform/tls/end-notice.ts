@@ -1,11 +1,11 @@
 /**
- * How long before its end a certificate is worth a word. Who has certificates for a year wants to hear of it a month before.
- * Those of a few days are renewed by programs, Vault's when a tenth is left: a month, a week and a day before their end is
- * always, and a warning that is always there is no warning.
+ * Decides how early to warn about an expiring certificate. A one-year certificate needs a month's notice. One that
+ * lasts days is renewed automatically (by Vault, with a tenth of its lifetime left), and fixed thresholds would warn
+ * about it all the time.
  */
 
 const DAY_MS = 24 * 3600 * 1000;
-/** From then on `ferrite status` and `ferrite doctor` speak of it. */
+/** The notice period of `ferrite status` and `ferrite doctor`. */
 export const NOTICE_DAYS = 30;
 
 export interface Validity {
@@ -14,14 +14,14 @@ export interface Validity {
   readonly validUntilMs: number;
 }
 
-/** So many days; a twentieth of its life where the days are more than a tenth of it. */
+/** Returns `days`, or a twentieth of the lifetime if `days` exceeds a tenth of it. */
 export function endNoticeMs({ validFromMs, validUntilMs }: Validity, days: number): number {
   const lifeMs = validUntilMs - validFromMs;
   const noticeMs = days * DAY_MS;
   return noticeMs <= lifeMs / 10 ? noticeMs : lifeMs / 20;
 }
 
-/** Also when it has ended. */
+/** Also true after expiry. */
 export function endsSoon(validity: Validity, days: number, nowMs: number): boolean {
   return validity.validUntilMs - nowMs <= endNoticeMs(validity, days);
 }

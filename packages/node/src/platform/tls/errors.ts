@@ -1,22 +1,20 @@
-/** Why files of certificates are not taken. Each sentence names the setting, the file and what to do. */
+/** Errors for invalid certificate files. Each message names the setting, the file and the fix. */
 
-/** Stable names of what can be wrong with files of certificates. */
+/** These codes are stable. */
 export type CertificateErrorCode =
-  /** The file or directory is not there. */
   | "missingFile"
-  /** It is there and can not be read. */
   | "unreadable"
-  /** It is a directory where a file is wanted, or a file where a directory is. */
+  /** A directory where a file is expected, or the reverse. */
   | "wrongKind"
   | "empty"
   | "tooLarge"
-  /** No certificate in a form that is understood, or one that is cut off. */
+  /** The certificate is truncated or in an unknown format. */
   | "malformedCertificate"
   | "malformedKey"
   /** The key is encrypted and no passphrase was given. */
   | "passphraseMissing"
   | "passphraseWrong"
-  /** The key is not that of the certificate. */
+  /** The key does not belong to the certificate. */
   | "keyMismatch"
   | "expired"
   | "notYetValid"
@@ -24,23 +22,22 @@ export type CertificateErrorCode =
   | "wrongUse"
   /** The certificate does not have the name that it needs. */
   | "wrongName"
-  /** A key or a signature that can be broken. */
+  /** The key is too short, or the signature's hash is broken. */
   | "weak"
-  /** The certificate does not lead to one of the authorities. */
+  /** The certificate does not chain to a trusted CA. */
   | "untrusted"
-  /** A file of authorities holds what is none, or none that can be used. */
+  /** A CA file holds a non-CA certificate, or no usable CA. */
   | "badAuthority"
   | "badRevocationList"
-  /** Everything looks right, and a handshake with it fails. */
+  /** The files pass all checks, but the loopback handshake fails. */
   | "handshakeFailed";
 
-/** One thing that is wrong, as a sentence. */
 export interface CertificateProblem {
   readonly code: CertificateErrorCode;
   readonly text: string;
 }
 
-/** The files of one use can not be taken. `problems` has all that was found, the message the sentences. */
+/** `problems` lists everything that is wrong with one set of files. */
 export class CertificateError extends Error {
   readonly code: CertificateErrorCode;
   readonly problems: readonly [CertificateProblem, ...CertificateProblem[]];
@@ -53,14 +50,13 @@ export class CertificateError extends Error {
   }
 }
 
-/** Shorthand for the usual case: one thing is wrong. */
 export function certificateError(code: CertificateErrorCode, text: string): CertificateError {
   return new CertificateError([{ code, text }]);
 }
 
 /**
- * What a file that somebody is still writing can look like: certificate and key are two files, and tools write one after
- * the other. Waiting a little mends these, and none of the others.
+ * Errors that a rotation in progress can cause, because tools write the certificate and key one after the other. Only
+ * these are worth retrying.
  */
 const HALF_WRITTEN: ReadonlySet<CertificateErrorCode> = new Set([
   "missingFile",
@@ -75,7 +71,7 @@ const HALF_WRITTEN: ReadonlySet<CertificateErrorCode> = new Set([
   "badRevocationList",
 ]);
 
-/** Whether all that is wrong may be gone in a moment. */
+/** Whether all problems may be transient. */
 export function mayBeHalfWritten(error: CertificateError): boolean {
   return error.problems.every(({ code }) => HALF_WRITTEN.has(code));
 }

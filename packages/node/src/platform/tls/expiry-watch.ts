@@ -1,11 +1,11 @@
-/** Says once per threshold that something will end, and once that it has. */
+/** Reports an upcoming expiry once per threshold, and the expiry itself once. */
 import type { CredentialEvent, Ending } from "./credential-events.ts";
 import { endNoticeMs } from "./end-notice.ts";
 import type { CredentialUse } from "./live-credentials.ts";
 
 export const DAY_MS: number = 24 * 3600 * 1000;
 
-/** Whole days that are left, rounded down; negative after the end. */
+/** Rounded down, and negative after expiry. */
 export function daysLeft(untilMs: number, nowMs: number): number {
   return Math.floor((untilMs - nowMs) / DAY_MS);
 }
@@ -13,7 +13,7 @@ export function daysLeft(untilMs: number, nowMs: number): number {
 export class ExpiryWatch {
   readonly #use: CredentialUse;
   readonly #onEvent: (event: CredentialEvent) => void;
-  /** Smallest threshold told of each, in ms; 0 after its end. */
+  /** The smallest threshold reported for each item, in ms; 0 after its expiry. */
   #told = new Map<string, number>();
 
   constructor(use: CredentialUse, onEvent: (event: CredentialEvent) => void) {
@@ -21,7 +21,7 @@ export class ExpiryWatch {
     this.#onEvent = onEvent;
   }
 
-  /** `thresholdDays` in any order. What is not among the endings any more is forgotten. */
+  /** `thresholdDays` may be in any order. Items that are no longer in `endings` are forgotten. */
   check(endings: readonly Ending[], thresholdDays: readonly number[], nowMs: number): void {
     const told = new Map<string, number>();
     for (const ending of endings) {
@@ -41,10 +41,7 @@ export class ExpiryWatch {
   }
 }
 
-/**
- * Revocation lists are made anew every few days: that one of a week ends within a month is no news. They are due in the
- * last third of their life.
- */
+/** Revocation lists are reissued every few days, so only thresholds within the last third of their lifetime apply. */
 function thresholdsMs(
   { kind, fromMs, untilMs }: Ending,
   thresholdDays: readonly number[],
@@ -56,7 +53,7 @@ function thresholdsMs(
   return thresholdDays.map((days) => endNoticeMs(validity, days));
 }
 
-/** 0: it has ended. Infinity: nothing to be told yet. */
+/** Returns 0 after expiry, and Infinity if no threshold is reached yet. */
 function smallestReached(leftMs: number, thresholds: readonly number[]): number {
   if (leftMs <= 0) return 0;
   return Math.min(Infinity, ...thresholds.filter((thresholdMs) => leftMs <= thresholdMs));

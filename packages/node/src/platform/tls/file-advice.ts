@@ -1,4 +1,4 @@
-/** What to say of a file that holds something else than what is wanted of it: what that is, and the command that helps. */
+/** Error messages for a file with the wrong contents: what it holds, and the command that converts it. */
 import type { FileKind } from "../files/index.ts";
 import { nameOf, type RawFile } from "./read-files.ts";
 
@@ -15,7 +15,7 @@ const NOUNS: Readonly<Record<WantedContents, string>> = {
 /** "-----BEGIN " */
 const PEM_IN_BASE64 = "LS0tLS1CRUdJTi";
 
-/** With which options `openssl pkcs12` gives one part of such a file. */
+/** The `openssl pkcs12` options that extract each part. */
 const PKCS12_PARTS: Readonly<Record<WantedContents, string>> = {
   certificate: "-nokeys",
   authority: "-cacerts -nokeys",
@@ -24,7 +24,7 @@ const PKCS12_PARTS: Readonly<Record<WantedContents, string>> = {
   anything: "-nodes",
 };
 
-/** `found` is the label of the first block, the kind of a file that has none, or null for neither. */
+/** `found` is the label of the first block, the kind of a file without blocks, or null if neither is known. */
 export function fileAdvice(
   file: RawFile,
   wanted: WantedContents,
@@ -56,7 +56,7 @@ export function fileAdvice(
   }
 }
 
-/** Those of Windows Server before 2022 need `-legacy` with OpenSSL 3. */
+/** Files from Windows Server before 2022 need `-legacy` with OpenSSL 3. */
 function pkcs12({ path }: RawFile, wanted: WantedContents): string {
   return `turn it into PEM with openssl pkcs12 -in ${shellWord(path)} ${PKCS12_PARTS[wanted]} -out node.pem (older ones need -legacy)`;
 }
@@ -85,7 +85,7 @@ function adviceOn(label: string, { path, bytes }: RawFile, wanted: WantedContent
   }
 }
 
-/** Commands are there to be copied, and paths have spaces. */
+/** Quotes a path, so that the suggested command can be pasted. */
 function shellWord(path: string): string {
   return /^[\w./:@+-]+$/.test(path) ? path : `'${path.replaceAll("'", String.raw`'\''`)}'`;
 }

@@ -1,4 +1,4 @@
-/** Certificates of a node: reading, checking, keeping to their files. Also for programs that only want to look at some. */
+/** Entry point for reading and inspecting certificates outside a running node. */
 export { isSelfIssued } from "./certificate-contents.ts";
 export {
   readAuthorityFile,

@@ -1,4 +1,4 @@
-/** Says everything about a set of files that a node, a peer or a client would say to them (`ferrite certs check`). */
+/** Implements `ferrite certs check`: validates a set of files as a node, a peer and a client would. */
 import type { X509Certificate } from "node:crypto";
 import type { TlsFiles } from "./source.ts";
 import { ChainMemory } from "./chain-memory.ts";
@@ -13,13 +13,13 @@ import { SETTING_NAMES, type SettingNames } from "./source.ts";
 import { systemCertificatePorts } from "./system-files.ts";
 
 export interface InspectOptions {
-  /** peers: the name that the certificate has to cover. Absent: no name is asked for. */
+  /** For peers, the name that the certificate must cover. If absent, the name is not checked. */
   readonly nodeName?: string;
-  /** peers: peer-allowed-san. */
+  /** For peers, the patterns of `peer-allowed-san`. */
   readonly allowedSans?: readonly string[];
-  /** Default refuse: whoever checks wants to know. */
+  /** Defaults to "refuse", so that a check reveals stale lists. */
   readonly staleLists?: "accept" | "refuse";
-  /** How sentences call the files; default the settings of the use. */
+  /** The setting names in messages. Defaults to those of the use. */
   readonly settings?: SettingNames;
   /** Unix ms */
   readonly nowMs: number;
@@ -37,21 +37,21 @@ export interface InspectedCertificate {
   readonly validUntilMs: number;
   /** "ec prime256v1", "rsa 2048", "ed25519" */
   readonly keyKind: string;
-  /** As OpenSSL writes them: for people, never to be taken apart. */
+  /** OpenSSL's text form, for display only. Never parse it. */
   readonly alternativeNames: string;
 }
 
-/** What those say who know the authorities and lists of the files; null is good. */
+/** The result of verifying the certificate against the CAs and lists in the same files; null means valid. */
 export type Verdicts = Readonly<Record<ChainUsage, CertificateRefusal | null>>;
 
 export interface CredentialInspection {
-  /** Why a node would not take the files. Empty: it would. */
+  /** Empty if a node would accept the files. */
   readonly problems: readonly CertificateProblem[];
   readonly warnings: readonly string[];
-  /** Own certificate first, then the others of its file; empty when it could not be read. */
+  /** The leaf, then the other certificates of its file. Empty if the file is unreadable. */
   readonly chain: readonly InspectedCertificate[];
   readonly authorities: readonly InspectedCertificate[];
-  /** By what the certificate is shown as; null without authorities, or without a certificate. */
+  /** One verdict per usage. Null without CAs or without a certificate. */
   readonly verdicts: Verdicts | null;
   readonly lists: readonly {
     readonly thisUpdateMs: number;
@@ -60,7 +60,10 @@ export interface CredentialInspection {
   }[];
 }
 
-/** Reads and checks the files of a use, with the proof by a handshake. Never rejects because of what is in them. */
+/**
+ * Reads and validates the files, including the loopback handshake. Invalid files are reported in the result and never
+ * cause a rejection.
+ */
 export async function inspectCredentials(
   files: TlsFiles,
   use: CredentialUse,

@@ -1,24 +1,25 @@
 /**
- * Certificates of a running node as its listeners and dialers see them: always a pair that was checked and proven, which
- * changes under them when the files do. A pair that is not good never gets here; the one before stays, and `health` says so.
+ * The certificates of a running node, as its listeners and dialers see them. They are always validated, and are
+ * replaced when the files change. If new files are invalid, the previous certificates stay in use and `health` reports
+ * it.
  */
 import type { X509Certificate } from "node:crypto";
 import type { SecureContextOptions } from "node:tls";
 
-/** What the certificates are for; named in logs, metrics (label `use`), INFO and the audit trail. */
+/** Appears in logs, metrics (label `use`), INFO and the audit log. */
 export type CredentialUse = "clients" | "peers" | "syslog";
 
-/** What changed with a reload; nobody is told when nothing did. */
+/** What a reload has changed. */
 export interface CredentialChange {
-  /** The own certificate or key: new connections show another one. */
+  /** The node's certificate or key. Only new connections are affected. */
   readonly identity: boolean;
-  /** The authorities: connections that are open are to be verified anew. */
+  /** The CAs. Open connections must be verified again. */
   readonly trust: boolean;
-  /** The revocation lists: the same. */
+  /** The revocation lists. Open connections must be verified again. */
   readonly revocations: boolean;
 }
 
-/** Why the other side's certificate is not taken. `reason` is a label of metrics, `text` for logs and the trail. */
+/** Why a presented certificate is rejected. `reason` is a metric label, and `text` is for the logs. */
 export interface CertificateRefusal {
   readonly reason:
     | "missing"
@@ -32,26 +33,25 @@ export interface CertificateRefusal {
   readonly text: string;
 }
 
-/** One generation of files, read, checked against each other and proven by a handshake. Never changes. */
+/** One immutable generation of validated files. */
 export interface LoadedCredentials {
-  /** Counts up with every change. */
+  /** Increases with every change. */
   readonly generation: number;
-  /** The own certificate. */
+  /** The node's own certificate. */
   readonly certificate: X509Certificate;
   /**
-   * cert, key and ca as `node:tls` takes them; versions and ciphers are the listener's own matter. `allowPartialTrustChain`
-   * is set where a chain may end at an authority that is not self-signed. Node.js keeps to it in what connects, not in a
-   * server: see tls-verdict.ts.
+   * Options for `node:tls`; the listener adds versions and ciphers. `allowPartialTrustChain` is set if a chain may end
+   * at a CA that is not self-signed. Node.js honors it only for outgoing connections; see tls-verdict.ts.
    */
   readonly contextOptions: Pick<
     SecureContextOptions,
     "cert" | "key" | "ca" | "allowPartialTrustChain"
   >;
-  /** Whether there are authorities for the other side. */
+  /** Whether CAs are configured for verifying the other side. */
   readonly hasAuthorities: boolean;
   /**
-   * Looks at the other side's certificate, leaf first with what it sent between leaf and authority: chain, dates,
-   * extended key usage, revocation lists. For new connections, resumed ones, and open ones after a change. Null: good.
+   * Verifies a presented chain, leaf first: path, dates, extended key usage and revocation. Used for new and resumed
+   * connections, and for open ones after a change. Returns null if it is valid.
    */
   verify(
     chain: readonly X509Certificate[],
@@ -60,7 +60,7 @@ export interface LoadedCredentials {
   ): CertificateRefusal | null;
 }
 
-/** What INFO, metrics, readiness and `ferrite status` show of one use. */
+/** The status of one use, for INFO, metrics, readiness and `ferrite status`. */
 export interface CredentialHealth {
   readonly use: CredentialUse;
   readonly certFile: string;
@@ -74,15 +74,15 @@ export interface CredentialHealth {
   readonly validUntilMs: number;
   /** It is time to renew: see end-notice.ts. */
   readonly endsSoon: boolean;
-  /** The authorities, soonest end first. Unix ms. */
+  /** The expiry times of the CAs, earliest first, in Unix ms. */
   readonly authoritiesUntilMs: readonly number[];
-  /** `nextUpdate` of the revocation lists, soonest first; null: one that names none. */
+  /** The `nextUpdate` of each revocation list, earliest first; null for a list without one. */
   readonly listsUntilMs: readonly (number | null)[];
-  /** `thisUpdate` of the first of these; null: there is no list. */
+  /** The `thisUpdate` of the first of those lists, or null if there is none. */
   readonly listFromMs: number | null;
-  /** What is not good and did not keep the files from being taken: an ended authority, a stale list. Sentences. */
+  /** Problems that do not prevent use, such as an expired CA or a stale list. */
   readonly warnings: readonly string[];
-  /** Since when the files differ from what is served because they are not good, and why; null: all is well. */
+  /** Set while the files on disk are invalid and the previous ones are in use. */
   readonly refused: { readonly sinceMs: number; readonly text: string } | null;
   readonly generation: number;
   /** Counted since the start. */
@@ -106,8 +106,8 @@ export interface LiveCredentials {
   health(): CredentialHealth;
   /** Called after `current` has changed, until the returned function is called. A listener must not throw. */
   onChange(listener: (now: LoadedCredentials, change: CredentialChange) => void): () => void;
-  /** Reads the files again. Never rejects: what is wrong is in the outcome, in `health`, and has been told. */
+  /** Reads the files again. Never rejects: problems are logged, and appear in the outcome and in `health`. */
   reload(cause: ReloadCause): Promise<ReloadOutcome>;
-  /** Ends watching. */
+  /** Stops watching the files. */
   close(): void;
 }

@@ -1,4 +1,4 @@
-/** Makes one generation of credentials of what was read: parsed, checked, and proven by a handshake. */
+/** Parses and validates one generation of certificate files, and tests it with a handshake. */
 import type { KeyObject, X509Certificate } from "node:crypto";
 import { anchorProblems, readAuthorities } from "./authority-files.ts";
 import { comparableNamesOf, isSelfIssued } from "./certificate-contents.ts";
@@ -19,19 +19,19 @@ import type { CredentialSource } from "./source.ts";
 
 const NO_CERTIFICATES: CertificateFile = { certificates: [], remarks: [] };
 
-/** What a generation is made of; which number it gets is for whoever puts it into service. */
+/** The caller assigns the generation number when it activates the files. */
 export interface LoadedFiles extends Omit<LoadedCredentials, "generation"> {
   readonly chain: readonly X509Certificate[];
   readonly authorities: readonly X509Certificate[];
   readonly lists: readonly RevocationList[];
   readonly keyIsReadableByOthers: boolean;
-  /** What is not good at that moment and does not keep it from serving. Sentences. */
+  /** All non-fatal problems at the given time. */
   readonly warnings: (nowMs: number) => readonly string[];
-  /** Those of them that stay until somebody changes the files. */
+  /** The warnings that do not depend on the time. */
   readonly lastingWarnings: readonly string[];
-  /** Of the files that it was made of. */
+  /** The digest of the raw files. */
   readonly digest: string;
-  /** Equal texts mean equal contents, however the files were written. */
+  /** Fingerprints that depend only on the parsed contents, not on the files' format. */
   readonly contents: {
     readonly identity: string;
     readonly trust: string;
@@ -39,7 +39,7 @@ export interface LoadedFiles extends Omit<LoadedCredentials, "generation"> {
   };
 }
 
-/** Everything that was found, also when it can not be used. */
+/** The result of validation, even if the files are unusable. */
 export interface Examination {
   readonly problems: readonly CertificateProblem[];
   readonly warnings: (nowMs: number) => readonly string[];
@@ -48,7 +48,7 @@ export interface Examination {
   readonly anchors: TrustAnchors;
 }
 
-/** @throws CertificateError with everything that is wrong */
+/** @throws CertificateError that lists every problem */
 export async function loadCredentials(
   raw: RawFiles,
   source: CredentialSource,
@@ -74,7 +74,7 @@ export async function loadCredentials(
     keyIsReadableByOthers: raw.key.isReadableByOthers,
     digest: raw.digest,
     contents: {
-      // A certificate has one key only.
+      // The key need not be included, because the certificate determines it.
       identity: fingerprints(own.chain),
       trust: fingerprints(authorities.toSorted(byFingerprint)),
       revocations: lists.lists
@@ -88,7 +88,7 @@ export async function loadCredentials(
   };
 }
 
-/** Looks at all files and goes on where something is wrong, so that everything is said at once. */
+/** Validates all files and continues after errors, so that all problems are reported together. */
 export async function examine(
   raw: RawFiles,
   source: CredentialSource,
@@ -132,7 +132,7 @@ export async function examine(
   if (own !== null) {
     const readable = authorities.length > 0 || raw.authorities.length === 0;
     const ofOwn = ownCertificateProblems(own, source, anchors, nowMs);
-    // Authorities that could not be read have been reported; what follows from it has not to be.
+    // If the CAs were unreadable, that is already reported, and "untrusted" would only be a consequence.
     problems.push(...ofOwn.filter(({ code }) => readable || code !== "untrusted"));
     if (problems.length === 0) {
       problems.push(...(await handshakeProblems(own, source, anchors)));
@@ -155,7 +155,10 @@ function passphraseOf({ key, passphrase }: RawFiles, { settings }: CredentialSou
   throw certificateError("passphraseMissing", text);
 }
 
-/** By those who are known already: a large list is hashed for each of them, for which the event loop must not wait. */
+/**
+ * Verifies the lists' signatures against all known issuers in the background, because hashing a large list would block
+ * the event loop.
+ */
 async function checkSignatures(
   anchors: TrustAnchors,
   own: readonly X509Certificate[],
@@ -170,7 +173,7 @@ async function checkSignatures(
   }
 }
 
-/** A list whose signature does not fit is no list: anybody could have written it. */
+/** Rejects a list with an invalid signature, which could be forged. */
 function listProblems(anchors: TrustAnchors, file: string): readonly CertificateProblem[] {
   const foreign = anchors.lists.lists.filter((list) => {
     const named = anchors.authoritiesNamed(list.issuerName);

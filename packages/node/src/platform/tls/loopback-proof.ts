@@ -1,6 +1,6 @@
 /**
- * A certificate proves itself before it serves: a handshake within this process, through the same OpenSSL that will speak
- * to everybody, shows that it can be shown at all (S33). Nothing goes over a network.
+ * Tests a certificate before it is used, with an in-memory handshake through the same OpenSSL that serves real
+ * connections (S33).
  */
 import type { X509Certificate } from "node:crypto";
 import { duplexPair } from "node:stream";
@@ -12,13 +12,13 @@ import { tlsObjection } from "./tls-verdict.ts";
 
 export interface Proof {
   readonly contextOptions: LoadedCredentials["contextOptions"];
-  /** What a client has to be shown. */
+  /** The certificate that the client must receive. */
   readonly certificate: X509Certificate;
-  /** Both sides show it, and both verify the other up to the authorities: as peers do. */
+  /** Both sides present the certificate and verify it against the CAs, as peers do. */
   readonly isMutual: boolean;
 }
 
-/** Null: it works. Else what OpenSSL says. Never throws. */
+/** Returns the reason for a failure, or null. Never throws. */
 export async function proveByHandshake(proof: Proof): Promise<string | null> {
   const { contextOptions, certificate, isMutual } = proof;
   const sockets: TLSSocket[] = [];
@@ -38,7 +38,7 @@ export async function proveByHandshake(proof: Proof): Promise<string | null> {
       socket: near,
       ...(isMutual ? contextOptions : {}),
       rejectUnauthorized: isMutual,
-      // Names are the business of those who connect: here it is only this certificate, by its bytes.
+      // Names are irrelevant here, because the certificate is compared by its bytes.
       checkServerIdentity: () => undefined,
     });
     sockets.push(client);

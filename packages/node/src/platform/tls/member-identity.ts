@@ -1,34 +1,35 @@
 /**
- * How a certificate shows that it is the one of a member: by covering its registered name, or by a name that
- * peer-allowed-san allows.
+ * Decides whether a certificate belongs to a member: it must cover the member's name, or have a name that
+ * `peer-allowed-san` allows.
  */
 import type { X509Certificate } from "node:crypto";
 import { canonicalName, isAnonymous, matchesSanPattern } from "./san-pattern.ts";
 import type { AlternativeName } from "./san-pattern.ts";
 
 /**
- * `known`: the certificate names the member. `bound`: it has the one name `san` that a pattern allows, which does not say
- * whose it is; the name is to be bound to the member (cluster/transport/handshake/identity-bindings.ts). `none`: it is not the member's.
+ * With `known`, the certificate names the member. With `bound`, its name `san` matches a pattern but does not identify
+ * a node, so the caller must bind it to the member (cluster/transport/handshake/identity-bindings.ts). With `none`, it
+ * is not the member's.
  */
 export type MemberIdentity =
   | { readonly kind: "known" }
   | { readonly kind: "bound"; readonly san: string }
   | { readonly kind: "none"; readonly text: string };
 
-/** What is asked: a certificate, whose it should be, and what the operator allows besides. */
+/** `name` is the member that the certificate should belong to. */
 export interface IdentityQuestion {
   readonly certificate: X509Certificate;
   readonly name: string;
   /** peer-allowed-san */
   readonly allowedSan: readonly string[];
-  /** The alternative names of the certificate, from its DER. Only asked for when there are patterns. */
+  /** The alternative names, parsed from DER. Called only if there are patterns. */
   alternativeNames(): readonly AlternativeName[];
 }
 
 /**
- * True when the subject alternative names cover exactly this name. The common name does not count, nor do wildcards:
- * a certificate for `*.example.org` would let one node speak for all. The matching is OpenSSL's, on the encoded names:
- * the text form of the extension must not be taken apart, as a name can contain its separators (CVE-2021-44532).
+ * Whether a subject alternative name is exactly `name`. The common name does not count. Nor do wildcards, because
+ * `*.example.org` would let one node impersonate all. OpenSSL matches the encoded names; the text form must not be
+ * parsed, because a name can contain its separators (CVE-2021-44532).
  */
 export function certificateCovers(certificate: X509Certificate, name: string): boolean {
   if (name.includes("\0")) return false;
@@ -36,7 +37,7 @@ export function certificateCovers(certificate: X509Certificate, name: string): b
   return certificate.checkHost(name, options) !== undefined;
 }
 
-/** S31: the identity by which `certificate` may speak for the member `name`, or why it may not. */
+/** The identity under which `certificate` may act as the member `name`, or why it may not (S31). */
 export function identityOf(question: IdentityQuestion): MemberIdentity {
   const { certificate, name, allowedSan } = question;
   if (certificateCovers(certificate, name)) return { kind: "known" };

@@ -1,15 +1,14 @@
 /**
- * Whether a node shows a chain with a hole in it: the own certificate without that of the authority in between. Whoever
- * knows only the authority above can not build the chain, and browsers and curl, which keep intermediate certificates, hide
- * it until another client comes.
+ * Detects a certificate file that lacks its intermediate CA. Clients that trust only the root cannot build such a
+ * chain. Tools that cache intermediates hide the problem until another client connects.
  */
 import type { X509Certificate } from "node:crypto";
 import { subjectText, type TrustAnchors } from "./chain.ts";
 import { issuerOf } from "./name-text.ts";
 
 /**
- * The name of the authority whose certificate seems to be missing; null when there is no sign of it. Where nobody here
- * knows that authority it may as well be the one at the end, which clients have.
+ * The name of the CA that seems to be missing, or null. If the node does not know that CA, it may also be a root that
+ * clients have.
  */
 export function missingIssuer(
   chain: readonly X509Certificate[],
@@ -19,7 +18,7 @@ export function missingIssuer(
   if (last.checkIssued(last)) return null;
   const known = anchors.authorities.filter((each) => last.checkIssued(each));
   if (known.some((each) => anchors.isEnd(each))) return null;
-  // OpenSSL adds what the authorities of the node have, but only to a certificate that stands alone.
+  // OpenSSL completes the chain from the node's CAs, but only if the leaf is alone in its file.
   const isAlone = chain.length === 1;
   if (known.length > 0) return isAlone ? null : subjectText(known[0]);
   const isFromElsewhere = last.infoAccess?.includes("CA Issuers") === true;
@@ -27,7 +26,7 @@ export function missingIssuer(
   return isLikely ? issuerOf(last).replaceAll("\n", ", ") : null;
 }
 
-/** The last certificate on the way up that the file has. */
+/** The topmost certificate of the leaf's chain that the file contains. */
 function endOf(chain: readonly X509Certificate[]): X509Certificate {
   let [last, ...others] = chain;
   for (;;) {

@@ -1,6 +1,6 @@
 /**
- * For which names an authority may sign (RFC 5280, 4.2.1.10). OpenSSL looks at it in every full handshake and says only that
- * something is wrong; this is for the other times, and for saying what. It judges as OpenSSL does.
+ * Checks a CA's name constraints (RFC 5280, 4.2.1.10) by the same rules as OpenSSL. OpenSSL checks them only in a full
+ * handshake, and does not report the offending name.
  *
  *   NameConstraints  SEQUENCE { [0] permitted?, [1] excluded? }, each a SEQUENCE of subtrees
  *   subtree          SEQUENCE { base GeneralName, [0] minimum?, [1] maximum? }
@@ -12,21 +12,21 @@ const PERMITTED = 0xa0;
 const EXCLUDED = 0xa1;
 const KIND = { email: 0x81, dns: 0x82, directory: 0xa4, uri: 0x86, ip: 0x87 } as const;
 
-/** 2.5.4.3 and 1.2.840.113549.1.9.1, as they are encoded. */
+/** The DER encodings of 2.5.4.3 and 1.2.840.113549.1.9.1. */
 const COMMON_NAME = "550403";
 const EMAIL_ADDRESS = "2a864886f70d010901";
-/** A common name counts as the name of a machine when it looks like one. */
+/** A common name counts as a DNS name if it looks like one. */
 const MACHINE_NAME = /^(?:[a-z0-9](?:[a-z0-9_-]*[a-z0-9])?\.)+[a-z0-9](?:[a-z0-9_-]*[a-z0-9])?$/i;
 const HOST_IN_URI = /^[^:]*:\/\/([^/:]+)/;
 
 interface GeneralName {
-  /** Its tag. */
+  /** The ASN.1 tag. */
   readonly kind: number;
   readonly content: Buffer;
 }
 
 interface Subtree extends GeneralName {
-  /** With bounds, which nobody uses and RFC 5280 forbids. */
+  /** The subtree has a minimum or maximum, which RFC 5280 forbids. */
   readonly isBounded: boolean;
 }
 
@@ -58,11 +58,11 @@ function subtreesOf(list: DerElement | null): readonly Subtree[] {
 export interface NamedCertificate {
   /** DER */
   readonly subject: Buffer;
-  /** The content of the extension (DER), or null. */
+  /** The subjectAltName extension in DER, or null. */
   readonly alternativeNames: Buffer | null;
 }
 
-/** The first name that the constraints do not let be, for people; null: all are allowed. @throws DerError */
+/** The first name that violates the constraints, formatted for display, or null. @throws DerError */
 export function forbiddenName(
   { permitted, excluded }: NameConstraints,
   certificate: NamedCertificate,
@@ -79,7 +79,7 @@ export function forbiddenName(
   return null;
 }
 
-/** Also what the subject says without being asked: mail addresses, and the machine of one that names none elsewhere. */
+/** Includes the subject, its email addresses, and a leaf's common name if it has no DNS name. */
 function namesOf({ subject, alternativeNames }: NamedCertificate, isLeaf: boolean): GeneralName[] {
   const names: GeneralName[] = [];
   if (alternativeNames !== null) {
@@ -103,7 +103,7 @@ function namesOf({ subject, alternativeNames }: NamedCertificate, isLeaf: boolea
   return names;
 }
 
-/** `otherwise`: for what can not be compared, so that it is never let through. */
+/** `otherwise` is the result for a name that cannot be compared. Callers choose it so that such a name is rejected. */
 function isWithin(name: GeneralName, tree: Subtree, otherwise: boolean): boolean {
   if (tree.isBounded) return otherwise;
   const [value, base] = [name, tree].map(({ content }) => content.toString("latin1"));
@@ -129,7 +129,7 @@ function isWithin(name: GeneralName, tree: Subtree, otherwise: boolean): boolean
   }
 }
 
-/** "example.org" stands for itself and all below it, ".example.org" for those below. */
+/** "example.org" matches itself and its subdomains, and ".example.org" only the subdomains. */
 function isMachineWithin(name: string, base: string): boolean {
   if (base === "" || name === base) return true;
   return isBelow(name, base.startsWith(".") ? base : `.${base}`);
@@ -139,7 +139,7 @@ function isBelow(name: string, ending: string): boolean {
   return name.length > ending.length && name.endsWith(ending);
 }
 
-/** One mailbox, all of a machine, or all of the machines below a name that begins with a dot. */
+/** The base is one mailbox, a host, or a domain with a leading dot. */
 function isMailboxWithin(mailbox: string, base: string): boolean {
   const at = mailbox.lastIndexOf("@");
   if (at < 0) return false;
@@ -151,7 +151,7 @@ function isMailboxWithin(mailbox: string, base: string): boolean {
   return isSameUser && host === baseHost;
 }
 
-/** The base is an address and a mask behind it. */
+/** The base is an address followed by its mask. */
 function isAddressWithin(address: Buffer, base: Buffer): boolean {
   if (base.length !== address.length * 2) return false;
   return address.every((byte, at) => ((byte ^ base[at]) & base[address.length + at]) === 0);

@@ -1,13 +1,13 @@
-/** Subject and issuer as texts, for people. Nothing is decided by them (S30); distinguished-name.ts compares names. */
+/** Subject and issuer as text, for display only (S30). distinguished-name.ts compares names. */
 import type { X509Certificate } from "node:crypto";
 
-/** What Node really gives: nothing at all where a name is empty, as in certificates of SPIFFE. */
+/** Despite its types, Node.js returns undefined for an empty name, as in SPIFFE certificates. */
 interface Named {
   readonly subject: string | undefined;
   readonly issuer: string | undefined;
 }
 
-/** Lines of `type=value`; "" where there is no name. Anybody can make a certificate without one and show it here. */
+/** Lines of `type=value`, or "" for an empty name, which any client can present. */
 export function subjectOf(certificate: X509Certificate): string {
   return (certificate as Named).subject ?? "";
 }

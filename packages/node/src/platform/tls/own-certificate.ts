@@ -1,4 +1,4 @@
-/** What is asked of the certificate that this node shows, before anybody sees it. */
+/** Validates the node's own certificate before it is used. */
 import type { KeyObject, X509Certificate } from "node:crypto";
 import { CLIENT_AUTH, isSelfIssued, SERVER_AUTH } from "./certificate-contents.ts";
 import { subjectText, verifyChain, type TrustAnchors } from "./chain.ts";
@@ -11,15 +11,15 @@ import { brokenHash } from "./signature-algorithms.ts";
 import type { CredentialSource } from "./source.ts";
 
 export interface OwnCertificate {
-  /** The own one first, then what stands between it and its authority. */
+  /** The leaf, followed by the intermediate certificates. */
   readonly chain: readonly X509Certificate[];
   readonly certFile: RawFile;
-  /** Null: it could not be opened, which is a problem already reported. */
+  /** Null if the key could not be read, which is reported separately. */
   readonly key: KeyObject | null;
   readonly keyFile: RawFile;
 }
 
-/** How a certificate is used decides what it must allow. */
+/** The extended key usages that each use requires. */
 const USAGES: Readonly<Record<CredentialUse, readonly (readonly [string, string])[]>> = {
   clients: [[SERVER_AUTH, "serverAuth"]],
   peers: [
@@ -35,7 +35,7 @@ const FIXES: Readonly<Record<CredentialUse, string>> = {
   syslog: "ferrite certs client",
 };
 
-/** Everything that is wrong with it, in the order in which it would be noticed. Empty: it may be shown. */
+/** Returns an empty list if the certificate is usable. */
 export function ownCertificateProblems(
   own: OwnCertificate,
   source: CredentialSource,
@@ -63,7 +63,7 @@ export function ownCertificateProblems(
     add("notYetValid", `${name} ${when}: is this machine's clock right?`);
   }
   const { extendedUsages } = contents;
-  // Without the extension everything is allowed, but a node has to say that it is one (S31).
+  // A missing extension allows every use, but peer certificates must have it (S31).
   const isOpen = extendedUsages === null && source.use !== "peers";
   const missing = USAGES[source.use].filter(([id]) => extendedUsages?.includes(id) !== true);
   if (!isOpen && missing.length > 0) {
@@ -76,7 +76,7 @@ export function ownCertificateProblems(
   const nameProblem = source.require?.(certificate) ?? null;
   if (nameProblem !== null) add("wrongName", `${name} ${nameProblem}`);
   problems.push(...weaknesses(own.chain, anchors, name));
-  // Only with authorities that have to be its own: those of clients may be others.
+  // Only a peer certificate must chain to the configured CAs. The client CAs may differ from the server's.
   const dates = problems.some(({ code }) => code === "expired" || code === "notYetValid");
   if (source.use === "peers" && !dates) {
     const chain = chainProblem(own.chain, anchors, nowMs);
@@ -95,8 +95,8 @@ export function ownCertificateProblems(
 }
 
 /**
- * Whether it leads to an authority, or why not. Its usages are left to the check above, which has the better words; that it
- * was revoked is for those who are shown it to say.
+ * Why the certificate does not chain to a CA, or null. Key usage is checked above with better messages, and revocation
+ * is left to the other side.
  */
 export function chainProblem(
   chain: readonly X509Certificate[],
@@ -122,7 +122,7 @@ function mismatchText({ chain, certFile, key, keyFile }: OwnCertificate, open: K
   return `${nameOf(keyFile)} does not belong to ${nameOf(certFile)}${differ}: give the key that was made with it.`;
 }
 
-/** Self-signed ones are not looked at: nobody trusts them because of their signature. */
+/** Skips the signature of a self-issued certificate, because its trust does not depend on it. */
 function weaknesses(
   chain: readonly X509Certificate[],
   { memory }: TrustAnchors,

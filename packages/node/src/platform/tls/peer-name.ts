@@ -1,9 +1,9 @@
-/** Whether a certificate is for the node that shows it, asked as the other nodes will ask. */
+/** Checks that a node's own certificate has a name that its peers will accept. */
 import type { X509Certificate } from "node:crypto";
 import { identityOf } from "./member-identity.ts";
 import { certificateNames } from "./certificate-names.ts";
 
-/** A sentence that continues "peer-tls-cert-file PATH ...", or null when it is good. */
+/** Returns a sentence that continues "peer-tls-cert-file PATH ...", or null if the name is valid. */
 export function peerNameProblem(
   certificate: X509Certificate,
   nodeName: string,

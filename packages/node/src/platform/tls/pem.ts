@@ -1,7 +1,6 @@
 /**
- * Takes files of certificates, keys and lists apart: PEM (RFC 7468) as people save it, or DER. What stands in front of,
- * between and behind the blocks is for people and left out; a block never is, whatever became of its lines: indented, on one
- * line, with `\n` written out by a tool that keeps it in a variable.
+ * Splits PEM (RFC 7468) and DER files into blocks. Text around the blocks is ignored. A block is never skipped
+ * silently, even if it is indented, joined into one line, or has literal `\n` escapes.
  */
 import { decodeAsciiForm, fileKindOf, TextFileError } from "../files/index.ts";
 import { derBlocks } from "./der-files.ts";
@@ -11,14 +10,13 @@ import { nameOf, sentenceOf, type RawFile } from "./read-files.ts";
 import type { PemBlock } from "./pem-block.ts";
 
 const BLOCK = /-----BEGIN ([A-Z0-9# ]+)-----([^]*?)-----END \1-----/g;
-/** Also with dashes that a word processor made of them, or with one that was lost: that block would be missing. */
+/** Also matches typographic or missing dashes, so that a mangled block is an error instead of being skipped. */
 const BEGINNING = /[-\u0096\u0097\u2010-\u2015]BEGIN [A-Z0-9# ]+[-\u0096\u0097\u2010-\u2015]/g;
 const WRITTEN_LINE_ENDS = /(?<!\\)(?:\\+r)?\\+n/g;
-/** Keys in OpenSSL's old form have them in front of the base64: "Proc-Type: 4,ENCRYPTED". */
+/** Keys in OpenSSL's legacy format have headers before the base64: "Proc-Type: 4,ENCRYPTED". */
 const HEADER = /^[ \t]*[A-Za-z0-9-]+:.*$/gm;
 const LINE_CHARACTERS = /.{1,64}/g;
 
-/** What is wrong with a file of some contents, as a code. */
 const MALFORMED: Readonly<Record<WantedContents, CertificateErrorCode>> = {
   certificate: "malformedCertificate",
   authority: "malformedCertificate",
@@ -28,8 +26,8 @@ const MALFORMED: Readonly<Record<WantedContents, CertificateErrorCode>> = {
 };
 
 /**
- * Every block of a file that holds at least one of those that are wanted.
- * @throws CertificateError malformedCertificate, malformedKey, badRevocationList
+ * Returns all blocks, provided that at least one has a wanted label. @throws CertificateError malformedCertificate,
+ * malformedKey, badRevocationList
  */
 export function blocksOf(
   file: RawFile,
@@ -41,7 +39,7 @@ export function blocksOf(
   throw certificateError(MALFORMED[wanted], fileAdvice(file, wanted, blocks[0]?.label ?? null));
 }
 
-/** A block as OpenSSL reads it, however it was written. */
+/** Formats a block as standard PEM, for OpenSSL. */
 export function pemText({ label, headers, der }: PemBlock): string {
   const lines = der.toString("base64").match(LINE_CHARACTERS) ?? [];
   const head = headers.length === 0 ? [] : [...headers, ""];
@@ -61,7 +59,7 @@ function pemBlocks(file: RawFile, wanted: WantedContents): readonly PemBlock[] {
 }
 
 function blockOf(label: string, body: string): PemBlock {
-  // Lists have a hundred thousand lines and no headers.
+  // A fast path for revocation lists, which can have a hundred thousand lines and no headers.
   const headers = body.includes(":") ? [...body.matchAll(HEADER)].map(([line]) => line.trim()) : [];
   const base64 = headers.length === 0 ? body : body.replaceAll(HEADER, "");
   return { label, headers, der: Buffer.from(base64, "base64") };

@@ -1,11 +1,11 @@
-/** What the certificates of a node are given from outside: a voice, time, and files. */
+/** The logger, clock and file access that certificate handling depends on. */
 import type { ReadOptions } from "../files/index.ts";
 import type { ServerLogger } from "../logging/server-logger.ts";
 
 export interface CertificateClock {
   /** Unix ms. */
   nowMs(): number;
-  /** Runs `run` once after `delayMs`; the returned function calls it off. */
+  /** Runs `run` once after `delayMs`. Returns a function that cancels it. */
   after(delayMs: number, run: () => void): () => void;
 }
 
@@ -16,13 +16,13 @@ export interface ReadBytes {
 }
 
 export interface CertificateFiles {
-  /** @throws TextFileError that speaks of the file by its `name` */
+  /** @throws TextFileError that calls the file `options.name` */
   read(path: string, options: ReadOptions): Promise<ReadBytes>;
-  /** Names in a directory. @throws TextFileError that speaks of it by `name` */
+  /** Lists a directory. @throws TextFileError that calls it `name` */
   names(directory: string, name: string): Promise<readonly string[]>;
   /**
-   * Calls `onChange` when something happens in a directory on the way to one of the files, links included, until the
-   * returned function is called. Paths that can not be watched are left to the interval.
+   * Calls `onChange` when a file, or a link on the way to it, may have changed. Returns a function that stops watching.
+   * The periodic reload covers paths that cannot be watched.
    */
   watch(paths: readonly string[], onChange: () => void): () => void;
 }

@@ -1,8 +1,7 @@
 /**
- * The certificates that the other side of a connection has shown, also on a session that was resumed.
- *
- * Node.js has two ways to ask for them. `getPeerX509Certificate` is the faster one, but it takes those above the leaf out of
- * the connection and never frees them: with an intermediate authority each connection would cost memory for good.
+ * Reads the certificates that the other side presented, also on a resumed session.
+ * `getPeerX509Certificate` is faster than `getPeerCertificate`, but it removes the intermediate certificates from the
+ * connection and never frees them, so each connection would leak memory.
  */
 import { X509Certificate } from "node:crypto";
 import type { DetailedPeerCertificate, TLSSocket } from "node:tls";
@@ -10,23 +9,25 @@ import { PRESENTED_MAX } from "./limits.ts";
 import type { CertificateRefusal } from "./live-credentials.ts";
 import { tlsObjection } from "./tls-verdict.ts";
 
-/** What Node really gives: nothing at all of a closed connection, and an empty object where none was shown. */
+/**
+ * Despite its types, Node.js returns nothing for a closed connection, and an empty object if no certificate was
+ * presented.
+ */
 type Shown = Partial<DetailedPeerCertificate> | null | undefined;
 
 export interface JudgedChain {
-  /** Leaf first; empty when none was shown. A resumed session has no more than its leaf (see chain-memory.ts). */
+  /** Leaf first; empty if none was presented. A resumed session has only its leaf (see chain-memory.ts). */
   readonly chain: readonly X509Certificate[];
   readonly refusal: CertificateRefusal | null;
 }
 
-/** What another way to an authority may avoid. */
+/** Failures that another path to a CA might avoid. */
 const OBSTACLES: ReadonlySet<CertificateRefusal["reason"]> = new Set([
   "untrusted",
   "expired",
   "notYetValid",
 ]);
 
-/** Reads the chain and judges it by `verify`. */
 export function judgePresented(
   socket: TLSSocket,
   verify: (chain: readonly X509Certificate[]) => CertificateRefusal | null,
@@ -35,21 +36,21 @@ export function judgePresented(
   const refusal = verify(chain);
   const isObstacle = refusal !== null && OBSTACLES.has(refusal.reason);
   if (!isObstacle || tlsObjection(socket) !== null) return { chain, refusal };
-  // OpenSSL has found another way: the other side has sent an authority twice, as it was and renewed, and only one of them
-  // is linked to the leaf. The other one is remembered from now on, so that its memory is paid for once.
+  // OpenSSL found another path: the other side sent an old and a renewed certificate of one CA, and Node.js links only
+  // one to the leaf. `verify` caches the other, so this leaks memory only once per CA.
   const whole = wholeChain(socket);
   return { chain: whole, refusal: verify(whole) };
 }
 
-/** The other side's own certificate; null when none was shown. */
+/** The other side's leaf certificate, or null. */
 export function presentedCertificate(socket: TLSSocket): X509Certificate | null {
   const { raw } = (socket.getPeerCertificate() as Shown) ?? {};
   return raw === undefined ? null : new X509Certificate(raw);
 }
 
 /**
- * One certificate above the other. Node adds those that this side has above them; the last one, signed by itself, helps
- * nobody to find a way, and ten thousand connections would each keep it.
+ * Follows the issuer links, which include this side's CAs. The self-signed root is omitted, because path building does
+ * not need it and every connection would keep a copy.
  */
 function linkedChain(socket: TLSSocket): readonly X509Certificate[] {
   const chain: X509Certificate[] = [];
@@ -63,7 +64,7 @@ function linkedChain(socket: TLSSocket): readonly X509Certificate[] {
   return chain;
 }
 
-/** All that was sent, in its order. */
+/** All presented certificates, in their order. */
 function wholeChain(socket: TLSSocket): readonly X509Certificate[] {
   const chain: X509Certificate[] = [];
   let next = socket.getPeerX509Certificate();

@@ -1,4 +1,4 @@
-/** Opens the key of a certificate: PKCS #8, PKCS #1 or SEC 1, in PEM or DER, encrypted or not. */
+/** Reads a private key: PKCS #8, PKCS #1 or SEC 1, in PEM or DER, encrypted or not. */
 import { createPrivateKey, type KeyObject } from "node:crypto";
 import { readSecret, TextFileError, type Secret } from "../files/index.ts";
 import { certificateError } from "./errors.ts";
@@ -8,15 +8,14 @@ import { nameOf, sentenceOf, type RawFile } from "./read-files.ts";
 
 export interface Passphrase {
   readonly secret: Secret;
-  /** Where it is from, for errors: "the passphrase in tls-key-passphrase-file /run/secret". */
+  /** The source, for errors: "the passphrase in tls-key-passphrase-file /run/secret". */
   readonly name: string;
 }
 
 /**
- * The key that `isWanted`, of a file that has several; the first one when none is. `passphrase` is for those that are
- * encrypted (`hasEncryptedKey`).
- * @throws CertificateError malformedKey, passphraseMissing, passphraseWrong. Neither key nor passphrase is in the message
- *   or in its cause.
+ * Returns the first key in the file that satisfies `isWanted`, or else the first key. `passphrase` is needed if
+ * `hasEncryptedKey` is true. @throws CertificateError malformedKey, passphraseMissing, passphraseWrong, whose message
+ * and cause never contain the key or passphrase
  */
 export function openPrivateKey(
   file: RawFile,
@@ -49,8 +48,8 @@ function isEncrypted({ label, headers }: PemBlock): boolean {
 }
 
 /**
- * What a file of a passphrase holds: the first line, as with OpenSSL's `-passin file:`. Its bytes are wiped.
- * @throws CertificateError passphraseWrong
+ * Takes the file's first line, like OpenSSL's `-passin file:`, and wipes its bytes. @throws CertificateError
+ * passphraseWrong
  */
 export function passphraseIn(file: RawFile): Passphrase {
   try {

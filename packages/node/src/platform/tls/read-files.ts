@@ -1,4 +1,4 @@
-/** Reads the files of one use as they are, without looking into them, and knows whether they are those of last time. */
+/** Reads the raw files of one use, with a digest that detects changes. */
 import { createHash, webcrypto } from "node:crypto";
 import { join } from "node:path";
 import { TextFileError, type TextFileErrorCode } from "../files/index.ts";
@@ -13,13 +13,12 @@ import {
 import type { CertificateFiles } from "./ports.ts";
 import type { CredentialSource } from "./source.ts";
 
-/** One file, and how errors speak of it. */
 export interface RawFile {
   readonly setting: string;
   readonly path: string;
   readonly bytes: Buffer;
   readonly isReadableByOthers: boolean;
-  /** Found in a directory of authorities, which may hold other things too. Default false. */
+  /** The file is from a CA directory, which may hold other files too. Default false. */
   readonly isFromDirectory?: boolean;
 }
 
@@ -29,21 +28,20 @@ export interface RawFiles {
   readonly passphrase: RawFile | null;
   readonly authorities: readonly RawFile[];
   readonly revocations: RawFile | null;
-  /** SHA-256 of all of them. Times of files say nothing: a restored backup is older than what it replaces. */
+  /** SHA-256 over all files. Modification times are not used, because a restored file is older than the one it replaces. */
   readonly digest: string;
 }
 
-/** "tls-cert-file /etc/x.crt", with which every sentence begins. */
+/** Names a file in messages: "tls-cert-file /etc/x.crt". */
 export function nameOf({ setting, path }: Pick<RawFile, "setting" | "path">): string {
   return setting === "" ? path : `${setting} ${path}`;
 }
 
-/** What a reader of text says, as a sentence. */
 export function sentenceOf({ message }: TextFileError): string {
   return `${message}.`;
 }
 
-/** @throws CertificateError with every file that can not be read */
+/** @throws CertificateError that lists every unreadable file */
 export async function readFiles(
   { files, settings }: CredentialSource,
   port: CertificateFiles,
@@ -103,7 +101,7 @@ async function readOne(
   return { ...file, ...read };
 }
 
-/** Hidden entries are left out: Kubernetes keeps its generations in `..data` and `..2026_01_01`. */
+/** Skips hidden entries, because Kubernetes keeps its generations in `..data` and `..2026_01_01`. */
 async function readDirectory(
   port: CertificateFiles,
   directory: { readonly setting: string; readonly path: string },
@@ -142,7 +140,7 @@ function refuse(error: unknown): never {
   throw error instanceof TextFileError ? readingError(error) : error;
 }
 
-/** Authorities and lists can be large. They are hashed in the background; keys are not copied to other threads. */
+/** CA files and lists can be large, so they are hashed in the thread pool. Keys are not copied to other threads. */
 async function digestOf(files: Omit<RawFiles, "digest">): Promise<string> {
   const hash = createHash("sha256");
   const { cert, key, passphrase, authorities, revocations } = files;

@@ -1,4 +1,4 @@
-/** Reads a file of revocation lists. One of a large authority takes a second, for which the event loop must not wait. */
+/** Reads a file of revocation lists. A large one takes a second to parse, so a worker thread does that. */
 import { Worker } from "node:worker_threads";
 import { CertificateError, certificateError, type CertificateProblem } from "./errors.ts";
 import { REVOCATION_BYTES_AT_ONCE, REVOCATION_LISTS_MAX } from "./limits.ts";
@@ -10,12 +10,12 @@ import {
   type RevocationListContents,
 } from "./revocation-list.ts";
 
-/** What the thread answers. */
+/** The worker's reply. */
 export type RevocationAnswer =
   | { readonly lists: readonly RevocationListContents[] }
   | { readonly problems: readonly [CertificateProblem, ...CertificateProblem[]] };
 
-/** The lists of a file: one or many, in PEM or DER. @throws CertificateError badRevocationList, tooLarge */
+/** Reads one or more lists in PEM or DER. @throws CertificateError badRevocationList, tooLarge */
 export async function readRevocationLists(file: RawFile): Promise<readonly RevocationList[]> {
   const isLarge = file.bytes.length > REVOCATION_BYTES_AT_ONCE;
   const lists = isLarge ? await readByThread(file) : listsIn(file);
@@ -44,7 +44,6 @@ function parse(file: RawFile, der: Buffer, index: number): RevocationListContent
 }
 
 async function readByThread(file: RawFile): Promise<readonly RevocationListContents[]> {
-  // The same file kind as this one: source when run from source, build when run from the build.
   const name = import.meta.url.endsWith(".ts")
     ? "./revocation-worker.ts"
     : "./revocation-worker.js";
@@ -52,7 +51,7 @@ async function readByThread(file: RawFile): Promise<readonly RevocationListConte
   const worker = new Worker(new URL(name, import.meta.url), {
     workerData: { ...file, bytes },
     execArgv: [],
-    // Keys and passwords can be given by the environment; this thread has no use for it.
+    // The environment may contain keys and passwords, which the worker does not need.
     env: {},
     name: "ferrite-revocations",
   });

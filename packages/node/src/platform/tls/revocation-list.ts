@@ -1,6 +1,6 @@
 /**
- * One certificate revocation list (RFC 5280, 5). The frame is stepped through by hand, since the ASN.1 library gives up on
- * lists of more than 10,000 parts; times and algorithms are the library's.
+ * Parses one certificate revocation list (RFC 5280, 5). The structure is walked by hand, because the ASN.1 library
+ * fails on more than 10,000 elements. The library still parses times and algorithms.
  *
  *   CertificateList { tbsCertList { version?, signature, issuer, thisUpdate, nextUpdate?,
  *                                   revokedCertificates { { serial, date, extensions? } ... }?,
@@ -21,23 +21,23 @@ const verifyInBackground = promisify(verify);
 const CRL_NUMBER = "2.5.29.20";
 const DELTA_INDICATOR = "2.5.29.27";
 
-/** What a list says. Plain data: a thread can read it for another one. */
+/** Plain data, so that a worker thread can return it. */
 export interface RevocationListContents {
-  /** The authority's name as names are compared (distinguished-name.ts). */
+  /** In canonical form (distinguished-name.ts). */
   readonly issuerName: string;
   /** Unix ms. */
   readonly thisUpdateMs: number;
-  /** Unix ms; null: the list does not say when there will be another. */
+  /** Unix ms, or null if the list has no `nextUpdate`. */
   readonly nextUpdateMs: number | null;
-  /** Orders lists of the same moment. */
+  /** The CRL number, which orders lists with the same `thisUpdate`. */
   readonly number: bigint;
   readonly serials: RevokedSerials;
   /** SHA-256 of the whole list, hex. */
   readonly fingerprint: string;
-  /** What was signed, and how. */
+  /** The encoded tbsCertList. */
   readonly signed: Uint8Array;
   readonly signature: Uint8Array;
-  /** Null: the algorithm has its own. */
+  /** Null if the algorithm has a built-in hash. */
   readonly hash: string | null;
 }
 
@@ -49,8 +49,8 @@ export class RevocationList {
   readonly fingerprint: string;
   readonly #contents: RevocationListContents;
   /**
-   * By the authority's fingerprint: to hash a large list for each question would hold the event loop. A key of another kind
-   * than the signature, or of none that there is, has signed nothing: two authorities may have the same name.
+   * Signature results by CA fingerprint, because hashing a large list blocks the event loop. An invalid key or one of
+   * the wrong type counts as false, because two CAs may share a name.
    */
   readonly #verdicts = new Map<string, boolean>();
 
@@ -67,12 +67,12 @@ export class RevocationList {
     return this.#contents.serials.count;
   }
 
-  /** `serial` as certificate-contents.ts writes it. */
+  /** Whether the list revokes this serial number, given in the form of `serialText`. */
   names(serial: string): boolean {
     return isRevoked(this.#contents.serials, serial);
   }
 
-  /** At once; without work when `checkSignature` was asked before. */
+  /** Synchronous. Uses the cached result if `checkSignature` ran before. */
   isSignedBy(authority: X509Certificate): boolean {
     const { hash, signed, signature } = this.#contents;
     let verdict = this.#verdicts.get(authority.fingerprint256);
@@ -86,7 +86,7 @@ export class RevocationList {
     return verdict;
   }
 
-  /** Finds out what `isSignedBy` will say, without holding up the event loop. */
+  /** Computes the result of `isSignedBy` in the thread pool. */
   async checkSignature(authority: X509Certificate): Promise<void> {
     const { hash, signed, signature } = this.#contents;
     if (this.#verdicts.has(authority.fingerprint256)) return;
@@ -101,8 +101,8 @@ export class RevocationList {
 }
 
 /**
- * @throws DerError when the bytes are no list, or one that says something that is not understood: a list of which half is
- *   honoured would look like protection
+ * @throws DerError if the list is invalid or uses an unsupported feature, because enforcing only part of it would give
+ * false assurance
  */
 export function parseRevocationList(der: Buffer): RevocationListContents {
   const outer = new DerReader(der);
@@ -141,9 +141,8 @@ function parseBody(content: Buffer, outerAlgorithm: Buffer): Body {
 }
 
 /**
- * Critical extensions of a whole list narrow it down: to some certificates of the authority, to changes since another
- * list, to certificates of other authorities. None of these is understood here. Changes alone, taken for the whole, would
- * let everybody in who was revoked before, also where somebody forgot to mark them as critical.
+ * Rejects critical extensions, which mark partitioned, delta and indirect lists. A delta list is rejected even if it is
+ * not marked critical, because using it as a full list would accept all earlier revoked certificates.
  */
 function listNumber(der: Buffer): bigint {
   let number = 0n;
@@ -151,7 +150,7 @@ function listNumber(der: Buffer): bigint {
     if (critical || extnID === DELTA_INDICATOR) {
       throw new DerError(`it has the critical extension ${extnID}: only complete lists are read`);
     }
-    // The library's numbers end at four bytes; these may have twenty (RFC 5280, 5.2.3).
+    // The library's integers have at most four bytes, but a CRL number may have twenty (RFC 5280, 5.2.3).
     if (extnID === CRL_NUMBER) number = wholeNumber(Buffer.from(extnValue.buffer));
   }
   return number;

@@ -1,6 +1,6 @@
 /**
- * What is revoked, by all authorities. Not left to OpenSSL's `crl` option: with it, one list past its next update refuses
- * every certificate, there is no choice about it, and connections that are open are not looked at again.
+ * Checks certificates against the revocation lists of all CAs. OpenSSL's `crl` option is not used: with it, one stale
+ * list always rejects every certificate, and open connections are never checked again.
  */
 import type { X509Certificate } from "node:crypto";
 import type { ChainMemory } from "./chain-memory.ts";
@@ -8,7 +8,7 @@ import type { CertificateRefusal } from "./live-credentials.ts";
 import { subjectOf } from "./name-text.ts";
 import type { RevocationList } from "./revocation-list.ts";
 
-/** tls-crl-stale: whether a list past its next update, or one that is missing, still lets certificates in. */
+/** `tls-crl-stale`: whether certificates are accepted if their CA's list is stale or missing. */
 export type StalePolicy = "accept" | "refuse";
 
 export class RevocationLists {
@@ -16,7 +16,7 @@ export class RevocationLists {
   readonly #policy: StalePolicy;
   readonly #memory: ChainMemory;
   readonly #byIssuer: ReadonlyMap<string, readonly RevocationList[]>;
-  /** Per issuer's fingerprint, once its signature was looked at. */
+  /** Caches `newestOf` by the issuer's fingerprint. */
   readonly #newest = new Map<string, RevocationList | null>();
 
   constructor(lists: readonly RevocationList[], policy: StalePolicy, memory: ChainMemory) {
@@ -26,7 +26,7 @@ export class RevocationLists {
     this.#byIssuer = Map.groupBy(lists, (list) => list.issuerName);
   }
 
-  /** Every certificate of a chain but the authority at its end, on the list of the one above it. */
+  /** Checks each certificate of a path, except the trust anchor, against its issuer's list. */
   checkPath(path: readonly X509Certificate[], nowMs: number): CertificateRefusal | null {
     if (this.lists.length === 0) return null;
     for (let index = 0; index + 1 < path.length; index++) {
@@ -59,7 +59,7 @@ export class RevocationLists {
     return { reason: "staleRevocationList", text };
   }
 
-  /** The list that counts for an authority: signed with its key, the newest of several. */
+  /** The newest list that this CA has signed, or null. */
   newestOf(issuer: X509Certificate): RevocationList | null {
     const known = this.#newest.get(issuer.fingerprint256);
     if (known !== undefined) return known;
@@ -80,7 +80,7 @@ function newestFirst(a: RevocationList, b: RevocationList): number {
   return a.number === b.number ? 0 : a.number < b.number ? 1 : -1;
 }
 
-/** Past its next update, or not in force yet. */
+/** Past its `nextUpdate`, or not valid yet. */
 export function isStale(list: RevocationList, nowMs: number): boolean {
   return list.thisUpdateMs > nowMs || (list.nextUpdateMs !== null && list.nextUpdateMs <= nowMs);
 }

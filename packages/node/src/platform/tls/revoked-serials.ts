@@ -1,30 +1,29 @@
 /**
- * The numbers that a revocation list names. A large authority has a million, and a Set of texts would take a second and
- * 100 MB. So they stay where they are, in the bytes of the list, and a table says where. It is plain data: a thread can
- * make it for another one.
+ * The serial numbers in a revocation list. A Set of a million strings would take a second and 100 MB, so a hash table
+ * holds offsets into the list's own bytes instead. It is plain data, so that a worker thread can build it.
  *
  *   entry       { serial INTEGER, date Time, extensions? }
  *   extensions  { { OBJECT IDENTIFIER, critical BOOLEAN?, OCTET STRING }, ... }
  */
 import { DerError, DerReader, TAG } from "./der.ts";
 
-/** 2.5.29.21 and 2.5.29.29, as they are encoded. */
+/** The DER encodings of 2.5.29.21 and 2.5.29.29. */
 const REASON_CODE = 0x551d15;
 const CERTIFICATE_ISSUER = 0x551d1d;
-/** Reason 8: the entry takes a certificate off the list. */
+/** The reason code removeFromCRL. */
 const REMOVE_FROM_LIST = 8;
-/** So that the byte in front of a number is its length. RFC 5280, 4.1.2.2 allows 20. */
+/** Guarantees that the byte before a serial number is its length. RFC 5280, 4.1.2.2 allows 20. */
 const SERIAL_BYTES_MAX = 127;
 
 export interface RevokedSerials {
   /** The content of `revokedCertificates`. */
   readonly entries: Uint8Array;
-  /** Open addressing: where the content of a number begins, or 0. At least half of it is free. */
+  /** An open-addressing table of the serial numbers' offsets, with 0 for a free slot. At least half of it is free. */
   readonly slots: Uint32Array;
   readonly count: number;
 }
 
-/** @throws DerError when an entry says what is not understood, or is about another authority's certificate */
+/** @throws DerError if an entry has an unsupported extension or concerns another CA's certificate */
 export function readRevokedSerials(entries: Buffer): RevokedSerials {
   const slots = new Uint32Array(slotsFor(countOf(entries)));
   let count = 0;
@@ -54,7 +53,7 @@ export function readRevokedSerials(entries: Buffer): RevokedSerials {
   return { entries, slots, count };
 }
 
-/** `serial` as certificate-contents.ts writes it. */
+/** `serial` is in the form of `serialText`. */
 export function isRevoked({ entries, slots }: RevokedSerials, serial: string): boolean {
   if (serial.length > SERIAL_BYTES_MAX) return false;
   const bytes = Buffer.from(`\0${serial}`, "latin1");
@@ -69,12 +68,12 @@ function countOf(entries: Buffer): number {
   return count;
 }
 
-/** A power of two, so that a hash is brought into the table by a mask. */
+/** A power of two, so that a mask maps a hash to a slot. */
 function slotsFor(count: number): number {
   return 2 ** Math.ceil(Math.log2(2 * count + 2));
 }
 
-/** Critical extensions change what an entry means. What is not understood must not be passed over (RFC 5280, 5.3). */
+/** Whether the entry is a removal. Unknown critical extensions change its meaning and must be rejected (RFC 5280, 5.3). */
 function isTakenOff(entries: Buffer, extensions: DerReader, extension: DerReader): boolean {
   let isRemoval = false;
   let isRevocation = false;
@@ -107,7 +106,7 @@ function isTakenOff(entries: Buffer, extensions: DerReader, extension: DerReader
   return isRemoval && !isRevocation;
 }
 
-/** ENUMERATED of one byte, in the octets that were read last. */
+/** Parses the one-byte ENUMERATED in the last OCTET STRING read. */
 function reasonIn(entries: Buffer, extension: DerReader): number {
   const at = extension.contentStart;
   const isOne = extension.contentEnd - at === 3 && entries[at] === TAG.enumerated;
@@ -115,7 +114,7 @@ function reasonIn(entries: Buffer, extension: DerReader): number {
   return entries[at + 2];
 }
 
-/** The slot that has the number at `start` of `bytes`, or the free one where it would be. */
+/** The slot of the serial number at `start` of `bytes`, or the free slot where it belongs. */
 function slotOf(entries: Uint8Array, slots: Uint32Array, bytes: Uint8Array, start: number): number {
   const end = start + bytes[start - 1];
   const from = withoutZeros(bytes, start, end);
@@ -143,14 +142,14 @@ function isSame(
   return true;
 }
 
-/** Broken tools pad numbers. */
+/** Some tools pad serial numbers with zeros. */
 function withoutZeros(bytes: Uint8Array, start: number, end: number): number {
   let from = start;
   while (from < end - 1 && bytes[from] === 0) from++;
   return from;
 }
 
-/** FNV-1a, and its upper bits brought down to where the mask looks. */
+/** FNV-1a, with the upper bits folded into the masked ones. */
 function hashOf(bytes: Uint8Array, from: number, end: number): number {
   let hash = 0x811c9dc5;
   for (let at = from; at < end; at++) hash = Math.imul(hash ^ bytes[at], 0x01000193);

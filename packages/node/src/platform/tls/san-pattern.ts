@@ -1,16 +1,15 @@
 /**
- * Does a name in a certificate match a pattern of peer-allowed-san? Pure.
+ * Matches a certificate's names against the patterns of `peer-allowed-san`.
  *
  *   *.ferrite.svc.cluster.local            a DNS name; `*` is one whole label
  *   spiffe://example.org/ferrite/*         a URI; `*` is one whole label of the host or segment of the path
- *   {name}.ferrite.svc.cluster.local       `{name}` is the node's registered name, wherever it stands
+ *   {name}.ferrite.svc.cluster.local       `{name}` is the node's registered name, anywhere in the pattern
  *
- * The name is compared piece by piece with what a strict parser makes of it. A name that is not in the plain form (an
- * empty or dotted segment, an escape, a query, a port, a wildcard of its own) matches nothing: there is then no second
- * reading of it that somebody else could make.
+ * Names are parsed strictly and compared part by part. A name with an empty or dot segment, an escape, a query, a port
+ * or its own wildcard never matches, so that other parsers cannot read a matching name differently.
  */
 
-/** One entry of a certificate's subject alternative names, as it stands in the DER. */
+/** One subject alternative name, as encoded in the certificate. */
 export interface AlternativeName {
   readonly kind: "dns" | "uri";
   readonly value: string;
@@ -18,11 +17,11 @@ export interface AlternativeName {
 
 const NAME_PLACEHOLDER = "{name}";
 
-/** A piece that `*` may stand for, and the only form that any piece of a name may have. */
+/** The only valid forms of a name's parts, including those that `*` matches. */
 const LABEL = /^[a-z0-9_](?:[a-z0-9_-]*[a-z0-9_])?$/;
 const SEGMENT = /^[A-Za-z0-9._~!$&'()+,;=:@-]+$/;
 const SCHEME = /^[a-z][a-z0-9+.-]*$/;
-/** The name is what a peer says of itself: one that holds a star or a slash must not become part of a pattern. */
+/** The peer supplies its own name, so a `*` or `/` in it must not become part of a pattern. */
 const NODE_NAME = /^[A-Za-z0-9][A-Za-z0-9._-]*$/;
 
 interface Pieces {
@@ -52,7 +51,7 @@ export function matchesSanPattern(
   );
 }
 
-/** The one way to write a name, so that upper and lower case do not make two of one. */
+/** A normalized form, so that names that differ only in the case of scheme or host are equal. */
 export function canonicalName(name: AlternativeName): string {
   const { scheme, labels, segments } = piecesOf(name.value);
   const host = labels.join(".");
@@ -61,7 +60,7 @@ export function canonicalName(name: AlternativeName): string {
     : `${name.kind}:${[`${scheme}://${host}`, ...segments].join("/")}`;
 }
 
-/** True when the pattern says nothing of which node it is, so that what matched has to be remembered for the node. */
+/** Whether the pattern lacks `{name}`. A matching name must then be bound to the node. */
 export function isAnonymous(pattern: string): boolean {
   return !pattern.includes(NAME_PLACEHOLDER);
 }

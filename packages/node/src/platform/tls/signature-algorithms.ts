@@ -1,6 +1,6 @@
-/** Which algorithms sign certificates and lists, by object identifier, and which of them are not good enough any more. */
+/** The supported and the broken signature algorithms, by object identifier. */
 
-/** What `node:crypto` calls the hash; null: the algorithm has its own (Ed25519). */
+/** The hash's name in `node:crypto`, or null if it is built in (Ed25519, Ed448). */
 const HASHES: ReadonlyMap<string, string | null> = new Map([
   ["1.2.840.113549.1.1.11", "sha256"],
   ["1.2.840.113549.1.1.12", "sha384"],
@@ -12,7 +12,7 @@ const HASHES: ReadonlyMap<string, string | null> = new Map([
   ["1.3.101.113", null],
 ]);
 
-/** Collisions can be made: somebody may have had another certificate signed than the one that shows up (2008, 2017). */
+/** Collisions of these hashes allow forged certificates (shown for MD5 in 2008 and SHA-1 in 2017). */
 const BROKEN: ReadonlyMap<string, string> = new Map([
   ["1.2.840.113549.1.1.2", "MD2"],
   ["1.2.840.113549.1.1.4", "MD5"],
@@ -22,7 +22,7 @@ const BROKEN: ReadonlyMap<string, string> = new Map([
   ["1.3.14.3.2.29", "SHA-1"],
 ]);
 
-/** The hash to verify with; undefined: not known here. RSASSA-PSS needs its parameters and is not read. */
+/** Returns undefined for an unsupported algorithm. That includes RSASSA-PSS, whose parameters are not parsed. */
 export function hashOfAlgorithm(identifier: string): string | null | undefined {
   return HASHES.get(identifier);
 }

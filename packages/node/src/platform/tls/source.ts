@@ -1,19 +1,19 @@
-/** Where the certificates of one use come from, and what is asked of them. */
+/** The files and requirements for the certificates of one use. */
 import type { X509Certificate } from "node:crypto";
 import type { CredentialUse } from "./live-credentials.ts";
 
-/** Paths as they are given to certificates/; null where there is none. */
+/** Optional paths are null if they are not configured. */
 export interface TlsFiles {
   readonly certFile: string;
   readonly keyFile: string;
   readonly keyPassphraseFile: string | null;
-  /** Of the other side: null with a directory or when nobody is asked for a certificate. */
+  /** The CAs for verifying the other side. Null if there is only a directory, or no verification. */
   readonly caFile: string | null;
   readonly caDirectory: string | null;
   readonly crlFile: string | null;
 }
 
-/** What the files are called in the configuration: an error without it sends people looking. */
+/** The settings that error messages name for each file. */
 export interface SettingNames {
   readonly cert: string;
   readonly key: string;
@@ -24,14 +24,14 @@ export interface SettingNames {
 }
 
 export interface CredentialSource {
-  /** Equal for sources of which the same comes. */
+  /** Equal for sources that yield the same credentials. */
   readonly key: string;
   readonly use: CredentialUse;
   readonly files: TlsFiles;
   readonly settings: SettingNames;
   /** tls-crl-stale. */
   readonly staleLists: "accept" | "refuse";
-  /** What else the own certificate has to have (a name): a sentence about what is wrong, or null. */
+  /** An extra check of the node's certificate, such as its name. Returns the problem, or null. */
   readonly require: ((certificate: X509Certificate) => string | null) | null;
 }
 
@@ -60,7 +60,7 @@ const SYSLOG_SETTINGS: SettingNames = {
   authorities: "audit-syslog-ca-cert-file",
 };
 
-/** The settings that a use has by its own name. Peers may have theirs from `tls-*`: see app/startup/wiring/node-certificates.ts. */
+/** Peer files may fall back to `tls-*` settings; see app/startup/wiring/node-certificates.ts. */
 export const SETTING_NAMES: Readonly<Record<CredentialUse, SettingNames>> = {
   clients: CLIENT_SETTINGS,
   peers: PEER_SETTINGS,

@@ -1,4 +1,4 @@
-/** The machine's files and clock, as ports.ts wants them. */
+/** Implements ports.ts with the real file system and clock. */
 import { readDirectory, readFileBytes, watchPaths } from "../files/index.ts";
 import type { CertificateClock, CertificateFiles, CertificatePorts } from "./ports.ts";
 import type { ServerLogger } from "../logging/server-logger.ts";
@@ -22,7 +22,7 @@ export function systemCertificatePorts(logger: ServerLogger): CertificatePorts {
       return { bytes, isReadableByOthers: (mode & READABLE_BY_OTHERS) !== 0 };
     },
     names: readDirectory,
-    // Those that are not are left to the interval.
+    // The periodic reload covers directories that cannot be watched.
     watch: (paths, onChange) =>
       watchPaths(paths, onChange, (directory, error) => {
         logger.debug({ directory, error }, "cannot watch a directory of certificates");

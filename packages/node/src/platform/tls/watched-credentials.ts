@@ -1,6 +1,6 @@
 /**
- * The credentials of one use, kept to their files. Three things lead to a reload: a directory says that something changed,
- * the interval, and somebody who asks. Whether something did change is decided by contents alone.
+ * Keeps the credentials of one use in step with their files. It reloads them on file events, periodically and on
+ * request, and detects changes by content alone.
  */
 import { ChainMemory } from "./chain-memory.ts";
 import { subjectText } from "./chain.ts";
@@ -33,15 +33,15 @@ export interface CredentialOptions {
 
 export interface CredentialEnvironment {
   readonly ports: CertificatePorts;
-  /** For the audit trail; the log has had it already. Must not throw. */
+  /** For the audit log; the event is already in the ordinary log. Must not throw. */
   readonly onEvent: (event: CredentialEvent) => void;
 }
 
-/** With what the settings do to it. */
+/** Adds the operations that CONFIG SET needs. */
 export interface ManagedCredentials extends LiveCredentials {
-  /** Null when `source` could serve (it is then kept ready for `configure`), or what is wrong with it. */
+  /** Validates `source` and keeps the result for `configure`. Returns the problem, or null. */
   prepare(source: CredentialSource): Promise<string | null>;
-  /** Takes over settings. What was prepared serves when this returns; else a reload is begun. */
+  /** Applies new settings. Prepared files are active when this returns; otherwise a changed source starts a reload. */
   configure(options: CredentialOptions): void;
 }
 
@@ -54,10 +54,7 @@ interface Served {
   readonly staleLists: CredentialSource["staleLists"];
 }
 
-/**
- * Loads, checks and proves the files, and keeps to them until `close`.
- * @throws CertificateError: nothing is served with files that are not good
- */
+/** Loads and validates the files, then watches them until `close`. @throws CertificateError if they are invalid */
 export async function openCredentials(
   options: CredentialOptions,
   environment: CredentialEnvironment,
@@ -87,7 +84,7 @@ class WatchedCredentials implements ManagedCredentials {
   #endSettling: (() => void) | null = null;
   #endInterval: () => void = () => undefined;
   #endExpiryTimer: () => void = () => undefined;
-  /** Ends a pause between two attempts. */
+  /** Cuts the pause between two attempts short. */
   #endPause: (() => void) | null = null;
 
   constructor(
@@ -147,7 +144,10 @@ class WatchedCredentials implements ManagedCredentials {
     return () => this.#listeners.delete(listener);
   }
 
-  /** One at a time. Whoever asks while one runs gets the next, as files may have been read before they changed. */
+  /**
+   * Reloads run one at a time. A caller that arrives during one waits for the next, because the files may have changed
+   * after they were read.
+   */
   reload(cause: ReloadCause): Promise<ReloadOutcome> {
     if (this.#running === null) return this.#start(cause);
     this.#queued ??= this.#running.then(() => {
@@ -159,7 +159,7 @@ class WatchedCredentials implements ManagedCredentials {
 
   async prepare(source: CredentialSource): Promise<string | null> {
     this.#prepared = null;
-    // A change of other settings. If these files are bad meanwhile, that has been told, and is no reason against it.
+    // Only other settings change, so currently invalid files must not block that.
     if (source.key === this.#options.source.key) return null;
     try {
       const loaded = await this.#load(source);
@@ -207,7 +207,7 @@ class WatchedCredentials implements ManagedCredentials {
       if (this.#closed) return { result: "unchanged" };
       const { source } = this.#options;
       try {
-        // Before reading: what changes from here on is seen by the next reload.
+        // Watch before reading, so that any later change triggers another reload.
         this.#watch();
         const loaded = await this.#load(source);
         // A CONFIG SET came in between.
@@ -222,7 +222,7 @@ class WatchedCredentials implements ManagedCredentials {
     }
   }
 
-  /** Those that serve already when the files are the same: checks of time belong to others. */
+  /** Returns the active credentials if the files are unchanged. Expiry is checked separately. */
   async #load(source: CredentialSource): Promise<LoadedFiles> {
     const { ports } = this.#environment;
     const raw = await readFiles(source, ports.files);
@@ -260,7 +260,7 @@ class WatchedCredentials implements ManagedCredentials {
     return { result: "changed", change };
   }
 
-  /** The alarm is raised once for each thing that is wrong, not at each look. */
+  /** Reports each distinct problem once, not at every reload. */
   #refuse(text: string, cause: ReloadCause): ReloadOutcome {
     this.#reloads.refused++;
     if (this.#refused?.text !== text) {
@@ -290,7 +290,7 @@ class WatchedCredentials implements ManagedCredentials {
     });
   }
 
-  /** Anew each time: links may lead elsewhere than before. */
+  /** Recreates the watchers, because links may have new targets. */
   #watch(): void {
     if (this.#closed) return;
     const { files } = this.#options.source;
@@ -309,7 +309,7 @@ class WatchedCredentials implements ManagedCredentials {
     this.#endWatching = end;
   }
 
-  /** One rotation makes many events: the first starts the wait, the others are part of it. */
+  /** Debounces file events: the first starts the delay, and later ones share it. */
   #changeSeen(): void {
     if (this.#closed || this.#endSettling !== null) return;
     this.#endSettling = this.#environment.ports.clock.after(CHANGE_SETTLES_MS, () => {
@@ -363,7 +363,7 @@ function serve(loaded: LoadedFiles, source: CredentialSource, generation: number
   return { loaded, current, sourceKey: source.key, staleLists: source.staleLists };
 }
 
-/** What a list means that is out of date is a part of what is revoked. */
+/** A change of `tls-crl-stale` counts as a change of the revocation lists. */
 function changeBetween(
   before: Pick<Served, "loaded" | "staleLists">,
   after: Pick<Served, "loaded" | "staleLists">,
@@ -376,7 +376,7 @@ function changeBetween(
   };
 }
 
-/** For the audit trail: enough to tell two generations apart, and nothing secret. */
+/** Identifies a generation in the audit log, without secrets. */
 function describe({ certificate, authorities, lists }: LoadedFiles): string {
   return (
     `${subjectText(certificate)}; serial ${certificate.serialNumber}; until ` +

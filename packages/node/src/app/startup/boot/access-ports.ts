@@ -1,4 +1,4 @@
-/** Users and rules as apply needs them, over the commands that this version has. */
+/** The ACL operations that the state machine needs, bound to this version's command table. */
 import { createUserTable } from "@ferrite/acl";
 import {
   AccessRequestFiller,

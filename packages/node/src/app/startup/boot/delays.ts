@@ -1,4 +1,4 @@
-/** How long the node is busy with what no client has asked for at that moment: for LATENCY. */
+/** Measures background work (key removal and log syncs) for the LATENCY command. */
 import type { LogWriter } from "@ferrite/storage";
 
 export type DelayListener = (cause: string, tookMs: number) => void;
@@ -16,7 +16,7 @@ export class Delays {
     this.#removing = cause === null ? null : { cause, sinceMs: nowMs };
   }
 
-  /** The same log, of which it is heard how long its disk takes. */
+  /** Wraps the log writer to report how long each write takes to become durable. */
   ofLog(log: LogWriter): LogWriter {
     return {
       submit: (write, onDurable) => {

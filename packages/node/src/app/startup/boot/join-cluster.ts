@@ -1,7 +1,7 @@
 /**
- * Brings a node into its cluster: links to the peers, and who founded it. One that is known from the disk, one that is formed
- * with the configured peers, or one that others have formed: then this node asks to join, for as long as it takes, and
- * goes on when the members have agreed to it. It is a learner that counts for nothing until a configuration names it.
+ * Opens the peer links and determines the node's cluster. The cluster is read from disk, formed with the configured
+ * peers, or joined. A joining node keeps asking until the members admit it, and counts for no quorum until a
+ * configuration includes it.
  */
 import type { FileSystem } from "@ferrite/storage";
 import type { Logger } from "pino";
@@ -33,28 +33,27 @@ import type { GenesisOwner } from "../identity/genesis-file.ts";
 
 export interface ClusterLinks {
   readonly genesis: Genesis;
-  /** How this start came by its cluster: known from the disk, founded by this disk with the others, or joined. */
+  /** "known" means that the cluster was read from disk. */
   readonly origin: "known" | "founded" | "joined";
-  /** This node with the addresses it has at this start. */
+  /** This node with its current addresses. */
   readonly self: Member;
   readonly transport: Transport & { flush(): void };
   /** host:port of the peer listener, or null. */
   readonly address: string | null;
-  /** The interface that it is on. */
+  /** The interface of the peer listener. */
   readonly listenHost: string;
-  /** What metrics read. */
   readonly network: PeerMetricsSource;
-  /** Who the links are for; follows the replicated state. */
+  /** Keeps the links in step with the replicated membership. */
   readonly members: MemberLinks;
-  /** Who may gossip, and with which key. */
+  /** The members' gossip addresses and keys. */
   readonly gossip: GossipIntroductions;
   readonly probes: ProbeLinks;
   /** Requests to and from nodes of other shards. */
   readonly shards: ShardLinks;
   readonly sentinelPortsOf: PeerNetwork["sentinelPortsOf"];
-  /** The policy has changed. */
+  /** Checks open links again after the peer policy has changed. */
   reviewLinks(): void;
-  /** Payloads flow from now on. */
+  /** Starts delivering payloads. */
   activate(events: TransportEvents, logicalNowMs: () => number): void;
   stop(): Promise<void>;
 }
@@ -64,24 +63,21 @@ export interface JoinClusterOptions {
   readonly identity: GenesisOwner;
   readonly fileSystem: FileSystem;
   readonly logger: Logger;
-  /** Null in a cluster of one that nobody may join. */
+  /** Null in a single-node cluster that cannot be joined. */
   readonly credentials: LiveCredentials | null;
-  /** The settings as they are now. */
+  /** The current policy, which CONFIG SET can change. */
   policy(): PeerPolicy;
-  /** The join-token as it is now. */
+  /** The current `join-token`. */
   joinToken(): string;
-  /** There is no cluster on this disk, and it may take long to get one: `problem` says what is being waited for. */
+  /** Called while the node waits to form or join a cluster. `problem` returns the current reason. */
   waiting(problem: () => string): Promise<{ close(): Promise<void> }>;
-  /** Ends the waiting. */
+  /** Aborts the wait. */
   readonly signal: AbortSignal | undefined;
-  /** For the trail; there is none yet while the cluster is being formed. */
+  /** Reports a rejected peer for the audit log, which is not open yet while the cluster forms. */
   onRefused(refusal: PeerRefusal): void;
 }
 
-/**
- * Opens the peer port and waits until this node belongs to a cluster: one it knows from its disk, or the one that it
- * forms with its configured peers. That may take as long as the peers take to come up.
- */
+/** Opens the peer port and waits until this node belongs to a cluster. That can take as long as the peers take to start. */
 export async function joinCluster(options: JoinClusterOptions): Promise<ClusterLinks> {
   const { config, fileSystem, logger } = options;
   const identity = { id: options.identity.id, name: options.identity.name };
@@ -162,7 +158,7 @@ export async function joinCluster(options: JoinClusterOptions): Promise<ClusterL
   }
 }
 
-/** The cluster; while it is waited for somebody can ask why. */
+/** Waits for the cluster, and serves health probes with the reason in the meantime. */
 async function formed(
   network: PeerNetwork,
   options: JoinClusterOptions,
@@ -177,7 +173,7 @@ async function formed(
   }
 }
 
-/** Where the peer port is opened; without certificates it is not. */
+/** The address of the peer port. Without certificates the port is never opened. */
 async function listenAddress(options: JoinClusterOptions): Promise<HostPort> {
   const { config, logger } = options;
   const port = config.peerPort ?? 0;
@@ -202,12 +198,12 @@ export function tlsAddressOf(config: NodeConfig): string | null {
   return isMapped ? config.clientAnnounce : formatHostPort({ host, port: config.tlsPort });
 }
 
-/** What the settings say about the certificates of other nodes. */
+/** The settings that apply to the certificates of other nodes. */
 export function peerPolicy(config: NodeConfig): PeerPolicy {
   return { allowedSan: config.peerAllowedSan, closeExpired: config.tlsCloseExpired };
 }
 
-/** Stands in for the replica until there is one. Nothing arrives before: payloads flow after `activate` only. */
+/** Forwards transport events to the replica, which is created later. No payload arrives before `activate`. */
 class EventRelay implements TransportEvents {
   #events: TransportEvents | null = null;
   logicalNowMs: () => number = () => Date.now();

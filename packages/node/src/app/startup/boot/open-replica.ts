@@ -1,4 +1,4 @@
-/** Recovers what the disk holds and sets a replica going on it, on the machine's clock, disk and links. */
+/** Recovers the state on disk and creates a replica with the real clock, disk and peer links. */
 import { getHeapStatistics } from "node:v8";
 import { promisify } from "node:util";
 import type { AtRestKeys, FileSystem, UseCounting, WorkerLogWriter } from "@ferrite/storage";
@@ -53,36 +53,36 @@ export interface OpenReplicaOptions {
   readonly fileSystem: FileSystem;
   readonly links: ClusterLinks;
   readonly table: CommandTable;
-  /** With these log and snapshots are encrypted; null: they are not. */
+  /** The keys for the log and snapshots, or null without encryption at rest. */
   readonly encryption: AtRestKeys | null;
   readonly logger: Logger;
   readonly safeMode: NodeSafeMode;
   readonly progress: StartProgress;
-  /** The replica can not go on; the node must stop. Called at most once. */
+  /** Reports a fatal replica error, after which the node must stop. Called at most once. */
   onFailed(error: Error): void;
 }
 
 export interface RunningReplica {
   readonly replica: Replica;
-  /** What keys at rest are changed in. */
+  /** Exposed for key rotation. */
   readonly disk: RunningDisk;
-  /** Lets time pass and the links speak. */
+  /** Starts the ticks and the delivery of peer messages. */
   start(): void;
   /** `isBehind`: see ReplicaEvents.isSendingBehind. */
   onRoundDone(listener: () => void, isBehind: () => boolean): void;
-  /** Whenever the replica is told that time has passed: four times a second at least. */
+  /** The listener runs on every tick of the replica, at least four times a second. */
   onTick(listener: () => void): void;
   /** See Replica.leaderSuspected. */
   suspectLeader(leader: NodeId): void;
   onKeysExpired(listener: (count: number) => void): void;
   onKeysEvicted(listener: (count: number) => void): void;
-  /** Something that no client has asked for has taken so long. */
+  /** Reports the duration of background work, for LATENCY. */
   onDelay(listener: DelayListener): void;
-  /** How uses of keys are counted, in all keyspaces that this node will have. May be changed. */
+  /** The LFU parameters, shared by every keyspace that this node creates. Mutable for CONFIG SET. */
   readonly useCounting: UseCounting;
-  /** What was damaged on the disk, and what is still missing because of it. */
+  /** The corruption found on disk, and the entries that are still missing because of it. */
   damage(): DamageFacts;
-  /** Answers when the log's worker takes notice: not while the disk holds it up, but also while writes wait for room. */
+  /** The log worker responds unless it is blocked on the disk. It also responds while writes wait for free space. */
   pingLog(onAnswer: () => void): void;
   close(): Promise<void>;
 }
@@ -115,7 +115,7 @@ export async function openReplica(options: OpenReplicaOptions): Promise<RunningR
       fileSystem: options.fileSystem,
       dataDirectory: config.dataDir,
       places: repairPlaces({ ...config, ...genesis, encryption: options.encryption }),
-      // What a running node cuts its cache back to.
+      // The size to which a running node trims its log cache.
       heldBytes: config.logCacheBytesMax / 2,
       mayRepair: config.repairDamagedDisk,
       hasPeers: hasPeers(options),
@@ -199,7 +199,7 @@ function createTicker({ config, logger }: OpenReplicaOptions, failStop: FailStop
   });
 }
 
-/** Are there other nodes that have what this one may have lost? */
+/** Whether other nodes may have the data that this one has lost. */
 function hasPeers({ config, genesis, identity }: OpenReplicaOptions): boolean {
   return seeksOthers(config) || genesis.members.some(({ id }) => id !== identity.id);
 }
@@ -284,12 +284,12 @@ class Running implements RunningReplica {
     const events = failStop.events(this.#ticker.events(replica));
     this.#links.activate(events, () => replica.logicalNowMs());
     const ticking = tickingOf(replica, (count) => {
-      // Before the replica asks its leader anything by itself: whoever waits then waits for longer.
+      // Runs before the tick, in which the replica may itself send a request to the leader and start waiting for it.
       this.#tickListener();
       replica.tick(count);
       this.#repair.look(replica.core.floor());
     });
-    // The only voter leads from its first tick on.
+    // A sole voter becomes the leader on its first tick.
     failStop.run(() => this.#ticker.start(ticking));
   }
 
@@ -339,7 +339,7 @@ interface Loading {
   readonly events: ReplicaEvents;
 }
 
-/** Brings an empty state machine to where the log in memory begins. */
+/** Restores the snapshot into an empty state machine and applies the entries that precede the in-memory log. */
 async function loadState(
   { snapshots, snapshot, writer, recovered: { left, entries } }: GroupDisk,
   machine: StateMachine,

@@ -1,4 +1,4 @@
-/** What the replica tells: written to the log, passed on to who listens. */
+/** Logs the replica's events and forwards them to listeners. */
 import type { SnapshotMeta } from "@ferrite/raft";
 import { keepSpareRoom, type FileSystem, type Shortage } from "@ferrite/storage";
 import type { Logger } from "pino";
@@ -11,7 +11,10 @@ import { COMMAND_THREW } from "../../../server/redis/dispatch/command-defect.ts"
 import { ReplicaError } from "../../../engine/state-machine/errors.ts";
 import { Delays } from "./delays.ts";
 
-/** Thousands of clients may leave together, and each has a write of its own that gives back. */
+/**
+ * Rate-limited, because thousands of clients may disconnect together and each returns its popped elements in a separate
+ * write.
+ */
 export const GIVE_BACK_LOG_INTERVAL_MS = 10_000;
 
 const SHORTAGES: Readonly<Record<Shortage, string>> = {
@@ -36,10 +39,10 @@ export class ReplicaSignals implements ReplicaEvents {
   readonly #giveBackLimiter = new LogLimiter(GIVE_BACK_LOG_INTERVAL_MS);
   readonly #onFailed: (error: Error) => void;
   readonly #keepSpareRoom: () => void;
-  /** Its data directory is marked before the node stops. */
+  /** Marks the data directory as diverged before the node stops. */
   readonly #onDiverged: (error: ReplicaError) => void;
   #replica: Replica | null = null;
-  /** Said before there was a replica to hear it: the log is open while a snapshot is still being read. */
+  /** A shortage reported before the replica exists. The log is already open while the snapshot loads. */
   #lacksAtStart: Shortage | null = null;
   roundDone: () => void = () => undefined;
   isSendingBehind: () => boolean = () => false;
@@ -116,7 +119,7 @@ export class ReplicaSignals implements ReplicaEvents {
     if (this.#lacksAtStart !== null) replica.diskLacks(this.#lacksAtStart);
   }
 
-  /** From the log. */
+  /** Called by the log writer when a shortage begins or ends. */
   space(lacks: Shortage | null): void {
     if (this.#replica === null) this.#lacksAtStart = lacks;
     else this.#replica.diskLacks(lacks);
@@ -163,7 +166,7 @@ export class ReplicaSignals implements ReplicaEvents {
 
   stateJudged({ outcome, index, members }: StateVerdict): void {
     const facts = { outcome, index, members };
-    // That a member is away says nothing against its state.
+    // An unreachable member is no evidence of divergence.
     const level = outcome === "incomplete" ? "warn" : "error";
     if (outcome === "equal") this.#logger.info({ index }, "the members' states are equal");
     else

@@ -1,4 +1,4 @@
-/** Tells that a node has stood still, and why. It is the usual cause of an election for which the network is not to blame. */
+/** Logs event loop stalls with their likely cause. They explain most elections that the network did not cause. */
 import type { Logger } from "pino";
 import { LogLimiter } from "../../../platform/logging/log-limiter.ts";
 
@@ -13,10 +13,10 @@ const BY_MACHINE =
 
 export interface StandstillsOptions {
   readonly logger: Pick<Logger, "warn">;
-  /** Half of it is told: by then the others ask whether a leader is still there. */
+  /** Stalls of at least half this time are logged, because followers then begin to check on the leader. */
   readonly electionTimeoutMs: number;
   readonly monotonicMs: () => number;
-  /** Of this process so far. */
+  /** The CPU time that this process has used. */
   readonly processorMs: () => number;
 }
 
@@ -30,7 +30,7 @@ export class Standstills {
     this.#processorMs = options.processorMs();
   }
 
-  /** Each time that the timer of the ticks rings, so long after it was due. */
+  /** Called whenever the tick timer fires, with its delay. */
   rang(lateMs: number): void {
     const { logger, electionTimeoutMs, monotonicMs, processorMs } = this.#options;
     const beforeMs = this.#processorMs;

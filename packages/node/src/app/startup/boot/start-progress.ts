@@ -1,29 +1,28 @@
 /**
- * How far a node has come with the work that a start is for itself: reading its log, restoring its snapshot, applying what it
- * knows to be agreed. What it waits for after that are other nodes, and no reason to start it again.
- *
- *   told to: /startupz, the log every 5 s, and who started the node
+ * Tracks the local steps of startup: reading the log, restoring the snapshot and applying committed entries. Progress
+ * goes to `/startupz`, the log and the caller of `startNode`. Waiting for other nodes is not a step, because a restart
+ * would not help.
  */
 import type { Logger } from "pino";
 import { isAloneIn } from "../../../engine/membership/configuration-roles.ts";
 import type { Replica } from "../../../cluster/replica/replica.ts";
 
 const LOOK_INTERVAL_MS = 100;
-/** A step that takes longer than this is told in the log, again and again. */
+/** A long step is logged at this interval. */
 const LOG_INTERVAL_MS = 5_000;
-/** How often a listener hears of a step that goes on. */
+/** The minimum interval between `onProgress` calls within a step. */
 const TELL_INTERVAL_MS = 1_000;
 
 export interface StartProgressPorts {
   readonly logger: Logger;
   monotonicMs(): number;
-  /** Hears what is being done, or null: the node waits for others, or serves. */
+  /** Receives the current step, or null once the local steps are finished. */
   onProgress(problem: string | null): void;
 }
 
 export class StartProgress {
   readonly #ports: StartProgressPorts;
-  /** What is being done, in words; null: nothing of its own any more. */
+  /** Null once the local steps are finished. */
   #step: string | null = "starting";
   #share: string = "";
   #loggedAtMs: number;
@@ -35,12 +34,12 @@ export class StartProgress {
     this.#toldAtMs = this.#loggedAtMs;
   }
 
-  /** What the node is still doing, or null: its start is over, as far as that is in its hands. */
+  /** The current step and its percentage, or null once the local steps are finished. */
   get problem(): string | null {
     return this.#step === null ? null : `${this.#step}${this.#share}`;
   }
 
-  /** Nothing begins any more once the start is over. */
+  /** Ignored after `ends`. */
   begins(step: string): void {
     if (this.#step === null) return;
     this.#step = step;
@@ -48,7 +47,7 @@ export class StartProgress {
     this.#tell();
   }
 
-  /** Of the present step, in any unit. */
+  /** Reports the progress of the current step, in any unit. */
   reached(done: number, total: number): void {
     if (this.#step === null) return;
     const percent = total === 0 ? 100 : Math.floor((100 * done) / total);
@@ -60,7 +59,6 @@ export class StartProgress {
     this.#ports.logger.info({ step: this.#step, percent, done, total }, "still starting");
   }
 
-  /** Nothing is left but to wait for others, or to serve. */
   ends(): void {
     if (this.#step === null) return;
     this.#step = null;
@@ -74,13 +72,13 @@ export class StartProgress {
 }
 
 /**
- * The last step of a start: the log is applied, as far as this node knows by itself that it is agreed.
- * Ends the progress when that is done. Returns how to stop looking.
+ * Tracks the last step, applying the entries that this node knows to be committed, and then ends `progress`. Returns a
+ * function that stops the polling.
  */
 export function followReplay(replica: Replica, progress: StartProgress): () => void {
   const { core, machine, nodeId } = replica;
   const from = machine.appliedIndex;
-  // The only voter agrees with itself.
+  // A sole voter will commit its entire log.
   const isAlone = isAloneIn(machine.configuration, nodeId);
   const to = isAlone ? core.lastIndex() : core.commitIndex();
   progress.begins("applying the log");

@@ -1,6 +1,6 @@
 /**
- * `genesis.json`: the members a cluster was formed with. Written once, durably, before the first vote. A node that joins
- * later has the same one, which does not list it; so the file says whose it is.
+ * `genesis.json` lists the founding members of the cluster. It is written once, durably, before the first vote. A node
+ * that joins later stores the same list without being in it, so the file also names its owner.
  */
 import { writeFileDurably, type FileSystem } from "@ferrite/storage";
 import { z } from "zod";
@@ -9,11 +9,11 @@ import { readJsonFile, findStoredParts } from "./json-file.ts";
 import { StartError } from "../errors.ts";
 
 const genesisSchema = z.strictObject({
-  /** 1 had no owner: every node was listed. 3 is written where `restored` is, which 2 does not know. */
+  /** Format 1 has no owner, because every node was listed. Format 3 adds `restored` and is written only if that is true. */
   format: z.union([z.literal(1), z.literal(2), z.literal(3)]),
   owner: z.uuid().nullable().default(null),
   clusterId: z.uuid(),
-  /** Made of a backup or of a survivor: a cluster of one that others are to join, whatever formed the one before. */
+  /** True for a single-node cluster created by a restore or a recovery, which other nodes are expected to join. */
   restored: z.boolean().default(false),
   members: z
     .array(
@@ -31,12 +31,12 @@ function pathIn(dataDirectory: string): string {
   return `${dataDirectory}/genesis.json`;
 }
 
-/** Whose file it may be: this node's, under its id or one that it had on this disk before. */
+/** The file may name the node's current ID or a former one. */
 export interface GenesisOwner extends NodeIdentity {
   readonly formerIds: readonly string[];
 }
 
-/** Null when no cluster was formed here yet. @throws StartError */
+/** Returns null if the directory has no cluster yet. @throws StartError */
 export function loadGenesis(
   fileSystem: FileSystem,
   dataDirectory: string,
@@ -64,7 +64,7 @@ export function loadGenesis(
   return { clusterId, members };
 }
 
-/** The members are written before the first entry of a log: a log without them has lost them, and is nobody else's. */
+/** The file is written before the first log entry, so a log without it means that it was lost. */
 function refuseOrphans(fileSystem: FileSystem, dataDirectory: string, path: string): void {
   const { hasLog, hasSnapshot } = findStoredParts(fileSystem, dataDirectory);
   if (!hasLog && !hasSnapshot) return;
@@ -75,7 +75,7 @@ function refuseOrphans(fileSystem: FileSystem, dataDirectory: string, path: stri
   );
 }
 
-/** Was this cluster made of a backup or of a survivor? @throws StartError DAMAGED_FILE */
+/** Whether a restore or a recovery created this cluster. @throws StartError DAMAGED_FILE */
 export function wasRestored(fileSystem: FileSystem, dataDirectory: string): boolean {
   return readJsonFile(fileSystem, pathIn(dataDirectory), genesisSchema).restored;
 }

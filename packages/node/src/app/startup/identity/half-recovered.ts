@@ -1,8 +1,8 @@
-/** A recovery (`ferrite recover`) that was broken off between the old files and the new ones. */
+/** Detects a `ferrite recover` that was interrupted while it swapped the old and new files. */
 import type { FileSystem } from "@ferrite/storage";
 import { StartError } from "../errors.ts";
 
-/** Where the new node is made, before it takes the place of the old one. */
+/** Holds the new files until they replace the old ones. */
 export function recoveredDirectory(dataDirectory: string): string {
   return `${dataDirectory}/recovered`;
 }
@@ -11,7 +11,7 @@ export function isHalfRecovered(fileSystem: FileSystem, dataDirectory: string): 
   return fileSystem.exists(`${recoveredDirectory(dataDirectory)}/identity.json`);
 }
 
-/** @throws StartError MISSING_FILE: old and new files are there, and belong to different clusters */
+/** @throws StartError MISSING_FILE, because the directory may mix files of two clusters */
 export function refuseHalfRecovered(fileSystem: FileSystem, dataDirectory: string): void {
   if (!isHalfRecovered(fileSystem, dataDirectory)) return;
   throw new StartError(

@@ -1,11 +1,10 @@
 /**
- * Who this data directory is. The id is a UUID made together with the directory: an empty disk is always somebody new,
- * whatever its name (O05). The incarnation counts starts, durably, before anything is written under it: what an
- * earlier process left on its way can not be taken for this one's. It also remembers that a log was begun: without it
- * an emptied log directory would look like a new node's, and the node would vote anew in terms in which it has voted.
- *
- * A disk that is damaged so that nobody can say what it has voted or acknowledged may go on as a new node (`renewIdentity`):
- * another id, to which nothing is owed. The ids from before are kept, as files beside it name them.
+ * `identity.json`, the identity of a data directory. The ID is a UUID created with the directory, so an empty disk is
+ * always a new node, whatever its name (O05). The incarnation counts starts and is durable before it is used, so that
+ * writes in flight from an earlier process cannot be mistaken for this one's. The file also records that a log exists.
+ * Otherwise a node whose log was deleted would look new and could vote twice in a term.
+ * A node whose votes or acknowledgements were lost to corruption can continue under a new ID (`renewIdentity`). Former
+ * IDs are kept, because other files refer to them.
  */
 import { randomUUID, createHash } from "node:crypto";
 import { writeFileDurably, type FileSystem } from "@ferrite/storage";
@@ -19,44 +18,44 @@ const identitySchema = z.strictObject({
   id: z.uuid(),
   name: z.string().min(1),
   incarnation: z.int().min(0),
-  /** A log was begun: from then on there has to be one. */
+  /** Once true, a missing log is an error. */
   hasLog: z.boolean().default(false),
-  /** Ids that this disk has given up, oldest first. */
+  /** Oldest first. */
   formerIds: z.array(z.uuid()).default([]),
 });
 
 type StoredIdentity = z.infer<typeof identitySchema>;
 
 /**
- * Room for the incarnations one process may begin after giving up writes (cluster/replica/writes/proposals.ts): a hundred a second for
- * four months. Two processes with one incarnation would lose writes as repeated ones. 2^53 holds eight million starts.
+ * A process begins a new incarnation whenever it abandons writes (cluster/replica/writes/proposals.ts). This range
+ * allows a hundred a second for four months, and 2^53 allows eight million starts. If two processes shared an
+ * incarnation, new writes would be dropped as duplicates.
  */
 const INCARNATIONS_PER_START = 2 ** 30;
 
-/** Of ids that were given up so many are kept: files beside identity.json name one of the last. */
+/** Other files refer only to recent IDs. */
 const FORMER_IDS_MAX = 64;
 
 export interface LoadedIdentity {
   readonly identity: NodeIdentity;
-  /** Ids that this disk had before and has given up. */
   readonly formerIds: readonly string[];
-  /** Higher than any this directory has used. */
+  /** Higher than any incarnation that this directory has used. */
   readonly incarnation: number;
-  /** True when the directory was made just now. */
+  /** True if this start created the identity. */
   readonly isNew: boolean;
   /** No node has run under this id before. */
   readonly isFirstStart: boolean;
-  /** To be called once the log is open: a log that vanishes later is noticed at the next start. */
+  /** Call once the log is open, so that a later start detects a missing log. */
   readonly logBegun: () => void;
 }
 
-/** The id in `identity.json`, without changing anything; null when there is none yet. @throws StartError DAMAGED_FILE */
+/** Reads the node ID without changing anything; null if there is none yet. @throws StartError DAMAGED_FILE */
 export function storedNodeId(fileSystem: FileSystem, dataDirectory: string): string | null {
   const path = pathIn(dataDirectory);
   return fileSystem.exists(path) ? readJsonFile(fileSystem, path, identitySchema).id : null;
 }
 
-/** Who the directory is, without changing anything; null when it is nobody yet. @throws StartError DAMAGED_FILE */
+/** Reads the identity without changing anything; null if there is none yet. @throws StartError DAMAGED_FILE */
 export function storedIdentity(
   fileSystem: FileSystem,
   dataDirectory: string,
@@ -65,7 +64,7 @@ export function storedIdentity(
   return fileSystem.exists(path) ? readJsonFile(fileSystem, path, identitySchema) : null;
 }
 
-/** Of a node that was made with a log and has not been started yet (app/backup/new-cluster.ts). Durable when it returns. */
+/** Durably writes the identity of a restored node, which has a log but has never started (app/backup/new-cluster.ts). */
 export function persistIdentity(
   fileSystem: FileSystem,
   dataDirectory: string,
@@ -86,8 +85,8 @@ function pathIn(dataDirectory: string): string {
 }
 
 /**
- * Reads or makes `identity.json` and raises its incarnation.
- * @throws StartError when the file is damaged or belongs to a node of another name.
+ * Reads or creates `identity.json` and increments its incarnation. @throws StartError if the file is corrupt or has
+ * another node name
  */
 export function loadIdentity(
   fileSystem: FileSystem,
@@ -112,11 +111,10 @@ export function loadIdentity(
 }
 
 /**
- * Gives this disk a new id, durably: from here on it is a node that has voted for nobody and acknowledged nothing. For one
- * whose log can not be trusted any more; what is left of that has to be out of the way (`log`, `snapshots`) before a
- * replica is opened, and is no business of this function. The name stays, so the cluster takes it for a new disk under it
- * (O07); the genesis stays, so it knows which cluster to ask.
- * @throws StartError DAMAGED_FILE, MISSING_FILE when there is no identity to renew
+ * Durably gives a node with an untrustworthy log a new ID, under which it has cast no vote and acknowledged nothing.
+ * The caller must move `log` and `snapshots` away before it opens a replica. The name stays, so the cluster treats the
+ * node as a replaced disk (O07). The genesis stays, so the node knows which cluster to join. @throws StartError
+ * DAMAGED_FILE, or MISSING_FILE if there is no identity
  */
 export function renewIdentity(fileSystem: FileSystem, dataDirectory: string): LoadedIdentity {
   const path = pathIn(dataDirectory);
@@ -154,7 +152,7 @@ function loaded(
   };
 }
 
-/** A new id for an old log would be a stranger who answers for what another has promised. */
+/** Refuses to create an identity beside existing data, whose votes and acknowledgements belong to another ID. */
 function newIdentity(
   fileSystem: FileSystem,
   at: { readonly dataDirectory: string; readonly nodeName: string; readonly path: string },
@@ -172,7 +170,7 @@ function newIdentity(
   return { format: 1, id, name: at.nodeName, incarnation: 0, hasLog: false, formerIds: [] };
 }
 
-/** With its log a node has lost its votes: under the same id it could vote twice in one term. */
+/** The votes were lost with the log, so under the same ID the node could vote twice in one term. */
 function logLost(dataDirectory: string): StartError {
   return new StartError(
     "MISSING_FILE",
@@ -187,7 +185,7 @@ function write(fileSystem: FileSystem, path: string, identity: StoredIdentity): 
   writeFileDurably(fileSystem, path, Buffer.from(`${JSON.stringify(identity, null, 2)}\n`));
 }
 
-/** Of the hash of keys: from the cluster's id, so that SCAN cursors mean the same on every node. */
+/** Derives the key hash seed from the cluster ID, so that SCAN cursors are valid on every node. */
 export function keyspaceSeed(clusterId: string): number {
   return createHash("sha256").update(clusterId).digest().readUInt32LE(0);
 }

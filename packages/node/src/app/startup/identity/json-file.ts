@@ -1,10 +1,10 @@
-/** Small files of our own in JSON: read whole, checked against their schema, refused with their name when they do not fit. */
+/** Reads and validates the small JSON files of a data directory, and detects which parts of a node exist. */
 import type { FileSystem } from "@ferrite/storage";
 import type { z } from "zod";
 import { decodeText, TextFileError } from "../../../platform/files/index.ts";
 import { StartError } from "../errors.ts";
 
-/** None of these files comes near it. */
+/** Far above the size of any valid file. */
 export const JSON_FILE_BYTES_MAX: number = 1024 * 1024;
 
 /** @throws StartError DAMAGED_FILE */
@@ -21,7 +21,7 @@ export function readJsonFile<T>(fileSystem: FileSystem, path: string, schema: z.
   }
 }
 
-/** Nobody has to write these files, and who looks into one with an editor may save it in another form. */
+/** Accepts other encodings, because an editor may have saved the file after an operator opened it. */
 function textOf(path: string, bytes: Buffer): string {
   try {
     return decodeText(bytes, path);
@@ -59,15 +59,12 @@ function damaged(path: string, why: string): StartError {
 
 export interface StoredParts {
   readonly hasGenesis: boolean;
-  /** A segment of the log, begun or not. */
+  /** True if any log segment exists, even an empty one. */
   readonly hasLog: boolean;
   readonly hasSnapshot: boolean;
 }
 
-/**
- * Which parts of a node are in a data directory. Each lives on only with the others, so one that is missing is noticed.
- * Looks at names only.
- */
+/** Checks file names only. Callers use the result to detect a directory that has lost one of its parts. */
 export function findStoredParts(fileSystem: FileSystem, dataDirectory: string): StoredParts {
   const holds = (directory: string, name: RegExp): boolean =>
     fileSystem.exists(directory) && fileSystem.list(directory).some((each) => name.test(each));

@@ -1,4 +1,4 @@
-/** Whether what the settings say of other nodes fits the cluster that the data directory holds. */
+/** Checks that the peer settings match the cluster in the data directory. */
 import { seeksOthers } from "../../../config/founders.ts";
 import type { NodeConfig } from "../../../config/node-config.ts";
 import type { Genesis } from "../../../engine/membership/member.ts";
@@ -12,23 +12,23 @@ export interface StartingNode {
 }
 
 export interface Recovered {
-  /** The log counts on this disk only. */
+  /** This node is the only member in the log's configuration. */
   readonly isAlone: boolean;
   readonly isRestored: boolean;
 }
 
 /**
- * Before the log is read. Links begin with those who formed the cluster, and there are none without certificates.
- * @throws StartError WRONG_CLUSTER
+ * Runs before the log is read. The first links go to the founding members, and links need certificates. @throws
+ * StartError WRONG_CLUSTER
  */
 export function checkGenesisFits(node: StartingNode): void {
   if (!node.hasPeerCertificates) checkOthersAreSought(node);
 }
 
 /**
- * A node that was made alone, and is alone by its log, would go on alone with peers set, and serve other data than they do.
- * One that was restored, or is the last of several, has the settings of a larger cluster, whose nodes join it with empty disks.
- * @throws StartError WRONG_CLUSTER
+ * Rejects peers for a cluster that was founded with one node and still has one, because it would serve different data
+ * than those peers. A restored node or the last remaining member may keep the settings of a larger cluster, whose nodes
+ * join it with empty disks. @throws StartError WRONG_CLUSTER
  */
 export function checkRecoveredFits(node: StartingNode, { isAlone, isRestored }: Recovered): void {
   if (isAlone) {
@@ -44,7 +44,7 @@ export function checkRecoveredFits(node: StartingNode, { isAlone, isRestored }: 
   );
 }
 
-/** Who was made alone may keep its settings when others have joined. */
+/** A node that founded its cluster alone needs no peer settings, even after others have joined. */
 function checkOthersAreSought(node: StartingNode): void {
   const { config, genesis } = node;
   if (seeksOthers(config) || isFoundedAlone(node)) return;
@@ -67,7 +67,6 @@ function checkNobodyIsSought({ config }: StartingNode): void {
   );
 }
 
-/** Did this very disk form a cluster of one? */
 function isFoundedAlone({ genesis, nodeId }: StartingNode): boolean {
   return genesis.members.every((member) => member.id === nodeId);
 }

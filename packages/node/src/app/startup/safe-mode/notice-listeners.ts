@@ -11,7 +11,7 @@ import { serverContextOptions } from "../../../server/redis/tls/tls-context.ts";
 export const NOTICE_CONNECTIONS_MAX = 64;
 const NOTICE_CONNECTION_MS_MAX = 2000;
 
-/** Returns a function that closes the ports. `notice` learns whether the client is on this machine. */
+/** Returns a function that closes the ports. `isLocal` is true for a client on this machine. */
 export async function listenWithNotice(
   {
     config,

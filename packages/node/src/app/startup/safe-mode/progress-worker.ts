@@ -48,7 +48,7 @@ function sample(isRequested: boolean): void {
   const isUnchanged = previous.index === index && previous.step === step;
   previous = { index, step };
   progress = afterFinishing(progress, { index, command: finished });
-  // A command that is seen only once is merely passing by, and is not to blame for a kill.
+  // A command seen in only one sample may be fast, so it is not blamed for a crash.
   const isRunning = step % 2 === 1 && (isUnchanged || isRequested);
   Atomics.store(cells, MARKED, isRunning ? 1 : 0);
   if (isRunning) progress = { ...progress, running: { index, term, command: finished + 1 } };
@@ -100,7 +100,7 @@ function nextSample(): Promise<void> {
 const timer = setTimeout(() => wake(), SAMPLE_INTERVAL_MS);
 let served = 0;
 const hasRequest = (): boolean => Atomics.load(cells, REQUESTED) !== served;
-// Null announces a request or ends a pause. Without a request, an early sample would blame a command that is merely passing by.
+// Null announces a request or ends a pause. Without a request, an early sample could blame a fast command.
 parentPort!.on("message", (message: BusyWatchData | null) => {
   if (message !== null) void sendBusyNotices(message).catch(report);
   else if (hasRequest()) wake();

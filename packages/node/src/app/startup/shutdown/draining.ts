@@ -1,15 +1,17 @@
-/** The end of a node's service: no readiness any more, leadership goes to another node, and popped elements that nobody got go back. */
+/**
+ * Takes a node out of service: it reports not ready, transfers leadership, returns undelivered popped elements and
+ * pauses writes before its removal.
+ */
 import type { NodeId } from "@ferrite/raft";
 import type { NodeConfig } from "../../../config/node-config.ts";
 import type { Replica } from "../../../cluster/replica/replica.ts";
 import { departing } from "../../../engine/membership/member-record.ts";
 import type { AgreedMembers } from "../../../engine/membership/membership-service.ts";
 
-/** However long elections take: a node that ends does not wait longer for another one to lead. */
+/** Caps the wait for a leadership transfer, whatever the election timeout is. */
 const HANDOVER_TIMEOUT_MS_MAX = 8_000;
-/** A node that ends does not wait longer for what goes back into lists and sorted sets. */
+/** Caps the wait for popped elements to return to their lists and sorted sets. */
 export const GIVE_BACK_TIMEOUT_MS = 2_000;
-/** How often it is looked at whether either is done. */
 const POLL_INTERVAL_MS = 5;
 
 export class Draining {
@@ -24,19 +26,22 @@ export class Draining {
     this.#draining = true;
   }
 
-  /** By an operator: out of service, and not leading if another can. A start ends it. */
+  /**
+   * True if an operator has drained the node. It is then not ready and avoids leadership, until this is undone or it
+   * restarts.
+   */
   get isDrained(): boolean {
     return this.#drained;
   }
 
-  /** False when it is too late for either: the node is being stopped. */
+  /** Returns false if the node is already shutting down. */
   drain(isDrained: boolean): boolean {
     if (this.#draining) return false;
     this.#drained = isDrained;
     return true;
   }
 
-  /** Resolves when another node leads, or when none took over within two election timeouts, or 8 s. */
+  /** Resolves when another node is the leader, or after two election timeouts, but at most 8 s. */
   async handOver(replica: Replica, config: Pick<NodeConfig, "electionTimeoutMs">): Promise<void> {
     if (replica.role() !== "leader" || !replica.handOver()) return;
     const timeoutMs = Math.min(2 * config.electionTimeoutMs, HANDOVER_TIMEOUT_MS_MAX);
@@ -47,13 +52,14 @@ export class Draining {
     };
     while (stillHere() && performance.now() < deadlineMs) {
       await new Promise((resolve) => setTimeout(resolve, POLL_INTERVAL_MS));
-      // The core gives an attempt up after one election timeout. While one is under way this changes nothing.
+      // Retry, because the core abandons a transfer after one election timeout. The call has no effect during a
+      // transfer.
       if (replica.role() === "leader") replica.handOver();
     }
   }
 }
 
-/** To be called when the clients are gone. False: it is not known that all which was popped for them unanswered is back. */
+/** Call after the clients have disconnected. Returns false if some elements popped for them may not have been returned. */
 export async function elementsGoBack(
   replica: Pick<Replica, "mayOweElements"> & {
     readonly service: Pick<Replica["service"], "writeRefusal">;
@@ -67,7 +73,7 @@ export async function elementsGoBack(
   return true;
 }
 
-/** A node that is still there by then takes writes again. */
+/** A node that has not been removed after this time accepts writes again. */
 export const DEPARTURE_PAUSE_MS = 5_000;
 
 export interface DepartingNode {
@@ -77,8 +83,8 @@ export interface DepartingNode {
 }
 
 /**
- * A node that is being removed would not hear what became of its last writes. So they stay where they are until it closes their
- * connections, and their clients may send them to another node without doubling any.
+ * A node that is being removed would never learn the outcome of its last writes. So it holds new writes until it closes
+ * their connections, and clients can retry them on another node without duplicates.
  */
 export function pauseAtDeparture(
   node: DepartingNode,
@@ -95,7 +101,7 @@ export function pauseAtDeparture(
     const { table } = node.members;
     if (table.isRemoved(node.nodeId)) return;
     if (departing(table.change) !== node.nodeId) return end();
-    // What a start applies anew may have been given up long ago.
+    // A change that is replayed at startup may have been abandoned long ago.
     if (!node.service.isCaughtUp) return;
     timer = timer?.refresh() ?? setTimeout(end, DEPARTURE_PAUSE_MS).unref();
     pause.holdWrites(true);

@@ -1,8 +1,8 @@
 /**
- * How a node ends, once: asked for, or because of an error.
+ * Shuts a node down once, on request or after an error.
  *
- *   asked: not ready -> shutdown-delay-ms -> another node leads -> clients are answered and sent away -> disk, links
- *   error: not ready ---------------------^
+ *   request: not ready -> shutdown-delay-ms -> transfer leadership -> finish and close clients -> disk, links
+ *   error:   not ready ------------------------^
  */
 import type { Logger } from "pino";
 import type { Draining } from "./draining.ts";
@@ -10,21 +10,24 @@ import { UnclosedError } from "../errors.ts";
 import type { Parts } from "./parts.ts";
 import type { EndingView } from "../../../engine/commands/views/ending-view.ts";
 
-/** A node that failed has ended by then, whatever does not close: its disk may be what has failed. */
+/**
+ * After a failure, the node counts as stopped after this time even if a component hangs, because its disk may be the
+ * cause.
+ */
 const FAILED_CLOSE_TIMEOUT_MS = 25_000;
 
 export interface EndingParts {
   readonly parts: Parts;
   readonly draining: Draining;
   readonly logger: Logger;
-  /** How long a node that is asked to stop serves on. */
+  /** How long the node keeps serving after a request to stop. */
   readonly delayMs: number;
 }
 
 export class NodeEnding {
   readonly #parts: EndingParts;
   readonly #ended = Promise.withResolvers<Error | null>();
-  /** It serves on no longer. */
+  /** Resolving this cuts the delay short. */
   readonly #hurried = Promise.withResolvers<void>();
   #closing: Promise<void> | null = null;
   #cause: Error | null = null;
@@ -33,17 +36,17 @@ export class NodeEnding {
     this.#parts = parts;
   }
 
-  /** Resolves when the node has ended: with the error that ended it or that it ended with, or with null. */
+  /** Resolves when the node has stopped: with the error that caused the shutdown or occurred during it, or with null. */
   get ended(): Promise<Error | null> {
     return this.#ended.promise;
   }
 
-  /** Why it ends; null: it was asked to, or does not end. */
+  /** The error that caused the shutdown, or null if there was none. */
   get cause(): Error | null {
     return this.#cause;
   }
 
-  /** Resolves when everything is closed. Safe to call twice, also to leave out what is left of the delay. */
+  /** Resolves when everything is closed. Safe to call twice; a call with 0 skips the rest of the delay. */
   stop(delayMs: number = this.#parts.delayMs): Promise<void> {
     this.#parts.draining.begin();
     if (delayMs === 0) this.#hurried.resolve();
@@ -51,7 +54,7 @@ export class NodeEnding {
     return this.#closing;
   }
 
-  /** The node can not go on. */
+  /** Shuts down without delay after a fatal error. */
   fail(error: Error): void {
     this.#parts.logger.error({ err: error }, "the node is shutting down");
     this.#cause ??= error;
@@ -94,8 +97,8 @@ interface Delay {
 }
 
 /**
- * SHUTDOWN. Within `shutdown-delay-ms` the node is as one that is drained: not ready, not leading if another can, and serving;
- * SHUTDOWN ABORT then takes everything back. After that it ends, and there is no way back.
+ * The SHUTDOWN command. During `shutdown-delay-ms` the node is drained but keeps serving, and SHUTDOWN ABORT restores
+ * its previous state. After the delay, the shutdown cannot be cancelled.
  */
 export class AskedEnding implements EndingView {
   readonly #parts: AskedEndingParts;
@@ -110,7 +113,7 @@ export class AskedEnding implements EndingView {
     if (isNow || delayMs === 0) return this.#end();
     if (this.#delay === null) {
       const wasDrained = draining.isDrained;
-      // False when the node is being stopped already: it waits for that.
+      // The node is already shutting down, so the client just waits for that.
       if (!draining.drain(true)) return;
       const timer = setTimeout(() => this.#end(), delayMs);
       this.#delay = { timer, wasDrained, cancelled: [] };
@@ -127,7 +130,7 @@ export class AskedEnding implements EndingView {
     return true;
   }
 
-  /** Never rejected: what does not close is told by the node's end. */
+  /** `stop` never rejects. Components that fail to close are reported through `ended`. */
   #end(): void {
     clearTimeout(this.#delay?.timer);
     this.#delay = null;

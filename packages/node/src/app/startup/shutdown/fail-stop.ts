@@ -1,7 +1,7 @@
 /**
- * Calls into the replica from links, timers and the disk. One that throws has met a defect or a broken invariant: nothing
- * is known of the state behind it, so the replica is not called again and the node stops in order. Left to itself the
- * exception would end the whole process, which may be somebody else's.
+ * Guards calls into the replica from links, timers and the disk. After an exception the replica's state is unknown, so
+ * it is never called again and the node shuts down. An uncaught exception would kill the process, which may belong to
+ * an embedding program.
  */
 import type { LogWrite, LogWriter } from "@ferrite/storage";
 import type { TransportEvents } from "../../../cluster/replica/transport.ts";
@@ -10,7 +10,7 @@ export class FailStop {
   readonly #onFailed: (error: Error) => void;
   #hasFailed = false;
 
-  /** `onFailed` is called once, with what was thrown. */
+  /** `onFailed` is called once, with the exception. */
   constructor(onFailed: (error: Error) => void) {
     this.#onFailed = onFailed;
   }
@@ -26,7 +26,7 @@ export class FailStop {
     }
   }
 
-  /** What links tell. */
+  /** Guards the transport's events. */
   events(replica: TransportEvents): TransportEvents {
     return {
       onPayload: (from, payload, senderTimeMs) =>
@@ -36,7 +36,7 @@ export class FailStop {
     };
   }
 
-  /** The log, whose answers go to the replica. */
+  /** Guards the log writer's callbacks. */
   log(writer: LogWriter): LogWriter {
     return {
       submit: (write: LogWrite, onDurable) => writer.submit(write, () => this.run(onDurable)),

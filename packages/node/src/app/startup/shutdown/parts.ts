@@ -1,7 +1,7 @@
-/** What was started, to be closed in reverse. One part that fails to close, or does not come to its end, does not keep the others open. */
+/** The started components, which are closed in reverse order. One that fails or hangs does not keep the others open. */
 import type { Logger } from "pino";
 
-/** A part that has not closed by then is left as it is. */
+/** A component that has not closed after this time is abandoned. */
 export const PART_CLOSE_TIMEOUT_MS = 5_000;
 
 interface Part {
@@ -21,7 +21,7 @@ export class Parts {
     this.#parts.push({ name, close, timeoutMs });
   }
 
-  /** The names of those that did not close in time. */
+  /** Returns the names of the components that timed out. */
   async close(logger: Logger): Promise<readonly string[]> {
     const late: string[] = [];
     for (let part = this.#parts.pop(); part !== undefined; part = this.#parts.pop()) {
@@ -34,7 +34,7 @@ export class Parts {
   }
 }
 
-/** False when its time was up. */
+/** Returns false on a timeout. */
 async function closes({ name, close, timeoutMs }: Part, logger: Logger): Promise<boolean> {
   const work = (async () => {
     try {

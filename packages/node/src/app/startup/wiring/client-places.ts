@@ -1,6 +1,6 @@
 /**
- * Holds `maxclients` and `http-connections-max` against the open files that this process may have, as Redis does: clients that take all of them would
- * stop the log, and with it everybody's writes.
+ * Caps `maxclients` and `http-connections-max` by the open file limit, as Redis does. Otherwise clients could use up
+ * the file descriptors and block the log, and thus all writes.
  */
 import type { Logger } from "pino";
 import type { NodeConfig } from "../../../config/node-config.ts";
@@ -8,17 +8,17 @@ import { HTTP_LIMITS } from "../../../server/http/limits.ts";
 import { OPEN_FILES_RESERVED } from "../../../platform/os/open-files.ts";
 import { StartError } from "../errors.ts";
 
-/** Reserved places are there for clients from here and as many for those from elsewhere. */
+/** `maxclients-reserved` applies separately to local and remote clients. */
 const ORIGINS = 2;
 
-/** How many clients there is room for besides those on reserved places. */
+/** The number of clients that the limit allows, excluding reserved slots. */
 function placesWithin(openFilesMax: number, { maxClientsReserved }: NodeConfig): number {
   return openFilesMax - OPEN_FILES_RESERVED - ORIGINS * maxClientsReserved;
 }
 
 /**
- * The configuration with as many clients as there are open files for. `openFilesMax`: null when it is not known.
- * @throws StartError TOO_FEW_OPEN_FILES when there are none for any client
+ * Lowers `maxClients` to fit `openFilesMax`, which is null if unknown. @throws StartError TOO_FEW_OPEN_FILES if no
+ * client fits
  */
 export function withinOpenFiles(
   config: NodeConfig,
@@ -43,7 +43,7 @@ export function withinOpenFiles(
   return { ...config, maxClients: places };
 }
 
-/** What CONFIG SET answers when it asks for more clients than there are open files for; null: there are enough. */
+/** The CONFIG SET error if the client limits exceed the open file limit, or null. */
 export function placesProblem(next: NodeConfig, openFilesMax: number | null): string | null {
   if (openFilesMax === null) return null;
   const places = placesWithin(openFilesMax, next);
@@ -51,7 +51,7 @@ export function placesProblem(next: NodeConfig, openFilesMax: number | null): st
   return `The operating system is not able to handle the specified number of clients, try with ${Math.max(0, places)}`;
 }
 
-/** Connections that each port of HTTP keeps: it gets the open files that `maxclients` leaves. */
+/** The connection limit of each HTTP port. The ports share the file descriptors that `maxclients` leaves. */
 export function httpPlaces(config: NodeConfig, openFilesMax: number | null): number {
   if (openFilesMax === null) return config.httpConnectionsMax;
   const ports = config.answersPort === null ? 1 : 2;

@@ -1,4 +1,4 @@
-/** TLS for clients of a node: the certificates in force handed to the RESP server and to HTTP. */
+/** Supplies the current client-facing certificates to the RESP and HTTP servers. */
 import type { Settings } from "../../../config/settings.ts";
 import type { HttpTls } from "../../../server/http/listener.ts";
 import { serverContextOptions, TLS_CONTEXT_FIELDS } from "../../../server/redis/tls/tls-context.ts";
@@ -6,7 +6,7 @@ import type { TlsServiceOptions } from "../../../server/redis/listeners/tls-serv
 import type { NodeAccess } from "./node-access.ts";
 import type { NodeCertificates } from "./node-certificates.ts";
 
-/** Certificates for clients, and whom they name; nothing where the node has none. */
+/** The RESP server's TLS options, or an empty object if the node has no certificate. */
 export function clientTls(
   { clients: credentials }: NodeCertificates,
   { access }: NodeAccess,
@@ -14,7 +14,7 @@ export function clientTls(
   return credentials === null ? {} : { tls: { credentials, logins: access.certificates } };
 }
 
-/** What HTTP over TLS needs, or null: it is off. */
+/** Returns null if HTTP does not use TLS. */
 export function httpTls(
   settings: Settings,
   { clients: credentials }: NodeCertificates,

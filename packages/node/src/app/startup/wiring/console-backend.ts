@@ -1,4 +1,4 @@
-/** Sessions of the console are clients of the server, by the same rules as all others. */
+/** Runs console sessions as ordinary clients of the RESP server, so that the same rules apply to them. */
 import { clientsMaxRefusal } from "../../../security/authorization/login.ts";
 import { auditClient } from "../../../security/audit/audit-client.ts";
 import { authenticationAccepted } from "../../../security/audit/events.ts";

@@ -1,4 +1,4 @@
-/** What is asked and steered over HTTP, put together from the parts of a running node. */
+/** Connects the HTTP API to the components of a running node. */
 import type { AnswersView } from "../../../search/semantic-cache/answers-view.ts";
 import type { AtRestService } from "../../../security/encryption-at-rest/at-rest-service.ts";
 import type { AuditService } from "../../../security/audit/audit-service.ts";
@@ -49,7 +49,7 @@ export function httpNode(parts: HttpNodeParts): HttpNode {
   };
 }
 
-/** One that is not good keeps none of the others from being read. */
+/** An invalid file does not keep the others from being reloaded. */
 async function reloadFiles({
   tokens,
   atRest,

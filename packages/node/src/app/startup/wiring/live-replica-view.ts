@@ -1,4 +1,4 @@
-/** What the edge sees of the running replica: its own facts, and who the members are. */
+/** The `ReplicaView` through which the servers and commands read the running replica. */
 import type { Index, NodeId, Role } from "@ferrite/raft";
 import type { KeyspaceApi } from "@ferrite/storage";
 import type { ScriptsView } from "../../../engine/commands/views/scripts-view.ts";
@@ -28,10 +28,10 @@ export interface LiveReplicaViewOptions {
   readonly replica: Replica;
   readonly logger: RdbDownloadPorts["logger"];
   readonly genesis: Genesis;
-  /** This node, with the addresses it really listens on. */
+  /** This node with its bound addresses. */
   readonly self: Member;
   damage(): DamageFacts;
-  /** Absent: nobody is pinged. */
+  /** Absent if the failure detector is off. */
   readonly liveness?: LivenessView;
 }
 
@@ -39,7 +39,7 @@ export class LiveReplicaView implements ReplicaView {
   readonly nodeId: NodeId;
   readonly nodeName: string;
   readonly clusterId: string;
-  /** Set once the node serves, where it gossips. */
+  /** Set when the node starts serving, if gossip is on. */
   gossip: GossipView = GOSSIP_OFF;
   readonly liveness: LivenessView;
   readonly sendRdb: SendRdb;
@@ -224,7 +224,7 @@ export class LiveReplicaView implements ReplicaView {
   members(): readonly MemberView[] {
     return this.#replica.members.all().map((member): MemberView => {
       const isSelf = member.id === this.nodeId;
-      // Its own addresses it knows before the cluster does.
+      // The replicated record of this node's addresses may be out of date.
       const { peerAddress, clientAddress } = isSelf ? this.#self : member;
       return {
         id: member.id,

@@ -1,4 +1,4 @@
-/** Access control of a running node: the parts of access/ and security/, on the replicated users, kept to the settings. */
+/** Assembles authentication and authorization on top of the replicated users, and applies changes of their settings. */
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { PasswordWork, User, UsersChange, UserTable } from "@ferrite/acl";
@@ -43,22 +43,22 @@ import type {
   UsersProposal,
 } from "../../../engine/commands/views/access-state.ts";
 
-/** After a change of users, before the file is written. */
+/** The delay between a change of users and writing the ACL file. */
 const AUTO_SAVE_DELAY_MS = 200;
 
 export interface NodeAccessOptions {
-  /** In force now. */
+  /** The current configuration. */
   readonly config: () => NodeConfig;
   readonly replica: ReplicaView;
   readonly table: CommandTable;
   readonly audit: AuditTrail;
-  /** With these the ACL file is encrypted; null: it is not. */
+  /** The keys for the ACL file, or null without encryption at rest. */
   readonly atRest: SealingKeys | null;
   readonly logger: ServerLogger;
   readonly clients: () => Iterable<ClientView>;
-  /** Connections that have to log in and have not. */
+  /** The number of connections that still have to authenticate. */
   readonly strangers: () => number;
-  /** A login is being checked, or was. */
+  /** Called when the check of a client's login begins and ends. */
   readonly checking: (client: ClientView, begins: boolean) => void;
 }
 
@@ -143,7 +143,7 @@ export class NodeAccess {
   }
 
   /**
-   * What the settings say of users is right: to be asked before anybody is served, also where the cluster has its users.
+   * Validates the ACL file and `user` lines. Call before serving clients, even if the cluster already has users.
    * @throws AccessError that names the file and line
    */
   async check(): Promise<void> {
@@ -164,9 +164,8 @@ export class NodeAccess {
   }
 
   /**
-   * Gives a new cluster its first users, waits for `clusterReady`, then lets credentials be honoured. Resolves when that is so, or when `signal`
-   * ends it.
-   * @throws AccessError that names the file and line, or the setting
+   * Seeds the users of a new cluster, waits for `clusterReady`, then starts accepting credentials. Resolves early if
+   * `signal` aborts. @throws AccessError that names the file and line, or the setting
    */
   async boot(
     signal: AbortSignal,
@@ -195,7 +194,7 @@ export class NodeAccess {
     await this.#applyNewCommandsPolicy();
   }
 
-  /** What the configuration says of new commands counts until the cluster has agreed on something. */
+  /** Proposes the configured `acl-new-commands` only if the cluster has no policy yet. */
   async #applyNewCommandsPolicy(): Promise<void> {
     const { config, replica, logger } = this.#options;
     const users = replica.access.users();
@@ -212,12 +211,12 @@ export class NodeAccess {
     }
   }
 
-  /** Null, or why this node honours nobody now. */
+  /** Why this node currently rejects all credentials, or null. */
   credentialsRefusal(): string | null {
     return this.#gate.credentialsRefusal();
   }
 
-  /** Not while the log is replayed. */
+  /** Audits a change of users, except during log replay. */
   #record(change: UsersChange, index: number): void {
     const { audit, replica } = this.#options;
     if (replica.isCatchingUp()) return;
@@ -249,7 +248,7 @@ export class NodeAccess {
     return user.isEnabled && hasLogin && setUser !== undefined && user.mayRun(setUser.id);
   }
 
-  /** acl-auto-save: many changes at once are written once. */
+  /** Implements `acl-auto-save`. A burst of changes causes one write. */
   #saveSoon(): void {
     const { config, logger } = this.#options;
     if (!config().aclAutoSave || this.#saveTimer !== null) return;
@@ -261,13 +260,12 @@ export class NodeAccess {
     }, AUTO_SAVE_DELAY_MS);
   }
 
-  /** Takes over changed settings. */
   applyConfig(config: NodeConfig, changed: ReadonlySet<keyof NodeConfig>): void {
     if (changed.has("passwordHashIterations")) this.authenticator.forgetVerified();
     this.throttle.configure(throttleSettings(config));
   }
 
-  /** What metrics and INFO count of logins. */
+  /** The login statistics for metrics and INFO. */
   loginSource(): AuthMetricsSource {
     return {
       counters: this.authenticator.counters,
@@ -285,11 +283,12 @@ export class NodeAccess {
     return this.hashing.close();
   }
 
-  /** The policy has become more expensive: the cluster takes the better form of a password that was just seen. */
+  /** Replaces a just-verified password's hash with one that meets the current iteration count. */
   #rehash({ name, userId, oldStored, newStored }: RehashProposal): Promise<void> {
     const { replica, logger } = this.#options;
     if (replica.access.users().byId(userId)?.name !== name) return Promise.resolve();
-    // Refused as a whole when the old form is gone by then: by a change of the password, or as another node was faster.
+    // The whole change is rejected if the old hash is gone, because the password changed or another node rehashed it
+    // first.
     const rules = [`!${oldStored}`, `#${newStored}`];
     return new Promise((resolve) => {
       replica.access.propose({ kind: "set", name, rules }, null, (outcome) => {
@@ -304,7 +303,7 @@ export class NodeAccess {
 function loginFacts(source: AuthMetricsSource): AccessFacts {
   const { counters } = source;
   return [
-    // Redis' name, since 7.2.
+    // The name that Redis uses since 7.2.
     ["acl_access_denied_auth", counters.refused],
     ["auth_accepted", counters.accepted],
     ["auth_throttled", counters.throttled],
@@ -321,10 +320,7 @@ function throttleSettings(config: NodeConfig): { isEnabled: boolean; maxDelayMs:
   return { isEnabled: config.authThrottle, maxDelayMs: config.authThrottleMaxDelayMs };
 }
 
-/**
- * Access control of a node that starts: nobody is honoured before it is known who the first users of the cluster are.
- * The users of the replica, closed until `open` is called.
- */
+/** Wraps the replica's users and rejects all credentials until `open` is called, once the initial users are known. */
 class BootGate implements AccessState {
   readonly #state: AccessState;
   #isOpen = false;

@@ -1,4 +1,4 @@
-/** Encryption at rest in a node: what boots it, and what it follows once there are log, snapshots and trail. */
+/** Connects encryption at rest to a node: first its keys, then its log, snapshots and audit log. */
 import { atRestInventory, type FileSystem } from "@ferrite/storage";
 import type { AuditTrail } from "../../../security/audit/audit-trail.ts";
 import type { AtRestService } from "../../../security/encryption-at-rest/at-rest-service.ts";
@@ -14,10 +14,7 @@ import { storedNodeId } from "../identity/identity.ts";
 import type { RunningReplica } from "../boot/open-replica.ts";
 import type { ServerLogger } from "../../../platform/logging/server-logger.ts";
 
-/**
- * Before the node takes its identity. Null when nothing is encrypted.
- * @throws AtRestError; nothing was changed
- */
+/** Call before the identity is loaded. Returns null without encryption. @throws AtRestError, having changed nothing */
 export async function prepareNodeAtRest(parts: {
   readonly settings: Settings;
   readonly fileSystem: FileSystem;
@@ -39,7 +36,7 @@ export async function prepareNodeAtRest(parts: {
   });
 }
 
-/** Files follow the keys from now on; the source of the key-encryption key may be moved by CONFIG SET. */
+/** Starts re-encrypting files after key changes, and rewraps the keyring when CONFIG SET changes the key source. */
 export function attachAtRest(
   atRest: AtRestService,
   parts: {
@@ -59,7 +56,7 @@ export function attachAtRest(
     disk: new NodeDisk({
       fileSystem,
       dataDirectory: settings.current().dataDir,
-      // Nothing is sealed through a link, as Kubernetes mounts the file.
+      // A symbolic link, as Kubernetes mounts the file, is never encrypted.
       get sealedFiles() {
         return isLink(aclFile) ? [] : [aclFile];
       },

@@ -1,4 +1,4 @@
-/** The audit trail of a node, and what it has to tell of the start itself. */
+/** Opens a node's audit log and records the events of its startup. */
 import type { Logger } from "pino";
 import type { AuditService } from "../../../security/audit/audit-service.ts";
 import { createAuditTrail } from "../../../security/audit/create-audit-trail.ts";
@@ -14,7 +14,7 @@ import type { AuditTrail } from "../../../security/audit/audit-trail.ts";
 import { peerRefused } from "../../../cluster/transport/audit-events.ts";
 import type { PeerRefusal } from "../../../cluster/transport/connection-refusal.ts";
 
-/** Refusals that wait for the trail; forming a cluster may take as long as the other nodes take to come up. */
+/** Bounded, because the wait for the other nodes of a new cluster is not. */
 const HELD_MAX = 256;
 
 export interface AuditedStart {
@@ -22,9 +22,9 @@ export interface AuditedStart {
   readonly nodeId: string;
   readonly links: ClusterLinks;
   readonly damage: DamageFacts;
-  /** Not null when this disk got a new identity. */
+  /** Set if this start gave the node a new identity. */
   readonly renewed: RenewedIdentity | null;
-  /** At the first start of a cluster that was made of a backup, or of the disk of this former id. */
+  /** Set at the first start after a restore or recovery, to "a backup" or the survivor's former ID. */
   readonly restoredFrom: string | null;
   readonly logger: Logger;
 }
@@ -59,11 +59,11 @@ export async function startAudit(start: AuditedStart): Promise<AuditService> {
   return audit;
 }
 
-/** Refusals of peers on their way into the trail, which can only be opened when the node knows its cluster. */
+/** Buffers peer rejections until the audit log opens, which requires the cluster ID. */
 export class HeldRefusals {
   #trail: Pick<AuditTrail, "record"> | null = null;
   #held: PeerRefusal[] = [];
-  /** Those beyond the limit; the newest are kept. */
+  /** The number of old rejections dropped from the full buffer. */
   #dropped = 0;
 
   take(refusal: PeerRefusal): void {
@@ -78,7 +78,7 @@ export class HeldRefusals {
     }
   }
 
-  /** Everything from before, and whatever comes, goes into the trail from now on. */
+  /** Records the buffered rejections, and passes later ones on directly. */
   attach(trail: Pick<AuditTrail, "record">): void {
     this.#trail = trail;
     const [first, ...rest] = this.#held;

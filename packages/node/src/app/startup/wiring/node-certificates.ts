@@ -1,6 +1,6 @@
 /**
- * The certificates of a running node, one set for clients and one for peers, kept to the settings. Opened before anything
- * listens: with files that are not good a node does not start.
+ * The node's two sets of certificates, for clients and for peers. They are loaded before any port opens, so invalid
+ * files fail the start.
  */
 import type { AuditEvent, AuditTrail } from "../../../security/audit/audit-trail.ts";
 import { credentialEvent } from "../../../security/audit/certificate-events.ts";
@@ -30,7 +30,7 @@ import { clientTlsFiles, peerTlsFiles } from "../../../config/tls-files.ts";
 
 const USES: readonly NodeUse[] = ["clients", "peers"];
 
-/** A change of these is looked at before it is made. */
+/** CONFIG SET validates the files before it changes one of these settings. */
 export const CERTIFICATE_FIELDS: readonly (keyof NodeConfig)[] = [
   "tlsCertFile",
   "tlsKeyFile",
@@ -48,10 +48,10 @@ export const CERTIFICATE_FIELDS: readonly (keyof NodeConfig)[] = [
   "peerAllowedSan",
 ];
 
-/** Events before there is a trail to take them: a start can take long, when other nodes are down. */
+/** Limits the events buffered until the audit log opens, which can take long if other nodes are down. */
 const EARLY_EVENTS_MAX = 100;
 const SECOND_MS = 1000;
-/** Readiness speaks of an end that is this near. */
+/** Readiness warns about a certificate that expires within this time. */
 const SOON_DAYS = 7;
 
 export class NodeCertificates {
@@ -76,17 +76,17 @@ export class NodeCertificates {
     }
   }
 
-  /** For Redis clients and HTTP; null: the node has no certificate. */
+  /** For Redis clients and HTTP. Null if the node has no certificate. */
   get clients(): LiveCredentials | null {
     return this.#credentials.get("clients") ?? null;
   }
 
-  /** For links to other nodes; null in a cluster of one. */
+  /** For peer links. Null if the node has no peer certificate. */
   get peers(): LiveCredentials | null {
     return this.#credentials.get("peers") ?? null;
   }
 
-  /** What happened so far, and what will happen, goes into the trail. */
+  /** Records the buffered events, and passes later ones on directly. */
   attachAudit(audit: Pick<AuditTrail, "record">): void {
     this.#audit = audit;
     for (const event of this.#early.splice(0)) audit.record(event);
@@ -96,20 +96,20 @@ export class NodeCertificates {
     return [...this.#credentials.values()].map((each) => each.health());
   }
 
-  /** What is not as it should be, without names of files and certificates: anybody may ask for it (readiness). */
+  /** Warnings for the readiness probe. */
   warnings(): readonly string[] {
     const nowMs = this.#nowMs();
     return this.health().flatMap((each) => warningsOf(each, nowMs));
   }
 
-  /** Reads all files again. Never rejects: what is wrong has been told, and stands in the outcomes. */
+  /** Reloads all files. Never rejects: problems are logged and returned in the outcomes. */
   async reload(cause: ReloadCause): Promise<readonly ReloadOutcome[]> {
     return await Promise.all([...this.#credentials.values()].map((each) => each.reload(cause)));
   }
 
   /**
-   * Null when the files that `next` names could serve, else what is wrong with them. What was looked at is what `applyConfig`
-   * will put into service.
+   * Loads the files that `next` names and returns their problem, or null. `applyConfig` then activates exactly the
+   * loaded contents.
    */
   async prepare(next: NodeConfig): Promise<string | null> {
     for (const use of USES) {
@@ -126,7 +126,7 @@ export class NodeCertificates {
     return null;
   }
 
-  /** Takes over changed settings, after `prepare` has agreed to them. */
+  /** Call after `prepare` has succeeded. */
   applyConfig(config: NodeConfig): void {
     for (const [use, credentials] of this.#credentials) {
       const options = optionsOf(config, use);
@@ -161,7 +161,7 @@ function optionsOf(config: NodeConfig, use: NodeUse): CredentialOptions | null {
   };
 }
 
-/** Readiness is open to everybody: what is wrong is said, and where to look, but no path and no name. */
+/** The readiness probe needs no authentication, so warnings contain no paths or names. */
 function warningsOf(health: CredentialHealth, nowMs: number): readonly string[] {
   const { use, refused, validUntilMs, listsUntilMs } = health;
   const warnings: string[] = [];
@@ -181,13 +181,10 @@ function warningsOf(health: CredentialHealth, nowMs: number): readonly string[] 
   return warnings;
 }
 
-/** What a node has certificates for by itself; syslog reads its own files at each connection. */
+/** Excludes syslog, which reads its own files for each connection. */
 export type NodeUse = Exclude<CredentialUse, "syslog">;
 
-/**
- * Where the settings say that certificates come from, and what is asked of them.
- * Null: this node has no certificate for it.
- */
+/** The files and requirements for one use, or null if no certificate is configured for it. */
 function credentialSource(config: NodeConfig, use: NodeUse): CredentialSource | null {
   return use === "clients" ? clientSource(config) : peerSource(config);
 }
@@ -220,7 +217,7 @@ function peerSource(config: NodeConfig): CredentialSource | null {
   };
 }
 
-/** What peers have from `tls-*` is called by that name, as that is what has to be mended. */
+/** If a peer file falls back to a `tls-*` setting, errors name that setting, because it is the one to fix. */
 function peerSettingNames(config: NodeConfig): SettingNames {
   const { clients, peers } = SETTING_NAMES;
   const hasOwnAuthorities =

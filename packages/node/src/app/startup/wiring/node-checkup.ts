@@ -1,4 +1,4 @@
-/** What FERRITE.DOCTOR looks at of this node. */
+/** Collects the facts about this node that FERRITE.DOCTOR checks. */
 import { AT_REST_OFF } from "../../../security/encryption-at-rest/at-rest-off.ts";
 import type { LiveNode } from "../../../diagnostics/doctor/checked-node.ts";
 import { NodeCheckup } from "../../../diagnostics/doctor/checkup.ts";
@@ -10,7 +10,6 @@ import type { Settings } from "../../../config/settings.ts";
 import type { LiveReplicaView } from "./live-replica-view.ts";
 import type { NodeCertificates } from "./node-certificates.ts";
 
-/** Who is looked at. */
 export interface ExaminedNode {
   readonly settings: Settings;
   readonly view: LiveReplicaView;

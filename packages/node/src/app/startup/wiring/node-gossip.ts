@@ -1,4 +1,4 @@
-/** Puts gossip together: on the interface of the peer port, and only where there may be others. */
+/** Creates the gossip service on the interface of the peer port. */
 import { lookup } from "node:dns/promises";
 import { isIP } from "node:net";
 import type { Logger } from "pino";
@@ -16,29 +16,28 @@ import { tlsAddressOf, type ClusterLinks } from "../boot/join-cluster.ts";
 import type { LiveReplicaView } from "./live-replica-view.ts";
 import type { NodeCertificates } from "./node-certificates.ts";
 
-/** Tried first where no number is set: the one that is usual for gossip. */
+/** The conventional gossip port, tried first if `gossip-port` is not set. */
 const USUAL_PORT = 7946;
 
-/** Whose gossip it is. */
 export interface GossipingNode {
   readonly config: NodeConfig;
   readonly settings: Settings;
   readonly certificates: NodeCertificates;
   readonly links: ClusterLinks;
   readonly view: LiveReplicaView;
-  /** Grows at every start. */
+  /** Increases at every start. */
   readonly incarnation: number;
   readonly logger: Logger;
 }
 
-/** What is there only later. */
+/** Values that are available only after the servers have started. */
 export interface GossipedServer {
   server(): RespServer;
-  /** On which HTTP really listens. */
+  /** The bound port. */
   httpPort(): number | null;
 }
 
-/** Null where there is nobody to talk with, or no talk is wanted. */
+/** Returns null if gossip is off or the peer port is not open. */
 export async function createGossip(
   node: GossipingNode,
   later: GossipedServer,

@@ -1,6 +1,6 @@
 /**
- * HTTP of a node: what answers while it waits for its cluster, and what does when it has one. Fastify and the metrics are
- * loaded here and not with the program: a node without an HTTP port starts sooner and smaller.
+ * Starts a node's HTTP servers, including the temporary one that serves health probes during startup. Fastify and the
+ * metrics load on demand, so a node without an HTTP port starts faster and uses less memory.
  */
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Logger } from "pino";
@@ -37,7 +37,7 @@ import type { RunningReplica } from "../boot/open-replica.ts";
 import type { StartProgress } from "../boot/start-progress.ts";
 import type { PlacesOptions } from "../../../server/http/connection-places.ts";
 
-/** Says why the node is not ready where HTTP will be; nothing where that has no port of its own to be asked at. */
+/** Serves health probes on `http-port` during startup. Does nothing unless the port is fixed. */
 export async function waitingServer(parts: {
   readonly config: NodeConfig;
   readonly settings: Settings;
@@ -59,17 +59,17 @@ export async function waitingServer(parts: {
   });
 }
 
-/** A start that is over sooner does not open the port twice. */
+/** A faster start opens no temporary server. */
 const PROBES_AFTER_MS = 1_000;
 
-/** Answers probes where HTTP will be while `work` takes long. */
+/** Serves health probes while `work` is pending, if it takes long. */
 export async function answeringMeanwhile<T>(
   work: Promise<T>,
   ports: { readonly open: () => Promise<{ close(): Promise<void> }>; readonly logger: Logger },
 ): Promise<T> {
   let room: Promise<{ close(): Promise<void> } | null> = Promise.resolve(null);
   const timer = setTimeout(() => {
-    // It will be needed in a moment, and then the start says what is wrong.
+    // Only a warning: the real server needs the same port soon, and then fails the start with the cause.
     room = ports.open().catch((error: unknown) => {
       ports.logger.warn(
         { err: error },
@@ -155,7 +155,7 @@ export async function startHttp(parts: {
       onError,
     });
   };
-  // Both ports have the same one, with its sessions and clients.
+  // Both ports share one handler, and thus its sessions and clients.
   let handler: Promise<HandleRequest> | null = null;
   const loadApi = (): Promise<HandleRequest> => {
     handler ??= createHandler().catch((error: unknown) => {
@@ -230,10 +230,7 @@ export interface FerrocachePortParts {
   readonly onError: (error: Error) => void;
 }
 
-/**
- * `answers-port`, for programs that were made for ferrocache.
- * Loaded where somebody wants it.
- */
+/** Serves `answers-port` for programs written for ferrocache. */
 async function startFerrocache(parts: FerrocachePortParts): Promise<HttpServerHandle> {
   const { config, settings, view, running, answers, answerCounts } = parts;
   const [{ startFerrocacheServer }, { createFerrocacheRegistry }] = await Promise.all([

@@ -1,4 +1,4 @@
-/** Sets the membership of a node going: links follow it, changes of it are in the trail, and a removed node stops. */
+/** Runs the membership service: it updates the peer links, audits changes and stops a removed node. */
 import type { Logger } from "pino";
 import type { AuditTrail } from "../../../security/audit/audit-trail.ts";
 import { membershipChanged, type MembershipAction } from "../../../security/audit/events.ts";
@@ -13,7 +13,7 @@ import { FERRITE_VERSION } from "../../../engine/commands/ferrite-version.ts";
 import { StartError } from "../errors.ts";
 import { tlsAddressOf, type ClusterLinks } from "../boot/join-cluster.ts";
 
-/** How often it is looked at whether something is to be announced or asked again. */
+/** The interval for pending announcements and retries. */
 const TICK_MS = 250;
 
 const ACTIONS: Readonly<Record<MemberChange["kind"], MembershipAction>> = {
@@ -30,13 +30,13 @@ export interface NodeMembershipParts {
   readonly settings: Settings;
   readonly audit: AuditTrail;
   readonly logger: Logger;
-  /** A drained node leads only when nobody else can. */
+  /** A drained node announces priority 0, so it leads only if no other node can. */
   isDrained(): boolean;
-  /** The node must stop. */
+  /** Called when this node has been removed and must stop. */
   removed(error: StartError): void;
 }
 
-/** The returned function ends it. */
+/** Returns a function that stops the service. */
 export function runMembership(parts: NodeMembershipParts): () => void {
   const { replica, links, settings, audit, logger } = parts;
   const service = new MembershipService({
@@ -61,7 +61,7 @@ export function runMembership(parts: NodeMembershipParts): () => void {
   return everyInterval(TICK_MS, () => service.tick());
 }
 
-/** As it is at this start; the addresses those it really listens on. */
+/** This node's current record, with its bound addresses. */
 function selfRecord({ self }: ClusterLinks, config: NodeConfig, priority: number): MemberRecord {
   return {
     ...self,

@@ -1,4 +1,4 @@
-/** Sets the pings between members going: on the interface of the peer port, under the number of gossip-port. */
+/** Starts the failure detector on the interface of the peer port, with the port number of `gossip-port`. */
 import { randomBytes } from "node:crypto";
 import { lookup } from "node:dns/promises";
 import { isIP } from "node:net";
@@ -15,7 +15,7 @@ import { ProbeService } from "../../../cluster/failure-detector/probe-service.ts
 import type { ClusterLinks } from "../boot/join-cluster.ts";
 import type { RunningReplica } from "../boot/open-replica.ts";
 
-/** Null where there is nobody to be pinged by, or none is wanted. */
+/** Returns null if gossip is off or the peer port is not open. */
 export async function startProbes(parts: {
   readonly config: NodeConfig;
   readonly links: ClusterLinks;
@@ -51,7 +51,7 @@ export async function startProbes(parts: {
         leader: () => core.leader(),
         leaderSilenceMs: () => service.leaderSilenceMs(),
         leaderQuietMs: () => replica.leaderQuietMs,
-        // Found when the replica is about to be told of time: that comes first.
+        // Deferred, because the suspicion arises just before the replica's tick, which must run first.
         suspectLeader: (leader) => void setImmediate(() => running.suspectLeader(leader)),
         peerBusy: (peer, leader, busyMs) => replica.peerBusy(peer, leader, busyMs),
       },

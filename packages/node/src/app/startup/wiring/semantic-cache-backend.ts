@@ -1,4 +1,4 @@
-/** Requests for answers are clients of the server, by the same rules as all others. */
+/** Runs semantic cache requests as ordinary clients of the RESP server, so that the same rules apply to them. */
 import { Verdict } from "@ferrite/acl";
 import { scopedUser } from "../../../security/authorization/scoped-user.ts";
 import { ANSWER_PREFIX } from "../../../search/semantic-cache/answer-place.ts";
@@ -16,11 +16,14 @@ import type { RespServer } from "../../../server/redis/server.ts";
 import { consoleBackend } from "./console-backend.ts";
 
 const READS = [`%R~${ANSWER_PREFIX}*`, "+get"];
-/** Commands of reading and of writing share no key's right: a token with both has the sum. */
+/**
+ * The ACL rules of each scope. Reading and writing use separate key permissions, so combined scopes grant exactly their
+ * union.
+ */
 const RULES: Readonly<Record<TokenScope, readonly string[]>> = {
   read: READS,
   write: [`%W~${ANSWER_PREFIX}*`, "+set", "+del"],
-  // It invalidates, and shows the questions that are asked most.
+  // Administrators invalidate entries and list the most frequent questions.
   admin: [...READS, `%W~${ANSWER_PREFIX}*`, "+del"],
 };
 
@@ -29,7 +32,7 @@ export function semanticCacheBackend(server: RespServer): SemanticCacheBackend {
   return {
     enter(stream, { name, rights, from }, conditions) {
       const tls = from.isTls ? { certificate: null } : null;
-      // The gate knows who it is: it is no stranger, wherever it comes from.
+      // The HTTP layer has authenticated the request, so the limits for unauthenticated clients do not apply.
       const client = server.admit(stream, from.ends, {
         tls,
         hasNamedItself: true,
