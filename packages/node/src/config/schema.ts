@@ -8,7 +8,7 @@ import { AT_REST_SETTINGS, type AtRestConfig } from "./table/at-rest-settings.ts
 import { AUDIT_SETTINGS, type AuditSettings } from "./table/audit-settings.ts";
 import { CLIENT_SETTINGS, type ClientConfig } from "./table/client-settings.ts";
 import { CLUSTER_SETTINGS, type ClusterConfig } from "./table/cluster-settings.ts";
-import { NODE_SETTINGS, type NodeConfig } from "./table/node-settings.ts";
+import { NODE_SETTINGS, type GeneralConfig } from "./table/node-settings.ts";
 import {
   OBSERVABILITY_SETTINGS,
   type ObservabilityConfig,
@@ -32,7 +32,7 @@ export interface SettingValues
     ClientConfig,
     ClusterConfig,
     DiscoveryConfig,
-    NodeConfig,
+    GeneralConfig,
     ObservabilityConfig,
     PeerTlsConfig,
     ReadWriteConfig,

@@ -3,9 +3,8 @@ export { openBackup, writeBackup, type BackupFacts, type OpenBackup } from "./ba
 export type { BackupHeader } from "./backup-header.ts";
 export { isEncryptedWith } from "./backup-key.ts";
 export { BackupError, type BackupErrorCode } from "../export/errors.ts";
-export { logPartFacts, type LogPartFacts } from "./restore-point.ts";
+export { logPartFacts, replayPart, type LogPartFacts, type RestorePoint } from "./restore-point.ts";
 export type { LogPlace, LogRest } from "./log-rest.ts";
-export { replayPart, type RestorePoint } from "./restore-point.ts";
 export { Recovery, type Recovered } from "./recover-survivor.ts";
 export { checkEmpty, createCluster, loadBackup } from "./restore-backup.ts";
 export { shardSetProblem } from "./shard-set.ts";

@@ -3,13 +3,13 @@ import { nodeName } from "../kinds/network-kinds.ts";
 import { path, integer } from "../kinds/value-kinds.ts";
 import type { SettingTable } from "./setting.ts";
 
-export interface NodeConfig {
+export interface GeneralConfig {
   readonly nodeName: string | null;
   readonly dataDir: string | null;
   readonly shutdownDelayMs: number;
 }
 
-export const NODE_SETTINGS: SettingTable<NodeConfig> = {
+export const NODE_SETTINGS: SettingTable<GeneralConfig> = {
   nodeName: {
     name: "node-name",
     group: "node",

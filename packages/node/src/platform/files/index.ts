@@ -1,9 +1,13 @@
 /** Entry point for reading, watching and replacing user-written files and secrets. */
 export { decodeAsciiForm, decodeText } from "./decode-text.ts";
-export { TextFileError, type TextFileErrorCode, type TextFileProblem } from "./errors.ts";
+export {
+  TextFileError,
+  systemProblem,
+  type TextFileErrorCode,
+  type TextFileProblem,
+} from "./errors.ts";
 export { fileKindOf, type FileKind, type FileKindId } from "./file-kind.ts";
-export { isLink } from "./is-there.ts";
-export { isFolder, isThere } from "./is-there.ts";
+export { isLink, isFolder, isThere } from "./is-there.ts";
 export { makeDirectory } from "./make-directory.ts";
 export {
   readDirectory,
@@ -15,6 +19,5 @@ export {
   type ReadOptions,
 } from "./read-file.ts";
 export { FileNotWrittenError, replaceFile, type FileRights } from "./replace-file.ts";
-export { systemProblem } from "./errors.ts";
 export { watchPaths } from "./watch-points.ts";
 export { readNewSecret, readSecret, secretOf, type Secret } from "./secret.ts";
