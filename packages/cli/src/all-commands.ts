@@ -42,11 +42,11 @@ export async function allCommands(
     safeModeCommand(world),
   ];
   if (!commands.some((command) => command.name() === args[0])) {
-    // Slow to load, so that commands which have no use for it do without.
+    // The certificate library is slow to load, so other commands skip it.
     const { certsCommand } = await import("./certs/index.ts");
     commands.push(certsCommand(world, finish));
   }
-  // Behind all others: it is about them.
+  // Added last, because it completes the other commands.
   commands.push(completionCommand(world, program));
   return commands;
 }

@@ -1,5 +1,5 @@
 #!/usr/bin/env node
-/** The program `ferrite`: what has to happen before the rest of it is loaded. */
+/** The entry point of `ferrite`. It does the work that must happen before the rest of the program is loaded. */
 import { setFlagsFromString } from "node:v8";
 import { releaseProblem } from "./node-release.ts";
 import { beginAnew, resetYoungGenerationOption } from "./start/begin-anew.ts";

@@ -1,24 +1,24 @@
-/** What the command line can fail with. The message is all a person gets to see: it says what to do. */
+/** The errors of the CLI. The user sees only the message, so it must say what to do. */
 export type CliErrorCode =
-  /** The arguments do not make sense together. */
+  /** The arguments are invalid or contradictory. */
   | "badArgument"
   /** A port of the cluster is in use. */
   | "portTaken"
   /** The node or the cluster did not come up. */
   | "startFailed"
-  /** The data directory belongs to something else. */
+  /** The data directory is in use, or cannot be used for this purpose. */
   | "dataDirectory"
-  /** A node does not answer, or not with what was asked for. */
+  /** A node did not reply, or its reply was not understood. */
   | "unreachable"
-  /** A node wants a password, and none was given. */
+  /** A node requires a password, and none was given. */
   | "passwordNeeded"
-  /** A node answered that it does not do it. */
+  /** The operation was rejected. */
   | "refused"
-  /** A file is cut, damaged, or not what it has to be. */
+  /** A file is truncated, corrupt or of the wrong kind. */
   | "damaged"
-  /** What was named does not exist. */
+  /** The named file or object does not exist. */
   | "notFound"
-  /** The person at the terminal broke off. */
+  /** The user pressed Ctrl-C. */
   | "interrupted";
 
 export class CliError extends Error {

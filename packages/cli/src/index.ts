@@ -1,4 +1,4 @@
-/** What programs and tests may use of the command line's parts: certificates, made as `ferrite certs` makes them. */
+/** Exports the certificate functions of `ferrite certs` for other packages and tests. */
 export {
   createAuthority,
   ensureDevelopmentCertificates,

@@ -1,4 +1,4 @@
-/** The real world, handed to the command line. */
+/** Builds the `World` from the real process, and runs the command line with it. */
 import { closeSync, openSync } from "node:fs";
 import { hostname } from "node:os";
 import { setFlagsFromString } from "node:v8";
@@ -17,10 +17,10 @@ import { READER_GONE_EXIT_CODE, type World } from "./world.ts";
 const isTerminal = process.stdout.isTTY;
 const script = process.argv[1] ?? "";
 
-/** The last lines of what serves others wait for so long for a slow reader. */
+/** How long the final output of a long-running command waits for a slow reader. */
 const FLUSH_TIMEOUT_MS = 1000;
 
-/** Where lines go: Node.js's own streams, until something begins that outlives them. */
+/** The process's own streams, until `outliveOutput` replaces them with ones that survive a failing reader. */
 let output: Readonly<Record<"stdout" | "stderr", { write(text: string): void }>> = process;
 let flushOutput = (): Promise<unknown> => waitForReaders(process.stdout, process.stderr);
 
@@ -77,7 +77,7 @@ const world: World = {
     off: process.off.bind(process),
     send: process.send?.bind(process),
     disconnect() {
-      // The parent may have gone first.
+      // The parent may have disconnected first.
       if (process.connected) process.disconnect?.();
     },
     exit: endProcess,
@@ -88,7 +88,7 @@ process.stdout.on("error", (error: NodeJS.ErrnoException) => {
   if (error.code === "EPIPE") process.exit(READER_GONE_EXIT_CODE);
   endWithoutOutput(error);
 });
-// There is nowhere left to tell it; the exit status still does.
+// An error on standard error cannot be reported anywhere. The exit status still shows a failure.
 process.stderr.on("error", () => undefined);
 watchThreads();
 
@@ -97,22 +97,22 @@ function endWithoutOutput(error: Error): never {
   process.exit(1);
 }
 
-/** A process whose terminal was closed has none that it could open. */
+/** Opening /dev/tty fails once the terminal has been closed. */
 function canOpenTerminal(): boolean {
   try {
     closeSync(openSync("/dev/tty", "r"));
     return true;
   } catch {
-    // There is nothing to tell: that it can not be opened is the answer.
+    // The failure is the result.
     return false;
   }
 }
 
 const code = await run(process.argv.slice(2), world);
 await flushOutput();
-// Of the last lines it would be told too late. A reader that has gone by now has what it wanted.
+// The error event for the last lines would come too late. EPIPE is fine, because the reader has what it wanted.
 const lost: NodeJS.ErrnoException | null = process.stdout.errored;
 if (lost !== null && lost.code !== "EPIPE") endWithoutOutput(lost);
 await endThreads();
-// What a node that failed leaves open must not keep the process alive.
+// Exit explicitly, because a failed node may leave handles open.
 endProcess(code);

@@ -1,20 +1,20 @@
 /**
- * The end of the process, also when a thread of it waits for a disk that does not answer. Node.js waits for all of its threads
- * before it exits, and so for ever.
+ * Exits the process even if a thread is blocked on an unresponsive disk. Node.js joins all threads before it exits, and
+ * would hang.
  */
 import type { Writable } from "node:stream";
 import type { Worker } from "node:worker_threads";
 import { canExecve } from "./execve-support.ts";
 import { SIGNAL_EXIT_CODES } from "./world.ts";
 
-/** Calls that are carried out by threads which Node.js keeps for them. */
+/** The kinds of requests that run on the libuv thread pool. */
 const CALLS_OF_THREADS = /^(FSReq|GetAddrInfo|GetNameInfo)/;
-/** For threads that only have to be told. */
+/** Enough for workers that are not blocked. */
 const THREADS_END_TIMEOUT_MS = 1000;
 
 const threads = new Set<Worker>();
 
-/** To be called before anything starts a thread. */
+/** Call this before any worker is started. */
 export function watchThreads(): void {
   process.on("worker", (worker) => {
     threads.add(worker);
@@ -23,27 +23,27 @@ export function watchThreads(): void {
 }
 
 /**
- * What a pipe has not taken yet is in this process, and would end with it. So its reader is waited for, as by any program: until it has
- * taken all, or has gone, or a signal comes.
+ * Waits until the readers of pipes have consumed the buffered output, which would be lost on exit. A closed pipe or a
+ * signal ends the wait.
  */
 export async function waitForReaders(...streams: readonly Writable[]): Promise<void> {
   const behind = streams.filter((stream) => stream.errored === null && stream.writableLength > 0);
   if (behind.length === 0) return;
-  // A command may have left listeners that only ask it to stop.
+  // A command may have left signal listeners that do not exit.
   for (const [signal, code] of Object.entries(SIGNAL_EXIT_CODES)) {
     process.on(signal, () => endProcess(code));
   }
   await Promise.all(behind.map((stream) => new Promise((resolve) => stream.write("", resolve))));
 }
 
-/** Ends the threads that can be ended. */
+/** Terminates the workers that are not blocked. */
 export async function endThreads(): Promise<void> {
   if (threads.size === 0) return;
   const late = new Promise((resolve) => setTimeout(resolve, THREADS_END_TIMEOUT_MS).unref());
   await Promise.race([Promise.all([...threads].map(endThread)), late]);
 }
 
-/** Its owner is not told: that of a node which was still starting would report a loss, and start another. */
+/** Removes the exit listeners first, because a node that is still starting would report the loss and start a new worker. */
 async function endThread(worker: Worker): Promise<void> {
   await worker.removeAllListeners("exit").terminate();
   threads.delete(worker);
@@ -58,8 +58,8 @@ export function endProcess(code: number): never {
 }
 
 /**
- * Another program takes the place of this one, which ends all threads, and exits with the same status. A signal would do that
- * neither for supervisors, which read the status, nor for the first process of a container: it is spared what comes from inside.
+ * Replaces the process with one that exits with the same status, which ends all threads. SIGKILL is only the fallback:
+ * supervisors would not get the status, and PID 1 of a container ignores a signal from itself.
  */
 function endWithThreads(code: number): void {
   const { execPath } = process;

@@ -1,4 +1,4 @@
-/** The command line: which commands there are, and how their failures are told. */
+/** Assembles the command line, runs a command and reports its failure. */
 import { ConfigError } from "@ferrite/node/config";
 import { Command, CommanderError } from "commander";
 import { CertificateError } from "./certs/errors.ts";
@@ -28,10 +28,10 @@ Run \`ferrite <command> --help\` for details.`;
 const NODE_ADVICE =
   "`ferrite dev` starts a cluster in this folder; --port and --host select another node";
 
-/** What `ferrite doctor` ends with when it could not look: 1 says that it has found something. */
+/** The exit status of `ferrite doctor` when nothing could be checked. Status 1 means that it found a problem. */
 const NOT_EXAMINED_EXIT_CODE = 2;
 
-/** Carries out one command line (without Node and script) and resolves with the exit status. */
+/** Runs a command line, given without the executable and script, and resolves with the exit status. */
 export async function run(args: readonly string[], world: World): Promise<number> {
   let code = 0;
   const program = await createProgram(args, world, (status) => {
@@ -74,13 +74,13 @@ async function createProgram(
   return program;
 }
 
-/** Nobody listens where a node was looked for. */
+/** Whether the connection to the node was refused. */
 function wasRefused(error: unknown): boolean {
   const cause = error instanceof CliError ? error.cause : null;
   return (cause as NodeJS.ErrnoException | null)?.code === "ECONNREFUSED";
 }
 
-/** One clear message, no stack, for what a person can repair; everything else is a defect and keeps its stack. */
+/** Prints a message without a stack for errors that the user can fix. Other errors are bugs and are rethrown. */
 function tellFailure(error: unknown, world: World): number {
   if (error instanceof CommanderError) return error.exitCode;
   if (error instanceof ConfigError) {
@@ -101,7 +101,7 @@ function tellFailure(error: unknown, world: World): number {
   return 1;
 }
 
-/** The system does not say of an open file where it is. */
+/** Errors on an open file handle carry no path. */
 function fullDisk(error: unknown): string | null {
   const { code } = error as NodeJS.ErrnoException;
   return code === "ENOSPC" || code === "EDQUOT" ? "there is no space left on the disk" : null;

@@ -1,7 +1,7 @@
-/** For commands that go on until a person has seen enough. */
+/** Helpers for commands that run until they are interrupted. */
 import type { World } from "./world.ts";
 
-/** Aborted by Ctrl-C, or SIGTERM. */
+/** Aborted by SIGINT or SIGTERM. */
 export function stopSignal(world: World): AbortSignal {
   const stopping = new AbortController();
   world.process.on("SIGINT", () => stopping.abort());
@@ -9,7 +9,7 @@ export function stopSignal(world: World): AbortSignal {
   return stopping.signal;
 }
 
-/** What `work` resolves with, or null as soon as it is no longer wanted. */
+/** Resolves with the result of `work`, or with null as soon as `stop` is aborted. */
 export async function untilStopped<T>(work: Promise<T>, stop: AbortSignal): Promise<T | null> {
   const stopped = Promise.withResolvers<null>();
   const end = (): void => stopped.resolve(null);
@@ -18,7 +18,7 @@ export async function untilStopped<T>(work: Promise<T>, stop: AbortSignal): Prom
   try {
     return await Promise.race([work, stopped.promise]);
   } finally {
-    // The signal lives as long as the command: what is waited for once must not stay with it.
+    // The signal lives as long as the command, so listeners would otherwise accumulate.
     stop.removeEventListener("abort", end);
   }
 }

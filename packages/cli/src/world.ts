@@ -1,69 +1,71 @@
-/** Everything of the outside that the commands touch, so that tests can put something else in its place. */
+/** The commands' interface to the process and the terminal, so that tests can replace it. */
 import type { NodeHandle, StartNodeOptions } from "@ferrite/node";
 
 export interface World {
-  /** Lines for people and programs: standard output. */
+  /** Writes a line to standard output. */
   print(line: string): void;
-  /** Bytes for another program, to standard output. Resolves with their number when it has taken them. */
+  /** Writes binary data to standard output, and resolves with its size once it is written. */
   writeBytes(pieces: AsyncIterable<Buffer>): Promise<number>;
-  /** Lines about what goes wrong: standard error. */
+  /** Writes a line to standard error. */
   complain(line: string): void;
   /**
-   * For a program that others rely on, before it begins to serve them. From then on a line that nobody takes is lost; until then
-   * it ends the program.
+   * A server calls this before it starts to serve. Afterwards, a line that cannot be written is dropped instead of
+   * ending the program.
    */
   outliveOutput(): Promise<void>;
   readonly style: Style;
   readonly isTerminal: boolean;
-  /** The terminals that the two outputs are, to draw on them what changes; null for a file, a pipe or a dumb terminal. */
+  /** The terminals of standard output and standard error, for redrawing. Null for a file, a pipe or a dumb terminal. */
   readonly screens: { readonly output: Screen | null; readonly notices: Screen | null };
-  /** The program was started at a terminal which is closed now: what SIGHUP once was for. */
+  /**
+   * Whether the program was started on a terminal that has since been closed. This distinguishes a hangup from a reload
+   * request.
+   */
   terminalIsGone(): boolean;
   readonly input: InputPort;
   readonly environment: Readonly<Record<string, string | undefined>>;
   readonly workingDirectory: string;
   readonly hostname: string;
   readonly version: string;
-  /** How this program is started again: Node's own arguments and the script. */
+  /** The command that starts this program again: the executable, the options of Node.js and the script. */
   readonly self: { readonly executable: string; readonly args: readonly string[] };
-  /** Loaded when a node is really started: `ferrite --help` need not wait for it. */
+  /** Imports the server only when it is called, so that `ferrite --help` stays fast. */
   startNode(options: StartNodeOptions): Promise<NodeHandle>;
-  /** Tells systemd assignments like READY=1. Rejects when that can not be done. */
+  /** Sends assignments like READY=1 to systemd. Rejects on failure. */
   notifySystemd(assignments: readonly string[]): Promise<void>;
-  /** Signals and the link to a parent process. */
+  /** Signals, and the IPC channel to a parent process. */
   readonly process: ProcessPort;
 }
 
-/** What a person types, or another program hands over: standard input. */
+/** Standard input. */
 export interface InputPort {
-  /** A person is there who can be asked. */
+  /** Whether a user can be prompted. */
   readonly isTerminal: boolean;
-  /** Everything up to its end. */
   readAll(): Promise<Buffer>;
-  /** The same piece by piece: it may be larger than the memory. */
+  /** Streams the input, which may be larger than memory. */
   pieces(): AsyncIterable<Uint8Array>;
-  /** A line, asked for by `prompt` and not shown while it is typed. @throws CliError interrupted */
+  /** Prompts for a line and reads it without echo. @throws CliError interrupted */
   readHidden(prompt: string): Promise<string>;
 }
 
-/** A terminal that understands where to write. */
+/** A terminal that supports cursor control. */
 export interface Screen {
-  /** Of the moment: people resize their windows. */
+  /** The current size, which changes when the window is resized. */
   readonly columns: number;
   readonly rows: number;
-  /** As it is, without a line end. */
+  /** Writes the text without adding a newline. */
   write(text: string): void;
 }
 
-/** Colours for people, and none where they would only be noise. */
+/** Text styles. They return the text unchanged if color is off. */
 export interface Style {
   bold(text: string): string;
   dim(text: string): string;
   good(text: string): string;
   bad(text: string): string;
-  /** What is not as it was a moment ago. */
+  /** Highlights a value that has just changed. */
   changed(text: string): string;
-  /** Characters in a line of the terminal; Infinity where there is none. */
+  /** The terminal's width, or Infinity without a terminal. */
   readonly columns: number;
 }
 
@@ -75,7 +77,7 @@ export interface ProcessPort {
   on(event: "disconnect", listener: () => void): unknown;
   off(event: StopSignal, listener: () => void): unknown;
   off(event: "message", listener: (message: unknown) => void): unknown;
-  /** Undefined without a parent that listens. */
+  /** Undefined without an IPC channel. */
   readonly send?:
     | ((
         message: unknown,
@@ -85,16 +87,16 @@ export interface ProcessPort {
       ) => boolean)
     | undefined;
   readonly disconnect?: (() => void) | undefined;
-  /** At once, whatever is under way. */
+  /** Exits at once, without waiting for pending work. */
   exit(code: number): never;
 }
 
 export type StopSignal = "SIGINT" | "SIGTERM" | "SIGHUP";
 
-/** The exit status of a program whose reader has gone away: as a shell tells SIGPIPE. */
+/** The exit status after the reader of standard output has closed it, as a shell reports SIGPIPE. */
 export const READER_GONE_EXIT_CODE = 141;
 
-/** The exit status by which a shell tells that a signal ended a program. */
+/** The exit statuses with which a shell reports these signals. */
 export const SIGNAL_EXIT_CODES: Readonly<Record<StopSignal, number>> = {
   SIGHUP: 129,
   SIGINT: 130,

@@ -1,4 +1,4 @@
-/** `ferrite audit`: what happened in the whole cluster, and whether the files that say so are whole. */
+/** `ferrite audit`: reads the audit logs of all nodes and verifies their files. */
 import { Command } from "commander";
 import type { World } from "../world.ts";
 import { stopSignal } from "../stop-signal.ts";
@@ -18,7 +18,7 @@ Examples:
   $ ferrite audit search --user alice --action 'acl.*' --json
   $ ferrite audit verify /var/lib/ferrite/audit --node 10.0.0.1:6379`;
 
-/** `finish` takes the exit status. */
+/** `finish` receives the exit status. */
 export function auditCommand(world: World, finish: (code: number) => void): Command {
   const command = new Command("audit")
     .description("read the audit logs of all nodes and verify their files")
@@ -40,10 +40,7 @@ interface Flags extends NodeFlags {
 
 const LINES_MAX = 1000;
 
-/**
- * `ferrite audit tail`: the newest records of all nodes, and what comes.
- * `finish` takes the exit status: 1 when a node could not be asked.
- */
+/** `ferrite audit tail`. The exit status is 1 if a node could not be queried, except with `--follow`. */
 function auditTail(world: World, finish: (code: number) => void): Command {
   return withNode(new Command("tail"))
     .description("show the newest audit records of all nodes, in time order")

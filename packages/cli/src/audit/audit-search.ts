@@ -1,4 +1,4 @@
-/** `ferrite audit search`: records of all nodes that fit, by time. */
+/** `ferrite audit search`: prints the matching records of all nodes in time order. */
 import { AUDIT_CATEGORIES } from "@ferrite/node/audit";
 import { Command, Option } from "commander";
 import type { NodeSession } from "../connection/node-session.ts";
@@ -15,7 +15,7 @@ const LIMIT_MAX = 10_000_000;
 
 type Flags = NodeFlags & SearchFlags & { readonly limit: number };
 
-/** `finish` takes the exit status: 1 when a node could not be asked. */
+/** The exit status is 1 if a node could not be queried. */
 export function auditSearch(world: World, finish: (code: number) => void): Command {
   const time = moment(() => Date.now());
   const command = withNode(new Command("search"))
@@ -55,7 +55,7 @@ export function auditSearch(world: World, finish: (code: number) => void): Comma
 
 interface Found {
   readonly found: readonly RecordView[];
-  /** There are more that fit. */
+  /** More records match than the limit allows. */
   readonly isCut: boolean;
 }
 

@@ -1,4 +1,4 @@
-/** `ferrite audit verify`: whether the files of a trail are whole. Needs no node, unless it is asked for the anchor. */
+/** `ferrite audit verify`: checks the hash chain of audit files. It contacts a node only to fetch anchors. */
 import { stat } from "node:fs/promises";
 import { resolve } from "node:path";
 import {
@@ -43,7 +43,7 @@ With the key from audit-key-file, a rewrite is detected but a truncation is not.
 
 The exit status is 0 if the log is intact. Otherwise it is 1, and the first invalid record is reported.`;
 
-/** `finish` takes the exit status. */
+/** `finish` receives the exit status. */
 export function auditVerify(world: World, finish: (code: number) => void): Command {
   return withTls(new Command("verify"))
     .description("verify the hash chain of audit files")
@@ -68,7 +68,7 @@ export function auditVerify(world: World, finish: (code: number) => void): Comma
     });
 }
 
-/** What the trail's own code says is for people as it is. */
+/** Converts audit and file access errors to a `CliError` with the same message. */
 async function translated<T>(work: () => Promise<T>): Promise<T> {
   try {
     return await work();
@@ -115,7 +115,7 @@ async function verifyOne(
   return await verifyTrail({ files, key, anchor: witnessed, allowRestarts: flags.allowRestarts });
 }
 
-/** Each directory is a trail; files that are named one by one are one together. */
+/** Each directory is one audit log. All individually named files together form one more. */
 async function groupTrails(paths: readonly string[]): Promise<string[][]> {
   const trails: string[][] = [];
   const single: string[] = [];
@@ -191,10 +191,7 @@ function nodeAddress(text: string): NodeAddress {
   return address;
 }
 
-/**
- * What the cluster has witnessed of its nodes' trails, as one of them knows it.
- * By node id. @throws CliError
- */
+/** Fetches the anchors that the cluster has recorded, by node ID. @throws CliError */
 async function readAnchors(session: NodeSession): Promise<ReadonlyMap<string, Anchor>> {
   const status = fields(await session.askOne("FERRITE.AUDIT", "STATUS"));
   const list = status.get("anchors");
@@ -212,7 +209,7 @@ async function readAnchors(session: NodeSession): Promise<ReadonlyMap<string, An
   return anchors;
 }
 
-/** A map as RESP2 sends it: names and values in turn. */
+/** Decodes a RESP2 map, which alternates names and values. */
 function fields(value: RespValue): ReadonlyMap<string, RespValue> {
   const found = new Map<string, RespValue>();
   if (!Array.isArray(value)) return found;

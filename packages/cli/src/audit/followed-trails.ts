@@ -1,4 +1,4 @@
-/** `ferrite audit tail --follow`: what comes in the trails of all members, while these join, move and leave. */
+/** `ferrite audit tail --follow`: streams new audit records from all members, while members join, move and leave. */
 import { setMaxListeners } from "node:events";
 import type { NodeSession } from "../connection/node-session.ts";
 import { withSession } from "../connection/operator-login.ts";
@@ -9,7 +9,7 @@ import type { World } from "../world.ts";
 import { hasRecord, readFollowing, readNewest } from "./read-records.ts";
 import type { RecordView } from "./record-view.ts";
 
-/** A node that can not be reached is asked again after this. */
+/** The delay before an unreachable node is tried again. */
 const RETRY_DELAY_MS = 1000;
 
 type Place = Pick<RecordView, "sequence" | "chain">;
@@ -18,7 +18,7 @@ const BEGINNING: Place = { sequence: 0, chain: "" };
 
 export interface Following {
   readonly world: World;
-  /** Those of the beginning. */
+  /** The members at the start of the command. */
   readonly members: readonly Member[];
   readonly show: (record: RecordView) => void;
   readonly stop: AbortSignal;
@@ -26,20 +26,20 @@ export interface Following {
 
 export class FollowedTrails {
   readonly #following: Following;
-  /** By name, as the last node has said that was asked. */
+  /** By name, as reported by the most recently queried node. */
   #members: ReadonlyMap<string, Member> = new Map();
-  /** By name, the last record that was shown; null: a member of the beginning that was not reached yet. */
+  /** The last record shown, by member name. Null for an initial member that has not been reached yet. */
   readonly #places = new Map<string, Place | null>();
   readonly #followed = new Set<string>();
   readonly #ended = Promise.withResolvers<void>();
 
   constructor(following: Following) {
     this.#following = following;
-    // One for each member.
+    // Each member adds a listener.
     setMaxListeners(0, following.stop);
   }
 
-  /** Until the signal. @param shown by name, of the members that have answered */
+  /** Runs until the stop signal. @param shown the records already printed, by name of the members that replied */
   run(shown: ReadonlyMap<string, readonly RecordView[]>): Promise<void> {
     const { members } = this.#following;
     for (const { name } of members) this.#places.set(name, null);
@@ -49,7 +49,7 @@ export class FollowedTrails {
   }
 
   #take(members: readonly Member[]): void {
-    // The address that a person has given may be the only one that leads there.
+    // Keep the address that the user gave, because the announced one may be unreachable from here.
     const asReached = (member: Member): Member =>
       this.#following.members.find(
         ({ name, announced }) => name === member.name && announced === member.announced,
@@ -61,7 +61,7 @@ export class FollowedTrails {
     }
   }
 
-  /** A node that goes and comes back is gone on with where it was left, as far as it keeps its records. */
+  /** After a reconnect, resumes at the last record shown, provided that the node still has its successors. */
   async #follow(name: string): Promise<void> {
     const { world, stop } = this.#following;
     this.#followed.add(name);
@@ -89,16 +89,16 @@ export class FollowedTrails {
     stop.addEventListener("abort", close, { once: true });
     try {
       let after = await this.#findPlace(session, name);
-      // Well within the time that an answer may take.
+      // The long poll must end well before the reply timeout.
       const waitMs = Math.max(1, Math.floor(flags.timeout / 2));
       let askAtMs = 0;
       while (!stop.aborted) {
         this.#places.set(name, after);
-        // Over this connection: each login would be a record.
+        // Refresh the members over this connection, because each new login would add an audit record.
         if (performance.now() >= askAtMs) {
           askAtMs = performance.now() + waitMs / 2;
           const members = membersOf(await readStatus(session), flags);
-          // Who does not know of itself is behind, or on its way out.
+          // A node that does not list itself is lagging or being removed.
           if (members.some((member) => member.name === name)) this.#take(members);
         }
         for (const record of await readFollowing(session, after.sequence, waitMs)) {

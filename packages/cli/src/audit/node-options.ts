@@ -1,4 +1,4 @@
-/** Which node the `audit` commands ask first, and as whom. `--user` is what is searched for, so the login is `--login`. */
+/** Connection options of the `audit` commands. `--user` is a search filter there, so the login name is `--login`. */
 import type { Command } from "commander";
 import {
   withAddress,
@@ -29,7 +29,7 @@ export function withNode(command: Command): Command {
   ).addHelpText("after", LOGIN);
 }
 
-/** The options that sessions are opened with, and none of the others: `--user` of a search is nobody to log in as. */
+/** Extracts only the connection options, so that the `--user` filter is never used as a login name. */
 export function connectionFlags(flags: NodeFlags): ConnectionFlags {
   const { host, port, unixsocket, login, loginPasswordFile, timeout, json } = flags;
   return {

@@ -1,4 +1,4 @@
-/** Reads the trail of one node through its session, page by page. */
+/** Reads one node's audit log page by page. */
 import { CliError } from "../errors.ts";
 import type { RespValue } from "../connection/resp-value.ts";
 import type { NodeSession } from "../connection/node-session.ts";
@@ -9,7 +9,7 @@ export async function readNewest(session: NodeSession, count: number): Promise<R
   const reply = await session.askOne("FERRITE.AUDIT", "RECENT", String(count));
   const newest = toRecords(reply, session.where).toReversed();
   if (newest.length === 0) return newest;
-  // One answer may hold fewer.
+  // One reply may hold fewer than `count` records.
   const end = newest[0].sequence - 1;
   const earlier = readBetween(session, Math.max(0, end - (count - newest.length)), end);
   const records: RecordView[] = [];
@@ -17,7 +17,7 @@ export async function readNewest(session: NodeSession, count: number): Promise<R
   return [...records, ...newest];
 }
 
-/** The next page above a record; empty at the end. */
+/** The page of records after sequence number `after`; empty at the end of the log. */
 export async function readPage(
   session: NodeSession,
   after: number,
@@ -28,7 +28,10 @@ export async function readPage(
   return toRecords(reply, session.where);
 }
 
-/** Whether the node has this record, or had it and has let it go. One that began with an empty disk counts from 1 again. */
+/**
+ * Whether the node has this record or has already deleted it. A node that restarts with an empty disk counts from 1
+ * again.
+ */
 export async function hasRecord(
   session: NodeSession,
   { sequence, chain }: Pick<RecordView, "sequence" | "chain">,
@@ -37,7 +40,7 @@ export async function hasRecord(
   return found !== undefined && (found.sequence > sequence || found.chain === chain);
 }
 
-/** What comes after a record, when it comes; empty when the time is over. */
+/** Waits for records after `after`. Returns none on timeout. */
 export async function readFollowing(
   session: NodeSession,
   after: number,
@@ -48,8 +51,8 @@ export async function readFollowing(
 }
 
 /**
- * Every record from `since` on (null: all that the node still has), in order, up to what is the newest one now: a busy
- * node could make them as fast as they are read.
+ * Yields the records from `since` (null: from the oldest) up to the one that is newest now. Without that bound, a busy
+ * node could add records as fast as they are read.
  */
 export async function* readFrom(
   session: NodeSession,
@@ -60,7 +63,7 @@ export async function* readFrom(
   yield* readBetween(session, since === null ? 0 : await sequenceBefore(session, since, end), end);
 }
 
-/** Those above `start`, up to `end`. */
+/** Yields the records with sequence numbers in (start, end]. */
 async function* readBetween(
   session: NodeSession,
   start: number,
@@ -71,7 +74,7 @@ async function* readBetween(
     const page = await readPage(session, after);
     const last = page.at(-1);
     if (last === undefined) return;
-    // A node that repeats itself would be asked for ever.
+    // A node that repeats a page would cause an endless loop.
     if (last.sequence <= after) throw notUnderstood(session.where);
     for (const record of page) if (record.sequence <= end) yield record;
     after = last.sequence;
@@ -79,8 +82,8 @@ async function* readBetween(
 }
 
 /**
- * The sequence before the first record at or after a moment: bisected, so that a gigabyte need not be read to see the last
- * hour. A clock that was set back hides at most what was recorded while it was.
+ * Finds the sequence number before the first record at or after `since`, by binary search. If the node's clock was set
+ * back, at most the records of that period are missed.
  */
 async function sequenceBefore(session: NodeSession, since: string, end: number): Promise<number> {
   const [first] = await readPage(session, 0, 1);

@@ -1,4 +1,4 @@
-/** Which records are looked for. */
+/** The filters of `ferrite audit search`. */
 import { InvalidArgumentError } from "commander";
 import type { RecordView } from "./record-view.ts";
 
@@ -11,12 +11,12 @@ export interface SearchFlags {
   readonly command?: string;
   readonly client?: string;
   readonly text?: string;
-  /** RFC 3339 in UTC, as records have it. */
+  /** RFC 3339 in UTC, like the timestamps of records. */
   readonly since?: string;
   readonly until?: string;
 }
 
-/** All that is given has to fit. Names are compared as they stand in records. */
+/** A record must match all given filters. Names are compared exactly as recorded. */
 export function recordFilter(flags: SearchFlags): (record: RecordView) => boolean {
   const exact: readonly (readonly [string | undefined, (record: RecordView) => string])[] = [
     [flags.user, (record) => record.user],
@@ -35,7 +35,7 @@ export function recordFilter(flags: SearchFlags): (record: RecordView) => boolea
     (until === undefined || record.timestamp < until);
 }
 
-/** `acl.*` is everything that begins with `acl.` */
+/** A trailing `*` matches any suffix, as in `acl.*`. */
 function fits(action: string, wanted: string): boolean {
   return wanted.endsWith("*") ? action.startsWith(wanted.slice(0, -1)) : action === wanted;
 }
@@ -47,24 +47,24 @@ const UNITS_MS: Readonly<Record<string, number>> = {
   d: 86_400_000,
 };
 
-/** A moment as records have it, from RFC 3339 (`2026-01-02T03:04:05Z`), a day, or a time ago (`30m`, `2h`, `7d`). */
+/** Returns a parser from RFC 3339 (`2026-01-02T03:04:05Z`), a date or an age (`30m`, `2h`, `7d`) to a record timestamp. */
 export function moment(nowMs: () => number): (text: string) => string {
   return (text) => {
     const ago = /^(\d{1,9})([smhd])$/.exec(text);
     const time =
       ago === null ? parseDate(text) : nowMs() - Number(ago[1]) * UNITS_MS[ago[2] ?? "s"];
-    // Beyond what a date can be.
+    // Rejects NaN and values outside the range of `Date`.
     if (!(Math.abs(time) <= 8.64e15)) {
       throw new InvalidArgumentError(
         "It must be a time like 2026-01-02T03:04:05Z, a date like 2026-01-02, or an age like 2h.",
       );
     }
-    // As many digits as records have: they are compared as text.
+    // Pad to the precision of records, because timestamps are compared as text.
     return new Date(time).toISOString().replace("Z", "000000Z");
   };
 }
 
-/** A time without a zone would mean another moment on every machine. */
+/** Requires a time zone, because a local time would mean a different instant on each machine. */
 function parseDate(text: string): number {
   const isDay = /^\d{4}-\d{2}-\d{2}$/.test(text);
   const isTime = /^\d{4}-\d{2}-\d{2}[T ][\d:.]+(Z|[+-]\d{2}:\d{2})$/i.test(text);

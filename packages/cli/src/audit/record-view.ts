@@ -1,9 +1,12 @@
-/** One record as a node sent it: read with care, it comes from another machine and maybe from another version. */
+/**
+ * Parses and formats audit records. Parsing is defensive, because they come from another machine and possibly another
+ * version.
+ */
 import type { Style } from "../world.ts";
 import { printable } from "../terminal/table.ts";
 
 export interface RecordView {
-  /** As it stands in the file. */
+  /** The JSON line as stored in the file. */
   readonly line: string;
   readonly sequence: number;
   readonly chain: string;
@@ -19,11 +22,11 @@ export interface RecordView {
   readonly reason: string;
   readonly before: string;
   readonly after: string;
-  /** Every text in it, in lower case, but not the names of fields. */
+  /** All string values of the record in lower case, without the field names. */
   readonly texts: string;
 }
 
-/** Null when it is no record. */
+/** Returns null if the line is not a record. */
 export function readRecord(line: string): RecordView | null {
   let value: unknown;
   try {
@@ -68,7 +71,7 @@ function asText(value: unknown): string {
   return typeof value === "string" ? value : "";
 }
 
-/** One line for people. Nothing in it may drive the terminal. */
+/** Formats a record as one line, without terminal control characters from the record. */
 export function recordText(record: RecordView, style: Style): string {
   const time = record.timestamp.replace("T", " ").slice(0, 23);
   const facts = [
@@ -93,7 +96,7 @@ function quoted(text: string): string {
   return /^[^\s"=]+$/.test(text) ? text : JSON.stringify(text);
 }
 
-/** By time; records of one node keep their order also when its clock was set back. */
+/** Merges by timestamp. The records of one node keep their order even if its clock was set back. */
 export function mergeByTime(trails: readonly (readonly RecordView[])[]): RecordView[] {
   const merged: RecordView[] = [];
   const next = trails.map(() => 0);

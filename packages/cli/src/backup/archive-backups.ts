@@ -1,12 +1,18 @@
-/** The backups of an archive. They are taken while the log is read on: a node forgets that sooner than a large backup is stored. */
+/**
+ * Takes the backups of an archive while the log is still being read, because a node may discard log entries before a
+ * large backup is stored.
+ */
 import type { World } from "../world.ts";
 import { succeeds } from "./backup-schedule.ts";
 
-/** After one that failed or was too early; it doubles, as each try costs a node a snapshot. */
+/**
+ * The delay after a backup that failed or whose index was too low. It doubles, because each attempt costs a node a
+ * snapshot.
+ */
 const RETRY_MS = { min: 2000, max: 60_000 };
 
 export interface BackupPlan {
-  /** Null: only where the log needs one. */
+  /** Null: take a backup only when the archived log needs one. */
   readonly everyMs: number | null;
   take(): Promise<{ readonly index: number }>;
 }
@@ -14,13 +20,13 @@ export interface BackupPlan {
 export class ArchiveBackups {
   readonly #world: World;
   readonly #plan: BackupPlan;
-  /** By `Date.now`. */
+  /** Unix ms. */
   #dueAtMs: number;
   #retryAtMs = 0;
   #retryMs = RETRY_MS.min;
-  /** The log behind this index has no backup to stand on. */
+  /** The log after this index has no base backup. */
   #lackingAt: number | null = null;
-  /** Stays when it has failed by what ends the program. */
+  /** Stays set after a fatal error, so that `finish` rethrows it. */
   #running: Promise<void> | null = null;
   #hasEnded = false;
   #hasTaken = false;
@@ -31,28 +37,28 @@ export class ArchiveBackups {
     this.#dueAtMs = plan.everyMs === null ? Infinity : Date.now();
   }
 
-  /** Has this run taken none, and will it take none unless one is needed? */
+  /** True if this run has taken no backup and has no schedule, so a restore would start from an older backup. */
   get reliesOnOlder(): boolean {
     return this.#plan.everyMs === null && !this.#hasTaken;
   }
 
-  /** One is needed of this index or a later one; null: none is. */
+  /** Requests a backup at this index or later. Null withdraws the request. */
   need(index: number | null): void {
     this.#lackingAt = index;
   }
 
-  /** Begins one if it is due, and does not wait for it. @throws what `succeeds` has thrown of the last */
+  /** Starts a backup in the background if one is due. @throws the fatal error of the previous backup (see `succeeds`) */
   async look(): Promise<void> {
     if (this.#hasEnded) await this.finish();
     const nowMs = Date.now();
     const isDue = this.#lackingAt !== null || nowMs >= this.#dueAtMs;
     if (this.#running !== null || !isDue || nowMs < this.#retryAtMs) return;
     this.#running = this.#take().finally(() => (this.#hasEnded = true));
-    // It is told to who looks next.
+    // The next call of `look` or `finish` rethrows the error.
     this.#running.catch(() => undefined);
   }
 
-  /** Waits for the one that is being taken. @throws like `look` */
+  /** Waits for the running backup. @throws its fatal error */
   async finish(): Promise<void> {
     await this.#running;
     this.#running = null;

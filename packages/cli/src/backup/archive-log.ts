@@ -1,6 +1,6 @@
 /**
- * `ferrite backup --archive`: keeps the log of a running cluster beside its backups, so that any moment since the oldest of them can
- * be restored. It follows one node, and another one when that is gone: the committed log is the same everywhere.
+ * `ferrite backup --archive`: stores the log of a running cluster next to its backups, for point-in-time recovery. It
+ * follows one node and fails over to another, which is safe because the committed log is the same on all nodes.
  */
 import {
   isEncryptedWith,
@@ -22,23 +22,23 @@ import { succeeds, type Pause } from "./backup-schedule.ts";
 import { partName, namedParts, type NamedPart } from "./log-names.ts";
 import { namedBackups } from "./backup-names.ts";
 
-/** A part is written when there is so much, however short the time. */
+/** A part is written at this size even before the interval has passed. */
 const PART_BYTES: number = 16 * 1024 * 1024;
-/** The node keeps entries in memory for a while only. */
+/** Short, because the node keeps entries in memory only briefly. */
 const POLL_MS = 500;
-/** An answer of so much has probably not brought all there is. */
+/** After a reply of this size, more entries are probably waiting. */
 const BEHIND_BYTES: number = 1024 * 1024;
-/** After a failure: the node may be on its way down, and another one is asked then. */
+/** The delay after a failure. The node may be shutting down, in which case the next attempt uses another. */
 const RETRY_MS = 2000;
 
 export interface ArchiveOptions {
   readonly sources: BackupSources;
-  /** Anew after each failure: credentials may have been renewed. */
+  /** Called again after each failure, because credentials may have been renewed. */
   openStore(): Promise<BackupStore>;
   readonly secret: string | null;
-  /** What was written is stored after this time. */
+  /** The time after which entries that were read are stored. */
   readonly intervalMs: number;
-  /** The node that was named is read, whether it has a leader or not. */
+  /** Read from the named node even if it has no leader. */
   readonly stale: boolean;
   readonly backups: ArchiveBackups;
   readonly pause: Pause;
@@ -48,7 +48,7 @@ interface OpenArchive extends ArchiveOptions {
   readonly store: BackupStore;
 }
 
-/** What was read and is not stored yet. */
+/** Entries that were read but are not stored yet. */
 interface Pending {
   readonly pieces: Buffer[];
   sizeBytes: number;
@@ -59,16 +59,16 @@ interface Pending {
   sinceMs: number;
 }
 
-/** A node whose log is read. */
+/** The node whose log is being read. */
 interface Followed extends Pick<BackupFacts, "clusterId" | "node"> {
   readonly session: NodeSession;
-  /** By which it knows us. */
+  /** The node's handle for this reader. */
   readonly name: string;
-  /** How far it was when we came. Null: its version does not say. */
+  /** The node's log index when reading began. Null if its version does not report it. */
   readonly index: number | null;
 }
 
-/** Goes on until the program is told to stop; all that was read is stored then, and a backup that has begun. */
+/** Runs until a stop signal. It then stores all entries that it has read and completes a running backup. */
 export async function keepArchive(world: World, options: ArchiveOptions): Promise<void> {
   const { sources, stale, backups, pause } = options;
   const state = { isEnded: false };
@@ -82,20 +82,20 @@ export async function keepArchive(world: World, options: ArchiveOptions): Promis
       );
     });
     if (state.isEnded) break;
-    // They do not depend on the log.
+    // Backups can succeed even while the log cannot be read.
     if (!hasFollowed) await backups.look();
     state.isEnded = await pause(hasFollowed ? POLL_MS : RETRY_MS);
   }
   await backups.finish();
 }
 
-/** Trying again would never help. */
+/** Makes the error of a sharded cluster fatal, because a retry cannot succeed. */
 function endIfSharded(error: unknown): never {
   const isSharded = error instanceof CliError && error.message.includes("sharded cluster");
   throw isSharded ? new CliError("badArgument", error.message, { cause: error }) : error;
 }
 
-/** True: the program is to end. False: it has to be found anew where the log goes on. */
+/** Returns true after a stop signal, and false if the start position must be determined again. */
 async function follow(session: NodeSession, world: World, options: OpenArchive): Promise<boolean> {
   const followed = await beginToFollow(session);
   try {
@@ -105,7 +105,7 @@ async function follow(session: NodeSession, world: World, options: OpenArchive):
     await options.backups.finish();
     return false;
   } finally {
-    // Or each try while the store is away takes another of the places that a node has.
+    // A node has few reader slots, and each retry during a store outage would otherwise occupy another.
     await letGo(session, followed.name);
   }
 }
@@ -121,7 +121,7 @@ async function beginToFollow(session: NodeSession): Promise<Followed> {
   return { session, name, clusterId, node, index: number(fields, "index") };
 }
 
-/** The index behind which the log is read. Null: only a new backup can tell. */
+/** The index after which to read the log. Null if only a new backup can determine it. */
 async function findStart(
   followed: Followed,
   world: World,
@@ -143,7 +143,7 @@ async function findStart(
   return after;
 }
 
-/** Why today's key alone may not restore what is archived from now on; null when it does. */
+/** Returns why the current key alone may not suffice to restore the entries archived from now on, or null if it does. */
 async function keyProblem(
   { store, secret, backups }: OpenArchive,
   newest: string | null,
@@ -156,7 +156,7 @@ async function keyProblem(
     if (await isEncryptedWith(backup.header, secret)) return null;
     return `${path} is not encrypted with this key`;
   } catch (error) {
-    // Such as from a store that may be written and not read.
+    // For example, the store may be write-only.
     return (error as Error).message;
   }
 }
@@ -169,7 +169,7 @@ async function firstRemembered(
   return null;
 }
 
-/** Like `follow`. */
+/** The result is that of `follow`. */
 async function storeLog(
   followed: Followed,
   world: World,
@@ -201,7 +201,7 @@ async function storeLog(
   }
 }
 
-/** Null: the node has forgotten what follows. */
+/** Returns null if the node has discarded the entries after `after`. */
 async function readLog({ session, name }: Followed, after: number): Promise<Buffer | null> {
   const reply = await session.askOne("FERRITE.BACKUP", "LOG", name, String(after));
   return typeof reply === "string" ? Buffer.from(reply, "latin1") : null;
@@ -257,11 +257,11 @@ async function storePart(
   );
 }
 
-/** What a folder has of one cluster, by the names of its files: where the log can go on, and whether that has a backup to stand on. */
+/** One cluster's files in a folder. Their names show where the log can resume, and whether it has a base backup. */
 export class ArchiveContents {
-  /** The name of the backup from which a restore would begin. */
+  /** The name of the backup from which a restore would start. */
   readonly newest: string | null;
-  /** Their indexes, rising. */
+  /** The indexes of the backups, ascending. */
   readonly #backups: readonly number[];
   readonly #parts: readonly NamedPart[];
 
@@ -273,14 +273,17 @@ export class ArchiveContents {
     this.#parts = namedParts(files, cluster);
   }
 
-  /** Indexes behind which the log can go on, the best first: its own end, then that of each later backup. */
+  /** Indexes after which the log can resume, best first: the end of the archived log, then each later backup. */
   get ends(): readonly number[] {
     if (this.#parts.length === 0) return this.#backups;
     const end = this.#parts.reduce((highest, { last }) => Math.max(highest, last), 0);
     return [end, ...this.#backups.filter((index) => index > end)];
   }
 
-  /** Null when the log behind `after` has a backup, with no gap between. Else the lowest index of one that would do. */
+  /**
+   * Returns null if a backup leads to `after` without a gap in the log. Otherwise returns the lowest index that a new
+   * backup needs.
+   */
   lackingBackup(after: number): number | null {
     let begin = after;
     for (const { first, last } of this.#parts.toReversed()) {

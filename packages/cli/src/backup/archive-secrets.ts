@@ -1,4 +1,7 @@
-/** The keys of an archive: its files have different ones where the key was changed, and none from before there was one. */
+/**
+ * Finds the key for each file of an archive. Files have different keys after a key rotation, and none from before
+ * encryption was enabled.
+ */
 import { isEncryptedWith, type OpenBackup } from "@ferrite/node/backup";
 import { CliError } from "../errors.ts";
 import type { World } from "../world.ts";
@@ -9,9 +12,9 @@ export class ArchiveSecrets {
   readonly #world: World;
   readonly #keyFiles: readonly string[];
   readonly #requiresEncryption: boolean;
-  /** Whether a plain file would be a surprise now: of several in a row the first is told. */
+  /** Whether an unencrypted file deserves a warning. Only the first of a consecutive run gets one. */
   #expectsEncryption: boolean;
-  /** Null until a file needs one. */
+  /** Loaded when the first file needs a key. */
   #given: readonly string[] | null = null;
   readonly #typed: string[] = [];
 
@@ -22,7 +25,7 @@ export class ArchiveSecrets {
     this.#expectsEncryption = keyFile.length > 0 || (world.environment[KEY_VARIABLE] ?? "") !== "";
   }
 
-  /** When none fits, one that does not, or null: to read the file with it says what is wrong. @throws CliError */
+  /** If no key matches, returns a wrong key or null, so that reading the file reports the problem. @throws CliError */
   async of({ header, name }: OpenBackup): Promise<string | null> {
     if (header.encryption === null) {
       this.#notePlain(name);

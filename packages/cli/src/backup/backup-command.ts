@@ -1,4 +1,4 @@
-/** `ferrite backup`: all keys and users of a running cluster, as they are at one moment. */
+/** `ferrite backup`: saves a consistent copy of all keys and users of a running cluster. */
 import { Command } from "commander";
 import {
   withConnection,
@@ -39,7 +39,7 @@ interface BackupFlags extends ConnectionFlags, KeyFlags {
   readonly encrypt: boolean;
   readonly keep?: number;
   readonly every?: number;
-  /** True without a time. */
+  /** True if the option was given without an interval. */
   readonly archive?: number | true;
   readonly stale: boolean;
 }
@@ -91,7 +91,7 @@ type Request = BackupFlags & {
   readonly sources: BackupSources;
 };
 
-/** Until the program is told to stop. */
+/** Runs until a stop signal. */
 async function keepLog(world: World, target: string, request: Request): Promise<void> {
   const openStore = (): Promise<BackupStore> => folderFor(world, target);
   const { archive: intervalMs, every = null } = request;
@@ -112,14 +112,14 @@ async function keepLog(world: World, target: string, request: Request): Promise<
   });
 }
 
-/** @throws CliError badArgument when the place is not for what is wanted */
+/** @throws CliError badArgument if the options need a folder and the target is not one */
 async function placeFor(world: World, target: string, request: Request): Promise<BackupPlace> {
   const wanted = [request.keep, request.every, request.archive];
   if (wanted.every((value) => value === undefined)) return await backupPlace(world, target);
   return { kind: "store", store: await folderFor(world, target), name: null };
 }
 
-/** @throws CliError badArgument when it is none */
+/** @throws CliError badArgument if the target is not a folder */
 async function folderFor(world: World, target: string): Promise<BackupStore> {
   const place = await backupPlace(world, target);
   if (place.kind === "store" && place.name === null) return place.store;

@@ -1,6 +1,7 @@
 /**
- * Names that the program gives to backups: they sort by time, and say whose they are and up to where. All files of a sharded cluster's
- * backup are named after the first shard's, which is written last and deleted first, so that it stands for a complete set.
+ * Generated names of backups. They sort by time and contain the cluster ID and log index. All files of a sharded
+ * cluster's backup are named after the first shard's, which is written last and deleted first, so its presence means a
+ * complete set.
  */
 import type { StoredFile } from "./backup-store.ts";
 
@@ -8,7 +9,7 @@ const NAME = /^ferrite-([0-9a-f]{8})-(\d{8}T\d{6}Z)-(\d+)(?:\.shard-0)?\.backup$
 const SHARD_ENDING = /\.shard-\d+\.backup$/;
 
 export interface NamedBackup extends StoredFile {
-  /** The first part of the cluster's id. */
+  /** The first eight characters of the cluster ID. */
   readonly cluster: string;
   readonly index: number;
   /** Unix ms, in whole seconds. */
@@ -31,7 +32,7 @@ export function siblingName(name: string, shardId: number): string | null {
   return SHARD_ENDING.test(name) ? name.replace(SHARD_ENDING, `.shard-${shardId}.backup`) : null;
 }
 
-/** Those that have such a name, oldest first. Other files are other people's. */
+/** The files with generated backup names, oldest first. Other files are ignored. */
 export function namedBackups(files: readonly StoredFile[]): readonly NamedBackup[] {
   return files
     .flatMap((file) => {

@@ -1,4 +1,4 @@
-/** What a person names a place of backups by: a file, a folder, `s3://bucket/prefix/`, or `-`. */
+/** Resolves a backup location: a file, a folder, `s3://bucket/prefix/`, or `-`. */
 import { stat } from "node:fs/promises";
 import { basename, dirname, resolve } from "node:path";
 import { CliError } from "../errors.ts";
@@ -13,7 +13,7 @@ const STANDARD_STREAM = "-";
 export type BackupPlace =
   /** Standard output or input. */
   | { readonly kind: "stream" }
-  /** `name` is null for a folder: each backup gets a name of its own. */
+  /** `name` is null for a folder, in which each backup gets a generated name. */
   | { readonly kind: "store"; readonly store: BackupStore; readonly name: string | null };
 
 export async function backupPlace(world: World, text: string): Promise<BackupPlace> {
@@ -36,7 +36,7 @@ export interface FoundBackup {
   readonly file: { readonly store: BackupStore; readonly name: string } | null;
 }
 
-/** The bytes of one backup. Of a folder, that is the newest, without the archived log. @throws CliError */
+/** Opens one backup. For a folder, this is the newest backup, without the archived log. @throws CliError */
 export async function readPlace(
   world: World,
   path: string,

@@ -1,4 +1,4 @@
-/** What a backup, or the disk of a node, was refused for, as one clear message. */
+/** Reports errors and warnings from backups and data directories on the command line. */
 import { BackupError } from "@ferrite/node/backup";
 import type { NodeConfig } from "@ferrite/node/config";
 import { createLogger } from "@ferrite/node/logging";
@@ -7,7 +7,7 @@ import { describeStartFailure } from "../start/start-failure.ts";
 import type { World } from "../world.ts";
 import { KEY_VARIABLE } from "./backup-secret.ts";
 
-/** Others stay what they are. */
+/** Converts a `BackupError` to a `CliError` and returns other errors unchanged. */
 function inOurWords(error: unknown): unknown {
   if (!(error instanceof BackupError)) return error;
   const { code, message } = error;
@@ -16,7 +16,7 @@ function inOurWords(error: unknown): unknown {
   return new CliError("refused", text, { cause: error });
 }
 
-/** Opens one, and reads its key if it needs one. */
+/** Runs `work` and converts a `BackupError` to a `CliError`. */
 export async function telling<T>(work: () => Promise<T>): Promise<T> {
   try {
     return await work();
@@ -25,7 +25,7 @@ export async function telling<T>(work: () => Promise<T>): Promise<T> {
   }
 }
 
-/** As a start would tell it: the same disk, the same keys. */
+/** Describes an error of the data directory or its keys in the same way as `ferrite start`. */
 export function asAtStart(error: unknown, config: NodeConfig): Error {
   const told = inOurWords(error);
   if (told instanceof CliError) return told;
@@ -34,7 +34,7 @@ export function asAtStart(error: unknown, config: NodeConfig): Error {
 
 type Logger = ReturnType<typeof createLogger>;
 
-/** What the parts of a node have to say while none runs: warnings, as lines for the person at the terminal. */
+/** A logger for node components that run without a node. It prints their warnings as plain lines. */
 export function offlineLogger(world: World, { nodeName }: NodeConfig): Logger {
   const write = (line: string): void => {
     const { msg } = JSON.parse(line) as { readonly msg?: string };

@@ -1,4 +1,4 @@
-/** `ferrite backup --every` and `--archive`: goes on until the program is told to stop. */
+/** Scheduling and retries for `ferrite backup --every` and `--archive`, which run until a stop signal. */
 import { InvalidArgumentError } from "commander";
 import { CliError } from "../errors.ts";
 import { listenForStop } from "../start/stop-signals.ts";
@@ -7,9 +7,9 @@ import type { World } from "../world.ts";
 
 const UNITS: Readonly<Record<string, number>> = { s: 1000, m: 60_000, h: 3_600_000, d: 86_400_000 };
 const INTERVAL_MS_MIN = 1000;
-/** Longer ones would not fit into a timer. */
+/** A timer cannot wait much longer (2^31 ms). */
 const INTERVAL_MS_MAX = 24 * 86_400_000;
-/** After a failure the next try does not wait for a whole interval. */
+/** The longest delay before a failed backup is retried. */
 const RETRY_MS = 60_000;
 
 /** @throws InvalidArgumentError */
@@ -20,16 +20,17 @@ export function readInterval(text: string): number {
   throw new InvalidArgumentError("It must be a duration like 30m, 6h or 1d, and at most 24d.");
 }
 
-/** Waits so long. True: the program was told to stop. */
+/** Waits for `waitMs`. Returns true if a stop signal has arrived. */
 export type Pause = (waitMs: number) => Promise<boolean>;
 
-/** Runs until `work` ends, which is told by `pause` when it should. A second signal ends the program at once. */
+/** Runs `work`, which learns of a stop signal from `pause`. A second signal exits at once. */
 export async function untilStopped(
   world: World,
   work: (pause: Pause) => Promise<void>,
 ): Promise<void> {
   const signals = listenForStop(world.process, { ignoreInterrupt: false });
-  // No race with `signals.first`: a promise keeps each race that it is in until it settles, and that takes months here.
+  // Avoid `Promise.race` with `signals.first`: a pending promise retains every race that it is in, and this one may be
+  // pending for months.
   const stopping = new AbortController();
   void signals.first.then(() => stopping.abort());
   try {
@@ -42,7 +43,7 @@ export async function untilStopped(
   }
 }
 
-/** One after the other, at an interval from beginning to beginning. What goes wrong is told and tried again. */
+/** Repeats `run` without overlap, with the interval measured from start to start. Failures are reported and retried. */
 export async function repeat(
   world: World,
   { intervalMs, pause }: { readonly intervalMs: number; readonly pause: Pause },
@@ -57,7 +58,10 @@ export async function repeat(
   }
 }
 
-/** A defect, and arguments that are wrong, end the program: nobody would see that it never gets better. */
+/**
+ * Reports an operational error and returns false. Bugs and bad arguments are rethrown, because retries would hide them
+ * forever.
+ */
 export async function succeeds(world: World, run: () => Promise<unknown>): Promise<boolean> {
   try {
     await run();

@@ -1,4 +1,4 @@
-/** What backups are encrypted with: never from the command line. */
+/** Reads the passphrase or key of backups from a file, the environment or a prompt, but never from an argument. */
 import {
   readNewPasswordFile,
   readPasswordFile,
@@ -13,7 +13,7 @@ export interface KeyFlags {
   readonly keyFile?: string;
 }
 
-/** Null: nobody has said that it is to be encrypted. @throws CliError badArgument */
+/** Returns null if encryption was not requested. @throws CliError badArgument */
 export async function secretForWriting(
   world: World,
   { keyFile, encrypt }: KeyFlags & { readonly encrypt: boolean },
@@ -34,7 +34,7 @@ export async function secretForWriting(
   throw new CliError("badArgument", "the passphrases do not match");
 }
 
-/** Those of the files; without files that of the environment. */
+/** The secrets in the key files or, if there are no files, the one in the environment. */
 export async function givenSecrets(
   world: World,
   keyFiles: readonly string[],
@@ -45,7 +45,7 @@ export async function givenSecrets(
   return secrets;
 }
 
-/** Null: nobody can be asked. */
+/** Returns null if there is no terminal to prompt on. */
 export async function askedSecret(world: World, name: string): Promise<string | null> {
   return world.input.isTerminal ? await world.input.readHidden(`Passphrase of ${name}: `) : null;
 }

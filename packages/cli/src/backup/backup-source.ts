@@ -1,4 +1,4 @@
-/** From which member a backup is read: a follower, as the leader is where all writes go through. */
+/** Chooses the member from which a backup is read. It prefers a follower, to keep load off the leader. */
 import {
   resolveFlags,
   type ConnectionFlags,
@@ -16,14 +16,17 @@ import {
 } from "../status/node-report.ts";
 import type { World } from "../world.ts";
 
-/** A link that is up and nobody who leaves. The furthest first, where the leader was asked, who knows. */
+/**
+ * The connected followers that have not left. If the report comes from the leader, the most up-to-date follower is
+ * first.
+ */
 export function followersOf({ members, leaderId }: NodeReport): readonly MemberReport[] {
   return members
     .filter(({ id, connected, hasLeft }) => id !== leaderId && connected && !hasLeft)
     .toSorted((left, right) => (right.matchIndex ?? 0) - (left.matchIndex ?? 0));
 }
 
-/** For programs that go on: when the node that was named is gone, the members that were seen meanwhile are asked. */
+/** Remembers the members that it has seen, so that a long-running command can use them when the named node is down. */
 export class BackupSources {
   readonly #world: World;
   readonly #given: ResolvedFlags;
@@ -34,7 +37,10 @@ export class BackupSources {
     this.#given = resolveFlags(given);
   }
 
-  /** Where to read now; with `only`, at the node that was named. @throws CliError what the node that was named says, when no other one answers */
+  /**
+   * Returns the node to read from now, which is the named node if `only` is set. @throws CliError the named node's
+   * error, if no other member replies
+   */
   async choose(only = false): Promise<ConnectionFlags> {
     if (only) return this.#given;
     const [first, ...others] = [this.#given, ...this.#seen];
@@ -50,8 +56,8 @@ export class BackupSources {
   }
 
   /**
-   * The node itself when it follows, or says nothing of the others. For a leader a follower that answers where it says; for one that is cut
-   * off or loads a member that serves.
+   * Keeps the node if it is a follower or does not report its peers. Replaces a leader with a reachable follower, and a
+   * partitioned or loading node with a member that serves.
    */
   async #choose(flags: ResolvedFlags): Promise<ConnectionFlags> {
     const { seen, isServing } = await withSession(this.#world, flags, async (session) => ({
@@ -63,7 +69,7 @@ export class BackupSources {
     const others = seen.members
       .filter(({ id }) => id !== seen.nodeId)
       .flatMap((member) => addressOf(member, seen, flags));
-    // One that is behind may know the members of long ago.
+    // A lagging node may have an outdated member list.
     if (isServing || this.#seen.length === 0) this.#seen = others;
     if (seen.leaderId === null || !isServing) return (await this.#memberWithLeader()) ?? flags;
     if (seen.leaderId !== seen.nodeId) return flags;
@@ -81,7 +87,7 @@ export class BackupSources {
   }
 }
 
-/** None when it announces no address. */
+/** Returns an empty list if the member announces no address. */
 function addressOf(
   { name, clientAddress }: MemberReport,
   seen: NodeReport,
@@ -89,12 +95,12 @@ function addressOf(
 ): readonly ResolvedFlags[] {
   const { port, tls } = flags;
   const address = memberAddress(clientAddress, { port, tls, announced: ownAddress(seen) });
-  // The name of --sni is that of the node which was asked first.
+  // `--sni` applies only to the node that was contacted first.
   const { unixsocket: _socket, sni: _sni, ...rest } = flags;
   return address === null ? [] : [{ ...rest, ...address, memberName: name }];
 }
 
-/** Null when this user may not ask for it: a user for backups need not be allowed more than those. */
+/** Returns null if the command is denied, because a backup user needs no permission for it. */
 async function readStatus(session: NodeSession): Promise<NodeReport | null> {
   try {
     return decodeStatus(await session.askOne("FERRITE.STATUS"));
@@ -104,7 +110,7 @@ async function readStatus(session: NodeSession): Promise<NodeReport | null> {
   }
 }
 
-/** Members announce what clients inside of their network see; from here it may lead nowhere. */
+/** An announced address may be reachable only inside the cluster's network. */
 async function answers(world: World, flags: ConnectionFlags): Promise<boolean> {
   try {
     return await withSession(world, flags, serves);

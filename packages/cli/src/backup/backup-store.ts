@@ -1,12 +1,12 @@
-/** Where backups are kept: a folder, or what S3 calls a prefix. */
+/** The interface to a backup location: a folder or an S3 prefix. */
 export interface StoredFile {
-  /** Without the place. */
+  /** Without the folder or prefix. */
   readonly name: string;
   readonly sizeBytes: number;
 }
 
 export interface BackupStore {
-  /** With the name: what a person types to name the file. */
+  /** The full path or URL of the file, as a user would type it. */
   pathOf(name: string): string;
   list(): Promise<readonly StoredFile[]>;
   /** The file appears only when it is complete. Returns its size. S3 chooses its part size from `expectedBytes`. */

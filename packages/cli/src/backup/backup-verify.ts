@@ -1,4 +1,4 @@
-/** `ferrite backup verify`: is a backup whole, and what is in it? Needs no node. */
+/** `ferrite backup verify`: checks that a backup is intact and shows its contents. It needs no node. */
 import type { BackupHeader } from "@ferrite/node/backup";
 import { Command, Option } from "commander";
 import { CliError } from "../errors.ts";
@@ -17,9 +17,9 @@ interface VerifyFlags extends SourceFlags {
 
 interface Verified {
   readonly header: BackupHeader;
-  /** Of a folder: how far its log leads. */
+  /** For a folder, the end of the archived log. */
   readonly end: { readonly index: number; readonly time: string } | null;
-  /** Of a sharded cluster: the headers of all files. */
+  /** For a sharded cluster, the headers of all files. */
   readonly shards?: readonly BackupHeader[];
 }
 
@@ -90,7 +90,7 @@ async function verify(
   const { loadBackup, shardSetProblem } = await import("@ferrite/node/backup");
   const { openShardPart } = await import("./shard-parts.ts");
   const { loadRestored } = await import("./restore-source.ts");
-  // Only the facts are kept, so that one shard is in memory at a time.
+  // Only the summary is kept, so that one shard is in memory at a time.
   const first = await loadRestored(world, { path, to: null, flags, shardId: null }, secrets).then(
     (restored) => checked(path, restored),
   );

@@ -1,17 +1,21 @@
-/** Whose backups are meant. Each restore and each recovery makes a new cluster, which goes on in the folder of the one before. */
+/**
+ * Selects one cluster's backups in a folder. Each restore or recovery creates a new cluster ID, often with the same
+ * backup folder.
+ */
 import { InvalidArgumentError } from "commander";
 import { CliError } from "../errors.ts";
 import type { NamedBackup } from "./backup-names.ts";
 
-/** As much of an id as names of backups have. @throws InvalidArgumentError */
+/** Returns the eight characters of a cluster ID that backup names contain. @throws InvalidArgumentError */
 export function readCluster(text: string): string {
   if (/^[0-9a-f]{8}(-[0-9a-f-]{27})?$/i.test(text)) return text.slice(0, 8).toLowerCase();
   throw new InvalidArgumentError("It must be the id of a cluster, or its first eight characters.");
 }
 
 /**
- * It does not guess: the newest may be of a cluster that shares the folder, or of an empty one that formed on lost disks.
- * @param backups as `namedBackups` sorts them
+ * Never guesses among clusters: the newest backup may belong to another cluster that shares the folder, or to an empty
+ * one that formed after disks were lost.
+ * @param backups in the order of `namedBackups`
  * @throws CliError
  */
 export function backupsOfCluster(

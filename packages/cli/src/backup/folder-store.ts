@@ -1,4 +1,4 @@
-/** Backups in a folder of this machine. */
+/** Stores backups in a local folder. */
 import { randomUUID } from "node:crypto";
 import { createReadStream, type Stats } from "node:fs";
 import { mkdir, open, readdir, readlink, rename, rm, stat } from "node:fs/promises";
@@ -9,13 +9,13 @@ import { pathProblem } from "../terminal/path-problem.ts";
 import type { BackupStore, StoredFile } from "./backup-store.ts";
 
 const PARTIAL = ".partial";
-/** As `write` names them, with any name before it. */
+/** Matches the temporary files of `write`. */
 const PARTIAL_NAME = /\.[0-9a-f]{8}\.partial$/;
-/** Where /dev/stdout leads, which may be a file in the end. */
+/** Matches the link target of /dev/stdout, which may resolve to a regular file. */
 const DESCRIPTOR = /(?:^|\/)fd\/\d+$/;
-/** Nobody writes one backup for so long. */
+/** A temporary file of this age is certainly no longer being written. */
 const ABANDONED_MS = 7 * 86_400_000;
-/** Synced at a time: a node that shares the disk waits with its log for all that is synced at once. */
+/** Sync in small steps, because a large sync would stall the log of a node on the same disk. */
 const SYNC_BYTES = 4 * 1024 * 1024;
 
 export class FolderStore implements BackupStore {
@@ -29,7 +29,7 @@ export class FolderStore implements BackupStore {
     return join(this.#directory, name);
   }
 
-  /** A folder that is not there yet is made by the first backup. */
+  /** A missing folder counts as empty; the first backup creates it. */
   async list(): Promise<readonly StoredFile[]> {
     if (!isThere(this.#directory)) return [];
     const entries = await readdir(this.#directory, { withFileTypes: true });
@@ -43,7 +43,7 @@ export class FolderStore implements BackupStore {
     return found.flat();
   }
 
-  /** Passwords are in it, hashed: nobody else may read it. */
+  /** Only the owner may read the file, because it contains password hashes. */
   async write(name: string, pieces: AsyncIterable<Buffer>): Promise<number> {
     try {
       return await this.#write(name, pieces);
@@ -56,7 +56,7 @@ export class FolderStore implements BackupStore {
     await mkdir(this.#directory, { recursive: true, mode: 0o700 });
     await this.#refuseSpecial(name);
     await this.#removeAbandoned();
-    // Two that write the same name do not write into each other.
+    // The random part keeps concurrent writers of the same name apart.
     const partial = this.pathOf(`${name}.${randomUUID().slice(0, 8)}${PARTIAL}`);
     let sizeBytes = 0;
     try {
@@ -83,7 +83,7 @@ export class FolderStore implements BackupStore {
     return sizeBytes;
   }
 
-  /** @throws CliError while it is read, when it can not be */
+  /** @throws CliError during iteration, if the file cannot be read */
   async *read(name: string): AsyncGenerator<Buffer> {
     const path = this.pathOf(name);
     try {
@@ -102,19 +102,19 @@ export class FolderStore implements BackupStore {
     await rm(this.pathOf(name), { force: true });
   }
 
-  /** The new file takes the place of what has its name: that must not be /dev/null, /dev/stdout or a pipe. */
+  /** The final rename replaces whatever has this name, which must not be /dev/null, /dev/stdout or a pipe. */
   async #refuseSpecial(name: string): Promise<void> {
     const path = this.pathOf(name);
     const facts = await this.#factsOf(name);
     if (facts === null) return;
-    // It fails for what is no link.
+    // `readlink` fails if the path is not a symbolic link.
     const target = await readlink(path).catch(() => "");
     if (facts.isFile() && !DESCRIPTOR.test(target)) return;
     const fix = "name a file, or use - and redirect standard output";
     throw new CliError("badArgument", `${path} is not a regular file: ${fix}`);
   }
 
-  /** What is left of programs that were killed. */
+  /** Removes temporary files that killed processes have left. */
   async #removeAbandoned(): Promise<void> {
     for (const name of await readdir(this.#directory)) {
       if (!PARTIAL_NAME.test(name)) continue;
@@ -123,7 +123,7 @@ export class FolderStore implements BackupStore {
     }
   }
 
-  /** Null when it is gone: the log and a backup are written side by side. */
+  /** Returns null if the file has vanished, which happens because log parts and backups are written concurrently. */
   async #factsOf(name: string): Promise<Stats | null> {
     try {
       return await stat(this.pathOf(name));
@@ -152,7 +152,7 @@ function writeProblem(error: unknown, path: string): unknown {
       cause: error,
     });
   }
-  // The system does not say of an open file where it is.
+  // Errors on an open file handle carry no path.
   const isFull = code === "ENOSPC" || code === "EDQUOT";
   return isFull ? Object.assign(error as Error, { path }) : error;
 }

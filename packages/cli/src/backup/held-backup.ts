@@ -1,4 +1,4 @@
-/** A backup as a node holds it: what it says of it, and its bytes, read in parts. */
+/** The client side of `FERRITE.BACKUP`: makes a node hold a snapshot, and reads it in parts. */
 import type { BackupFacts } from "@ferrite/node/backup";
 import { unsupportedReply, type NodeSession } from "../connection/node-session.ts";
 import { CliError } from "../errors.ts";
@@ -8,7 +8,7 @@ import type { World } from "../world.ts";
 const PART_BYTES: number = 1024 * 1024;
 
 export interface HeldBackup {
-  /** By which the node knows it. */
+  /** The node's handle for the snapshot. */
   readonly name: string;
   readonly clusterId: string;
   readonly node: string;
@@ -18,7 +18,7 @@ export interface HeldBackup {
   readonly configuration: BackupFacts["configuration"];
 }
 
-/** A node that can not be told does it by itself after a while; what was read is what counts. */
+/** Releases the snapshot. A failure is ignored, because the node releases it by itself after a while. */
 export async function letGo(session: NodeSession, name: string): Promise<void> {
   await session.askOne("FERRITE.BACKUP", "END", name).catch((error: unknown) => {
     if (!(error instanceof CliError)) throw error;
@@ -43,7 +43,7 @@ export async function reportStored(
   }
 }
 
-/** The caller releases it with `letGo`. @throws CliError refused with the node's words */
+/** The caller releases the snapshot with `letGo`. @throws CliError refused, with the node's message */
 export async function holdBackup(session: NodeSession, isStale: boolean): Promise<HeldBackup> {
   const words = isStale ? ["STALE"] : [];
   const fields = readFields(await session.askOne("FERRITE.BACKUP", "BEGIN", ...words));
@@ -64,7 +64,7 @@ export async function holdBackup(session: NodeSession, isStale: boolean): Promis
   };
 }
 
-/** One part is on its way while the one before is written. The session has to read bytes (latin1). */
+/** Fetches the next part while the caller processes the current one. The session must use latin1. */
 export async function* readHeldBackup(
   session: NodeSession,
   { name, sizeBytes }: HeldBackup,
@@ -78,7 +78,7 @@ export async function* readHeldBackup(
       throw new CliError("unreachable", `${session.where}: the backup is truncated`);
     at += part.length;
     next = ask(at);
-    // Told by the next await, or not at all when nobody reads on.
+    // The next await rethrows the error, unless the caller has stopped reading.
     next?.catch(() => undefined);
     yield part;
   }

@@ -17,14 +17,14 @@ import type { World } from "../world.ts";
 import { BackupSources } from "./backup-source.ts";
 import { holdBackup, letGo, readHeldBackup, type HeldBackup } from "./held-backup.ts";
 
-/** A snapshot of all data has to be written before there is an answer. */
+/** The node replies only after it has written a snapshot of all data. */
 const HOLD_TIMEOUT_MS = 3_600_000;
 /** Each attempt costs every shard a snapshot. */
 const SET_ATTEMPTS_MAX = 4;
 /** How long a backup waits for a rebalancing to end. */
 const MOVES_WAIT_MS_MAX = 600_000;
 const POLL_MS = 500;
-/** A node releases a snapshot that nobody has read for ten minutes. */
+/** A node releases a snapshot that has not been read for ten minutes. */
 const KEEP_ALIVE_MS = 60_000;
 
 type SlotMap = ShardFacts["record"]["map"];
@@ -106,7 +106,8 @@ class Holder {
       if (given === null || map.moves.length === 0) {
         const [firstShard, ...others] = map.shards;
         const parts = await allSettled(others.filter(({ slots }) => slots.length > 0).map(part));
-        // It comes last, so that it has every change of the map and the users that the others have copied.
+        // The first shard comes last, so that it has every change of the map and the users that the other shards have
+        // copied.
         parts.unshift(await part(firstShard));
         problem = shardSetProblem(parts.map(({ shard }) => shard!));
         if (problem === null) return parts;
@@ -145,7 +146,7 @@ class Holder {
     throw new CliError("unreachable", `shard ${shard.id} cannot be read: ${reason}`);
   }
 
-  /** A user who may not list the shards only pauses. */
+  /** Waits until no slots are moving. If the user may not list the shards, it only pauses once. */
   async #movesEnded(source: ConnectionFlags): Promise<void> {
     const session = await openSession(this.#world, source);
     try {
@@ -163,7 +164,10 @@ class Holder {
     throw new CliError("refused", "slots are still being moved; try again when that has ended");
   }
 
-  /** The parts are read one after the other. If this fails, reading the part reports it. */
+  /**
+   * The parts are read one after the other, so a waiting part must be kept from expiring. A failure here surfaces when
+   * the part is read.
+   */
   #keepAlive(session: NodeSession, { name }: HeldBackup): void {
     const touch = (): void =>
       void session.ask([["FERRITE.BACKUP", "READ", name, "0", "1"]]).catch(() => undefined);

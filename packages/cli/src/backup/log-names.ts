@@ -1,4 +1,4 @@
-/** Names of the parts of an archived log: whose they are, and from where to where. They sort by position. */
+/** Names of the parts of an archived log. They contain the cluster ID and the index range, and sort by index. */
 import type { StoredFile } from "./backup-store.ts";
 
 const NAME = /^ferrite-([0-9a-f]{8})-log-(\d{16})-(\d{16})\.part$/;
@@ -14,7 +14,7 @@ export function partName(clusterId: string, first: number, last: number): string
   return `ferrite-${clusterId.slice(0, 8)}-log-${from}-${to}.part`;
 }
 
-/** Those of a cluster (the first part of its id), oldest first. */
+/** The parts of one cluster, oldest first. `cluster` is the first eight characters of its ID. */
 export function namedParts(files: readonly StoredFile[], cluster: string): readonly NamedPart[] {
   return files
     .flatMap((file) => {

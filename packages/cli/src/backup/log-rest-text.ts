@@ -1,4 +1,4 @@
-/** A command of the log and what stands behind it, as people read and name it. */
+/** Parses and prints log positions for `ferrite recover`, with a summary of the writes after them. */
 import type { LogPlace, LogRest } from "@ferrite/node/backup";
 import { InvalidArgumentError } from "commander";
 import { keyText } from "../terminal/key-text.ts";

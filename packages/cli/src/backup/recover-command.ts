@@ -1,4 +1,7 @@
-/** `ferrite recover --from-survivor`: most members are gone for good, or all are held by one command, and one disk goes on. */
+/**
+ * `ferrite recover --from-survivor`: creates a new cluster from one node's disk, after permanent quorum loss or when
+ * all nodes hang on one command.
+ */
 import type { LogPlace, Survivor } from "@ferrite/node/backup";
 import { Command, Option } from "commander";
 import { wholeNumber } from "../connection/connection-options.ts";
@@ -110,7 +113,7 @@ async function recover(world: World, options: RecoverFlags): Promise<void> {
   }
 }
 
-/** By term, then index, people see which of several survivors is furthest. */
+/** The term and index let an operator choose the most up-to-date of several survivors. */
 export function survivorLines(survivor: Survivor): readonly string[] {
   const { identity, genesis, machine, commitIndex, lacksEntries, leftOut } = survivor;
   const others = machine.members

@@ -1,4 +1,4 @@
-/** `ferrite restore`: a backup becomes the data directory of a new cluster. */
+/** `ferrite restore`: creates the data directory of a new cluster from a backup. */
 import { SETTINGS } from "@ferrite/node/config";
 import { Command, InvalidArgumentError } from "commander";
 import { wholeNumber } from "../connection/connection-options.ts";

@@ -1,4 +1,4 @@
-/** From which backup a restore begins, and how far the archived log brings it. */
+/** Chooses the backup from which a restore starts, and replays the archived log on top of it. */
 import {
   BackupError,
   loadBackup,
@@ -23,20 +23,20 @@ type LoadedState = Awaited<ReturnType<typeof loadBackup>>;
 export interface RestoreSource {
   /** A backup, or a folder of them. */
   readonly path: string;
-  /** Null: nobody has asked for a moment or an index. */
+  /** Null if no target time or index was given. */
   readonly to: RestorePoint | null;
   readonly flags: SourceFlags;
-  /** The shard that is to be restored. Null: whatever the file, or the folder's newest backup, begins with. */
+  /** The shard to restore. Null accepts the shard of the named file, or the first shard of the folder's newest backup. */
   readonly shardId: number | null;
 }
 
 export interface Restored extends KnownPart {
   readonly machine: LoadedState;
-  /** Whether an archived log was looked for. */
+  /** Whether an archived log was searched for. */
   readonly isOfArchive: boolean;
 }
 
-/** All of it is in memory, and checked, when this resolves. @throws CliError, BackupError */
+/** Loads and verifies the complete state in memory. @throws CliError, BackupError */
 export async function loadRestored(
   world: World,
   source: RestoreSource,
@@ -93,7 +93,7 @@ export async function loadRestored(
   return { machine, header: backup.header, file, isOfArchive: true };
 }
 
-/** The keys of one shard must not come up as another. */
+/** Refuses to restore one shard's keys as another shard. */
 async function requireShard(backup: OpenBackup, { shardId }: RestoreSource): Promise<void> {
   const { shard } = backup.header;
   if (shardId === null || shardId === (shard?.id ?? 0)) return;
@@ -110,7 +110,7 @@ interface Chosen {
   readonly file: KnownPart["file"];
 }
 
-/** The newest that is not behind the point. */
+/** The newest backup that is not later than the restore point. */
 async function chooseBackup(
   store: BackupStore,
   { path, flags: { fromCluster } }: RestoreSource,
@@ -128,7 +128,7 @@ async function chooseBackup(
   return null;
 }
 
-/** Null: it holds what was written behind the point, and no log takes that back. */
+/** Returns null if the backup contains writes after the restore point, which a log replay cannot undo. */
 async function openEarlyEnough(
   store: BackupStore,
   name: string,

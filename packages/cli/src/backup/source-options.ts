@@ -1,4 +1,4 @@
-/** What the commands that read backups are told of them: the same, so that `backup verify` says what the others will do. */
+/** Options shared by all commands that read backups, so that `backup verify` predicts what the others will do. */
 import type { Command } from "commander";
 import { readCluster } from "./cluster-choice.ts";
 

@@ -1,4 +1,4 @@
-/** Reads a backup from a node, or from one node of each shard, and writes it where it is wanted. */
+/** Reads a backup from a node, or from one node of each shard, and writes it to its destination. */
 import { randomUUID } from "node:crypto";
 import { writeBackup, type BackupFacts } from "@ferrite/node/backup";
 import { CliError } from "../errors.ts";
@@ -16,9 +16,9 @@ export interface BackupRequest {
   readonly sources: BackupSources;
   readonly place: BackupPlace;
   readonly secret: string | null;
-  /** What the node has that is asked, also when nobody leads. */
+  /** Use the contacted node's local state, even without a leader. */
   readonly stale: boolean;
-  /** Which of the cluster's backups stay in the folder; null: all. */
+  /** Which of the cluster's backups stay in the folder. Null keeps all. */
   readonly retention: Retention | null;
 }
 
@@ -33,11 +33,11 @@ export interface TakenBackup {
   /** One file, or one for each shard in their order. */
   readonly files: readonly BackupFile[];
   readonly isEncrypted: boolean;
-  /** Older ones that were removed. */
+  /** The names of the old files that were removed. */
   readonly removed: readonly string[];
 }
 
-/** @throws CliError, or a system error of the place */
+/** @throws CliError, or a system error from the destination */
 export function takeBackup(world: World, request: BackupRequest): Promise<TakenBackup> {
   const { place, secret, retention, stale } = request;
   return withHeldParts(world, request, async (parts) => {
@@ -97,7 +97,7 @@ async function writeParts(
   }
 }
 
-/** Only now that there is a newer one. The log goes with the last backup on which it stands. */
+/** Call only after a new backup is stored. Also removes the log parts that no remaining backup needs. */
 async function removeOutdated(
   store: BackupStore,
   { clusterId }: HeldBackup,
@@ -110,7 +110,7 @@ async function removeOutdated(
   const kept = backups.filter((backup) => !outdated.includes(backup));
   const oldest = Math.min(...kept.map(({ index }) => index));
   const parts = namedParts(files, cluster).filter(({ last }) => last <= oldest);
-  // These include what an interrupted backup has left, but not the files of one that began after the newest.
+  // These include the files of an interrupted backup, but not those of one that began after the newest.
   const otherShards = files.filter((file) => {
     const set = namedBackups([{ ...file, name: siblingName(file.name, 0) ?? "" }]).at(0);
     if (set?.cluster !== cluster || set.name === file.name) return false;
@@ -151,18 +151,18 @@ async function* mapPieces(
 
 export interface Retention {
   readonly keep: number;
-  /** Of `--every`; null: nobody has said how often they are meant to be taken. */
+  /** The interval of `--every`, or null without a schedule. */
   readonly everyMs: number | null;
 }
 
-/** One that is on time may be earlier by so much of the interval, and by the second that its name leaves out. */
+/** A scheduled backup may be early by this share of the interval, plus one second for the rounding in its name. */
 const EARLY_SHARE = 0.1;
 const SECOND_MS = 1000;
 
 /**
- * Which backups `--keep` removes. Some are taken before their time: at each start of the program, and where the log has a gap.
- * These must not push out those of the days before, or a bad hour would leave nothing but backups of that hour.
- * Of the backups of one cluster, oldest first. The newest `keep` stay, and one less than that of those that were on time.
+ * Selects the backups that `--keep` removes from those of one cluster, oldest first. It keeps the newest `keep`, and
+ * the newest `keep - 1` that were on schedule. Extra backups are taken at each start and at gaps in the log, and one
+ * bad hour of those must not displace the backups of earlier days.
  */
 export function outdatedBackups(
   backups: readonly NamedBackup[],

@@ -1,4 +1,4 @@
-/** The certificate authority of one cluster: a self-signed certificate that signs the nodes and the clients. */
+/** A cluster's certificate authority (CA): a self-signed certificate that signs node and client certificates. */
 import { KeyObject, createPrivateKey, createPublicKey, webcrypto } from "node:crypto";
 import * as x509 from "./x509.ts";
 import { CertificateError } from "./errors.ts";
@@ -14,7 +14,7 @@ import {
 export const BACKDATE_MS: number = 5 * 60 * 1000;
 export const DAY_MS: number = 24 * 60 * 60 * 1000;
 export const AUTHORITY_DAYS_DEFAULT = 3650;
-/** Beyond a century the two-digit years of some parsers are not worth the trouble. */
+/** A century. Later dates risk problems with parsers that use two-digit years. */
 export const DAYS_MAX = 36_500;
 const SERIAL_BYTES = 16;
 
@@ -26,20 +26,20 @@ export interface CertificatePair {
 
 export interface AuthorityOptions {
   /**
-   * Common name, shown in error messages of TLS libraries. Default "Ferrite cluster authority" and a few random digits:
-   * two authorities in one bundle are told apart by their names.
+   * The common name, which TLS libraries show in errors. The default is "Ferrite cluster authority" plus random digits,
+   * because CAs in one bundle are distinguished by name.
    */
   readonly name?: string;
   /** Default ECDSA P-256. */
   readonly algorithm?: KeyAlgorithm;
-  /** How long it is valid. Default 3650. */
+  /** The validity period. Default 3650. */
   readonly days?: number;
   /** Unix ms from which validity counts; default the current time. */
   readonly nowMs?: number;
 }
 
 /**
- * Makes a new authority: a new key and a self-signed certificate that may sign end certificates only (path length 0).
+ * Creates a key and a self-signed CA certificate that may sign only leaf certificates (path length 0).
  * @throws CertificateError badArgument
  */
 export async function createAuthority(options: AuthorityOptions = {}): Promise<CertificatePair> {
@@ -71,7 +71,7 @@ export async function createAuthority(options: AuthorityOptions = {}): Promise<C
   return pairOf(certificate, keys.privateKey);
 }
 
-/** An authority that was read and checked, ready to sign. */
+/** A CA that has been parsed and validated for signing. */
 export interface SigningAuthority {
   readonly certificate: x509.X509Certificate;
   readonly signingKey: webcrypto.CryptoKey;
@@ -79,8 +79,7 @@ export interface SigningAuthority {
 }
 
 /**
- * Reads an authority from PEM text and checks that it may sign: it parses, is marked as an authority, and the key is
- * the certificate's.
+ * Parses a CA from PEM, and checks that the certificate is marked as a CA and matches the key.
  * @throws CertificateError badAuthority
  */
 export async function openAuthority(pair: CertificatePair): Promise<SigningAuthority> {
@@ -118,7 +117,7 @@ function pairOf(
   return { certificatePem: pemOf(certificate), privateKeyPem: pemOfKey(privateKey) };
 }
 
-/** A certificate as PEM text that ends with its line. */
+/** PEM text with a final newline. */
 export function pemOf(certificate: x509.X509Certificate): string {
   return `${certificate.toString("pem").trimEnd()}\n`;
 }
@@ -128,7 +127,10 @@ export function pemOfKey(privateKey: webcrypto.CryptoKey): string {
   return KeyObject.from(privateKey).export({ type: "pkcs8", format: "pem" }) as string;
 }
 
-/** 127 random bits: unpredictable and positive, as RFC 5280 (4.1.2.2) wants; the set bit keeps the length fixed. */
+/**
+ * A positive, unpredictable serial number of 16 bytes (RFC 5280, 4.1.2.2). One bit is always set to keep the length
+ * fixed.
+ */
 export function randomSerial(): string {
   const bytes = webcrypto.getRandomValues(new Uint8Array(SERIAL_BYTES));
   bytes[0] = ((bytes[0] ?? 0) & 0x7f) | 0x40;

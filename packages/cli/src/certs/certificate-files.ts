@@ -1,6 +1,6 @@
 /**
- * Certificates on disk: keys are 0600, directories 0700. A file appears whole or not at all, and nothing is overwritten
- * unless that was asked for.
+ * Reads and writes certificate files. Keys get mode 0600 and directories 0700. Writes are atomic, and overwrite only on
+ * request.
  */
 import { randomBytes } from "node:crypto";
 import { chmod, link, lstat, mkdir, open, rename, rm } from "node:fs/promises";
@@ -14,7 +14,7 @@ import { CertificateError } from "./errors.ts";
 const DIRECTORY_MODE = 0o700;
 export const KEY_MODE = 0o600;
 export const CERTIFICATE_MODE = 0o644;
-/** No certificate, key or list is this large; a wrong path is noticed before it fills the memory. */
+/** Far above any certificate, key or CRL. It keeps a wrong path from exhausting memory. */
 const FILE_BYTES_MAX: number = 64 * 1024 * 1024;
 
 /** The files of a node in a flat directory. */
@@ -22,10 +22,7 @@ export function nodePaths(directory: string, name: string): CertificatePaths {
   return newLayout(directory, "flat").node(name);
 }
 
-/**
- * @throws CertificateError fileExists when one of the two files is there. Asked before a key is made, so that the
- * common mistake costs nothing.
- */
+/** Call before generating a key, to fail early. @throws CertificateError fileExists if either file exists */
 export async function refuseExisting(paths: CertificatePaths): Promise<void> {
   for (const path of [paths.keyFile, paths.certFile]) await refuseExistingFile(path);
 }
@@ -54,10 +51,9 @@ export async function writePair(
 }
 
 /**
- * Puts a new pair in the place of an old one, which stays beside it as `.old`. Both files are on disk before either gets
- * its name, so that between the two there is no more than a rename: a node that reads just then sees a pair that does
- * not fit, and waits for the rest.
- * @throws CertificateError fileSystem; the old pair is then in place
+ * Replaces a pair and keeps the old files as `.old`. Both new files are durable before either is renamed, so the pair
+ * is mismatched only between two renames. A node that reads it at that moment waits for the second file.
+ * @throws CertificateError fileSystem; the old pair is then still in place
  */
 export async function exchangePair(paths: CertificatePaths, pair: CertificatePair): Promise<void> {
   const { keyFile, certFile } = paths;
@@ -82,13 +78,13 @@ export async function exchangePair(paths: CertificatePaths, pair: CertificatePai
   }
 }
 
-/** A key without the certificate that was to follow it is of no use to anybody. */
+/** Restores the old key after the certificate could not be replaced. */
 async function bringBack(keyFile: string): Promise<void> {
   if (await exists(oldFile(keyFile))) await rename(oldFile(keyFile), keyFile);
   else await rm(keyFile, { force: true });
 }
 
-/** Puts a new certificate of the same key in the place of an old one, which stays beside it as `.old`. */
+/** Replaces a certificate but not its key, and keeps the old file as `.old`. */
 export async function exchangeCertificate(certFile: string, pem: string): Promise<void> {
   const staged = await stage(certFile, pem, CERTIFICATE_MODE);
   try {
@@ -105,7 +101,7 @@ export function oldFile(path: string): string {
   return `${path}.old`;
 }
 
-/** A second name for the file as it is: the first one never vanishes. */
+/** Uses a hard link, so that the original path exists at all times. */
 async function keepOld(path: string): Promise<void> {
   await rm(oldFile(path), { force: true });
   try {
@@ -115,7 +111,7 @@ async function keepOld(path: string): Promise<void> {
   }
 }
 
-/** Renames to `.old` what is there. */
+/** Renames the file to `.old` if it exists. */
 export async function setAside(path: string): Promise<void> {
   try {
     await rename(path, oldFile(path));
@@ -126,7 +122,7 @@ export async function setAside(path: string): Promise<void> {
   }
 }
 
-/** Makes a directory for keys. One that is there already keeps its mode: it may hold other things of the user's. */
+/** Creates a directory for keys. An existing directory keeps its mode, because it may hold other files. */
 export async function makeDirectory(directory: string): Promise<void> {
   try {
     if ((await mkdir(directory, { recursive: true, mode: DIRECTORY_MODE })) !== undefined) {
@@ -137,7 +133,7 @@ export async function makeDirectory(directory: string): Promise<void> {
   }
 }
 
-/** A file's bytes, or null when there is none. @throws CertificateError fileSystem */
+/** Returns null if the file does not exist. @throws CertificateError fileSystem */
 export async function readIfThere(path: string): Promise<Buffer | null> {
   try {
     return (await readFileBytes(path, { bytesMax: FILE_BYTES_MAX })).bytes;
@@ -149,7 +145,7 @@ export async function readIfThere(path: string): Promise<Buffer | null> {
 }
 
 /**
- * What a file of certificates, keys and lists holds, in plain PEM however it was saved; null when there is none.
+ * Returns the certificates, keys and CRLs of a file as plain PEM, whatever its encoding, or null if it does not exist.
  * @throws CertificateError badCertificate, fileSystem
  */
 export async function readPemIfThere(path: string): Promise<string | null> {
@@ -171,7 +167,7 @@ export async function readPem(path: string): Promise<string> {
   return pem;
 }
 
-/** Puts a new file in place; a file that is there, even one that appeared a moment ago, wins. */
+/** Creates a file atomically. Fails if the path exists, even if another process has just created it. */
 async function createFile(path: string, text: string, mode: number): Promise<void> {
   await throughTemporary(path, text, mode, async (temporary) => {
     try {
@@ -186,7 +182,7 @@ async function createFile(path: string, text: string, mode: number): Promise<voi
   });
 }
 
-/** Puts a file in place, instead of one that may be there. @throws CertificateError fileSystem */
+/** Creates or replaces a file atomically. @throws CertificateError fileSystem */
 export async function replaceFile(path: string, text: string, mode: number): Promise<void> {
   await throughTemporary(path, text, mode, (temporary) => rename(temporary, path));
 }
@@ -208,7 +204,7 @@ async function throughTemporary(
   }
 }
 
-/** Writes a file beside the one it shall become, and resolves with its name when it is on disk. */
+/** Writes and syncs a temporary file next to `path`, and returns its name. */
 async function stage(path: string, text: string, mode: number): Promise<string> {
   const temporary = `${path}.${randomBytes(6).toString("hex")}.tmp`;
   try {

@@ -1,6 +1,6 @@
 /**
- * What an authority has issued and revoked: `ca-index.json` beside it, 0600. It is the memory behind
- * `ferrite certs revoke NAME`; a certificate can be revoked by its file or serial number without it.
+ * The record of certificates that a CA has issued and revoked: `ca-index.json` in its directory, mode 0600. `ferrite
+ * certs revoke NAME` needs it; revoking by file or serial number does not.
  */
 import { decodeText, TextFileError } from "@ferrite/node/text-files";
 import { KEY_MODE, readIfThere, replaceFile } from "./certificate-files.ts";
@@ -10,9 +10,9 @@ const VERSION = 1;
 
 export type CertificateUse = "node" | "client";
 
-/** A certificate that was issued here, or that was revoked here without having been. */
+/** A certificate that was issued or revoked with this index. */
 export interface IndexEntry {
-  /** Lower-case hex, without zeros in front. */
+  /** Lower-case hex without leading zeros. */
   readonly serial: string;
   readonly use: CertificateUse | "unknown";
   /** The node's or client's name; empty when only the serial is known. */
@@ -20,15 +20,15 @@ export interface IndexEntry {
   readonly subject: string;
   /** ISO 8601; null when only the serial is known. */
   readonly notAfter: string | null;
-  /** ISO 8601; null: it is good. */
+  /** ISO 8601; null if the certificate is not revoked. */
   readonly revokedAt: string | null;
   readonly reason: string | null;
 }
 
 export interface CertificateIndex {
-  /** SHA-256 of the authority's certificate, lower-case hex: the index of another authority says nothing here. */
+  /** SHA-256 of the CA certificate in lower-case hex, to detect the index of another CA. */
   readonly authority: string;
-  /** Of the last revocation list; 0: there is none yet. */
+  /** The number of the last CRL, or 0 if there is none yet. */
   readonly crlNumber: number;
   readonly entries: readonly IndexEntry[];
 }
@@ -69,13 +69,13 @@ export async function writeIndex(file: string, index: CertificateIndex): Promise
   await replaceFile(file, `${text}\n`, KEY_MODE);
 }
 
-/** Serial numbers as they are compared: lower-case hex without colons and zeros in front. */
+/** Normalizes a serial number to lower-case hex without colons or leading zeros. */
 export function normalSerial(text: string): string {
   const digits = text.toLowerCase().replace(/^0x/, "").replaceAll(":", "");
   return digits.replace(/^0+(?=.)/, "");
 }
 
-/** Nobody has to write this file, and some look into it with an editor. @throws CertificateError badIndex */
+/** Accepts other text encodings, because an editor may have saved the file. @throws CertificateError badIndex */
 function textOf(bytes: Buffer, file: string): string {
   try {
     return decodeText(bytes, file);
@@ -85,7 +85,7 @@ function textOf(bytes: Buffer, file: string): string {
   }
 }
 
-/** Null when it is not of this form: what can not be read as a whole is not guessed at. */
+/** Returns null if any part is malformed. A partial index could lose revocations. */
 function decode(text: string): CertificateIndex | null {
   let value: unknown;
   try {

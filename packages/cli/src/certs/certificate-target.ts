@@ -1,4 +1,4 @@
-/** Finds the certificate that is meant: by its file, or by the name of its node or client. */
+/** Finds a certificate by its file name, or by the name of its node or client. */
 import { resolve } from "node:path";
 import { isFolder, isThere } from "@ferrite/node/text-files";
 import * as x509 from "./x509.ts";
@@ -8,17 +8,17 @@ import { shown } from "./certs-options.ts";
 import { keyFileOf, withoutClientPrefix, type DirectoryLayout } from "./directory-layout.ts";
 import { CertificateError } from "./errors.ts";
 
-/** Whether this is meant to be a file: it looks like one, or is one. A folder may well be named after its node. */
+/**
+ * Whether the target looks like a path or is an existing file. A folder does not count, because it may be named after
+ * its node.
+ */
 export function looksLikeFile(world: World, target: string): boolean {
   if (/[/\\]|\.(crt|pem|cer|old)$/.test(target)) return true;
   const path = resolve(world.workingDirectory, target);
   return isThere(path) && !isFolder(path);
 }
 
-/**
- * The file of a certificate.
- * @throws CertificateError notFound, badArgument when a node and a client have the name
- */
+/** @throws CertificateError notFound, or badArgument if both a node and a client have the name */
 export function certificateFile(world: World, layout: DirectoryLayout, target: string): string {
   if (looksLikeFile(world, target)) return resolve(world.workingDirectory, target);
   const name = withoutClientPrefix(target);
@@ -42,7 +42,7 @@ export function certificateFile(world: World, layout: DirectoryLayout, target: s
   );
 }
 
-/** The key's file: as given, or as it is called here. @throws CertificateError badArgument */
+/** The given key file, or the one derived from the certificate's file name. @throws CertificateError badArgument */
 export function keyFileFor(world: World, certFile: string, given: string | undefined): string {
   const file = given === undefined ? keyFileOf(certFile) : resolve(world.workingDirectory, given);
   if (file !== null) return file;
@@ -53,7 +53,7 @@ export function keyFileFor(world: World, certFile: string, given: string | undef
   );
 }
 
-/** The first certificate of a file, which is the one it is about. @throws CertificateError notFound, badCertificate */
+/** Reads the first certificate of a file, which is the leaf. @throws CertificateError notFound, badCertificate */
 export async function readCertificate(
   world: World,
   certFile: string,

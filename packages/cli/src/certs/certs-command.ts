@@ -1,4 +1,4 @@
-/** `ferrite certs`: certificates without a second tool. */
+/** `ferrite certs`: manages certificates without an external tool. */
 import { Command } from "commander";
 import type { World } from "../world.ts";
 import { checkCommand } from "./check-command.ts";
@@ -22,7 +22,7 @@ Examples:
   $ ferrite certs show certs                list certificates and their expiry dates
   $ ferrite certs check --cert certs/node-1.crt --key certs/node-1.key --ca certs/ca.crt`;
 
-/** The `certs` command, to be added to the program. `finish` takes the exit status. */
+/** `finish` receives the exit status. */
 export function certsCommand(world: World, finish: (code: number) => void): Command {
   const command = new Command("certs")
     .description("create, renew, revoke, inspect and check node and client certificates")

@@ -33,7 +33,7 @@ export function withDirectory(command: Command): Command {
   );
 }
 
-/** For what an authority signs. */
+/** Adds the options of commands that sign with the CA. */
 export function withSigning(command: Command): Command {
   return withDirectory(command)
     .option("--ca-dir <directory>", "the CA's directory, if different from --out")
@@ -43,7 +43,7 @@ export function withSigning(command: Command): Command {
     );
 }
 
-/** For what makes a new pair. */
+/** Adds the options of commands that create a key and a certificate. */
 export function withIssuing(command: Command, daysDefault: number): Command {
   return withAlgorithm(withSigning(command))
     .option("--days <days>", "validity of the certificate, in days", parseDays, daysDefault)
@@ -59,12 +59,12 @@ export function algorithmOption(): Option {
   return new Option("--algorithm <kind>", "the key algorithm").choices(KEY_ALGORITHMS);
 }
 
-/** The directory of the authority, absolute. */
+/** The absolute path of the CA's directory. */
 export function authorityDirectory(world: World, flags: SigningFlags): string {
   return resolve(world.workingDirectory, flags.caDir ?? flags.out);
 }
 
-/** The passphrase for a new key, or null: it gets none. */
+/** The passphrase for a new key, or null to leave it unencrypted. */
 export async function newKeyPassphrase(
   world: World,
   file: string | undefined,

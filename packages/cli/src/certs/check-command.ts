@@ -1,4 +1,4 @@
-/** `ferrite certs check`: what others would say to a certificate and its key. */
+/** `ferrite certs check`: reports whether nodes and clients would accept a certificate and its key. */
 import { stat } from "node:fs/promises";
 import { resolve } from "node:path";
 import { parseHostPort, type HostPort } from "@ferrite/node/config";
@@ -113,7 +113,7 @@ function filesOf(world: World, flags: Flags): CheckedFiles {
   };
 }
 
-/** Settings hold one name and some patterns; so do the options. @throws CertificateError badArgument */
+/** The options correspond to the settings `node-name` and `peer-allowed-san`. @throws CertificateError badArgument */
 function namesOf(flags: Flags): { nodeName?: string; allowedSans: readonly string[] } {
   const { nodeName, allowedSan } = flags;
   if (allowedSan.length > 0 && nodeName === undefined) {
@@ -125,7 +125,7 @@ function namesOf(flags: Flags): { nodeName?: string; allowedSans: readonly strin
   return { allowedSans: allowedSan, ...(nodeName === undefined ? {} : { nodeName }) };
 }
 
-/** Null when there is nothing to describe: what is wrong with the file is told by the check itself. */
+/** Returns null for an unreadable file, which the role check reports. */
 async function tryDescribe(certFile: string): Promise<CertificateDescription | null> {
   try {
     const found = describeFile(await readPem(certFile), certFile, Date.now());

@@ -1,38 +1,37 @@
-/** A real handshake with somebody: what the other side shows, and what it says to what we show. */
+/** Performs a TLS handshake with a server, and reports its certificate and whether it accepted the client's. */
 import { isIP } from "node:net";
 import { checkServerIdentity, connect, type TLSSocket } from "node:tls";
 import { presentedCertificate } from "@ferrite/node/certificates";
 import { connectionProblem } from "../connection/connection-problem.ts";
 import type { TlsContext } from "../connection/tls-context.ts";
 
-/** How long a handshake may take. */
 export const HANDSHAKE_TIMEOUT_MS = 5000;
-/** With TLS 1.3 a refusal comes after the handshake. Who says nothing for this long has taken us. */
+/** With TLS 1.3, a server rejects a client certificate after the handshake. Silence for this long counts as acceptance. */
 export const REFUSAL_WAIT_MS = 1000;
 
 export interface HandshakeOptions {
   readonly host: string;
   readonly port: number;
-  /** What its certificate has to cover; null is the host. */
+  /** The name that the server's certificate must cover. Null means the host. */
   readonly serverName: string | null;
   readonly context: TlsContext;
-  /** Ask the other side for an answer in Redis' protocol: one that comes shows at once that we were taken. */
+  /** Send PING, because a reply proves acceptance without the wait. */
   readonly ping: boolean;
   readonly timeoutMs?: number;
   readonly refusalWaitMs?: number;
 }
 
 export interface HandshakeReport {
-  /** Null: there was no handshake. */
+  /** Null if the handshake failed. */
   readonly protocol: string | null;
   readonly cipher: string | null;
-  /** PEM of what it showed; null: nothing. */
+  /** The server's certificate as PEM, or null if it presented none. */
   readonly shown: string | null;
-  /** Whether it asked for a certificate of ours can not be seen; whether it took us can. */
+  /** Shows whether the server accepted the client. Whether it asked for a certificate is not observable. */
   readonly problems: readonly string[];
 }
 
-/** Never rejects: what goes wrong is in the report. */
+/** Never rejects. Failures are in the report. */
 export async function shakeHands(options: HandshakeOptions): Promise<HandshakeReport> {
   let socket: TLSSocket;
   try {
@@ -68,7 +67,7 @@ function open(options: HandshakeOptions): TLSSocket {
     host,
     port,
     minVersion: "TLSv1.2",
-    // Everything is looked at below, and all of it told.
+    // `problemsOf` verifies the server instead, so that all problems are reported.
     rejectUnauthorized: false,
     ...(isIP(name) === 0 ? { servername: name } : {}),
   });
@@ -100,7 +99,7 @@ function problemsOf(socket: TLSSocket, { host, serverName, context }: HandshakeO
   return problems;
 }
 
-/** Node gives the code itself, or an error that has it. */
+/** Node.js provides either the code itself or an error with that code. */
 function codeOf(authorizationError: unknown): string | null {
   if (typeof authorizationError === "string") return authorizationError;
   const { code } = (authorizationError ?? {}) as { readonly code?: unknown };
@@ -109,7 +108,7 @@ function codeOf(authorizationError: unknown): string | null {
 
 type SocketEvent = "secureConnect" | "data" | "close" | "late" | Error;
 
-/** What happens to a socket, asked for one thing at a time; an error is never missed. */
+/** Waits for one socket event at a time, and remembers an error or close that happens in between. */
 class SocketEvents {
   readonly #socket: TLSSocket;
   #ended: "close" | Error | null = null;

@@ -1,12 +1,10 @@
-/** What is wrong with a pair of files in one of its roles, in the words of the node that would use or meet it. */
+/** Checks a certificate and key for one role, with the checks and messages of a node. */
 import { inspectCredentials, type CredentialInspection } from "@ferrite/node/certificates";
 import type { CertificateDescription } from "./describe-files.ts";
 
 export const ROLES = ["client", "peer", "server"] as const;
 
-/**
- * server: what clients are shown by a node. peer: what nodes show each other. client: what a program shows to a node.
- */
+/** A server certificate is presented to clients, a peer certificate to other nodes, and a client certificate to a node. */
 export type Role = (typeof ROLES)[number];
 
 export interface CheckedFiles {
@@ -26,12 +24,12 @@ export interface CheckOptions {
 
 export interface RoleReport {
   readonly role: Role;
-  /** Why it would be refused, or not be used at all. Empty: it is good. */
+  /** Reasons why the certificate would be rejected or unusable. Empty if it is valid. */
   readonly problems: readonly string[];
   readonly warnings: readonly string[];
 }
 
-/** The names of our options in the place of settings: that is what was given here. */
+/** Messages name these options instead of the node's settings. */
 const OPTION_NAMES = {
   cert: "--cert",
   key: "--key",
@@ -41,14 +39,14 @@ const OPTION_NAMES = {
   revocations: "--crl",
 };
 
-/** What a role is called inside of a node, who meets it, and as what it is judged by them. */
+/** For each role: the node's name for it, the key usage that is verified, and the party that verifies it. */
 const MEANINGS = {
   server: { use: "clients", usage: "server", other: "A client" },
   peer: { use: "peers", usage: "both", other: "Another node" },
   client: { use: "syslog", usage: "client", other: "A node" },
 } as const;
 
-/** Reads and judges the files, with the proof by a handshake that a node does before it uses them. */
+/** Validates the files as a node does before it uses them, including a test handshake. */
 export async function checkRole(
   role: Role,
   files: CheckedFiles,
@@ -68,18 +66,18 @@ export async function checkRole(
   if (verdict !== null && !isSaid(inspection, verdict.reason)) {
     problems.push(`${other} that trusts --ca rejects it: ${verdict.text}.`);
   }
-  // That something is wrong between it and the authorities has been said: they were given to be asked.
+  // Drop warnings about the CA if the verdict has already reported that problem.
   const warnings = inspection.warnings.filter((text) => verdict === null || !text.includes("--ca"));
   return { role, problems, warnings };
 }
 
-/** Whether the inspection itself has found the same. */
+/** Whether the inspection already lists this problem. */
 function isSaid(inspection: CredentialInspection, reason: string): boolean {
   const codes = inspection.problems.map(({ code }) => code as string);
   return codes.includes(reason) || (reason === "malformed" && codes.length > 0);
 }
 
-/** The roles that a certificate was made for. */
+/** The roles that the certificate's extended key usage allows. */
 export function rolesOf(certificate: Pick<CertificateDescription, "uses"> | null): Role[] {
   const uses = certificate?.uses ?? [];
   const [isServer, isClient] = [uses.includes("server"), uses.includes("client")];

@@ -1,4 +1,4 @@
-/** `ferrite certs crl`: signs the revocation list anew, before the old one is past its time. */
+/** `ferrite certs crl`: signs a new revocation list, to replace one before it expires. */
 import { Command, InvalidArgumentError } from "commander";
 import type { World } from "../world.ts";
 import { authorityDirectory, shown, withSigning, type SigningFlags } from "./certs-options.ts";

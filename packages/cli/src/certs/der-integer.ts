@@ -1,6 +1,6 @@
 /**
- * A whole number in DER, for the one extension that the certificate library does not know: the number of a revocation
- * list (RFC 5280, 5.2.3: never negative, at most 20 bytes).
+ * DER integers for the CRL number, an extension that the certificate library lacks (RFC 5280, 5.2.3: non-negative, at
+ * most 20 bytes).
  *
  *   +------+--------+----------------------------------------------+
  *   | 0x02 | length | big-endian, first bit 0                      |
@@ -20,10 +20,10 @@ export function encodeDerInteger(value: bigint): Uint8Array<ArrayBuffer> {
   return Uint8Array.from([INTEGER_TAG, bytes.length, ...bytes]);
 }
 
-/** Null for what is no such number. */
+/** Returns null if the bytes are not such an integer. */
 export function decodeDerInteger(bytes: Uint8Array): bigint | null {
   const [tag, length = 0, first = 0x80] = bytes;
-  // One more where others use all bits of the twenty.
+  // Other tools use all 160 bits, which needs a leading zero byte.
   const lengthMax = first === 0 ? BYTES_MAX + 1 : BYTES_MAX;
   if (tag !== INTEGER_TAG || length > lengthMax || length !== bytes.length - 2) return null;
   return first >= 0x80 ? null : BigInt(`0x${Buffer.from(bytes.subarray(2)).toString("hex")}`);

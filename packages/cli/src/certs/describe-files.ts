@@ -1,4 +1,4 @@
-/** What is in a file of certificates, keys and revocation lists. Of keys nothing is told but their kind. */
+/** Describes the certificates, keys and revocation lists in a file. A description never contains private key material. */
 import {
   X509Certificate as NodeCertificate,
   createHash,
@@ -26,11 +26,11 @@ export interface CertificateDescription {
   readonly authority: boolean;
   /** `DNS:node-1`, `IP:127.0.0.1`, `URI:...`, `email:...` */
   readonly names: readonly string[];
-  /** What it may be used for, in words; empty: it does not say. */
+  /** The extended key usages in words. Empty if the certificate does not restrict them. */
   readonly uses: readonly string[];
   readonly validFrom: string;
   readonly validUntil: string;
-  /** Whole days until the end; negative when it is past. */
+  /** Whole days until expiry; negative after it. */
   readonly daysLeft: number;
   readonly key: string;
   readonly signature: string;
@@ -44,7 +44,7 @@ export interface KeyDescription {
   readonly encrypted: boolean;
   /** Null when it is encrypted. */
   readonly key: string | null;
-  /** SHA-256 of the public key, by which it is told whether a certificate is its own; null when it is encrypted. */
+  /** SHA-256 of the public key, for matching it to a certificate. Null if the key is encrypted. */
   readonly publicKeyFingerprint: string | null;
 }
 
@@ -80,8 +80,8 @@ const NAME_KINDS: Readonly<Record<string, string>> = {
 const PEM_BLOCK = /-----BEGIN ([A-Z0-9 ]+)-----[^]*?-----END \1-----/g;
 
 /**
- * Everything in a file, in its order.
- * @throws CertificateError badCertificate, badKey when something is damaged
+ * Describes all PEM blocks of a file, in order.
+ * @throws CertificateError badCertificate, badKey if a block is corrupt
  */
 export function describeFile(pem: string, file: string, nowMs: number): FileDescription[] {
   return [...pem.matchAll(PEM_BLOCK)].flatMap(([block, label = ""]) =>

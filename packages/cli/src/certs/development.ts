@@ -1,4 +1,7 @@
-/** Certificates for a cluster on one machine, made on the first run and kept. They follow the rules of all others. */
+/**
+ * Certificates for a development cluster on one machine. They are created on the first run and reused, and are
+ * validated like any others.
+ */
 import { X509Certificate, createPrivateKey } from "node:crypto";
 import { DAY_MS, createAuthority, type CertificatePair } from "./authority.ts";
 import { readIfThere, setAside, writePair } from "./certificate-files.ts";
@@ -7,9 +10,9 @@ import { recordIssued } from "./issued.ts";
 import { NODE_DAYS_DEFAULT, issueClientCertificate, issueNodeCertificate } from "./issue.ts";
 import { fingerprintOf } from "./open-authority.ts";
 
-/** A development certificate with less than this left is made anew at the next start. */
+/** A development certificate with fewer days left is reissued at the next start. */
 export const RENEW_BEFORE_DAYS = 7;
-/** What a node of a development cluster is reached by besides its name. */
+/** The names that a node's certificate must cover besides the node name. */
 const LOOPBACK_HOSTS = ["localhost"];
 const LOOPBACK_ADDRESSES = ["127.0.0.1", "::1"];
 const SERVER_AND_CLIENT = ["1.3.6.1.5.5.7.3.1", "1.3.6.1.5.5.7.3.2"];
@@ -26,9 +29,9 @@ export interface DevelopmentOptions {
 }
 
 /**
- * Makes sure that `directory` holds an authority and a certificate for each node, making what is missing and
- * renewing what ends soon or lacks a name. Files that are good are left alone, so it is cheap at every start.
- * @returns the files of each node, by name.
+ * Ensures that `directory` has a CA and a certificate for each node. It reissues certificates that are missing, expire
+ * soon or lack a name, and keeps valid ones, so it is cheap to call at every start.
+ * @returns the files of each node, by name
  * @throws CertificateError fileSystem, badAuthority, badIndex
  */
 export async function ensureDevelopmentCertificates(
@@ -49,7 +52,7 @@ export async function ensureDevelopmentCertificates(
   return files;
 }
 
-/** The same for a client program's certificate. */
+/** Like `ensureDevelopmentCertificates`, for a client certificate. */
 export async function ensureDevelopmentClient(
   options: Omit<DevelopmentOptions, "nodeNames"> & { readonly name: string },
 ): Promise<PeerCertificateFiles> {
@@ -106,7 +109,7 @@ async function ensure(
   await writePair(paths, pair, { force: true });
 }
 
-/** Whether other nodes and clients on this machine would take it for this node's. */
+/** Whether peers and local clients would accept the certificate for this node. */
 function coversNode(certificate: X509Certificate, name: string): boolean {
   const exact = { subject: "never", wildcards: false } as const;
   const uses = certificate.keyUsage as readonly string[] | undefined;
@@ -117,7 +120,7 @@ function coversNode(certificate: X509Certificate, name: string): boolean {
   );
 }
 
-/** Null when a file is missing or damaged, the two do not fit, or there are fewer days left. */
+/** Returns null if a file is missing or corrupt, the key does not match, or fewer than `daysMin` days are left. */
 async function goodPair(
   paths: CertificatePaths,
   nowMs: number,
@@ -132,7 +135,7 @@ async function goodPair(
     const lasts = certificate.validToDate.getTime() - nowMs >= daysMin * DAY_MS;
     return fits && lasts ? { certificatePem, privateKeyPem } : null;
   } catch {
-    // Cut short, or something else: the caller makes the pair anew, which is the cure.
+    // The file is truncated or not PEM. The caller issues a new pair.
     return null;
   }
 }

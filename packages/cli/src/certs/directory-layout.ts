@@ -1,18 +1,18 @@
 /**
- * Which files a directory of certificates has. There are two forms, and every command knows both:
+ * The file names in a certificate directory. Every command supports both layouts:
  *
  *   flat (init, node, client)              folders (gen)
  *     ca.crt  ca.key                         ca.pem  ca-key.pem
  *     node-1.crt  node-1.key                 node-1/cert.pem  node-1/key.pem
  *     client-app.crt  client-app.key         client-app/cert.pem  client-app/key.pem
  *
- *   both: ca.crl (what is revoked), ca-index.json (what was issued)
+ *   both: ca.crl (revocation list), ca-index.json (issued certificates)
  */
 import { basename, dirname, extname, join } from "node:path";
 import { isThere } from "@ferrite/node/text-files";
 import { CertificateError } from "./errors.ts";
 
-/** Where one pair is kept. */
+/** The files of one certificate and its key. */
 export interface CertificatePaths {
   readonly certFile: string;
   readonly keyFile: string;
@@ -32,7 +32,7 @@ export type LayoutForm = "flat" | "folders";
 
 const CLIENT_PREFIX = "client-";
 
-/** The form that a directory has; a new one is flat. */
+/** Detects the layout of a directory. A new directory is flat. */
 export function layoutOf(directory: string): DirectoryLayout {
   return newLayout(directory, isThere(join(directory, "ca.pem")) ? "folders" : "flat");
 }
@@ -56,8 +56,8 @@ export function newLayout(directory: string, form: LayoutForm): DirectoryLayout 
 }
 
 /**
- * The key that belongs to a certificate's file, by the names that are used here: `x.crt` and `x.key`, `cert.pem` and
- * `key.pem`, and Kubernetes' `tls.crt` and `tls.key`. Null when the name says nothing.
+ * Derives the key file from a certificate's file name: `x.key` for `x.crt` (as in Kubernetes' `tls.crt`), and `key.pem`
+ * for `cert.pem`. Returns null for other names.
  */
 export function keyFileOf(certFile: string): string | null {
   const folder = dirname(certFile);
@@ -70,7 +70,7 @@ export function keyFileOf(certFile: string): string | null {
 }
 
 /**
- * A node's files may not be those of the authority or of a client.
+ * Rejects node names whose files would collide with those of the CA or a client.
  * @throws CertificateError badArgument
  */
 export function refuseReservedName(name: string): void {
@@ -82,7 +82,7 @@ export function refuseReservedName(name: string): void {
   );
 }
 
-/** A client may be named as it is or as its files are. */
+/** A client can be named with or without the prefix of its files. */
 export function withoutClientPrefix(name: string): string {
   return name.startsWith(CLIENT_PREFIX) ? name.slice(CLIENT_PREFIX.length) : name;
 }

@@ -1,15 +1,15 @@
-/** One program at a time writes what an authority has issued: a revocation that gets lost would be a hole. */
+/** Serializes changes of a CA's index between processes. A lost update could drop a revocation. */
 import { open, readFile, rm } from "node:fs/promises";
 import { setTimeout as pause } from "node:timers/promises";
 import { CertificateError } from "./errors.ts";
 
-/** How long is waited for another program: signing takes milliseconds, RSA keys a few seconds. */
+/** Signing takes milliseconds, and generating an RSA key a few seconds. */
 export const LOCK_TIMEOUT_MS = 20_000;
 const POLL_INTERVAL_MS = 20;
 
 /**
- * Does `work` while nobody else holds the lock. The lock is a file with the number of the process, so that one which was
- * left behind by a crash is told apart; removing it is left to a person.
+ * Runs `work` while holding the lock. The lock file contains the process ID, so a stale lock is recognized, but an
+ * operator must remove it.
  * @throws CertificateError busy, fileSystem
  */
 export async function withLock<T>(
@@ -49,7 +49,7 @@ async function take(lockFile: string): Promise<boolean> {
   }
 }
 
-/** Null while the other one has not written its number yet, or has just gone. */
+/** Returns null if the holder has not written its ID yet or has just released the lock. */
 async function holderOf(lockFile: string): Promise<number | null> {
   const text = await readFile(lockFile, "utf8").catch((error: unknown) => {
     if ((error as NodeJS.ErrnoException).code === "ENOENT") return "";
@@ -63,7 +63,7 @@ function isAlive(pid: number): boolean {
     process.kill(pid, 0);
     return true;
   } catch (error) {
-    // EPERM: it lives and is somebody else's.
+    // EPERM means that the process exists and belongs to another user.
     return (error as NodeJS.ErrnoException).code === "EPERM";
   }
 }

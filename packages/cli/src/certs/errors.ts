@@ -1,10 +1,10 @@
-/** What can go wrong when certificates are made. The message is complete: it says what to do. */
+/** Errors of the certificate commands. Each message is complete and says what to do. */
 export type CertificateErrorCode =
-  /** A name, host or number of days that can not be used. */
+  /** An invalid name, host or number of days. */
   | "badArgument"
-  /** A file to be written exists and overwriting was not asked for. */
+  /** A file exists, and overwriting was not requested. */
   | "fileExists"
-  /** The certificate authority's files are missing, unreadable or do not belong together. */
+  /** The CA's files are missing, unreadable or mismatched. */
   | "badAuthority"
   /** A file that should hold a certificate holds something else. */
   | "badCertificate"
@@ -12,11 +12,11 @@ export type CertificateErrorCode =
   | "badKey"
   /** A key is encrypted, and its passphrase is missing or wrong. */
   | "badPassphrase"
-  /** The list of what the authority has issued can not be used. */
+  /** The CA's index of issued certificates is unusable. */
   | "badIndex"
   /** There is no such certificate. */
   | "notFound"
-  /** Another program works in the same directory. */
+  /** Another process holds the directory's lock. */
   | "busy"
   /** The operating system refused to write or read. */
   | "fileSystem";

@@ -1,4 +1,4 @@
-/** `ferrite certs gen`: an authority and the certificates of all nodes at once. */
+/** `ferrite certs gen`: creates a CA and the certificates of all nodes in one step. */
 import { join, resolve } from "node:path";
 import { Command } from "commander";
 import type { World } from "../world.ts";
@@ -46,7 +46,7 @@ interface Flags {
   readonly ifMissing: boolean;
 }
 
-/** More nodes than a cluster has, by far. */
+/** Far above any real cluster size. */
 export const NODES_MAX = 100;
 
 const NOTES = `
@@ -104,7 +104,7 @@ async function generate(world: World, words: readonly string[], flags: Flags): P
   if (!flags.force) await refuseAnyExisting(layout, nodes, flags);
   const passphrase = await newKeyPassphrase(world, flags.caPassphraseFile);
   const authority = await createAuthority({ days: flags.caDays, algorithm: flags.algorithm });
-  // Everything is signed before anything is written: a wrong name or too many days leave nothing behind.
+  // Sign everything before writing anything, so that an invalid name or validity leaves no files behind.
   const issued = await issueAll(authority, nodes, flags);
   await writeAuthority(layout, authority, { flags, passphrase });
   const indexed = { layout, fingerprint: fingerprintOf(authority.certificatePem) };
@@ -149,7 +149,7 @@ function parseNodes(words: readonly string[]): readonly NodeRequest[] {
   return nodes;
 }
 
-/** The authority's key may be kept elsewhere, or nowhere. */
+/** The CA key is not required, because it may have been moved or discarded. */
 async function areAllThere(
   layout: DirectoryLayout,
   nodes: readonly NodeRequest[],
@@ -164,7 +164,7 @@ async function areAllThere(
   return found.every(Boolean);
 }
 
-/** All of them are looked at before anything is made. */
+/** Checks all files before anything is generated. */
 async function refuseAnyExisting(
   layout: DirectoryLayout,
   nodes: readonly NodeRequest[],
@@ -173,7 +173,7 @@ async function refuseAnyExisting(
   await refuseExisting(layout.authority);
   for (const { name } of nodes) await refuseExisting(layout.node(name));
   for (const name of flags.client) await refuseExisting(layout.client(name));
-  // Of another authority, which would be mistaken for this one's.
+  // These would belong to another CA and be mistaken for the new one's.
   for (const file of [layout.indexFile, layout.crlFile]) await refuseExistingFile(file);
   await refuseExisting(newLayout(layout.directory, "flat").authority);
 }
@@ -212,7 +212,7 @@ async function writeAuthority(
   await setAside(layout.indexFile);
   await setAside(layout.crlFile);
   if (flags.discardCaKey) {
-    // A key of an authority that was here before would not belong to the new certificate.
+    // The key of a previous CA would not match the new certificate.
     await setAside(layout.authority.keyFile);
     await makeDirectory(layout.directory);
     await replaceFile(layout.authority.certFile, authority.certificatePem, CERTIFICATE_MODE);

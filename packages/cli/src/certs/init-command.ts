@@ -1,4 +1,4 @@
-/** `ferrite certs init`: a certificate authority for a cluster. */
+/** `ferrite certs init`: creates a cluster's certificate authority. */
 import { resolve } from "node:path";
 import { Command } from "commander";
 import type { World } from "../world.ts";
@@ -72,7 +72,7 @@ export function initCommand(world: World): Command {
   });
 }
 
-/** What another authority issued and revoked is not this one's business. */
+/** The index and revocation list of a previous CA do not apply to the new one. */
 async function forgetOld(layout: DirectoryLayout): Promise<void> {
   await setAside(layout.indexFile);
   await setAside(layout.crlFile);

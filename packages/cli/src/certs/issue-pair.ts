@@ -1,4 +1,7 @@
-/** From a signed pair to files, in the order in which nothing gets lost. */
+/**
+ * Issues a certificate and key, and writes their files. The index is updated first, so that every certificate on disk
+ * can be revoked by name.
+ */
 import { resolve } from "node:path";
 import type { World } from "../world.ts";
 import type { CertificatePair } from "./authority.ts";
@@ -11,12 +14,12 @@ import { openAuthorityIn } from "./open-authority.ts";
 import { encryptKey } from "./private-key.ts";
 
 export interface IssuedFiles extends CertificatePaths {
-  /** The authority's certificate. */
+  /** The CA certificate. */
   readonly caFile: string;
   readonly isEncrypted: boolean;
 }
 
-/** Issues a pair by `issue` and writes it where `where` says. @throws CertificateError */
+/** @throws CertificateError */
 export async function issuePair(
   world: World,
   flags: IssueFlags,

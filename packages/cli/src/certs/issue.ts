@@ -1,8 +1,9 @@
 /**
  * Signs certificates for nodes and clients.
  *
- * A node's certificate carries its name as a DNS entry (its identity between nodes) and may act as server and as
- * client. A client's certificate may act as client only, so that it can never open the peer port (S31).
+ * A node certificate has the node name as a DNS entry, which is its identity among peers, and is valid for server and
+ * client authentication. A client certificate is valid for client authentication only, so the peer port never accepts
+ * it (S31).
  */
 import { webcrypto } from "node:crypto";
 import * as x509 from "./x509.ts";
@@ -22,7 +23,7 @@ import {
 
 export const NODE_DAYS_DEFAULT = 365;
 export const CLIENT_DAYS_DEFAULT = 365;
-/** Names in one certificate that are asked for; more would make handshakes heavy. */
+/** The limit on requested names per certificate, which keeps handshakes small. */
 export const HOSTS_MAX = 100;
 
 const LOOPBACK_NAMES: readonly AlternativeName[] = [
@@ -34,9 +35,9 @@ const LOOPBACK_NAMES: readonly AlternativeName[] = [
 export interface NodeCertificateOptions {
   /** The node's name in the cluster (`node-name`); always covered. */
   readonly name: string;
-  /** Further DNS names and IP addresses under which clients reach it. */
+  /** Further DNS names and IP addresses at which clients reach the node. */
   readonly hosts?: readonly string[];
-  /** URIs it is known by, such as `spiffe://example.org/ferrite/node-1`. */
+  /** URIs that identify the node, such as `spiffe://example.org/ferrite/node-1`. */
   readonly uris?: readonly string[];
   /** Also cover localhost, 127.0.0.1 and ::1, so that clients on the same machine can verify it. Default true. */
   readonly loopback?: boolean;
@@ -49,9 +50,9 @@ export interface NodeCertificateOptions {
 }
 
 export interface ClientCertificateOptions {
-  /** Becomes the common name; a DNS entry too when it can be one and no other names are given. */
+  /** The common name. It also becomes a DNS entry if it is a valid host name and no other names are given. */
   readonly name: string;
-  /** DNS names that it shall have. With tls-auth-clients-user SAN-DNS there has to be exactly one. */
+  /** With `tls-auth-clients-user SAN-DNS`, there must be exactly one. */
   readonly dnsNames?: readonly string[];
   readonly uris?: readonly string[];
   readonly emails?: readonly string[];
@@ -153,7 +154,7 @@ async function issue(authority: CertificatePair, request: IssueRequest): Promise
   return { certificatePem: pemOf(certificate), privateKeyPem: pemOfKey(keys.privateKey) };
 }
 
-/** What a certificate of a node or a client says of it; the rest is the same for all. */
+/** The fields that differ between leaf certificates. */
 export interface LeafContents {
   readonly subject: x509.X509CertificateCreateParamsName;
   readonly publicKey: x509.PublicKeyType;
@@ -165,8 +166,8 @@ export interface LeafContents {
 }
 
 /**
- * Signs the certificate of a node or client: never one that may sign others.
- * @throws CertificateError badArgument or badAuthority when it would outlive the authority
+ * Signs a leaf certificate, which can never sign other certificates.
+ * @throws CertificateError badArgument or badAuthority if it would outlive the CA
  */
 export async function signCertificate(
   signer: SigningAuthority,
@@ -194,7 +195,7 @@ export async function signCertificate(
   );
 }
 
-/** As the authority itself is identified, which for one made elsewhere need not be by the hash that is usual here. */
+/** Copies the CA's own key identifier, because an external CA may have derived it by another method. */
 export async function authorityKeyIdentifier(
   authority: x509.X509Certificate,
 ): Promise<x509.AuthorityKeyIdentifierExtension> {
@@ -204,7 +205,7 @@ export async function authorityKeyIdentifier(
     : new x509.AuthorityKeyIdentifierExtension(own.keyId, false);
 }
 
-/** A certificate that outlives its authority would look valid and be refused: better to say so when it is made. */
+/** Refuses a certificate that would outlive its CA, because it would look valid and still be rejected. */
 function endOfValidity(
   authority: x509.X509Certificate,
   request: Pick<LeafContents, "days" | "nowMs">,

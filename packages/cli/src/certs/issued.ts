@@ -1,4 +1,7 @@
-/** Writes down what an authority issues, before the files are there: what is not written down can not be revoked by name. */
+/**
+ * Records issued certificates in the CA's index. Callers do this before writing the files, because an unrecorded
+ * certificate cannot be revoked by name.
+ */
 import { X509Certificate } from "node:crypto";
 import {
   normalSerial,
@@ -38,7 +41,7 @@ export async function recordIssued(
   });
 }
 
-/** Node puts each part of a name on a line of its own. */
+/** Node.js separates the parts of a distinguished name with newlines. */
 export function oneLine(name: string): string {
   return name.split("\n").join(", ");
 }

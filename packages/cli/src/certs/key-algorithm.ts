@@ -1,6 +1,6 @@
 /**
- * The kinds of keys certificates may have. ECDSA P-256 unless something else is asked for: small handshakes, and every
- * TLS library takes it. SHA-1 and RSA below 2048 bits do not exist here.
+ * The supported key algorithms. The default is ECDSA P-256, which has small handshakes and works with every TLS
+ * library. SHA-1 and RSA below 2048 bits are not supported.
  */
 import { webcrypto, type KeyObject } from "node:crypto";
 import { CertificateError } from "./errors.ts";
@@ -19,12 +19,12 @@ export type KeyAlgorithm = (typeof KEY_ALGORITHMS)[number];
 export const KEY_ALGORITHM_DEFAULT: KeyAlgorithm = "ecdsa-p256";
 
 type KeyParameters = webcrypto.RsaHashedKeyGenParams | webcrypto.EcKeyGenParams | { name: string };
-/** How a signature is made with a key. */
+/** The WebCrypto parameters for signing with a key. */
 export type SigningAlgorithm = { readonly name: string; readonly hash?: string };
 
 const RSA = "RSASSA-PKCS1-v1_5";
 const RSA_PUBLIC_EXPONENT: Uint8Array<ArrayBuffer> = new Uint8Array([1, 0, 1]);
-/** Beyond this a signature takes so long that handshakes are a way to keep a server busy. */
+/** Larger keys sign so slowly that handshakes could be used for denial of service. */
 const RSA_BITS_MAX = 8192;
 const RSA_BITS_MIN = 2048;
 
@@ -41,7 +41,7 @@ const PARAMETERS: Readonly<Record<KeyAlgorithm, KeyParameters>> = {
   ed25519: { name: "Ed25519" },
 };
 
-/** Makes a key pair whose private half can be written to a file. */
+/** Generates a key pair with an exportable private key. */
 export async function generateKeys(
   algorithm: KeyAlgorithm = KEY_ALGORITHM_DEFAULT,
 ): Promise<webcrypto.CryptoKeyPair> {
@@ -50,7 +50,7 @@ export async function generateKeys(
   return keys as webcrypto.CryptoKeyPair;
 }
 
-/** How a key of this kind signs: SHA-384 goes with P-384, Ed25519 brings its own. */
+/** P-384 signs with SHA-384, and Ed25519 has a built-in hash. */
 export function signingAlgorithmOf(key: webcrypto.CryptoKey): SigningAlgorithm {
   const { name, namedCurve } = key.algorithm as webcrypto.EcKeyAlgorithm;
   if (name === "Ed25519") return { name };
@@ -58,8 +58,8 @@ export function signingAlgorithmOf(key: webcrypto.CryptoKey): SigningAlgorithm {
 }
 
 /**
- * A private key, in the form that signs certificates.
- * @throws CertificateError badAuthority for a kind of key that does not sign here
+ * Imports a private key for signing certificates.
+ * @throws CertificateError badAuthority for an unsupported algorithm
  */
 export async function importSigningKey(key: KeyObject): Promise<webcrypto.CryptoKey> {
   const { name, ...parameters } = importParameters(key);
@@ -90,7 +90,7 @@ function importParameters(key: KeyObject): { name: string; namedCurve?: string; 
   );
 }
 
-/** A key's kind, for people: "ECDSA P-256", "RSA 3072". */
+/** The display name of a key's algorithm, such as "ECDSA P-256" or "RSA 3072". */
 export function keyName(key: KeyObject): string {
   const details = key.asymmetricKeyDetails;
   switch (key.asymmetricKeyType) {
@@ -112,7 +112,7 @@ const CURVE_NAMES: Readonly<Record<string, string>> = {
   secp521r1: "P-521",
 };
 
-/** The kind of a key as it is asked for, or null: one of ours is not like it. */
+/** The `--algorithm` value for a key, or null if Ferrite cannot generate such keys. */
 export function algorithmOfKey(key: KeyObject): KeyAlgorithm | null {
   const name = keyName(key);
   return KEY_ALGORITHMS.find((algorithm) => ALGORITHM_NAMES[algorithm] === name) ?? null;

@@ -1,4 +1,4 @@
-/** Opens the authority of a directory for signing, asking for its passphrase where it has one. */
+/** Opens the CA of a directory for signing, and obtains the passphrase of an encrypted key. */
 import { X509Certificate } from "node:crypto";
 import { shortPath } from "../terminal/short-path.ts";
 import { readPasswordFile } from "../connection/password-file.ts";
@@ -11,7 +11,7 @@ import { isEncrypted, openPrivateKey } from "./private-key.ts";
 
 export interface OpenedAuthority {
   readonly layout: DirectoryLayout;
-  /** With the key as it is without a passphrase: for memory only. */
+  /** Contains the decrypted key, which must never be written to disk. */
   readonly pair: CertificatePair;
   readonly signer: SigningAuthority;
   /** SHA-256 of the certificate, lower-case hex. */

@@ -1,16 +1,15 @@
-/** Private keys as PEM text, with a passphrase where one is wanted: PKCS 8, AES-256-CBC, PBKDF2. */
+/** Private keys as PEM text, optionally encrypted with a passphrase (PKCS 8, AES-256-CBC, PBKDF2). */
 import { createPrivateKey, type KeyObject } from "node:crypto";
 import { CertificateError } from "./errors.ts";
 
 const CIPHER = "aes-256-cbc";
 
-/** Whether this PEM text is of a key that a passphrase protects. */
 export function isEncrypted(pem: string): boolean {
-  // The second form is the older one of OpenSSL, with a header inside.
+  // The second pattern is OpenSSL's legacy format.
   return /-----BEGIN ENCRYPTED PRIVATE KEY-----|Proc-Type: 4,ENCRYPTED/.test(pem);
 }
 
-/** The same key, protected by a passphrase; null leaves it as it is. */
+/** Returns the key unchanged if `passphrase` is null. */
 export function encryptKey(pem: string, passphrase: string | null): string {
   if (passphrase === null) return pem;
   const key = createPrivateKey(pem);
@@ -18,7 +17,7 @@ export function encryptKey(pem: string, passphrase: string | null): string {
 }
 
 /**
- * Reads a key. `where` names it in errors, which never hold anything of its text.
+ * `where` names the key in errors, which never contain key material.
  * @throws CertificateError badPassphrase, badKey
  */
 export function openPrivateKey(pem: string, passphrase: string | null, where: string): KeyObject {

@@ -1,4 +1,4 @@
-/** Revokes, and signs the list that says so. */
+/** Revokes certificates and signs the resulting revocation list. */
 import { DAY_MS } from "./authority.ts";
 import { CERTIFICATE_MODE, readPemIfThere, replaceFile } from "./certificate-files.ts";
 import {
@@ -20,7 +20,7 @@ import {
   type RevocationList,
 } from "./revocation-list.ts";
 
-/** An expired certificate is refused without a list; this long after for the sake of clocks that are behind. */
+/** An expired certificate needs no entry in the list, but keeps it this long for machines whose clocks are behind. */
 const KEPT_AFTER_EXPIRY_MS = DAY_MS;
 
 export interface PublishedList {
@@ -28,13 +28,13 @@ export interface PublishedList {
   readonly number: bigint;
   readonly revoked: number;
   readonly nextUpdate: Date;
-  /** Those that are new in the list. */
+  /** The revocations that are new in this list. */
   readonly added: readonly IndexEntry[];
 }
 
 /**
- * Signs the next list. `choose` picks what is to be revoked from what was issued, while nobody else changes it.
- * The index is written before the list: after a crash in between, the next list has the revocation.
+ * Signs the next list. `choose` selects the certificates to revoke while the index is locked. The index is written
+ * before the list, so after a crash in between, the next list has the revocation.
  * @throws CertificateError busy, badIndex, badCertificate, fileSystem
  */
 export async function publishRevocations(
@@ -79,7 +79,7 @@ async function readPublished({ layout, signer }: OpenedAuthority): Promise<Revoc
   );
 }
 
-/** What a list once said stays said, also when the index was lost. */
+/** Adds the revocations of the published list, so that they survive the loss of the index. */
 function withPublished(
   index: CertificateIndex,
   published: RevocationList | null,
@@ -98,7 +98,7 @@ function withPublished(
   return { ...index, entries: merged(index.entries, missing) };
 }
 
-/** A revocation joins what is known of the same certificate, or stands alone. */
+/** Applies each revocation to the entry with the same serial number, or adds a new entry. */
 function merged(entries: readonly IndexEntry[], added: readonly IndexEntry[]): IndexEntry[] {
   const bySerial = new Map(entries.map((entry) => [entry.serial, entry]));
   for (const entry of added) {
@@ -120,7 +120,10 @@ function nextNumber(last: number, published: RevocationList | null): bigint {
   return before + 1n;
 }
 
-/** Other programs begin with numbers that JSON does not hold exactly. The list itself has them then. */
+/**
+ * Other tools start with CRL numbers that JSON cannot hold exactly. The index then saturates, and the list has the
+ * exact number.
+ */
 function indexed(number: bigint): number {
   return Number(number > Number.MAX_SAFE_INTEGER ? Number.MAX_SAFE_INTEGER : number);
 }

@@ -1,7 +1,7 @@
 /**
- * The three functions of the metadata proposal that the dependency-injection library under `@peculiar/x509` calls when it
- * is loaded. Twenty lines here are easier to vouch for than one more package in the supply chain; a full polyfill that is
- * already present is left alone. Only x509.ts imports this.
+ * The three functions of the metadata proposal that the dependency injection library of `@peculiar/x509` calls while it
+ * loads. They are easier to audit than another dependency. An existing polyfill is left alone. Only x509.ts imports
+ * this file.
  */
 type MetadataKey = string | symbol;
 
@@ -42,7 +42,7 @@ if (reflection.getMetadata === undefined) {
   Object.assign(reflection, { getOwnMetadata, getMetadata, defineMetadata });
 }
 
-/** Takes away what this file has put there, and nothing of others. */
+/** Removes the functions if this file installed them. */
 export function removeMetadataFunctions(): void {
   if (reflection.getMetadata !== getMetadata) return;
   delete reflection.getOwnMetadata;

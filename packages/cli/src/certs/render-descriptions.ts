@@ -1,4 +1,4 @@
-/** Certificates, keys and revocation lists as lines for people. Nothing in them may drive the terminal. */
+/** Formats descriptions of certificates, keys and revocation lists, without terminal control characters from the files. */
 import type { Style } from "../world.ts";
 import { printable } from "../terminal/table.ts";
 import type {
@@ -8,9 +8,9 @@ import type {
   ListDescription,
 } from "./describe-files.ts";
 
-/** From then on the end of a certificate is shown as something to see to. */
+/** An expiry within this many days is highlighted. */
 export const SOON_DAYS = 30;
-/** Of a long list the newest are shown; `-o json` has all. */
+/** Only the newest revocations are shown; `-o json` has all. */
 export const REVOKED_SHOWN_MAX = 20;
 
 type Row = readonly [string, string];
@@ -86,9 +86,9 @@ function listRows(list: ListDescription, style: Style): Row[] {
   ];
 }
 
-/** "12 days", painted when somebody has to act. */
+/** The remaining validity, such as "12 days", highlighted if it needs attention. */
 export function leftText(daysLeft: number, style: Style): string {
-  // Days are rounded down: minus one is the day that has just ended.
+  // Days are rounded down, so -1 means that it expired within the last day.
   if (daysLeft === -1) return style.bad("expired less than a day ago");
   if (daysLeft < 0) return style.bad(`expired ${daysText(-daysLeft - 1)} ago`);
   const text = daysLeft === 0 ? "less than a day" : daysText(daysLeft);

@@ -1,4 +1,4 @@
-/** `ferrite certs renew`: a new certificate in the place of an old one. */
+/** `ferrite certs renew`: replaces a certificate with a new one. */
 import { resolve } from "node:path";
 import type * as x509 from "./x509.ts";
 import { webcrypto } from "node:crypto";
@@ -96,7 +96,7 @@ async function renew(world: World, target: string, flags: Flags): Promise<void> 
   world.print(`Old:     ${files.map((file) => shown(world, oldFile(file))).join(", ")}`);
 }
 
-/** A key that was encrypted is not followed by one that everybody can read because an option was forgotten. */
+/** Prevents a forgotten option from replacing an encrypted key with an unencrypted one. */
 async function checkEncryption(world: World, keyFile: string | null, flags: Flags): Promise<void> {
   if (keyFile === null) {
     const unused = flags.algorithm ?? flags.keyPassphraseFile;

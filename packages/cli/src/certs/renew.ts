@@ -1,4 +1,4 @@
-/** A new certificate in the place of an old one: the same subject, names and uses, new dates and serial number. */
+/** Reissues a certificate with the same subject, names and usages, and with new dates and a new serial number. */
 import * as x509 from "./x509.ts";
 import { X509Certificate as NodeCertificate, type KeyObject } from "node:crypto";
 import { DAY_MS, pemOf, pemOfKey, type SigningAuthority } from "./authority.ts";
@@ -7,24 +7,24 @@ import { signCertificate } from "./issue.ts";
 import { algorithmOfKey, generateKeys, type KeyAlgorithm } from "./key-algorithm.ts";
 
 export interface RenewOptions {
-  /** Default as long as the old one was valid as a whole. */
+  /** Null keeps the length of the old validity period. */
   readonly days: number | null;
-  /** The new key is of this kind; default as the old one. */
+  /** The algorithm of the new key. Null keeps the old algorithm. */
   readonly algorithm: KeyAlgorithm | null;
-  /** The certificate is made for the key that is there. */
+  /** Issue the certificate for the existing key. */
   readonly keepKey: boolean;
   readonly nowMs: number;
 }
 
 export interface RenewedCertificate {
   readonly certificatePem: string;
-  /** Null: the key stays. PKCS 8 without a passphrase. */
+  /** Unencrypted PKCS 8, or null if the key is kept. */
   readonly privateKeyPem: string | null;
 }
 
 /**
- * @throws CertificateError badCertificate for an authority or one without a known use, badArgument and badAuthority as
- * when one is issued
+ * @throws CertificateError badCertificate for a CA or a certificate without extended key usage, and the errors of
+ * `signCertificate`
  */
 export async function renewCertificate(
   signer: SigningAuthority,
@@ -77,12 +77,11 @@ function likeKeyOf(old: x509.X509Certificate): KeyAlgorithm {
   );
 }
 
-/** The public key of a certificate as Node knows it. */
 export function publicKeyOf(certificate: x509.X509Certificate): KeyObject {
   return new NodeCertificate(Buffer.from(certificate.rawData)).publicKey;
 }
 
-/** Dates are backdated by minutes, so it is rounded to what was asked for. */
+/** Rounding removes the minutes by which certificates are backdated. */
 function daysOf(old: x509.X509Certificate): number {
   return Math.max(1, Math.round((old.notAfter.getTime() - old.notBefore.getTime()) / DAY_MS));
 }

@@ -1,7 +1,7 @@
 /**
- * The entries of a revocation list. The certificate library takes a tenth of a second for each thousand of those that are
- * there already, and reads no more than 2,500: an authority would come to the point where it can not revoke any more.
- * It makes and reads the frame, and the entries are put in and taken out here.
+ * Encodes and decodes the entries of a revocation list. The certificate library takes 0.1 s per thousand entries and
+ * reads at most 2,500, so a CA would eventually be unable to revoke. The library therefore handles only the frame,
+ * which is the list without its entries.
  *
  *   CertificateList { tbsCertList { version?, algorithm, issuer, thisUpdate, nextUpdate?,
  *                                   { entry, ... }?, [0] extensions? },
@@ -14,7 +14,7 @@ import * as x509 from "./x509.ts";
 const EXTENSIONS = 0xa0;
 /** 2.5.29.21 */
 const REASON_CODE = Buffer.from([0x55, 0x1d, 0x15]);
-/** From this year on times have four digits for it (RFC 5280, 5.1.2.4). */
+/** From this year on, times use a four-digit year (RFC 5280, 5.1.2.4). */
 const LONG_YEARS_FROM = 2050;
 const TIME = /^(\d{2}|\d{4})(\d{2})(\d{2})(\d{2})(\d{2})(\d{2})Z$/;
 
@@ -27,18 +27,18 @@ export interface Revocation {
 }
 
 export interface ListParts {
-  /** The list without its entries; the signature is that of the whole. */
+  /** The list without its entries, but with the signature of the complete list. */
   readonly frame: Buffer;
   readonly revocations: readonly Revocation[];
-  /** What was signed. */
+  /** The complete tbsCertList, which the signature covers. */
   readonly signed: Buffer;
 }
 
-/** @throws DerError when it is no list */
+/** @throws DerError if the bytes are not a revocation list */
 export function splitList(der: Buffer): ListParts {
   const [signed, ...signature] = childrenOf(der);
   const fields = childrenOf(signed);
-  // The third sequence, behind algorithm and issuer.
+  // The entries are the third sequence, after the algorithm and the issuer.
   const entries = fields.filter((each) => each[0] === TAG.sequence)[2];
   const others = fields.filter((each) => each !== entries);
   return {
@@ -48,7 +48,7 @@ export function splitList(der: Buffer): ListParts {
   };
 }
 
-/** What is to be signed, of a list that has no entries yet. */
+/** Returns the tbsCertList of an empty list with the entries inserted, ready for signing. */
 export function withEntries(frame: Buffer, revocations: readonly Revocation[]): Buffer {
   const fields = childrenOf(childrenOf(frame)[0]);
   if (revocations.length === 0) return element(TAG.sequence, ...fields);
@@ -65,7 +65,7 @@ export function joinList(frame: Buffer, signed: Buffer, signature: Uint8Array): 
   return element(TAG.sequence, signed, algorithm, bits);
 }
 
-/** The reason is always there, also "unspecified", as it was in every list that was made here. */
+/** Always includes the reason, even "unspecified", like all lists that Ferrite has written. */
 function encodeEntry({ serial, revokedAtMs, reason }: Revocation): Buffer {
   const digits = serial.length % 2 === 0 ? serial : `0${serial}`;
   const number = Buffer.from(/^[89a-f]/i.test(digits) ? `00${digits}` : digits, "hex");

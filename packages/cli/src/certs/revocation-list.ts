@@ -1,7 +1,4 @@
-/**
- * Revocation lists (RFC 5280, section 5): which certificates of an authority are no longer good. Signed by the authority,
- * numbered, with the time by which the next one is due.
- */
+/** Signs and parses certificate revocation lists (RFC 5280, section 5). */
 import { webcrypto } from "node:crypto";
 import * as x509 from "./x509.ts";
 import { DAY_MS, type SigningAuthority } from "./authority.ts";
@@ -15,7 +12,7 @@ const CRL_NUMBER = "2.5.29.20";
 export const CRL_DAYS_DEFAULT = 30;
 export const CRL_DAYS_MAX = 3650;
 
-/** Why a certificate is revoked. Those of RFC 5280 that a list of ours can have: nothing is only held back here. */
+/** The reasons of RFC 5280 that Ferrite uses. `certificateHold` is missing, because revocations are permanent. */
 export const REVOCATION_REASONS = [
   "unspecified",
   "keyCompromise",
@@ -27,10 +24,9 @@ export const REVOCATION_REASONS = [
 
 export type RevocationReason = (typeof REVOCATION_REASONS)[number];
 
-/** A list that was read. */
 export interface RevocationList {
   readonly issuer: string;
-  /** Null when it has none. */
+  /** Null if the list has no CRL number. */
   readonly number: bigint | null;
   readonly thisUpdateMs: number;
   readonly nextUpdateMs: number | null;
@@ -65,13 +61,13 @@ export async function signRevocationList(
   const frame = Buffer.from(empty.rawData);
   const signed = withEntries(frame, list.revocations);
   const signature = await webcrypto.subtle.sign(signingAlgorithm, signingKey, signed);
-  // ECDSA's is a pair of numbers in a certificate, and plain bytes here.
+  // WebCrypto returns an ECDSA signature as raw bytes, but X.509 needs a DER pair of integers.
   const encoded = new x509.AsnEcSignatureFormatter().toAsnSignature(
     signingKey.algorithm,
     signature,
   );
   const der = joinList(frame, signed, new Uint8Array(encoded ?? signature));
-  // The library's own label is not the one that other programs look for.
+  // The library's default PEM label is not the one that other programs expect.
   return `${x509.PemConverter.encode(new Uint8Array(der), PEM_LABEL).trimEnd()}\n`;
 }
 
@@ -84,7 +80,7 @@ export function readRevocationList(pem: string, where: string): RevocationList {
   }
 }
 
-/** Whether this authority has signed the list. @throws CertificateError badCertificate */
+/** Whether this CA signed the list. @throws CertificateError badCertificate */
 export async function isSignedBy(
   pem: string,
   authority: x509.X509Certificate,
@@ -97,7 +93,7 @@ export async function isSignedBy(
   }
 }
 
-/** The library's list without its entries, which it could not read; its signature is looked at as that of the whole. */
+/** Gives the library the list without its entries, but makes it verify the signature over the complete list. */
 class ListFrame extends x509.X509Crl {
   readonly revocations: readonly Revocation[];
 
@@ -110,7 +106,7 @@ class ListFrame extends x509.X509Crl {
 }
 
 function parse(pem: string): ListFrame {
-  // The library's own reader is one for short texts.
+  // The library's PEM parser is suitable only for short texts.
   const [, body] = pem.split(`-----BEGIN ${PEM_LABEL}-----`);
   const [base64] = body?.split(`-----END ${PEM_LABEL}-----`) ?? [];
   if (base64 === undefined) throw new Error(`there is no block "${PEM_LABEL}"`);

@@ -1,4 +1,4 @@
-/** `ferrite certs revoke`: takes a certificate back before it expires. */
+/** `ferrite certs revoke`: revokes certificates and signs a new revocation list. */
 import { resolve } from "node:path";
 import { Command, Option } from "commander";
 import type { World } from "../world.ts";
@@ -29,7 +29,7 @@ Examples:
   $ ferrite certs revoke certs/node-1.crt.old --reason superseded
   $ ferrite certs revoke 5f3a0c6b2d9e47f1a8b3c2d1e0f4a596`;
 
-/** Shorter numbers are taken for names. */
+/** Shorter hex strings are treated as names. */
 const SERIAL = /^(0x)?[0-9a-f:]{16,64}$/i;
 
 export function revokeCommand(world: World): Command {
@@ -77,7 +77,7 @@ async function revoke(world: World, targets: readonly string[], flags: Flags): P
   printList(world, published);
 }
 
-/** What of the index is meant; asked while the index is locked, so that nothing is issued in between. */
+/** Selects entries of the index. It runs under the index lock, so that no certificate is issued in between. */
 type Chooser = (index: CertificateIndex, nowMs: number) => readonly IndexEntry[];
 
 async function chooser(world: World, target: string, authority: OpenedAuthority): Promise<Chooser> {
@@ -115,7 +115,7 @@ async function fileChooser(
   return (index) => [bySerial(index, serial, { subject, notAfter: notAfter.toISOString() })];
 }
 
-/** @throws CertificateError badArgument when it is revoked already */
+/** @throws CertificateError badArgument if the certificate is already revoked */
 function bySerial(
   index: CertificateIndex,
   serial: string,

@@ -1,4 +1,4 @@
-/** `ferrite certs show`: what is in files of certificates. */
+/** `ferrite certs show`: prints the contents of certificate files. */
 import { readdir, stat } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import { Command, Option } from "commander";
@@ -22,7 +22,7 @@ Examples:
   $ ferrite certs show certs -o json | jq '.[] | select(.daysLeft < 30) | .file'`;
 
 const ENDINGS = /\.(crt|cer|pem|key|crl)$/;
-/** How many files of a directory are looked at. */
+/** The limit on files per directory. */
 const FILES_MAX = 1000;
 
 export function showCommand(world: World, finish: (code: number) => void): Command {
@@ -63,7 +63,7 @@ function print(world: World, found: readonly FileDescription[], flags: Flags): v
   }
 }
 
-/** A file is itself; a directory is what in it and right below it has the name of such a file. */
+/** Expands a directory to the files with a known extension in it and in its direct subdirectories. */
 async function expand(path: string): Promise<readonly string[]> {
   const info = await stat(path).catch((error: unknown) => {
     if ((error as NodeJS.ErrnoException).code === "ENOENT") return null;

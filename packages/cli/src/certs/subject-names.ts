@@ -1,4 +1,4 @@
-/** Which names may stand in a certificate, and how they are told apart from addresses. */
+/** Validates the names in certificates, and distinguishes host names from IP addresses. */
 import { isIP } from "node:net";
 import { CertificateError } from "./errors.ts";
 
@@ -9,9 +9,9 @@ export const HOST_NAME_LENGTH_MAX = 253;
 
 const DNS_NAME = /^(?!-)[A-Za-z0-9-]{1,63}(?<!-)(\.(?!-)[A-Za-z0-9-]{1,63}(?<!-))*$/;
 
-/** A client's name: what a user may be called, less what would be odd in the name of a file. */
+/** The characters of a user name that are also safe in a file name. */
 const CLIENT_NAME = /^[A-Za-z0-9][A-Za-z0-9._@+-]*$/;
-/** RFC 3986: a scheme, and of the characters that may follow only those that need no second look. */
+/** A scheme followed by a conservative subset of the characters of RFC 3986. */
 const URI = /^[a-z][a-z0-9+.-]*:\/\/[A-Za-z0-9._~:/?#@!$&'()*+;=%-]+$/;
 const EMAIL = /^[A-Za-z0-9.!#$%&'*+/=?^_`{|}~-]{1,64}@[^@]+$/;
 /** The SPIFFE standard's limit for an id. */
@@ -70,12 +70,12 @@ export function checkClientName(name: string): void {
   }
 }
 
-/** Whether this can stand in a certificate as a DNS name. */
+/** Whether the name is valid as a DNS entry of a certificate. */
 export function isHostName(name: string): boolean {
   return name.length <= HOST_NAME_LENGTH_MAX && DNS_NAME.test(name) && isIP(name) === 0;
 }
 
-/** @throws CertificateError badArgument for what is not a URI with a scheme and "//" */
+/** @throws CertificateError badArgument unless it is a URI with a scheme and "//" */
 export function uriNameOf(uri: string): AlternativeName {
   if (uri.length > URI_LENGTH_MAX || !URI.test(uri) || !URL.canParse(uri)) {
     throw new CertificateError(
@@ -86,7 +86,7 @@ export function uriNameOf(uri: string): AlternativeName {
   return { type: "url", value: uri };
 }
 
-/** @throws CertificateError badArgument for what is not an e-mail address in ASCII */
+/** @throws CertificateError badArgument unless it is an ASCII e-mail address */
 export function emailNameOf(email: string): AlternativeName {
   if (!EMAIL.test(email) || !isHostName(email.slice(email.indexOf("@") + 1))) {
     throw new CertificateError("badArgument", `"${email}" is not an e-mail address.`);
@@ -95,8 +95,8 @@ export function emailNameOf(email: string): AlternativeName {
 }
 
 /**
- * Turns a host given by the user into an entry of the certificate.
- * @throws CertificateError badArgument for what is neither a DNS name nor an IP address.
+ * Converts a host to a subject alternative name.
+ * @throws CertificateError badArgument unless it is a DNS name or an IP address
  */
 export function alternativeNameOf(host: string): AlternativeName {
   const bare = host.startsWith("[") && host.endsWith("]") ? host.slice(1, -1) : host;

@@ -1,7 +1,7 @@
 /**
- * `@peculiar/x509`, loaded without a trace. The dependency-injection library under it refuses to load unless `Reflect` has
- * the functions of the metadata proposal, and needs them for nothing afterwards. They are taken away again: a program that
- * embeds Ferrite may load the real ones later, which keep what they find.
+ * Loads `@peculiar/x509` without leaving global state. Its dependency injection library needs the metadata functions on
+ * `Reflect` only while it loads. They are removed afterwards, because a program that embeds Ferrite may later load the
+ * real polyfill, which keeps existing functions.
  */
 import { removeMetadataFunctions } from "./reflect-metadata.ts";
 

@@ -1,4 +1,4 @@
-/** The tree of commands as a completion for bash, from 4.4 on. */
+/** Generates the completion script for bash 4.4 or later. */
 import { allCommands, type CommandFacts, type Completed } from "./command-tree.ts";
 
 export function bashScript(root: CommandFacts): string {
@@ -36,7 +36,7 @@ _${name}_paths() {
 }
 complete -F _${name} ${name}`;
 
-  /** What follows an option is no command, also when it is called like one. */
+  /** Skips the value of an option, which could be mistaken for a subcommand. */
   function skippedValues({ path, options }: CommandFacts): string[] {
     const taking = options.filter(
       ({ value, isValueOptional }) => value !== null && !isValueOptional,
@@ -48,7 +48,7 @@ complete -F _${name} ${name}`;
     );
   }
 
-  /** From a command to the one below it that a word names. */
+  /** The cases that descend from a command to a subcommand. */
   function steps({ path, commands: children }: CommandFacts): string[] {
     return children.flatMap((child) =>
       cases(path, [child.name, ...child.aliases], `path='${child.path}'`),
@@ -69,7 +69,7 @@ complete -F _${name} ${name}`;
     return `'${path}') if [[ $word == -* ]]; then _${name}_words '${flags}'; else ${others || ":; "}fi ;;`;
   }
 
-  /** As a command of the shell with its end, or nothing. */
+  /** A shell command with its terminating semicolon, or an empty string. */
   function completion(value: Completed): string {
     if (value.kind === "words") return `_${name}_words '${value.words.join(" ")}'; `;
     return { nothing: "", files: `_${name}_paths -f; `, directories: `_${name}_paths -d; ` }[

@@ -1,7 +1,7 @@
-/** What can be typed, taken from the program itself: exactly what the help of each command shows. */
+/** Extracts the commands and options for shell completion from the program, exactly as its help shows them. */
 import type { Argument, Command, Option } from "commander";
 
-/** What a value can be completed to. */
+/** The candidates for completing a value. */
 export type Completed =
   | { readonly kind: "nothing" }
   | { readonly kind: "files" }
@@ -12,9 +12,8 @@ export interface OptionFacts {
   /** `-w`, `--watch`. */
   readonly flags: readonly string[];
   readonly about: string;
-  /** Null when no value follows. */
+  /** Null if the option takes no value. */
   readonly value: Completed | null;
-  /** The value may be left out. */
   readonly isValueOptional: boolean;
 }
 
@@ -26,7 +25,7 @@ export interface CommandFacts {
   readonly about: string;
   readonly options: readonly OptionFacts[];
   readonly commands: readonly CommandFacts[];
-  /** Of words that are no options. */
+  /** The completion of positional arguments. */
   readonly operands: Completed;
 }
 
@@ -48,7 +47,7 @@ export function commandTree(command: Command, parents = ""): CommandFacts {
   };
 }
 
-/** The command and all below it. */
+/** The command and all its descendants. */
 export function allCommands(command: CommandFacts): readonly CommandFacts[] {
   return [command, ...command.commands.flatMap(allCommands)];
 }
@@ -68,7 +67,7 @@ function operandOf(argument: Argument): Completed {
   return completed(argument.name(), argument.argChoices);
 }
 
-/** By what the help calls it: `<file>`, `<directory>`, or `--data-dir <path>`. */
+/** Infers the kind of a value from its name in the help: `<file>`, `<directory>`, or `--data-dir <path>`. */
 function completed(
   placeholder: string,
   choices: readonly string[] | undefined,

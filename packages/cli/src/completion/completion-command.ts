@@ -1,4 +1,4 @@
-/** `ferrite completion`: what a shell has to know so that TAB completes command lines. */
+/** `ferrite completion`: prints a shell completion script. */
 import { Argument, Command } from "commander";
 import type { World } from "../world.ts";
 import { bashScript } from "./bash-script.ts";
@@ -17,7 +17,7 @@ To enable completion in new shells:
 
 The script lists the commands of this version. If you save it to a file, regenerate it after an upgrade.`;
 
-/** `program` is the whole that is completed. */
+/** `program` is the root command. */
 export function completionCommand(world: World, program: Command): Command {
   const shells = Object.keys(SCRIPTS);
   return new Command("completion")

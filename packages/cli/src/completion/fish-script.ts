@@ -1,4 +1,4 @@
-/** The tree of commands as a completion for fish, with what each thing is for. */
+/** Generates the completion script for fish, with descriptions. */
 import {
   allCommands,
   type CommandFacts,
@@ -45,7 +45,7 @@ function optionWords({ flags, about, value, isValueOptional }: OptionFacts): str
   const names = flags.map((flag) =>
     flag.startsWith("--") ? ` -l ${flag.slice(2)}` : ` -s ${flag.slice(1)}`,
   );
-  // -r: a value has to follow; without -F files would be offered for it unless -f forbids them.
+  // `-r` requires a value. fish offers files for it unless `-f` is given.
   const isRequired = value !== null && !isValueOptional;
   const follows = isRequired ? ` -r${value.kind === "files" ? "" : " -f"}` : "";
   const what = value === null ? "" : completion(value);

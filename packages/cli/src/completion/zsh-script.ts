@@ -1,4 +1,4 @@
-/** The tree of commands as a completion for zsh: a function for each command, in the words of its `_arguments`. */
+/** Generates the completion script for zsh: one function per command, based on `_arguments`. */
 import {
   allCommands,
   type CommandFacts,
@@ -61,7 +61,7 @@ function functionName(path: string): string {
   return `_${path.replaceAll(/[ -]/g, "_")}`;
 }
 
-/** Signs that `_arguments` and `_describe` read for themselves. */
+/** Escapes the characters that are special to `_arguments` and `_describe`. */
 function escaped(text: string): string {
   return text.replaceAll(/[\\:[\]]/g, "\\$&");
 }

@@ -1,26 +1,26 @@
-/** Which node a command talks to, and as whom. The options are those of `redis-cli` where it has them. */
+/** The options that select a node and a login. They have the names of `redis-cli` where it has an equivalent. */
 import { InvalidArgumentError, type Command } from "commander";
 import { CliError } from "../errors.ts";
 import { parseLocation } from "./node-location.ts";
 import { wantsTls, withTls, type TlsFlags } from "./tls-options.ts";
 
 export interface ConnectionFlags extends TlsFlags {
-  /** A host, or a URL that says more than that. */
+  /** A host or a URL. */
   readonly host: string;
   readonly port?: number;
   readonly unixsocket?: string;
   readonly user?: string;
   readonly loginPasswordFile?: string;
-  /** Of a member that was found by asking another node. */
+  /** The name of a member that was discovered through another node. */
   readonly memberName?: string;
-  /** Ms. */
+  /** In milliseconds. */
   readonly timeout: number;
   readonly json: boolean;
 }
 
 export const PORT_DEFAULT = 6379;
 export const TLS_PORT_DEFAULT = 6380;
-/** A change is answered when all nodes have it, which may take a leader's election. */
+/** A change is acknowledged only when all nodes have it, which may include a leader election. */
 export const TIMEOUT_MS_DEFAULT = 15_000;
 const TIMEOUT_MS_MAX = 600_000;
 
@@ -33,7 +33,7 @@ const WHICH_NODE =
   "Without --host and --port, the command connects to the `ferrite dev` cluster of the current " +
   "directory, if one is running.";
 
-/** Adds the options that all commands about users share. */
+/** Adds the connection options that most commands share. */
 export function withConnection(command: Command): Command {
   return withTls(
     withTimeout(
@@ -68,13 +68,13 @@ export function withTimeout(command: Command, timeoutMs: number = TIMEOUT_MS_DEF
   );
 }
 
-/** Where flags lead to, when what a URL says is put in its place. */
+/** Flags in which a URL has been expanded to host, port, user and TLS. */
 export type ResolvedFlags<Flags extends ConnectionFlags = ConnectionFlags> = Flags & {
   readonly port: number;
   readonly tls: boolean;
 };
 
-/** The same flags with host and port alone, and TLS said. @throws CliError badArgument for what contradicts itself */
+/** Expands a URL and fills in the default port. @throws CliError badArgument for contradictory options */
 export function resolveFlags<Flags extends ConnectionFlags>(flags: Flags): ResolvedFlags<Flags> {
   const location = parseLocation(flags.host);
   const tls = location.tls || wantsTls(flags);
@@ -95,7 +95,7 @@ function host(text: string): string {
   return text;
 }
 
-/** Reads an option that is a whole number. @throws InvalidArgumentError outside of the range */
+/** Returns a parser for an integer option. It throws InvalidArgumentError outside the range. */
 export function wholeNumber(max: number, min = 1): (text: string) => number {
   return (text) => {
     const value = Number(text);

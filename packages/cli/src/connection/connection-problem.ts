@@ -1,8 +1,8 @@
-/** Why a connection to a node did not bring an answer, in words that say what to do. */
+/** Turns connection and TLS errors into messages that say what to do. */
 
 const UNTRUSTED = "its certificate is not signed by --cacert";
 
-/** What Node and OpenSSL call the ways in which a handshake fails. */
+/** Messages for the handshake error codes of Node.js and OpenSSL. */
 const TLS_PROBLEMS: Readonly<Record<string, string>> = {
   DEPTH_ZERO_SELF_SIGNED_CERT: "its certificate is self-signed; pass it with --cacert",
   SELF_SIGNED_CERT_IN_CHAIN: UNTRUSTED,
@@ -34,7 +34,7 @@ const TLS_PROBLEMS: Readonly<Record<string, string>> = {
   ERR_OSSL_BAD_DECRYPT: "the passphrase of --key is wrong",
 };
 
-/** `isTls`: the connection was to be one over TLS. `hasAuthority`: --cacert was given. */
+/** `isTls` means that the connection used TLS, and `hasAuthority` that `--cacert` was given. */
 export function connectionProblem(error: unknown, isTls = false, hasAuthority = true): string {
   const { code = "", message } = error as NodeJS.ErrnoException;
   const tls = TLS_PROBLEMS[code];

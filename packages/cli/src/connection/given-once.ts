@@ -1,6 +1,6 @@
 /**
- * What a person gives once for all connections of a run: by typing, on standard input, or through a pipe, as `<(command)` of a shell makes
- * one. A file is read anew for each, as an agent may renew it.
+ * Caches, for all connections of a run, secrets that can be read only once: from a prompt, standard input or a pipe
+ * such as `<(command)`. A regular file is read again for each connection, because an agent may rotate it.
  */
 import { stat } from "node:fs/promises";
 import type { World } from "../world.ts";
@@ -8,7 +8,7 @@ import { STANDARD_INPUT } from "./password-file.ts";
 
 const byRun = new WeakMap<World["process"], Map<string, Promise<unknown>>>();
 
-/** `what` tells it from all else that is given: a passphrase must not be sent for a password. */
+/** `what` is the cache key. It must be distinct, so that a passphrase is never sent as a password. */
 export function givenOnce<T>(world: World, what: string, get: () => Promise<T>): Promise<T> {
   const given = byRun.get(world.process) ?? new Map<string, Promise<unknown>>();
   byRun.set(world.process, given);
@@ -16,18 +16,18 @@ export function givenOnce<T>(world: World, what: string, get: () => Promise<T>):
   return given.get(what) as Promise<T>;
 }
 
-/** It was wrong. */
+/** Forgets a secret that turned out to be wrong. */
 export function forgetGiven(world: World, what: string): void {
   byRun.get(world.process)?.delete(what);
 }
 
-/** What `read` makes of the path that an option names. */
+/** Calls `read`, and caches its result if the path can be read only once. */
 export async function readOrRemember<T>(
   world: World,
   { setting, path }: { readonly setting: string; readonly path: string },
   read: () => Promise<T>,
 ): Promise<T> {
-  // What is wrong with a path is told by `read`.
+  // `read` reports any problem with the path.
   const facts = path === STANDARD_INPUT ? null : await stat(path).catch(() => null);
   const isOnce = path === STANDARD_INPUT || facts?.isFile() === false;
   return await (isOnce ? givenOnce(world, `${setting} ${path}`, read) : read());

@@ -1,11 +1,11 @@
-/** Where other members are reached, found out by asking one node. */
+/** Derives the addresses of other members from the reply of one node. */
 import { parseHostPort, type HostPort } from "@ferrite/node/config";
 import type { ConnectionFlags, ResolvedFlags } from "./connection-options.ts";
 
 /**
- * A member's address for the connection that was used for the first node. What members announce is one address, of the
- * plain port unless client-announce says otherwise; over TLS it is assumed that its tls-port is as far from the announced
- * one as it is on the node that was asked first. Null when what is announced is no address.
+ * Each member announces one address, which is its plaintext port unless `client-announce` says otherwise. With TLS,
+ * this assumes that every member's TLS port has the same offset from the announced port as on the first node. Returns
+ * null if `announced` is not an address.
  */
 export function memberAddress(
   announced: string,
@@ -23,9 +23,9 @@ export function memberFlags(
   member: { readonly name: string; readonly clientAddress: string },
   first: ResolvedFlags & { readonly announced: string },
 ): ConnectionFlags {
-  // The name of --sni is that of the node which was asked first.
+  // `--sni` applies only to the node that was contacted first.
   const { unixsocket: _socket, sni: _sni, announced: _announced, ...rest } = first;
-  // A member without an address is asked at a port where nobody listens, and is reported as silent.
+  // A member without an address gets port 0, so that it is reported as unreachable.
   const { host, port } = memberAddress(member.clientAddress, first) ?? { host: "0.0.0.0", port: 0 };
   return { ...rest, host, port, memberName: member.name };
 }

@@ -1,26 +1,26 @@
-/** Where a node is: a host, or a URL as Redis clients take them. */
+/** Parses a node's location: a host, or a URL as Redis clients accept it. */
 import { InvalidArgumentError } from "commander";
 import { CliError } from "../errors.ts";
 
-/** An IPv6 address has more colons, or brackets around it. */
+/** An IPv6 address needs brackets to be followed by a port. */
 const HOST_PORT = /^([^:]+|\[[^\]]+\]):(\d{1,5})$/;
 
 const PORT_MAX = 65_535;
 
 export interface NodeLocation {
   readonly host: string;
-  /** Null when it was not said. */
+  /** Null if no port was given. */
   readonly port: number | null;
   readonly user: string | null;
   readonly tls: boolean;
 }
 
 /**
- * Reads `host`, `host:port`, `redis://[user@]host[:port]` or `rediss://[user@]host[:port]`, which is with TLS.
- * @throws InvalidArgumentError for another scheme or a path, CliError for a password, which others would see
+ * Parses `host`, `host:port`, `redis://[user@]host[:port]` or, for TLS, `rediss://[user@]host[:port]`.
+ * @throws InvalidArgumentError for another scheme or a path; CliError for a password, which other users could see
  */
 export function parseLocation(text: string): NodeLocation {
-  // Commander would repeat the whole argument in its message.
+  // Not an InvalidArgumentError, because Commander would print the whole argument.
   if (hasPassword(text)) {
     throw new CliError(
       "badArgument",
@@ -61,7 +61,7 @@ export function parseLocation(text: string): NodeLocation {
   };
 }
 
-/** Also one with `/`, `#` or `?` in it, which makes the rest no URL. */
+/** Also detects a password with `/`, `#` or `?`, which would defeat URL parsing. */
 export function hasPassword(text: string): boolean {
   const rest = text.replace(/^\w+:\/\//, "");
   const colon = rest.indexOf(":");

@@ -1,4 +1,4 @@
-/** One connection to a node: requests in order, each with its reply. RESP2 over TCP, TLS or a Unix socket. */
+/** One RESP2 connection to a node, over TCP, TLS or a Unix socket. Replies are matched to requests by their order. */
 import type { Socket } from "node:net";
 import { formatHostPort } from "@ferrite/node/config";
 import type { ReplyReader } from "@ferrite/node/reply-reader";
@@ -15,15 +15,15 @@ import {
 } from "./resp-value.ts";
 import type { TlsSettings } from "./tls-options.ts";
 
-/** All users there may be are 8 MiB. */
+/** The largest possible list of users takes 8 MiB. */
 const ANSWER_BYTES_MAX: number = 64 * 1024 * 1024;
 
 export interface SessionOptions {
   readonly tls: TlsSettings | null;
   readonly timeoutMs: number;
-  /** All answers of one `ask` together. Default 64 MiB. */
+  /** The limit for all replies of one `ask` together. Default 64 MiB. */
   readonly answerBytesMax?: number;
-  /** Of the strings in answers. Default utf8. */
+  /** The encoding of strings in replies. Default utf8. */
   readonly encoding?: BulkEncoding;
 }
 
@@ -34,27 +34,27 @@ interface Exchange {
   reject(error: Error): void;
 }
 
-/** The cause of an "unreachable" where the connection was taken, and nothing came. */
+/** The cause of an "unreachable" error if the node accepted the connection but did not reply. */
 export class Silence extends Error {}
 
-/** What can be asked, whatever connection is behind it. */
+/** Sends requests to a node, independently of the underlying connection. */
 export abstract class Requester {
-  /** For people: its address. */
+  /** The node's address, for messages. */
   abstract readonly where: string;
-  /** How often requests were sent once more, some of which may have run before. */
+  /** How often requests were resent. Some of them may have run twice. */
   repeats = 0;
 
-  /** The replies to all requests, errors among them. @throws CliError "unreachable" */
+  /** Returns the replies to all requests, including error replies. @throws CliError "unreachable" */
   abstract ask(requests: readonly (readonly Word[])[]): Promise<readonly RespValue[]>;
 
-  /** One request. @throws CliError "unreachable", or "refused" with the node's words when the reply is an error */
+  /** Sends one request. @throws CliError "unreachable", or "refused" with the text of an error reply */
   async askOne(...request: readonly Word[]): Promise<RespValue> {
     const [reply = null] = await this.ask([request]);
     if (reply instanceof RespError) throw refused(reply);
     return reply;
   }
 
-  /** One request that is answered with text. @throws CliError like `askOne`, and "unreachable" for another kind of answer */
+  /** Sends one request with a string reply. @throws CliError like `askOne`, and "unreachable" for another reply type */
   async askText(...request: readonly Word[]): Promise<string> {
     const reply = await this.askOne(...request);
     if (typeof reply === "string") return reply;
@@ -72,21 +72,21 @@ export class NodeSession extends Requester {
   readonly #reader: ReplyReader;
   readonly #isTls: boolean;
   readonly #hasAuthority: boolean;
-  /** Requests are sent when the other side is known: nobody else shall read them. */
+  /** Requests wait for this, so that they are never sent to an unverified server. */
   readonly #ready: Promise<void>;
-  /** Replies that no request was waiting for. They count as the replies to the next requests; a node sends none. */
+  /** Replies that arrived without a request. They count as the replies to the next requests; a Ferrite node sends none. */
   readonly #unclaimed: RespValue[] = [];
-  /** The bytes received, and how many of them were received before the last piece or belong to claimed replies. */
+  /** Byte counts: all received, received before the latest chunk, and belonging to claimed replies. */
   readonly #bytes = { received: 0, beforePiece: 0, claimed: 0 };
-  /** What is not answered, oldest first. */
+  /** The requests that wait for replies, oldest first. */
   #exchanges: Exchange[] = [];
   #ended: Error | null = null;
-  /** Then its end says nothing about TLS. */
+  /** After a reply, a closed connection no longer suggests a TLS problem. */
   #hasAnswered = false;
 
   /**
-   * Connects; what goes wrong there is thrown by the first `ask`.
-   * @throws CliError badArgument for a certificate or key of ours that can not be used
+   * Starts to connect. The first `ask` throws any connection error.
+   * @throws CliError badArgument for an unusable client certificate or key
    */
   constructor(address: NodeAddress, options: SessionOptions) {
     super();
@@ -118,12 +118,12 @@ export class NodeSession extends Requester {
   }
 
   /**
-   * Sends the requests at once and resolves with their replies, errors among them. Calls may overlap: they are answered in
-   * their order.
-   * @throws CliError "unreachable" with the reason when not all of them come back in time
+   * Pipelines the requests and resolves with their replies, including error replies. Calls may overlap and complete in
+   * order.
+   * @throws CliError "unreachable" if any reply does not arrive in time
    */
   async ask(requests: readonly (readonly Word[])[]): Promise<readonly RespValue[]> {
-    // Nothing is answered to nothing.
+    // No reply would ever arrive.
     if (requests.length === 0) return [];
     const timeoutMs = this.#timeoutMs;
     const timer = setTimeout(() => {
@@ -141,8 +141,8 @@ export class NodeSession extends Requester {
   }
 
   /**
-   * The connection itself, for what is not a request with its reply. Nothing may be unanswered, and nothing be asked from then
-   * on; `close` still ends it.
+   * Releases the raw socket, for traffic other than requests and replies. No request may be pending or follow. `close`
+   * still closes it.
    */
   handOver(): Socket {
     this.#socket.off("data", this.#take);
@@ -199,7 +199,7 @@ export class NodeSession extends Requester {
   }
 }
 
-/** What OpenSSL does not take of our files is told as what it is: nobody was asked yet. */
+/** If OpenSSL rejects the local files, that is a bad argument and not an unreachable node. */
 function open(address: NodeAddress, tls: TlsSettings | null): ReturnType<typeof openSocket> {
   try {
     return openSocket(address, tls);
@@ -208,7 +208,7 @@ function open(address: NodeAddress, tls: TlsSettings | null): ReturnType<typeof 
   }
 }
 
-/** The node's words, without the code that only says that it is an error. */
+/** Converts an error reply, without the generic `ERR` prefix. */
 export function refused(reply: RespError): CliError {
   return new CliError("refused", reply.text.replace(/^ERR /, ""));
 }

@@ -7,18 +7,18 @@ export type NodeAddress =
   | {
       readonly host: string;
       readonly port: number;
-      /** The member's name, which its certificate covers where it does not cover the host. */
+      /** The member's name, which its certificate may cover instead of the host. */
       readonly memberName?: string;
     }
   | { readonly path: string };
 
 export interface OpeningSocket {
   readonly socket: Socket;
-  /** Emitted when data may be sent: with TLS only once the other side is known. */
+  /** The event after which data may be sent. With TLS, it follows the verification of the server. */
   readonly ready: "connect" | "secureConnect";
 }
 
-/** @throws Error at once for a certificate, key or passphrase that OpenSSL does not take */
+/** @throws Error synchronously if OpenSSL rejects the certificate, key or passphrase */
 export function openSocket(address: NodeAddress, tls: TlsSettings | null): OpeningSocket {
   if ("path" in address) return { socket: connect({ path: address.path }), ready: "connect" };
   const { host, port, memberName } = address;
@@ -38,7 +38,7 @@ export function openSocket(address: NodeAddress, tls: TlsSettings | null): Openi
   return { socket, ready: "secureConnect" };
 }
 
-/** The error of the first name when none of them is covered. */
+/** Returns the first name's error if the certificate covers none of the names. */
 function anyNameCovered(names: readonly string[], certificate: PeerCertificate): Error | undefined {
   const errors = names.map((name) => checkServerIdentity(name, certificate));
   return errors.includes(undefined) ? undefined : errors[0];

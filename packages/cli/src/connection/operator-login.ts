@@ -1,4 +1,4 @@
-/** Opens a session as the operator: finds the password without taking it from the command line. */
+/** Opens an authenticated session. The password comes from a file, the environment or a prompt, never from an argument. */
 import type { Secret } from "@ferrite/node/text-files";
 import { CliError } from "../errors.ts";
 import type { World } from "../world.ts";
@@ -9,9 +9,9 @@ import { readPasswordFile, readPasswordText } from "./password-file.ts";
 import { RespError, type RespValue } from "./resp-value.ts";
 import { readTls } from "./tls-options.ts";
 
-/** Where the password comes from when no file is named. */
+/** The sources of a password. */
 export interface Credentials {
-  /** The first that is not empty counts. */
+  /** Environment variables, of which the first non-empty one is used. */
   readonly variables: readonly string[];
   /** The option that names a file. */
   readonly option: string;
@@ -22,7 +22,7 @@ const CREDENTIALS: Credentials = {
   option: "--login-password-file",
 };
 
-/** The cause of an "unreachable" where the node does not know the users: it starts, or is cut off. */
+/** The cause of an "unreachable" error if the node cannot authenticate clients, because it is loading or partitioned. */
 export class NotServing extends Error {}
 
 export function isNotServing(reply: RespValue | undefined): boolean {
@@ -48,7 +48,7 @@ export async function withSession<T>(
   }
 }
 
-/** One that is logged in, and is to be closed. @throws CliError */
+/** Opens an authenticated session, which the caller must close. @throws CliError */
 export async function openSession(
   world: World,
   given: ConnectionFlags,
@@ -73,7 +73,7 @@ export async function openSession(
   }
 }
 
-/** Null when none was given and nobody has asked for one yet. */
+/** Returns the password from the file or the environment, or null. It never prompts. */
 export async function givenPassword(
   world: World,
   flags: Pick<ConnectionFlags, "loginPasswordFile">,
@@ -86,7 +86,7 @@ export async function givenPassword(
     );
   }
   for (const name of variables) {
-    // Compose files write ${PASSWORD:-}: an empty variable is none.
+    // An empty variable counts as unset, because Compose files write ${PASSWORD:-}.
     const text = world.environment[name] ?? "";
     if (text !== "") return readPasswordText(text, name);
   }
@@ -120,7 +120,7 @@ async function logIn(session: NodeSession, world: World, login: Login): Promise<
   const words = login.user === undefined ? [password.text] : [login.user, password.text];
   const [reply] = await session.ask([["AUTH", ...words]]);
   if (!(reply instanceof RespError)) return;
-  // That says nothing of the password: another node may take it, or this one later.
+  // The password may be right: another node may accept it, or this one later.
   if (isNotServing(reply)) {
     throw new CliError("unreachable", `${session.where}: ${reply.text}`, {
       cause: new NotServing(),

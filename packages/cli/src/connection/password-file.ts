@@ -10,27 +10,27 @@ import {
 import { CliError } from "../errors.ts";
 import type { World } from "../world.ts";
 
-/** Longer than any password; a wrong path is noticed before it is sent anywhere. */
+/** Longer than any password, so that a wrong file is rejected before it is sent anywhere. */
 const PASSWORD_BYTES_MAX = 4096;
-/** What stands for standard input in the place of a file. */
+/** The file name that means standard input. */
 export const STANDARD_INPUT = "-";
 
-/** A password or passphrase that exists already: taken as it stands. @throws CliError badArgument */
+/** Reads an existing password or passphrase exactly as it is. @throws CliError badArgument */
 export function readPasswordFile(world: World, file: string): Promise<Secret> {
   return read(world, file, readSecret);
 }
 
-/** One that is set with this: what was most likely not meant is refused. @throws CliError badArgument */
+/** Reads a new password or passphrase, and rejects contents that are probably unintended. @throws CliError badArgument */
 export function readNewPasswordFile(world: World, file: string): Promise<string> {
   return read(world, file, readNewSecret);
 }
 
-/** The new password that standard input holds. @throws CliError badArgument */
+/** Reads a new password from standard input. @throws CliError badArgument */
 export function readNewPasswordInput(world: World): Promise<string> {
   return readNewPasswordFile(world, STANDARD_INPUT);
 }
 
-/** One that a variable holds. @throws CliError badArgument */
+/** Reads a password from the value of an environment variable. @throws CliError badArgument */
 export function readPasswordText(text: string, variable: string): Secret {
   try {
     return secretOf(text, variable);

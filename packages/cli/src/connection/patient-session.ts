@@ -1,12 +1,12 @@
 /**
- * A connection for requests that may run twice. It is opened anew when it breaks, and what the other side can not do at the
- * moment is asked again: a node that restarts, or a cluster without a leader, does not end what takes hours.
+ * A session for idempotent requests. It reconnects and retries after temporary errors, so that a node restart or an
+ * election does not abort a job of several hours.
  */
 import { CliError } from "../errors.ts";
 import { Requester, type NodeSession } from "./node-session.ts";
 import { RespError, type RespValue, type Word } from "./resp-value.ts";
 
-/** A person has to look at what takes longer. */
+/** A longer outage needs an operator. */
 const PATIENCE_MS = 600_000;
 const RETRY_DELAY_MS = 1000;
 const TEMPORARY = /^(?:CLUSTERDOWN|UNKNOWNOUTCOME|LOADING|NOSPACE|TRYAGAIN|MASTERDOWN|BUSY)\b/;
@@ -14,7 +14,7 @@ const TEMPORARY = /^(?:CLUSTERDOWN|UNKNOWNOUTCOME|LOADING|NOSPACE|TRYAGAIN|MASTE
 export interface PatientOptions {
   /** @throws CliError */
   readonly open: () => Promise<NodeSession>;
-  /** Told once for each time of trouble. */
+  /** Called once per outage. */
   readonly onTrouble: (problem: string) => void;
 }
 
@@ -32,12 +32,12 @@ export class PatientSession extends Requester {
     this.#session = Promise.resolve(first);
   }
 
-  /** Who is not there at the beginning is not waited for. @throws CliError */
+  /** The first connection is not retried. @throws CliError */
   static async open(options: PatientOptions): Promise<PatientSession> {
     return new PatientSession(await options.open(), options);
   }
 
-  /** @throws CliError for what does not pass by itself, or takes longer than 10 minutes */
+  /** @throws CliError for a permanent error, or after ten minutes of retries */
   async ask(requests: readonly (readonly Word[])[]): Promise<readonly RespValue[]> {
     const endMs = performance.now() + PATIENCE_MS;
     for (;;) {
@@ -52,7 +52,7 @@ export class PatientSession extends Requester {
       this.#isInTrouble = true;
       this.repeats++;
       await new Promise((resolve) => setTimeout(resolve, RETRY_DELAY_MS));
-      // Others that were under way on the same connection may have opened the next one already.
+      // Another request on the same connection may have reconnected already.
       if (this.#session === session && outcome.code === "unreachable") this.#reopen(session);
     }
   }
@@ -65,11 +65,11 @@ export class PatientSession extends Requester {
   #reopen(broken: Promise<NodeSession>): void {
     endSession(broken);
     this.#session = this.#options.open();
-    // It is told to who asks next.
+    // The next `ask` receives the error.
     this.#session.catch(() => undefined);
   }
 
-  /** What is worth another try, as an error. */
+  /** Returns an error instead of throwing it if a retry may succeed. */
   async #try(
     session: Promise<NodeSession>,
     requests: readonly (readonly Word[])[],
@@ -91,7 +91,7 @@ export class PatientSession extends Requester {
 export function endSession(session: Promise<{ close(): void }>): void {
   void session.then(
     (opened) => opened.close(),
-    // One that was never opened needs no end.
+    // A session that failed to open needs no closing.
     () => undefined,
   );
 }

@@ -1,9 +1,9 @@
-/** Fields of a map that came from another machine and maybe from another version. */
+/** Reads the fields of a map reply defensively, because the node may run another version. */
 import type { RespValue } from "./resp-value.ts";
 
 export type Fields = ReadonlyMap<string, RespValue>;
 
-/** A map arrives in RESP2 as an array of names and values in turn; null for anything else. */
+/** Decodes a RESP2 map, which alternates names and values. Returns null for any other reply. */
 export function readFields(value: RespValue): Fields | null {
   if (!Array.isArray(value) || value.length % 2 !== 0) return null;
   const fields = new Map<string, RespValue>();
@@ -29,11 +29,11 @@ export function number(fields: Fields, name: string): number | null {
 
 export function truth(fields: Fields, name: string): boolean {
   const value = fields.get(name);
-  // RESP2 has no booleans: they come as 1 and 0.
+  // RESP2 encodes booleans as 1 and 0.
   return value === 1;
 }
 
-/** Empty when there is none. */
+/** Returns an empty list if the field is missing. */
 export function texts(fields: Fields, name: string): readonly string[] {
   const value = fields.get(name);
   if (!Array.isArray(value)) return [];

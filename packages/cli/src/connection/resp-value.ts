@@ -1,9 +1,9 @@
-/** Reads one RESP2 reply: what the commands that ask a node need of the protocol and no more. */
+/** The subset of RESP2 that the CLI needs: reading replies and encoding commands. */
 import { ReplyReader, type ReplyValue } from "@ferrite/node/reply-reader";
 
 export type RespValue = string | number | null | RespError | readonly RespValue[];
 
-/** An error reply: an answer like any other, so it is returned and not thrown. */
+/** An error reply. It is returned like any other reply, not thrown. */
 export class RespError {
   readonly text: string;
 
@@ -12,14 +12,14 @@ export class RespError {
   }
 }
 
-/** Deeper nesting, and more elements, than any answer has that is asked for. */
+/** No reply that the CLI requests exceeds these limits. */
 const DEPTH_MAX = 8;
 const ELEMENTS_MAX = 65_536;
 
-/** What bulk strings become: text, or with latin1 a character for each byte, so that nothing is lost. */
+/** How bulk strings are decoded. latin1 keeps every byte as one character. */
 export type BulkEncoding = "utf8" | "latin1";
 
-/** Its `feed` throws on bytes that are not RESP2. `end` is the offset behind the reply in the bytes that are being fed. */
+/** The reader's `feed` throws on bytes that are not RESP2. `end` is the offset after the reply in the chunk being fed. */
 export function respReader(
   encoding: BulkEncoding,
   onReply: (value: RespValue, end: number) => void,
@@ -47,13 +47,13 @@ function valueOf(reply: ReplyValue, encoding: BulkEncoding): RespValue {
   return reply.kind === "error" ? new RespError(text) : text;
 }
 
-/** A part of a request: text, or bytes as they are. */
+/** One argument of a command. */
 export type Word = string | Uint8Array;
 
-/** More than a count and its line end take. */
+/** An upper bound for a length header with its CRLF. */
 const HEAD_BYTES_MAX = 16;
 
-/** Each as an array of bulk strings. */
+/** Encodes each request as an array of bulk strings. */
 export function encodeCommands(requests: readonly (readonly Word[])[]): Buffer {
   let size = 0;
   for (const words of requests) {

@@ -14,16 +14,16 @@ export interface FoundShard {
   readonly id: number;
   /** Null while a shard that owns slots has not joined again after a restore. */
   readonly clusterId: string | null;
-  /** According to the map. The shard itself has the last word: `ShardList.ownedSlots` of one of its nodes. */
+  /** The slots according to the map. `ShardList.ownedSlots` from one of the shard's own nodes is authoritative. */
   readonly slots: SlotRanges;
-  /** How to reach each member. In its own shard, the node that was asked comes first, with the given flags. */
+  /** How to reach each member. In its own shard, the contacted node comes first, with the given flags. */
   readonly nodes: readonly { readonly name: string; readonly flags: ConnectionFlags }[];
 }
 
 export interface FoundShards {
-  /** As the node that was asked has it. */
+  /** The contacted node's copy of the map. */
   readonly list: ShardList;
-  /** In the order of their IDs, without those that are only invited. */
+  /** Ordered by ID, without shards that are only invited. */
   readonly shards: readonly FoundShard[];
 }
 
@@ -44,7 +44,7 @@ export function findShards(world: World, flags: ConnectionFlags): Promise<FoundS
   });
 }
 
-/** HELLO is for users who may not run FERRITE.STATUS. */
+/** The fallback for users who may not run FERRITE.STATUS. */
 async function saysClusterMode(session: NodeSession): Promise<boolean> {
   const [hello] = await session.ask([["HELLO"]]);
   return readFields(hello)?.get("mode") === "cluster";

@@ -35,7 +35,7 @@ export interface ShardList {
   /** The shard of the node that replied, and the slots that its own log gives it. */
   readonly shardId: number;
   readonly ownedSlots: SlotRanges;
-  /** That shard still deletes keys of slots that it does not own. */
+  /** That shard is still deleting keys of slots that it does not own. */
   readonly cleaning: boolean;
   readonly hiddenKeys: number;
   /** The phase of the running move, if that shard is its source and has begun it. */

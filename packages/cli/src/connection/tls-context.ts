@@ -1,4 +1,4 @@
-/** Reads the files that --cacert, --cert and --key name. What is wrong with one is said with its option and its path. */
+/** Reads the files of `--cacert`, `--cert` and `--key`. Errors name the option and the path. */
 import { createPrivateKey, X509Certificate } from "node:crypto";
 import type { SecureContextOptions } from "node:tls";
 import {
@@ -26,7 +26,7 @@ export interface ContextFiles {
   readonly keyPassphraseFile?: string | undefined;
 }
 
-/** `authorities` is what the option for them is called. @throws CliError badArgument */
+/** `authorities` is the name of the CA option in errors. @throws CliError badArgument */
 export async function readContext(
   world: World,
   files: ContextFiles,
@@ -45,7 +45,7 @@ export async function readContext(
         ? {}
         : {
             ca: [...(await read(authorities, cacert, readAuthorityFile))],
-            // What is named as an authority is one, also when it is an intermediate one.
+            // Trust the given CA even if it is an intermediate one.
             allowPartialTrustChain: true,
           };
     if (cert === undefined || key === undefined) return trust;

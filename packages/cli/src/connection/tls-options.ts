@@ -1,4 +1,4 @@
-/** How a connection to a node is protected: options that are those of `redis-cli`, and what they mean. */
+/** The TLS options of connections to a node, named as in `redis-cli`. */
 import type { Command } from "commander";
 import { CliError } from "../errors.ts";
 import type { World } from "../world.ts";
@@ -14,12 +14,12 @@ export interface TlsFlags {
   readonly sni?: string;
 }
 
-/** What is read of the flags, once for all nodes. */
+/** The TLS flags with their files loaded. */
 export interface TlsSettings {
   readonly context: TlsContext;
   /** Whether the node's certificate is checked. */
   readonly verify: boolean;
-  /** The name that the node's certificate has to cover instead of its host; null is its host. */
+  /** The name that the node's certificate must cover instead of the host, or null. */
   readonly serverName: string | null;
 }
 
@@ -43,21 +43,21 @@ export function withTls(command: Command): Command {
     .addHelpText("after", NOTES);
 }
 
-/** Whether anything of the flags asks for TLS. */
+/** Whether any flag implies TLS. */
 export function wantsTls(flags: TlsFlags): boolean {
   const { tls, cacert, cert, key, keyPassphraseFile, insecure, sni } = flags;
   const given = [cacert, cert, key, keyPassphraseFile, sni].some((value) => value !== undefined);
   return tls === true || insecure === true || given;
 }
 
-/** Only the flags of TLS, to be handed on. */
+/** Extracts the TLS flags. */
 export function tlsFlags(flags: TlsFlags): TlsFlags {
   const { tls, cacert, cert, key, keyPassphraseFile, insecure, sni } = flags;
   const given = { tls, cacert, cert, key, keyPassphraseFile, insecure, sni };
   return Object.fromEntries(Object.entries(given).filter(([, value]) => value !== undefined));
 }
 
-/** Null without TLS. @throws CliError badArgument for files that can not be read or do not go together */
+/** Returns null without TLS. @throws CliError badArgument for unreadable or mismatched files */
 export async function readTls(world: World, flags: TlsFlags): Promise<TlsSettings | null> {
   if (!wantsTls(flags)) return null;
   const { cacert, cert, key, keyPassphraseFile, insecure = false, sni } = flags;
@@ -84,7 +84,7 @@ export async function readTls(world: World, flags: TlsFlags): Promise<TlsSetting
 
 const warned = new WeakSet<World["environment"]>();
 
-/** Once a run, also when many nodes are asked. */
+/** Warns once per run, however many nodes are contacted. */
 function warnInsecure(world: World): void {
   if (warned.has(world.environment)) return;
   warned.add(world.environment);

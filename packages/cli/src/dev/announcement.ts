@@ -25,7 +25,7 @@ interface Context {
   readonly httpTls: boolean;
 }
 
-/** The lines: who leads, where everything listens, and what to paste. */
+/** The leader, each node's addresses, and example commands. */
 export function announcementLines(
   nodes: readonly ChildNode[],
   leaderships: readonly Leadership[],
@@ -83,14 +83,14 @@ export function announcementLines(
   ];
 }
 
-/** The same with TLS and the certificate that was made for it. */
+/** An example command with TLS and the generated client certificate. */
 function tlsLines(nodes: readonly ChildNode[], context: Context): string[] {
   const port = nodes.find((node) => node.isRunning)?.plan.tlsPort ?? null;
   if (port === null) return [];
   return [`redis-cli --tls -p ${port} ${certificateWords(context).join(" ")} ping`];
 }
 
-/** Flags with their files, the authority's first. */
+/** The certificate options with their files, starting with the CA. */
 function certificateWords({ world, dataDirectory }: Context): readonly string[] {
   return clientCertificateFlags(dataDirectory).map(
     ([flag, path]) => `${flag} ${shellWord(shortPath(world.workingDirectory, path))}`,

@@ -16,20 +16,20 @@ export interface ChildNodeEvents {
 /** The program, directory and environment with which nodes are started. */
 export type Launch = Pick<World, "self" | "workingDirectory" | "environment">;
 
-/** A node that does not answer in this time is busy with something long. */
+/** A node that takes longer is busy with a long operation. */
 const STATUS_TIMEOUT_MS = 1000;
 
 export class ChildNode {
   readonly plan: PlannedNode;
   readonly exited: Promise<void>;
   started = false;
-  /** When it last was at work on its own start. */
+  /** When the node last reported progress with its startup. */
   workedAtMs: number = performance.now();
-  /** A drill has ended it, and will have it started again. */
+  /** A drill has killed the node and will restart it. */
   isEndedByDrill = false;
-  /** From the cluster: with its data it can not come back. */
+  /** The node was removed from the cluster, and cannot rejoin with its data. */
   isRemoved = false;
-  /** How it ended ("exit status 1", "signal SIGKILL"), or null while it runs. */
+  /** How the process ended ("exit status 1", "signal SIGKILL"), or null while it runs. */
   ending: string | null = null;
   readonly #process: ChildProcess;
   readonly #events: ChildNodeEvents;
@@ -65,7 +65,7 @@ export class ChildNode {
     return this.ending === null;
   }
 
-  /** What the node says of itself, or null when it does not answer. */
+  /** The node's own status, or null if it does not reply. */
   status(): Promise<NodeStatus | null> {
     if (!this.isRunning) return Promise.resolve(null);
     return new Promise((resolve) => {
@@ -80,30 +80,28 @@ export class ChildNode {
     });
   }
 
-  /** Asks the node to stop. */
   requestStop(): void {
     this.#send({ kind: "stop" });
-    // A node that has not come as far as listening to messages still hears signals.
+    // A starting node may not handle IPC messages yet, but it handles signals.
     if (!this.started) this.#process.kill("SIGTERM");
   }
 
-  /** Ends the process at once. */
   kill(): void {
     this.#process.kill("SIGKILL");
   }
 
-  /** Stands still where it is: it hears nobody, and nobody hears it. */
+  /** Suspends the process, which looks like a network partition to its peers. */
   pause(): void {
     this.#process.kill("SIGSTOP");
   }
 
-  /** Goes on, if it stood still. */
+  /** Has no effect unless the process is paused. */
   resume(): void {
     this.#process.kill("SIGCONT");
   }
 
   #send(message: ToNode): void {
-    // A channel that broke means that the node ends; its exit is reported by itself.
+    // A broken channel means that the node is exiting, which the exit event reports.
     if (this.#process.connected) this.#process.send(message, () => undefined);
   }
 

@@ -1,4 +1,4 @@
-/** The nodes of a development cluster together: starting, watching who leads, stopping in order. */
+/** Starts the nodes of a development cluster, tracks their leaders and stops them in order. */
 import { setTimeout as pause } from "node:timers/promises";
 import { BALANCE_STALL_MS_MAX, untilBalanced, type ShardBalance } from "../start/shard-balance.ts";
 import type { NodeStatus } from "../start/supervision.ts";
@@ -6,20 +6,20 @@ import { CliError } from "../errors.ts";
 import { ChildNode, type ChildNodeEvents, type Launch } from "./child-node.ts";
 import type { PlannedNode } from "./plan.ts";
 
-/** From the last work of a node at its own start to a leader that all of them know. */
+/** The time allowed from the last startup progress of any node until all nodes know a leader. */
 export const START_TIMEOUT_MS = 60_000;
-/** A node that has not stopped by then is ended. Longer than a node gives itself. */
+/** A node that has not stopped by then is killed. This exceeds a node's own shutdown timeout. */
 export const STOP_TIMEOUT_MS = 30_000;
 const POLL_INTERVAL_MS = 50;
 
-/** Who leads, as a majority of the nodes sees it. */
+/** The leader on which all running nodes of a shard agree. */
 export interface Leadership {
   readonly leader: ChildNode;
   readonly term: number;
 }
 
 export class DevCluster {
-  /** Resolves when every node has ended and no drill starts any of them again. */
+  /** Resolves when every node has exited and no drill is going to restart one. */
   readonly allGone: Promise<void>;
   readonly #start: (plan: PlannedNode) => ChildNode;
   #nodes: readonly ChildNode[];
@@ -44,7 +44,7 @@ export class DevCluster {
     return this.#nodes;
   }
 
-  /** A new process in the place of one that has ended. */
+  /** Replaces an exited node with a new process. */
   startAgain(ended: ChildNode): ChildNode {
     const started = this.#start(ended.plan);
     this.#nodes = this.#nodes.map((node) => (node === ended ? started : node));
@@ -69,8 +69,8 @@ export class DevCluster {
   }
 
   /**
-   * Waits until every node that lives serves and knows the leader of its shard. Throws CliError when too few live for that
-   * or it takes too long.
+   * Waits until every running node serves and knows the leader of its shard. Throws CliError without a quorum or on
+   * timeout.
    */
   async untilLed(signal: AbortSignal): Promise<readonly Leadership[]> {
     const someStart = (): boolean => this.running.some((node) => !node.started);
@@ -95,7 +95,7 @@ export class DevCluster {
     throw new CliError("startFailed", `not all shards serve after ${seconds} s${reasons.join("")}`);
   }
 
-  /** For a sharded cluster: waits until every node that lives knows how the slots are divided. Throws CliError. */
+  /** For a sharded cluster, waits until every running node knows how the slots are divided. Throws CliError. */
   async untilBalanced(signal: AbortSignal): Promise<ShardBalance> {
     const balance = await untilBalanced(this.#shards.length, async () => {
       const statuses = await this.#statuses();
@@ -110,13 +110,16 @@ export class DevCluster {
     throw new CliError("startFailed", `the slots were not divided among the shards: ${reason}`);
   }
 
-  /** A node that reads much data, on a busy machine, takes as long as it takes. */
+  /**
+   * The timeout restarts with every progress report, because loading much data on a busy machine can take arbitrarily
+   * long.
+   */
   #isLate(): boolean {
     const workedAtMs = Math.max(this.#balancedAtMs, ...this.nodes.map((node) => node.workedAtMs));
     return performance.now() - workedAtMs > START_TIMEOUT_MS;
   }
 
-  /** By shard. Null unless all of its nodes that run name the same leader and serve clients. */
+  /** The leadership of each shard, or null unless all its running nodes name the same leader and serve clients. */
   async leaderships(): Promise<readonly (Leadership | null)[]> {
     const statuses = await this.#statuses();
     return this.#shards.map((nodes) => {
@@ -131,7 +134,7 @@ export class DevCluster {
     });
   }
 
-  /** Stops the followers first and the leader last, so that leadership does not wander through the cluster. */
+  /** Stops the followers first and the leader last, to avoid needless elections. */
   async stop(): Promise<void> {
     for (const node of this.running) node.resume();
     const statuses = await this.#statuses();
@@ -140,7 +143,6 @@ export class DevCluster {
     await this.#stopAll(this.running);
   }
 
-  /** Ends every process at once. */
   kill(): void {
     for (const node of this.running) node.kill();
   }

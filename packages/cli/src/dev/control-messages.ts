@@ -1,17 +1,18 @@
 /**
- * What a drill and the `ferrite dev` whose cluster it breaks say to each other: a line of JSON each way, over a Unix socket
- * in the folder of the cluster. Only who may use that folder can speak there.
+ * The protocol between `ferrite drill` and `ferrite dev`: one JSON line per request and reply, over a Unix socket in
+ * the cluster's folder. File permissions restrict access.
  */
 import { join } from "node:path";
 import { shortPath } from "../terminal/short-path.ts";
 import type { World } from "../world.ts";
 
 /**
- * kill    its process ends at once, as when a machine loses power
- * pause   it stands still, and nobody hears it
- * resume  it goes on
- * wipe    its data are deleted; it must not run
- * start   it is started; nobody waits until it serves
+ * The actions on a node:
+ *   kill    SIGKILL, to simulate a crash
+ *   pause   SIGSTOP
+ *   resume  SIGCONT
+ *   wipe    delete its data; the node must not be running
+ *   start   start it, without waiting until it serves
  */
 export type DrillAct = "kill" | "pause" | "resume" | "wipe" | "start";
 
@@ -32,10 +33,9 @@ export type ControlAnswer =
   | { readonly ok: true; readonly nodes: readonly DescribedNode[] }
   | { readonly ok: false; readonly problem: string };
 
-/** No request is longer. */
 export const REQUEST_BYTES_MAX = 1024;
 
-/** Relative where that is possible: the kernel takes about a hundred characters. */
+/** Relative if possible, because socket paths are limited to about 100 characters. */
 export function controlPath(world: World, dataDirectory: string): string {
   return shortPath(world.workingDirectory, join(dataDirectory, "control"));
 }

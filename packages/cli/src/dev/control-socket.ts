@@ -1,4 +1,4 @@
-/** Where a drill reaches the `ferrite dev` that runs a cluster. One drill at a time. */
+/** The socket on which `ferrite dev` accepts drills, one at a time. */
 import { chmod, rm } from "node:fs/promises";
 import { createServer, type Server, type Socket } from "node:net";
 import { createInterface } from "node:readline";
@@ -16,12 +16,12 @@ export class ControlSocket {
   readonly #server: Server;
   readonly #drills: DrillHandler;
   readonly #clients: Set<Socket> = new Set();
-  /** Who has begun to break something, until all of it is mended. */
+  /** The drill that has injected a fault, until the cluster is repaired. */
   #drill: Socket | null = null;
 
   /** @throws a system error */
   static async open(path: string, drills: DrillHandler): Promise<ControlSocket> {
-    // Left behind by a process that was killed: the folder was free when this one began.
+    // A killed process may have left the socket. No other cluster uses the folder, which was checked at the start.
     await rm(path, { force: true });
     const server = createServer();
     await new Promise<void>((resolve, reject) => {
@@ -45,7 +45,7 @@ export class ControlSocket {
 
   async #serve(socket: Socket): Promise<void> {
     this.#clients.add(socket);
-    // Its end is what counts, however it comes.
+    // The close handler deals with every kind of disconnect.
     socket.on("error", () => undefined);
     socket.once("close", () => void this.#left(socket));
     const limited = socket.on("data", (bytes: Buffer) => {
@@ -63,7 +63,7 @@ export class ControlSocket {
     if (request === null)
       return { ok: false, problem: "this version does not support the request" };
     if (request.do !== "describe") {
-      // Nobody would be there to mend it for.
+      // The close handler may have run already, and nothing would then repair the fault.
       if (socket.destroyed) return { ok: false, problem: "the drill has ended" };
       if (this.#drill !== null && this.#drill !== socket) {
         return { ok: false, problem: "another drill is in progress" };
@@ -78,18 +78,18 @@ export class ControlSocket {
   async #left(socket: Socket): Promise<void> {
     this.#clients.delete(socket);
     if (this.#drill !== socket) return;
-    // While the cluster is stopped nothing is started again.
+    // Do not restart nodes while the cluster is stopping.
     if (this.#server.listening) await this.#drills.mend();
     this.#drill = null;
   }
 }
 
-/** A drill that was killed before it had read its answer ends its socket with an error, which readline throws. */
+/** If a drill is killed before it reads its reply, the socket ends with an error, which readline throws. */
 async function* linesOf(socket: Socket): AsyncGenerator<string> {
   try {
     yield* createInterface({ input: socket });
   } catch {
-    // It has left, and #left mends what it has broken.
+    // The drill has disconnected, and the close handler repairs its faults.
   }
 }
 
@@ -98,7 +98,7 @@ function parse(line: string): ControlRequest | null {
   try {
     request = JSON.parse(line) as typeof request;
   } catch {
-    // Somebody else's words: answered as such.
+    // The caller replies that the request is unsupported.
     return null;
   }
   if (request?.do === "describe") return { do: "describe" };

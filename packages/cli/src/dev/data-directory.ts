@@ -1,19 +1,19 @@
-/** The folder of a development cluster: checked, made, and filled with certificates and configuration files. */
+/** Validates and creates the folder of a development cluster, with its certificates and configuration files. */
 import { randomBytes } from "node:crypto";
 import { mkdir, readdir, readFile, rename, stat, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { CliError } from "../errors.ts";
 import { configText, type CertificatePaths, type DevOptions, type PlannedNode } from "./plan.ts";
 
-/** A log file beyond this is set aside at the next start; one older one is kept. */
+/** A larger log file is rotated at the next start. One older file is kept. */
 export const LOG_FILE_BYTES_MAX: number = 16 * 1024 * 1024;
 
 const JOIN_TOKEN_BYTES = 32;
 
-/** The client whose certificate is made with those of the nodes. */
+/** The name of the client certificate that is created with those of the nodes. */
 const DEVELOPMENT_CLIENT = "dev";
 
-/** Makes everything the nodes need. Throws CliError when the folder holds a cluster of another size. */
+/** Creates everything that the nodes need. Throws CliError if the folder holds a cluster of another size. */
 export async function prepareDataDirectory(
   options: DevOptions,
   nodes: readonly PlannedNode[],
@@ -41,7 +41,7 @@ async function makeCertificates(
   dataDirectory: string,
   nodes: readonly PlannedNode[],
 ): Promise<ReadonlyMap<string, CertificatePaths>> {
-  // Slow to load, and a cluster of one without TLS has no use for it.
+  // The certificate library is slow to load, and a single node without TLS does not need it.
   const certs = await import("../certs/index.ts");
   const directory = certificateDirectory(dataDirectory);
   const files = await certs.ensureDevelopmentCertificates({
@@ -56,7 +56,7 @@ function certificateDirectory(dataDirectory: string): string {
   return join(dataDirectory, "certs");
 }
 
-/** Files for a client program, ready to be used: names of flags of redis-cli, and paths. */
+/** The `redis-cli` options and paths of the generated client certificate. */
 export function clientCertificateFlags(
   dataDirectory: string,
 ): readonly (readonly [string, string])[] {
@@ -68,7 +68,7 @@ export function clientCertificateFlags(
   ];
 }
 
-/** Members are fixed when a cluster is formed, and a shard that is left out would take its keys with it. */
+/** The members are fixed when a cluster is formed, and omitting a shard would make its keys unavailable. */
 async function refuseOtherSize({ dataDirectory, nodes, shards }: DevOptions): Promise<void> {
   const names = await readdir(dataDirectory);
   const shardIds = new Map<string, number>();
@@ -81,7 +81,7 @@ async function refuseOtherSize({ dataDirectory, nodes, shards }: DevOptions): Pr
     .map((name) => shardIds.get(name) ?? 0);
   if (present.length === 0) return;
   const inFirst = present.filter((id) => id === 0).length;
-  // The data of one may have been deleted, to see it come back.
+  // Count configuration files too, because a node's data may have been deleted to watch it recover.
   const size = Math.max(inFirst, [...shardIds.values()].filter((id) => id === 0).length);
   const count = Math.max(...present) + 1;
   const isSameSize = size === nodes || (count === 1 && inFirst === nodes);

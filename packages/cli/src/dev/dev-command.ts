@@ -1,4 +1,4 @@
-/** `ferrite dev`: a whole cluster on this machine. */
+/** `ferrite dev`: runs a whole cluster on this machine. */
 import { resolve } from "node:path";
 import type { FlagValue } from "@ferrite/node/config";
 import { Command, InvalidArgumentError, Option } from "commander";
@@ -43,7 +43,7 @@ interface DevFlags {
   readonly set: readonly FlagValue[];
 }
 
-/** `finish` takes the exit status. */
+/** `finish` receives the exit status. */
 export function devCommand(world: World, finish: (code: number) => void): Command {
   return new Command("dev")
     .description("start a local cluster for development")

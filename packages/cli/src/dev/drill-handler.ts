@@ -1,4 +1,4 @@
-/** Does to the nodes of a development cluster what a drill asks for, and mends all of it when the drill is gone. */
+/** Injects a drill's faults into a development cluster, and repairs them when the drill disconnects. */
 import { rm } from "node:fs/promises";
 import type { ChildNode } from "./child-node.ts";
 import type { DevCluster } from "./cluster.ts";
@@ -24,7 +24,7 @@ export class DrillHandler {
     }));
   }
 
-  /** Resolves with why it can not be done, or null when it is. */
+  /** Resolves with null on success, or with the reason why the action is impossible. */
   async carryOut(act: DrillAct, name: string): Promise<string | null> {
     const node = this.#cluster.nodes.find(({ plan }) => plan.name === name);
     if (node === undefined) return `there is no ${name} in this cluster`;
@@ -62,7 +62,7 @@ export class DrillHandler {
     }
   }
 
-  /** The drill has ended, in whatever way. */
+  /** Resumes and restarts the affected nodes after the drill has ended for any reason. */
   async mend(): Promise<void> {
     for (const name of this.#paused) await this.carryOut("resume", name);
     const ended = this.#cluster.nodes.filter((node) => node.isEndedByDrill);

@@ -1,12 +1,12 @@
-/** Checks that every port of a cluster is free before anything is started, so that none comes up halfway. */
+/** Checks that all ports of a cluster are free before any node starts, so that a cluster never comes up partially. */
 import { describeHolder, listenProblem, portHolder } from "@ferrite/node/machine";
 import { CliError } from "../errors.ts";
 import { planCluster, type DevOptions, type PlannedNode } from "./plan.ts";
 
-/** Where nodes listen: clients may come over IPv4 and IPv6, peers and HTTP over IPv4 only. */
+/** Client ports listen on IPv4 and IPv6, and peer and HTTP ports on IPv4 only. */
 const CLIENT_ADDRESSES = ["127.0.0.1", "::1"];
 const INNER_ADDRESSES = ["127.0.0.1"];
-/** From one base port that is offered to the next. */
+/** The distance between the base ports that are tried for a suggestion. */
 const OFFER_STEP = 1000;
 
 interface PlannedPort {
@@ -15,19 +15,19 @@ interface PlannedPort {
   readonly addresses: readonly string[];
 }
 
-/** A port that a node can not have, and who has it. */
+/** A port that is in use, and the process that uses it. */
 export interface TakenPort {
   /** Like `6479 (clients of node2)`. */
   readonly port: string;
   readonly holder: string;
 }
 
-/** None when the cluster can be started. @throws CliError badArgument for ports that this user may not use */
+/** Returns an empty list if the cluster can start. @throws CliError badArgument for privileged ports */
 export async function takenPorts(nodes: readonly PlannedNode[]): Promise<readonly TakenPort[]> {
   const taken: TakenPort[] = [];
   for (const planned of nodes.flatMap((node) => plannedPorts(node, nodes.length > 1))) {
     const { port, purpose, addresses: hosts } = planned;
-    // A machine without IPv6 has no ::1 to be taken.
+    // All hosts are optional, because a machine without IPv6 has no ::1.
     const problem = await listenProblem({ port, hosts, optionalHosts: hosts, ipv6Only: true });
     if (problem === null) continue;
     if (problem.code === "EACCES") throw privileged(port);
@@ -37,7 +37,7 @@ export async function takenPorts(nodes: readonly PlannedNode[]): Promise<readonl
   return taken;
 }
 
-/** The next base port on which all of the cluster finds room, or null. */
+/** The next base port for which all ports of the cluster are free, or null. */
 export async function freeBasePort(options: DevOptions): Promise<number | null> {
   for (let basePort = options.basePort + OFFER_STEP; ; basePort += OFFER_STEP) {
     const plan = planned({ ...options, basePort });
@@ -46,7 +46,7 @@ export async function freeBasePort(options: DevOptions): Promise<number | null> 
   }
 }
 
-/** Null beyond the last port there is. */
+/** Returns null if a port would exceed 65535. */
 function planned(options: DevOptions): readonly PlannedNode[] | null {
   try {
     return planCluster(options);

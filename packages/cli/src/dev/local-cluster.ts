@@ -1,6 +1,6 @@
 /**
- * Which node is asked when the command line does not say. Where a development cluster runs in this folder that one is
- * meant, on whatever ports it is, as a project's own files come before what is common for the machine with other tools too.
+ * Chooses the default node. If a development cluster runs in the current folder, commands connect to it on whatever
+ * ports it uses, much as other tools prefer a project's configuration to the machine's.
  */
 import { join } from "node:path";
 import type { Command } from "commander";
@@ -10,17 +10,17 @@ import type { World } from "../world.ts";
 import { PORT_DEFAULT, TLS_PORT_DEFAULT } from "../connection/connection-options.ts";
 import { wantsTls, type TlsFlags } from "../connection/tls-options.ts";
 
-/** Whether this command talks to a node, and nobody has said to which. */
+/** Whether the command connects to a node and no option selects one. */
 export function isNodeLeftOpen(command: Command): boolean {
   const names = command.options.map((option) => option.attributeName());
   if (!names.includes("host") || !names.includes("port")) return false;
-  // `ferrite doctor --config` asks none.
+  // `ferrite doctor --config` connects to no node.
   return ["host", "port", "unixsocket", "config"].every((name) =>
     [undefined, "default"].includes(command.getOptionValueSource(name)),
   );
 }
 
-/** Sets `--port` to that of a running node of this folder's cluster, and says so when it is not the usual one. */
+/** Sets `--port` to that of a running node of this folder's cluster, with a notice if it is not the default port. */
 export async function useLocalCluster(command: Command, world: World): Promise<void> {
   const isTls = wantsTls(command.opts<TlsFlags>());
   const usual = isTls ? TLS_PORT_DEFAULT : PORT_DEFAULT;
@@ -40,7 +40,7 @@ async function localNodes(world: World): Promise<readonly RunningNode[]> {
   try {
     return await runningNodes(join(world.workingDirectory, DATA_DIRECTORY_DEFAULT));
   } catch (error) {
-    // A folder of somebody else is no reason not to ask the usual port.
+    // If the folder is inaccessible, fall back to the default port.
     const { code } = error as NodeJS.ErrnoException;
     if (code === "EACCES" || code === "ENOTDIR") return [];
     throw error;

@@ -1,4 +1,4 @@
-/** The log of a node, made short for a screen that it shares with others. */
+/** Shortens a node's log lines for a terminal that several nodes share. */
 import { open } from "node:fs/promises";
 
 interface LogLine {
@@ -7,17 +7,20 @@ interface LogLine {
   readonly err?: { readonly message?: unknown };
 }
 
-/** How much of the end of a log is looked at for its last lines. */
+/** How much of the end of a log is read to find its last lines. */
 const TAIL_BYTES = 16 * 1024;
 const LINE_CHARACTERS_MAX = 300;
 
 /** Fields that every line has, or that are shown in another way. */
 const PLAIN_FIELDS: ReadonlySet<string> = new Set(["level", "time", "node", "msg", "err"]);
 
-/** `warn the disk is slow (path=log)`; lines that are not JSON (a crash of the runtime) stay as they are. */
+/**
+ * Formats a line like `warn the disk is slow (path=log)`. Other lines, such as a crash report of the runtime, are not
+ * reformatted.
+ */
 export function shortLogLine(line: string): string {
   const text = parsedText(line) ?? line.trimEnd();
-  // Control characters in a log must not drive the terminal.
+  // Control characters from a log must not reach the terminal.
   // oxlint-disable-next-line no-control-regex -- control characters are what is looked for
   const printable = text.replaceAll(/[\u0000-\u001f\u007f-\u009f]+/g, " ");
   return printable.length > LINE_CHARACTERS_MAX
@@ -30,7 +33,7 @@ function parsedText(line: string): string | null {
   try {
     parsed = JSON.parse(line) as LogLine | null;
   } catch {
-    // Not one of ours: shown as it stands.
+    // Not JSON, so the caller shows the line unchanged.
     return null;
   }
   if (typeof parsed?.msg !== "string") return null;
@@ -38,7 +41,7 @@ function parsedText(line: string): string | null {
   return `${String(parsed.level)} ${parsed.msg}${detail}${shownFields(parsed)}`;
 }
 
-/** The further fields that are numbers or short texts: which peer, which file. */
+/** The remaining string and number fields, such as the peer or the file. */
 function shownFields(line: LogLine): string {
   const fields = Object.entries(line)
     .filter(([name, value]) => !PLAIN_FIELDS.has(name) && /^(string|number)$/.test(typeof value))
@@ -46,7 +49,7 @@ function shownFields(line: LogLine): string {
   return fields.length === 0 ? "" : ` (${fields.join(" ")})`;
 }
 
-/** The last lines of a log file, shortened; none when it can not be read. */
+/** The last lines of a log file, shortened, or a note if the file cannot be opened. */
 export async function lastLogLines(path: string, count: number): Promise<string[]> {
   let file;
   try {

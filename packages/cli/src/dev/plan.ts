@@ -1,4 +1,4 @@
-/** What a development cluster consists of: names, ports, folders and the configuration file of each node. Pure. */
+/** Computes the names, ports, folders and configuration files of a development cluster, without I/O. */
 import { join } from "node:path";
 import { quoteWord, type FlagValue } from "@ferrite/node/config";
 import { CliError } from "../errors.ts";
@@ -10,7 +10,7 @@ export const NODES_DEFAULT = 3;
 /** In all shards together. Beyond 17 nodes, a TLS port would be the HTTP port of the first node. */
 export const LOCAL_NODES_MAX = 15;
 
-/** Between the nodes of one cluster. */
+/** The port distance between consecutive nodes. */
 const PORT_STEP = 100;
 /** From the RESP port to the one with TLS: 6380 for 6379. */
 const TLS_OFFSET = 1;
@@ -20,7 +20,7 @@ const PEER_OFFSET = 10_000;
 const HTTP_OFFSET = 1701;
 const PORT_MAX = 65_535;
 
-/** Those that a cluster gets only when somebody sets them: one number for all nodes would serve the first alone. */
+/** Optional ports. They are shifted for each node, because only one node could bind a shared number. */
 export const FURTHER_PORTS: ReadonlySet<string> = new Set([
   "semantic-cache-port",
   "answers-port",
@@ -37,7 +37,7 @@ export interface DevOptions {
   readonly basePort: number;
   /** Absolute, or relative to where the program runs. */
   readonly dataDirectory: string;
-  /** Whether clients can come over TLS too. Nodes speak nothing else to each other. */
+  /** Whether clients get a TLS port. Peer connections always use TLS. */
   readonly tls: boolean;
   /** Further settings, for every node. */
   readonly settings: readonly FlagValue[];
@@ -56,7 +56,7 @@ export interface PlannedNode {
   readonly logFile: string;
 }
 
-/** Throws CliError when the options give ports that do not exist. */
+/** Throws CliError for too many nodes, Sentinel with shards, or ports out of range. */
 export function planCluster(options: DevOptions): readonly PlannedNode[] {
   const { basePort, dataDirectory, tls } = options;
   const nodes = options.nodes * options.shards;
@@ -127,7 +127,7 @@ export function groupSettings(
   };
 }
 
-/** The text of a node's configuration file. A cluster of one has no peers, and certificates only for clients. */
+/** The text of a node's configuration file. A single node has no peers, and needs certificates only for clients. */
 export function configText(
   node: PlannedNode,
   cluster: {
@@ -150,7 +150,7 @@ export function configText(
       ["tls-cert-file", certificates.certFile],
       ["tls-key-file", certificates.keyFile],
       ["tls-ca-cert-file", certificates.caFile],
-      // Whoever tries TLS out has no certificate yet.
+      // A user who is trying out TLS may have no client certificate yet.
       ["tls-auth-clients", "optional"],
     );
   }

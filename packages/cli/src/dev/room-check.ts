@@ -1,4 +1,4 @@
-/** Whether there is room for a development cluster: its folder is not in use and its ports are free. */
+/** Checks that a development cluster can start: its folder is not in use and its ports are free. */
 import { CliError } from "../errors.ts";
 import { isSecret } from "../start/other-ports.ts";
 import { shortPath } from "../terminal/short-path.ts";
@@ -13,7 +13,7 @@ import {
 } from "./plan.ts";
 import { runningNodes } from "./running-nodes.ts";
 
-/** @throws CliError that names who is in the way, and a line to type instead */
+/** @throws CliError that names the conflicting process and suggests another command */
 export async function requireRoom(
   options: DevOptions,
   nodes: readonly PlannedNode[],
@@ -30,7 +30,7 @@ export async function requireRoom(
   throw new CliError("portTaken", `${takenText(taken)}\n${offer}`);
 }
 
-/** Its files would be written anew under the nodes that use them. */
+/** A second start would rewrite the files of the running nodes. */
 async function requireIdleFolder(options: DevOptions, world: World): Promise<void> {
   const running = await runningNodes(options.dataDirectory);
   const [first] = running;
@@ -52,7 +52,7 @@ async function requireIdleFolder(options: DevOptions, world: World): Promise<voi
   throw new CliError("dataDirectory", lines.join("\n"));
 }
 
-/** One process may have many of the ports: it is named once. */
+/** Groups the ports by the process that holds them. */
 function takenText(taken: readonly TakenPort[]): string {
   const holders = [...new Set(taken.map(({ holder }) => holder))];
   return holders
@@ -64,7 +64,7 @@ function takenText(taken: readonly TakenPort[]): string {
     .join("\n");
 }
 
-/** The arguments that these options come from. */
+/** Reconstructs the command-line arguments from the options. */
 function devWords(options: DevOptions, world: World): string[] {
   const { nodes, shards, basePort, dataDirectory, tls, settings } = options;
   const folder = shortPath(world.workingDirectory, dataDirectory);

@@ -1,4 +1,4 @@
-/** Runs a development cluster from the first check to the last process. */
+/** Runs a development cluster, from the initial checks until its last process exits. */
 import {
   fieldOfName,
   parseConfig,
@@ -28,7 +28,7 @@ import {
 } from "./plan.ts";
 import { requireRoom } from "./room-check.ts";
 
-/** How often it is looked who leads, to tell when that changes. */
+/** The polling interval for reporting leader changes. */
 const WATCH_INTERVAL_MS = 1000;
 const LAST_LINES = 5;
 const SHARD_FIELDS: ReadonlySet<string | undefined> = new Set([
@@ -115,7 +115,7 @@ async function run(cluster: DevCluster, running: Running): Promise<number> {
   return 0;
 }
 
-/** Null where there can be none: a cluster without drills is one all the same. */
+/** Returns null if the socket cannot be opened. The cluster then runs without drills. */
 async function openControl(
   cluster: DevCluster,
   { world, dataDirectory }: Running,
@@ -145,13 +145,16 @@ async function untilReadyUnlessStopped(
     }
     return await cluster.untilLed(signal);
   } catch (error) {
-    // Someone who stops a cluster that is starting wants to see it end, not why it has no leader.
+    // After a stop signal, the reason why the cluster had no leader yet is irrelevant.
     if (signal.aborted) return null;
     throw error;
   }
 }
 
-/** A wrong setting is told before any process is started, once and not by every node. Some need what is set here, as TLS. */
+/**
+ * Validates the settings once, before any process starts. The generated file is included, because some settings depend
+ * on it, such as TLS.
+ */
 function checkedSettings(
   options: DevOptions,
   nodes: readonly PlannedNode[],
@@ -184,10 +187,10 @@ function watchLeaders(
   return setInterval(() => void look(), WATCH_INTERVAL_MS);
 }
 
-/** Tells on the screen what happens to the nodes. */
+/** Prints the warnings and exits of the nodes. */
 class Reporter implements ChildNodeEvents {
   stopping = false;
-  /** While nodes start they can not reach each other yet, and say so; that is in their logs and worries nobody here. */
+  /** Suppresses warnings during startup, when nodes normally cannot reach each other yet. They are still in the logs. */
   quiet = true;
   readonly #world: World;
   #pending: Promise<void> = Promise.resolve();
@@ -204,7 +207,7 @@ class Reporter implements ChildNodeEvents {
   onExit(node: ChildNode): void {
     if (this.stopping && node.ending === "exit status 0") return;
     if (node.isEndedByDrill) return;
-    // One report after the other, so that the lines of two nodes do not mix.
+    // Serialize the reports, so that the lines of two nodes do not interleave.
     this.#pending = this.#pending.then(() => this.#reportExit(node));
   }
 
@@ -213,7 +216,7 @@ class Reporter implements ChildNodeEvents {
     return this.#pending;
   }
 
-  /** Why a cluster has not come up is mostly in the last lines of the nodes that still try. */
+  /** The last log lines of the running nodes usually show why the cluster did not come up. */
   async reportUnready(nodes: readonly ChildNode[]): Promise<void> {
     for (const node of nodes) {
       const lines = await lastLogLines(node.plan.logFile, LAST_LINES);

@@ -1,4 +1,4 @@
-/** Which nodes of a development cluster run, and where: the locks of their data directories tell. */
+/** Finds the running nodes of a development cluster by the locks of their data directories. */
 import { dirname, join } from "node:path";
 import { ConfigError, parseConfig, readConfigFile } from "@ferrite/node/config";
 import { isThere } from "@ferrite/node/text-files";
@@ -7,13 +7,13 @@ import { LOCAL_NODES_MAX } from "./plan.ts";
 export interface RunningNode {
   readonly name: string;
   readonly pid: number;
-  /** Null when its file was changed since and does not say. */
+  /** Null if the configuration file has since become invalid or names no port. */
   readonly port: number | null;
-  /** Null without TLS for clients too. */
+  /** Also null if the node has no TLS port. */
   readonly tlsPort: number | null;
 }
 
-/** @throws a system error when the folder is closed to this user */
+/** @throws a system error if this user may not access the folder */
 export async function runningNodes(dataDirectory: string): Promise<readonly RunningNode[]> {
   if (!isThere(dataDirectory)) return [];
   const { dataDirectoryOwner } = await import("@ferrite/node/machine");

@@ -1,4 +1,4 @@
-/** What only shows when the answers of all nodes lie side by side. Pure. */
+/** The checks that compare the replies of all nodes. They do no I/O. */
 import { error, good, warning, type CheckResult, timeText, unknown } from "@ferrite/node/checkup";
 import { SETTINGS, parseHostPort } from "@ferrite/node/config";
 import { shellWord } from "../terminal/typed-command.ts";
@@ -79,7 +79,7 @@ function quorumCheck(
   });
 }
 
-/** A learner, or a name of the members' kind that none of them has. */
+/** The command that adds a voter: it promotes a learner, or adds the next free name in the members' naming pattern. */
 export function oneMoreVoter(
   members: readonly Pick<ExaminedMember, "name" | "isLearner">[],
 ): string {
@@ -127,7 +127,7 @@ function leaderChecks(answering: readonly AnsweringMember[]): readonly CheckResu
   return [good(check, `${leader?.name ?? "a node"} is the leader, and all nodes accept writes`)];
 }
 
-/** The nodes of a group mostly give the same reason. */
+/** Removes duplicates, because the nodes of a group usually give the same reason. */
 function joinChecks(answering: readonly AnsweringMember[]): readonly CheckResult[] {
   const problems = new Set(answering.flatMap(({ answer }) => answer.status.shardProblem ?? []));
   return [...problems].map(joinCheck);
@@ -195,8 +195,8 @@ function settingChecks(answering: readonly AnsweringMember[]): readonly CheckRes
 }
 
 /**
- * How those that differ get the first one's value. Where it is a choice between yes and no it is yes, which protects: nobody is
- * told to open a node, or to leave encryption, which has no way back.
+ * The command that gives the other nodes the first node's value. For a yes/no setting it always chooses yes, the safe
+ * value, so that it never advises opening a node or disabling encryption, which cannot be turned off again.
  */
 function alikeCommand(
   name: string,
@@ -214,7 +214,7 @@ function alikeCommand(
         "then restart one node at a time";
 }
 
-/** The cluster remembers what it has found wrong with its members. */
+/** Reports the alarms in the cluster's replicated state. */
 function alarmChecks(answering: readonly AnsweringMember[]): readonly CheckResult[] {
   const membership = answering.find(({ answer }) => answer.membership !== null)?.answer.membership;
   return (membership?.alarms ?? []).map(({ kind, nodeId, text }) => {
@@ -228,10 +228,10 @@ function alarmChecks(answering: readonly AnsweringMember[]): readonly CheckResul
 }
 
 const OFFSET_MS_MAX = 500;
-/** Certificates are made with so much room at most. */
+/** A larger offset is an error, because a new certificate may then be rejected as not yet valid. */
 const OFFSET_MS_ERROR = 60_000;
 
-/** How far the clocks of the nodes are apart. */
+/** Checks the offsets between the nodes' clocks. */
 function clockChecks(answering: readonly AnsweringMember[]): readonly CheckResult[] {
   const check = "clocks";
   const clocks = answering.flatMap(({ name, answer: { clock } }) =>
@@ -244,7 +244,7 @@ function clockChecks(answering: readonly AnsweringMember[]): readonly CheckResul
   const [first, last] = [sorted[0], sorted.at(-1)!];
   const apartMs = last.offsetMs - first.offsetMs;
   const doubtMs = first.doubtMs + last.doubtMs;
-  // What may as well be the way there and back is no difference.
+  // An offset within the measurement uncertainty does not count.
   if (apartMs - doubtMs < OFFSET_MS_MAX) {
     return [good(check, `the clocks are at most ${timeText(apartMs + doubtMs)} apart`)];
   }
@@ -258,7 +258,7 @@ function clockChecks(answering: readonly AnsweringMember[]): readonly CheckResul
   return [apartMs >= OFFSET_MS_ERROR ? error(check, found) : warning(check, found)];
 }
 
-/** Which nodes reach each other: a way between two of them can be cut while both answer here. */
+/** Checks the links between nodes, which can be down although both nodes are reachable from here. */
 function linkChecks(answering: readonly AnsweringMember[]): readonly CheckResult[] {
   const check = "links";
   if (answering.length < 2) return [];

@@ -1,7 +1,7 @@
-/** Everything that was found, of the whole cluster and of each node, and whether it is well. Pure. */
+/** The findings for the cluster and its nodes, and the resulting verdict. */
 import type { CheckResult, CheckState } from "@ferrite/node/checkup";
 
-/** `node`: whose it is; null: of the cluster, or of the way to it. */
+/** `node` is null for a finding about the cluster or the connection to it. */
 export interface Finding extends CheckResult {
   readonly node: string | null;
   /** In a sharded cluster, the shard that it is about. For a finding about a whole shard, `node` is `shard <id>`. */
@@ -9,7 +9,7 @@ export interface Finding extends CheckResult {
 }
 
 export interface Diagnosis {
-  /** No errors. Warnings do not count. */
+  /** True if there are no errors. Warnings do not count. */
   readonly healthy: boolean;
   readonly counts: Readonly<Record<CheckState, number>>;
   readonly results: readonly Finding[];

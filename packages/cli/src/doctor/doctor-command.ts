@@ -1,4 +1,4 @@
-/** `ferrite doctor`: what is wrong, why, and what to type. */
+/** `ferrite doctor`: reports problems with their causes and the commands that fix them. */
 import { Command } from "commander";
 import { withConnection, type ConnectionFlags } from "../connection/connection-options.ts";
 import type { World } from "../world.ts";
@@ -24,7 +24,7 @@ interface DoctorFlags extends ConnectionFlags {
   readonly verbose: boolean;
 }
 
-/** `finish` takes the exit status. */
+/** `finish` receives the exit status. */
 export function doctorCommand(world: World, finish: (code: number) => void): Command {
   return withConnection(new Command("doctor"))
     .description("diagnose a cluster or a node and suggest fixes")
@@ -38,7 +38,7 @@ export function doctorCommand(world: World, finish: (code: number) => void): Com
       const { config: file } = flags;
       const results =
         file === undefined
-          ? // Each brings much of the server along.
+          ? // Both modules load much of the server.
             await (await import("./examine-cluster.ts")).examineCluster(world, flags, scope)
           : await (await import("./examine-file.ts")).examineFile(world, file, scope);
       const found = diagnosis(results);

@@ -1,4 +1,4 @@
-/** Asks all members of a running cluster, and puts together what they find and what shows between them. */
+/** Queries all members of a running cluster, and combines their own checks with the checks between them. */
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
 import { error, good, unknown, type CheckResult } from "@ferrite/node/checkup";
@@ -29,7 +29,7 @@ const SECOND_LOOK_MS = 1500;
 
 type Scope = "health" | "security";
 
-/** @throws CliError when we are not let in, or what was given makes no sense */
+/** @throws CliError if the login is refused or an argument is invalid */
 export async function examineCluster(
   world: World,
   flags: ConnectionFlags,
@@ -92,7 +92,7 @@ async function askShardProblem(world: World, given: ConnectionFlags): Promise<st
 
 interface FoundGroup {
   readonly members: readonly Member[];
-  /** They reach one of the members, so that the suggested commands act on this group. */
+  /** These flags reach one of the members, so that the suggested commands act on this group. */
   readonly flags: ConnectionFlags;
 }
 
@@ -139,7 +139,7 @@ function typed(findings: readonly Finding[], flags: ConnectionFlags): readonly F
   }));
 }
 
-/** An election, or a connection that is just being made, is no illness. */
+/** Whether an error may be transient, as during an election or a reconnect. */
 function mayPass({ check, state }: CheckResult): boolean {
   return state === "error" && (check === "leader" || check === "links" || check === "shard-join");
 }
@@ -156,7 +156,7 @@ async function examine(world: World, member: Member, scope: Scope): Promise<Exam
   }
 }
 
-/** A node of this folder's development cluster is started by hand; elsewhere it is a service. */
+/** A node of this folder's development cluster is started by hand; any other is assumed to be a systemd service. */
 function startCommand(world: World, name: string): string {
   const file = join(DATA_DIRECTORY_DEFAULT, `${name}.conf`);
   return isThere(join(world.workingDirectory, file))
@@ -167,7 +167,7 @@ function startCommand(world: World, name: string): string {
 
 function unreachable(world: World, flags: ConnectionFlags, failure: CliError): Finding {
   const { host, port, unixsocket } = resolveFlags(flags);
-  // Nobody has said which node: then that of this folder is meant.
+  // Without connection options, this folder's development cluster is meant.
   const isOwnCluster =
     flags.port === undefined &&
     unixsocket === undefined &&

@@ -1,4 +1,4 @@
-/** Looks at a node that does not run: its settings, its machine, its ports, and whom it would find. */
+/** Checks a stopped node: its settings, machine, ports and peers. */
 import { resolve } from "node:path";
 import { checkNode, error, good, unknown, warning, type CheckResult } from "@ferrite/node/checkup";
 import {
@@ -41,7 +41,7 @@ export async function examineFile(
   return of(config.nodeName, results);
 }
 
-/** As `ferrite start --config` reads it, with the environment. @throws CliError notFound */
+/** Parses the file and the environment as `ferrite start --config` does. @throws CliError notFound */
 function parse(world: World, file: string): ParsedConfig | readonly CheckResult[] {
   const { environment } = world;
   if (!isThere(resolve(world.workingDirectory, file))) {
@@ -68,7 +68,7 @@ function parse(world: World, file: string): ParsedConfig | readonly CheckResult[
 async function portChecks(world: World, config: NodeConfig): Promise<readonly CheckResult[]> {
   const check = "ports";
   const owner = dataDirectoryOwner(config.dataDir);
-  // The whole server comes with it.
+  // Imported late, because it loads the whole server.
   const { checkListening, readSafeModeNotice } = await import("@ferrite/node");
   if (owner !== null) {
     const notice = await readSafeModeNotice(config.dataDir);

@@ -1,4 +1,4 @@
-/** Asks one node all that a diagnosis needs of it, over one connection. */
+/** Collects everything that a diagnosis needs from one node, over one connection. */
 import type { CheckResult } from "@ferrite/node/checkup";
 import type { NodeSession } from "../connection/node-session.ts";
 import { RespError, type RespValue } from "../connection/resp-value.ts";
@@ -7,10 +7,10 @@ import type { NodeReport } from "../status/node-report.ts";
 import { readFields, text } from "../connection/reply-fields.ts";
 import { readStatus } from "../status/members.ts";
 
-/** A node's clock against ours. */
+/** The offset of a node's clock from the local clock. */
 export interface ClockOffset {
   readonly offsetMs: number;
-  /** It may be so much more or less: the way there and back. */
+  /** The uncertainty in either direction, from the round-trip time. */
   readonly doubtMs: number;
 }
 
@@ -18,22 +18,25 @@ export interface ExaminedNode {
   readonly status: NodeReport;
   readonly membership: MembershipReport | null;
   readonly clock: ClockOffset | null;
-  /** What it finds itself; a text: why it does not say. */
+  /** The node's own checks, or the reason why they are unavailable. */
   readonly checkup: readonly CheckResult[] | string;
-  /** Those that should be alike on all nodes; null: this user may not see them. */
+  /** The settings that should match on all nodes, or null if this user may not read them. */
   readonly settings: ReadonlyMap<string, string> | null;
 }
 
-/** A member, and what it said or why it said nothing. */
+/** A member with its replies, or with the reason why it gave none. */
 export interface ExaminedMember {
   readonly name: string;
   readonly isLearner: boolean;
-  /** How it is started, as far as that is known here. */
+  /** The best guess at the command that starts the node. */
   readonly startCommand: string;
   readonly answer: ExaminedNode | string;
 }
 
-/** What a node of another cluster, or another disk of that name, says at the member's address is not about the member. */
+/**
+ * Discards the reply if another node responds at the member's address, such as one of another cluster or with a new
+ * disk.
+ */
 export function answerOf(
   member: { readonly id: string; readonly clusterId: string },
   answer: ExaminedNode,
@@ -44,8 +47,8 @@ export function answerOf(
 }
 
 /**
- * Whether one of those that answer has a connection to it, and answers to its pings: then it runs, and only the way from here is
- * cut. A process that hangs keeps its connections.
+ * Whether a responding node has a healthy link to the member, which is then running and only unreachable from here.
+ * Pings must succeed too, because a hung process keeps its connections.
  */
 export function isReachedByOthers(
   member: ExaminedMember,
@@ -63,7 +66,7 @@ export interface AnsweringMember extends ExaminedMember {
   readonly answer: ExaminedNode;
 }
 
-/** Settings that mean something for the cluster, whatever node they are set on. */
+/** Per-node settings that affect the whole cluster. */
 const SHARED_SETTINGS = [
   "acl-max-staleness-ms",
   "at-rest-encryption",
@@ -101,7 +104,7 @@ export async function examineNode(
   };
 }
 
-/** The look with the shortest way says most. */
+/** Uses the sample with the shortest round trip, which is the most precise. */
 async function compareClocks(session: NodeSession): Promise<ClockOffset | null> {
   let best: ClockOffset | null = null;
   for (let look = 0; look < CLOCK_LOOKS; look++) {
@@ -135,7 +138,7 @@ function decodeCheckup(value: RespValue): readonly CheckResult[] | string {
     return [
       {
         check,
-        // A later version may know more of them.
+        // A later version may add states.
         state: (STATES.has(state) ? state : "unknown") as CheckResult["state"],
         symptom: text(fields, "symptom") ?? "",
         cause: text(fields, "cause"),

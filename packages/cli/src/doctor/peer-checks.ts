@@ -1,4 +1,7 @@
-/** Shakes hands with the other nodes, with the files that the node itself would use: both ends have to like each other. */
+/**
+ * Performs TLS handshakes with a stopped node's peers, using the node's own files. Each side must accept the other's
+ * certificate.
+ */
 import { error, good, warning, type CheckResult } from "@ferrite/node/checkup";
 import { formatHostPort, parseHostPort, peerTlsFiles, type NodeConfig } from "@ferrite/node/config";
 import { shakeHands } from "../certs/check-handshake.ts";
@@ -27,7 +30,7 @@ export async function peerChecks(
       "peer-tls-ca-cert-file",
     );
   } catch (failure) {
-    // What is wrong with the files has been said by those who look at them.
+    // The node's own checks have already reported the problem with the files.
     if (failure instanceof CliError) return [];
     throw failure;
   }
@@ -38,11 +41,11 @@ interface Place {
   readonly who: string;
   readonly host: string;
   readonly port: number;
-  /** What its certificate has to cover; null: nobody can say that from here. */
+  /** The name that the peer's certificate must cover, or null if it is not known here. */
   readonly name: string | null;
 }
 
-/** Seeds say where nodes may be, and not who: this one itself may be among them. */
+/** Seeds are addresses without names, and may include this node's own. */
 function placesOf({ peers, seeds, peerAllowedSan, peerAnnounce }: NodeConfig): readonly Place[] {
   const named = peers.flatMap(({ name, address }) => {
     const place = parseHostPort(address);

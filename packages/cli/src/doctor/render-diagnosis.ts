@@ -1,4 +1,4 @@
-/** A diagnosis as lines for people: what is wrong first, with what to type. */
+/** Formats a diagnosis: problems first, each with a suggested command. */
 import { printable } from "../terminal/table.ts";
 import { typedLine } from "../terminal/typed-command.ts";
 import type { World } from "../world.ts";
@@ -13,7 +13,7 @@ const TITLES = {
 };
 const ORDER: readonly Finding["state"][] = ["error", "warning", "manual", "unknown", "good"];
 
-/** `isVerbose`: with what is good and what could not be looked at, line by line. */
+/** `isVerbose` also lists the passed and unknown checks in full. */
 export function diagnosisLines(
   { counts, results }: Diagnosis,
   world: World,
@@ -46,13 +46,13 @@ export function diagnosisLines(
 }
 
 interface Merged extends Finding {
-  /** `node1, node2: `, or nothing for the cluster. */
+  /** A prefix like `node1, node2: `, or empty for the cluster. */
   readonly who: string;
-  /** Each node may have one of its own. */
+  /** Each node may suggest a different command. */
   readonly commands: readonly string[];
 }
 
-/** What several nodes say in the same words is said once. */
+/** Merges identical findings of several nodes. */
 function mergeNodes(results: readonly Finding[]): readonly Merged[] {
   const groups = Map.groupBy(results, ({ check, state, symptom, cause }) =>
     JSON.stringify([check, state, symptom, cause]),

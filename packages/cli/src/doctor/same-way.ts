@@ -1,8 +1,8 @@
-/** Lines to type that ask the cluster which was examined, and not the one that would be asked without options. */
+/** Adds the user's connection options to suggested commands, so that they reach the examined cluster. */
 import { resolveFlags, type ConnectionFlags } from "../connection/connection-options.ts";
 import { shellWord } from "../terminal/typed-command.ts";
 
-/** Commands of `ferrite` that go to a cluster; others work on files of this machine. */
+/** The `ferrite` commands that connect to a cluster. The others work on local files. */
 const ASKS_CLUSTER = /^ferrite (status|member|shard|user|doctor --security)\b/;
 const OPTIONS = {
   port: "--port",
@@ -16,11 +16,11 @@ const OPTIONS = {
   sni: "--sni",
 } as const;
 
-/** The options that lead to where these flags lead: as they were given, without those that say nothing new. */
+/** The connection options as they were given, without the defaults. */
 function sameWay(flags: ConnectionFlags): string {
   const named = Object.entries(OPTIONS).flatMap(([name, option]) => {
     const value = flags[name as keyof typeof OPTIONS];
-    // Standard input is read once.
+    // Standard input cannot be read a second time.
     return value === undefined || value === "-" ? [] : [`${option} ${shellWord(String(value))}`];
   });
   return [
@@ -31,7 +31,7 @@ function sameWay(flags: ConnectionFlags): string {
   ].join(" ");
 }
 
-/** The same for `redis-cli`. */
+/** `redis-cli` with the equivalent options. */
 function redisCli(flags: ConnectionFlags): string {
   const { host, port, unixsocket, tls, cacert, cert, key } = resolveFlags(flags);
   const where = unixsocket === undefined ? ["-h", host, "-p", String(port)] : ["-s", unixsocket];
@@ -41,7 +41,7 @@ function redisCli(flags: ConnectionFlags): string {
   return ["redis-cli", ...where, ...(tls ? ["--tls"] : []), ...files].map(shellWord).join(" ");
 }
 
-/** `ferrite member add node4   # then start node4` with `--port 7000` in front of what explains it. */
+/** Inserts the options before the comment in a line like `ferrite member add node4   # then start node4`. */
 export function typedTheSameWay(line: string, flags: ConnectionFlags): string {
   const way = sameWay(flags);
   if (way === "") return line;
@@ -49,9 +49,9 @@ export function typedTheSameWay(line: string, flags: ConnectionFlags): string {
   const parts = command
     .split(" && ")
     .map((part) => (ASKS_CLUSTER.test(part) ? `${part} ${way}` : part))
-    // Those with settings are for other nodes.
+    // Only `ferrite.*` commands get the address, because the `config` commands are meant for other nodes.
     .map((part) => part.replace(/^redis-cli(?= ferrite\.)/, redisCli(flags)));
-  // A note may end in a command that belongs in front of it.
+  // A comment may end with a command, which needs the options too.
   const told = notes.map((note) =>
     note.replace(/(?<=: )ferrite (?:status|member|user)\b.*$/, (last) => `${last} ${way}`),
   );

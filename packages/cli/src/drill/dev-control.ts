@@ -1,4 +1,4 @@
-/** Speaks to the `ferrite dev` of a cluster, and so only ever to a development cluster. */
+/** The client of the control socket of `ferrite dev`. A drill can therefore reach only a development cluster. */
 import { connect, type Socket } from "node:net";
 import { createInterface, type Interface } from "node:readline";
 import { isThere } from "@ferrite/node/text-files";
@@ -23,7 +23,7 @@ export class DevControl {
   readonly #lines: Interface;
   readonly #answers: AsyncIterator<string>;
 
-  /** @throws CliError refused, with what the folder is instead of a development cluster that runs */
+  /** @throws CliError refused, with the reason why the folder is not a running development cluster */
   static async connect(world: World, dataDirectory: string): Promise<DevControl> {
     const socket = connect(controlPath(world, dataDirectory));
     const failure = await new Promise<Error | null>((resolve) => {
@@ -38,7 +38,7 @@ export class DevControl {
 
   private constructor(socket: Socket) {
     this.#socket = socket;
-    // Its end shows in the answers that do not come.
+    // `#ask` notices a closed socket by the missing reply.
     socket.on("error", () => undefined);
     this.#lines = createInterface({ input: socket });
     this.#answers = this.#lines[Symbol.asyncIterator]();
@@ -52,7 +52,7 @@ export class DevControl {
     await this.#ask({ do: act, node });
   }
 
-  /** What was broken and not mended yet is mended by the other side. */
+  /** `ferrite dev` then repairs any remaining faults. */
   close(): void {
     this.#lines.close();
     this.#socket.destroy();
@@ -60,7 +60,7 @@ export class DevControl {
 
   async #ask(request: ControlRequest): Promise<readonly DescribedNode[]> {
     this.#socket.write(`${JSON.stringify(request)}\n`);
-    // A process that was killed before it had read the request ends the socket with an error.
+    // If `ferrite dev` is killed before it reads the request, the socket ends with an error.
     const next = await this.#answers.next().catch(() => null);
     if (next === null || next.done === true)
       throw new CliError("unreachable", "`ferrite dev` has exited");
@@ -70,7 +70,7 @@ export class DevControl {
   }
 }
 
-/** In words: why nobody answers there. */
+/** Explains why the control socket does not respond. */
 async function whatItIs(folder: string, dataDirectory: string): Promise<string> {
   if (!isThere(dataDirectory)) return `there is no development cluster in ${folder}`;
   if (isThere(`${dataDirectory}/identity.json`)) {

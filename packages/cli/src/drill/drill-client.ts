@@ -1,4 +1,4 @@
-/** A client that writes through one node all the time, and remembers what it was told. */
+/** A client that writes continuously through one node and records the outcomes. */
 import { setTimeout as pause } from "node:timers/promises";
 import type { ConnectionFlags } from "../connection/connection-options.ts";
 import type { NodeSession } from "../connection/node-session.ts";
@@ -7,24 +7,24 @@ import { RespError, type RespValue } from "../connection/resp-value.ts";
 import { CliError } from "../errors.ts";
 import type { World } from "../world.ts";
 
-/** As a busy program, and not as many as the disk can do: what counts is the gap. */
+/** Simulates a busy application without saturating the disk, because a drill measures the unavailability window. */
 const PAUSE_MS = 2;
 const RETRY_MS = 10;
-/** Whatever happens to the drill, its keys are gone then. */
+/** The keys expire even if the drill is interrupted. */
 const KEY_SECONDS = 3600;
 
 export class DrillClient {
   readonly node: string;
   /** Keys whose write was acknowledged; the value is the key's number. */
   readonly acknowledged: string[] = [];
-  /** Keys of which nobody can say whether they were written. */
+  /** Keys whose write has an unknown outcome. */
   readonly open: string[] = [];
-  /** Writes that were refused for certain. */
+  /** The number of writes that were definitely rejected. */
   refused = 0;
-  /** Connections that ended or could not be made, and were tried again. */
+  /** The number of connections that broke or failed. */
   reconnects = 0;
   longestWaitMs = 0;
-  /** What it was told last that was no OK. */
+  /** The most recent error. */
   problem: string | null = null;
   readonly #world: World;
   readonly #flags: ConnectionFlags;
@@ -53,7 +53,7 @@ export class DrillClient {
   async stop(): Promise<void> {
     this.#isStopped = true;
     await this.#work;
-    // One that was never answered again has waited until now.
+    // Count the time since the last acknowledgement, in case no later write succeeded.
     this.#waited();
   }
 
@@ -62,7 +62,7 @@ export class DrillClient {
       try {
         await withSession(this.#world, this.#flags, (session) => this.#write(session));
       } catch (error) {
-        // Also a login that is refused for now: the node is starting.
+        // This includes a login that fails because the node is starting.
         if (!(error instanceof CliError)) throw error;
         this.reconnects++;
         this.problem = error.message;

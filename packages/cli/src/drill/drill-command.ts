@@ -1,4 +1,4 @@
-/** `ferrite drill`: breaks a development cluster on purpose, and shows what clients notice. */
+/** `ferrite drill`: injects a failure into a development cluster and reports its effect on clients. */
 import { resolve } from "node:path";
 import { Command } from "commander";
 import { wholeNumber, type ConnectionFlags } from "../connection/connection-options.ts";
@@ -20,7 +20,7 @@ Examples:
 
 const SECONDS_DEFAULT = 3;
 const SECONDS_MAX = 600;
-/** Writes wait for the next leader; a node that stands still answers nobody. */
+/** Long enough for writes to wait for a new leader or a paused node. */
 const ANSWER_TIMEOUT_MS = 15_000;
 
 interface DrillFlags {
@@ -32,7 +32,7 @@ interface DrillFlags {
   readonly json: boolean;
 }
 
-/** `finish` takes the exit status. */
+/** `finish` receives the exit status. */
 export function drillCommand(world: World, finish: (code: number) => void): Command {
   const command = new Command("drill")
     .description("simulate a failure on a development cluster and measure its effect on clients")

@@ -1,4 +1,4 @@
-/** What can be practised. Each breaks something, and leads the cluster back to where it was. */
+/** The available drills. Each injects a failure and then removes it. */
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
 import { CliError } from "../errors.ts";
@@ -9,7 +9,7 @@ export interface DrillScene {
   readonly world: World;
   readonly cluster: WatchedCluster;
   readonly dataDirectory: string;
-  /** How long what is broken stays so. */
+  /** How long the failure lasts. */
   readonly seconds: number;
   readonly tell: (line: string) => void;
 }
@@ -18,7 +18,7 @@ export interface Drill {
   readonly name: string;
   readonly about: string;
   readonly nodesMin: number;
-  /** Resolves with the nodes whose own clients are hit, when all is mended but not yet whole. */
+  /** Resolves with the directly affected nodes once the failure is removed. The cluster may still be recovering. */
   run(scene: DrillScene): Promise<readonly string[]>;
 }
 
@@ -94,7 +94,7 @@ export const DRILLS: readonly Drill[] = [
   },
 ];
 
-/** Files are looked at when they change, and at an interval in any case. */
+/** Nodes reload certificates when the files change, and also poll them at an interval. */
 const TAKEN_UP_TIMEOUT_MS = 90_000;
 const POLL_MS = 200;
 

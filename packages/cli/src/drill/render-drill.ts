@@ -1,9 +1,9 @@
-/** What a drill has shown, for people. */
+/** Formats the report of a drill. */
 import { renderTable } from "../terminal/table.ts";
 import type { Style } from "../world.ts";
 import type { DrillReport } from "./run-drill.ts";
 
-/** Lost keys that are named. */
+/** The number of lost keys that are listed. */
 const NAMED_MAX = 5;
 
 export function drillLines(report: DrillReport, style: Style): string[] {

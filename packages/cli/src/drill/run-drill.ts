@@ -1,4 +1,4 @@
-/** One drill from its first write to the last look at the data. */
+/** Runs one drill, from its first write to the final comparison of the data. */
 import { setTimeout as pause } from "node:timers/promises";
 import { hasSlot, slotOf } from "@ferrite/node/slots";
 import type { ConnectionFlags } from "../connection/connection-options.ts";
@@ -15,9 +15,9 @@ import { DrillClient, valueOf } from "./drill-client.ts";
 import type { Drill } from "./drills.ts";
 import { WatchedCluster } from "./watched-cluster.ts";
 
-/** Before and after: what a gap is compared with. */
+/** The undisturbed period before and after the failure, which serves as a baseline. */
 const CALM_MS = 1000;
-/** So often a calm is waited for until every client has written. */
+/** The number of such periods to wait for every client's first acknowledged write. */
 const CALMS_MAX = 5;
 
 export interface DrillOptions {
@@ -31,13 +31,13 @@ export interface DrillOptions {
 
 export interface DrillReport {
   readonly drill: string;
-  /** Nothing that was acknowledged is lost, and all nodes have the same data. */
+  /** No acknowledged write is lost, and all nodes have the same data. */
   readonly passed: boolean;
-  /** From the end of what was broken until all nodes were well. */
+  /** The time from the end of the failure until all nodes were healthy. */
   readonly wholeAfterMs: number;
   readonly clients: readonly {
     readonly node: string;
-    /** The drill was about the node itself: its own clients had to wait for it. */
+    /** The failure hit this node, so its clients had to wait for it. */
     readonly isHit: boolean;
     readonly writes: number;
     readonly longestWaitMs: number;
@@ -46,13 +46,13 @@ export interface DrillReport {
     readonly reconnects: number;
   }[];
   readonly acknowledged: number;
-  /** By the node through which it was not found. */
+  /** Each missing key, with the node through which it was read. */
   readonly lost: readonly { readonly node: string; readonly key: string }[];
-  /** What the nodes say when they compare their data. */
+  /** The outcome of the nodes' state comparison. */
   readonly data: string;
 }
 
-/** @throws CliError for what is no development cluster, or not a whole one */
+/** @throws CliError unless this is a development cluster with all nodes up */
 export async function runDrill(
   world: World,
   drill: Drill,
@@ -151,13 +151,13 @@ async function hashTag(world: World, cluster: WatchedCluster): Promise<string> {
   return `{${tag}}`;
 }
 
-/** A drill without writes would find that none is lost. @throws CliError refused */
+/** Without writes, a drill would pass trivially. @throws CliError refused */
 async function untilAllWrite(clients: readonly DrillClient[]): Promise<void> {
   for (let calms = 1; ; calms++) {
     await pause(CALM_MS);
     const idle = clients.find(({ acknowledged }) => acknowledged.length === 0);
     if (idle === undefined) return;
-    // One that is only slow ends by the time limit of its request.
+    // Keep waiting for a client that is only slow. Its request timeout bounds the wait.
     if (calms < CALMS_MAX || idle.problem === null) continue;
     const text = `writes through ${idle.node} fail, so no failure was injected: ${idle.problem}`;
     throw new CliError("refused", text);
@@ -166,10 +166,7 @@ async function untilAllWrite(clients: readonly DrillClient[]): Promise<void> {
 
 const KEYS_AT_ONCE = 500;
 
-/**
- * Looks through every node for what was acknowledged, and removes what the drill has written.
- * The keys that do not have what was acknowledged, seen through this node by reads that are never stale.
- */
+/** The keys that lack their acknowledged value, according to linearizable reads through this node. */
 async function lostKeys(
   world: World,
   flags: ConnectionFlags,
@@ -187,7 +184,7 @@ async function lostKeys(
   return lost;
 }
 
-/** What the nodes say of their data: `equal` is what it should be. */
+/** Makes the nodes compare their state. The expected outcome is `equal`. */
 async function compareStates(world: World, flags: ConnectionFlags): Promise<string> {
   return await withSession(world, flags, async (session) => {
     const [reply = null] = await session.ask([["FERRITE.STATE", "CHECK"]]);

@@ -1,4 +1,4 @@
-/** The nodes of a development cluster as a drill sees them: who leads, and whether all of them are well. */
+/** A drill's view of a development cluster: its leader, and whether all nodes are healthy. */
 import { setTimeout as pause } from "node:timers/promises";
 import type { ConnectionFlags } from "../connection/connection-options.ts";
 import { withSession } from "../connection/operator-login.ts";
@@ -10,9 +10,9 @@ import type { DevControl } from "./dev-control.ts";
 import { readStatus } from "../status/members.ts";
 
 const POLL_MS = 50;
-/** A node that has lost its disk gets all data before it is whole. */
+/** Allows a node with an empty disk to receive all data. */
 const WHOLE_TIMEOUT_MS = 120_000;
-/** A node that stands still is not waited for. */
+/** Short, so that a paused node does not hold up the drill. */
 const STATUS_TIMEOUT_MS = 1000;
 
 export class WatchedCluster {
@@ -32,13 +32,12 @@ export class WatchedCluster {
     this.nodes = dev.nodes;
   }
 
-  /** How a node of this cluster is reached. */
   flagsOf(name: string): ConnectionFlags {
     const node = this.nodes.find((each) => each.name === name);
     return { ...this.#flags, host: "127.0.0.1", port: node?.port ?? 0 };
   }
 
-  /** Null when it does not say, for whatever reason. */
+  /** Returns null if the node does not reply with its status, for any reason. */
   async statusOf(name: string): Promise<NodeReport | null> {
     const flags = { ...this.flagsOf(name), timeout: STATUS_TIMEOUT_MS };
     try {

@@ -1,14 +1,17 @@
-/** What a Redis client is given to reach a node. */
+/** Builds the URL with which a Redis client reaches a node. */
 import type { NodeAddresses } from "@ferrite/node";
 import { formatHostPort, parseHostPort, type NodeConfig } from "@ferrite/node/config";
 
-/** Good to listen on, useless to dial. */
+/** A client cannot connect to a wildcard address, so each maps to its loopback address. */
 const WILDCARDS = new Map([
   ["0.0.0.0", "127.0.0.1"],
   ["::", "::1"],
 ]);
 
-/** `redis://127.0.0.1:20379`, with the password if there is one; `rediss:` or `unix:` where that is the only way in. */
+/**
+ * For example `redis://127.0.0.1:20379`, with the password if there is one. Uses `rediss:` or `unix:` if there is no
+ * plaintext port.
+ */
 export function clientUrl(
   addresses: Pick<NodeAddresses, "resp" | "tls">,
   config: Pick<NodeConfig, "requirepass" | "unixSocket">,

@@ -5,7 +5,7 @@ import type { Logger } from "pino";
 import { clientUrl } from "./client-url.ts";
 import { EmbeddingError } from "./errors.ts";
 
-/** From running to serving clients: an election, and the log applied. */
+/** The time that a running node gets to elect a leader and apply its log. */
 export const SERVING_TIMEOUT_MS = 60_000;
 const POLL_INTERVAL_MS = 5;
 
@@ -14,15 +14,18 @@ export interface ClusterNode {
   readonly name: string;
   /** 0 in an unsharded cluster. */
   readonly shardId: number;
-  /** For a Redis client: `redis://127.0.0.1:20379`. It stays the same while the cluster is there. */
+  /** The URL for a Redis client, such as `redis://127.0.0.1:20379`. It stays the same across restarts. */
   readonly url: string;
   readonly host: string;
   readonly port: number;
   /** The running node, or null while it is stopped. */
   readonly handle: NodeHandle | null;
-  /** Hands leadership over, answers what is under way and ends the node. The others go on while they are a majority. */
+  /**
+   * Transfers leadership, completes pending requests and stops the node. The others keep serving while they have a
+   * quorum.
+   */
   stop(): Promise<void>;
-  /** Resolves when the node serves clients again, or as soon as it runs while too few others do. */
+  /** Resolves when the node serves clients again or, if there is no quorum, as soon as it runs. */
   start(): Promise<void>;
 }
 
@@ -67,7 +70,7 @@ export class EmbeddedClusterNode implements ClusterNode {
     await this.#handle?.stop();
   }
 
-  /** Starts the node and does not wait until it serves. While a cluster is new `signal` ends the waiting for the others. */
+  /** Starts the node without waiting until it serves. `signal` aborts the wait for the other nodes of a new cluster. */
   run(signal?: AbortSignal): Promise<void> {
     this.#running ??= this.#run(signal).catch((error: unknown) => {
       this.#running = null;
@@ -76,7 +79,7 @@ export class EmbeddedClusterNode implements ClusterNode {
     return this.#running;
   }
 
-  /** @throws what has ended the node; EmbeddingError notServing */
+  /** @throws EmbeddingError notServing, whose cause is the node's error if it has stopped */
   async untilServing(): Promise<void> {
     const handle = this.#handle;
     const deadline = performance.now() + SERVING_TIMEOUT_MS;
@@ -109,7 +112,7 @@ export class EmbeddedClusterNode implements ClusterNode {
   }
 }
 
-/** Why a test's first command would meet an error or an election. */
+/** Why a first command would fail or wait for an election, or null. */
 function problemOf(node: NodeHandle): string | null {
   const { replica } = node;
   const election = replica.leaderId() === null ? "no leader is known" : null;

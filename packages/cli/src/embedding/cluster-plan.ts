@@ -7,7 +7,7 @@ import { groupSettings } from "../dev/plan.ts";
 import { embeddedConfig, type EmbeddedSettings } from "./embedded-settings.ts";
 import { EmbeddingError } from "./errors.ts";
 
-/** Different in each node, or what the nodes find each other by. */
+/** Settings that differ between the nodes, or by which they find each other. */
 const CHOSEN_SETTINGS: readonly string[] = [
   "node-name",
   "bind",
@@ -27,18 +27,18 @@ const JOIN_TOKEN_BYTES = 32;
 
 export interface PlannedNode {
   readonly config: NodeConfig;
-  /** For clients. */
+  /** The client port. */
   readonly port: number;
 }
 
-/** @throws EmbeddingError badArgument when a setting is given that a cluster chooses by itself */
+/** @throws EmbeddingError badArgument for a setting that `startCluster` chooses itself */
 export function checkClusterSettings(settings: EmbeddedSettings): void {
   const chosen = CHOSEN_SETTINGS.find((name) => name in settings);
   if (chosen === undefined) return;
   throw new EmbeddingError("badArgument", `${chosen} cannot be set: startCluster chooses it`);
 }
 
-/** `ports` has two for each of the nodes in `certificates`. @throws ConfigError */
+/** `ports` has two ports for each node in `certificates`. @throws ConfigError */
 export function planCluster(cluster: {
   readonly settings: EmbeddedSettings;
   readonly shards: number;

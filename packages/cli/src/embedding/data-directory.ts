@@ -1,4 +1,4 @@
-/** Where the data of embedded nodes lie. */
+/** The data directory of embedded nodes. */
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -6,16 +6,16 @@ import { settingText, type EmbeddedSettings } from "./embedded-settings.ts";
 
 export interface DataDirectory {
   readonly path: string;
-  /** Defaults that suit it. */
+  /** Default settings for this kind of directory. */
   readonly settings: EmbeddedSettings;
-  /** Removes it, unless somebody wants it to stay. */
+  /** Removes the directory if it is temporary. */
   discard(): Promise<void>;
 }
 
-/** A node reserves room for a whole file of its log; where little is written for a short time that is mostly waiting. */
+/** A node preallocates each log segment, which for a short-lived node with little data is mostly wasted time. */
 const THROWAWAY: EmbeddedSettings = { "log-segment-bytes": "4mb" };
 
-/** The folder that the settings name, which stays; otherwise a temporary one. */
+/** Uses the `dir` setting, which is never removed, or else creates a temporary directory. */
 export async function openDataDirectory(settings: EmbeddedSettings): Promise<DataDirectory> {
   if (settings["dir"] !== undefined) {
     return {

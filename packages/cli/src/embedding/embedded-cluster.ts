@@ -1,4 +1,4 @@
-/** Nodes of one cluster in this process, started and ended together. */
+/** The nodes of one cluster in this process, which are started and stopped together. */
 import type { Logger } from "pino";
 import { shardBalanceOf, untilBalanced } from "../start/shard-balance.ts";
 import { EmbeddedClusterNode, SERVING_TIMEOUT_MS, type ClusterNode } from "./cluster-node.ts";
@@ -7,13 +7,13 @@ import { EmbeddingError } from "./errors.ts";
 
 export interface Cluster {
   readonly nodes: readonly ClusterNode[];
-  /** The first node's, for a Redis client. Every node takes reads and writes for the keys of its shard. */
+  /** The first node's URL. Every node accepts reads and writes for the keys of its shard. */
   readonly url: string;
-  /** Those of all nodes, as the root nodes of a cluster client. */
+  /** The URLs of all nodes, for use as the root nodes of a cluster client. */
   readonly urls: readonly string[];
   /** The node that leads a shard, by default the first, or null while there is none. */
   leader(shardId?: number): ClusterNode | null;
-  /** Ends all nodes and removes their data, unless `dir` said where those stay. Safe to call twice. */
+  /** Stops all nodes and removes their data, unless `dir` was set. Safe to call twice. */
   stop(): Promise<void>;
 }
 
@@ -22,7 +22,7 @@ export class EmbeddedCluster implements Cluster {
   readonly #discard: () => Promise<void>;
   #stopping: Promise<void> | null = null;
 
-  /** `discard` gives back what the nodes were given: folder and ports. */
+  /** `discard` releases the nodes' directory and ports. */
   constructor(
     plan: readonly PlannedNode[],
     logger: Logger | undefined,
@@ -52,21 +52,21 @@ export class EmbeddedCluster implements Cluster {
     return group.filter(({ handle }) => handle !== null).length * 2 > group.length;
   }
 
-  /** Resolves when every node serves clients. @throws what kept the first one from it; the others are ended then */
+  /** Resolves when every node serves clients. @throws the first node's error, after stopping the others */
   async start(joinTimeoutMs: number = SERVING_TIMEOUT_MS): Promise<void> {
     const failed = new AbortController();
-    // It ends only the waiting for others: a node that reads much data takes as long as it takes.
+    // The timeout aborts only the wait for other nodes, because loading much data can take arbitrarily long.
     const late = new AbortController();
     const timer = setTimeout(() => late.abort(), joinTimeoutMs);
     const starts = this.nodes.map(async (node) => {
       try {
         await node.run(AbortSignal.any([failed.signal, late.signal]));
       } catch (error) {
-        // Told so before it began to wait, or while it did.
+        // The abort arrived either before or during the wait.
         const wasTold =
           error === late.signal.reason || (error as { code?: unknown }).code === "stopped";
         const isLate = late.signal.aborted && wasTold;
-        // The others wait for this one. Their errors would only say that they were told not to.
+        // Abort the other nodes, which are waiting for this one, and keep only the first error.
         if (!failed.signal.aborted) failed.abort(isLate ? notJoined(joinTimeoutMs, error) : error);
       }
     });
@@ -110,7 +110,7 @@ export class EmbeddedCluster implements Cluster {
     throw new EmbeddingError("notServing", `the slots were not divided: ${reason}`);
   }
 
-  /** The leaders last, so that leadership does not wander through a cluster that is going away. */
+  /** Stops the leaders last, to avoid needless elections. */
   async #stopNodes(): Promise<void> {
     await Promise.all(this.nodes.filter((node) => !leads(node)).map((node) => node.stop()));
     await Promise.all(this.nodes.map((node) => node.stop()));

@@ -1,11 +1,11 @@
-/** Settings of a node inside another program, by the names that they have in a configuration file. */
+/** The settings of an embedded node, by their names in a configuration file. */
 import { parseConfig, type NodeConfig } from "@ferrite/node/config";
 import { EmbeddingError } from "./errors.ts";
 
 /** For example `{ "requirepass": "secret", "maxmemory": "100mb", "lease-reads": true }`. */
 export type EmbeddedSettings = Readonly<Record<string, string | number | boolean>>;
 
-/** Where nobody says otherwise: a port that is free, and nothing else that a test would have to keep free or wait for. */
+/** By default, a node takes one free port and opens no other, so that tests need not reserve any. */
 const DEFAULTS: EmbeddedSettings = {
   "node-name": "node1",
   port: "auto",
@@ -14,8 +14,8 @@ const DEFAULTS: EmbeddedSettings = {
 };
 
 /**
- * Variables of the environment do not count: they are meant for a node that runs by itself.
- * @throws ConfigError with everything that is wrong; EmbeddingError badArgument
+ * Ignores environment variables, which are meant for a standalone node.
+ * @throws ConfigError with all problems; EmbeddingError badArgument
  */
 export function embeddedConfig(settings: EmbeddedSettings): NodeConfig {
   const values = Object.entries({ ...DEFAULTS, ...settings });
@@ -28,7 +28,7 @@ export function embeddedConfig(settings: EmbeddedSettings): NodeConfig {
   return parseConfig({ flags }, host).config;
 }
 
-/** JavaScript lets anything be given, and a variable of the environment that is not set would make the password "undefined". */
+/** Rejects undefined, null and objects. An unset environment variable would otherwise become the password "undefined". */
 export function settingText(name: string, value: unknown): string {
   if (typeof value === "boolean") return value ? "yes" : "no";
   const text = String(value);

@@ -1,11 +1,11 @@
 import { releaseProblem } from "../node-release.ts";
-/** What embedding can fail with, besides the errors of the nodes themselves. */
+/** The errors of the embedding API itself, and the validation of its calls. */
 export type EmbeddingErrorCode =
-  /** The options do not make sense. */
+  /** The options are invalid. */
   | "badArgument"
   /** This Node.js is too old. */
   | "oldNode"
-  /** The nodes run, and do not serve clients in time. */
+  /** The nodes did not serve clients in time. */
   | "notServing";
 
 export class EmbeddingError extends Error {
@@ -19,9 +19,8 @@ export class EmbeddingError extends Error {
 }
 
 /**
- * What can be wrong with a call before anything is started.
- * JavaScript has no compiler to notice a setting that was given as an option, and a password that is passed over leaves a
- * node open.
+ * Checks the Node.js version and rejects unknown options. JavaScript callers have no compiler to catch a setting passed
+ * as an option, and an ignored password would leave a node open.
  * @throws EmbeddingError badArgument, oldNode
  */
 export function checkCall(options: object, known: readonly string[]): void {

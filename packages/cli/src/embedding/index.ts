@@ -1,4 +1,4 @@
-/** The door for programs that have nodes in themselves: what `import ... from "ferrite-server"` gives. */
+/** The public API for embedding nodes: the exports of the `ferrite-server` package. */
 export { startNode } from "./start-node.ts";
 export type { EmbeddedNode, EmbeddedNodeOptions } from "./start-node.ts";
 export { startCluster } from "./start-cluster.ts";

@@ -1,19 +1,19 @@
 /**
- * Ports for nodes of this process. They have to be known before a node listens, since its peers are told, and have to stay
- * its own while it is stopped. So they come from below those that systems hand out by themselves: there a connection of
- * anybody could take one in between, even a client that dials the stopped node.
+ * Reserves ports for the nodes of this process. Peers must know a node's port before it listens, and the port must stay
+ * free while the node is stopped. The ports are therefore below the ephemeral range, in which any outgoing connection
+ * could take one, even a client that is reconnecting to the stopped node.
  */
 import { randomInt } from "node:crypto";
 import { createServer } from "node:net";
 
 export const PORT_MIN = 20_000;
 export const PORT_MAX = 29_999;
-/** Trying more is of no use: something else is wrong then. */
+/** After this many attempts, something other than bad luck is the cause. */
 const ATTEMPTS_MAX = 1000;
 
 const reserved = new Set<number>();
 
-/** As many ports as asked for on which nobody listens. */
+/** Finds `count` free ports that this process has not reserved yet. */
 export async function reservePorts(count: number): Promise<readonly number[]> {
   const ports: number[] = [];
   for (let attempt = 0; ports.length < count; attempt += 1) {

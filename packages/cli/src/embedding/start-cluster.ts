@@ -1,4 +1,4 @@
-/** A whole cluster inside another program, for its tests and tools. */
+/** Starts a whole cluster inside another program, for tests and tools. */
 import { join } from "node:path";
 import type { Logger } from "pino";
 import { LOCAL_NODES_MAX, NODE_COUNTS } from "../dev/plan.ts";
@@ -15,11 +15,11 @@ export interface ClusterOptions {
   /** Default 1, which is an unsharded cluster. With more, clients need cluster mode. All shards together have at most 15 nodes. */
   readonly shards?: number;
   /**
-   * Settings of every node, by their names in a configuration file. Without `dir` data lie in a temporary folder that
-   * `stop` removes.
+   * Settings of every node, by their names in a configuration file. Without `dir`, data is kept in a temporary folder
+   * that `stop` removes.
    */
   readonly settings?: EmbeddedSettings;
-  /** Default: says nothing. */
+  /** By default, nothing is logged. */
   readonly logger?: Logger;
 }
 
@@ -27,9 +27,9 @@ export interface ClusterOptions {
 const ATTEMPTS_MAX = 5;
 
 /**
- * Starts nodes that form a cluster over mutual TLS, on free ports of 127.0.0.1. Resolves when each of them takes reads and
- * writes and knows how the slots are divided; when it rejects nothing is left behind.
- * @throws EmbeddingError, ConfigError, or what keeps a node from starting
+ * Starts nodes that form a cluster over mutual TLS, on free ports of 127.0.0.1. Resolves when each node accepts reads
+ * and writes and knows how the slots are divided. A failed start leaves nothing behind.
+ * @throws EmbeddingError, ConfigError, or a node's startup error
  */
 export async function startCluster(options: ClusterOptions = {}): Promise<Cluster> {
   checkCall(options, ["nodes", "shards", "settings", "logger"]);
@@ -47,7 +47,7 @@ export async function startCluster(options: ClusterOptions = {}): Promise<Cluste
   const data = await openDataDirectory(settings);
   try {
     const nodeNames = Array.from({ length: count * shards }, (_, at) => `node${at + 1}`);
-    // Slow to load: a program that embeds one node has no use for it.
+    // The certificate library is slow to load, and a program that embeds one node does not need it.
     const { ensureDevelopmentCertificates } = await import("../certs/index.ts");
     const directory = join(data.path, "certs");
     const certificates = await ensureDevelopmentCertificates({ directory, nodeNames });

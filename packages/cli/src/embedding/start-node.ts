@@ -1,4 +1,4 @@
-/** One node inside another program. */
+/** Starts one node inside another program. */
 import { startNode as startConfiguredNode } from "@ferrite/node";
 import type { NodeHandle, StartNodeOptions } from "@ferrite/node";
 import type { Logger } from "pino";
@@ -9,24 +9,24 @@ import { embeddedConfig, type EmbeddedSettings } from "./embedded-settings.ts";
 
 export interface EmbeddedNodeOptions {
   /**
-   * Any setting by its name in a configuration file. Without `port` a free one is taken; without `dir` data lie in a
-   * temporary folder that `stop` removes.
+   * Any setting, by its name in a configuration file. Without `port`, a free port is used. Without `dir`, data is kept
+   * in a temporary folder that `stop` removes.
    */
   readonly settings?: EmbeddedSettings;
-  /** Default: says nothing. */
+  /** By default, nothing is logged. */
   readonly logger?: Logger;
 }
 
 export interface EmbeddedNode extends NodeHandle {
-  /** For a Redis client: `redis://127.0.0.1:20379`. */
+  /** The URL for a Redis client, such as `redis://127.0.0.1:20379`. */
   readonly url: string;
 }
 
 const CONFIGURED = ["config", "logger", "signal"];
 
 /**
- * Starts a node that is complete in itself, or, with a whole `config`, any. Resolves when it takes commands.
- * @throws ConfigError, or what keeps it from starting: the message names the file or address
+ * Starts a standalone node or, given a complete `config`, any kind of node. Resolves when it accepts commands.
+ * @throws ConfigError, or a startup error that names the file or address
  */
 export async function startNode(
   options: EmbeddedNodeOptions | StartNodeOptions = {},

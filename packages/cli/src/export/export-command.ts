@@ -1,4 +1,4 @@
-/** `ferrite export`: the keys of the cluster as an RDB file for a Redis. */
+/** `ferrite export`: writes the cluster's keys to an RDB file that Redis can load. */
 import { Command } from "commander";
 import { withConnection, type ConnectionFlags } from "../connection/connection-options.ts";
 import { backupPlace } from "../backup/backup-place.ts";
@@ -35,7 +35,7 @@ interface ExportFlags extends ConnectionFlags, SourceFlags {
   readonly for?: RedisVersion;
 }
 
-/** `finish` takes the exit status. */
+/** `finish` receives the exit status. */
 export function exportCommand(world: World, finish: (code: number) => void): Command {
   return withConnection(
     withSourceOptions(
@@ -72,7 +72,7 @@ export function exportCommand(world: World, finish: (code: number) => void): Com
           `an RDB file is binary and cannot be written to a terminal: ${fix}`,
         );
       }
-      // Slow to load, so that commands which have no use for it do without.
+      // Imported late, because it is slow to load.
       const { exportBackup, exportCluster } = await import("./export-keys.ts");
       const write = async (pieces: AsyncIterable<Buffer>): Promise<number> =>
         place.kind === "stream"
@@ -107,7 +107,7 @@ async function text(
     ...(leftOutSearchIndexes === undefined ? [] : [searchIndexesText(leftOutSearchIndexes)]),
   ];
   const missing = leftOut.length === 0 ? "" : `; left out: ${leftOut.join(", ")}`;
-  // Older ones are in use everywhere.
+  // Suggest `--for`, because older versions of Redis are widespread.
   const isNew = wanted === null && redisVersion(redis) > WIDESPREAD_REDIS;
   const older = isNew ? " (--for 7.0 writes one for an older Redis)" : "";
   const where = path ?? "standard output";

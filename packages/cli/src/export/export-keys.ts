@@ -1,4 +1,4 @@
-/** Makes an RDB file of the state that a node holds for a backup, or of a backup. */
+/** Converts a node's snapshot, or a backup, to an RDB file. */
 import { openBackup, readStateKeys, type StateKey, skippedKeysNoun } from "@ferrite/node/backup";
 import { rdbPieces, type WrittenKey, OLDEST_REDIS } from "@ferrite/node/rdb";
 import { telling } from "../backup/backup-problem.ts";
@@ -15,28 +15,28 @@ import { versionText, type RedisVersion } from "./redis-version.ts";
 
 export interface Exported {
   readonly keys: number;
-  /** The position of the log at which the keys were so. Each shard has its own, and this is the first file's. */
+  /** The log index of the snapshot. In a sharded cluster, it is that of the first shard. */
   readonly index: number;
   readonly sizeBytes: number;
   /** The oldest Redis that loads the file. */
   readonly redis: string;
-  /** Keys that are not in the file; absent when there are none. */
+  /** The number of keys that were left out; absent if there are none. */
   readonly leftOut?: number;
-  /** The same by what TYPE answers. */
+  /** The same count by type, as TYPE names it. */
   readonly leftOutTypes?: Readonly<Record<string, number>>;
   /** The number of index definitions, which are never exported; absent when there are none. */
   readonly leftOutSearchIndexes?: number;
 }
 
 export interface ExportOptions {
-  /** What it does not know is left out. Null: it may be the newest. */
+  /** Keys that this version cannot load are left out. Null means the newest version. */
   readonly redis: RedisVersion | null;
 }
 
-/** Puts the bytes where they are wanted, and resolves with their number. */
+/** Writes the file to its destination and resolves with its size. */
 export type WriteFile = (pieces: AsyncIterable<Buffer>) => Promise<number>;
 
-/** @throws CliError, or a system error of the place */
+/** @throws CliError, or a system error from the destination */
 export function exportCluster(
   world: World,
   flags: ConnectionFlags & ExportOptions,
@@ -50,7 +50,7 @@ export function exportCluster(
   });
 }
 
-/** @throws CliError, or a system error of the place */
+/** @throws CliError, or a system error from the destination */
 export function exportBackup(
   world: World,
   path: string,
@@ -135,12 +135,12 @@ async function exportState(
   }
 }
 
-/** Which keys come into the file, and what has to be said of it then. */
+/** Decides which keys are exported, and counts them for the report. */
 class KeyChoice {
   keys = 0;
-  /** The oldest Redis that reads all that was taken. */
+  /** The oldest Redis that can load all accepted keys. */
   since: RedisVersion = OLDEST_REDIS;
-  /** How many were left out, by what TYPE answers. */
+  /** The number of skipped keys by type. */
   readonly leftOut: Record<string, number> = {};
   readonly #redisMax: RedisVersion;
 
@@ -159,7 +159,7 @@ class KeyChoice {
   }
 }
 
-/** Names and counts keys that are not in a file. */
+/** Formats the counts of skipped keys. */
 export function leftOutText(types: Readonly<Record<string, number>>): string {
   return Object.entries(types)
     .map(([type, count]) => `${count} ${skippedKeysNoun(type, count)}`)

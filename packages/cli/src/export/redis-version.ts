@@ -1,14 +1,14 @@
-/** Which Redis reads what stands in an RDB file. */
+/** Redis version numbers, which determine the contents of an exported RDB file. */
 import { OLDEST_REDIS } from "@ferrite/node/rdb";
 import { InvalidArgumentError } from "commander";
 
-/** 704 is 7.4. */
+/** major * 100 + minor, so 704 is 7.4. */
 export type RedisVersion = number;
 
-/** What needs a newer one is worth a hint. */
+/** A file that needs a newer version gets a hint about `--for`. */
 export const WIDESPREAD_REDIS: RedisVersion = 700;
 
-/** For commander. */
+/** Parses the value of `--for`. */
 export function redisVersion(text: string): RedisVersion {
   const [, major, minor = "0"] = /^(\d{1,2})(?:\.(\d{1,2}))?(?:\.\d+)?$/u.exec(text) ?? [];
   const version = Number(major) * 100 + Number(minor);

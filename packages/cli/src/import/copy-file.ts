@@ -1,4 +1,4 @@
-/** Takes an RDB file through once: to look at it, or to write its keys. */
+/** One pass over an RDB file, which either validates it or writes its keys. */
 import { CliError } from "../errors.ts";
 import { ByteSource } from "../rdb/byte-source.ts";
 import { RdbError } from "../rdb/errors.ts";
@@ -15,13 +15,13 @@ import { KeyWriter } from "./key-writer.ts";
 
 export interface CopyOptions {
   readonly onConflict: OnConflict;
-  /** With libraries of functions, where it is something else. */
+  /** The policy for function libraries, if it differs from that for keys. */
   readonly onLibraryConflict?: OnConflict;
-  /** Names of keys that are left out, for each reason. */
+  /** How many skipped keys are listed for each reason. */
   readonly names: number;
 }
 
-/** Reads all of it and writes nothing. @throws CliError damaged, or refused for a database that `cluster` lacks */
+/** Reads the whole file and writes nothing. @throws CliError damaged, or refused for a database that `cluster` lacks */
 export async function checkFile(
   world: World,
   file: RdbFile,
@@ -41,7 +41,7 @@ export async function checkFile(
   return report;
 }
 
-/** @throws CliError that says how much was written until then */
+/** @throws CliError that says how many keys were written before it */
 export async function copyFile(
   world: World,
   file: RdbFile,
@@ -61,7 +61,7 @@ export async function copyFile(
   }
 }
 
-/** What can be repaired, with what is in the cluster already. */
+/** Adds the number of keys that were already written to a `CliError`. */
 function brokenOff(error: unknown, { written }: ImportReport): unknown {
   if (!(error instanceof CliError)) return error;
   const until = written === 1 ? "1 key was written" : `${written} keys were written`;
@@ -76,7 +76,7 @@ interface Reading {
   readonly verb: string;
 }
 
-/** Resolves with the code of each library of functions. */
+/** Resolves with the code of each function library. */
 async function readFile(world: World, file: RdbFile, reading: Reading): Promise<readonly Buffer[]> {
   const { report, sink, verb } = reading;
   const source = new ByteSource(file.open());
@@ -109,15 +109,15 @@ export interface KeySink {
 }
 
 /**
- * Goes through an RDB file and sorts its keys: to be written, or left out by name.
- * Resolves with the code of each library of functions. @throws RdbError, and what `sink` throws
+ * Passes each importable key to `sink`, reports the others, and resolves with the code of each function library.
+ * @throws RdbError, or an error of `sink`
  */
 async function importKeys(
   reader: RdbReader,
   report: ImportReport,
   sink: KeySink,
 ): Promise<readonly Buffer[]> {
-  // The clock of this machine: a key that ends within its error is told as the one or the other.
+  // Expiry is decided by the local clock, so a key that expires within the clock skew may count either way.
   const nowMs = Date.now();
   for (let key = await reader.next(); key !== null; key = await reader.next()) {
     if (key.expireAtMs !== null && key.expireAtMs <= nowMs) report.leaveOut("expired", key.name);
@@ -130,7 +130,7 @@ async function importKeys(
   return reader.libraries;
 }
 
-/** Writes each key to the database where it belongs. */
+/** Routes each key to the writer of its database. */
 class KeyWriters {
   readonly #cluster: DatabaseSessions;
   readonly #report: ImportReport;
@@ -154,12 +154,12 @@ class KeyWriters {
     await writer.write(key);
   }
 
-  /** @throws CliError for what the cluster has refused */
+  /** @throws CliError if the cluster refused a write */
   async finish(): Promise<void> {
     for (const writer of this.#byDatabase.values()) await writer.finish();
   }
 
-  /** After something went wrong: until the report has all that was written. */
+  /** After a failure, waits for the pending batches, so that the report is accurate. */
   async settle(): Promise<void> {
     for (const writer of this.#byDatabase.values()) await writer.settle();
   }

@@ -1,4 +1,7 @@
-/** Connections to one side of an import: each database that has keys gets one of its own, which is in no other at any time. */
+/**
+ * The connections to one side of an import. Each database with keys gets its own connection, which never selects
+ * another.
+ */
 import type { ConnectionFlags } from "../connection/connection-options.ts";
 import type { Requester } from "../connection/node-session.ts";
 import type { SessionWishes } from "../connection/operator-login.ts";
@@ -12,7 +15,7 @@ import { openPatiently } from "./open-patiently.ts";
 import { ShardRouter } from "./shard-router.ts";
 
 export class DatabaseSessions {
-  /** In database 0, at the node that was named. */
+  /** The connection to database 0 of the named node. */
   readonly first: Requester;
   readonly #open: (database: number) => Promise<PatientSession>;
   readonly #sessions = new Map<number, Promise<PatientSession>>();
@@ -25,7 +28,7 @@ export class DatabaseSessions {
     this.#sessions.set(0, Promise.resolve(first));
   }
 
-  /** It is to be closed. @throws CliError when nobody answers now */
+  /** The caller must close the result. @throws CliError if the node is unreachable now */
   static async open(
     world: World,
     flags: ConnectionFlags,
@@ -61,7 +64,7 @@ export class DatabaseSessions {
     );
   }
 
-  /** @throws CliError also when there is no such database */
+  /** @throws CliError, also if the database does not exist */
   of(database: number): Promise<Requester> {
     this.requireDatabase(database);
     if (this.#router !== null) return Promise.resolve(this.#router);
@@ -72,7 +75,7 @@ export class DatabaseSessions {
     return opened;
   }
 
-  /** How many keys each database has that has any. @throws CliError */
+  /** The number of keys in each non-empty database. @throws CliError */
   async sizes(): Promise<ReadonlyMap<number, number>> {
     const sizes = new Map<number, number>();
     for (const node of (await this.#router?.all()) ?? [this.first]) {

@@ -1,4 +1,4 @@
-/** `ferrite import`: the keys of a Redis, out of its RDB file or from itself. */
+/** `ferrite import`: copies keys from an RDB file or a running Redis. */
 import { Command, Option } from "commander";
 import {
   wholeNumber,
@@ -24,7 +24,7 @@ interface ImportFlags extends ConnectionFlags, SourceFlags {
   readonly names: number;
 }
 
-/** When all went well, and keys that live had to stay behind. */
+/** The import succeeded, but something other than expired keys was left out. */
 const INCOMPLETE_EXIT_CODE = 2;
 const NAMES_DEFAULT = 10;
 const NAMES_MAX = 1_000_000;
@@ -48,7 +48,7 @@ Examples:
   $ ssh old-server cat /var/lib/redis/dump.rdb | ferrite import -
   $ ferrite import --from redis://old-server --follow`;
 
-/** `finish` takes the exit status. */
+/** `finish` receives the exit status. */
 export function importCommand(world: World, finish: (code: number) => void): Command {
   const command = new Command("import")
     .argument("[file]", "a Redis RDB file; - is standard input")
@@ -123,7 +123,7 @@ function bring(world: World, path: string | undefined, flags: ImportFlags): Prom
 async function bringFile(world: World, path: string, flags: ImportFlags): Promise<ImportReport> {
   const file = await findRdbFile(world, path);
   if (flags.dryRun) return checkFile(world, file, flags);
-  // First, as nobody wants to hear after minutes of reading that there is no node.
+  // Connect first, so that a missing node is reported before minutes of reading.
   const cluster = await DatabaseSessions.openCluster(world, flags);
   try {
     if (file.isKept) await checkFile(world, file, flags, cluster);
@@ -133,7 +133,7 @@ async function bringFile(world: World, path: string, flags: ImportFlags): Promis
   }
 }
 
-/** A second signal does not wait for what is left. */
+/** A stop signal that exits at once on a second signal. */
 function impatientSignal(world: World): AbortSignal {
   const stop = stopSignal(world);
   stop.addEventListener("abort", () => {

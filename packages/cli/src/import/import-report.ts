@@ -1,8 +1,8 @@
-/** What became of the keys, for people and for programs. */
+/** Counts the written and skipped keys of an import, and formats them as text or JSON. */
 import { keyText } from "../terminal/key-text.ts";
 import { searchIndexesText } from "../terminal/search-indexes-text.ts";
 
-/** In the order in which they are told. The detail is the type, or the database. */
+/** In the order of the report. The detail is the type or the database. */
 const REASONS = {
   type: (type: string) => `of type ${type}, which Ferrite does not support`,
   changed: (type: string) => `that changed during the import, of type ${type}`,
@@ -16,7 +16,7 @@ const REASONS = {
 
 export type LeftOutReason = keyof typeof REASONS;
 
-/** Of keys that change again and again so many are told apart; further ones are not counted. */
+/** The limit on keys that `leaveOutOnce` remembers. Further keys are not counted. */
 const DISTINCT_KEYS_MAX = 1_000_000;
 
 interface Group {
@@ -28,20 +28,20 @@ interface Group {
 
 export class ImportReport {
   written = 0;
-  /** They were there with the same value: of an import before this one, mostly. */
+  /** Keys that already had the same value, usually from an earlier import. */
   unchanged = 0;
-  /** Written again, because they changed while a running Redis was copied. */
+  /** Keys that were rewritten because they changed while a running Redis was copied. */
   changed = 0;
-  /** Of functions, written. */
+  /** The number of function libraries written. */
   libraries = 0;
-  /** Their definitions are never imported. */
+  /** Search index definitions, which are never imported. */
   leftOutSearchIndexes = 0;
   readonly #leftOutLibraries: string[] = [];
   readonly #namesMax: number;
   readonly #groups = new Map<string, Group>();
   readonly #seen = new Set<string>();
 
-  /** So many names are kept of each group. */
+  /** `namesMax` limits the key names that are kept for each group. */
   constructor(namesMax: number) {
     this.#namesMax = namesMax;
   }
@@ -51,7 +51,7 @@ export class ImportReport {
     if (names.length < this.#namesMax) names.push(keyText(key));
   }
 
-  /** Of a key that may come again. */
+  /** Counts a key only once, however often it is reported. */
   leaveOutOnce(reason: LeftOutReason, key: Uint8Array, detail: string): void {
     const id = `${reason} ${detail} ${Buffer.from(key).toString("latin1")}`;
     if (this.#seen.has(id) || this.#seen.size >= DISTINCT_KEYS_MAX) return;
@@ -59,7 +59,7 @@ export class ImportReport {
     this.leaveOut(reason, key, detail);
   }
 
-  /** Without a name: all of the source. */
+  /** A null name means all libraries of the source. */
   leaveOutLibrary(name: string | null, refusal: string): void {
     const which = name === null ? "functions" : `function library ${keyText(Buffer.from(name))}`;
     this.#leftOutLibraries.push(`${which}: ${refusal}`);
@@ -73,7 +73,7 @@ export class ImportReport {
     return group;
   }
 
-  /** Whether something is missing now that lives where it came from. */
+  /** True if nothing but expired keys was left out. */
   get isComplete(): boolean {
     const isKept = this.#sorted().some(({ reason }) => reason !== "expired");
     return !isKept && this.#leftOutLibraries.length === 0 && this.leftOutSearchIndexes === 0;

@@ -1,16 +1,16 @@
-/** How a key is written, as one request or in parts. */
+/** Builds the commands that write a key, as one request or in parts. */
 import { hasReducedVectors, payloadFooter, cutStream } from "@ferrite/node/rdb";
 import type { Word } from "../connection/resp-value.ts";
 import type { RdbKey } from "../rdb/rdb-reader.ts";
 import { valueParts } from "./value-parts.ts";
 
-/** What happens to keys that are in the cluster already. */
+/** What happens to keys that already exist in the cluster. */
 export type OnConflict = "skip" | "replace";
 
-/** What can be written of a key: the contents of a string, or type and value of something else. */
+/** A key with its contents: `value` for a string, and `encoded` for other types. */
 export type Writable = Pick<RdbKey, "name" | "kind" | "value" | "encoded" | "expireAtMs">;
 
-/** Larger collections come in parts. */
+/** Larger collections are written in parts. */
 const WHOLE_BYTES_MAX = 512 * 1024;
 
 export function isWrittenWhole({ encoded }: Writable): boolean {
@@ -18,7 +18,7 @@ export function isWrittenWhole({ encoded }: Writable): boolean {
   return hasReducedVectors(encoded);
 }
 
-/** Null when the cluster holds no such values. */
+/** Returns null for a value that the cluster does not support. */
 export function keyRequest(key: Writable, onConflict: OnConflict): readonly Word[] | null {
   const { name, value, encoded, expireAtMs } = key;
   if (encoded !== null) {
@@ -31,7 +31,7 @@ export function keyRequest(key: Writable, onConflict: OnConflict): readonly Word
   return ["SET", name, value, ...(onConflict === "skip" ? ["NX"] : []), ...expiry];
 }
 
-/** For what is not written whole. `replaces`: else the key is not there before. */
+/** The commands for a key that is written in parts. Without `replaces`, the key must not exist yet. */
 export function* partRequests(
   { name, kind, encoded, expireAtMs }: Writable,
   replaces: boolean,
@@ -39,7 +39,7 @@ export function* partRequests(
   if (encoded === null) return;
   if (kind === "stream") yield* streamParts(name, encoded, replaces);
   else {
-    // Read first: nothing is removed for a value that is damaged.
+    // Parse first, so that a corrupt value deletes nothing.
     const parts = valueParts(name, encoded);
     if (replaces) yield ["UNLINK", name];
     yield* parts;
@@ -48,10 +48,10 @@ export function* partRequests(
 }
 
 /**
- * The commands that make a large stream. Its groups come first and whole, by RESTORE: no other command says when a consumer was last
- * seen, or makes an entry pending that was deleted.
- * For type and value; one that commands can not make is left to RESTORE as a whole. With `replaces` the first command takes the place of
- * what the key has, unless it is refused. @throws RdbValueError when it is damaged, before the first command
+ * The commands that build a large stream. Its groups come first, in one RESTORE, because no other command can set a
+ * consumer's seen time or make a deleted entry pending. A stream that commands cannot rebuild is restored as a whole.
+ * With `replaces`, the first command overwrites the key unless it is refused.
+ * @throws RdbValueError for a corrupt value, before the first command
  */
 function* streamParts(
   name: Buffer,
@@ -67,7 +67,7 @@ function* streamParts(
   for (const { id, fields } of entries) yield ["XADD", name, idText(id), ...fields];
   const added = facts.entriesAdded === null ? [] : ["ENTRIESADDED", String(facts.entriesAdded)];
   yield ["XSETID", name, idText(facts.lastId), ...added];
-  // Redis 6.2 did not count what groups have read, and RESTORE has taken that for nothing: so it becomes unknown again.
+  // Redis 6.2 had no entries-read counter, and RESTORE treats that as zero. SETID makes it unknown again.
   for (const group of groups.filter(({ entriesRead }) => entriesRead === null)) {
     yield ["XGROUP", "SETID", name, group.name, idText(group.lastId)];
   }

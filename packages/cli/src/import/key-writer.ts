@@ -1,4 +1,4 @@
-/** Writes keys through the ordinary commands: in batches, several of which are under way at a time. */
+/** Writes keys with ordinary commands, in pipelined batches. */
 import { isDeepStrictEqual } from "node:util";
 import { contentsOf, payloadContent } from "@ferrite/node/rdb";
 import type { Requester } from "../connection/node-session.ts";
@@ -31,7 +31,7 @@ export class KeyWriter {
     this.#onConflict = onConflict;
   }
 
-  /** Waits while enough is under way. @throws CliError for what the cluster has refused, of this key or one before */
+  /** Waits while too many batches are in flight. @throws CliError if the cluster refused this key or an earlier one */
   async write(key: Writable): Promise<void> {
     if (!isWrittenWhole(key)) {
       await this.finish();
@@ -46,13 +46,13 @@ export class KeyWriter {
     if (this.#underWay.length > BATCHES_UNDER_WAY_MAX) await this.#underWay.shift();
   }
 
-  /** @throws CliError for what the cluster has refused */
+  /** @throws CliError if the cluster refused a write */
   async finish(): Promise<void> {
     this.#send();
     for (const batch of this.#underWay.splice(0)) await batch;
   }
 
-  /** After something went wrong: until the report has all that was written. */
+  /** After a failure, waits for the pending batches, so that the report is accurate. */
   async settle(): Promise<void> {
     await Promise.allSettled(this.#underWay.splice(0));
   }
@@ -63,7 +63,7 @@ export class KeyWriter {
     this.#batch = [];
     this.#batchBytes = 0;
     const work = this.#run(batch);
-    // It is waited for later, and thrown there.
+    // The error is rethrown when the batch is awaited.
     work.catch(() => undefined);
     this.#underWay.push(work);
   }
@@ -83,7 +83,7 @@ export class KeyWriter {
     if (conflicts.length > 0) await this.#compare(conflicts);
   }
 
-  /** A large collection, which is there in part until all is written. */
+  /** Writes a large collection, which is partially visible until it is complete. */
   async #writeParts(key: Writable): Promise<void> {
     const [isThere] = await this.#session.ask([["EXISTS", key.name]]);
     if (isThere !== 0 && this.#onConflict === "skip") return this.#compare([key]);
@@ -91,9 +91,9 @@ export class KeyWriter {
     this.#report.written++;
   }
 
-  /** Of what is there already, the same value is no conflict: an import that broke off can be made again. */
+  /** An existing key with the same value is no conflict, so that an interrupted import can be repeated. */
   async #compare(keys: readonly Writable[]): Promise<void> {
-    // Lengths first: what is there may be much longer than what was to come.
+    // Compare lengths first, because the existing value may be much longer than the imported one.
     const lengths = await this.#session.ask(keys.map(({ name }) => ["STRLEN", name]));
     const alike = keys.filter(({ value }, at) => value === null || lengths[at] === value.length);
     const values = await this.#session.ask(
@@ -107,7 +107,7 @@ export class KeyWriter {
   }
 }
 
-/** The session reads strings as latin1: a character for each byte. */
+/** The session decodes strings as latin1, one character per byte. */
 function isSame(reply: RespValue | undefined, { value, encoded }: Writable): boolean {
   if (typeof reply !== "string") return false;
   if (encoded === null) return reply === value?.toString("latin1");

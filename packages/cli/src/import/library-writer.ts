@@ -1,4 +1,4 @@
-/** Brings libraries of functions by the commands with which applications load them. */
+/** Imports function libraries with the ordinary FUNCTION commands. */
 import type { Requester } from "../connection/node-session.ts";
 import { RespError, type RespValue, type Word } from "../connection/resp-value.ts";
 import type { ImportReport } from "./import-report.ts";
@@ -10,7 +10,7 @@ const ENDS_ALL =
 const NO_LIBRARY = "ERR Library not found";
 const NAME = /^#!\S.*?\sname=(\S+)/i;
 
-/** `cluster` reads strings as latin1. @throws CliError "unreachable" */
+/** `cluster` must decode strings as latin1. @throws CliError "unreachable" */
 export async function writeLibraries(
   cluster: Requester,
   codes: readonly Buffer[],
@@ -23,7 +23,7 @@ export async function writeLibraries(
   }
 }
 
-/** Whether it has changed something; what is refused is in the report. @throws CliError "unreachable" */
+/** Returns whether the command changed anything. A refusal goes into the report. @throws CliError "unreachable" */
 export async function runLibraryCommand(
   cluster: Requester,
   command: readonly Word[],
@@ -35,21 +35,24 @@ export async function runLibraryCommand(
   }
   const [reply] = await cluster.ask([command]);
   if (!(reply instanceof RespError)) return true;
-  // A DELETE that was sent twice, or of one that never came here: it is gone, as it shall be.
+  // The DELETE was resent, or the library was never imported. Either way it is gone.
   if (reply.text === NO_LIBRARY) return false;
   const code = Buffer.from(command.at(-1) ?? "").toString("latin1");
-  // It is no conflict: an import that broke off is made again.
+  // An identical library is no conflict, so that an interrupted import can be repeated.
   if (!(await isThere(cluster, code))) report.leaveOutLibrary(libraryName(code), reply.text);
   return false;
 }
 
-/** FUNCTION FLUSH, and RESTORE with that wish. */
+/** Whether the command is FUNCTION FLUSH, or FUNCTION RESTORE with the FLUSH policy. */
 function endsAll(command: readonly Word[]): boolean {
   const [, name = "", ...rest] = command.map((word) => word.toString().toLowerCase());
   return name === "flush" || (name === "restore" && rest.at(-1) === "flush");
 }
 
-/** The code of each. What a source refuses that has functions is told. @throws CliError "unreachable" */
+/**
+ * Returns the code of each library. A refusal by a source that supports functions goes into the report. @throws
+ * CliError "unreachable"
+ */
 export async function readLibraries(
   source: Requester,
   report: ImportReport,
@@ -58,7 +61,7 @@ export async function readLibraries(
   if (!(reply instanceof RespError)) {
     return codesOf(reply).map((code) => Buffer.from(code, "latin1"));
   }
-  // Before Redis 7.0 there were none.
+  // Redis before 7.0 has no functions.
   if (!/unknown command/i.test(reply.text)) report.leaveOutLibrary(null, reply.text);
   return [];
 }
@@ -70,7 +73,7 @@ async function isThere(cluster: Requester, code: string): Promise<boolean> {
   return codesOf(reply).includes(code);
 }
 
-/** As latin1. */
+/** The code of each library, as latin1. */
 function codesOf(reply: RespValue): readonly string[] {
   if (!Array.isArray(reply)) return [];
   return (reply as readonly RespValue[]).flatMap((library) => {

@@ -1,5 +1,5 @@
-/** As long as a value may be (`proto-max-bulk-len`, and in the keyspace). */
+/** The maximum size of a value, in the keyspace and for `proto-max-bulk-len`. */
 export const VALUE_BYTES_MAX: number = 512 * 1024 * 1024;
 
-/** As many as a cluster has. */
+/** The number of databases in a cluster. */
 export const DATABASES = 16;

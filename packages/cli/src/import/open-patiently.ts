@@ -1,14 +1,17 @@
-/** Connections for an import: they carry bytes as they are, and outlive a restart of the other side. */
+/** Connections for an import, which are binary-safe and survive a restart of the server. */
 import type { ConnectionFlags } from "../connection/connection-options.ts";
 import { openSession, type SessionWishes } from "../connection/operator-login.ts";
 import { PatientSession } from "../connection/patient-session.ts";
 import type { World } from "../world.ts";
 import { VALUE_BYTES_MAX } from "./limits.ts";
 
-/** A character for each byte; an answer may hold a value of the greatest length. */
+/** latin1 keeps every byte, and a reply may hold a value of the maximum size. */
 export const BYTES: SessionWishes = { encoding: "latin1", answerBytesMax: 2 * VALUE_BYTES_MAX };
 
-/** It is to be closed, and in `database` also after it was opened anew. @throws CliError when nobody answers now */
+/**
+ * Selects `database` again after each reconnect. The caller must close the session. @throws CliError if the server is
+ * unreachable now
+ */
 export function openPatiently(
   world: World,
   flags: ConnectionFlags,

@@ -1,4 +1,4 @@
-/** Where an RDB file comes from: the disk, or standard input. */
+/** Opens an RDB file on disk or on standard input. */
 import { createReadStream } from "node:fs";
 import { stat } from "node:fs/promises";
 import { systemProblem } from "@ferrite/node/text-files";
@@ -9,17 +9,17 @@ import { STANDARD_INPUT } from "../connection/password-file.ts";
 const PIECE_BYTES = 256 * 1024;
 
 export interface RdbFile {
-  /** For people. */
+  /** The name in messages. */
   readonly name: string;
-  /** Null when nobody knows before the end. */
+  /** Null if the size is not known in advance. */
   readonly sizeBytes: number | null;
-  /** Whether it can be read more than once: pipes can not. */
+  /** Whether the file can be read more than once, unlike a pipe. */
   readonly isKept: boolean;
-  /** From the beginning. @throws CliError while it is read */
+  /** Reads from the beginning. @throws CliError during iteration */
   open(): AsyncIterable<Uint8Array>;
 }
 
-/** @throws CliError badArgument for a file that is not there or may not be read */
+/** @throws CliError badArgument for a missing or unreadable file */
 export async function findRdbFile(world: World, path: string): Promise<RdbFile> {
   if (path === STANDARD_INPUT) {
     if (world.input.isTerminal) {

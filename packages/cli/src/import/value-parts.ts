@@ -1,7 +1,4 @@
-/**
- * The commands that make a large collection, a part at a time: as one entry of the log it would hold everybody up while it is
- * applied.
- */
+/** Splits a large collection into several commands, because applying it as one log entry would block all other clients. */
 import {
   readKeptVector,
   readValue,
@@ -12,13 +9,13 @@ import {
 } from "@ferrite/node/rdb";
 import type { Word } from "../connection/resp-value.ts";
 
-/** As VADD takes them, by how vectors are kept. */
+/** The VADD options, indexed by quantization type. */
 const QUANTIZATIONS: readonly string[] = ["NOQUANT", "Q8", "BIN"];
 
 const PART_WORDS = 1000;
 const PART_BYTES = 256 * 1024;
 
-/** For type and value of anything but strings and streams. @throws RdbValueError when it is damaged */
+/** `encoded` is the RDB type and value of anything but a string or stream. @throws RdbValueError if it is corrupt */
 export function valueParts(name: Buffer, encoded: Buffer): readonly (readonly Word[])[] {
   const parts = new Parts(name);
   readValue(encoded[0], new ValueInput(encoded.subarray(1), Infinity), parts);
@@ -75,7 +72,7 @@ class Parts implements ValueVisitor {
     this.#vectors = facts;
   }
 
-  /** The vector as it was sent, as nearly as that is known. */
+  /** Reconstructs the original vector as closely as its quantization allows. */
   vectorElement({ name, attribute, vector, norm, range }: VectorElement): void {
     const { dimensions, quantization, links } = this.#vectors!;
     const numbers = new Float32Array(dimensions);
@@ -111,7 +108,7 @@ class Parts implements ValueVisitor {
   consumerPending(): void {}
 }
 
-/** JavaScript writes numbers so that reading gives them back. */
+/** `String` formats a number so that parsing returns the same value. */
 function scoreText(score: number): string {
   if (Number.isFinite(score)) return String(score);
   return score > 0 ? "inf" : "-inf";

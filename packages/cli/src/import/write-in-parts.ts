@@ -1,4 +1,4 @@
-/** Writes a large collection in the place of what its key has, a few parts at a time. It is there in part until all is written. */
+/** Writes a large collection in batches of commands. It is partially visible until it is complete. */
 import { RdbValueError } from "@ferrite/node/rdb";
 import { refused, type Requester } from "../connection/node-session.ts";
 import { RespError, type Word } from "../connection/resp-value.ts";
@@ -8,10 +8,10 @@ import { partRequests, type Writable } from "./key-request.ts";
 
 const BATCH_WORDS = 16_000;
 const BATCH_BYTES = 4 * 1024 * 1024;
-/** So often one key is begun. A cluster that fails more often than it can take the key would keep the import for ever. */
+/** The limit on attempts for one key. A cluster that keeps failing midway would otherwise block the import forever. */
 export const ATTEMPTS_MAX = 10;
 
-/** `mayBeThere`: what the key has is replaced. @throws CliError for a damaged value, and what the cluster has refused */
+/** With `mayBeThere`, an existing value is replaced. @throws CliError for a corrupt value or a refused command */
 export async function writeInParts(
   cluster: Requester,
   key: Writable,
@@ -24,7 +24,7 @@ export async function writeInParts(
   throw new CliError("refused", `${cluster.where}: ${text}; \`ferrite doctor\` may say why`);
 }
 
-/** False when parts were sent again that must not run twice: RPUSH would add its elements once more, and XADD be refused. */
+/** Returns false if commands that are not idempotent were resent: RPUSH would add duplicates, and XADD would be refused. */
 async function tryParts(cluster: Requester, key: Writable, replaces: boolean): Promise<boolean> {
   const mayRunTwice = key.kind !== "list" && key.kind !== "stream";
   const { repeats } = cluster;
@@ -55,7 +55,7 @@ function* batchesOf(requests: Iterable<readonly Word[]>): Generator<readonly (re
     batch.push(request);
     words += request.length;
     bytes += request.reduce((sum, word) => sum + word.length, 0);
-    // What follows a RESTORE that is refused must not run.
+    // A RESTORE ends its batch, because the following commands must not run if it is refused.
     if (words < BATCH_WORDS && bytes < BATCH_BYTES && request[0] !== "RESTORE") continue;
     yield batch;
     batch = [];

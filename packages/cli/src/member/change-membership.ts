@@ -1,4 +1,4 @@
-/** Asks a node for a change of the membership and follows it to its end. */
+/** Requests a membership change and waits for its outcome. */
 import { setTimeout as pause } from "node:timers/promises";
 import type { Command } from "commander";
 import {
@@ -20,17 +20,17 @@ import { describeChange, isOver, progressLine } from "./render-members.ts";
 
 export interface ChangeFlags extends ConnectionFlags {
   readonly wait: boolean;
-  /** Seconds. */
+  /** In seconds. */
   readonly waitTimeout: number;
 }
 
-/** A node that is to join may have to be started first, and gets all of the data. */
+/** A joining node may have to be started first, and must receive all data. */
 const WAIT_SECONDS_DEFAULT = 600;
 const WAIT_SECONDS_MAX = 86_400;
 const POLL_MS = 250;
-/** A cluster that changes its leader says nothing for a while. */
+/** The command fails when no node has replied for this long, which exceeds a leader change. */
 const SILENCE_MS_MAX = 15_000;
-/** A node that knows no leader for so long, or nothing of the change, may be cut off: the next one is asked. */
+/** A node that knows no leader or does not know the change for this long may be partitioned, so the next node is asked. */
 const BEHIND_MS_MAX = 5000;
 
 const WAITING = `
@@ -51,8 +51,8 @@ export function withChange(command: Command): Command {
 }
 
 /**
- * Sends the request, which the node answers when the cluster has taken or refused it, and tells how it goes on.
- * @throws CliError "refused" with the reason; "unreachable" when it is not over in time
+ * Sends the request, which the node acknowledges once the cluster has accepted or refused it, and prints the progress.
+ * @throws CliError "refused" with the reason; "unreachable" on timeout
  */
 export async function changeMembership(
   world: World,
@@ -73,11 +73,11 @@ export async function changeMembership(
 interface Following {
   readonly world: World;
   readonly flags: ChangeFlags;
-  /** As they were before the change. */
+  /** The members before the change. */
   readonly members: readonly Member[];
 }
 
-/** Looks again and again until the change is over. The node that took it may be the one that goes: another is asked then. */
+/** Polls until the change is over. It fails over to other nodes, because the change may remove the one that accepted it. */
 async function follow(following: Following, taken: ChangeReport): Promise<ChangeReport> {
   const { world, flags, members } = following;
   const places = [flags, ...members.map((member) => member.flags)];
@@ -85,7 +85,7 @@ async function follow(following: Following, taken: ChangeReport): Promise<Change
   const endMs = Date.now() + flags.waitTimeout * 1000;
   let told = "";
   let heardMs = Date.now();
-  /** Nodes that were asked in vain since then. */
+  /** The number of consecutive failed polls. */
   let silent = 0;
   let upToDateMs = Date.now();
   let change = taken;
@@ -129,7 +129,7 @@ async function follow(following: Following, taken: ChangeReport): Promise<Change
 const NOT_DONE =
   "another change superseded this one, and the membership differs from what was requested";
 
-/** How a change has ended whose place a later one has taken: nodes remember the last one only, but the members tell. */
+/** Infers the outcome of a superseded change from the members, because nodes remember only the latest change. */
 export function outcomeByMembers(
   change: ChangeReport,
   members: readonly MemberReport[],

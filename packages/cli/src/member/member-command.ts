@@ -1,4 +1,4 @@
-/** `ferrite member`: who belongs to the cluster. */
+/** `ferrite member`: shows and changes the cluster's membership. */
 import { Command } from "commander";
 import {
   withConnection,
@@ -26,7 +26,7 @@ Only one change runs at a time. A node that restarts under its old name with an 
 automatically, without any of these commands.`;
 
 const PRIORITY_MAX = 100;
-/** More than a cluster has. */
+/** Above any real cluster size. */
 const COUNT_MAX = 100;
 
 export function memberCommand(world: World): Command {
@@ -161,11 +161,10 @@ function memberPriority(world: World): Command {
 }
 
 /**
- * Takes out the members that a StatefulSet of a smaller size does not have: before its pods are ended, as a pod that is only
- * stopped still counts as a voter.
- * The highest number goes first, as the pods do, but the node that is asked goes last. Members that are not there any more are
- * nothing to fail about: a script may run this again.
- * @throws CliError "badArgument" where members are not named as pods are; what changeMembership throws
+ * Removes the members that a smaller StatefulSet lacks. This must precede scaling down, because a stopped pod still
+ * counts as a voter. The highest ordinal goes first, as with pods, but the contacted node goes last. The command is
+ * idempotent.
+ * @throws CliError "badArgument" if members are not named like pods, and the errors of `changeMembership`
  */
 async function shrinkMembers(world: World, flags: ChangeFlags, count: number): Promise<void> {
   const { members, nodeId } = await withSession(world, flags, readStatus);
@@ -175,14 +174,14 @@ async function shrinkMembers(world: World, flags: ChangeFlags, count: number): P
     count,
   ).toSorted((a, b) => Number(a === asked) - Number(b === asked));
   for (const name of names) {
-    // A cluster takes one change at a time.
+    // The cluster accepts one change at a time.
     const wait = flags.wait || name !== names.at(-1);
     await changeMembership(world, { ...flags, wait }, ["REMOVE", name]);
   }
   if (names.length === 0 && !flags.json) world.print(`no member has the number ${count} or above`);
 }
 
-/** Names with this number or a higher one, the highest first. */
+/** The names whose ordinal is `count` or higher, highest first. */
 export function surplus(names: readonly string[], count: number): readonly string[] {
   const numbered = names.map((name) => {
     const number = /-(\d+)$/.exec(name)?.[1];

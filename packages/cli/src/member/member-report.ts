@@ -1,4 +1,4 @@
-/** What FERRITE.MEMBER says, read with care: it comes from another machine and maybe from another version. */
+/** Decodes the replies of FERRITE.MEMBER defensively, because the node may run another version. */
 import { CliError } from "../errors.ts";
 import { unsupportedReply, type NodeSession } from "../connection/node-session.ts";
 import type { RespValue } from "../connection/resp-value.ts";
@@ -10,9 +10,9 @@ export interface MemberReport {
   /** "voter", "learner", "joining" or "leaving". */
   readonly role: string;
   readonly leader: boolean;
-  /** Seen from the node that answered. */
+  /** As seen from the node that replied. */
   readonly connected: boolean;
-  /** Known when the leader was asked. */
+  /** Known only if the leader replied. */
   readonly matchIndex: number | null;
   readonly peerAddress: string | null;
   readonly clientAddress: string | null;
@@ -26,7 +26,7 @@ export interface ChangeReport {
   readonly id: number;
   readonly kind: string;
   readonly name: string;
-  /** The name under which a node is to join, or null. */
+  /** The name of the node that is to join, or null. */
   readonly newcomer: string | null;
   readonly targetId: string | null;
   readonly replacedId: string | null;
@@ -42,21 +42,21 @@ export interface AlarmReport {
 
 export interface MembershipReport {
   readonly featureLevel: number | null;
-  /** Where the log ends, as far as the node that answered knows: what a newcomer has to reach. */
+  /** The end of the log according to the node that replied, which a joining node must reach. */
   readonly goalIndex: number | null;
   readonly members: readonly MemberReport[];
-  /** The change under way, or the last one. */
+  /** The change in progress, or the latest one. */
   readonly change: ChangeReport | null;
   readonly alarms: readonly AlarmReport[];
 }
 
-/** Asks for the members and the change under way. @throws CliError */
+/** @throws CliError */
 export async function readMembership(session: NodeSession): Promise<MembershipReport> {
   const reply = await session.askOne("FERRITE.MEMBER", "LIST");
   return understood(session, decodeMembership(reply));
 }
 
-/** Asks for a change. Nothing more may be asked of that node: it may have left by it. @throws CliError */
+/** Requests a change. The session must not be used afterwards, because the change may remove its node. @throws CliError */
 export async function askChange(
   session: NodeSession,
   words: readonly string[],
@@ -75,7 +75,7 @@ function understood<Report>(session: NodeSession, report: Report | null): Report
   throw unsupportedReply(session);
 }
 
-/** Null when what every version says is missing. */
+/** Returns null if a field that every version sends is missing. */
 export function decodeMembership(value: RespValue): MembershipReport | null {
   const fields = readFields(value);
   const members = fields?.get("members");

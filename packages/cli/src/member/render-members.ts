@@ -1,9 +1,9 @@
-/** Members and changes as lines for people. */
+/** Formats members and membership changes. */
 import type { Style } from "../world.ts";
 import { printable, renderTable, type Column } from "../terminal/table.ts";
 import type { ChangeReport, MemberReport, MembershipReport } from "./member-report.ts";
 
-/** The members as a table, then the change that is under way, then what is wrong. */
+/** The member table, followed by the change in progress and any alarms. */
 export function membershipLines(report: MembershipReport, style: Style): string[] {
   const lines = renderTable(columns(report, style), report.members, style);
   const { change } = report;
@@ -17,17 +17,15 @@ export function membershipLines(report: MembershipReport, style: Style): string[
   return lines;
 }
 
-/** Nothing more happens to this change. */
 export function isOver(change: ChangeReport): boolean {
   return change.phase === "done" || change.phase === "refused" || change.phase === "cancelled";
 }
 
-/** What is asked for, and how far it is. */
+/** The change and its progress. */
 export function progressLine(report: MembershipReport, change: ChangeReport): string {
   return printable(`${describeChange(change)}: ${progress(report, change)}`);
 }
 
-/** What is asked for, in a few words. */
 export function describeChange({ kind, name, newcomer }: ChangeReport): string {
   const by = newcomer === null || newcomer === name ? "" : ` by ${newcomer}`;
   return printable(`${kind} ${name}${by}`);
@@ -49,7 +47,7 @@ function progress(report: MembershipReport, change: ChangeReport): string {
   }
 }
 
-/** How much of the log the newcomer has, as far as the node that answered knows. */
+/** How much of the log the joining node has, if the node that replied knows. */
 function share({ members, goalIndex }: MembershipReport, { targetId }: ChangeReport): string {
   const has = members.find(({ id }) => id === targetId)?.matchIndex ?? null;
   if (has === null || goalIndex === null || goalIndex === 0) return "";

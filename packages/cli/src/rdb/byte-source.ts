@@ -1,4 +1,7 @@
-/** Bytes that arrive in pieces cut anywhere, taken in order. Holds one piece, or the value that is being taken. */
+/**
+ * Reads bytes in order from a stream of arbitrary chunks. It holds only the current chunk, or the value that is being
+ * read.
+ */
 import { Crc64 } from "@ferrite/node/rdb";
 import { RdbError } from "./errors.ts";
 
@@ -6,26 +9,26 @@ export class ByteSource {
   readonly #pieces: AsyncIterator<Uint8Array>;
   #checksum = new Crc64();
   #piece: Buffer = Buffer.alloc(0);
-  /** Bytes of the piece that were taken. */
+  /** The number of consumed bytes of the current chunk. */
   #at = 0;
-  /** Bytes of the piece that are in the checksum. */
+  /** The number of bytes of the current chunk that the checksum includes. */
   #summed = 0;
   #bytesBefore = 0;
-  /** What is kept besides being taken, up to where the piece begins; null when nothing is. */
+  /** The recorded bytes before the current chunk, or null if `keep` is not active. */
   #kept: Buffer[] | null = null;
-  /** From where of the piece on it is kept. */
+  /** The offset in the current chunk at which recording starts. */
   #keptFrom = 0;
 
   constructor(pieces: AsyncIterable<Uint8Array>) {
     this.#pieces = pieces[Symbol.asyncIterator]();
   }
 
-  /** Bytes that were taken so far. */
+  /** The number of bytes consumed so far. */
   get offset(): number {
     return this.#bytesBefore + this.#at;
   }
 
-  /** From here on all that is taken or passed over is kept, until `keptBytes`. */
+  /** Records all bytes that are read or skipped, until `keptBytes` is called. */
   keep(): void {
     this.#kept = [];
     this.#keptFrom = this.#at;
@@ -37,20 +40,20 @@ export class ByteSource {
     return kept.length === 1 ? kept[0] : Buffer.concat(kept);
   }
 
-  /** What comes next is the beginning, for offset and checksum. */
+  /** Resets the offset and the checksum at the current position. */
   beginAnew(): void {
     this.#sumUp();
     this.#checksum = new Crc64();
     this.#bytesBefore = -this.#at;
   }
 
-  /** Of all bytes that were taken. */
+  /** The checksum of all consumed bytes. */
   checksum(): Buffer {
     this.#sumUp();
     return this.#checksum.digest();
   }
 
-  /** The next bytes, good for as long as they are kept. @throws RdbError when there are not so many */
+  /** Returns the next bytes, which stay valid indefinitely. @throws RdbError if the stream ends first */
   async take(count: number): Promise<Buffer> {
     if (this.#piece.length - this.#at < count) await this.#gather(count);
     const start = this.#at;
@@ -58,19 +61,19 @@ export class ByteSource {
     return this.#piece.subarray(start, this.#at);
   }
 
-  /** @throws RdbError at the end */
+  /** @throws RdbError at the end of the stream */
   async takeByte(): Promise<number> {
     if (this.#piece.length === this.#at) await this.#gather(1);
     return this.#piece[this.#at++];
   }
 
-  /** Some bytes, as they have arrived; none at the end. */
+  /** Returns the bytes that are available, up to `bytesMax`, or none at the end of the stream. */
   async takeSome(bytesMax: number): Promise<Buffer> {
     if (await this.isAtEnd()) return Buffer.alloc(0);
     return this.take(Math.min(bytesMax, this.#piece.length - this.#at));
   }
 
-  /** Passes over bytes without holding them. @throws RdbError when there are not so many */
+  /** Skips bytes without buffering them. @throws RdbError if the stream ends first */
   async skip(count: number): Promise<void> {
     let left = count;
     while (left > this.#piece.length - this.#at) {
@@ -81,7 +84,6 @@ export class ByteSource {
     this.#at += left;
   }
 
-  /** Whether there is nothing more. */
   async isAtEnd(): Promise<boolean> {
     while (this.#at === this.#piece.length) {
       const next = await this.#pieces.next();
@@ -91,7 +93,7 @@ export class ByteSource {
     return false;
   }
 
-  /** Makes the piece hold `count` bytes that were not taken. */
+  /** Extends the current chunk until it holds `count` unconsumed bytes. */
   async #gather(count: number): Promise<void> {
     let held = this.#piece.length - this.#at;
     const parts = held === 0 ? [] : [this.#piece.subarray(this.#at)];

@@ -1,6 +1,6 @@
-/** An RDB file that can not be read on, with the place and the reason. */
+/** A parse error in an RDB file, with its position. */
 export class RdbError extends Error {
-  /** Bytes from the beginning. */
+  /** In bytes from the start of the file. */
   readonly offset: number;
 
   constructor(offset: number, reason: string) {

@@ -1,39 +1,39 @@
 /**
- * Every type that a value in an RDB file may have, up to Redis 8.8 and Valkey 9, and how to get over a value of it. The layouts are those
- * of Redis' `rdbLoadObject`.
+ * The value types of RDB files up to Redis 8.8 and Valkey 9, and how to skip each. The layouts follow `rdbLoadObject`
+ * in Redis.
  */
 import { RdbError } from "./errors.ts";
 import type { RdbInput } from "./rdb-input.ts";
 
-/** What clients call the type (TYPE). */
+/** The type as TYPE names it. */
 export type ValueKind = "string" | "list" | "set" | "zset" | "hash" | "stream" | "array" | "module";
 
 export interface ObjectType {
   readonly kind: ValueKind;
-  /** Leaves the input behind the value. */
+  /** Advances the input past the value. */
   skip(input: RdbInput): Promise<void>;
 }
 
 export const STRING_TYPE = 0;
 
-/** Scores as text begin with their length; these stand for what has none. */
+/** A text score starts with its length. Lengths from this value up mean NaN or infinity, and no text follows. */
 const SCORE_WITHOUT_TEXT = 253;
 const SCORE_BYTES = 8;
 const TIME_BYTES = 8;
 
-/** Marks between the parts of a module's value. */
+/** The opcodes before the parts of a module value. */
 const MODULE_END = 0;
 const MODULE_FLOAT = 3;
 const MODULE_DOUBLE = 4;
 const MODULE_STRING = 5;
 
-/** Marks before an element of an array. */
+/** The type tags of array elements. */
 const ARRAY_INTEGER = 1;
 const ARRAY_FLOAT = 2;
 
 const packed = (kind: ValueKind): ObjectType => ({ kind, skip: (input) => input.skipString() });
 
-/** `strings` for each element. */
+/** A count, followed by `strings` strings per element. */
 const counted = (kind: ValueKind, strings: number): ObjectType => ({
   kind,
   skip: async (input) => input.skipStrings((await input.length()) * strings),
@@ -44,7 +44,7 @@ const stream = (version: number): ObjectType => ({
   skip: (input) => skipStream(input, version),
 });
 
-/** By the byte before the key. */
+/** Indexed by the type byte before the key. */
 export const OBJECT_TYPES: Readonly<Record<number, ObjectType>> = {
   [STRING_TYPE]: packed("string"),
   1: counted("list", 1),
@@ -73,7 +73,7 @@ export const OBJECT_TYPES: Readonly<Record<number, ObjectType>> = {
   28: { kind: "array", skip: skipArray },
 };
 
-/** The same up to Redis 7.2, from which Valkey comes. */
+/** Valkey shares the types up to Redis 7.2, from which it was forked. */
 export const VALKEY_TYPES: Readonly<Record<number, ObjectType>> = {
   ...Object.fromEntries(Object.entries(OBJECT_TYPES).filter(([type]) => Number(type) <= 21)),
   22: { kind: "hash", skip: skipTimedFields },
@@ -96,7 +96,7 @@ async function skipScores(input: RdbInput): Promise<void> {
   }
 }
 
-/** Each with a word on how it is packed. */
+/** Each quicklist node is its container format and a string. */
 async function skipNodes(input: RdbInput): Promise<void> {
   const count = await input.length();
   for (let each = 0; each < count; each++) {
@@ -114,7 +114,7 @@ async function skipExpiringFields(input: RdbInput): Promise<void> {
   }
 }
 
-/** Each field with its value and the time at which it ends. */
+/** Each field has its value and its expiry time. */
 async function skipTimedFields(input: RdbInput): Promise<void> {
   const count = await input.length();
   for (let each = 0; each < count; each++) {
@@ -140,13 +140,13 @@ async function skipArray(input: RdbInput): Promise<void> {
   }
 }
 
-/** Modules mark what they write, so that it can be passed over without them. */
+/** Module values are self-describing, so they can be skipped without the module. */
 export async function skipModuleValue(input: RdbInput): Promise<void> {
   await input.skipLengths(1);
   await skipModuleParts(input);
 }
 
-/** Returns the first of the integers among them, or null. */
+/** Returns the first integer among the parts, or null. */
 export async function skipModuleParts(input: RdbInput): Promise<number | null> {
   let first: number | null = null;
   for (;;) {
@@ -165,17 +165,18 @@ export async function skipModuleParts(input: RdbInput): Promise<number | null> {
 
 const ID_BYTES = 16;
 
-/** Which version of the layout first has a part. */
+/** The first version of the stream layout that has each part. */
 const WITH_FIRST_ID = 2;
 const WITH_ACTIVE_TIME = 3;
 const WITH_PRODUCERS = 4;
 const WITH_RELEASED_ENTRIES = 5;
 
-/** Gets over a stream: entries, then groups with their consumers and what these have not acknowledged. */
+/** Skips a stream: its entries, then its groups with their consumers and pending entries. */
 async function skipStream(input: RdbInput, version: number): Promise<void> {
   const packs = await input.length();
   await input.skipStrings(packs * 2);
-  // Number of entries and last id; then first id, highest deleted id, and how many were ever added.
+  // The length and the last ID; in later versions also the first ID, the highest deleted ID and the entries-added
+  // counter.
   await input.skipLengths(version >= WITH_FIRST_ID ? 8 : 3);
   const groups = await input.length();
   for (let each = 0; each < groups; each++) await skipGroup(input, version);
@@ -184,7 +185,7 @@ async function skipStream(input: RdbInput, version: number): Promise<void> {
 
 async function skipGroup(input: RdbInput, version: number): Promise<void> {
   await input.skipString();
-  // The last id that was delivered, and how many were read.
+  // The last delivered ID, and in later versions the entries-read counter.
   await input.skipLengths(version >= WITH_FIRST_ID ? 3 : 2);
   const pending = await input.length();
   for (let each = 0; each < pending; each++) {
@@ -200,7 +201,7 @@ async function skipGroup(input: RdbInput, version: number): Promise<void> {
   if (version >= WITH_RELEASED_ENTRIES) await input.source.skip((await input.length()) * ID_BYTES);
 }
 
-/** What producers have sent, by which entries that come twice are known. */
+/** Skips the records of idempotent producers, by which Redis detects duplicate entries. */
 async function skipProducers(input: RdbInput): Promise<void> {
   await input.skipLengths(2);
   const producers = await input.length();

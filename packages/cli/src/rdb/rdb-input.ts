@@ -1,11 +1,11 @@
 /**
- * The parts of which everything in an RDB file is made: lengths and strings.
+ * Reads the primitives of an RDB file: lengths and strings.
  *
- *   00llllll                            a length of 6 bits
- *   01llllll llllllll                   of 14 bits, the highest first
- *   10000000 + 4 bytes, 10000001 + 8    of 32 and 64 bits, the highest first
- *   11000000 + 1, 11000001 + 2, 11000010 + 4   in the place of a string: an integer, the lowest first
- *   11000011 length length bytes        the same: compressed by LZF; both lengths, the compressed one first
+ *   00llllll                                   6-bit length
+ *   01llllll llllllll                          14-bit length, big-endian
+ *   10000000 + 4 bytes, 10000001 + 8           32-bit and 64-bit length, big-endian
+ *   11000000 + 1, 11000001 + 2, 11000010 + 4   a string stored as an integer, little-endian
+ *   11000011 length length bytes               an LZF string: compressed length, original length, data
  */
 import type { ByteSource } from "./byte-source.ts";
 import { RdbError } from "./errors.ts";
@@ -15,7 +15,7 @@ const LENGTH_32 = 0x80;
 const LENGTH_64 = 0x81;
 const IN_PLACE_OF_STRING = 3;
 
-/** What stands where a string is expected. */
+/** The header of a string. */
 type StringHead =
   | { readonly kind: "plain"; readonly length: number }
   | { readonly kind: "integer"; readonly bytes: 1 | 2 | 4 }
@@ -28,7 +28,7 @@ export class RdbInput {
     this.source = source;
   }
 
-  /** Above 2^53 only about right: such numbers are parts of stream ids, which nobody here looks at. */
+  /** Imprecise above 2^53. Such numbers occur only in stream IDs, which are skipped. */
   async length(): Promise<number> {
     const { offset } = this.source;
     const first = await this.source.takeByte();
@@ -38,7 +38,7 @@ export class RdbInput {
     return this.#lengthAfter(first, offset);
   }
 
-  /** Null for one that is longer than `bytesMax`, which was passed over. */
+  /** Skips a string that is longer than `bytesMax`, and returns null for it. */
   async string(bytesMax: number): Promise<Buffer | null> {
     const { source } = this;
     const { offset } = source;

@@ -1,9 +1,9 @@
 /**
- * Reads an RDB file key by key, with no more of it in memory than one value and the libraries of functions.
+ * Reads an RDB file key by key. It holds only one value and the function libraries in memory.
  *
  *   "REDIS" version (4 digits) | parts | 255 | CRC-64 of everything before, or zeros
  *
- * A part is a key, or something that is about the file, a database or the next key, and begins with a byte that says which.
+ * Each part starts with an opcode, and is either a key or metadata of the file, a database or the next key.
  */
 import { isRestorableType, RdbValueError, restorableValue, Part } from "@ferrite/node/rdb";
 import type { ByteSource } from "./byte-source.ts";
@@ -23,7 +23,7 @@ const CHECKSUM_BYTES = 8;
 /** The ID of the module type `ft_index0`, without the ten bits of its version. Its data begins with the number of indexes. */
 const SEARCH_MODULE = 0x1fb7f8a775ec74n;
 
-/** No fact that Redis writes of a file is longer. */
+/** No auxiliary field that Redis writes is longer. */
 const FACT_BYTES_MAX = 4096;
 
 export interface RdbKey {
@@ -32,19 +32,19 @@ export interface RdbKey {
   readonly kind: ValueKind;
   /** Unix ms. */
   readonly expireAtMs: number | null;
-  /** Of a string that is not longer than `valueBytesMax`. */
+  /** The contents of a string of at most `valueBytesMax` bytes, and otherwise null. */
   readonly value: Buffer | null;
-  /** Of other types that Ferrite holds: type and value, as RESTORE takes them. Everything else was passed over. */
+  /** For the other types that Ferrite supports, the type byte and value as RESTORE takes them. Otherwise null. */
   readonly encoded: Buffer | null;
 }
 
 export class RdbReader {
-  /** The code of each library of functions until here. */
+  /** The code of each function library read so far. */
   readonly libraries: Buffer[] = [];
-  /** What the file says of itself: redis-ver, ctime and the like. */
+  /** The auxiliary fields, such as redis-ver and ctime. */
   readonly facts: Map<string, string> = new Map();
   version = 0;
-  /** The number of search index definitions until here, which are skipped. */
+  /** The number of search index definitions skipped so far. */
   searchIndexes = 0;
   readonly #input: RdbInput;
   readonly #valueBytesMax: number;
@@ -57,7 +57,7 @@ export class RdbReader {
     this.#valueBytesMax = valueBytesMax;
   }
 
-  /** The next key, or null at the end. @throws RdbError for what is cut, damaged or unknown */
+  /** The next key, or null at the end. @throws RdbError for truncated, corrupt or unknown data */
   async next(): Promise<RdbKey | null> {
     const { source } = this.#input;
     if (this.version === 0) {
@@ -96,7 +96,7 @@ export class RdbReader {
     return { database: this.#database, name, kind: type.kind, expireAtMs, value, encoded };
   }
 
-  /** Something that is no key. */
+  /** Reads a part that is not a key. */
   async #takePart(part: number, offset: number): Promise<void> {
     const input = this.#input;
     switch (part) {
@@ -139,7 +139,7 @@ export class RdbReader {
     await input.skipLengths(1);
     const id = input.source.keptBytes();
     const isSearch = id.length === 9 && id.readBigUInt64BE(1) >> 10n === SEARCH_MODULE;
-    // That a number follows: whether this stands before or behind the keys.
+    // An integer opcode, and a number that says whether this data precedes or follows the keys.
     await input.skipLengths(2);
     const first = await skipModuleParts(input);
     if (isSearch) this.searchIndexes += first ?? 0;
@@ -148,7 +148,7 @@ export class RdbReader {
   async #takeLibrary(offset: number): Promise<void> {
     const code = await this.#input.string(this.#valueBytesMax);
     if (code === null) throw new RdbError(offset, "a function library exceeds the maximum length");
-    // What was taken is a part of something larger, which would be kept with it.
+    // Copy the code, because the view would retain the whole chunk.
     this.libraries.push(Buffer.from(code));
   }
 
@@ -163,13 +163,13 @@ export class RdbReader {
     const computed = source.checksum();
     const { offset } = source;
     const written = await source.take(CHECKSUM_BYTES);
-    // Zeros: `rdbchecksum no` was set.
+    // The checksum is zero with `rdbchecksum no`.
     if (written.equals(computed) || written.equals(Buffer.alloc(CHECKSUM_BYTES))) return;
     throw new RdbError(offset, "checksum mismatch: the file is corrupt");
   }
 }
 
-/** @throws RdbError when something in it is damaged */
+/** @throws RdbError if the value is corrupt */
 function restorable(type: number, value: Buffer, offset: number): Buffer | null {
   try {
     return restorableValue(Buffer.concat([Buffer.of(type), value]));
@@ -179,20 +179,20 @@ function restorable(type: number, value: Buffer, offset: number): Buffer | null 
   }
 }
 
-/** 7 is what Redis 3.2 wrote, 9: 5.0 and 6, 10: 7.0, 11: 7.2, 12: 7.4 and 8.0, 14: 8.8. */
+/** RDB versions by Redis release: 7 is 3.2, 9 is 5.0 and 6, 10 is 7.0, 11 is 7.2, 12 is 7.4 and 8.0, and 14 is 8.8. */
 const RDB_VERSION_MIN = 7;
 const RDB_VERSION_MAX = 14;
 const MAGIC_BYTES = 9;
-/** Valkey 9 counts for itself. */
+/** Valkey 9 has its own version numbers. */
 const VALKEY_VERSION = 80;
 
 interface FileKind {
   readonly version: number;
-  /** Some types have another meaning than with Redis. */
+  /** Some type bytes mean something else in Valkey than in Redis. */
   readonly isValkey: boolean;
 }
 
-/** Of files that are taken for RDB files. */
+/** Formats that users mistake for RDB files, each with advice. */
 const OTHERS: readonly (readonly [RegExp, string])[] = [
   [/^\*\d+\r\n\$/, "this is an append-only file; `redis-cli bgsave` writes an RDB file"],
   [/^FERRITEB/, "it is a Ferrite backup: `ferrite export dump.rdb --backup FILE` converts it"],
@@ -202,10 +202,7 @@ const OTHERS: readonly (readonly [RegExp, string])[] = [
   [/^\x28\xb5\x2f\xfd/, "it is compressed by zstd: `zstd -dc FILE | ferrite import -` reads it"],
 ];
 
-/**
- * The first bytes of an RDB file; of another kind of file it is said what it is.
- * @throws RdbError for another kind of file, or a version that is not known
- */
+/** Parses the first bytes of an RDB file. @throws RdbError for another kind of file or an unknown version */
 function checkMagic(bytes: Buffer): FileKind {
   const text = bytes.toString("latin1");
   const [, name, digits] = /^(REDIS|VALKEY)(\d{3,4})$/.exec(text) ?? [];

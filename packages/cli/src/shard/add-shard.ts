@@ -28,7 +28,7 @@ interface Invitation {
   readonly names: readonly string[];
 }
 
-/** Running it again for a shard that these nodes form changes nothing. @throws CliError */
+/** Does nothing if these nodes already form the shard. @throws CliError */
 export async function addShard(
   world: World,
   flags: AddFlags,
@@ -72,7 +72,7 @@ export async function addShard(
   world.print(withTypedCommands(world, `shard ${id} has joined${next}`));
 }
 
-/** Whether these nodes already run as that shard. Otherwise an invitation lets a restored group take its place. */
+/** Whether these nodes already run as that shard. If not, a new invitation lets a restored group replace it. */
 async function isServing(
   world: World,
   asked: { readonly session: NodeSession; readonly flags: WaitFlags; readonly before: ShardList },

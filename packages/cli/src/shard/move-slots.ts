@@ -83,7 +83,7 @@ async function showPlan(world: World, flags: MoveFlags, words: readonly string[]
   else for (const line of planLines(moves, world.style)) world.print(line);
 }
 
-/** A bar on a terminal, and otherwise a line for each move. */
+/** Shows a progress bar on a terminal, and otherwise a line for each move. */
 async function follow(
   world: World,
   flags: MoveFlags,
@@ -107,12 +107,12 @@ async function follow(
   }
 }
 
-/** Judged by where the slots are, because a later plan overwrites the map's record of a failure. */
+/** Decides by where the slots are, because a later plan overwrites the map's record of a failure. */
 function problemOf(planned: ShardList, ended: ShardList, leavingId: number | null): string | null {
   const slotsOf = (shardId: number) => ended.shards.find(({ id }) => id === shardId)?.slots;
   const reason = ended.failure ?? "the plan was cancelled";
   if (leavingId !== null) return slotsOf(leavingId) === undefined ? null : reason;
-  // A short plan can end before its first reading.
+  // A short plan can finish before the map is first read.
   if (planned.moves.length === 0) return ended.failure;
   const isLeft = planned.moves.some(
     ({ to, slots }) => withoutSlots(slots, slotsOf(to) ?? []).length > 0,

@@ -1,4 +1,4 @@
-/** Shards and moves as lines for people. */
+/** Formats shards and slot moves. */
 import { countSlots, formatSlots, joinSlots, type SlotRanges } from "@ferrite/node/slots";
 import {
   awaitedShards,
@@ -10,7 +10,7 @@ import {
 import { printable, renderTable } from "../terminal/table.ts";
 import type { Style } from "../world.ts";
 
-/** A table shows so many ranges of a shard; the JSON output has all. */
+/** The limit on slot ranges per table row. The JSON output has all. */
 const RANGES_SHOWN = 4;
 
 export function shardListLines(list: ShardList | null, style: Style): string[] {
@@ -47,7 +47,7 @@ export function shardListLines(list: ShardList | null, style: Style): string[] {
   return [...table, "", style.bad(printable(`The latest plan stopped early: ${list.failure}`))];
 }
 
-/** For a map with moves. */
+/** Requires a map with moves. */
 export function progressText({ moves, runningMoves, plannedSlots, cancelling }: ShardList): string {
   const move = runningMoves
     .map(({ from, to, slots }) => `${rangesText(slots)} from shard ${from} to shard ${to}`)

@@ -1,4 +1,7 @@
-/** `ferrite shard repair`: says what a restore has lost, and after a confirmation serves those slots again without their keys. */
+/**
+ * `ferrite shard repair`: reports what a restore has lost and, after a confirmation, serves those slots again without
+ * their keys.
+ */
 import { countSlots, formatSlots } from "@ferrite/node/slots";
 import { withSession } from "../connection/operator-login.ts";
 import {

@@ -11,7 +11,7 @@ import type { World } from "../world.ts";
 
 export interface WaitFlags extends ConnectionFlags {
   readonly wait: boolean;
-  /** Seconds. */
+  /** In seconds. */
   readonly waitTimeout: number;
 }
 
@@ -22,12 +22,12 @@ export interface Accepted {
 }
 
 const POLL_MS = 250;
-/** A node whose map stays the same for so long may be partitioned, so the next node is asked. */
+/** A node whose map does not change for this long may be partitioned, so the next node is asked. */
 const UNCHANGED_MS_MAX = 10_000;
-/** The command fails when no node has responded for so long. */
+/** The command fails when no node has responded for this long. */
 export const SILENCE_MS_MAX = 60_000;
 
-/** On the session that made the change. @throws CliError */
+/** Call this on the session that made the change. @throws CliError */
 export async function readAccepted(session: NodeSession): Promise<Accepted> {
   const list = await readShardList(session);
   if (list === null) throw new CliError("refused", "this cluster is not sharded");
@@ -63,7 +63,7 @@ export async function watchMap(
       }
       await pause(POLL_MS);
       try {
-        // The given address may be the only one that is reachable from here, so it has every other turn.
+        // Every second attempt uses the given address, which may be the only one that is reachable from here.
         const place = attempts % 2 === 0 ? flags : places[(attempts >> 1) % places.length].flags;
         session ??= await openSession(world, place);
         const seen = await readShardList(session);
@@ -75,7 +75,7 @@ export async function watchMap(
         }
         if (heardMs - changedMs < UNCHANGED_MS_MAX) continue;
       } catch (error) {
-        // A node may also refuse: it restarts, or its shard was just removed.
+        // A refusal is retried too, because the node may be restarting or its shard may have just been removed.
         if (!(error instanceof CliError)) throw error;
         if (++failures >= 2 * places.length && Date.now() - heardMs > SILENCE_MS_MAX) throw error;
       }

@@ -1,4 +1,7 @@
-/** What can only be said as a process begins: a node's takes its own place once more, with the same id, before it has done anything. */
+/**
+ * Applies the options of Node.js, V8 and glibc that take effect only at process start. A node re-executes itself with
+ * them, keeping its process ID, before it does anything else.
+ */
 import { availableParallelism } from "node:os";
 import { canExecve, type ExecveFacts } from "../execve-support.ts";
 import { hasToAskForHugePages, withHugePages, type Environment } from "./huge-pages.ts";
@@ -9,7 +12,7 @@ export interface Replaceable extends ExecveFacts {
   readonly execPath: string;
   readonly execArgv: readonly string[];
   readonly argv: readonly string[];
-  /** A parent speaks to this process through a channel that would be lost. */
+  /** True if there is an IPC channel to a parent, which `execve` would lose. */
   readonly connected?: boolean;
   execve?(file: string, args: readonly string[], environment: Environment): void;
 }
@@ -19,7 +22,7 @@ export interface Machine {
   readonly asksForHugePages: boolean;
 }
 
-/** Returns when the process is as it should be, or can not be replaced. */
+/** Returns only if the process needs no further options or cannot be replaced. */
 export function beginAnew(process: Replaceable, machine: Machine = thisMachine()): void {
   if (process.connected === true || !canExecve(process)) return;
   const { env, execPath, execArgv, argv } = process;

@@ -1,4 +1,7 @@
-/** The settings of a node, from the command line, the environment and its file: for all commands about its disk. */
+/**
+ * Reads a node's settings from the command line, the environment and its file, for all commands that use its data
+ * directory.
+ */
 import {
   parseConfig,
   plainVariable,
@@ -17,7 +20,7 @@ export interface GivenSettings {
   readonly given: GivenStart;
 }
 
-/** @param options of commander, with those of `addSettingOptions` and `config` @throws ConfigError */
+/** @param options Commander's options, including `config` and those of `addSettingOptions` @throws ConfigError */
 export function readSettings(
   world: World,
   options: Readonly<Record<string, unknown>>,
@@ -37,7 +40,7 @@ export function readSettings(
   return { config, warnings, given: { file, flags } };
 }
 
-/** What settings depend on besides themselves. */
+/** The properties of the machine on which the settings depend. */
 export function hostFacts(world: World): HostFacts {
   const { hostname, workingDirectory, isTerminal, environment } = world;
   const { HOME: homeDirectory = "" } = environment;

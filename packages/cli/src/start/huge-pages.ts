@@ -1,9 +1,9 @@
 /**
- * Memory of a node in pages of 2 MiB instead of 4 KiB. Keys are read all over memory, and for most of them the processor had to find the
- * page first: to find one among a million takes a third less processor time with them.
+ * Enables transparent huge pages (2 MiB instead of 4 KiB) for a node. Key lookups touch memory at random and mostly
+ * miss the TLB; with huge pages, finding one of a million keys takes a third less CPU time.
  *
- * The kernel gives such pages to who asks, and the C library asks when its environment says so as the process begins
- * (begin-anew.ts). Redis advises against them for the copies that it makes of pages while a child saves; a node has no such child.
+ * In madvise mode, the kernel provides them on request, and glibc requests them if a tunable is set at process start
+ * (begin-anew.ts). Redis advises against them because of copy-on-write after a fork, but a node never forks to save.
  */
 import { readFileSync } from "node:fs";
 
@@ -11,10 +11,10 @@ export type Environment = Readonly<Record<string, string | undefined>>;
 
 const VARIABLE = "GLIBC_TUNABLES";
 const TUNABLE = "glibc.malloc.hugetlb";
-/** Says "always [madvise] never". With "always" nobody has to ask, and with "never" it would not help. */
+/** Contains for example "always [madvise] never". The tunable is unnecessary with "always" and useless with "never". */
 const KERNEL_SETTING = "/sys/kernel/mm/transparent_hugepage/enabled";
 
-/** The environment in which a node gets large pages; null when it says already whether it is to have them. */
+/** The environment with huge pages enabled, or null if it already sets the tunable. */
 export function withHugePages(environment: Environment): Record<string, string> | null {
   const given = environment[VARIABLE] ?? "";
   if (given.includes(TUNABLE)) return null;
@@ -33,7 +33,7 @@ function readKernelSetting(): string {
   try {
     return readFileSync(KERNEL_SETTING, "latin1");
   } catch {
-    // Another system, or a kernel without them.
+    // The system is not Linux, or the kernel has no transparent huge pages.
     return "";
   }
 }

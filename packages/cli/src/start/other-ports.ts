@@ -1,16 +1,16 @@
-/** The line that starts the same node on ports that are free. */
+/** Suggests a command line that starts the same node on free ports. */
 import type { ListenObstacle } from "@ferrite/node";
 import { SETTINGS, type FlagValue } from "@ferrite/node/config";
 import { typedCommand } from "../terminal/typed-command.ts";
 import type { World } from "../world.ts";
 
-/** What was given on the command line. */
+/** The configuration file and flags from the command line. */
 export interface GivenStart {
   readonly file: string | null;
   readonly flags: readonly FlagValue[];
 }
 
-/** Null when other ports would not help. */
+/** Returns null if other ports would not help. */
 export function lineWithFreePorts(error: unknown, given: GivenStart, world: World): string | null {
   const obstacles = obstaclesOf(error);
   if (obstacles.length === 0 || obstacles.some(({ freePort }) => freePort === null)) return null;
@@ -25,7 +25,7 @@ export function lineWithFreePorts(error: unknown, given: GivenStart, world: Worl
   return typedCommand(world, words);
 }
 
-/** What kept a node from listening; none for another error. */
+/** The reasons why a node could not listen, or none for another error. */
 export function obstaclesOf(error: unknown): readonly ListenObstacle[] {
   const { code, obstacles = [] } = error as {
     readonly code?: unknown;
@@ -34,7 +34,7 @@ export function obstaclesOf(error: unknown): readonly ListenObstacle[] {
   return code === "CANNOT_LISTEN" ? obstacles : [];
 }
 
-/** Also what this version does not know. */
+/** An unknown setting counts as secret. */
 export function isSecret(settingName: string): boolean {
   const setting = Object.values(SETTINGS).find(({ name }) => name === settingName);
   return setting === undefined || setting.secret === true;

@@ -1,27 +1,25 @@
 /**
- * What systemd hears of a node in a unit with Type=notify (sd_notify(3)): that it starts and how far it is, that it serves, that
- * it stops, and as long as it lives that it does. Nothing is sent where nobody asked for it by NOTIFY_SOCKET.
+ * Notifies systemd of a node's startup progress, readiness, shutdown and liveness, for a unit with Type=notify
+ * (sd_notify(3)). Nothing is sent unless NOTIFY_SOCKET is set.
  *
- *   reading its disk ──▶ others are missing ──▶ serves
- *                               │                 └─▶ READY=1
- *                               └─ for 10 s: READY=1, as they may be started only when this unit is
+ *   loading ──▶ waiting for peers ──▶ serving ──▶ READY=1
+ *                       └─ after 10 s: READY=1, because the peers may be started only after this unit
  */
 import type { NodeHandle } from "@ferrite/node";
 import type { Logger } from "pino";
 
-/** A start that goes on is given so much more time, each time it tells how far it is. */
+/** Each progress report extends the start timeout by this much. */
 const START_EXTENSION_MS = 120_000;
-/** A start that goes on is told no more often. */
+/** The minimum interval between progress reports. */
 const START_TELL_INTERVAL_MS = 5_000;
-/** How often it is looked at what `systemctl status` should show. */
+/** The interval at which the text of `systemctl status` is refreshed. */
 const STATUS_INTERVAL_MS = 5_000;
 /**
- * A unit is not started before clients are served, so that what is ordered behind it can be a client. It counts as started all
- * the same when others were missing for so long: who starts the machines of a new cluster one after the other would wait for
- * the first one for ever.
+ * The unit becomes ready when it serves clients, so that units ordered after it can be clients. It also becomes ready
+ * after waiting this long for peers, or starting the machines of a new cluster one by one would block on the first.
  */
 const OTHERS_WAIT_MS = 10_000;
-/** How often it is looked at whether clients are served by now. */
+/** The polling interval for readiness. */
 const READY_LOOK_MS = 50;
 
 export interface ServiceManagerPorts {
@@ -35,10 +33,10 @@ export interface ServiceManagerPorts {
 export class ServiceManager {
   readonly #ports: ServiceManagerPorts;
   readonly #isAsked: boolean;
-  /** Waits for the message before it; the newest value of each name. */
+  /** The newest value of each name that waits for the previous message to be sent. */
   readonly #waiting: Map<string, string> = new Map();
   readonly #timers: NodeJS.Timeout[] = [];
-  /** Those that are over when the unit is started. */
+  /** The timers that end when the unit becomes ready. */
   readonly #readyTimers: NodeJS.Timeout[] = [];
   #sending: Promise<void> | null = null;
   #isReady = false;
@@ -50,7 +48,7 @@ export class ServiceManager {
     this.#isAsked = (ports.environment["NOTIFY_SOCKET"] ?? "") !== "";
   }
 
-  /** What the start is busy with; null: it waits for other nodes, or is about to serve. */
+  /** Reports the current startup step. Null means that the node is waiting for other nodes or is about to serve. */
   starting(problem: string | null): void {
     if (!this.#isAsked || this.#isReady) return;
     if (problem === null) return this.#awaitOthers();
@@ -60,7 +58,7 @@ export class ServiceManager {
     this.#tell({ STATUS: problem, EXTEND_TIMEOUT_USEC: `${START_EXTENSION_MS * 1000}` });
   }
 
-  /** The node takes connections. From now on it is watched, if the unit has WatchdogSec. */
+  /** Call when the node accepts connections. Starts the watchdog notifications if the unit has WatchdogSec. */
   serving(node: NodeHandle): void {
     if (!this.#isAsked) return;
     const look = (): void => {
@@ -91,7 +89,7 @@ export class ServiceManager {
     this.#tell({ STOPPING: "1", STATUS: "stopping" });
   }
 
-  /** Resolves when everything was sent. */
+  /** Resolves when all notifications have been sent. */
   async close(): Promise<void> {
     this.#endTimers();
     await this.#sending;
@@ -121,7 +119,7 @@ export class ServiceManager {
     this.#tell({ STATUS: status });
   }
 
-  /** Null: nobody watches this process. */
+  /** Returns null if the watchdog is not enabled for this process. */
   #watchdogMs(): number | null {
     const { WATCHDOG_USEC: time, WATCHDOG_PID: watched } = this.#ports.environment;
     const isOther = watched !== undefined && watched !== `${this.#ports.processId}`;

@@ -9,18 +9,19 @@ import {
 } from "@ferrite/node/config";
 import { InvalidArgumentError, Option, type Command } from "commander";
 
-/** Flags by which a setting is known besides its own name. */
+/** Alternative flags for a setting. */
 const SECOND_FLAGS: Readonly<Partial<Record<SettingField, string>>> = { dataDir: "--data-dir" };
 
 /**
- * What follows flags of Redis that do not take one value. `--supervised` without one is said by `ferrite dev` to its nodes.
+ * The value syntax of Redis flags that do not take exactly one value. `ferrite dev` passes `--supervised` without a
+ * value.
  */
 const REDIS_VALUES: Readonly<Record<string, string>> = {
   save: "<value...>",
   supervised: "[by]",
 };
 
-/** Adds a flag for every setting; those that few need are left out of the help. */
+/** Adds a flag for every setting. Uncommon ones are hidden from the help. */
 export function addSettingOptions(command: Command): void {
   for (const field of SETTING_FIELDS) {
     const setting = SETTINGS[field];
@@ -33,7 +34,7 @@ export function addSettingOptions(command: Command): void {
       command.addOption(new Option(`--${alias} <value>`, help(field)).hideHelp());
     }
   }
-  // As in the start lines of Redis: what they mean here is said as for those of a file.
+  // Accept the flags of Redis start scripts. They are interpreted like the same directives in a file.
   for (const name of REDIS_DIRECTIVES) {
     command.addOption(new Option(`--${name} ${REDIS_VALUES[name] ?? "<value>"}`).hideHelp());
   }
@@ -57,7 +58,7 @@ function placeholder(label: string): string {
   return word ?? "value";
 }
 
-/** What was given on the command line, in the form the configuration takes. A flag of its own beats `--set`. */
+/** Converts the parsed flags to configuration input. A setting's own flag overrides `--set`. */
 export function givenFlags(options: Readonly<Record<string, unknown>>): FlagValue[] {
   const sets = (options["set"] as readonly FlagValue[] | undefined) ?? [];
   const flags: FlagValue[] = [...sets];
@@ -74,7 +75,7 @@ export function givenFlags(options: Readonly<Record<string, unknown>>): FlagValu
   return flags;
 }
 
-/** Reads `name=value`. The flag's text keeps the name only, since the value may be a password. */
+/** Parses `name=value`. The flag's display text has only the name, because the value may be a password. */
 export function collectSet(text: string, previous: readonly FlagValue[]): FlagValue[] {
   const at = text.indexOf("=");
   if (at < 1) throw new InvalidArgumentError("It must be name=value.");

@@ -1,9 +1,9 @@
-/** Whether a node knows that the slots are divided among the shards with which a local cluster was started. */
+/** Detects when the slots of a local cluster have been divided among its shards. */
 import type { NodeHandle } from "@ferrite/node";
 import { parseHostPort } from "@ferrite/node/config";
 import { formatSlots } from "@ferrite/node/slots";
 
-/** The wait for a division of slots fails when the slot map has not changed for so long. */
+/** The wait fails when the slot map has not changed for this long. */
 export const BALANCE_STALL_MS_MAX = 600_000;
 
 const POLL_INTERVAL_MS = 25;

@@ -14,7 +14,7 @@ Examples:
       --peer-bind 0.0.0.0 --peer-tls-cert-file certs/n1.crt --peer-tls-key-file certs/n1.key \\
       --peer-tls-ca-cert-file certs/ca.crt             one of three nodes`;
 
-/** `finish` takes the exit status. */
+/** `finish` receives the exit status. */
 export function startCommand(world: World, finish: (code: number) => void): Command {
   const command = new Command("start").description("start one node");
   command.argument("[file]", "configuration file in redis.conf syntax (or FERRITE_CONFIG)");
@@ -30,7 +30,7 @@ export function startCommand(world: World, finish: (code: number) => void): Comm
       config: file ?? options["config"],
     });
     const supervised = options["supervised"] === true;
-    // Loads the whole server: only now that there is something to start.
+    // Imported after the settings are validated, because it loads the whole server.
     const { runNode } = await import("./start-node.ts");
     finish(await runNode({ config, warnings, supervised, given }, world));
   });

@@ -1,4 +1,4 @@
-/** Why a node did not start, in one sentence that says what to do. */
+/** Describes why a node did not start, and what to do about it. */
 import type { NodeConfig } from "@ferrite/node/config";
 import { pathProblem } from "../terminal/path-problem.ts";
 import { obstaclesOf } from "./other-ports.ts";

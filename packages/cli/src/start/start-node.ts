@@ -1,4 +1,4 @@
-/** Runs one node until it is asked to stop, ends by itself, or loses its parent. */
+/** Runs one node until it is asked to stop, stops by itself, or loses its parent process. */
 import type { NodeHandle } from "@ferrite/node";
 import { changedSettings, type NodeConfig } from "@ferrite/node/config";
 import { type Logger, multistream } from "pino";
@@ -11,18 +11,18 @@ import { describeStartFailure } from "./start-failure.ts";
 import { listenForStop } from "./stop-signals.ts";
 import { superviseNode, tellIfRemoved, tellParent } from "./supervision.ts";
 
-/** A stop that takes longer, after shutdown-delay-ms, is given up; what was agreed is on disk all the same. */
+/** The time allowed for a stop, in addition to `shutdown-delay-ms`. Committed writes are on disk even if it expires. */
 export const STOP_TIMEOUT_MS = 25_000;
 
 export interface RunOptions {
   readonly config: NodeConfig;
   readonly warnings: readonly string[];
-  /** Started by `ferrite dev`, linked to it. */
+  /** The node is a child process of `ferrite dev`. */
   readonly supervised: boolean;
   readonly given: GivenStart;
 }
 
-/** Resolves with the exit status. Throws CliError when the node can not be started. */
+/** Resolves with the exit status. Throws CliError if the node cannot start. */
 export async function runNode(options: RunOptions, world: World): Promise<number> {
   const { config, supervised } = options;
   await world.outliveOutput();
@@ -33,7 +33,7 @@ export async function runNode(options: RunOptions, world: World): Promise<number
   logger.info({ version: world.version, settings: changedSettings(config) }, "starting");
   for (const warning of options.warnings) logger.warn(warning);
 
-  // A node that is still starting is about to read its files.
+  // SIGHUP does nothing during startup, because the node is about to read its files anyway.
   let readAgain = (): void => undefined;
   const signals = listenForStop(world.process, {
     ignoreInterrupt: supervised,
@@ -53,7 +53,7 @@ export async function runNode(options: RunOptions, world: World): Promise<number
   try {
     const starting = start(options, { logger, world, manager });
     const early = await Promise.race([starting, signals.first, parentGone]);
-    // Nothing is served yet, so there is nobody to wait for: the log on disk bears any end.
+    // No client is served yet, so exit at once. The log on disk tolerates a crash at any point.
     if (typeof early === "string") return early === "parentGone" ? 1 : SIGNAL_EXIT_CODES[early];
     readAgain = () => void readCertificatesAgain(early, logger);
     if (world.isTerminal && !supervised) {
@@ -94,7 +94,7 @@ async function start(
   }
 }
 
-/** SIGHUP. What the files are worth is told by the node itself. */
+/** Handles SIGHUP. The node itself logs whether the new files are valid. */
 async function readCertificatesAgain(node: NodeHandle, logger: Logger): Promise<void> {
   logger.info("SIGHUP: reloading the certificate files");
   try {
@@ -155,7 +155,7 @@ function onceDisconnected(world: World): Promise<"parentGone"> {
   return new Promise((resolve) => world.process.on("disconnect", () => resolve("parentGone")));
 }
 
-/** True when the work is done in time. */
+/** Returns true if the work finished in time. */
 async function within(work: Promise<void>, timeoutMs: number): Promise<boolean> {
   let timer: NodeJS.Timeout | undefined;
   const late = new Promise<boolean>((resolve) => {
@@ -168,10 +168,7 @@ async function within(work: Promise<void>, timeoutMs: number): Promise<boolean> 
   }
 }
 
-/**
- * What a person who starts a node on a terminal wants to know first.
- * The lines of the banner.
- */
+/** The summary that is printed when a node starts on a terminal. */
 function bannerLines(node: NodeHandle, config: NodeConfig, world: World): string[] {
   const { style } = world;
   const rows: (readonly [string, string])[] = [
@@ -188,7 +185,7 @@ function bannerLines(node: NodeHandle, config: NodeConfig, world: World): string
   ];
 }
 
-/** Where plain clients come in, and how to be one. */
+/** The plaintext addresses, with a `redis-cli` command. */
 function clientsText({ addresses }: NodeHandle, { style }: World): string {
   const [first] = addresses.resp;
   if (first === undefined) return "no plaintext port";
@@ -196,7 +193,7 @@ function clientsText({ addresses }: NodeHandle, { style }: World): string {
   return `${addresses.resp.join(", ")}   ${style.dim(`redis-cli -p ${port}`)}`;
 }
 
-/** Where clients with TLS come in, and whether they have to bring a certificate. */
+/** The TLS addresses, and whether clients need a certificate. */
 function tlsText(node: NodeHandle, config: NodeConfig): string {
   const { tls } = node.addresses;
   if (tls.length === 0) return "off";
@@ -211,11 +208,11 @@ function tlsText(node: NodeHandle, config: NodeConfig): string {
 
 interface NodeLoggerOptions {
   readonly color: boolean;
-  /** The parent that shows warnings, or null. */
+  /** The parent process that shows warnings, or null. */
   readonly parent: ProcessPort | null;
 }
 
-/** Where a node's log lines go: standard output, made pretty for a terminal, and warnings also to the parent. */
+/** Logs to standard output in the configured format, and also sends warnings to the parent. */
 async function createNodeLogger(config: NodeConfig, options: NodeLoggerOptions): Promise<Logger> {
   const { nodeName, logLevel: level } = config;
   const format = config.logFormat === "pretty" ? await prettyFormat(options.color) : undefined;

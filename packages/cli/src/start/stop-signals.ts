@@ -1,27 +1,27 @@
 /**
- * The signals that ask a node to stop. The first one asks, the second one ends the process at once. One signal may be
- * delivered twice (to the process group, and by npm or a supervisor that passes it on): a repeat right behind the first
- * is that echo and not a second wish. SIGHUP asks to stop only when it says that the terminal is gone.
+ * Handles stop signals: the first starts a graceful stop, and the second exits at once. One signal may arrive twice,
+ * through the process group and forwarded by npm or a supervisor, so an immediate repeat is ignored. SIGHUP stops a
+ * node only if its terminal is gone.
  */
 import { SIGNAL_EXIT_CODES, type ProcessPort, type StopSignal } from "../world.ts";
 
-/** The same signal again within this time is an echo. */
+/** The same signal within this time counts as a duplicate. */
 export const SIGNAL_ECHO_MS = 500;
 
 export interface StopSignals {
   /** Resolves with the first signal. */
   readonly first: Promise<StopSignal>;
-  /** No longer listens. */
+  /** Removes the signal listeners. */
   release(): void;
 }
 
 export interface StopSignalOptions {
   /**
-   * Ctrl-C reaches every process of a terminal at the same time. A node with a parent leaves it to the parent, which
-   * stops its nodes in the right order.
+   * Ctrl-C reaches all processes of a terminal at once. A supervised node ignores it, so that its parent can stop the
+   * nodes in order.
    */
   readonly ignoreInterrupt: boolean;
-  /** Asked at SIGHUP: true when that was a wish to read files again, and not that the terminal is gone. */
+  /** Called on SIGHUP. Returns true if it handled the signal as a reload request, and false to stop. */
   readonly onHangup?: () => boolean;
   /** Runs before the second signal ends the process. */
   readonly beforeExit?: () => void;

@@ -1,6 +1,6 @@
 /**
- * The link between `ferrite dev` and its nodes: messages over Node's IPC channel. When the channel breaks the parent is
- * gone, however it ended, and the node stops by itself: no orphans.
+ * The IPC messages between `ferrite dev` and its nodes. A broken channel means that the parent is gone, and the node
+ * then stops, so that no orphans remain.
  */
 import type { NodeHandle, StartErrorCode } from "@ferrite/node";
 import type { ProcessPort } from "../world.ts";
@@ -13,16 +13,19 @@ export interface NodeStatus {
   readonly role: string;
   readonly term: number;
   readonly leaderId: string | null;
-  /** Null when clients are served: a person types the first command the moment the cluster is announced. */
+  /**
+   * Null only if both reads and writes work, because a user types the first command as soon as the cluster is
+   * announced.
+   */
   readonly notReady: string | null;
   readonly balance: ShardBalance | null;
 }
 
 export type FromNode =
-  /** The node works at its own start, such as reading its data; said again and again while it does. */
+  /** Sent repeatedly while the node makes progress with its startup, such as loading data. */
   | { readonly kind: "starting" }
   | { readonly kind: "started" }
-  /** It ends, as it is no member any more. */
+  /** The node is exiting because it was removed from the cluster. */
   | { readonly kind: "removed" }
   | { readonly kind: "status"; readonly status: NodeStatus }
   /** A log line of level warn or above, as JSON. */
@@ -30,7 +33,7 @@ export type FromNode =
 
 export type ToNode = { readonly kind: "askStatus" } | { readonly kind: "stop" };
 
-/** Answers the parent until the returned function is called. `onStop` runs when it asks for a stop or is gone. */
+/** Replies to the parent until the returned function is called. `onStop` runs when the parent requests a stop. */
 export function superviseNode(node: NodeHandle, port: ProcessPort, onStop: () => void): () => void {
   const onMessage = (message: unknown): void => {
     const { kind } = (message ?? {}) as { readonly kind?: unknown };
@@ -45,12 +48,12 @@ export function superviseNode(node: NodeHandle, port: ProcessPort, onStop: () =>
   };
 }
 
-/** Sends to the parent. A parent that is gone can not be told; that it is gone is what `disconnect` reports. */
+/** Ignores send errors, because the `disconnect` event reports a parent that is gone. */
 export function tellParent(port: ProcessPort, message: FromNode): void {
   port.send?.(message, undefined, undefined, () => undefined);
 }
 
-/** `error` has ended the node, or its start. */
+/** Notifies the parent if `error`, which ended the node or its start, means that it was removed. */
 export function tellIfRemoved(port: ProcessPort, error: unknown): void {
   const isRemoved = error instanceof Error && "code" in error && error.code === REMOVED;
   if (isRemoved) tellParent(port, { kind: "removed" });

@@ -1,11 +1,11 @@
 /**
- * The message itself. Node.js has no datagrams over Unix sockets; `systemd-notify`, which is wherever systemd is, sends them.
- * systemd takes them from another process than the node's own with NotifyAccess=all only.
+ * Sends notifications through the `systemd-notify` program, because Node.js has no Unix datagram sockets. systemd
+ * accepts them from a child process only with NotifyAccess=all.
  */
 import { execFile } from "node:child_process";
 import { promisify } from "node:util";
 
-/** systemd answers when it has taken the message. */
+/** The program waits until systemd has processed the message. */
 const NOTIFY_TIMEOUT_MS = 5_000;
 
 export async function systemdNotify(
@@ -13,7 +13,7 @@ export async function systemdNotify(
   environment: Readonly<Record<string, string | undefined>>,
 ): Promise<void> {
   const { PATH, NOTIFY_SOCKET } = environment;
-  // Passwords in the node's environment are no concern of another program.
+  // Pass a minimal environment, because the node's may contain passwords.
   const env = { PATH: PATH ?? "/usr/bin:/bin", NOTIFY_SOCKET };
   await promisify(execFile)("systemd-notify", [...assignments], {
     env,

@@ -1,4 +1,4 @@
-/** Asks a node for its status, then every member that it names, in every shard. */
+/** Queries the status of one node, and then of every member that it names, in every shard. */
 import { type HostPort, formatHostPort } from "@ferrite/node/config";
 import { memberAddress } from "../connection/member-address.ts";
 import type { ShardList } from "../connection/shard-list.ts";
@@ -17,25 +17,25 @@ import { shardedReport, type GroupAnswer, type StatusReport } from "./sharded-re
 
 export interface AskedNode {
   readonly address: HostPort;
-  /** Its certificate covers this name where it does not cover the host. */
+  /** The member's name, which its certificate may cover instead of the host. */
   readonly memberName?: string;
   readonly login: AskOptions;
 }
 
 export interface ClusterAnswer {
   readonly report: StatusReport;
-  /** Any of them can be asked the next time; the one that has answered first. */
+  /** The nodes that the next query may start from. The first is the one that replied this time. */
   readonly nodes: readonly AskedNode[];
 }
 
-/** @throws CliError when the node does not answer */
+/** @throws CliError if the node does not reply */
 export async function askCluster(world: World, asked: AskedNode): Promise<ClusterAnswer> {
   const { address, memberName } = asked;
   const named = memberName === undefined ? address : { ...address, memberName };
   const { report: seen, options } = await askFirstNode(world, named, asked.login);
   const isTls = options.tls !== null;
   const first = { port: address.port, tls: isTls, announced: ownAddress(seen) };
-  // The name of --sni is that of the node which was asked first.
+  // `--sni` applies only to the node that was contacted first.
   const tls = options.tls === null ? null : { ...options.tls, serverName: null };
   const login = { ...options, tls };
   const nodes: AskedNode[] = [{ ...asked, login: options }];
@@ -88,8 +88,8 @@ async function askMember(
 }
 
 /**
- * Asks the node that the person has named, and the person for a password where that node wants one.
- * The options that it answered to are good for the other members too. @throws CliError
+ * Queries the named node, and prompts for a password if it needs one. The returned options also work for the other
+ * members. @throws CliError
  */
 async function askFirstNode(
   world: World,
@@ -105,7 +105,7 @@ async function askFirstNode(
   return { report: await askNode(address, complete), options: complete };
 }
 
-/** Null when a password is needed, and somebody is there to be asked for it. */
+/** Returns null if a password is needed and there is a terminal to prompt on. */
 async function askUnlessNeeded(
   world: World,
   address: HostPort,

@@ -1,4 +1,4 @@
-/** Asks one node what it says of itself, over the port that Redis clients use. */
+/** Queries one node's status over its Redis port. */
 import { CliError } from "../errors.ts";
 import { NodeSession } from "../connection/node-session.ts";
 import type { NodeAddress } from "../connection/node-socket.ts";
@@ -10,7 +10,6 @@ import { decodeStatus, type NodeReport } from "./node-report.ts";
 export interface AskOptions {
   /** Null is the default user. */
   readonly user: string | null;
-  /** Null when there is none. */
   readonly password: string | null;
   readonly tls: TlsSettings | null;
   readonly timeoutMs: number;
@@ -18,7 +17,7 @@ export interface AskOptions {
 
 const ANSWER_BYTES_MAX: number = 1024 * 1024;
 
-/** Throws CliError "unreachable" with the reason when no status comes back in time. */
+/** Throws CliError "unreachable" with the reason if no status arrives in time. */
 export async function askNode(address: NodeAddress, options: AskOptions): Promise<NodeReport> {
   const { reply, where } = await askOnce(address, options, ["FERRITE.STATUS"]);
   const report = decodeStatus(reply);

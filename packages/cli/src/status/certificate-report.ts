@@ -1,4 +1,4 @@
-/** What a node says of its certificates, and what a person should know of it. */
+/** Decodes a node's report on its certificates, and derives problems and warnings from it. */
 import type { RespValue } from "../connection/resp-value.ts";
 import { number, readFields, text } from "../connection/reply-fields.ts";
 
@@ -8,23 +8,23 @@ export interface CertificateReport {
   readonly subject: string;
   readonly serial: string;
   readonly daysLeft: number | null;
-  /** By the node, which knows how long it lives in all. */
+  /** Decided by the node, which knows the certificate's total lifetime. */
   readonly endsSoon: boolean;
   /** Unix ms. */
   readonly validUntilMs: number | null;
   readonly authorityValidUntilMs: number | null;
   readonly listNextUpdateMs: number | null;
-  /** Why the files that are there now are not used; null: they are. */
+  /** Why the node rejected the current files, or null if it uses them. */
   readonly refused: string | null;
   readonly warnings: readonly string[];
 }
 
 const DAY_MS = 24 * 60 * 60 * 1000;
 
-/** From then on `ferrite status` speaks of it. */
+/** `ferrite status` warns when fewer days are left. */
 export const WARNING_DAYS = 30;
 
-/** What can not be read is left out: it comes from another version. */
+/** Skips entries that it cannot decode, which may come from another version. */
 export function decodeCertificates(value: RespValue): readonly CertificateReport[] {
   if (!Array.isArray(value)) return [];
   return (value as readonly RespValue[]).flatMap((entry) => {
@@ -51,7 +51,7 @@ export function decodeCertificates(value: RespValue): readonly CertificateReport
   });
 }
 
-/** Why the node is not well because of its certificates, or null. */
+/** The certificate problem that makes the node unhealthy, or null. */
 export function certificateProblem(certificates: readonly CertificateReport[]): string | null {
   const ended = certificates.find(({ daysLeft }) => daysLeft !== null && daysLeft < 0);
   if (ended !== undefined) return `its certificate for ${ended.use} has expired`;
@@ -60,7 +60,6 @@ export function certificateProblem(certificates: readonly CertificateReport[]): 
   return `new files for ${refused.use} are not used: ${refused.refused ?? ""}`;
 }
 
-/** What will be a problem. */
 export function certificateWarnings(certificates: readonly CertificateReport[]): string[] {
   return certificates.flatMap((certificate) => {
     const { use, subject, daysLeft, endsSoon } = certificate;
@@ -73,7 +72,7 @@ export function certificateWarnings(certificates: readonly CertificateReport[]):
   });
 }
 
-/** Of what has ended there is something stronger to say. */
+/** An expired certificate gets no warning, because it is reported as a problem. */
 function leftText(what: string, daysLeft: number | null): string[] {
   if (daysLeft === null || daysLeft < 0) return [];
   return [`${what} has ${daysLeft === 1 ? "1 day" : `${daysLeft} days`} left`];
@@ -83,14 +82,14 @@ function isSoon(daysLeft: number | null): boolean {
   return daysLeft !== null && daysLeft < WARNING_DAYS;
 }
 
-/** By the clock of the node, which has counted the days of its certificate. */
+/** Derived from the certificate's days left, so that it uses the node's clock. */
 function authorityDaysLeft(certificate: CertificateReport): number | null {
   const { daysLeft, validUntilMs, authorityValidUntilMs } = certificate;
   if (daysLeft === null || validUntilMs === null || authorityValidUntilMs === null) return null;
   return daysLeft + Math.floor((authorityValidUntilMs - validUntilMs) / DAY_MS);
 }
 
-/** The soonest end of all, in whole days; null when there are none. */
+/** The days until the first certificate expires, or null if there are none. */
 export function soonestDaysLeft(certificates: readonly CertificateReport[]): number | null {
   const days = certificates.flatMap(({ daysLeft }) => (daysLeft === null ? [] : [daysLeft]));
   return days.length === 0 ? null : Math.min(...days);

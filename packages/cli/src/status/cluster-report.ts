@@ -1,4 +1,4 @@
-/** The whole cluster, put together from what its members say, and whether it is well. Pure. */
+/** Combines the members' reports into the status and health of the cluster, without I/O. */
 import {
   certificateProblem,
   certificateWarnings,
@@ -7,7 +7,7 @@ import {
 import type { Group, MemberReport, NodeReport } from "./node-report.ts";
 import { leaderOf } from "./shard-checks.ts";
 
-/** A member's own words, or why there are none. */
+/** A member's report, or the reason why there is none. */
 export type MemberAnswer =
   | { readonly kind: "report"; readonly report: NodeReport }
   | { readonly kind: "silent"; readonly reason: string };
@@ -20,14 +20,14 @@ export interface MemberLine {
   readonly reachable: boolean;
   readonly term: number | null;
   readonly appliedIndex: number | null;
-  /** Entries behind the furthest member that answered. */
+  /** The number of entries behind the highest commit index that any member reported. */
   readonly lagEntries: number | null;
   readonly certificates: readonly CertificateReport[];
-  /** How its data is kept; null: it does not say. */
+  /** The state of encryption at rest, or null if the node does not report it. */
   readonly atRest: string | null;
-  /** Why it is not well, or null. */
+  /** Why the member is unhealthy, or null. */
   readonly problem: string | null;
-  /** What will be a problem when nobody sees to it. */
+  /** Conditions that will become problems if they are ignored. */
   readonly warnings: readonly string[];
 }
 
@@ -37,16 +37,16 @@ export interface ClusterReport {
   readonly leader: string | null;
   readonly term: number;
   readonly members: readonly MemberLine[];
-  /** In words; empty when healthy. */
+  /** Empty if the cluster is healthy. */
   readonly problems: readonly string[];
-  /** In words; they do not make it unhealthy. */
+  /** Warnings do not make the cluster unhealthy. */
   readonly warnings: readonly string[];
 }
 
-/** More entries behind than this for a moment is no trouble; a status is one moment. */
+/** A status is a single sample, so a smaller lag may be momentary and is no problem. */
 export const LAG_ENTRIES_MAX = 10_000;
 
-/** `seen` is the node that was asked first: its list of members counts. */
+/** `seen` is the report of the node that was contacted first. Its member list is authoritative. */
 export function clusterReport(
   seen: Group,
   answers: ReadonlyMap<string, MemberAnswer>,
@@ -81,7 +81,7 @@ export function clusterReport(
   };
 }
 
-/** A member that answers here and not its fellows: it hangs now and then, or a way between them is cut. */
+/** Warns of a member that replies here but not to its peers. It stalls at times, or a link between them is down. */
 function silenceWarnings(members: readonly MemberLine[], reports: readonly NodeReport[]): string[] {
   return members.flatMap(({ id, name, reachable }) => {
     const missing = reports.filter((report) => {
@@ -93,7 +93,7 @@ function silenceWarnings(members: readonly MemberLine[], reports: readonly NodeR
   });
 }
 
-/** What one member keeps in the clear need not be stolen from those that do not. */
+/** One unencrypted member defeats the encryption of all others. */
 function atRestWarnings(members: readonly MemberLine[]): string[] {
   const plain = members.filter((member) => member.atRest === "plain");
   const others = members.some((member) => member.atRest !== null && member.atRest !== "plain");
@@ -143,7 +143,7 @@ function memberLine(
   };
 }
 
-/** What the others say of a member that does not answer here. */
+/** What the other members know about a member that does not reply here. */
 function heardOf({ hasLeft, suspectedBy }: MemberReport): readonly string[] {
   if (hasLeft) return ["it announced that it is shutting down"];
   return suspectedBy.length === 0 ? [] : [`does not respond to ${suspectedBy.join(", ")} either`];

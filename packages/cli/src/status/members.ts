@@ -1,4 +1,4 @@
-/** Asks every member of a cluster the same, at the same time. */
+/** Sends the same request to all members of a cluster in parallel. */
 import { CliError } from "../errors.ts";
 import { decodeStatus, ownAddress, type NodeReport } from "./node-report.ts";
 import { resolveFlags, type ConnectionFlags } from "../connection/connection-options.ts";
@@ -10,20 +10,20 @@ import type { World } from "../world.ts";
 export interface Member {
   readonly name: string;
   readonly id: string;
-  /** As the node says it that was asked first. */
+  /** According to the node that was contacted first. */
   readonly clusterId: string;
   readonly isLearner: boolean;
-  /** Its address for clients, as it says it. */
+  /** The client address that the member announces. */
   readonly announced: string;
   readonly flags: ConnectionFlags;
 }
 
-/** The members as the first node knows them; it is reached as it was asked, the others at the address they announce. */
+/** The members that the first node knows. That node keeps the given address, and the others get their announced ones. */
 export async function findMembers(world: World, flags: ConnectionFlags): Promise<Member[]> {
   return membersOf(await withSession(world, flags, readStatus), flags);
 }
 
-/** @param flags by which the node was reached that says so */
+/** @param flags the flags with which the reporting node was reached */
 export function membersOf(seen: NodeReport, flags: ConnectionFlags): Member[] {
   const first = resolveFlags(flags);
   return seen.members.map((member) => ({
@@ -51,7 +51,7 @@ export async function readStatus(session: NodeSession): Promise<NodeReport> {
 
 export interface Answers<T> {
   readonly results: readonly { readonly member: Member; readonly result: T }[];
-  /** Members that could not be asked, and why: what follows is not complete. */
+  /** The members that could not be queried, each with the reason. The results are then incomplete. */
   readonly silent: readonly string[];
 }
 

@@ -1,4 +1,4 @@
-/** What FERRITE.STATUS says, read with care: it comes from another machine and maybe from another version. */
+/** Decodes the reply of FERRITE.STATUS defensively, because the node may run another version. */
 import type { RespValue } from "../connection/resp-value.ts";
 import type { ListedShard } from "../connection/shard-list.ts";
 import { decodeCertificates, type CertificateReport } from "./certificate-report.ts";
@@ -13,11 +13,11 @@ export interface MemberReport {
   readonly connected: boolean;
   /** Known on the leader only. */
   readonly matchIndex: number | null;
-  /** It has said that it stops. */
+  /** The member has announced its shutdown. */
   readonly hasLeft: boolean;
-  /** Names of the members that it does not answer. */
+  /** The names of the members to which it does not respond. */
   readonly suspectedBy: readonly string[];
-  /** Whether it answers the pings of the node that says this. Null: it does not say. */
+  /** The reporting node's failure detector state for the member, or null if it reports none. */
   readonly health: string | null;
 }
 
@@ -28,18 +28,18 @@ export interface NodeReport {
   readonly role: string;
   readonly term: number;
   readonly leaderId: string | null;
-  /** The error that a write through it would get now, or null. */
+  /** The error that a write through this node would get now, or null. */
   readonly writeRefusal: string | null;
   readonly commitIndex: number;
   readonly appliedIndex: number;
   readonly members: readonly MemberReport[];
   readonly certificates: readonly CertificateReport[];
-  /** How its data is kept: "plain", "encrypted", or how far that is. Null: it does not say. */
+  /** "plain", "encrypted", or the progress of a conversion. Null if the node does not report it. */
   readonly atRest: string | null;
-  /** Why its gossip is not what it should be, or null. */
+  /** Why gossip is not running, or null. */
   readonly gossipProblem: string | null;
   readonly keys: number | null;
-  /** This and the following are null in an unsharded cluster. */
+  /** This and the following fields are null or empty in an unsharded cluster. */
   readonly shardId: number | null;
   readonly dataBytes: number | null;
   /** Why its shard is not a part of the cluster, or cannot serve as one. */
@@ -50,10 +50,10 @@ export interface NodeReport {
   readonly moveProblem: string | null;
 }
 
-/** What is needed to ask and judge the members of one Raft group. */
+/** The fields needed to query and assess the members of one Raft group. */
 export type Group = Pick<NodeReport, "clusterId" | "term" | "commitIndex" | "members">;
 
-/** As far as the slot map knows the group. */
+/** Builds a group from what the slot map knows of it. */
 export function groupOfShard({ clusterId, members }: ListedShard): Group {
   const unknown = { connected: false, matchIndex: null, suspectedBy: [], health: null };
   return {
@@ -64,7 +64,7 @@ export function groupOfShard({ clusterId, members }: ListedShard): Group {
   };
 }
 
-/** Null when what every version says is missing. */
+/** Returns null if a field that every version sends is missing. */
 export function decodeStatus(value: RespValue): NodeReport | null {
   const fields = readFields(value);
   const members = fields?.get("members");
@@ -99,7 +99,7 @@ export function decodeStatus(value: RespValue): NodeReport | null {
   };
 }
 
-/** The address for clients that the node that answered announces of itself; empty when it does not say. */
+/** The client address that the reporting node announces for itself, or an empty string. */
 export function ownAddress(report: NodeReport): string {
   return report.members.find((member) => member.id === report.nodeId)?.clientAddress ?? "";
 }

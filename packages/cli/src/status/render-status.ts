@@ -1,4 +1,4 @@
-/** The status of a cluster as lines for people. */
+/** Formats the status of a cluster. */
 import type { Style } from "../world.ts";
 import { bytesText } from "../terminal/progress-line.ts";
 import { printable, renderTable, type Column } from "../terminal/table.ts";
@@ -6,7 +6,7 @@ import { soonestDaysLeft } from "./certificate-report.ts";
 import type { ClusterReport, MemberLine } from "./cluster-report.ts";
 import type { ShardLine, StatusReport } from "./sharded-report.ts";
 
-/** What differs from `previous` is marked. */
+/** Highlights what differs from `previous`. */
 export function statusLines(
   report: StatusReport,
   style: Style,
@@ -104,14 +104,14 @@ function markingChanges(
   const paint = (text: string, member: MemberLine): string => {
     const painted = column.paint?.(text, member) ?? text;
     if (before.get(member.id) === column.cell(member)) return painted;
-    // Not the blanks around it, which belong to the table.
+    // Do not highlight the table's padding.
     const content = text.trim();
     return content === "" ? painted : painted.replace(content, () => style.changed(content));
   };
   return { ...column, paint };
 }
 
-/** Days until the first of a node's certificates ends; nothing in a cluster without any. */
+/** The days until a node's first certificate expires. The column is omitted if no node has any. */
 function certificateColumns(report: ClusterReport, style: Style): Column<MemberLine>[] {
   if (report.members.every((member) => member.certificates.length === 0)) return [];
   const daysLeft = ({ certificates }: MemberLine): number | null => soonestDaysLeft(certificates);
@@ -126,7 +126,7 @@ function certificateColumns(report: ClusterReport, style: Style): Column<MemberL
   ];
 }
 
-/** Only where something is encrypted, or about to be. */
+/** The column appears only if some node is encrypted or is being converted. */
 function diskColumns(report: ClusterReport): Column<MemberLine>[] {
   const said = report.members.filter(({ atRest }) => atRest !== null && atRest !== "plain");
   return said.length === 0 ? [] : [{ title: "AT REST", cell: ({ atRest }) => atRest ?? "-" }];

@@ -1,4 +1,4 @@
-/** What is wrong between the shards of a cluster, for `ferrite status` and `ferrite doctor`. Pure. */
+/** The checks between the shards of a cluster, for `ferrite status` and `ferrite doctor`. They do no I/O. */
 import type { CheckResult } from "@ferrite/node/checkup";
 import { countSlots, SLOT_COUNT } from "@ferrite/node/slots";
 import {
@@ -18,7 +18,7 @@ export const UNEVEN_BYTES_MIN: number = 64 * 1024 * 1024;
 /** By shard ID, the reports of the members that responded. */
 export type ShardReports = ReadonlyMap<number, readonly NodeReport[]>;
 
-/** Only errors and warnings. */
+/** Returns only errors and warnings. */
 export function shardChecks(list: ShardList, reports: ShardReports): CheckResult[] {
   const joined = list.shards.filter(({ clusterId }) => clusterId !== null);
   const repairs = repairChecks(list);

@@ -1,4 +1,4 @@
-/** The reports of all shards as one. Pure. */
+/** Combines the reports of all shards into one, without I/O. */
 import { countSlots, type SlotRanges } from "@ferrite/node/slots";
 import { movingSlots, type ShardList } from "../connection/shard-list.ts";
 import type { ClusterReport } from "./cluster-report.ts";
@@ -12,7 +12,7 @@ export interface ShardLine {
   readonly leader: string | null;
   readonly slots: SlotRanges;
   readonly slotCount: number;
-  /** Of its leader, including keys that are in transit; null without a leader. */
+  /** The number of keys on its leader, including keys in transit; null without a leader. */
   readonly keys: number | null;
   readonly dataBytes: number | null;
   /** The names of its members. */
@@ -23,7 +23,7 @@ export interface ShardLine {
 export interface StatusReport extends ClusterReport {
   readonly sharding?: {
     readonly shards: readonly ShardLine[];
-    /** Of the running plan; both are 0 if there is none. */
+    /** Slot counts of the running plan; both are 0 if there is none. */
     readonly plannedSlots: number;
     readonly movedSlots: number;
   };

@@ -1,4 +1,4 @@
-/** `ferrite status`: the whole cluster, seen from one of its nodes. */
+/** `ferrite status`: shows the members of a cluster and their health. */
 import { Command } from "commander";
 import {
   resolveFlags,
@@ -35,11 +35,11 @@ Examples:
 
 interface StatusFlags extends ConnectionFlags {
   readonly password?: string;
-  /** Seconds; true: as many as usual. */
+  /** The interval in seconds, or true for the default. */
   readonly watch?: number | true;
 }
 
-/** `finish` takes the exit status. */
+/** `finish` receives the exit status. */
 export function statusCommand(world: World, finish: (code: number) => void): Command {
   const command = withAddress(new Command("status"))
     .description("show the members of a cluster and their health")

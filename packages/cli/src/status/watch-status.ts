@@ -1,4 +1,4 @@
-/** `ferrite status --watch`: the same again and again, whichever nodes come and go meanwhile. */
+/** `ferrite status --watch`: refreshes the status, and fails over between nodes. */
 import { CliError } from "../errors.ts";
 import { pause, stopSignal, untilStopped } from "../stop-signal.ts";
 import type { Style, World, Screen } from "../world.ts";
@@ -8,22 +8,21 @@ import { statusLines } from "./render-status.ts";
 
 export interface WatchOptions {
   readonly intervalMs: number;
-  /** A report in each line, for programs. */
+  /** Print one JSON report per line. */
   readonly json: boolean;
 }
 
-/** What is known at the moment. */
 interface View {
   readonly report: ClusterReport | null;
-  /** The one before: what differs is marked. */
+  /** The previous report, against which changes are highlighted. */
   readonly previous: ClusterReport | null;
-  /** Why there is nothing newer, or null. */
+  /** Why the report could not be refreshed, or null. */
   readonly problem: string | null;
 }
 
 /**
- * Until SIGINT or SIGTERM. Resolves with the last report; null when there was none.
- * @throws CliError when nobody answers at the beginning
+ * Runs until SIGINT or SIGTERM. Resolves with the last report, or with null if the last refresh failed.
+ * @throws CliError if the first query fails
  */
 export async function watchStatus(
   world: World,
@@ -58,12 +57,12 @@ export async function watchStatus(
   } finally {
     live?.close();
   }
-  // The page with all of it is gone; what was last is worth keeping.
+  // Leaving the alternate screen has erased the report, so print it once more.
   if (live !== null) for (const line of statusLines(report, world.style)) world.print(line);
   return view.problem === null ? report : null;
 }
 
-/** The first that answers; why nobody does. */
+/** Returns the result from the first node that replies, or the first error if none does. */
 async function askAny(
   world: World,
   nodes: readonly AskedNode[],
@@ -72,7 +71,7 @@ async function askAny(
   for (const node of nodes) {
     try {
       const answer = await askCluster(world, node);
-      // Those that answer no more stay in mind: they may come back when the others go.
+      // Remember nodes that are no longer listed, because they may return when the others fail.
       const known = new Set(answer.nodes.map(placeOf));
       const others = nodes.filter((each) => !known.has(placeOf(each)));
       return { ...answer, nodes: [...answer.nodes, ...others] };
@@ -108,14 +107,14 @@ function now(): string {
   return new Date().toISOString().replace(/\.\d+Z$/, "Z");
 }
 
-/** Another page than the one with what was typed before; no cursor; lines that are too long end at the edge. */
+/** Switches to the alternate screen, hides the cursor and disables line wrapping. */
 const BEGIN = "\u001b[?1049h\u001b[?25l\u001b[?7l";
 const END = "\u001b[?7h\u001b[?25h\u001b[?1049l";
 const HOME = "\u001b[H";
 const CLEAR_LINE = "\u001b[K";
 const CLEAR_BELOW = "\u001b[J";
 
-/** Takes the whole terminal for what changes, and gives it back as it was. */
+/** Draws on the terminal's alternate screen, and restores the terminal when closed. */
 class LiveScreen {
   readonly #screen: Screen;
 
@@ -124,7 +123,7 @@ class LiveScreen {
     screen.write(BEGIN);
   }
 
-  /** In the place of what was there: in one piece, and without clearing first, so that nothing flickers. */
+  /** Overwrites the screen in one write and without clearing it first, to avoid flicker. */
   draw(lines: readonly string[]): void {
     const { rows } = this.#screen;
     const more = lines.length - rows;

@@ -1,11 +1,11 @@
-/** How commander's own texts come out: help as wide as the terminal, and errors with the next line to type. */
+/** Formats Commander's output: help wrapped to the terminal's width, and errors with advice. */
 import type { Command } from "commander";
 import type { World } from "../world.ts";
 
-/** As commander itself takes it where there is no terminal. */
+/** Commander's own default without a terminal. */
 const HELP_COLUMNS = 80;
 
-/** Every command writes through the world and throws where commander would end the process. */
+/** Makes every command write through `world`, and throw where Commander would exit. */
 export function configureOutput(command: Command, world: World, parents = ""): void {
   const path = `${parents}${command.name()}`;
   const { columns } = world.style;
@@ -22,14 +22,17 @@ export function configureOutput(command: Command, world: World, parents = ""): v
   for (const child of command.commands) configureOutput(child, world, `${path} `);
 }
 
-/** Where an option belongs that was put before the command it is for; nothing for other errors. */
+/** Advice for an option that was put before its subcommand. Empty for other errors. */
 function placeOfOption(command: Command, path: string, errorText: string): string {
   const flag = /unknown option '(--[^'=]+)/.exec(errorText)?.[1];
   const owner = flag === undefined ? null : ownerBelow(command, path, flag, command.args);
   return owner === null ? "" : `Put the option after the command: \`${owner} ${flag} ...\`\n`;
 }
 
-/** Of the commands that the person has named, if there are any: several have options of one name. */
+/**
+ * Finds the subcommand that has the option. It prefers those on the command line, because several may have an option of
+ * that name.
+ */
 function ownerBelow(
   command: Command,
   path: string,
@@ -46,7 +49,7 @@ function ownerBelow(
   return null;
 }
 
-/** Fills paragraphs anew. Lines that are indented (lists, examples) stay as they are. */
+/** Rewraps paragraphs. Indented lines, such as lists and examples, are kept. */
 export function wrapProse(text: string, columns: number): string {
   return text.replaceAll(/^\S.*(?:\n\S.*)*/gm, (paragraph) => {
     const lines: string[] = [];

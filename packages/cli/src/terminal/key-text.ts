@@ -1,10 +1,10 @@
-/** Names of keys are bytes that anybody has chosen: this is how they can be shown, and copied into `redis-cli`. */
+/** Formats key names, which are arbitrary bytes, so that they are safe to print and can be pasted into `redis-cli`. */
 
-/** Longer names are cut. */
+/** Longer names are truncated. */
 const CHARACTERS_MAX = 80;
 const UTF8_BYTES_MAX = 4;
 
-/** In quotes, as `redis-cli` takes it: UTF-8 as it is, everything that would drive a terminal as \xNN. */
+/** Quotes a key as `redis-cli` expects. Printable UTF-8 is kept, and control characters become \xNN. */
 export function keyText(key: Uint8Array): string {
   const head = key.subarray(0, UTF8_BYTES_MAX * CHARACTERS_MAX);
   const text = utf8Text(head);
@@ -15,14 +15,14 @@ export function keyText(key: Uint8Array): string {
   return `"${shown.join("")}"${isCut ? "..." : ""}`;
 }
 
-/** Null when it is none. The last character may be cut. */
+/** Returns null if the bytes are not UTF-8. The last character may be truncated. */
 function utf8Text(bytes: Uint8Array): string | null {
   try {
     return new TextDecoder("utf-8", { fatal: true, ignoreBOM: true }).decode(bytes, {
       stream: bytes.length >= UTF8_BYTES_MAX * CHARACTERS_MAX,
     });
   } catch {
-    // That it can not be decoded is the answer.
+    // The failure is the result.
     return null;
   }
 }

@@ -1,4 +1,4 @@
-/** What the system says of a folder or file that is to be used and can not be, in words. Null when it is about no path. */
+/** Describes a file system error with its path. Returns null if it has no path or is of another kind. */
 export function pathProblem(error: unknown): string | null {
   const { code, path } = error as NodeJS.ErrnoException;
   if (path === undefined) return null;

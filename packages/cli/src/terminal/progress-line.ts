@@ -1,4 +1,4 @@
-/** One line on a terminal that says how far something is. It is gone when the work has ended, and never in a file or pipe. */
+/** A progress line on a terminal. It is erased when the work ends, and never written to a file or pipe. */
 import type { Screen } from "../world.ts";
 import { CLEAR_LINE } from "./screen.ts";
 
@@ -8,9 +8,9 @@ const UNITS = ["B", "KB", "MB", "GB", "TB"];
 
 export interface Progress {
   readonly doneBytes: number;
-  /** Null when nobody knows. */
+  /** Null if the total is unknown. */
   readonly totalBytes: number | null;
-  /** Behind the bar, for example how many keys. */
+  /** Text after the bar, such as the number of keys. */
   readonly note: string;
 }
 
@@ -21,19 +21,19 @@ export class ProgressLine {
   #drawnMs = -Infinity;
   #isDrawn = false;
 
-  /** `screen` is `world.screens.notices`, mostly: results may go into a file meanwhile. */
+  /** `screen` is usually `world.screens.notices`, because standard output may be redirected. */
   constructor(screen: Screen | null, nowMs: () => number = () => performance.now()) {
     this.#screen = screen;
     this.#nowMs = nowMs;
     this.#beganMs = nowMs();
   }
 
-  /** Costs next to nothing when it is called too often. */
+  /** Rate-limited, so frequent calls are cheap. */
   show(progress: () => Progress): void {
     this.draw((elapsedMs) => progressText(progress(), elapsedMs));
   }
 
-  /** The same for work that is not measured in bytes. */
+  /** Like `show`, for work that is not measured in bytes. */
   draw(textOf: (elapsedMs: number) => string): void {
     const nowMs = this.#nowMs();
     if (this.#screen === null || nowMs - this.#drawnMs < INTERVAL_MS) return;
@@ -43,7 +43,7 @@ export class ProgressLine {
     this.#screen.write(`${CLEAR_LINE}${text.slice(0, this.#screen.columns - 1)}`);
   }
 
-  /** Before anything else is written there, and at the end. */
+  /** Call this before any other output, and at the end. */
   clear(): void {
     if (this.#isDrawn) this.#screen?.write(CLEAR_LINE);
     this.#isDrawn = false;

@@ -1,7 +1,7 @@
-/** The terminal behind an output, for what is drawn over and over. */
+/** Access to the terminal behind an output stream, for content that is redrawn. */
 import type { Screen } from "../world.ts";
 
-/** What is used of `process.stdout` and `process.stderr`. */
+/** The part of `process.stdout` and `process.stderr` that is used. */
 interface OutputStream {
   readonly isTTY?: boolean;
   readonly columns?: number;
@@ -9,19 +9,19 @@ interface OutputStream {
   write(text: string): unknown;
 }
 
-/** As terminals take it that do not know how large they are. */
+/** The size to assume if the terminal reports none. */
 const COLUMNS_DEFAULT = 80;
 const ROWS_DEFAULT = 24;
 
-/** The line that the cursor is on, gone. */
+/** Erases the cursor's line. */
 export const CLEAR_LINE = "\r\u001b[K";
 
 export interface LineScreen extends Screen {
-  /** Takes away a line that was drawn and not ended, so that another can be written in its place. */
+  /** Erases an unfinished line, so that other output can replace it. */
   clearLine(): void;
 }
 
-/** Null where nobody would see it, or only the codes that it is drawn by. */
+/** Returns null for a file, a pipe or a dumb terminal. */
 export function screenOf(
   stream: OutputStream,
   environment: Readonly<Record<string, string | undefined>>,

@@ -1,4 +1,4 @@
-/** What `ferrite import` and `ferrite export` say of the index definitions that they leave out. */
+/** The message of `ferrite import` and `ferrite export` about skipped search index definitions. */
 export function searchIndexesText(count: number): string {
   return count === 1
     ? "the definition of 1 search index (create it again with FT.CREATE)"

@@ -1,7 +1,7 @@
-/** Paths as people like to read them. */
+/** Shortens paths for display. */
 import { isAbsolute, relative } from "node:path";
 
-/** Relative to the folder the person stands in when it lies below, else absolute. */
+/** Makes a path relative if it is inside the working directory. */
 export function shortPath(workingDirectory: string, path: string): string {
   const short = relative(workingDirectory, path);
   if (short === "") return ".";

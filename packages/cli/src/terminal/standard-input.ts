@@ -1,8 +1,8 @@
-/** Standard input, of which a secret can be read without showing it. */
+/** Reads standard input, including secrets that are typed without echo. */
 import { CliError } from "../errors.ts";
 import type { InputPort } from "../world.ts";
 
-/** What is used of `process.stdin`. */
+/** The part of `process.stdin` that is used. */
 export interface InputStream extends AsyncIterable<Buffer | string> {
   readonly isTTY?: boolean;
   setRawMode?(isRaw: boolean): unknown;
@@ -23,7 +23,7 @@ const CARRIAGE_RETURN = 0x0d;
 const CONTROL_U = 0x15;
 const DELETE = 0x7f;
 
-/** Prompts go to `output`, which is standard error: standard output is for results. */
+/** Prompts go to `output`, which is standard error, because standard output is for results. */
 export function standardInput(
   input: InputStream,
   output: { write(text: string): unknown },
@@ -73,7 +73,7 @@ function readHidden(
   });
 }
 
-/** A line as it is typed: bytes, until it has ended. */
+/** Minimal line editing for a terminal in raw mode. */
 class TypedLine {
   #bytes: number[] = [];
 
@@ -81,7 +81,7 @@ class TypedLine {
     return Buffer.from(this.#bytes).toString("utf8");
   }
 
-  /** What the keys did: nothing yet, the line is complete, or the person broke off. Keys behind that are dropped. */
+  /** Processes key presses and returns the state of the line. Keys after its end are dropped. */
   type(keys: Uint8Array): "more" | "line" | "interrupted" {
     for (const key of keys) {
       if (key === CONTROL_C) return "interrupted";
@@ -94,7 +94,7 @@ class TypedLine {
     return "more";
   }
 
-  /** A character of UTF-8: its continuation bytes and what they continue. */
+  /** Deletes the last UTF-8 character with its continuation bytes. */
   #rubOut(): void {
     let last = this.#bytes.pop();
     while (last !== undefined && (last & 0xc0) === 0x80) last = this.#bytes.pop();

@@ -1,4 +1,4 @@
-/** Colours for people, and none where they would only be noise. */
+/** Terminal colors, and the decision whether to use them. */
 import type { Style } from "../world.ts";
 
 const plain = (text: string): string => text;
@@ -20,7 +20,7 @@ const COLOUR_STYLE: Omit<Style, "columns"> = {
   changed: (text) => `\u001b[7m${text}\u001b[27m`,
 };
 
-/** Colour only on a terminal, and never when NO_COLOR is set to anything (no-color.org) or the terminal is dumb. */
+/** Uses color only on a terminal that is not dumb, and only if NO_COLOR is empty (no-color.org). */
 export function chooseStyle(
   environment: Readonly<Record<string, string | undefined>>,
   isTerminal: boolean,
@@ -28,6 +28,6 @@ export function chooseStyle(
 ): Style {
   const unwanted = (environment["NO_COLOR"] ?? "") !== "" || environment["TERM"] === "dumb";
   if (!isTerminal) return PLAIN_STYLE;
-  // Some terminals do not know how wide they are.
+  // Some terminals report no width.
   return { ...(unwanted ? PLAIN_STYLE : COLOUR_STYLE), columns: columns > 0 ? columns : Infinity };
 }

@@ -1,20 +1,20 @@
-/** Tables for people: a line of headings, columns wide enough for their widest cell, two blanks between. */
+/** Renders text tables with a heading line. Each column is as wide as its widest cell. */
 import type { Style } from "../world.ts";
 
 export interface Column<Row> {
   readonly title: string;
   readonly align?: "left" | "right";
   readonly cell: (row: Row) => string;
-  /** Left out where the terminal is too narrow for all; the last such column goes first. */
+  /** The column is omitted if the terminal is too narrow, starting with the last such column. */
   readonly isExtra?: boolean;
-  /** Colours the cell after it was padded, so that colours do not count as width. */
+  /** Colors the cell after padding, so that escape sequences do not count as width. */
   readonly paint?: (text: string, row: Row) => string;
 }
 
-/** Blanks between two columns. */
+/** Spaces between two columns. */
 const GAP = 2;
 
-/** The lines of the table, without line ends and without blanks at the end of a line. */
+/** Returns the lines without newlines or trailing spaces. */
 export function renderTable<Row>(
   wanted: readonly Column<Row>[],
   rows: readonly Row[],
@@ -65,7 +65,7 @@ function fitting<Row>(
     : fitting(columns.toSpliced(extra, 1), rows, columnsMax);
 }
 
-/** Names come from other machines: control characters in them must not drive the terminal. */
+/** Replaces control characters, so that text from other machines cannot control the terminal. */
 export function printable(text: string): string {
   // oxlint-disable-next-line no-control-regex -- control characters are what is looked for
   return text.replaceAll(/[\u0000-\u001f\u007f-\u009f]/g, "?");

@@ -1,9 +1,12 @@
-/** Command lines that a person can type here: how this program is started depends on how it came to the machine. */
+/**
+ * Builds suggested command lines. How the program is invoked depends on how it was installed: globally, by npx or from
+ * a checkout.
+ */
 import { basename } from "node:path";
 import type { World } from "../world.ts";
 import { shortPath } from "./short-path.ts";
 
-/** The whole line for `ferrite <words>`. */
+/** The complete command line for `ferrite <words>`. */
 export function typedCommand(world: World, words: readonly string[]): string {
   const quoted = words.map(shellWord);
   const { npm_package_name: packageName, npm_lifecycle_event: script } = world.environment;
@@ -14,7 +17,7 @@ export function typedCommand(world: World, words: readonly string[]): string {
   return words.length === 1 ? "npm start" : ["npm start --", ...quoted.slice(1)].join(" ");
 }
 
-/** Text that names commands as `ferrite ...`, with what has to be typed in their place. */
+/** Replaces each `ferrite ...` in backticks with the command line that works here. */
 export function withTypedCommands(world: World, text: string): string {
   return text.replaceAll(
     /`ferrite ([^`]+)`/g,
@@ -22,7 +25,7 @@ export function withTypedCommands(world: World, text: string): string {
   );
 }
 
-/** A line for a shell that begins parts of it with `ferrite`, with what has to be typed in their place. */
+/** Replaces `ferrite` at the start of each command in a shell line with the invocation that works here. */
 export function typedLine(world: World, line: string): string {
   const [start = ""] = typedCommand(world, ["status"]).split(" status");
   return line.replaceAll(
@@ -33,7 +36,7 @@ export function typedLine(world: World, line: string): string {
 
 function program(world: World): string {
   const script = world.self.args.at(-1) ?? "ferrite";
-  // Run without being installed: `npx ferrite` alone would fetch another project's package of that name.
+  // The package is not installed, and `npx ferrite` would fetch another project's package of that name.
   if (script.includes("/_npx/")) return "npx -p ferrite-server ferrite";
   if (script.includes("/node_modules/.bin/")) return "npx ferrite";
   return basename(script) === "ferrite"
@@ -41,7 +44,7 @@ function program(world: World): string {
     : `node ${shellWord(shortPath(world.workingDirectory, script))}`;
 }
 
-/** What can be pasted into a shell. */
+/** Quotes a word for a shell if necessary. */
 export function shellWord(text: string): string {
   return /^[\w./:=,@+-]+$/.test(text) ? text : `'${text.replaceAll("'", `'\\''`)}'`;
 }

@@ -1,10 +1,10 @@
-/** Where a user's new password comes from: never from the command line. */
+/** Obtains a user's new password from a file, standard input, a prompt or a generator, but never from an argument. */
 import { randomBytes } from "node:crypto";
 import { CliError } from "../errors.ts";
 import type { World } from "../world.ts";
 import { readNewPasswordFile, readNewPasswordInput } from "../connection/password-file.ts";
 
-/** 256 bits, as ACL GENPASS gives. */
+/** 256 bits, like ACL GENPASS. */
 const GENERATED_BYTES = 32;
 
 export function generatePassword(): string {
@@ -18,7 +18,7 @@ export interface PasswordSource {
   readonly loginPasswordFile?: string;
 }
 
-/** To be called before anything is read or asked. @throws CliError badArgument: more than one source */
+/** Call this before reading or prompting. @throws CliError badArgument for conflicting sources */
 export function checkSource({
   passwordFile,
   stdin,
@@ -36,7 +36,7 @@ export function checkSource({
   }
 }
 
-/** @throws CliError badArgument: there is none, or nobody to ask */
+/** @throws CliError badArgument if the password is unusable or there is no terminal to prompt on */
 export async function newPassword(
   world: World,
   name: string,

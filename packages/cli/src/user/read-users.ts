@@ -1,4 +1,4 @@
-/** Asking a node for users. */
+/** Reads ACL users from a node. */
 import { isUtf8 } from "node:buffer";
 import { readableText } from "@ferrite/node/audit";
 import { CliError } from "../errors.ts";
@@ -6,19 +6,22 @@ import { RespError, type RespValue } from "../connection/resp-value.ts";
 import { unsupportedReply, refused, type NodeSession } from "../connection/node-session.ts";
 import { decodeUser, type UserReport } from "./user-report.ts";
 
-/** Requests sent at once: a node keeps what a client has sent and not been answered yet. */
+/** The pipeline depth. It is bounded, because a node buffers unanswered requests. */
 const USERS_AT_ONCE = 500;
 
-/** For sessions that read all users: any bytes can be a name, and one that was read as UTF-8 might not be found again. */
+/**
+ * Session options for reading all users. A name can be any bytes, and one that was decoded as UTF-8 might not be found
+ * again.
+ */
 export const AS_BYTES = { encoding: "latin1" } as const;
 
 export interface UserName {
   readonly bytes: Buffer;
-  /** With `\xHH` for what is no UTF-8, as in the audit trail. */
+  /** Bytes that are not UTF-8 appear as `\xHH`, as in the audit log. */
   readonly text: string;
 }
 
-/** Names of all users, by a session `AS_BYTES`. @throws CliError */
+/** The session must use `AS_BYTES`. @throws CliError */
 export async function readUserNames(session: NodeSession): Promise<readonly UserName[]> {
   const reply = await session.askOne("ACL", "USERS");
   if (!Array.isArray(reply)) throw unsupportedReply(session);
@@ -27,7 +30,7 @@ export async function readUserNames(session: NodeSession): Promise<readonly User
     .map((name) => ({ bytes: Buffer.from(name, "latin1"), text: textOf(name) }));
 }
 
-/** All users, in the order of their names, by a session `AS_BYTES`. @throws CliError */
+/** Returns all users, ordered by name. The session must use `AS_BYTES`. @throws CliError */
 export async function readUsers(session: NodeSession): Promise<readonly UserReport[]> {
   const names = await readUserNames(session);
   const users: UserReport[] = [];
@@ -36,7 +39,7 @@ export async function readUsers(session: NodeSession): Promise<readonly UserRepo
     const replies = await session.ask(some.map(({ bytes }) => ["ACL", "GETUSER", bytes]));
     for (const [index, { text }] of some.entries()) {
       const user = toUser(session, text, withTexts(replies[index] ?? null));
-      // It was removed since its name was listed.
+      // A user may have been deleted since the names were listed.
       if (user !== null) users.push(user);
     }
   }
@@ -53,7 +56,7 @@ function textOf(byteString: string): string {
   return isUtf8(bytes) ? bytes.toString() : readableText(byteString, Infinity);
 }
 
-/** Null when there is none. @throws CliError */
+/** Returns null if the user does not exist. @throws CliError */
 export async function readUser(session: NodeSession, name: string): Promise<UserReport | null> {
   return toUser(session, name, await session.askOne("ACL", "GETUSER", name));
 }

@@ -1,4 +1,4 @@
-/** A sub-command whose arguments are words for Redis: rules or a command, some of which begin with a minus. */
+/** A subcommand whose arguments go to the server. They are ACL rules or a command, and may start with a hyphen. */
 import { closestName } from "@ferrite/node/config";
 import { Command, type Option, type ParseOptionsResult } from "commander";
 
@@ -13,7 +13,10 @@ export class RedisWordsCommand extends Command {
     this.addHelpText("after", RULE);
   }
 
-  /** Commander takes what is behind the first unknown option for unknown as well; here it is a word like any other. */
+  /**
+   * Commander treats everything after the first unknown option as unknown. Here an unknown option is an ordinary
+   * argument.
+   */
   override parseOptions(args: string[]): ParseOptionsResult {
     const options: string[] = [];
     const words: string[] = [];
@@ -40,7 +43,10 @@ export class RedisWordsCommand extends Command {
     return { operands: words, unknown: [] };
   }
 
-  /** `--prot 7379` would go to Redis, and the question to another cluster than was meant. */
+  /**
+   * Rejects a misspelled option: `--prot 7379` would become a server argument, and the request would go to the wrong
+   * cluster.
+   */
   #refuseSlip(arg: string): void {
     if (!arg.startsWith("--")) return;
     const [flag = ""] = arg.split("=");
@@ -52,7 +58,7 @@ export class RedisWordsCommand extends Command {
   }
 }
 
-/** `--port` and, for an option with a value, `--port=6479`. */
+/** Matches `--port` and, for an option with a value, `--port=6479`. */
 function takes({ short, long, required }: Option, arg: string): boolean {
   return arg === short || arg === long || (required && arg.startsWith(`${long}=`));
 }

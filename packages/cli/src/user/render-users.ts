@@ -1,12 +1,11 @@
-/** Users as lines for people. */
+/** Formats ACL users. */
 import type { Style } from "../world.ts";
 import { printable, renderTable, type Column } from "../terminal/table.ts";
 import type { SelectorReport, UserReport } from "./user-report.ts";
 
-/** Rules may be long; `ferrite user show` has all of them. */
+/** Longer rules are truncated; `ferrite user show` prints them in full. */
 const CELL_CHARACTERS_MAX = 40;
 
-/** One line for each user. */
 export function userTable(users: readonly UserReport[], style: Style): string[] {
   const columns: Column<UserReport>[] = [
     { title: "NAME", cell: (user) => (user.name === "" ? '""' : user.name) },
@@ -33,7 +32,7 @@ export function userTable(users: readonly UserReport[], style: Style): string[] 
   return renderTable(columns, users, style);
 }
 
-/** All there is to say of one user. */
+/** All details of one user. */
 export function userLines(user: UserReport, style: Style): string[] {
   const facts: [string, string][] = [
     ["Name", printable(user.name)],

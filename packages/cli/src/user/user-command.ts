@@ -1,4 +1,4 @@
-/** `ferrite user`: who may do what, in the whole cluster. */
+/** `ferrite user`: manages the cluster's ACL users. */
 import { Command } from "commander";
 import type { World } from "../world.ts";
 import { withConnection, type ConnectionFlags } from "../connection/connection-options.ts";
@@ -22,7 +22,7 @@ Examples:
 
 Once a change is reported as done, it is in effect on every reachable node.`;
 
-/** `finish` takes the exit status. */
+/** `finish` receives the exit status. */
 export function userCommand(world: World, finish: (code: number) => void): Command {
   const command = new Command("user")
     .description("show and change users and their permissions")
@@ -41,7 +41,6 @@ export function userCommand(world: World, finish: (code: number) => void): Comma
   return command;
 }
 
-/** `ferrite user list` */
 function userList(world: World): Command {
   return withConnection(new Command("list").alias("ls"))
     .description("list all users")
@@ -52,7 +51,6 @@ function userList(world: World): Command {
     });
 }
 
-/** `ferrite user show` */
 function userShow(world: World): Command {
   return withConnection(new Command("show").argument("<name>", "the user name"))
     .description("show a user's permissions")

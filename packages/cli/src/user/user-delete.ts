@@ -54,7 +54,7 @@ async function deleteUsers(
   return { deleted, missing };
 }
 
-/** A byte that is no UTF-8 is shown as four characters, which another name may really have. @throws CliError */
+/** A byte that is not UTF-8 is displayed as `\xHH`, which another name may contain literally. @throws CliError */
 function refuseAlike(found: readonly UserName[]): void {
   for (const [text, users] of Map.groupBy(found, (user) => user.text)) {
     if (users.length === 1) continue;

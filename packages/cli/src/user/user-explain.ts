@@ -1,4 +1,4 @@
-/** `ferrite user explain`: ACL EXPLAIN for people. */
+/** `ferrite user explain`: runs ACL EXPLAIN and formats the result. */
 import type { Command } from "commander";
 import type { RespValue } from "../connection/resp-value.ts";
 import { printable } from "../terminal/table.ts";
@@ -10,7 +10,7 @@ import { unsupportedReply } from "../connection/node-session.ts";
 import { readFields } from "../connection/reply-fields.ts";
 
 interface Finding {
-  /** 0: the user's own rules. */
+  /** 0 means the user's root rules. */
   readonly selector: number;
   readonly part: string;
   readonly allowed: boolean;
@@ -32,7 +32,7 @@ Examples:
   $ ferrite user explain reader get app:1
   $ ferrite user explain reader config set maxmemory 1gb --port 6479`;
 
-/** `finish` takes the exit status. */
+/** `finish` receives the exit status. */
 export function userExplain(world: World, finish: (code: number) => void): Command {
   return withConnection(
     new RedisWordsCommand("explain")
@@ -68,7 +68,7 @@ function explanationLines(
   return lines;
 }
 
-/** Null when the reply is of another form. */
+/** Returns null for a malformed reply. */
 function decodeExplanation(reply: RespValue): Explanation | null {
   const fields = readFields(reply);
   const list = fields?.get("findings");
@@ -98,7 +98,7 @@ function decodeFinding(reply: RespValue): Finding | null {
   };
 }
 
-/** As RESP2 sends it. */
+/** RESP2 encodes booleans as 0 and 1. */
 function isBoolean(reply: RespValue | undefined): boolean {
   return reply === 0 || reply === 1;
 }

@@ -41,7 +41,7 @@ export function userPasswd(world: World): Command {
         try {
           await session.askOne("ACL", "SETUSER", name, ...rules);
         } catch (error) {
-          // Or nobody knows the password that the user may have now.
+          // Print a generated password if it may have been set, or the user could be locked out.
           if (flags.generate && mayHaveRun(error)) {
             tell(world, { name, password: fresh, flags, outcome: "unknown" });
           }

@@ -1,4 +1,4 @@
-/** A user as ACL GETUSER describes it, read into named parts. Hashes of passwords are counted and left behind. */
+/** Decodes the reply of ACL GETUSER. Password hashes are counted and discarded. */
 import { readFields } from "../connection/reply-fields.ts";
 import type { RespValue } from "../connection/resp-value.ts";
 
@@ -11,19 +11,19 @@ export interface SelectorReport {
 export interface UserReport extends SelectorReport {
   readonly name: string;
   readonly enabled: boolean;
-  /** Anybody may log in as it. */
+  /** Any password is accepted (`nopass`). */
   readonly needsNoPassword: boolean;
   readonly passwordCount: number;
   readonly selectors: readonly SelectorReport[];
-  /** ISO 8601, UTC; null: never. */
+  /** ISO 8601 in UTC, or null if the user never expires. */
   readonly expiresAt: string | null;
-  /** Connections at once on one node; null: no limit. */
+  /** The limit on concurrent connections per node, or null. */
   readonly maxClients: number | null;
-  /** Commands per second on one node; null: no limit. */
+  /** The limit on commands per second per node, or null. */
   readonly opsPerSec: number | null;
 }
 
-/** Null when the reply is of another form. */
+/** Returns null for a malformed reply. */
 export function decodeUser(name: string, reply: RespValue): UserReport | null {
   const fields = readFields(reply);
   if (fields === null) return null;

@@ -1,4 +1,4 @@
-/** `s3://bucket/prefix/` and `s3://bucket/prefix/name`. */
+/** Opens the locations `s3://bucket/prefix/` and `s3://bucket/prefix/name`. */
 import { CliError } from "../../errors.ts";
 import type { World } from "../../world.ts";
 import type { BackupStore } from "../backup-store.ts";

@@ -128,9 +128,9 @@ const FILE_BYTES_MAX: number = 1024 * 1024;
 type Profile = ReadonlyMap<string, string>;
 
 /**
- * Reads a profile from `~/.aws/credentials` or `~/.aws/config`. The SDK's own reader ignores `key: value` lines, which the
- * AWS CLI accepts, and treats an unreadable file as an empty one.
- * Null if the file or the profile does not exist. @throws CliError badArgument
+ * Reads a profile from `~/.aws/credentials` or `~/.aws/config`, or returns null if there is none. The SDK's own reader
+ * ignores `key: value` lines, which the AWS CLI accepts, and treats an unreadable file as an empty one.
+ * @throws CliError badArgument
  */
 async function readProfile(path: string, sections: readonly string[]): Promise<Profile | null> {
   try {

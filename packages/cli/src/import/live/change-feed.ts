@@ -1,41 +1,41 @@
-/** What was written at the source since its snapshot: keys, each once, however often it changed. */
+/** Collects the keys that the source has changed since its snapshot. Each key is queued once, however often it changes. */
 import { CliError } from "../../errors.ts";
 import { DATABASES } from "../limits.ts";
 import type { CommandKeys } from "./changed-keys.ts";
 import type { ReplicaLink, ReplicaPlace } from "./replica-link.ts";
 
-/** When more have changed the source has to keep what comes. */
+/** With this many queued keys, reading pauses and the source must buffer its writes. */
 const CHANGED_KEYS_MAX = 1_000_000;
 
-/** They change keys without naming them. */
+/** Commands that change keys without naming them. */
 const SWEEPING = new Set(["flushall", "flushdb", "swapdb"]);
 
-/** A key at the source. Its name as latin1. */
+/** A key of the source, with its name as latin1. */
 export interface ChangedKey {
   readonly database: number;
   readonly name: string;
 }
 
-/** A source that is gone for longer has probably forgotten what it would have to send. */
+/** After a longer outage, the source's replication backlog has probably been overwritten. */
 const PATIENCE_MS = 600_000;
 const RETRY_DELAY_MS = 1000;
 
 export interface ChangeFeedOptions {
   readonly commandKeys: CommandKeys;
-  /** Goes on where the link before has ended. @throws CliError */
+  /** Opens a new link that resumes at this position. @throws CliError */
   readonly resume: (place: ReplicaPlace) => Promise<ReplicaLink>;
   readonly onTrouble: (problem: string) => void;
-  /** Keys have changed in a database that has no place here. Names as latin1. */
+  /** Reports changed keys, as latin1, in a database that Ferrite does not have. */
   readonly onElsewhere: (database: number, keys: readonly string[]) => void;
 }
 
 export class ChangeFeed {
-  /** What has changed libraries of functions, in its order; who runs them takes them away. */
+  /** The FUNCTION commands of the source, in order. The consumer removes those that it runs. */
   readonly libraryCommands: (readonly Buffer[])[] = [];
   #link: ReplicaLink;
   readonly #options: ChangeFeedOptions;
   #isClosed = false;
-  /** Database, blank, name: in the order in which they changed first. */
+  /** Entries are "database name", in the order of their first change. */
   #changed = new Set<string>();
   #database = 0;
   #offset: number;
@@ -47,17 +47,17 @@ export class ChangeFeed {
     this.#offset = link.offset;
   }
 
-  /** All writes of the source up to here are among those that were given out, or are waiting. */
+  /** The keys of all writes up to this replication offset have been returned or are queued. */
   get offset(): number {
     return this.#offset;
   }
 
-  /** Keys that have changed and were not given out since. */
+  /** The number of queued keys. */
   get waitingCount(): number {
     return this.#changed.size;
   }
 
-  /** Until it is closed. @throws CliError when the source is gone for good, or everything has to be copied anew */
+  /** Runs until it is closed. @throws CliError if the source stays unreachable, or a full copy is needed */
   async run(): Promise<never> {
     for (;;) {
       const problem = await this.#read().catch(unreachable);
@@ -97,7 +97,7 @@ export class ChangeFeed {
     }
   }
 
-  /** In the order in which they changed first; empty when nothing waits. */
+  /** Removes and returns up to `countMax` queued keys, in the order of their first change. */
   changedKeys(countMax: number): readonly ChangedKey[] {
     const keys: ChangedKey[] = [];
     for (const key of this.#changed) {
@@ -110,7 +110,7 @@ export class ChangeFeed {
     return keys;
   }
 
-  /** Resolves when something has come, or room was made. */
+  /** Resolves when a command has arrived or keys were removed from the queue. */
   get progress(): Promise<void> {
     return this.#step.promise;
   }
@@ -142,9 +142,9 @@ export class ChangeFeed {
     }
   }
 
-  /** To which MOVE and COPY have brought a key; else that of the command. */
+  /** The destination database of MOVE and COPY, and otherwise the selected database. */
   #targetOf(name: string, words: readonly Buffer[]): number {
-    // Of others the words may be long.
+    // Avoid decoding the arguments of other commands, which may be long.
     if (name !== "move" && name !== "copy") return this.#database;
     const texts = words.map((word) => word.toString("latin1"));
     if (name === "move") return Number(texts[2]);
@@ -153,7 +153,7 @@ export class ChangeFeed {
   }
 }
 
-/** What passes when the connection is made again; everything else is thrown on. */
+/** Returns an error that a reconnect may fix, and rethrows any other. */
 function unreachable(error: unknown): CliError {
   if (error instanceof CliError && error.code === "unreachable") return error;
   throw error;

@@ -1,20 +1,20 @@
-/** Which keys a write of the source may have changed, by what the source says of its commands. */
+/** Determines the keys that a replicated command may have changed, from the source's own COMMAND table. */
 import type { Requester } from "../../connection/node-session.ts";
 import { RespError, type RespValue } from "../../connection/resp-value.ts";
 import { CliError } from "../../errors.ts";
 import { keyText } from "../../terminal/key-text.ts";
 import { printable } from "../../terminal/table.ts";
 
-/** How COMMAND GETKEYS says that there are none; before Redis 7 also of a script without any. */
+/** The errors of COMMAND GETKEYS for a command without keys. Redis before 7 gives the second for a script without keys. */
 const NO_KEYS = /no key arguments|^ERR Invalid arguments/;
 
 interface KeyPlaces {
   readonly first: number;
   readonly last: number;
   readonly step: number;
-  /** They depend on other arguments: the source has to be asked. */
+  /** The key positions depend on other arguments, so COMMAND GETKEYS is needed. */
   readonly isMovable: boolean;
-  /** From Redis 7 on XGROUP has no keys, and each of its sub-commands has. */
+  /** Since Redis 7, the keys of a command such as XGROUP are declared on its subcommands. */
   readonly hasSubcommands: boolean;
 }
 
@@ -27,7 +27,7 @@ export class CommandKeys {
     this.#places = places;
   }
 
-  /** `session` goes on being used, and reads strings as latin1. @throws CliError */
+  /** The result keeps using `session`, which must decode strings as latin1. @throws CliError */
   static async read(session: Requester): Promise<CommandKeys> {
     const reply = await session.askOne("COMMAND");
     const commands = Array.isArray(reply) ? (reply as readonly RespValue[]) : [];
@@ -38,7 +38,7 @@ export class CommandKeys {
     return this.#places.has(command);
   }
 
-  /** As latin1. @throws CliError when the source does not say */
+  /** The command's keys, as latin1. @throws CliError if the source does not report them */
   async of(words: readonly Buffer[]): Promise<readonly string[]> {
     if (words.length < 2) return [];
     const name = lowerCase(words[0]);
@@ -71,7 +71,10 @@ function lowerCase(word: Buffer): string {
   return word.toString("latin1").toLowerCase();
 }
 
-/** name, arity, flags, first key, last key, step, and in the tenth place the same of its sub-commands. */
+/**
+ * A COMMAND entry has name, arity, flags, first key, last key and step. Its tenth element lists the subcommands in the
+ * same form.
+ */
 function placesOf(command: RespValue): readonly (readonly [string, KeyPlaces])[] {
   if (!Array.isArray(command)) return [];
   const [name, , flags, first, last, step, , , , below] = command as readonly RespValue[];

@@ -1,4 +1,4 @@
-/** Copies a running Redis, and keeps up with it for as long as is wanted. */
+/** Copies a running Redis, and optionally keeps replicating its writes. */
 import { formatHostPort } from "@ferrite/node/config";
 import type { ConnectionFlags } from "../../connection/connection-options.ts";
 import type { Requester } from "../../connection/node-session.ts";
@@ -28,9 +28,9 @@ const STILL_WRITTEN =
 export interface CopyRedisOptions extends CopyOptions {
   readonly source: ConnectionFlags;
   readonly cluster: ConnectionFlags;
-  /** Null: as soon as everything is there that was written until then. */
+  /** Null: stop once the writes made during the initial copy have been copied. */
   readonly untilStopped: AbortSignal | null;
-  /** Key by key, where the source takes no replicas. */
+  /** Copy with SCAN, for a source that does not accept replicas. */
   readonly isScan: boolean;
 }
 
@@ -58,23 +58,23 @@ export async function copyRedis(world: World, options: CopyRedisOptions): Promis
   }
 }
 
-/** What is to be done about the source is done with options of other names. */
+/** Rewrites the advice in an error about the source to name the `--from-*` options. */
 function withSourceOptions(error: unknown, { host, port = 0 }: ConnectionFlags): unknown {
   if (!(error instanceof CliError)) return error;
   if (!error.message.startsWith(`${formatHostPort({ host, port })}: `)) return error;
   const message = error.message.replaceAll(/--(?=cacert|cert|key)/g, "--from-");
-  // What is advised for a node that is not there would be wrong for the source.
+  // Wrapping hides the original cause, whose advice about a missing node does not apply to the source.
   return new CliError(error.code, message, { cause: error });
 }
 
 interface Replication extends Omit<CopyRedisOptions, "cluster"> {
-  /** Answers questions about the source. */
+  /** The connections that read keys and metadata from the source. */
   readonly control: DatabaseSessions;
   readonly cluster: DatabaseSessions;
   readonly openLink: (place: ReplicaPlace) => Promise<ReplicaLink>;
 }
 
-/** The snapshot first, then what has changed since. */
+/** Copies the snapshot, and then the keys that have changed since. */
 async function replicate(
   world: World,
   link: ReplicaLink,
@@ -118,7 +118,7 @@ async function replicate(
       return report;
     };
     try {
-      // The feed only ends by failing, which ends the copying, too.
+      // The feed ends only by failing, which must also end the copy.
       return await Promise.race([feed.run(), copy()]);
     } finally {
       feed.close();
@@ -126,7 +126,7 @@ async function replicate(
   });
 }
 
-/** What changes at the source while it is copied is written over what is here: that must be wanted. */
+/** Changes at the source always overwrite keys in the cluster, so a cluster with keys needs `--on-conflict replace`. */
 async function requireEmpty(cluster: DatabaseSessions): Promise<void> {
   const size = [...(await cluster.sizes()).values()].reduce((sum, keys) => sum + keys, 0);
   if (size === 0) return;
@@ -157,7 +157,7 @@ async function keepUp(
   }
 }
 
-/** Until all is here that the source had written at `offset`, and no longer: a busy one has always changed some more. */
+/** Copies all writes up to `offset` and then stops, because a busy source never runs out of changes. */
 async function catchUp(
   { feed, copier, followLibraries }: Following,
   offset: number,
@@ -168,7 +168,7 @@ async function catchUp(
     if (changed.length > 0) await copier.copy(changed);
     else await progress;
   }
-  // They are given out in their order.
+  // The queue is ordered, so this count covers every key that changed before `offset`.
   for (let left = feed.waitingCount; left > 0; left -= KEYS_AT_ONCE) {
     await copier.copy(feed.changedKeys(KEYS_AT_ONCE));
   }
@@ -192,7 +192,7 @@ interface ChangesCopierOptions {
   readonly hasExpireTime: boolean;
 }
 
-/** Makes keys of all databases in the cluster what they are at the source now. */
+/** Copies the current values of changed keys in all databases. */
 export class ChangesCopier {
   readonly #options: ChangesCopierOptions;
   readonly #byDatabase = new Map<number, KeyCopier>();
@@ -201,7 +201,7 @@ export class ChangesCopier {
     this.#options = options;
   }
 
-  /** @throws CliError for what either side has refused */
+  /** @throws CliError if either side refused a command */
   async copy(changed: readonly ChangedKey[]): Promise<void> {
     for (const [database, keys] of Map.groupBy(changed, (key) => key.database)) {
       const copier = await this.#copierOf(database);

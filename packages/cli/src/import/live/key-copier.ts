@@ -1,6 +1,6 @@
 /**
- * Makes keys in the cluster what they are at the source now. It does not matter how often, or what they were: whoever hears of
- * a change only has to name the key.
+ * Copies the current value of keys from the source to the cluster. This is idempotent, so the change feed only has to
+ * name a key.
  */
 import { restorableValue } from "@ferrite/node/rdb";
 import { refused, type Requester } from "../../connection/node-session.ts";
@@ -13,12 +13,12 @@ import type { ImportReport } from "../import-report.ts";
 import { isWrittenWhole, keyRequest, type Writable } from "../key-request.ts";
 import { writeInParts } from "../write-in-parts.ts";
 
-/** Values that are held at a time, but for a single one that is larger. */
+/** The limit on values held in memory at a time, except for a single larger value. */
 const VALUES_BYTES_MAX = 4 * 1024 * 1024;
 
-/** What a collection is taken for: asking for its size costs the source more than it is worth. */
+/** The assumed size of a collection. Asking for the real size would cost the source too much. */
 const COLLECTION_BYTES: number = 64 * 1024;
-/** Version and checksum behind what DUMP answers. */
+/** The RDB version and checksum at the end of a DUMP payload. */
 const FOOTER_BYTES = 10;
 
 interface Facts {
@@ -29,18 +29,18 @@ interface Facts {
 }
 
 export interface KeyCopierOptions {
-  /** Both read strings as latin1. */
+  /** Both sessions must decode strings as latin1. */
   readonly source: Requester;
   readonly cluster: Requester;
   readonly report: ImportReport;
-  /** How keys are counted: as copied for the first time, or as changed since. */
+  /** Whether keys count as copied for the first time or as changed. */
   readonly pass: "first" | "later";
-  /** Before Redis 7 there is only PTTL, which is off by the time that the answer takes. */
+  /** Redis before 7 has only PTTL, which is off by the latency of the reply. */
   readonly hasExpireTime: boolean;
 }
 
 export class KeyCopier {
-  /** Values alone. */
+  /** Counts values only. */
   copiedBytes = 0;
   readonly #options: KeyCopierOptions;
 
@@ -48,7 +48,7 @@ export class KeyCopier {
     this.#options = options;
   }
 
-  /** Names as latin1. @throws CliError for what either side has refused */
+  /** The names are latin1. @throws CliError if either side refused a command */
   async copy(names: readonly string[]): Promise<void> {
     const present: Facts[] = [];
     const gone: string[] = [];
@@ -65,7 +65,7 @@ export class KeyCopier {
     for (const group of groupBySize(present)) await this.#copyValues(group);
   }
 
-  /** Null for what is not there. */
+  /** Returns null for each key that does not exist. */
   async #readFacts(names: readonly string[]): Promise<readonly (Facts | null)[]> {
     const { hasExpireTime } = this.#options;
     const command = hasExpireTime ? "PEXPIRETIME" : "PTTL";
@@ -96,13 +96,13 @@ export class KeyCopier {
       const value = values[at];
       const name = toBytes(facts.name);
       if (value instanceof RespError && facts.kind !== "string") {
-        // The source has no form for it: a probabilistic structure of another cluster.
+        // The source cannot DUMP this type, such as a probabilistic structure in another Ferrite cluster.
         report.leaveOutOnce(pass === "first" ? "type" : "changed", name, facts.kind);
         requests.push(["DEL", name]);
         continue;
       }
       if (typeof value !== "string") {
-        // It went, or became something else, since it was looked at: the source will tell of that, too.
+        // The key was deleted or changed its type since the first query. The feed will report that change too.
         requests.push(["DEL", name]);
         continue;
       }
@@ -122,7 +122,7 @@ export class KeyCopier {
     else report.changed += copied;
   }
 
-  /** @throws CliError for what the source refuses: that must not be taken for a key that is gone, or does not expire */
+  /** @throws CliError if the source refuses a command, which must not be mistaken for a missing key or expiry */
   async #read(requests: readonly (readonly Word[])[]): Promise<readonly RespValue[]> {
     const { source } = this.#options;
     const replies = await source.ask(requests);
@@ -142,13 +142,13 @@ export class KeyCopier {
   }
 }
 
-/** A length can be done without; a key may be of another type by now, or of one that the source has no form for. */
+/** The length is optional, and a key may have changed its type or have one that the source cannot DUMP. */
 function isHarmless(command: Word, { text }: RespError): boolean {
   if (command === "STRLEN") return true;
   return command === "DUMP" ? !/^NOPERM|unknown command/i.test(text) : text.startsWith("WRONGTYPE");
 }
 
-/** Null for a type that is not held here. */
+/** Returns null for a type that Ferrite does not support. */
 function asWritable({ name, kind, expireAtMs }: Facts, bytes: Buffer): Writable | null {
   const key = { name: toBytes(name), kind, expireAtMs };
   if (kind === "string") return { ...key, value: bytes, encoded: null };
@@ -171,7 +171,7 @@ function* groupBySize(keys: readonly Facts[]): Generator<readonly Facts[]> {
   if (group.length > 0) yield group;
 }
 
-/** Negative: it does not expire, or went meanwhile. */
+/** A negative time means that the key has no expiry or no longer exists. */
 function expiry(time: RespValue | undefined, originMs: number): number | null {
   return typeof time === "number" && time >= 0 ? originMs + time : null;
 }

@@ -1,10 +1,10 @@
 /**
- * Redis' replication, from the side of a replica: a snapshot of all keys, then every write that comes behind it.
+ * The replica side of Redis replication: a snapshot of all keys, followed by every later write.
  *
- *   PSYNC ? -1                    we have nothing yet
- *   +FULLRESYNC id offset         the snapshot is being made; line feeds meanwhile
- *   $length, or $EOF:mark (40)    then the snapshot, as an RDB file, and behind it the mark
- *   *3 $3 SET ...                 writes, from `offset` on. The source wants to hear how far we are, or it hangs up
+ *   PSYNC ? -1                    requests a full synchronization
+ *   +FULLRESYNC id offset         line feeds follow while the source creates the snapshot
+ *   $length, or $EOF:mark (40)    precedes the RDB file; the mark is repeated after it
+ *   *3 $3 SET ...                 the writes from `offset` on; the source disconnects without regular ACKs
  */
 import type { FileHandle } from "node:fs/promises";
 import type { Socket } from "node:net";
@@ -18,18 +18,18 @@ const LINE_BYTES_MAX = 1024;
 const LINE_FEED = 0x0a;
 const PIECE_BYTES = 256 * 1024;
 const MARK_BYTES = 40;
-/** Redis hangs up after a minute (repl-timeout). */
+/** Redis disconnects after a minute without one (`repl-timeout`). */
 const ACKNOWLEDGE_INTERVAL_MS = 1000;
-/** Of one write. Redis 7 takes so many words, and such of 512 MiB unless it is told otherwise. */
+/** The limits for one command. Redis 7 accepts this many arguments, of 512 MiB each by default. */
 const WORDS_MAX: number = 2 ** 31 - 1;
 const WORD_BYTES_MAX: number = 1024 * 1024 * 1024;
 const HUNG_UP =
   "the source closed the replication link; check its log (if the write volume was too high, " +
   "raise its client-output-buffer-limit for replicas)";
 
-/** Up to where the writes of a source are known. */
+/** A position in the source's replication stream. */
 export interface ReplicaPlace {
-  /** Of the history that the offset counts in. */
+  /** The replication ID to which the offset belongs. */
   readonly id: string;
   readonly offset: number;
 }
@@ -49,8 +49,8 @@ export class ReplicaLink {
   }
 
   /**
-   * From the beginning, with a snapshot, or from where another link ended.
-   * @throws CliError refused for a server that takes no replicas, or has not kept what was written since then
+   * Starts a full synchronization, or resumes at `from`.
+   * @throws CliError refused if the server accepts no replicas, or its backlog no longer reaches `from`
    */
   static async open(session: NodeSession, from: ReplicaPlace | null = null): Promise<ReplicaLink> {
     const [reply] = await session.ask([["REPLCONF", "capa", "eof", "capa", "psync2"]]);
@@ -65,7 +65,7 @@ export class ReplicaLink {
     }
   }
 
-  /** Where another link can go on that has read as far as `offset`. */
+  /** The position at which a new link can resume after `offset`. */
   placeAt(offset: number): ReplicaPlace {
     return { id: this.#id, offset };
   }
@@ -90,12 +90,12 @@ export class ReplicaLink {
     if (from !== null) this.#acknowledgeRegularly();
   }
 
-  /** How far into the source's writes we have read. */
+  /** The replication offset that has been read. */
   get offset(): number {
     return this.#firstOffset + this.#source.offset;
   }
 
-  /** Writes the snapshot to `file`; `onBytes` hears how many there are. The writes come next. */
+  /** Writes the snapshot to `file`, and reports the running total to `onBytes`. */
   async receiveSnapshot(file: FileHandle, onBytes: (count: number) => void): Promise<void> {
     const head = await this.#line();
     const mark = /^\$EOF:(.{40})$/.exec(head)?.[1];
@@ -108,7 +108,7 @@ export class ReplicaLink {
     this.#acknowledgeRegularly();
   }
 
-  /** The next write, or another command of the source. */
+  /** The next command of the replication stream. */
   async nextCommand(): Promise<readonly Buffer[]> {
     const count = await this.#count("*", WORDS_MAX);
     const words: Buffer[] = [];
@@ -120,7 +120,6 @@ export class ReplicaLink {
     return words;
   }
 
-  /** Tells the source how far we are. */
   acknowledge(): void {
     this.#socket.write(encodeCommands([["REPLCONF", "ACK", String(this.offset)]]));
   }
@@ -148,7 +147,7 @@ export class ReplicaLink {
     }
   }
 
-  /** Nothing follows the mark before we have answered, so it is at the end of what has come. */
+  /** The source sends nothing after the mark until the first ACK, so the mark is at the end of the received bytes. */
   async #receiveUntil(
     mark: Buffer,
     file: FileHandle,
@@ -172,7 +171,7 @@ export class ReplicaLink {
     throw noReplication(this.#where);
   }
 
-  /** Without its end. Empty ones only say that the source is alive. */
+  /** Reads a line without its terminator. Empty lines are keep-alives and are skipped. */
   async #line(): Promise<string> {
     const bytes: number[] = [];
     for (;;) {
@@ -186,7 +185,7 @@ export class ReplicaLink {
   }
 }
 
-/** Not "unreachable": the same would come over the next connection. */
+/** The code is not "unreachable", because a reconnect would receive the same data. */
 function noReplication(where: string): CliError {
   return new CliError("refused", `${where}: the data received is not a replication stream`);
 }
@@ -197,7 +196,7 @@ function takesNone(where: string, answer: string): CliError {
   return new CliError("refused", `${where} does not accept replicas (${text}): ${fix}`);
 }
 
-/** A source has no last write: when its bytes end, something went wrong. */
+/** The replication stream never ends, so its end is an error. */
 async function* endlessPieces(socket: Socket, where: string): AsyncGenerator<Buffer> {
   try {
     yield* socket as AsyncIterable<Buffer>;

@@ -1,7 +1,4 @@
-/**
- * Copies a running Redis that takes no replicas, as services that are rented mostly do not: key by key. What is written there
- * meanwhile may be missed.
- */
+/** Copies a running Redis with SCAN, for managed services that accept no replicas. Concurrent writes may be missed. */
 import type { Requester } from "../../connection/node-session.ts";
 import { ProgressLine } from "../../terminal/progress-line.ts";
 import type { World } from "../../world.ts";
@@ -59,7 +56,7 @@ export async function scanRedis(
   return report;
 }
 
-/** Names as latin1. */
+/** Passes the key names as latin1. */
 async function scanDatabase(
   source: Requester,
   take: (keys: readonly string[]) => Promise<void>,

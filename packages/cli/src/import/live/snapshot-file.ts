@@ -1,4 +1,4 @@
-/** Where the snapshot of the source waits until it is written: on disk, as it may be larger than the memory. */
+/** Buffers the source's snapshot in a temporary file, because it may be larger than memory. */
 import { randomBytes } from "node:crypto";
 import { open, unlink, type FileHandle } from "node:fs/promises";
 import { tmpdir } from "node:os";
@@ -11,7 +11,10 @@ import type { ReplicaLink } from "./replica-link.ts";
 
 const PIECE_BYTES = 256 * 1024;
 
-/** Runs `work` with the snapshot that `link` brings. Nobody else can read it, and it is gone however this process ends. */
+/**
+ * Runs `work` with the snapshot from `link`. The file is unlinked at once, so it is private and disappears however the
+ * process ends.
+ */
 export async function withSnapshot<T>(
   world: World,
   link: ReplicaLink,

@@ -1,4 +1,4 @@
-/** Which Redis is copied, and as whom: the options for the cluster with `from-` before them. */
+/** The options that select the source Redis. They are the cluster's options with the prefix `from-`. */
 import type { Command } from "commander";
 import type { ConnectionFlags } from "../../connection/connection-options.ts";
 import { hasPassword, parseLocation } from "../../connection/node-location.ts";
