@@ -1,9 +1,9 @@
 /**
- * One member's part in the talk: when it speaks, whom it believes, and what it has heard. It knows no thread and no library,
- * so that a hundred of them can be simulated.
+ * One member's gossip logic: when it publishes, which messages it accepts, and what it has received. It has no
+ * dependency on threads or libp2p, so a hundred agents can be simulated.
  *
- * Everybody speaks for itself only. Who the author of a message is says its signature; who may speak says the replicated
- * table; and whatever somebody says changes its own row and nothing else.
+ * A member publishes only its own state. The signature identifies a message's author, the replicated member table
+ * decides who may publish, and a message changes only its author's row.
  */
 import type { NodeId } from "@ferrite/raft";
 import type { MemberFacts } from "../../engine/commands/views/gossip-view.ts";
@@ -30,15 +30,15 @@ import { TrickleTimer, type GossipClock } from "./trickle-timer.ts";
 export const DROP_REASONS = ["tooLarge", "tooMany", "malformed", "outdated", "untrue"] as const;
 export type DropReason = (typeof DROP_REASONS)[number];
 
-/** Suspicions that changed are repeated so often; those that last as long as they do. */
+/** Changed suspicions are repeated this often. A non-empty list is repeated for as long as it holds. */
 const REPEATS = 3;
 
-/** What one member has said in this life of its process. */
+/** What a member has published since its process started. */
 export interface HeardMember {
   readonly id: NodeId;
-  /** Of its last message; null: it was not heard yet. */
+  /** The time of its last message, or null if none has arrived. */
   readonly heardAtMs: number | null;
-  /** 0 as long as it was not heard. */
+  /** 0 until its first message. */
   readonly incarnation: number;
   readonly facts: MemberFacts | null;
   readonly suspicions: readonly Suspicion[];
@@ -48,7 +48,7 @@ export interface HeardMember {
 interface Author {
   readonly name: string;
   readonly allowance: TokenBucket;
-  /** The newest message of each topic. */
+  /** The stamp of the newest message on each topic. */
   readonly stamps: Map<GossipTopic, Stamp>;
   heard: HeardMember;
 }
@@ -56,9 +56,9 @@ interface Author {
 export interface GossipAgentPorts {
   readonly clock: GossipClock;
   random(): number;
-  /** It is time to say the facts of this node: `sayFacts` is called with them. */
+  /** Requests this node's current facts, to be passed to `sayFacts`. */
   wantFacts(): void;
-  /** A member said something new, or is one no more. */
+  /** Called when a message was accepted or the members have changed. */
   changed(): void;
 }
 
@@ -73,10 +73,10 @@ export class GossipAgent implements NetworkEvents {
   readonly #self: { readonly id: NodeId; readonly incarnation: number };
   readonly #ports: GossipAgentPorts;
   readonly #trickle: TrickleTimer;
-  /** By key. */
+  /** By public key. */
   #authors: ReadonlyMap<string, Author> = new Map();
   #network: GossipNetwork | null = null;
-  /** How many there are to be connected with. */
+  /** The number of neighbors that this node should be connected to. */
   neighbours = 0;
   #sequence = 0;
   #suspicions: readonly Suspicion[] = [];
@@ -100,7 +100,7 @@ export class GossipAgent implements NetworkEvents {
     this.#network = null;
   }
 
-  /** Who the others are, by the replicated table. */
+  /** Updates the other members from the replicated table. */
   follow(members: readonly IntroducedMember[]): void {
     const speakers: Speaker[] = [];
     const authors = new Map<string, Author>();
@@ -127,7 +127,7 @@ export class GossipAgent implements NetworkEvents {
     this.#publish({ topic: "facts", facts });
   }
 
-  /** All members that do not answer this node now. */
+  /** Publishes the complete list of members that do not respond to this node. */
   saySuspicions(suspicions: readonly Suspicion[]): void {
     this.#suspicions = suspicions;
     this.#repeats = REPEATS;
@@ -142,7 +142,7 @@ export class GossipAgent implements NetworkEvents {
     return [...this.#authors.values()].map(({ heard }) => heard);
   }
 
-  /** What was said before it was connected is said again. */
+  /** Republishes soon, because a new neighbor has missed the earlier messages. */
   onNeighbour(): void {
     this.#trickle.hurry();
   }
@@ -159,7 +159,7 @@ export class GossipAgent implements NetworkEvents {
     return true;
   }
 
-  /** Cheap checks first: a flood costs little. */
+  /** The cheap checks come first, so that a flood costs little. */
   #take(author: Author, { topic, payload }: GossipMessage): DropReason | null {
     const nowMs = this.#ports.clock.nowMs();
     if (!author.allowance.take(1, nowMs)) return "tooMany";
@@ -171,7 +171,7 @@ export class GossipAgent implements NetworkEvents {
     if (before !== undefined && !isNewer(stamp, before)) return "outdated";
     if (news.topic === "facts" && news.facts.name !== author.name) return "untrue";
     author.stamps.set(topic, stamp);
-    // Somebody who is new has not heard this node either.
+    // A member that is new to this node probably lacks this node's state too.
     if (author.heard.heardAtMs === null) this.#trickle.hurry();
     const { incarnation } = stamp;
     author.heard = { ...author.heard, heardAtMs: nowMs, incarnation, ...told(news) };
@@ -196,7 +196,7 @@ export class GossipAgent implements NetworkEvents {
     const before = [...this.#authors.values()].find(({ heard }) => heard.id === id);
     return {
       name,
-      // Another key does not give another allowance.
+      // A member cannot reset its rate limit by changing its key.
       allowance: before?.allowance ?? new TokenBucket(AUTHOR_MESSAGES, this.#ports.clock.nowMs()),
       stamps: new Map(),
       heard: {
@@ -222,14 +222,14 @@ interface Speaker extends GossipIntroduction {
 }
 
 /**
- * Whom a member is connected with. All stand in a ring by their ids, and each knows those 1, 2, 4, 8 … places away on both
- * sides: everybody in a cluster of up to five, 12 of 100, and any other over a few steps. All members come to the same pairs
- * without a word. Pure.
+ * Chooses the neighbors as in Chord: the members form a ring by ID, and each connects to those 1, 2, 4, 8 … positions
+ * away in both directions. That is every member in a cluster of up to five, and 12 of 100. All members compute the same
+ * pairs without communicating.
  */
 function neighboursOf(selfId: NodeId, others: readonly Speaker[]): readonly Neighbour[] {
   const ring = others.toSorted((one, other) => (one.id < other.id ? -1 : 1));
   const size = ring.length + 1;
-  // Where this node stands: who follows it is at this place of the others.
+  // This node's position in the ring, which is also its successor's index in `ring`.
   const place = ring.filter(({ id }) => id < selfId).length;
   const found = new Map<string, Neighbour>();
   for (let distance = 1; distance <= size / 2; distance *= 2) {

@@ -1,4 +1,4 @@
-/** What was heard, member by member. Who the members are says the replicated table, and not gossip. Pure. */
+/** Builds one row per member from the received gossip. The replicated table determines the members, never gossip. */
 import type { NodeId } from "@ferrite/raft";
 import type {
   GossipRow,
@@ -10,7 +10,7 @@ import type { NodeIdentity } from "../../engine/membership/member.ts";
 import { paceOf } from "./pace.ts";
 import type { GossipReport } from "./thread-messages.ts";
 
-/** A member that speaks is heard once in each interval; one message may be lost, and two in a row seldom are. */
+/** A live member publishes once per interval. One message may be lost, but two in a row rarely are. */
 const MISSED_INTERVALS = 3;
 
 type Heard = GossipReport["members"][number];
@@ -21,11 +21,11 @@ export interface GossipSources {
   readonly selfAddress: string | null;
   readonly selfFacts: MemberFacts;
   readonly members: readonly NodeIdentity[];
-  /** Members that do not answer this node. */
+  /** The members that do not respond to this node. */
   readonly unreachable: readonly NodeId[];
   readonly introduced: readonly IntroducedMember[];
   readonly heard: readonly Heard[];
-  /** How old `heard` is. */
+  /** The age of `heard`. */
   readonly reportAgeMs: number;
 }
 
@@ -54,7 +54,7 @@ export function gossipRows(sources: GossipSources): readonly GossipRow[] {
       name,
       isSelf: false,
       state,
-      // Who stops in order is not expected to answer.
+      // A member that has announced its shutdown is not expected to respond.
       suspectedBy: state === "left" ? [] : suspectedBy.toSorted(),
       heardAgoMs: heardAgoMs === null ? null : Math.round(heardAgoMs + sources.reportAgeMs),
       incarnation: heardAgoMs === null ? null : incarnation,
@@ -64,7 +64,7 @@ export function gossipRows(sources: GossipSources): readonly GossipRow[] {
   });
 }
 
-/** A process that was started since is not meant. */
+/** A suspicion does not apply to a later incarnation of the member. */
 function suspects({ suspicions }: Heard, id: NodeId, incarnation: number): boolean {
   return suspicions.some((each) => {
     return each.id === id && (each.incarnation === 0 || each.incarnation >= incarnation);

@@ -1,6 +1,6 @@
 /**
- * Gossip as the rest of the node knows it. The talk itself is in a thread of its own (gossip-worker.ts), so that neither a
- * flood nor a thousand checked signatures hold up the loop that serves; here is what it is told, and what came of it.
+ * The main thread's interface to gossip. The protocol runs in a worker (gossip-worker.ts), so that neither a flood nor
+ * signature checks block the event loop that serves clients.
  */
 import { Worker } from "node:worker_threads";
 import type { NodeId, Role } from "@ferrite/raft";
@@ -25,36 +25,36 @@ import type {
   ToGossipThread,
 } from "./thread-messages.ts";
 
-/** A node without a leader gossips, too: that is when it helps. */
+/** Gossip starts after this long even if the node does not serve yet, because it is most useful without a leader. */
 const BEGIN_MS_MAX = 3000;
-/** How often it is looked whether others should hear something at once. */
+/** The interval for detecting changes that should be published at once. */
 const LOOK_MS = 1000;
-/** How long news of who the members are is gathered. */
+/** Membership changes within this time are sent to the worker together. */
 const TELL_MEMBERS_MS = 20;
 const UNHEARD_MS_DEFAULT = 15_000;
 const RESTART_MS_MIN = 1000;
 const RESTART_MS_MAX = 60_000;
-/** The thread can have so much memory, and ends when it wants more. It uses about 25 MiB. */
+/** The worker exits if it exceeds this heap limit. It normally uses about 25 MiB. */
 const THREAD_HEAP_MIB_MAX = 128;
 const THREAD_YOUNG_HEAP_MIB_MAX = 2;
 
 export interface GossipServiceOptions extends GossipThreadData {
-  /** host:port told to the others; null: `announceHost`, and the port that was opened. */
+  /** The host:port that other members connect to. Null means `announceHost` with the port that was opened. */
   readonly announce: string | null;
   readonly announceHost: string;
-  /** No neighbour hears this node for so long: something is in the way. Default 15 s. */
+  /** Warn after this long without a subscribed neighbor. Default 15 s. */
   readonly unheardMs?: number;
 }
 
 export interface GossipServicePorts {
   readonly introductions: GossipIntroductions;
-  /** All members of the replicated table, with this node. */
+  /** All members of the replicated table, including this node. */
   members(): readonly NodeIdentity[];
-  /** What this node says of itself. */
+  /** This node's state, for publishing. */
   facts(): MemberFacts;
-  /** Others are told at once when it changes. */
+  /** A change of the role is published at once. */
   role(): Role;
-  /** Members that do not answer this node. */
+  /** The members that do not respond to this node. */
   unreachable(): readonly NodeId[];
   readonly logger: ServerLogger;
 }
@@ -72,7 +72,7 @@ export class GossipService implements GossipView {
   #restart: NodeJS.Timeout | null = null;
   #telling: NodeJS.Timeout | null = null;
   #restartMs = RESTART_MS_MIN;
-  /** What others should know at once, as it was said last. */
+  /** The last published role and suspicions, for detecting changes. */
   #toldRole: Role | null = null;
   #toldSuspicions = "[]";
   #heardAtMs = 0;
@@ -83,7 +83,7 @@ export class GossipService implements GossipView {
     this.#ports = ports;
   }
 
-  /** Loading the thread takes a second of a core: whoever is served first has that. */
+  /** Delays the start until clients are served, because loading the worker takes a second of CPU time. */
   beginAfter(served: Promise<unknown>): void {
     const latest = new Promise((resolve) => setTimeout(resolve, BEGIN_MS_MAX).unref());
     void Promise.race([served, latest]).then(() => this.begin());
@@ -124,7 +124,7 @@ export class GossipService implements GossipView {
     });
   }
 
-  /** This node stops in order: the others are told, so that nobody misses it. */
+  /** Announces a planned shutdown, so that other members do not suspect this node. */
   leave(): void {
     this.#tell({ kind: "leave" });
   }
@@ -153,7 +153,7 @@ export class GossipService implements GossipView {
     this.#tell({ kind: "members", members: this.#introduced });
   }
 
-  /** Once for many hellos: a member that says another key again and again fills no queue. */
+  /** Coalesces updates, so that a member that keeps changing its key cannot fill the worker's queue. */
   #tellMembersSoon(): void {
     if (this.#isClosed) return;
     this.#telling ??= setTimeout(() => {
@@ -193,7 +193,7 @@ export class GossipService implements GossipView {
     this.#ports.introductions.introduce({ key, proof, address: this.address });
   }
 
-  /** An error is followed by an exit; the first of them counts. */
+  /** A worker's error is followed by its exit, and only the first event is handled. */
   #onLost(worker: Worker, reason: string): void {
     if (worker !== this.#worker) return;
     this.#worker = null;
@@ -228,7 +228,7 @@ export class GossipService implements GossipView {
     this.#lookForNeighbours(suspicions.length);
   }
 
-  /** Members whose links are up, and that do not gossip with this one: their port is blocked, or this one's. */
+  /** Warns if peer links are up but no neighbor is subscribed, which means that a gossip port is blocked. */
   #lookForNeighbours(unreachable: number): void {
     const { unheardMs = UNHEARD_MS_DEFAULT } = this.#options;
     const nowMs = performance.now();
@@ -243,7 +243,7 @@ export class GossipService implements GossipView {
     }
   }
 
-  /** Once, as long as it is the same. */
+  /** Logs a problem once, until it changes. */
   #warn(problem: string): void {
     if (problem === this.problem) return;
     this.problem = problem;
@@ -252,11 +252,11 @@ export class GossipService implements GossipView {
 }
 
 function startGossipWorker(data: GossipThreadData): Worker {
-  // The same file kind as this one: source when run from source, build when run from the build.
+  // The worker has the same extension as this file: .ts in the source tree and .js in a build.
   const file = import.meta.url.endsWith(".ts") ? "./gossip-worker.ts" : "./gossip-worker.js";
   return new Worker(new URL(file, import.meta.url), {
     execArgv: [],
-    // Secrets can be given by the environment; this thread has no use for it.
+    // The environment may contain secrets, and the worker does not need it.
     env: {},
     name: "ferrite-gossip",
     workerData: data,

@@ -1,4 +1,4 @@
-/** The gossip thread: the agent of this node on libp2p. Started by gossip-service.ts only. */
+/** The gossip worker thread, which runs this node's agent on libp2p. Only gossip-service.ts starts it. */
 import { parentPort, workerData } from "node:worker_threads";
 import { listenProblem } from "../../platform/os/listen-trial.ts";
 import { shrinkHeapAfterLoading } from "../../platform/os/thread-memory.ts";
@@ -8,7 +8,7 @@ import { IntroductionProofs, provenText } from "./introduction-proof.ts";
 import type { Libp2pNetwork } from "./libp2p/libp2p-network.ts";
 import type { FromGossipThread, GossipThreadData, ToGossipThread } from "./thread-messages.ts";
 
-/** What members say within so long goes to the other thread as one. */
+/** Updates within this time go to the main thread in one report. */
 const REPORT_DELAY_MS = 50;
 const REOPEN_MS = 30_000;
 
@@ -16,7 +16,7 @@ const service = parentPort;
 if (service === null) throw new Error("the gossip worker runs in a worker thread only");
 const { self, listen } = workerData as GossipThreadData;
 
-// Before libp2p is loaded, which takes a second of a core: whoever is being served comes first.
+// Lower the priority before loading libp2p, which takes a second of CPU time that clients need more.
 lowerThreadPriority("less");
 
 const clock = {
@@ -28,7 +28,7 @@ const clock = {
 };
 const proofs = new IntroductionProofs();
 let network: Libp2pNetwork | null = null;
-/** Both are told once, and again when the service has answered. */
+/** A request for facts and a report are each sent again only after the main thread has replied. */
 let areFactsWanted = false;
 let isReportTaken = true;
 let isReportDue = false;
@@ -93,7 +93,7 @@ service.on("message", (message: ToGossipThread) => {
 
 const { Libp2pNetwork: Network } = await import("./libp2p/libp2p-network.ts");
 
-/** On the first port that is free; null, with the reason told, when none is. */
+/** Listens on the first free port. If there is none, reports the reason and returns null. */
 async function open(): Promise<Libp2pNetwork | null> {
   const { address, ports } = listen;
   let problem = "";

@@ -1,21 +1,21 @@
 /**
- * What a member says of its key counts only when the key has signed its id. Without that a member could take another's key for
- * its own, and whatever the other one says would be taken for its words.
+ * Verifies that a member's gossip key has signed the member's ID. Otherwise a member could claim another's key, and
+ * that member's messages would be attributed to it.
  */
 import { createPublicKey, verify } from "node:crypto";
 import type { NodeId } from "@ferrite/raft";
 import type { IntroducedMember } from "../../engine/membership/membership-ports.ts";
 
-/** The beginning keeps it apart from all that libp2p signs with the same key. */
+/** The prefix separates this signature from all that libp2p makes with the same key. */
 export function provenText(id: NodeId): Buffer {
   return Buffer.from(`ferrite gossip key of ${id}`);
 }
 
-/** Remembers what was proven: members are told of again whenever one of them changes. */
+/** Caches verified proofs, because the whole member list is resent whenever one member changes. */
 export class IntroductionProofs {
   #proven: ReadonlySet<string> = new Set();
 
-  /** Those without a proof stay members, and have no key. */
+  /** A member with an invalid proof stays in the list without a key. */
   check(members: readonly IntroducedMember[]): readonly IntroducedMember[] {
     const proven = new Set<string>();
     const checked = members.map((member): IntroducedMember => {

@@ -1,23 +1,24 @@
-/** Every limit of gossip, with its unit. */
+/** The size and rate limits of gossip. */
 import type { Rate } from "../../platform/os/token-bucket.ts";
 
-/** Neighbours along whom others' messages are passed on: so many copies of each come in, or fewer. */
+/** The number of neighbors to which a message is forwarded, which also bounds the duplicates that a member receives. */
 export const MESH_DEGREE = 4;
 
-/** A longer message is dropped, and none is written. */
+/** A longer message is never sent, and is dropped on receipt. */
 export const PAYLOAD_BYTES_MAX = 1024;
 
-/** Members that one message can hold under suspicion; who suspects more is cut off itself. */
+/** The limit on suspicions in one message. A member that suspects more is probably partitioned itself. */
 export const SUSPECTED_MAX = 32;
 
-/** What one member may say. More is dropped, and not passed on. */
+/** The rate limit per author. Excess messages are dropped and not forwarded. */
 export const AUTHOR_MESSAGES: Rate = { burst: 20, perSecond: 4 };
 
 /**
- * What one neighbour may send, its own and others' messages together. Who sends more is hung up on before a signature is
- * checked. Members that keep to the limit above stay far below, as most copies of a message come over other links.
+ * The rate limits per neighbor, for its own and forwarded messages together. A neighbor that exceeds them is
+ * disconnected before any signature is checked. Honest members stay far below, because most copies of a message arrive
+ * over other links.
  */
 export const NEIGHBOUR_MESSAGES: Rate = { burst: 300, perSecond: 60 };
 export const NEIGHBOUR_BYTES: Rate = { burst: 256 * 1024, perSecond: 48 * 1024 };
-/** Who was hung up on for that is not connected with again for so long. */
+/** How long a neighbor is banned after exceeding those limits. */
 export const FLOOD_PENALTY_MS = 30_000;

@@ -1,62 +1,62 @@
 /**
- * What gossip needs of a network: signed messages that go from neighbour to neighbour until everybody has them. The real
- * one is in libp2p/; tests have a twin in memory, and one suite holds both.
+ * The network interface of gossip: signed messages that are forwarded between neighbors until all members have them.
+ * The implementation is in libp2p/. Tests have an in-memory one, and one contract suite covers both.
  */
 
-/** What is talked about. Each has a mesh of its own. */
+/** Each topic has its own mesh. */
 export const GOSSIP_TOPICS = ["facts", "suspicions", "announcements"] as const;
 export type GossipTopic = (typeof GOSSIP_TOPICS)[number];
 
-/** Somebody to be connected with. */
+/** A member to stay connected to. */
 export interface Neighbour {
   /** Ed25519 public key, 64 hex digits. */
   readonly key: string;
   /** host:port */
   readonly address: string;
-  /** Whether this node opens the connection; if not, it waits for the other one to. */
+  /** Whether this node dials. Otherwise it waits for the neighbor to dial. */
   readonly isDialed: boolean;
 }
 
 export interface GossipGroup {
-  /** Keys of all others who may speak. Nobody else is connected with, heard or told anything. */
+  /** The keys of all other members. Connections and messages from any other key are rejected. */
   readonly speakers: ReadonlySet<string>;
   readonly neighbours: readonly Neighbour[];
 }
 
 export interface GossipMessage {
-  /** Key of who signed it. */
+  /** The key that signed the message. */
   readonly author: string;
   readonly topic: GossipTopic;
   readonly payload: Uint8Array;
 }
 
 export interface NetworkEvents {
-  /** Each message once, signed by a speaker. Only what is taken (true) goes on to others. */
+  /** Called once for each message that a member has signed. It is forwarded only if this returns true. */
   onMessage(message: GossipMessage): boolean;
-  /** This neighbour hears what is published from now on. */
+  /** The neighbor has subscribed, and receives what is published from now on. */
   onNeighbour(key: string): void;
 }
 
-/** Since the start. */
+/** Totals since the network was opened. */
 export interface NetworkCounters {
   readonly messagesReceived: number;
-  /** Of messages and of what keeps the mesh together, without encryption and TCP. */
+  /** Includes mesh control data, but not encryption and TCP overhead. */
   readonly bytesReceived: number;
-  /** Connections ended as the member sent more than it may. */
+  /** Connections closed because the member exceeded its rate limit. */
   readonly floodsEnded: number;
-  /** Connections ended as the member heard nothing though connected. */
+  /** Connections closed because the member did not subscribe. */
   readonly deafEnded: number;
-  /** Connections refused as the other side is no member. */
+  /** Connections refused because the peer is not a member. */
   readonly strangersRefused: number;
 }
 
 export interface GossipNetwork {
   /** Public key of this node. */
   readonly key: string;
-  /** Connections follow; those with who is none of the speakers any more end at once. */
+  /** Adjusts the connections to the group. Those of former members are closed at once. */
   follow(group: GossipGroup): void;
   publish(topic: GossipTopic, payload: Uint8Array): void;
-  /** Neighbours that hear this node now. */
+  /** The number of neighbors that are connected and subscribed. */
   readonly hearing: number;
   readonly counters: NetworkCounters;
   close(): Promise<void>;

@@ -1,17 +1,17 @@
 /**
- * News as bytes: MessagePack, one array a message. A later version may add elements at the end of each array; what is
- * missing or of another form makes the whole message worthless. Members are 16 bytes, and never named by text.
+ * The wire format of gossip messages: one MessagePack array each. A later version may append elements to any array. A
+ * missing or mistyped element invalidates the whole message. Member IDs are 16 bytes.
  *
  *   facts:          [incarnation, sequence, name, version, feature level, role, applied index,
- *                    [clients, operations a second, used bytes], certificate days left | null,
+ *                    [clients, operations per second, used bytes], certificate days left | null,
  *                    [client, client TLS | null, peer, HTTP | null] | null]
  *   suspicions:     [incarnation, sequence, [[member, incarnation], ...]]
  *   announcements:  [incarnation, sequence, "leaving"]
  *
- * The fields are checked by hand: the gossip thread does not load a library for that.
+ * The fields are validated by hand, so that the worker need not load a schema library.
  */
 import type { Role } from "@ferrite/raft";
-// By this door msgpackr is JavaScript only.
+// This entry point of msgpackr does not load its native addon.
 import { Packr, Unpackr } from "msgpackr/pack";
 import type { ListenerAddresses, MemberFacts } from "../../engine/commands/views/gossip-view.ts";
 import { parseHostPort } from "../../config/host-port.ts";
@@ -33,7 +33,7 @@ const FEATURE_LEVEL_MAX = 0xffff;
 const CERTIFICATE_DAYS_MAX = 1_000_000;
 const ID_BYTES = 16;
 
-/** Never more than `PAYLOAD_BYTES_MAX`: of long addresses none is told, and of many suspicions the first. */
+/** Stays within `PAYLOAD_BYTES_MAX` by omitting addresses that are too long, and suspicions beyond the limit. */
 export function encodeNews({ stamp, news }: StampedNews): Uint8Array {
   const bytes = pack(stamp, fieldsOf(news));
   if (bytes.length <= PAYLOAD_BYTES_MAX || news.topic !== "facts") return bytes;
@@ -65,14 +65,14 @@ function fieldsOf(news: News): readonly unknown[] {
   ];
 }
 
-/** Null when it is no news of this topic. */
+/** Returns null if the bytes are not a valid message of this topic. */
 export function decodeNews(topic: GossipTopic, bytes: Uint8Array): StampedNews | null {
   try {
     const [incarnation, sequence, ...fields] = list(unpackr.unpack(bytes));
     const stamp = { incarnation: count(incarnation), sequence: count(sequence) };
     return { stamp, news: newsOf(topic, fields) };
   } catch {
-    // Whatever another machine may send: bytes that are no MessagePack, nested too deeply, or of another form.
+    // A peer may send anything: invalid MessagePack, excessive nesting or the wrong structure.
     return null;
   }
 }
@@ -124,7 +124,7 @@ function suspicionOf(value: unknown): Suspicion {
   return { id: idText(member), incarnation: count(incarnation) };
 }
 
-/** Caught where the message is judged. */
+/** Caught in `decodeNews`. */
 class Misfit extends Error {}
 
 function list(value: unknown): readonly unknown[] {
@@ -139,14 +139,14 @@ function count(value: unknown, max: number = Number.MAX_SAFE_INTEGER): number {
   return value;
 }
 
-/** Below 0 when the certificate has ended. */
+/** Negative if the certificate has expired. */
 function days(value: unknown): number {
   if (typeof value !== "number" || !Number.isInteger(value)) throw new Misfit();
   if (Math.abs(value) > CERTIFICATE_DAYS_MAX) throw new Misfit();
   return value;
 }
 
-/** It is shown to people. */
+/** Only printable ASCII is accepted, because the text is displayed to operators. */
 function printable(value: unknown, lengthMax: number): string {
   if (typeof value !== "string" || value.length > lengthMax || !/^[\x20-\x7e]*$/.test(value)) {
     throw new Misfit();

@@ -1,15 +1,15 @@
-/** What members tell each other. Each message replaces what its author said before on the same topic. */
+/** The gossip messages. Each replaces its author's previous message on the same topic. */
 import type { NodeId } from "@ferrite/raft";
 import type { MemberFacts } from "../../engine/commands/views/gossip-view.ts";
 
-/** A member that does not answer the author. */
+/** A member that does not respond to the author. */
 export interface Suspicion {
   readonly id: NodeId;
-  /** Of the suspected process: one that was started later is not meant. 0: the author never heard any. */
+  /** The suspected incarnation, so that a restarted member is not affected. 0 if the author has never received one. */
   readonly incarnation: number;
 }
 
-/** `leaving`: its process ends in order, and is not to be missed. */
+/** `leaving` announces a planned shutdown. */
 export type Announcement = "leaving";
 
 export type News =
@@ -17,11 +17,11 @@ export type News =
   | { readonly topic: "suspicions"; readonly suspicions: readonly Suspicion[] }
   | { readonly topic: "announcements"; readonly announcement: Announcement };
 
-/** Says which of two messages is the newer one. */
+/** Orders the messages of one author. */
 export interface Stamp {
-  /** Grows at every start of the author. */
+  /** Increases at every start of the author. */
   readonly incarnation: number;
-  /** Grows with every message of the process. */
+  /** Increases with every message of the process. */
   readonly sequence: number;
 }
 

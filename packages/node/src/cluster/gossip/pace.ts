@@ -1,19 +1,19 @@
 /**
- * How often a member speaks. What each one hears grows with the cluster, so the intervals do, too: by as much as keeps the
- * traffic of a member from growing faster than the logarithm of their number.
+ * The publishing intervals. They grow with the cluster, so that a member's incoming traffic grows only with the
+ * logarithm of its size.
  */
 import { MESH_DEGREE } from "./limits.ts";
 
 export interface Pace {
-  /** After news, while members get to know each other. */
+  /** The interval after a change. */
   readonly leastMs: number;
-  /** When nothing happens. */
+  /** The interval when nothing changes. */
   readonly mostMs: number;
 }
 
 const LEAST_MS = 200;
 const MOST_MS = 4000;
-/** Up to here nothing is stretched. */
+/** Up to this size, the base intervals apply. */
 const SMALL_CLUSTER = 3;
 
 export function paceOf(size: number): Pace {
@@ -21,10 +21,13 @@ export function paceOf(size: number): Pace {
   return { leastMs: LEAST_MS * stretch, mostMs: MOST_MS * stretch };
 }
 
-/** Along the mesh, and one more, as an author tells all its neighbours. */
+/**
+ * The copies of a message that a member receives: those from the mesh, and one from the author, who sends to all its
+ * neighbors.
+ */
 const COPIES_MAX: number = MESH_DEGREE + 1;
 
-/** What comes in when everybody speaks once, over what may. */
+/** The messages that a member receives per interval, divided by the allowed logarithmic growth. */
 function load(size: number): number {
   const copies = Math.min(size - 1, COPIES_MAX);
   return (size * copies) / Math.log2(size + 1);

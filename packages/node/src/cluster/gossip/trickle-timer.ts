@@ -1,13 +1,13 @@
 /**
- * When to speak (RFC 6206): at a moment drawn from the second half of an interval, which doubles as long as nothing is new,
- * and is short again after news. So members that lack something get it at once, and nobody repeats much.
+ * The Trickle timer (RFC 6206). It fires at a random time in the second half of an interval, which doubles while
+ * nothing changes and resets after a change. Updates therefore spread quickly, and a stable cluster sends little.
  */
 import type { Pace } from "./pace.ts";
 
 export interface GossipClock {
-  /** Never goes back. */
+  /** A monotonic clock. */
   nowMs(): number;
-  /** The returned function cancels. */
+  /** Returns a function that cancels the timer. */
   after(delayMs: number, run: () => void): () => void;
 }
 
@@ -34,7 +34,7 @@ export class TrickleTimer {
     this.#pace = pace;
   }
 
-  /** There is news: the shortest interval begins, unless it is running. */
+  /** Resets to the shortest interval, unless that is already running. */
   hurry(): void {
     if (this.#cancel !== null && this.#intervalMs <= this.#pace.leastMs) return;
     this.#cancel?.();
@@ -47,7 +47,7 @@ export class TrickleTimer {
     this.#cancel = null;
   }
 
-  /** `restMs`: what is left of the interval before. */
+  /** `restMs` is the remainder of the previous interval. */
   #plan(restMs: number): void {
     const atMs = this.#intervalMs * (0.5 + this.#random() / 2);
     this.#cancel = this.#clock.after(restMs + atMs, () => {

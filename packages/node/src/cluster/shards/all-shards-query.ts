@@ -43,7 +43,7 @@ export type QueryOutcome =
   | { readonly ok: true; readonly parts: readonly ShardPart[] }
   | { readonly ok: false; readonly errorText: string };
 
-/** With the machine's timers. */
+/** Builds the ports with real timers. */
 export function queryPorts(shards: QueryPorts["shards"]): QueryPorts {
   return {
     shards,

@@ -1,4 +1,7 @@
-/** A node of the first shard: it admits groups, gives them the shared state, and makes changes of that state hold on all shards. */
+/**
+ * The role of a node in the first shard: it admits groups, serves them the shared state, and propagates changes of that
+ * state to all shards.
+ */
 import type { UsersOutcome, UsersProposal } from "../../engine/commands/views/access-state.ts";
 import {
   incompleteText,
@@ -43,12 +46,12 @@ import {
 } from "./shard-requests.ts";
 import { wait, type Task } from "./task.ts";
 
-/** For one request to another shard to take over a change. Then the next member is asked. */
+/** The timeout of one request that asks another shard to fetch a change. The next member is then asked. */
 const SETTLE_TIMEOUT_MS = 3000;
 const SETTLE_RETRY_MS = 50;
 /** How long a change waits for a shard that may serve without it. It covers an election, or one member that does not reply. */
 export const INCOMPLETE_AFTER_MS = 5000;
-/** The same for a shard that is already known to be out of contact, in case it has just returned. */
+/** The same wait for a shard that is already known to be out of contact, in case it has just returned. */
 export const OUT_OF_CONTACT_WAIT_MS = 1000;
 /** How long a repair waits for shards that had no slots at the backup. One that still runs asks the first shard every second. */
 export const EMPTY_SHARDS_WAIT_MS = 10_000;
@@ -227,7 +230,7 @@ export class FirstShard {
   ): void {
     this.#node.replica.access.proposeHere(proposal, actor, (outcome) => {
       if (!outcome.ok) return done(outcome);
-      // Also if nothing has changed: an earlier try may have made the change and then lost its reply.
+      // Propagate even if nothing has changed, because an earlier attempt may have made the change and lost its reply.
       return this.#spread((errorText) => {
         if (errorText === null) return done(outcome);
         return done({
@@ -266,7 +269,7 @@ export class FirstShard {
     );
   }
 
-  /** Calls `done(null)` when each other shard has the shared state of now, or can no longer serve without it. */
+  /** Calls `done(null)` when each other shard has the current shared state, or can no longer serve without it. */
   #spread(done: (errorText: string | null) => void): void {
     const node = this.#node;
     const map = node.linkedRecord?.map;

@@ -33,14 +33,14 @@ interface Hint {
   readonly nodes: readonly ShardNode[];
   /** The time since the leader was last heard. */
   readonly ageMs: number;
-  /** What its author has of the shared state. Nodes of release 0.2.0 leave it out. */
+  /** The author's revisions of the shared state. Nodes of release 0.2.0 leave it out. */
   readonly shared?: SharedRevisions;
 }
 
 export interface SharedRevisions {
-  /** The cluster ID of the first shard that counts them. */
+  /** The cluster ID of the first shard that assigned the revisions. */
   readonly first: string;
-  /** Of the users, the definitions and, from feature level 11 on, the settings. */
+  /** The revisions of the users, the definitions and, from feature level 11 on, the settings. */
   readonly revisions: readonly number[];
 }
 
@@ -71,7 +71,7 @@ export interface HintPorts {
 
 export class LeaderHints {
   readonly #ports: HintPorts;
-  /** Of the other shards, by ID. */
+  /** The hints of the other shards, by ID. */
   readonly #hints = new Map<number, { readonly hint: Hint; readonly heardAtMs: number }>();
   /** The node of each other shard that has last exchanged hints with this one, by shard ID. */
   readonly #reached = new Map<number, string>();
@@ -122,7 +122,7 @@ export class LeaderHints {
     return { term: hint?.term ?? 0, isInContact: false, nodes: withFirst(nodes, (n) => n.isUp) };
   }
 
-  /** What another shard had of the shared state when it was last heard of. */
+  /** Another shard's revisions of the shared state, according to its latest hint. */
   sharedRevisionsOf(shard: Shard): SharedRevisions | undefined {
     return this.#hintOf(shard)?.shared;
   }

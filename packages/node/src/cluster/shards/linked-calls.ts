@@ -1,4 +1,4 @@
-/** Requests between shards: which node is asked, and whose requests are accepted. */
+/** Requests between shards: chooses the member to send to, and authorizes incoming requests. */
 import type {
   CallHandler,
   CallOutcome,
@@ -19,7 +19,7 @@ export class LinkedCalls implements ShardCalls {
   readonly #handlers = new Map<string, CallHandler>();
   /** By shard, the name of the member that is asked first. */
   readonly #preferred = new Map<number, string>();
-  /** By shard, while none of its members accepts requests. */
+  /** By shard, the members' errors while none of them accepts requests. */
   readonly #failures = new Map<number, FailureReasons>();
 
   constructor(node: ShardNode) {
@@ -83,7 +83,7 @@ export class LinkedCalls implements ShardCalls {
     else this.send(member, to, call, done);
   }
 
-  /** `to` is the cluster ID of the group that is meant, or null for any. */
+  /** `to` is the cluster ID of the intended group, or null for any. */
   send(
     member: Pick<ShardMember, "name" | "peerAddress">,
     to: string | null,

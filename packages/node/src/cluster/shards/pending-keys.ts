@@ -9,7 +9,7 @@ import type { StateMachine } from "../../engine/state-machine/state-machine.ts";
 /** A batch ends at either limit, so that storing it blocks the target for a few milliseconds. */
 export const BATCH_KEYS_MAX = 1024;
 export const BATCH_BYTES_MAX: number = 256 * 1024;
-/** For the rest of a batch's record and frame. */
+/** Space for the other fields of a batch's record and frame. */
 const RECORD_OVERHEAD_BYTES = 4096;
 /** Without chunks, a value that takes this many times the record limit in memory is not even serialized. */
 const MEMORY_RATIO_MAX = 4;
@@ -23,7 +23,7 @@ export interface Batch {
   readonly records: Buffer[];
   /** Its size, plus the work of storing the elements of chunks. */
   costBytes: number;
-  /** Keys whose turn has ended. A large value's turn lasts for a pass over it. */
+  /** The keys that the batch completes. A large value counts when a pass over it ends. */
   keyCount: number;
 }
 
@@ -32,9 +32,12 @@ export class PendingKeys {
   readonly #recordBytesMax: number;
   /** Null below the feature level of chunks. */
   readonly #exportOptions: ExportOptions | null;
-  /** In the order of their turns. */
+  /** In the order in which they are sent. */
   readonly #names = new NameSet();
-  /** Of the values that are unfinished at the target. They stay so until the slots are frozen, because they may change again. */
+  /**
+   * The exports of values that are unfinished at the target. They stay open until the slots are frozen, because the
+   * values may change again.
+   */
   readonly #exports = new NameMap<ValueExport>();
   #finishes = false;
 
@@ -60,7 +63,7 @@ export class PendingKeys {
     this.#exports.get(name)?.markChanged();
   }
 
-  /** Once the slots are frozen. */
+  /** Call this once the slots are frozen. */
   finishLargeValues(): void {
     this.#finishes = true;
     for (const name of this.#exports.keys()) this.#names.add(name);
@@ -143,7 +146,7 @@ export function isFull({ costBytes, keyCount }: Batch): boolean {
   return costBytes >= BATCH_BYTES_MAX || keyCount >= BATCH_KEYS_MAX;
 }
 
-/** The reason for which a move has stopped, as it may be logged. */
+/** Removes the key from a move's failure reason, so that it may be logged. */
 export function withoutKey(failure: string): string {
   return failure.split(KEY_INTRODUCTION)[0];
 }
@@ -158,7 +161,10 @@ function printable(key: Buffer): string {
   return key.length > SHOWN_KEY_BYTES_MAX ? `"${text}"... (${key.length} bytes)` : `"${text}"`;
 }
 
-/** GMAC is at least twice as fast as SHA-256. Neither its key nor a digest leaves this process, so nobody can aim at a collision. */
+/**
+ * GMAC is at least twice as fast as SHA-256. Neither its key nor a digest leaves this process, so a client cannot
+ * construct a collision.
+ */
 function newDigest(): (bytes: Buffer) => string {
   const secret = randomBytes(16);
   const nonce = Buffer.alloc(12);

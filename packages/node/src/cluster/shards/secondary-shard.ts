@@ -27,13 +27,16 @@ import {
 } from "./shard-requests.ts";
 import { wait, type Task } from "./task.ts";
 
-/** For one node of the first shard to reply. It grows while none does, because the shared state may be large. */
+/** The timeout for one node of the first shard. It grows while none replies, because the shared state may be large. */
 const SYNC_TIMEOUT_MS = 2000;
 const SYNC_TIMEOUT_MS_MAX = 8000;
 const SYNC_RETRY_MS = 100;
 /** After a start, a node serves without the first shard once it has asked each of its nodes, or has kept asking for this long. */
 export const FIRST_CONTACT_MS = 3000;
-/** For the first shard to commit a forwarded change. Settling it may take the staleness limit on top, twice. */
+/**
+ * The time for the first shard to commit a forwarded change. Settling it may take up to twice the staleness limit in
+ * addition.
+ */
 const COMMIT_TIMEOUT_MS = 12_000;
 const REPORT_TIMEOUT_MS = 2000;
 /** A failure is logged once it has lasted this long, and then at this interval or when a better reason is known. */
@@ -45,13 +48,16 @@ export class SecondaryShard {
   problem: string | null = null;
   readonly #node: ShardNode;
   readonly #calls: LinkedCalls;
-  /** Each needs a request that begins after its call. */
+  /** Callers of `refresh`. Each needs a request that begins after its call. */
   #waiting: Confirmation[] = [];
   #isSyncing = false;
-  /** The group may have been replaced, or a user revoked, while this node was down. So it asks before it serves. */
+  /**
+   * The group may have been replaced, or a user revoked, while this node was down. So it asks the first shard before it
+   * serves.
+   */
   #hasAsked = false;
   #firstAskedAtMs = Infinity;
-  /** Chooses the node that is asked. */
+  /** Selects the node of the first shard that is asked next. */
   #turn = 0;
   #failures = 0;
   readonly #reasons = new FailureReasons();
@@ -250,7 +256,7 @@ export class SecondaryShard {
       return { ok: false, errorText };
     }
     const outcome = sent.body as SharedOutcome;
-    // If this fails, the change holds anyway: it has settled, or the map follows within a second.
+    // A failed refresh is harmless: the change has settled, or the map follows within a second.
     if (outcome.ok || isIncomplete(outcome.errorText)) yield* wait((done) => this.refresh(done));
     return outcome;
   }

@@ -1,7 +1,7 @@
 /** What a node needs of the network to reach other shards: mutual TLS in production, and virtual links in the simulator. */
 import type { CallOutcome } from "../../engine/commands/views/shards-view.ts";
 
-/** How the error of a link begins, as opposed to the reply of a node. */
+/** The prefix of a link's errors, which distinguishes them from a node's error replies. */
 export const UNREACHABLE = "CLUSTERDOWN cannot reach node";
 
 export interface ShardRequest {
@@ -9,7 +9,7 @@ export interface ShardRequest {
   /** The sender's shard and its group's cluster ID. */
   readonly shardId: number;
   readonly clusterId: string;
-  /** The cluster ID of the group that is meant; null if the sender does not know it yet. */
+  /** The cluster ID of the intended group; null if the sender does not know it yet. */
   readonly to: string | null;
   readonly body: unknown;
 }

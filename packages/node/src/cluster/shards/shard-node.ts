@@ -1,4 +1,4 @@
-/** This node as a member of a shard: what all parts of the shard service need of its replica and its surroundings. */
+/** The context that all parts of the shard service share: this node's replica, settings and ports. */
 import type { ShardActor } from "../../engine/commands/views/shards-view.ts";
 import { SHARD_REPAIR_LEVEL } from "../../engine/feature-level.ts";
 import type { GroupReport, GroupStatus } from "../../engine/shards/map-changes.ts";
@@ -16,7 +16,7 @@ import type { ShardLinks } from "./shard-links.ts";
 import { runTask, wait, type Task } from "./task.ts";
 
 export interface ShardOptions {
-  /** Of this Raft group. */
+  /** The cluster ID of this Raft group. */
   readonly clusterId: string;
   /** The settings `shard-id`, `first-shard` and `shards`. With `first-shard-file`, `firstShard` changes over time. */
   readonly shardId: number;
@@ -38,15 +38,15 @@ export interface ShardPorts {
   /** Without a plaintext port, `client-announce` is the TLS address, including any port mapping. */
   readonly hasPlaintextPort: boolean;
   random(): number;
-  /** Returns the function that cancels it. */
+  /** Returns a function that cancels the timer. */
   after(delayMs: number, run: () => void): () => void;
   defer(run: () => void): void;
   monotonicMs(): number;
-  /** This node has admitted a group, through its node `name`. */
+  /** Called when this node has admitted a group through its node `name`. */
   shardJoined(shardId: number, name: string): void;
   /** Whether this node, or a member that is connected to it, has a Sentinel port. */
   hasSentinelPort(nodeId: string): boolean;
-  /** `member-join auto` */
+  /** Whether `member-join` is `auto`. */
   joinsAnybody(): boolean;
   /** The error of a write that needs memory, or null. */
   memoryRefusal(): string | null;
@@ -69,7 +69,7 @@ export class ShardNode {
     return this.replica.machine.shards.record;
   }
 
-  /** The record, unless the group was restored and has not taken its place again. */
+  /** The record, or null if the group was restored and has not rejoined the cluster yet. */
   get linkedRecord(): ShardRecord | null {
     const { record } = this;
     return record?.clusterId === this.options.clusterId ? record : null;
@@ -125,7 +125,7 @@ export class ShardNode {
     );
   }
 
-  /** Only in a sharded cluster. */
+  /** Requires a sharded cluster. */
   sharedRevisions(): SharedRevisions {
     const { users, settings } = this.replica.machine;
     const { id, map, definitionsRevision, settingsRevision } = this.record!;

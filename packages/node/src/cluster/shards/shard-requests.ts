@@ -1,4 +1,4 @@
-/** The bodies of the requests that keep shards in step, and their validation. Each kind has one handler on the receiving node. */
+/** The bodies of the requests between shards, and their validation. Each kind has one handler on the receiving node. */
 import { SHARED_FIELDS } from "../../engine/commands/agreed-settings.ts";
 import type { AgreedChange } from "../../engine/commands/views/cluster-settings-view.ts";
 import type { UsersProposal } from "../../engine/commands/views/access-state.ts";
@@ -28,7 +28,7 @@ export interface SyncReply {
   readonly parts: SharedParts;
 }
 
-/** To the first shard: change what all shards share. */
+/** To the first shard: change the shared state. */
 export type SharedChange =
   | { readonly kind: "users"; readonly actor: ShardActor; readonly proposal: UsersProposal }
   | { readonly kind: "command"; readonly actor: ShardActor; readonly command: SharedCommand }
@@ -60,7 +60,7 @@ export const Request = {
   Step: "step",
 } as const;
 
-/** How the first shard's refusal begins if the group must stop serving, because it was removed or replaced. */
+/** The prefix of the first shard's refusal if the group must stop serving, because it was removed or replaced. */
 export const EXCLUDED = "EXCLUDED ";
 
 export const MALFORMED = "ERR the request of another shard is malformed";

@@ -1,4 +1,4 @@
-/** A node's part in a sharded cluster. In an unsharded one it runs no timer and sends nothing. */
+/** The entry point of sharding on a node. In an unsharded cluster it runs no timer and sends nothing. */
 import type { UsersOutcome, UsersProposal } from "../../engine/commands/views/access-state.ts";
 import type {
   ShardActor,
@@ -30,7 +30,7 @@ import type { Task } from "./task.ts";
 
 /** How soon a new leader continues a move. */
 const TICK_MS = 100;
-/** After the first shard has refused to turn sharding on or to divide the slots. */
+/** The retry delay after the first shard has refused to turn sharding on or to divide the slots. */
 const MAINTENANCE_RETRY_MS = 10_000;
 /** How long a request waits for the decision of a move. Only a shard without a quorum or a partition takes that long. */
 export const PAUSE_MS_MAX = 10_000;
@@ -63,7 +63,7 @@ export class ShardService implements ShardsView, SharedUsers {
   /** The sum of the revisions that the other shards were last told to fetch. */
   #announced = 0;
 
-  /** Before the replica's first tick. */
+  /** Construct this before the replica's first tick. */
   constructor(replica: Replica, options: ShardOptions, ports: ShardPorts) {
     const node = new ShardNode(replica, options, ports);
     this.#node = node;
@@ -120,7 +120,7 @@ export class ShardService implements ShardsView, SharedUsers {
     return this.mover.problem;
   }
 
-  /** Once the node has its first users. Calls `done` when clients may be served. */
+  /** Call this once the node has its first users. It calls `done` when clients may be served. */
   start(done: () => void): void {
     const node = this.#node;
     const serve = (): void => {
@@ -132,7 +132,7 @@ export class ShardService implements ShardsView, SharedUsers {
     else node.run(this.#becomeFirst(), serve);
   }
 
-  /** A restored first shard would redirect its clients to the original cluster. */
+  /** Runs before clients are served, because a restored first shard would redirect them to the original cluster. */
   *#becomeFirst(): Task {
     const node = this.#node;
     while (node.linkedRecord === null && !node.isStopped) {
@@ -211,7 +211,8 @@ export class ShardService implements ShardsView, SharedUsers {
   #changed(): void {
     const node = this.#node;
     this.isSharded = node.record !== null;
-    // The replayed log has revealed what the settings did not say, and only this group had confirmed the users.
+    // The replayed log shows that this is not the first shard, although the settings did not. So far only this group
+    // has confirmed the users.
     if (this.isSecondary && !this.#wasSecondary) node.replica.access.distrust();
     this.#wasSecondary = this.isSecondary;
     const isExcluded = node.record?.excludedIndex !== undefined;

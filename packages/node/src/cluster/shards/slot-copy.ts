@@ -26,7 +26,7 @@ const CHANGED_KEYS_MAX = 4_000_000;
 /** Keys would expire early or late by the difference between the shards' clocks. */
 const CLOCK_SKEW_MS_MAX = 2000;
 const STEP_TIMEOUT_MS = 10_000;
-/** While the slots are frozen, plus a millisecond for every 10 KB. */
+/** The timeout while the slots are frozen. A millisecond is added for every 10 KB. */
 const FROZEN_STEP_TIMEOUT_MS = 1000;
 
 const INTERRUPTED = "RETRY the attempt was interrupted";
@@ -43,13 +43,16 @@ export function sendStep(
 export class SlotCopy {
   /** When the slots were frozen, by the monotonic clock. */
   frozenAtMs: number | null = null;
-  /** At the target. */
+  /** The number of keys that the target has received. */
   keyCount = 0;
   readonly #node: ShardNode;
   readonly #calls: ShardCalls;
   readonly #index: SlotIndex;
   readonly #move: SlotMove;
-  /** A received snapshot replaces it, and the changes in between are unknown. */
+  /**
+   * Installing a snapshot replaces the state machine, which ends the attempt, because the changes in between are
+   * unknown.
+   */
   readonly #machine: StateMachine;
   readonly #pending: PendingKeys;
   /** A change was not recorded, because too many were waiting. */
@@ -72,7 +75,7 @@ export class SlotCopy {
     this.#pending = new PendingKeys(this.#machine, recordBytesMax, hasChunks ? chunkBytes : null);
   }
 
-  /** Null when the slots are given away; else the error. */
+  /** Returns null once the slots are given away, or an error. */
   *run(): Task<string | null> {
     const { shards } = this.#machine;
     const { changedKeysMax = CHANGED_KEYS_MAX } = this.#node.options;
@@ -127,7 +130,7 @@ export class SlotCopy {
     return null;
   }
 
-  /** Of the keys that wait now; those that change meanwhile must not hold up the scan. */
+  /** Sends only as many keys as are waiting now, so that keys that change meanwhile cannot hold up the scan. */
   *#sendFullBatches(): Task<string | null> {
     for (let left = this.#pending.size; left >= BATCH_KEYS_MAX;) {
       const sent = yield* this.#sendBatch();

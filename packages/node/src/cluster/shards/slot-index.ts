@@ -6,9 +6,9 @@ import { asBuffer } from "../../engine/state-machine/batch.ts";
 import type { ShardNode } from "./shard-node.ts";
 import { wait, type Task } from "./task.ts";
 
-/** Keys that one step of a scan or of the build looks at: about a millisecond. */
+/** The keys that one step of a scan or of the build visits, which takes about a millisecond. */
 const STEP_KEYS = 1024;
-/** Between the steps of a new leader's build, unless a move waits for it. */
+/** The pause between the steps of a new leader's build, unless a move waits for it. */
 const BUILD_DELAY_MS = 5;
 
 export class SlotIndex {

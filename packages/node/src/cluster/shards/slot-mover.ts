@@ -1,6 +1,6 @@
 /**
- * The leader's work on moves. What comes next follows from the group's replicated state alone, so a new leader continues where the
- * previous one stopped.
+ * Drives slot moves on a shard's leader. The next step depends only on the group's replicated state, so a new leader
+ * continues where the previous one stopped.
  */
 import type { CallOutcome, ShardCalls } from "../../engine/commands/views/shards-view.ts";
 import { SHARD_REPAIR_LEVEL } from "../../engine/feature-level.ts";
@@ -29,7 +29,7 @@ const HANDOVER_TIMEOUT_MS = 1000;
 const RETRY_MS_MIN = 20;
 const RETRY_MS_MAX = 2000;
 const WARNING_INTERVAL_MS = 60_000;
-/** Errors that another attempt would meet again. */
+/** Errors that a retry cannot fix. */
 const PERMANENT = /^(?:ERR|OOM) /;
 
 export class SlotMover {
@@ -46,7 +46,10 @@ export class SlotMover {
   #isRunning = false;
   /** This node's copy for the move that is being handed over. */
   #given: SlotCopy | null = null;
-  /** The map may show that later, and never on a shard that has been removed. */
+  /**
+   * The last attempt whose end was reported to the first shard. The map may show that later, and never does on a
+   * removed shard.
+   */
   #reportedAttempt = 0;
   /** The same for a move that this shard has ended as its target. */
   #reportedMoveId = 0;
@@ -64,7 +67,7 @@ export class SlotMover {
     calls.serve(Request.Step, (body, reply) => node.run(this.#receiveStep(body), reply));
   }
 
-  /** At the target, on any member. */
+  /** Handles a step of a move on any member of the target. */
   *#receiveStep(write: unknown): Task<CallOutcome> {
     const node = this.#node;
     if (!isTargetWrite(write)) return refused(MALFORMED);
@@ -158,7 +161,7 @@ export class SlotMover {
     return error;
   }
 
-  /** Tells the target and then the first shard what this shard's log has decided. */
+  /** Reports the decision in this shard's log to the target, and then to the first shard. */
   *#conclude(outgoing: OutgoingMove): Task<string | null> {
     const { moveId, attempt, to, timeMs, changeCount, failure } = outgoing;
     if (outgoing.phase === "given") {
@@ -205,7 +208,7 @@ export class SlotMover {
     );
   }
 
-  /** Until fewer than `countMin` keys are left. */
+  /** Deletes batches until fewer than `countMin` keys are left. */
   *#purge(keys: string[], countMin: number): Task<string | null> {
     const node = this.#node;
     while (keys.length >= countMin) {

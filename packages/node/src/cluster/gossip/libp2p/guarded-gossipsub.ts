@@ -1,4 +1,4 @@
-/** gossipsub for a group of members that know each other and say little. */
+/** gossipsub, configured for a closed group with little traffic. */
 import {
   type GossipsubOpts,
   GossipSub,
@@ -10,17 +10,20 @@ import { MESH_DEGREE } from "../limits.ts";
 import { GOSSIP_TOPICS, type GossipTopic } from "../network.ts";
 import { sizeOf, type RpcSize } from "./rpc-size.ts";
 
-/** Several messages with their control; more than the longest list of ids that an honest neighbour has. */
+/** Fits several messages with their control data, and the longest ID list of an honest neighbor. */
 const RPC_BYTES_MAX: number = 32 * 1024;
 const OUTBOUND_BYTES_MAX: number = 128 * 1024;
 const ENTRIES_MAX = 256;
-/** Of the author's key: enough that nobody finds another key with the same end, to hide somebody's messages behind its own. */
+/**
+ * The bytes of the author's key in a message ID. They are enough that an attacker cannot find a key with the same
+ * suffix to suppress another member's messages.
+ */
 const ID_KEY_BYTES = 8;
 
 export const GOSSIPSUB_OPTIONS: Partial<GossipsubOpts> = {
   globalSignaturePolicy: "StrictSign",
   allowedTopics: GOSSIP_TOPICS.map(nameOf),
-  // A node's own messages go to all neighbours at once: they are few, and the mesh takes a second to form.
+  // Send this node's own messages to all neighbors, because they are few and the mesh takes a second to form.
   floodPublish: true,
   allowPublishToZeroTopicPeers: true,
   ignoreDuplicatePublishError: true,
@@ -48,7 +51,8 @@ export const GOSSIPSUB_OPTIONS: Partial<GossipsubOpts> = {
     maxControlMessages: ENTRIES_MAX,
     maxPeerInfos: 0,
   },
-  // Members may well share a machine. Scores fade in steps of five seconds: each step wakes the thread.
+  // Members may share a machine, so do not penalize a shared IP address. Scores decay only every five seconds, because
+  // each step wakes the thread.
   scoreParams: { IPColocationFactorWeight: 0, decayInterval: 5000 },
   msgIdFn: (message: Message): Uint8Array => {
     if (message.type !== "signed") return new Uint8Array();
@@ -57,7 +61,7 @@ export const GOSSIPSUB_OPTIONS: Partial<GossipsubOpts> = {
     sequence.writeBigUInt64BE(message.sequenceNumber);
     return Buffer.concat([key, sequence]);
   },
-  // Of a message that was found good the copies are known by this, without another check of the signature.
+  // Identifies duplicates of a verified message without checking the signature again.
   fastMsgIdFn: ({ from, seqno }: RPC.Message): string =>
     Buffer.concat([from ?? new Uint8Array(), seqno ?? new Uint8Array()]).toString("latin1"),
 };
@@ -66,11 +70,11 @@ export function nameOf(topic: GossipTopic): string {
   return `ferrite/${topic}`;
 }
 
-/** gossipsub that asks about what a neighbour sends before it spends a signature check on it. */
+/** Applies a rate limit to each neighbor's RPC before its signatures are checked. */
 export class GuardedGossipSub extends GossipSub {
   readonly #admits: (from: PeerId, size: RpcSize) => boolean;
 
-  /** What `admits` says no to is dropped unread. */
+  /** An RPC that `admits` rejects is dropped unprocessed. */
   constructor(
     components: GossipSubComponents,
     options: Partial<GossipsubOpts>,

@@ -1,6 +1,6 @@
 /**
- * Gossip over libp2p: TCP, Noise, yamux and gossipsub. Lives in a thread of its own (gossip-worker.ts). Its key is made here
- * at every start, and never leaves the thread.
+ * The gossip network on libp2p: TCP, Noise, yamux and gossipsub. It runs in the worker thread. Its private key is
+ * generated at every start and never leaves that thread.
  */
 import type { GossipSubComponents } from "@chainsafe/libp2p-gossipsub";
 import { noise } from "@chainsafe/libp2p-noise";
@@ -29,12 +29,12 @@ import { NeighbourConnections } from "./neighbour-connections.ts";
 import { NeighbourTraffic } from "./neighbour-traffic.ts";
 import { keyOf } from "./peer-keys.ts";
 
-/** On one connection: gossipsub has a stream each way, and identify one for a moment. */
+/** The limit per connection. gossipsub uses one stream in each direction, and identify briefly uses one. */
 const STREAMS_MAX = 8;
 const STREAM_WINDOW_BYTES: number = 256 * 1024;
-/** More than a cluster has members. */
+/** Above any cluster's size. */
 const CONNECTIONS_MAX = 128;
-/** Strangers cost no more than so many handshakes at once, and so many a second from one address. */
+/** These bound the cost of unauthenticated peers: concurrent handshakes, and handshakes per second from one address. */
 const HANDSHAKES_MAX = 10;
 const HANDSHAKES_PER_SECOND_MAX = 10;
 
@@ -48,12 +48,12 @@ interface Libp2pParts {
 
 export class Libp2pNetwork implements GossipNetwork {
   readonly key: string;
-  /** On which it really listens. */
+  /** The port that was actually bound. */
   readonly port: number;
   readonly #parts: Libp2pParts;
   readonly #connections: NeighbourConnections;
 
-  /** Listens on an IP address; port 0 picks a free one. Rejects when it can not. */
+  /** Listens on an IP address; port 0 picks a free port. Rejects on failure. */
   static async open(
     listen: { readonly address: string; readonly port: number },
     events: NetworkEvents,
@@ -81,7 +81,7 @@ export class Libp2pNetwork implements GossipNetwork {
         inboundConnectionThreshold: HANDSHAKES_PER_SECOND_MAX,
         reconnectRetries: 0,
       },
-      // NeighbourConnections sees more, and sends no pings.
+      // `NeighbourConnections` detects more failures, and needs no pings.
       connectionMonitor: { enabled: false },
       services: {
         identify: identify({ agentVersion: "ferrite" }),
@@ -139,11 +139,11 @@ export class Libp2pNetwork implements GossipNetwork {
   }
 
   publish(topic: GossipTopic, payload: Uint8Array): void {
-    // Gossip promises nothing: what can not be sent now is said again later.
+    // Gossip is best effort, and the state is published again later.
     void this.#parts.pubsub.publish(nameOf(topic), payload).catch(() => undefined);
   }
 
-  /** By the key of this node, in hex. */
+  /** Signs with this node's key, and returns hex. */
   async sign(bytes: Uint8Array): Promise<string> {
     return Buffer.from(await this.#parts.privateKey.sign(bytes)).toString("hex");
   }

@@ -1,6 +1,6 @@
 /**
- * Who is let in: members, and of them nobody who sends too much. libp2p asks at the end of the handshake, when the other side
- * has proved its key, and before anything else is read.
+ * Admits only members that are not banned for flooding. libp2p calls the gate after the peer has proved its key in the
+ * handshake, and before it reads anything else.
  */
 import type { ConnectionGater, PeerId } from "@libp2p/interface";
 import { FLOOD_PENALTY_MS } from "../limits.ts";
@@ -9,7 +9,7 @@ import { keyOf } from "./peer-keys.ts";
 export class MemberGate implements ConnectionGater {
   strangersRefused = 0;
   #speakers: ReadonlySet<string> = new Set();
-  /** Until when, by key. */
+  /** The end of each ban, by key. */
   readonly #punished = new Map<string, number>();
 
   follow(speakers: ReadonlySet<string>): void {
@@ -31,7 +31,7 @@ export class MemberGate implements ConnectionGater {
     return (this.#punished.get(key) ?? 0) > performance.now();
   }
 
-  // libp2p takes the functions out of the object: they have to be its own.
+  // These are arrow functions, because libp2p calls them without `this`.
   readonly denyDialPeer = (peer: PeerId): boolean => !this.#admits(peer);
   readonly denyOutboundEncryptedConnection = (peer: PeerId): boolean => !this.#admits(peer);
   readonly denyInboundEncryptedConnection = (peer: PeerId): boolean => {

@@ -1,7 +1,7 @@
 /**
- * Keeps the connections with the neighbours. One side of each pair dials, so that two never cross. A connection is good when
- * the other side hears what is published: a dial that succeeds proves nothing, as the other side may refuse a moment later,
- * and a connection whose streams broke stays open and silent for ever. One that is deaf for too long is ended, and dialed anew.
+ * Maintains the connections to the neighbors. Only one side of each pair dials, so dials never cross. A connection is
+ * healthy only once the neighbor is subscribed: it may still reject a successful dial, and a connection with broken
+ * streams stays open forever. A connection that stays unsubscribed is closed and dialed again.
  */
 import { lookup } from "node:dns/promises";
 import { isIPv6 } from "node:net";
@@ -13,12 +13,12 @@ import type { Neighbour } from "../network.ts";
 import type { MemberGate } from "./member-gate.ts";
 import { keyOf, peerOf } from "./peer-keys.ts";
 
-/** A neighbour that has not subscribed so long after the connection hears nothing on it. */
+/** The time that a connected neighbor has to subscribe. */
 const DEAF_MS = 3000;
 const DIAL_TIMEOUT_MS = 3000;
 const REDIAL_MS_MIN = 200;
 const REDIAL_MS_MAX = 10_000;
-/** How often it is looked while something is under way, and when all is well. */
+/** The check intervals while a subscription is pending, and otherwise. */
 const LOOK_SOON_MS = 50;
 const LOOK_MS = 5000;
 
@@ -26,7 +26,7 @@ interface Watched {
   neighbour: Neighbour;
   readonly peer: PeerId;
   isHearing: boolean;
-  /** Connected, and not hearing, since then; null: not connected, or hearing. */
+  /** Since when the neighbor has been connected but not subscribed, or null. */
   deafSinceMs: number | null;
   isDialing: boolean;
   dialAtMs: number;
@@ -37,7 +37,7 @@ export interface ConnectionParts {
   readonly node: Libp2p;
   readonly pubsub: Pick<GossipSub, "getSubscribers" | "streamsOutbound">;
   readonly gate: MemberGate;
-  /** One that every neighbour is subscribed to. */
+  /** A topic to which every neighbor subscribes. */
   readonly topic: string;
   onHearing(key: string): void;
 }
@@ -75,7 +75,7 @@ export class NeighbourConnections {
     this.#lookIn(0);
   }
 
-  /** At once and without a word: whoever is hung up on has no say in how long it takes. */
+  /** Aborts instead of closing gracefully, so that the peer cannot delay it. */
   end(key: string): void {
     for (const connection of this.#parts.node.getConnections(peerOf(key))) {
       connection.abort(new Error("not connected with any more"));
@@ -87,7 +87,7 @@ export class NeighbourConnections {
     if (this.#timer !== null) clearTimeout(this.#timer);
   }
 
-  /** The gate keeps out who comes; who is in already is ended here. */
+  /** The gate rejects only new connections, so existing ones of former members are closed here. */
   #endStrangers(): void {
     const { node, gate } = this.#parts;
     for (const connection of node.getConnections()) {
@@ -115,7 +115,7 @@ export class NeighbourConnections {
     this.#lookIn(nextMs);
   }
 
-  /** After how long to look again. */
+  /** Returns the delay until the next check. */
   #lookAt(watched: Watched, isHearing: boolean, nowMs: number): number {
     const { neighbour, peer } = watched;
     const isConnected = this.#parts.node.getConnections(peer).length > 0;
@@ -146,7 +146,7 @@ export class NeighbourConnections {
     watched.isDialing = true;
     void this.#dial(watched).finally(() => {
       watched.isDialing = false;
-      // Half of the wait is drawn: members that lost a neighbour together do not come back as one.
+      // Jitter keeps members that lost the same neighbor from redialing at the same time.
       watched.dialAtMs = performance.now() + watched.redialMs * (0.5 + Math.random() / 2);
       watched.redialMs = Math.min(watched.redialMs * 2, REDIAL_MS_MAX);
       this.#lookIn(0);
@@ -154,14 +154,14 @@ export class NeighbourConnections {
     return LOOK_MS;
   }
 
-  /** Never rejects: a neighbour that is not reached is not hearing, and dialed again. */
+  /** Never rejects. An unreachable neighbor is dialed again later. */
   async #dial({ neighbour, peer }: Watched): Promise<void> {
     const timeout = AbortSignal.timeout(DIAL_TIMEOUT_MS);
     const signal = AbortSignal.any([timeout, this.#closing.signal]);
     try {
       await this.#parts.node.dial(await addressOf(neighbour.address, peer), { signal });
     } catch {
-      // That nobody is reached for long is warned of where it is seen of all neighbours (gossip-service.ts).
+      // gossip-service.ts warns if no neighbor is reachable for a long time.
     }
   }
 }
@@ -178,7 +178,7 @@ function newlyWatched(neighbour: Neighbour): Watched {
   };
 }
 
-/** Names are resolved at every try. */
+/** Resolves the host name again for every dial. */
 async function addressOf(text: string, peer: PeerId): Promise<Multiaddr> {
   const parsed = parseHostPort(text);
   if (parsed === null) throw new Error(`${text} is not host:port`);

@@ -1,4 +1,4 @@
-/** Counts what each neighbour sends, and tells of who sends more than it may. */
+/** Counts and rate-limits each neighbor's traffic, and reports floods. */
 import type { PeerId } from "@libp2p/interface";
 import { TokenBucket } from "../../../platform/os/token-bucket.ts";
 import { NEIGHBOUR_BYTES, NEIGHBOUR_MESSAGES } from "../limits.ts";
@@ -21,7 +21,7 @@ export class NeighbourTraffic {
     }
   }
 
-  /** False when it is too much: then it is not to be read. */
+  /** Returns false if the neighbor exceeds its limit. The RPC must then be dropped. */
   take(from: PeerId, { messages, bytes }: RpcSize): boolean {
     const key = keyOf(from);
     if (key === null) return false;
@@ -33,7 +33,7 @@ export class NeighbourTraffic {
     this.#allowances.set(key, allowance);
     this.messagesReceived += messages;
     this.bytesReceived += bytes;
-    // Control without a message costs, too.
+    // An RPC with only control data counts as one message.
     const isWithin =
       allowance.messages.take(Math.max(messages, 1), nowMs) && allowance.bytes.take(bytes, nowMs);
     if (isWithin) return true;

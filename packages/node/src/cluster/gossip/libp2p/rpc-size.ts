@@ -1,4 +1,4 @@
-/** What gossipsub sends at once: messages, and control of the mesh. */
+/** Estimates the size of a gossipsub RPC, which carries messages and mesh control data. */
 import type { RPC } from "@chainsafe/libp2p-gossipsub/message";
 
 export interface RpcSize {
@@ -6,11 +6,11 @@ export interface RpcSize {
   readonly bytes: number;
 }
 
-/** Tags and lengths of a message, and of any other entry. */
+/** The protobuf tags and lengths of a message, and of any other entry. */
 const MESSAGE_FRAME_BYTES = 16;
 const ENTRY_FRAME_BYTES = 4;
 
-/** As it was on the wire, but for a few bytes: to encode it once more would cost as much as reading it. */
+/** Accurate to a few bytes. Encoding the RPC again would cost as much as decoding it. */
 export function sizeOf({ messages, subscriptions, control }: RPC): RpcSize {
   let bytes = 0;
   for (const { from, data, seqno, signature, key, topic } of messages) {
