@@ -101,9 +101,9 @@ export const disk: readonly Mutation[] = [
     patches: [
       {
         file: SCAN,
-        find: "  const later = findRecord(bytes, extentEnd, context);\n",
+        find: "  const later = findRecord(bytes, offsetAfter(at, header), context);\n",
         replace:
-          "  if (extentEnd >= at) return end - at;\n  const later = findRecord(bytes, extentEnd, context);\n",
+          "  if (offsetAfter(at, header) >= at) return end - at;\n  const later = findRecord(bytes, offsetAfter(at, header), context);\n",
       },
     ],
     hunts: [inFaults(20)],
