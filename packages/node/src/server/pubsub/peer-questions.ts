@@ -1,6 +1,6 @@
 /**
- * Asks all other nodes something and waits for those that can answer: one whose link breaks is not waited for, and neither is one
- * that stands still.
+ * Sends a request to all other nodes and collects their replies. It does not wait for a node that is disconnected or
+ * stalled.
  */
 import type { NodeId } from "@ferrite/raft";
 import type { MessageWord } from "../../cluster/replica/transport.ts";
@@ -11,9 +11,9 @@ import type { Post } from "./post.ts";
 export interface Question {
   readonly kind: "messages" | "subscriptionsAsk";
   readonly bytes: Uint8Array;
-  /** One of them has answered; not called again for the same one. */
+  /** Called at most once per peer, with its reply. */
   answered(bytes: Buffer): void;
-  /** Nobody is waited for any more. Called once, maybe at once. */
+  /** Called once when no reply is outstanding, possibly synchronously. */
   over(): void;
 }
 
@@ -27,7 +27,7 @@ export class PeerQuestions {
   readonly #post: Post;
   readonly #nowMs: () => number;
   readonly #open = new ReleasingMap<number, OpenQuestion>();
-  /** Did not answer in time, and have said nothing since. They are asked, and not waited for. */
+  /** Peers that missed a deadline and have not replied since. They get requests, but are not waited for. */
   readonly #mute = new Set<NodeId>();
   #lastId = 0;
 
@@ -50,7 +50,6 @@ export class PeerQuestions {
     else this.#open.set(requestId, { question, waitsFor, endsAtMs });
   }
 
-  /** Of an answer. */
   answered(from: NodeId, { requestId, bytes }: MessageWord): void {
     this.#mute.delete(from);
     const open = this.#open.get(requestId);
@@ -71,7 +70,7 @@ export class PeerQuestions {
     if (open !== undefined) this.#waitNoMore(requestId, open, peer);
   }
 
-  /** To be called now and then. */
+  /** Call periodically to enforce the deadlines. */
   giveUpLate(): void {
     const nowMs = this.#nowMs();
     for (const [requestId, open] of this.#open) {
