@@ -4,7 +4,10 @@ import { arg, block, container, edge, multiple, optional } from "../builders.ts"
 import type { ContainerCommand, EdgeCommand, EdgeContext } from "../command.ts";
 import { replyHelp } from "../registry/help.ts";
 
-/** MODULE LOAD and LOADEX. Clients know the error word by word, so the reason stands where it sends them. */
+/**
+ * Rejects MODULE LOAD and LOADEX. Clients match Redis's error text, so the reason goes to the log that the text refers
+ * to.
+ */
 function refuseModule({ reply, server }: EdgeContext): void {
   server.explainModules();
   reply.error("ERR Error loading the extension. Please check the server logs.");

@@ -19,7 +19,7 @@ function runPublish(context: EdgeContext, isShard: boolean): void {
     return reply.error(text);
   }
   const publication = { isShard, channel: argv.bytes(1), message: argv.bytes(2) };
-  // First: who listens itself gets the message before the answer.
+  // Deliver first, so that a publisher that is also subscribed gets the message before the reply.
   const here = pubsub.deliver(publication);
   if (context.answersNow) {
     pubsub.relay(publication, null, () => undefined);
@@ -32,8 +32,8 @@ function runPublish(context: EdgeContext, isShard: boolean): void {
 }
 
 /**
- * The node that has the client of the script sends the message. The answer has to be the same on all nodes: it counts who listened there
- * when the script went on its way.
+ * Only the node of the script's client sends the message. The reply must be identical on all nodes, so it counts the
+ * subscribers that this node had when the script was proposed.
  */
 function publishInScript(context: WriteContext, isShard: boolean): void {
   const { argv, reply, audience, outlet } = context;

@@ -1,4 +1,3 @@
-/** The family of publish and subscribe. */
 import type { CommandSpec } from "../command.ts";
 import {
   psubscribe,

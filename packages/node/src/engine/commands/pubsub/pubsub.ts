@@ -9,7 +9,7 @@ import { replyHelp } from "../registry/help.ts";
 import { quotedArgument } from "../registry/refusal.ts";
 import type { SubscriptionKind } from "../views/client-subscriptions.ts";
 
-/** Redis' words for a sub-command of PUBSUB with too many arguments. */
+/** Redis's error for a PUBSUB subcommand with too many arguments. */
 function wrongCountText(argv: Argv): string {
   return `ERR unknown subcommand or wrong number of arguments for '${quotedArgument(argv, 1)}'. Try PUBSUB HELP.`;
 }

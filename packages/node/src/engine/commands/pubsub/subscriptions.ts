@@ -1,4 +1,4 @@
-/** What SUBSCRIBE, UNSUBSCRIBE and their like do. */
+/** The implementation of the subscribe and unsubscribe commands. */
 import { GLOB_BYTES_MAX, PATTERN_TOO_LONG } from "@ferrite/acl";
 import { encodeReply } from "../../resp/encoded-reply.ts";
 import type { Reply } from "../../resp/reply.ts";
@@ -35,8 +35,8 @@ export function runUnsubscribe(context: EdgeContext, kind: SubscriptionKind): vo
 }
 
 /**
- * Each name is confirmed by a message of its own, which also comes when replies are off; within EXEC it stands among the answers.
- * Subscriptions to shard channels are counted apart.
+ * Confirms one name with a push message, even under CLIENT REPLY OFF. Inside EXEC the message is part of the reply.
+ * Shard channels have a count of their own.
  */
 function confirm(
   { client, reply, answersNow }: EdgeContext,

@@ -5,14 +5,14 @@ import { levelInRules } from "./command-level.ts";
 import { FORESEEN_COMMANDS, type ForeseenCommand } from "./foreseen-commands.ts";
 import type { CommandTable } from "./table.ts";
 
-/** The catalogue with the way back from a command to its number. */
+/** A catalogue that also maps a command to its number. */
 export interface NumberedCatalogue extends CommandCatalogue {
   idOf(command: CommandSpec): number;
 }
 
 /**
- * Numbers every command and sub-command of the table, and those that Redis has and this version does not: rules may name
- * them. A container that can run bare shares its number with that command.
+ * Numbers every command and subcommand, including the Redis commands that Ferrite lacks, because ACL rules may name
+ * them. A container shares its number with its form without a subcommand.
  */
 export function commandCatalogue(table: CommandTable): NumberedCatalogue {
   const ids = new Map<CommandSpec, number>();

@@ -1,4 +1,4 @@
-/** What a command's `needsLevel` means for scripts and for ACL rules. Clients are checked against `needsLevel` itself. */
+/** The feature levels from which scripts and ACL rules know a command. Clients are checked against `needsLevel` itself. */
 import { APPLICATIONS_LEVEL, BASE_LEVEL } from "../../feature-level.ts";
 import type { CommandFacts, CommandGroup } from "../command.ts";
 

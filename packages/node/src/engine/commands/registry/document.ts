@@ -1,4 +1,4 @@
-/** docs/reference/commands.md, written from the table of commands so that it can not be out of date. */
+/** Generates docs/reference/commands.md from the command table. */
 import type { CommandGroup, CommandSpec } from "../command.ts";
 import { FORESEEN_BY_GROUP, FORESEEN_COMMANDS, type ForeseenCommand } from "./foreseen-commands.ts";
 import type { CommandTable } from "./table.ts";
@@ -44,10 +44,10 @@ with \`HELP\`.
 \`pnpm pages\` generates this page from the command table.
 `;
 
-/** Commands that came with a later version than the one all others are compared with. */
+/** Matches the Redis versions after 7.0, which is the default for comparisons. */
 const LATER_VERSION = /^(7\.[1-9]|[89]\.|\d\d)/;
 
-/** What a group is compared with that Redis 7.0 has not. */
+/** The reference implementation of each group that Redis 7.0 lacks. */
 const LIKENESS: Readonly<Partial<Record<CommandGroup, string>>> = {
   probabilistic: "RedisBloom 2.6",
   "vector-set": "Redis 8.6",
@@ -60,7 +60,6 @@ interface Row {
   readonly cells: readonly string[];
 }
 
-/** The whole page. */
 export function commandsMarkdown(table: CommandTable): string {
   const known = table.commands.flatMap(callable);
   const sections = (Object.keys(GROUP_TITLES) as CommandGroup[]).map((group) => {
@@ -77,14 +76,14 @@ export function commandsMarkdown(table: CommandTable): string {
   return [INTRODUCTION, ...sections].join("\n");
 }
 
-/** A container is what its sub-commands are, unless it does something without them. */
+/** Replaces a container by its subcommands. The container is listed too if it can run without one. */
 function callable(command: CommandSpec): readonly CommandSpec[] {
   if (command.kind !== "container") return [command];
   const subcommands = command.subcommands.filter(({ name }) => !name.endsWith("|help"));
   return command.bare === undefined ? subcommands : [command, ...subcommands];
 }
 
-/** A container of which nothing is there has one line. */
+/** A container that is unsupported as a whole gets one row, and its subcommands get none. */
 function isWhole([name]: ForeseenCommand): boolean {
   const [container] = name.split("|");
   return name === container || !FORESEEN_COMMANDS.some(([other]) => other === container);

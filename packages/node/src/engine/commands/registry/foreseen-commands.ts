@@ -1,6 +1,6 @@
 /**
- * Commands of Redis 7.0 that will not come, by group, with their ACL categories and the reason. Rules may name them, so that
- * users and ACL files of a Redis keep their meaning; nobody can run them.
+ * Redis 7.0 commands that Ferrite does not support, with their ACL categories and the reason. They cannot run, but ACL
+ * rules may name them, so that users and ACL files from Redis keep their meaning.
  */
 import type { CommandGroup } from "../command.ts";
 
@@ -46,7 +46,6 @@ export const FORESEEN_BY_GROUP: Readonly<
   ],
 };
 
-/** All of them, sorted by name. */
 export const FORESEEN_COMMANDS: readonly ForeseenCommand[] = Object.values(FORESEEN_BY_GROUP)
   .flat()
   .toSorted(([a], [b]) => (a < b ? -1 : 1));

@@ -1,10 +1,7 @@
-/** The HELP sub-command of a container, laid out as Redis lays it out. */
+/** The reply of a container's HELP subcommand, in Redis's layout. */
 import type { Reply } from "../../resp/reply.ts";
 
-/**
- * A heading, the lines, and HELP itself, each a simple string. `lines` name each sub-command, in capitals, and say
- * below it, indented, what it does.
- */
+/** `lines` has each subcommand in capitals, followed by its indented description. */
 export function replyHelp(
   { reply }: { readonly reply: Reply },
   container: string,

@@ -1,14 +1,11 @@
-/**
- * Where the keys of a request are, by the key specifications of its command. COMMAND GETKEYS and the access rules read
- * the same specifications, so that what is checked is what is touched.
- */
+/** Finds the keys of a request from its command's key specifications. COMMAND GETKEYS and the ACL check share this code. */
 import type { Argv } from "../../resp/argv.ts";
 import type { CommandSpec, KeyReference, KeySpec } from "../command.ts";
 import { parseSmallInteger } from "../arguments/integer.ts";
 
 /**
- * The keys of the request, in the order of the specifications; null when its arguments contradict them (a number of
- * keys that is none). The number of arguments has been checked.
+ * Returns the keys in the order of the specifications, or null if `numkeys` is invalid. The caller has checked the
+ * arity.
  */
 export function extractKeys(command: CommandSpec, argv: Argv): readonly KeyReference[] | null {
   const found: KeyReference[] = [];
@@ -30,7 +27,6 @@ export function onlyKeyIndex({ keySpecs, furtherKeysOf }: CommandSpec): number {
     : 0;
 }
 
-/** Has the command any key arguments at all? */
 export function hasKeys(command: CommandSpec): boolean {
   return command.keySpecs.some((spec) => !spec.flags.includes("not_key"));
 }
@@ -53,14 +49,14 @@ function collectKeys(
   return true;
 }
 
-/** The argument from which the keys are counted; 0 when a keyword is not there. */
+/** The index of the argument at which the search for keys begins; 0 if the keyword is absent. */
 function beginOf({ beginSearch }: KeySpec, argv: Argv): number {
   if (beginSearch.kind === "index") return beginSearch.index;
   if (beginSearch.kind === "unknown") return 0;
   return keywordAt(argv, beginSearch.keyword.toUpperCase(), beginSearch.startFrom);
 }
 
-/** The argument after the keyword; searched backwards when `startFrom` counts from the end. */
+/** The index of the argument after the keyword, or 0. A negative `startFrom` searches backwards from the end. */
 function keywordAt(argv: Argv, keyword: string, startFrom: number): number {
   if (startFrom > 0) {
     for (let index = startFrom; index < argv.count - 1; index++) {
@@ -80,7 +76,7 @@ interface KeyRange {
   readonly step: number;
 }
 
-/** Null when the number of keys is not one. */
+/** Returns null if `numkeys` is missing or invalid. */
 function rangeOf({ findKeys }: KeySpec, begin: number, argv: Argv): KeyRange | null {
   if (findKeys.kind === "unknown") return { first: 0, last: -1, step: 1 };
   const step = findKeys.keyStep;
@@ -95,7 +91,10 @@ function rangeOf({ findKeys }: KeySpec, begin: number, argv: Argv): KeyRange | n
   return { first, last: Math.min(first + (count - 1) * step, argv.count - 1), step };
 }
 
-/** A negative last key counts from the end; a limit of n then takes one n-th of what is left. */
+/**
+ * A negative `lastKey` counts from the end. With a `limit` of n, only the first 1/n of the remaining arguments are
+ * keys.
+ */
 function lastOf(
   find: { readonly lastKey: number; readonly limit: number },
   begin: number,

@@ -1,6 +1,6 @@
 /**
- * Finds a value by a name given as bytes, in any case, without allocation. Open addressing over a power of two of
- * slots, at most a quarter full; built once.
+ * A case-insensitive lookup by name bytes that allocates nothing. It is an immutable open-addressing table whose size
+ * is a power of two and which is at most a quarter full.
  */
 
 const LARGE_A = 0x41;
@@ -10,7 +10,7 @@ export class NameIndex<Value> {
   readonly #mask: number;
   readonly #names: (Buffer | null)[];
   readonly #values: (Value | null)[];
-  /** Most requests repeat the command before them. */
+  /** Caches the last hit, because most requests repeat the previous command. */
   #lastName: Buffer | null = null;
   #lastValue: Value | null = null;
 
@@ -50,7 +50,7 @@ export class NameIndex<Value> {
   }
 }
 
-/** FNV-1a over the bytes with the case bit set, which folds letters and does no harm to others. */
+/** FNV-1a with the case bit of every byte set, so that the hash ignores case. */
 function hash(buffer: Uint8Array, start: number, end: number): number {
   let value = 0x811c9dc5;
   for (let at = start; at < end; at++) {

@@ -1,21 +1,21 @@
 /**
- * A Map and a Set for names that clients choose, in the order in which they came. V8 hashes a long string by its length alone: among
- * thousands of one length each would be compared with all others. So a long name is looked up piece by piece, and its last piece
- * stands for it.
+ * An insertion-ordered Map and Set for names that clients choose. V8 hashes a long string by its length alone, so long
+ * names of equal length would all collide. They are therefore split into pieces and kept in a trie, and the last piece
+ * serves as the key.
  */
 
-/** Characters of a string that V8 still hashes by what it says. */
+/** The longest string that V8 hashes by its content. */
 export const HASHED_LENGTH_MAX = 16_383;
 
 interface Piece {
   readonly text: string;
   readonly before: Piece | null;
   readonly behind: Map<string, Piece>;
-  /** That ends here; empty: none does. */
+  /** The name that ends at this piece; empty if there is none. */
   name: string;
 }
 
-/** What is needed of a Map. */
+/** The subset of Map that the backing store must implement. */
 interface Entries<Key, Value> extends Iterable<[Key, Value]> {
   readonly size: number;
   get(key: Key): Value | undefined;
@@ -27,10 +27,10 @@ interface Entries<Key, Value> extends Iterable<[Key, Value]> {
 
 export class NameMap<Value extends {} | null> {
   readonly #entries: Entries<string | Piece, Value>;
-  /** Before the first pieces; null until a long name comes. */
+  /** The root of the trie; null until a long name is added. */
   #root: Piece | null = null;
 
-  /** `entries`: an empty one. */
+  /** `entries` must be empty. */
   constructor(entries: Entries<string | Piece, Value> = new Map()) {
     this.#entries = entries;
   }

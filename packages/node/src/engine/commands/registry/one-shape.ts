@@ -1,15 +1,15 @@
 /**
- * Commands are written with the fields that they need, and to V8 each choice of fields is another kind of object. Code that all requests
- * pass is compiled for the kinds that it has seen: it would be thrown away with each command that comes for the first time, and from the
- * fifth kind on look up every field by its name. So the table has copies with all fields, in one order.
+ * Gives all commands the same V8 hidden class. Declarations have only the fields that they need, so their shapes
+ * differ. The request path would be deoptimized for each new shape, and become megamorphic from the fifth. The table
+ * therefore holds copies with all fields in one order.
  */
 import type { CommandSpec } from "../command.ts";
 
 type KeysOfAny<Union> = Union extends unknown ? keyof Union : never;
-/** A field that is added to any kind of command has to be named below, or this does not compile. */
+/** Makes the compiler reject `inOneShape` if it omits a field of any kind of command. */
 type AllFields = Record<KeysOfAny<CommandSpec>, unknown>;
 
-/** The same command, and so are its sub-commands; what it does not have is there and undefined. */
+/** Copies a command and its subcommands. Absent fields become `undefined`. */
 export function inOneShape(spec: CommandSpec): CommandSpec {
   const given: Partial<AllFields> = spec;
   const container = spec.kind === "container" ? spec : undefined;

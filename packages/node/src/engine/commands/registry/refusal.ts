@@ -1,12 +1,12 @@
 /**
- * What a client is told when its request names no command, byte for byte as Redis 7.0 says it. Where Redis has one, it begins in the
- * same way and goes on with what to do here.
+ * Error texts for unknown commands and wrong argument counts, byte for byte as in Redis 7.0. For a Redis command that
+ * Ferrite lacks, the text starts the same way and continues with the reason.
  */
 import type { Argv } from "../../resp/argv.ts";
 import type { CommandSpec } from "../command.ts";
 import { FORESEEN_COMMANDS } from "./foreseen-commands.ts";
 
-/** Bytes of the client's own words that an error repeats. */
+/** The most bytes of a request that an error quotes. */
 const QUOTED_BYTES_MAX = 128;
 
 const ONLY_BASIC_SEARCH =
@@ -43,35 +43,33 @@ export function wrongArityText(
   command: Pick<CommandSpec, "name"> & Partial<Pick<CommandSpec, "group">>,
 ): string {
   const { name, group } = command;
-  // Redis has these from a module of its own, which names them so.
+  // Redis implements vector sets as a module, which registers upper-case names.
   const shown = group === "vector-set" ? name.toUpperCase() : name;
   return `ERR wrong number of arguments for '${shown}' command`;
 }
 
-/** An argument as an error repeats it. */
+/** An argument as an error message quotes it. */
 export function quotedArgument(argv: Argv, index: number): string {
   return asCString(argv.latin1(index));
 }
 
-/** Redis prints what it repeats as a C string, which ends at a zero byte. */
+/** Redis formats quoted text as a C string, which ends at a zero byte. */
 export function asCString(text: string): string {
   const zero = text.indexOf("\0");
   return zero < 0 ? text : text.slice(0, zero);
 }
 
-/** An argument as far as it may be repeated. */
 function quotable(argv: Argv, index: number, bytesMax: number): string {
   const start = argv.starts[index];
   const end = Math.min(argv.ends[index], start + bytesMax);
   return asCString(argv.buffer.toString("latin1", start, end));
 }
 
-/** Redis' arity: exact when positive, at least when negative; the name counts. */
+/** A positive arity is exact and a negative one is a minimum. The command name counts as an argument. */
 export function acceptsCount(arity: number, count: number): boolean {
   return arity >= 0 ? count === arity : count >= -arity;
 }
 
-/** Redis' words for a sub-command whose number of arguments its specification lets through and it does not take. */
 const QUOTED_MAX = 128;
 
 /** "ERR unknown subcommand or wrong number of arguments for 'CREATE'. Try XGROUP HELP." */

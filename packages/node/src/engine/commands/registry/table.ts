@@ -1,6 +1,5 @@
 /**
- * All commands, found by the bytes of their name. Looking up allocates nothing: the name is hashed and compared as
- * it stands in the request, in any case.
+ * The command table. A lookup allocates nothing: it hashes and compares the name in the request buffer, ignoring case.
  *
  *   argv  [ "cLiEnT", "kill", ... ]
  *             |          `--> NameIndex of the container "client"  -> client|kill
@@ -23,7 +22,8 @@ export class CommandTable {
   #own: CommandTable = this;
 
   /**
-   * `newNames`: what some are called by, in lower case; empty: not at all. Throws when two commands have one name.
+   * `newNames` maps original names to lower-case new ones; an empty name disables the command. Throws on a duplicate
+   * name.
    */
   constructor(
     commands: readonly CommandSpec[],
@@ -36,21 +36,21 @@ export class CommandTable {
     this.#index = new NameIndex(entries.filter(([name]) => name !== ""));
   }
 
-  /** The same commands, some of them found under other names or not at all. */
+  /** A table of the same commands with `rename-command` applied. */
   renamed(newNames: ReadonlyMap<string, string>): CommandTable {
     const table = new CommandTable(this.commands, newNames);
     table.#own = this.#own;
     return table;
   }
 
-  /** All of them by their own names. */
+  /** The table with the original names. */
   get own(): CommandTable {
     return this.#own;
   }
 
   /**
-   * The command a request means, its sub-command already chosen and the number of arguments checked; null when there
-   * is none or the number is wrong: `refusal` has the words.
+   * The command or subcommand of a request. Returns null if it is unknown or the arity is wrong; `refusal` then gives
+   * the error.
    */
   lookup(argv: Argv): RunnableCommand | null {
     if (argv.count === 0) return null;
@@ -61,13 +61,12 @@ export class CommandTable {
     return lookupInContainer(entry, argv);
   }
 
-  /** The write a request means, or null. */
   lookupWrite(argv: Argv): WriteCommand | null {
     const command = this.lookup(argv);
     return command !== null && command.kind === "write" ? command : null;
   }
 
-  /** Like `lookup`, but whatever the number of arguments: for statistics and checks before the arity counts. */
+  /** Like `lookup`, but without the arity check. For statistics, and for checks that precede that one. */
   resolve(argv: Argv): CommandSpec | null {
     if (argv.count === 0) return null;
     const entry = this.#index.find(argv.buffer, argv.starts[0], argv.ends[0]);
@@ -77,7 +76,7 @@ export class CommandTable {
     return entry.subcommands.find(argv.buffer, argv.starts[1], argv.ends[1]);
   }
 
-  /** Why `lookup` found nothing, as Redis 7.0 words it. */
+  /** The Redis 7.0 error for a request that `lookup` rejected. */
   refusal(argv: Argv): string {
     const entry =
       argv.count === 0 ? null : this.#index.find(argv.buffer, argv.starts[0], argv.ends[0]);
@@ -87,7 +86,7 @@ export class CommandTable {
     return wrongArityText(command);
   }
 
-  /** By full name in any case, as it is called: "get", "client", "client|kill". */
+  /** Finds a command by its current full name, ignoring case: "get", "client", "client|kill". */
   byName(name: string): CommandSpec | null {
     const [first = "", second, ...more] = name.split("|");
     const entry = this.#findText(first);

@@ -1,4 +1,4 @@
-/** What the commands that run scripts have in common. */
+/** The declaration that the EVAL and FCALL commands share. */
 import { arg, KEY, multiple, optional } from "../builders.ts";
 import type { CommandFacts } from "../command.ts";
 import { APPLICATIONS_LEVEL } from "../../feature-level.ts";
@@ -8,7 +8,7 @@ type CallFacts = Pick<
   "group" | "arity" | "flags" | "categories" | "keySpecs" | "arguments" | "needsLevel"
 >;
 
-/** `argument` names what is run; the commands that only read have other keys and a flag more. */
+/** `argument` is the name of the first argument. The read-only forms have other key flags and the `readonly` flag. */
 export function callFacts(
   argument: "script" | "sha1" | "function",
   access: "RW" | "RO",

@@ -1,12 +1,12 @@
 import type { RunnableCommand, TransactionCommand } from "../command.ts";
 import { FEATURE_LEVEL_MAX, REDIS_8_LEVEL } from "../../feature-level.ts";
 
-/** Whether a script can give this command at all, whoever its user is. */
+/** Whether scripts may call this command, regardless of ACLs. */
 export function isForScripts(
   command: RunnableCommand,
   featureLevel: number = FEATURE_LEVEL_MAX,
 ): command is Exclude<RunnableCommand, TransactionCommand> {
-  // COMMAND still shows the `noscript` flag that they have in Redis 7.0.
+  // Blocking pops are allowed, although COMMAND still shows their `noscript` flag from Redis 7.0.
   if (featureLevel >= REDIS_8_LEVEL && isBlockingPop(command)) return true;
   if (command.flags.includes("noscript") || command.tellsOfNode === true) return false;
   if (command.kind === "edge") return command.runInScript !== undefined;

@@ -58,7 +58,7 @@ const functionDelete: WriteCommand = write("function|delete", "scripting", {
   },
 });
 
-/** FUNCTION FLUSH [ASYNC | SYNC]: both mean the same. */
+/** FUNCTION FLUSH [ASYNC | SYNC]: the option has no effect. */
 const functionFlush: WriteCommand = write("function|flush", "scripting", {
   summary: "Deletes all libraries",
   complexity: "O(N) where N is the number of functions",
@@ -109,12 +109,12 @@ const functionList: EdgeCommand = edge("function|list", "scripting", {
 });
 
 interface Options {
-  /** Argument with the pattern; 0: all are listed. */
+  /** The index of the pattern argument; 0 lists all libraries. */
   readonly patternAt: number;
   readonly withCode: boolean;
 }
 
-/** Each option once; an error text when there is anything else. */
+/** Returns an error text for an unknown or repeated option. */
 function readOptions(argv: Argv): Options | string {
   let patternAt = 0;
   let withCode = false;
@@ -220,7 +220,7 @@ function policyOf(argv: Argv): RestorePolicy | null {
   return argv.isWord(3, "FLUSH") ? "flush" : null;
 }
 
-/** FUNCTION STATS: none is ever found running, as nothing else runs meanwhile. */
+/** FUNCTION STATS: never reports a running function, because no command runs during one. */
 const functionStats: EdgeCommand = edge("function|stats", "scripting", {
   summary: "Returns the running function and the number of functions",
   complexity: "O(1)",
@@ -245,7 +245,7 @@ const functionStats: EdgeCommand = edge("function|stats", "scripting", {
   },
 });
 
-/** FUNCTION KILL: none is ever found running, as nothing else runs meanwhile. */
+/** FUNCTION KILL: never finds a running function, because no command runs during one. */
 const functionKill: EdgeCommand = edge("function|kill", "scripting", {
   summary: "Terminates the running function",
   differs: "never finds anything to terminate; `request-work-limit` aborts code that runs too long",

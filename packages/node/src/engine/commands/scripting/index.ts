@@ -1,4 +1,3 @@
-/** Scripts and functions. */
 import type { CommandSpec } from "../command.ts";
 import { evalCommand, evalRo, evalsha, evalshaRo, fcall, fcallRo } from "./call-commands.ts";
 import { functionCommand } from "./function.ts";

@@ -1,6 +1,6 @@
 /**
- * What EVAL, EVALSHA and FCALL do, and their forms that only read. Such a form is a write all the same, whose first use brings the script
- * to all nodes; from then on it runs as a read where it is asked for (`asRead`).
+ * The implementation of EVAL, EVALSHA, FCALL and their read-only forms. Those are declared as writes too, because the
+ * first call replicates the script. Later calls run as local reads (`asRead`).
  */
 import type { Argv } from "../../resp/argv.ts";
 import { parseInteger } from "../arguments/integer.ts";
@@ -10,7 +10,7 @@ import { NOT_AN_INTEGER } from "../error-texts.ts";
 import type { Script, ScriptAsker } from "../views/scripts-view.ts";
 import { NO_WRITES } from "./script-flags.ts";
 
-/** Of argument 2. -1: there is no such number, and the client was told, by `notANumber` when it is none at all. */
+/** Parses `numkeys` (argument 2). Returns -1 after an error reply. */
 function readKeyCount(
   { argv, reply }: Pick<KeyContext, "argv" | "reply">,
   notANumber: string,
@@ -61,11 +61,11 @@ function run(script: Script, context: WriteContext, keyCount: number, isReadOnly
   script.run(context, { keyCount, isReadOnly, userId, lacksMemory, audience, outlet });
 }
 
-/** The hash that was asked for last, as it came, and in lower case: most calls in a row are of one script. */
+/** Caches the last digest as sent and in lower case, because consecutive calls usually run the same script. */
 const lastBytes = Buffer.alloc(HASH_DIGITS);
 let lastHash = "";
 
-/** The hash that argument `index` is, in lower case. */
+/** Returns argument `index` as a lower-case digest. */
 export function hashOf(argv: Argv, index: number): string {
   const { buffer, starts } = argv;
   const isHash = argv.length(index) === HASH_DIGITS;
@@ -86,7 +86,7 @@ function isLast(buffer: Uint8Array, start: number): boolean {
   return true;
 }
 
-/** The cache stays as it is: its order is the same on all nodes. */
+/** A read must not mark the script as used, because the cache's eviction order is replicated state. */
 function readRun(
   script: Script | undefined,
   { userId, outlet }: ScriptAsker,
@@ -103,7 +103,7 @@ function readRun(
   };
 }
 
-/** Of EVAL: only a first line can say that a text writes nothing, and few have one. */
+/** Only a shebang line can declare `no-writes`, so other scripts skip the cache lookup. */
 export function textAsRead(argv: Argv, asker: ScriptAsker): ReadRun | null {
   const { buffer, starts } = argv;
   const [, start] = starts;

@@ -1,6 +1,6 @@
-/** What scripts and functions say of themselves: in the first line of a script, or where a function is registered. */
+/** The flags of a script's shebang line or a function's registration. */
 
-/** In the order in which Redis lists them; a set of them is a number with a bit for each. */
+/** In Redis's order. A flag's index is its bit in a mask. */
 export const SCRIPT_FLAGS = [
   "no-writes",
   "allow-oom",
@@ -12,7 +12,7 @@ export const SCRIPT_FLAGS = [
 export const NO_WRITES = 1;
 export const ALLOW_OOM = 2;
 
-/** The bit of a flag; 0 when there is none of this name. */
+/** The bit of a flag; 0 for an unknown name. */
 export function scriptFlag(name: string): number {
   const at = SCRIPT_FLAGS.findIndex((flag) => flag === name);
   return at < 0 ? 0 : 1 << at;

@@ -60,7 +60,7 @@ const scriptShow: EdgeCommand = edge("script|show", "scripting", {
   },
 });
 
-/** SCRIPT FLUSH [ASYNC | SYNC]: both mean the same. */
+/** SCRIPT FLUSH [ASYNC | SYNC]: the option has no effect. */
 const scriptFlush: WriteCommand = write("script|flush", "scripting", {
   summary: "Removes all scripts from the script cache",
   complexity: "O(N) where N is the number of scripts",
@@ -82,7 +82,7 @@ const scriptFlush: WriteCommand = write("script|flush", "scripting", {
   },
 });
 
-/** SCRIPT KILL: none is ever found running, as nothing else runs meanwhile. */
+/** SCRIPT KILL: never finds a running script, because no command runs during one. */
 const scriptKill: EdgeCommand = edge("script|kill", "scripting", {
   summary: "Terminates the running script",
   differs: "never finds anything to terminate; `request-work-limit` aborts code that runs too long",
@@ -142,7 +142,7 @@ const scriptHelp: EdgeCommand = edge("script|help", "scripting", {
     ]),
 });
 
-/** SCRIPT DEBUG | EXISTS | FLUSH | HELP | KILL | LOAD */
+/** SCRIPT DEBUG | EXISTS | FLUSH | HELP | KILL | LOAD | SHOW */
 export const script: ContainerCommand = container("script", "scripting", {
   summary: "A container for script cache commands",
   complexity: "Depends on the subcommand",

@@ -17,10 +17,10 @@ import {
   SEARCH_FACTS,
 } from "./search-command.ts";
 
-/** For each key that a walk over the keyspace passes. */
+/** The cost per key of a keyspace scan. */
 const KEY_NS = 100;
 const PREFIX_NS = 20;
-/** For each key in the list of documents, beside its bytes. */
+/** The overhead per key in the list of documents. */
 const LISTED_BYTES = 64;
 
 /** FT.DROPINDEX index [DD] */

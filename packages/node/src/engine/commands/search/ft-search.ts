@@ -65,7 +65,7 @@ export const ftSearch: ReadCommand = {
     counted("PARAMS", "name_or_value"),
     optional(arg("dialect", "integer", "DIALECT")),
   ],
-  // What the terms of the query, the search and the reply cost is charged as the command runs.
+  // The query terms, the search and the reply are charged while the command runs.
   cost: (estimate) => {
     const { argv } = estimate;
     const queryBytes = argv.count > 2 ? Math.min(argv.length(2), QUERY_BYTES_MAX) : 0;
@@ -109,7 +109,7 @@ function parsed(context: KeyContext): { index: IndexDefinition; search: ParsedSe
   return { index, search };
 }
 
-/** Undefined: the command runs again when the index is ready. */
+/** Returns undefined if the index is not ready; the command then runs again later. */
 function resultOf(
   context: KeyContext,
   index: IndexDefinition,

@@ -1,4 +1,3 @@
-/** The FT commands. */
 import type { CommandSpec } from "../command.ts";
 import { ftCreate } from "./ft-create.ts";
 import { ftDropindex } from "./ft-dropindex.ts";

@@ -19,11 +19,11 @@ import { COPY_NS, SEEK_NS, WALK_NS } from "../costs.ts";
 import type { SearchHit, SearchResult } from "../views/document-search-view.ts";
 import { replyBytes } from "./search-command.ts";
 
-/** As in Redis. */
+/** Significant digits of a distance, as in Redis. */
 const DISTANCE_DIGITS = 12;
 const VALUE_BYTES = 128;
 
-/** A field of the reply, with its name there. */
+/** A field of the reply: its name and its source. */
 type Column = { readonly name: Buffer } & (
   | { readonly distance: string }
   | { readonly hashField: Buffer }

@@ -1,4 +1,4 @@
-/** What the FT commands have in common. */
+/** Declarations and checks that the FT commands share. */
 import { Buffer } from "node:buffer";
 import type { KeyAccess } from "@ferrite/acl";
 import { DOCUMENTS_LEVEL } from "../../feature-level.ts";
@@ -25,7 +25,7 @@ export const SEARCH_FACTS: Pick<
 
 export const INDEX_ARGUMENT: CommandArgument = arg("index", "string");
 
-/** Turns a refusal into an error reply. `run` must not have replied or changed anything by then. */
+/** Turns a SearchError or JsonError into an error reply. `run` must throw before it replies or changes anything. */
 export function refusing<Context extends KeyContext, More extends unknown[], Result>(
   run: (context: Context, ...more: More) => Result,
 ): (context: Context, ...more: More) => Result | undefined {
@@ -47,7 +47,7 @@ export function requireUnsharded({ slots }: KeyContext): void {
   throw new SearchError("TRYAGAIN the cluster has just become sharded");
 }
 
-/** What a shard adds to its part, so that parts of an index that was dropped and created again are not mixed. */
+/** Each shard tags its partial result with this, so that results from a dropped and recreated index are not mixed. */
 export function definitionDigest({ argv, searchIndexes }: KeyContext): string | undefined {
   return searchIndexes.digestOf(argv.latin1(1));
 }
@@ -68,7 +68,7 @@ export function checkedParts<Part extends { readonly digest: string | undefined 
   return parts as readonly Part[];
 }
 
-/** The index that argument 1 names. Clients look for this very error text. */
+/** The index that argument 1 names. Clients match the exact error text. */
 export function namedIndex({ argv, keyspace, searchIndexes }: KeyContext): IndexDefinition {
   const index = keyspace.database === 0 ? searchIndexes.get(argv.latin1(1)) : undefined;
   if (index === undefined) throw new SearchError("Unknown index name");
@@ -90,7 +90,7 @@ export function requireAccess(
   if (refusal !== null) throw new SearchError(refusal);
 }
 
-/** As byte strings. */
+/** Returns the arguments as latin1 strings. */
 export function argumentsFrom(argv: Argv, first: number): string[] {
   const words: string[] = [];
   for (let index = first; index < argv.count; index++) words.push(argv.latin1(index));

@@ -8,12 +8,12 @@ import { checkedParts, definitionDigest } from "./search-command.ts";
 
 /** The name of a KNN distance that the query leaves unnamed. It is not a byte string, so no client can use it. */
 const UNNAMED_DISTANCE = "\u0100";
-/** For sorting one hit in. */
+/** The cost of merging one hit. */
 const HIT_NS = 2000;
 const HIT_BYTES = 128;
 
 type SortValue = SearchHit["value"];
-/** `distance` is that of KNN, or null. */
+/** `distance` is the KNN distance, or null. */
 type PartHit = readonly [key: string, value: SortValue, distance: SortValue, fields: Field[]];
 
 export interface SearchPart {
@@ -22,7 +22,7 @@ export interface SearchPart {
   readonly hits: readonly PartHit[];
 }
 
-/** What one shard has to find. */
+/** The request that each shard runs. */
 export function partRequest(request: SearchRequest): SearchRequest {
   const { nearest, order, offset, limit } = request;
   const pageEnd = limit === 0 ? 0 : offset + limit;
@@ -81,7 +81,7 @@ export function writeMerged(
   writeResult(context.reply, total, page, hasContent ? writeFields : null);
 }
 
-/** The order of one node's index: a missing value comes last, and keys break ties. */
+/** Sorts as a single node's index does: missing values come last, and keys break ties. */
 function inOrderOf<Name extends string>(name: Name, isDescending: boolean) {
   type Sorted = Record<Name, SortValue> & { readonly key: string };
   return (one: Sorted, other: Sorted): number => {

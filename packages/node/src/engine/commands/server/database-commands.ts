@@ -7,7 +7,10 @@ import type { ReadCommand, WriteCommand, WriteContext } from "../command.ts";
 import { basicCost, flushCost } from "../costs.ts";
 import { SYNTAX_ERROR } from "../error-texts.ts";
 
-/** Removes the keys of a database, or (null) of all. Removing all always takes constant time: the garbage collector frees the arena. */
+/**
+ * Removes the keys of one database, or of all if it is null. The latter takes constant time, because the garbage
+ * collector frees the arena.
+ */
 function flushKeyspace(context: WriteContext, database: number | null): void {
   const { argv, reply, keyspace } = context;
   const isAsync = argv.count === 2 && argv.isWord(1, "ASYNC");
@@ -19,13 +22,13 @@ function flushKeyspace(context: WriteContext, database: number | null): void {
   if (database === null) keyspace.clear();
   else if (isAsync && (context.featureLevel ?? 0) >= BUDGET_LEVEL) keyspace.clearDatabaseLazily();
   else keyspace.clearDatabase();
-  // The other shards keep the definitions until the first one is flushed.
+  // Search index definitions are removed only when the first shard is flushed.
   if ((database ?? 0) === 0 && context.slots?.isSecondary !== true) context.searchIndexes.clear();
   context.allChanged(database);
   reply.ok();
 }
 
-/** DBSIZE: keys that have expired and are not removed yet count, as in Redis. */
+/** DBSIZE: counts expired keys until they are removed, as in Redis. */
 export const dbsize: ReadCommand = read("dbsize", "server", {
   summary: "Returns the number of keys of the database",
   complexity: "O(1)",

@@ -1,6 +1,6 @@
 /**
- * FAILOVER as Redis 7.0 spells it, for a cluster that chooses its leader itself: at any node, and without FORCE, as nobody can
- * lead who lacks what was acknowledged.
+ * FAILOVER with the syntax of Redis 7.0, as a Raft leadership transfer. Any node accepts it. FORCE is rejected, because
+ * a node that lacks acknowledged writes cannot become leader.
  */
 import { BASE_LEVEL } from "../../feature-level.ts";
 import type { LeadershipOutcome } from "../views/leadership-control.ts";
@@ -11,7 +11,7 @@ import { NOT_AN_INTEGER, SYNTAX_ERROR } from "../error-texts.ts";
 import { splitAddress } from "../arguments/host-and-port.ts";
 import { parseSmallInteger } from "../arguments/integer.ts";
 
-/** For how long it is tried without TIMEOUT; Redis tries for ever. */
+/** Applies without TIMEOUT, where Redis tries indefinitely. */
 const DEFAULT_TIMEOUT_MS = 10_000;
 const TIMEOUT_MS_MAX = 3_600_000;
 
@@ -93,7 +93,7 @@ function answerWith(answer: ReturnType<typeof answerLater>, outcome: LeadershipO
   answer((reply) => (refusal === null ? reply.ok() : reply.error(refusal)));
 }
 
-/** Null after an error was replied. */
+/** Returns null after an error reply. */
 function readRequest({ argv, reply }: LaterContext): FailoverRequest | null {
   let timeoutMs = 0;
   let target: FailoverRequest["target"] = null;
@@ -134,7 +134,7 @@ function integerAt(argv: LaterContext["argv"], at: number): number {
   return parseSmallInteger(argv.buffer, argv.starts[at], argv.ends[at]);
 }
 
-/** The other member that announced this address to clients; undefined when none did, or it leads already. */
+/** The ID of the member that advertises this client address; undefined if there is none or it is the leader. */
 function memberAt(
   { server }: LaterContext,
   place: { readonly host: string; readonly port: number },

@@ -1,4 +1,4 @@
-/** Bytes for people, as Redis' *_human fields: 0B, 1.50K, 12.00M. */
+/** Formats a size like Redis's *_human fields: 0B, 1.50K, 12.00M. */
 export function humanBytes(bytes: number): string {
   if (bytes < 1024) return `${bytes}B`;
   const units = ["K", "M", "G", "T", "P"];

@@ -1,4 +1,4 @@
-/** The server family, COMMAND excepted (introspection/). */
+/** The server commands. COMMAND is in introspection/. */
 import type { CommandSpec } from "../command.ts";
 import { bgrewriteaof, bgsave, lastsave, save } from "./save-commands.ts";
 import { config } from "./config/config.ts";

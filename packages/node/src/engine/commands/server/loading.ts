@@ -1,6 +1,6 @@
 import type { ServerView } from "../views/server-view.ts";
 
-/** Whether commands on keys are answered with LOADING, for whatever reason. */
+/** Whether commands on keys currently get a LOADING error. */
 export function isLoading(server: ServerView): boolean {
   const refusal = server.readinessRefusal();
   return server.replica.isCatchingUp() || refusal?.startsWith("LOADING ") === true;

@@ -25,7 +25,7 @@ export const lolwut: EdgeCommand = edge("lolwut", "server", {
     }
     const isWrong = numbers.some((number) => Number.isNaN(number));
     if (isWrong && hasVersion) return reply.error(NOT_AN_INTEGER);
-    // All versions draw the same.
+    // VERSION does not change the picture.
     const [columns, rows, distance] = isWrong ? [] : numbers.slice(hasVersion ? 1 : 0);
     const { columns: wide, rows: high, distance: apart } = FILINGS_DEFAULTS;
     const picture = drawFilings({
@@ -39,8 +39,8 @@ export const lolwut: EdgeCommand = edge("lolwut", "server", {
 });
 
 /**
- * LOLWUT: iron filings around a bar magnet. Each lies along the field of the two poles, and only those are drawn that lie near one
- * of a number of field lines.
+ * The picture shows iron filings around a bar magnet. Each filing points along the field, and only those near a field
+ * line are drawn.
  */
 const FILINGS_DEFAULTS = { columns: 72, rows: 25, distance: 24 } as const;
 
@@ -49,9 +49,9 @@ const ROWS_MAX = 100;
 /** A character is about twice as high as it is wide. */
 const ASPECT = 2;
 const LINES = 14;
-/** Of the way from one line to the next. */
+/** A fraction of the distance between two field lines. */
 const LINE_WIDTH = 0.36;
-/** By direction, from flat to flat again. */
+/** One character for each 45 degrees, starting at horizontal. */
 const FILINGS = "-/|\\";
 
 function drawFilings(size: {
@@ -79,7 +79,7 @@ function characterAt(x: number, y: number, pole: number): string {
     if (Math.abs(toSouth) < 1) return "S";
     return Math.abs(toNorth) < 1 ? "N" : "=";
   }
-  // Along a field line the difference of the angles at which the poles are seen stays the same.
+  // The angle that the two poles subtend is constant along a field line.
   const seen = Math.atan2(y, toNorth) - Math.atan2(y, toSouth);
   const place = (Math.abs(seen) / Math.PI) * LINES;
   if (Math.abs(place - Math.round(place)) > LINE_WIDTH) return " ";

@@ -3,7 +3,7 @@ import { edge } from "../builders.ts";
 import type { EdgeCommand } from "../command.ts";
 import { ALL_DATABASES } from "@ferrite/acl";
 
-/** MONITOR: a second one on the same connection has no answer, as in Redis. */
+/** MONITOR: a second call on the same connection gets no reply, as in Redis. */
 export const monitor: EdgeCommand = edge("monitor", "server", {
   summary: "Streams the commands that the clients of this node run",
   differs: "each node shows only the commands of its own clients",

@@ -3,7 +3,6 @@ import { BASE_LEVEL } from "../../feature-level.ts";
 import { arg, block, edge, oneOf, word } from "../builders.ts";
 import type { CommandArgument, EdgeCommand, EdgeContext } from "../command.ts";
 
-/** REPLICAOF and SLAVEOF have the same. */
 const REPLICAOF_ARGUMENTS: readonly CommandArgument[] = [
   oneOf(
     "args",
@@ -16,7 +15,7 @@ const REPLICAOF_DIFFERS: string =
   "accepts only `NO ONE`, and only on the leader; use `FAILOVER` to transfer leadership and " +
   "`FERRITE.MEMBER` to change membership";
 
-/** REPLICAOF NO ONE, with which tools and tests make sure that they speak to a master. */
+/** REPLICAOF NO ONE, which tools and tests send to make sure that they are connected to a master. */
 export const replicaof: EdgeCommand = edge("replicaof", "server", {
   summary: "Confirms that this node is not a replica",
   differs: REPLICAOF_DIFFERS,

@@ -6,7 +6,7 @@ import type { EdgeCommand } from "../command.ts";
 import { SYNTAX_ERROR } from "../error-texts.ts";
 import type { ServerView } from "../views/server-view.ts";
 
-/** SAVE: answered when a snapshot with everything that was written before is on the disk. */
+/** SAVE: replies once a snapshot with all earlier writes is on disk. */
 export const save: EdgeCommand = edge("save", "server", {
   answersLater: true,
   summary: "Writes a snapshot and waits for it",
@@ -34,19 +34,19 @@ export const bgsave: EdgeCommand = edge("bgsave", "server", {
   flags: ["admin", "noscript", "no_async_loading"],
   arguments: [{ ...optional(word("SCHEDULE")), since: "3.2.2" }],
   history: [["3.2.2", "Added the `SCHEDULE` option."]],
-  /** With SCHEDULE too: it waits for nothing but another snapshot. */
+  /** As in Redis, SCHEDULE does not queue behind a running snapshot. */
   run({ argv, reply, server }) {
     const { saves } = server.replica;
     const isScheduled = argv.count === 2 && argv.isWord(1, "SCHEDULE");
     if (argv.count > 1 && !isScheduled) return reply.error(SYNTAX_ERROR);
     if (saves.isSaving) return reply.error("ERR Background save already in progress");
-    // How it ends is in INFO persistence and in the log.
+    // The outcome appears in INFO persistence and in the server log.
     saves.save(() => undefined);
     return reply.simple("Background saving started");
   },
 });
 
-/** BGREWRITEAOF: with a snapshot the log before it goes. */
+/** BGREWRITEAOF: a snapshot allows the Raft log before it to be discarded. */
 export const bgrewriteaof: EdgeCommand = edge("bgrewriteaof", "server", {
   summary: "Starts compacting the Raft log",
   differs: "writes a snapshot, as `BGSAVE` does, so that the log up to that point can be discarded",
@@ -77,7 +77,7 @@ export const lastsave: EdgeCommand = edge("lastsave", "server", {
   },
 });
 
-/** Unix seconds of the last moment when everything written before it was known to be in a snapshot (LASTSAVE). */
+/** The last time, in Unix seconds, at which all earlier writes were known to be in a snapshot. */
 export function lastSaveSeconds(server: ServerView): number {
   const { savedAgoMs } = server.replica.saves.facts();
   const atMs = savedAgoMs === null ? server.startedAtMs : server.nowMs() - savedAgoMs;

@@ -9,7 +9,7 @@ const FAILED = "ERR Errors trying to SHUTDOWN. Check logs.";
 const WORDS = ["NOSAVE", "SAVE", "NOW", "FORCE", "ABORT"] as const;
 type Word = (typeof WORDS)[number];
 
-/** SHUTDOWN [NOSAVE | SAVE] [NOW] [FORCE] [ABORT]: answered by the end of the connection. */
+/** SHUTDOWN [NOSAVE | SAVE] [NOW] [FORCE] [ABORT]: on success the connection closes without a reply. */
 export const shutdown: EdgeCommand = edge("shutdown", "server", {
   answersLater: true,
   summary: "Shuts down this node",
@@ -47,7 +47,7 @@ export const shutdown: EdgeCommand = edge("shutdown", "server", {
   },
 });
 
-/** Null when they make no sense together. */
+/** Returns null for unknown or contradictory options. */
 function readWords({ argv }: LaterContext): ReadonlySet<Word> | null {
   const words = new Set<Word>();
   for (let index = 1; index < argv.count; index++) {

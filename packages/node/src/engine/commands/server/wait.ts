@@ -6,12 +6,12 @@ import type { ServerView } from "../views/server-view.ts";
 import { NOT_AN_INTEGER, UNBLOCKED } from "../error-texts.ts";
 import { parseInt64 } from "../arguments/integer.ts";
 
-/** Longer waits are taken as waits without end: timers count milliseconds in 31 bits, which is 24 days. */
+/** Longer timeouts mean no timeout, because timers hold 31 bits of milliseconds (24 days). */
 export const TIMEOUT_MS_MAX = 2_147_483_647;
 
 /**
- * WAIT numreplicas timeout: how many other nodes have the connection's last write. It is on a majority already when it
- * was answered, so this asks for more than that.
+ * WAIT numreplicas timeout: counts the other nodes that have the connection's last write. A quorum had it when it was
+ * acknowledged, so WAIT is only needed for more copies than that.
  */
 export const wait: EdgeCommand = edge("wait", "generic", {
   answersLater: false,
@@ -52,8 +52,9 @@ export const wait: EdgeCommand = edge("wait", "generic", {
 });
 
 /**
- * A replica of Redis that counts shows the write; a node here has it on disk, and applies it later. Who asks for all may mean to read at
- * any, and so waits for that too. The returned function gives up.
+ * In Redis, a counted replica already serves the write. Here it has stored the write and applies it later. A client
+ * that waits for all replicas may read from any of them next, so it also waits until they have applied it. Returns a
+ * function that cancels the wait.
  */
 function waitForReplicas(
   server: ServerView,
@@ -79,7 +80,7 @@ function waitForReplicas(
   };
 }
 
-/** Null: it was answered with an error. */
+/** Returns null after an error reply. */
 function readRequest({ argv, reply, client }: EdgeContext): CopiesRequest | null {
   const wanted = parseInt64(argv.buffer, argv.starts[1], argv.ends[1]);
   const timeoutMs = parseInt64(argv.buffer, argv.starts[2], argv.ends[2]);

@@ -38,7 +38,7 @@ function runWaitaof(context: LaterContext): void {
     waiting?.resume();
   };
   const copies = { index, wanted: request.replicas, timeoutMs: request.timeoutMs };
-  // The answer of EXEC waits for nobody.
+  // Inside EXEC the command does not block.
   const isNow = context.answersNow;
   const giveUpHere = replica.waitForDisk({ ...copies, wanted: isNow ? 0 : request.local }, (n) => {
     counts.here = n;
@@ -77,7 +77,7 @@ interface DiskRequest {
   readonly timeoutMs: number;
 }
 
-/** An error text for one that is wrong. */
+/** Returns an error text for invalid arguments. */
 function readRequest({ argv }: LaterContext): DiskRequest | string {
   const local = parseInt64(argv.buffer, argv.starts[1], argv.ends[1]);
   if (local === null) return NOT_AN_INTEGER;

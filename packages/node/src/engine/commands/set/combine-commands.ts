@@ -23,7 +23,7 @@ import { intersect, subtract, unite, walkAll } from "./set-operations.ts";
 
 const row = new BulkRow();
 
-/** Answers with what `find` takes, unless it returns false, having answered itself. */
+/** Replies with the members that `find` passes to `take`. `find` returns false if it has replied with an error. */
 function replyFound(
   { reply }: KeyContext,
   find: (take: (member: SetReader) => void) => boolean,
@@ -42,8 +42,8 @@ function replyFound(
 const destination = new ArgumentRange();
 
 /**
- * Makes a set of what `find` takes, under the key of argument 1 and in the place of what is there, which Redis calls `event`, and
- * answers how many members it has. `find` returns false when it has answered itself.
+ * Replaces the key of argument 1 by the set of members that `find` passes to `take`, and replies with its size. `event`
+ * is the keyspace event. `find` returns false if it has replied with an error.
  */
 function storeMembers(
   context: WriteContext,
@@ -180,7 +180,7 @@ export const sintercard: ReadCommand = read("sintercard", "set", {
   },
 });
 
-/** LIMIT, of which the last one counts and 0 is none; or an error text. */
+/** Returns the last LIMIT (0 means unlimited), or an error text. */
 function readLimit({ argv }: KeyContext, first: number): number | string {
   let limit = Infinity;
   for (let index = first; index < argv.count; index += 2) {

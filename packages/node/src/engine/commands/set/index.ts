@@ -1,4 +1,3 @@
-/** The set family. */
 import type { CommandSpec } from "../command.ts";
 import { sadd, smove, spop, srem } from "./write-commands.ts";
 import { scard, sismember, smembers, smismember, srandmember, sscan } from "./read-commands.ts";

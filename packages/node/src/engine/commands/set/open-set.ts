@@ -1,4 +1,4 @@
-/** How set commands get at the sets they are about. */
+/** Opens sets for the set commands. */
 import { ValueType, type SetReader } from "@ferrite/storage";
 import { BulkRow } from "../bulk-row.ts";
 import { ArgumentRange } from "../arguments/argument-range.ts";
@@ -8,13 +8,13 @@ import { findOfType, findOfTypeToRead, OTHER_TYPE } from "../lookup.ts";
 const key = new ArgumentRange();
 const row = new BulkRow();
 
-/** The set whose key is argument `index`, one without members when there is none; null after a WRONGTYPE answer. */
+/** The set at key argument `index`, which is empty if the key is missing. Returns null after a WRONGTYPE reply. */
 export function openSetToRead(context: KeyContext, index: number): SetReader | null {
   const ref = findOfTypeToRead(context, index, ValueType.Set);
   return ref === OTHER_TYPE ? null : context.keyspace.sets.open(ref);
 }
 
-/** `openSetToRead` for a write: `keyspace.sets` then changes that set, and makes it when there is none. */
+/** Like `openSetToRead`, and directs the changes of `keyspace.sets` to this set, which is created on demand. */
 export function openSetToWrite(context: KeyContext, index: number): SetReader | null {
   const ref = findOfType(context, index, ValueType.Set);
   if (ref === OTHER_TYPE) return null;
@@ -23,7 +23,6 @@ export function openSetToWrite(context: KeyContext, index: number): SetReader | 
   return sets.open(ref);
 }
 
-/** Answers with all members. */
 export function replyMembers({ reply }: KeyContext, set: SetReader): void {
   reply.set(set.length);
   row.begin(reply);

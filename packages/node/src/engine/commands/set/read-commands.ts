@@ -149,7 +149,7 @@ export const srandmember: ReadCommand = read("srandmember", "set", {
   },
 });
 
-/** As many as argument 2 says, each once; or so many as `-count` says, each as often as it is drawn. */
+/** A positive count returns distinct members. A negative one returns `-count` members, with repetitions. */
 function replyRandomMembers(context: KeyContext): void {
   const { argv, reply } = context;
   if (argv.count > 3) {

@@ -1,13 +1,13 @@
 /**
- * What sets have in common, what only the first one has, and what any of them has. Each hands the members to `take`, as the set
- * that stands on them, and returns false when a key holds another type and the client was told.
+ * Intersection, difference and union of sets. Each function calls `take` with a reader positioned on each member of the
+ * result, and returns false after a WRONGTYPE reply.
  */
 import { ValueType, type EntryRef, type KeyspaceApi, type SetReader } from "@ferrite/storage";
 import type { KeyContext } from "../command.ts";
 import { findOfTypeToRead, OTHER_TYPE } from "../lookup.ts";
 import { FIRST_OWN_PLACE, OWN_READERS_MAX, setHas, WALKED_PLACE } from "../set-readers.ts";
 
-/** The sets whose keys are arguments `first` to before `behind`, 0 for none; null after a WRONGTYPE answer. */
+/** The sets at the key arguments `[first, behind)`, with 0 for a missing key. Returns null after a WRONGTYPE reply. */
 function findSets(context: KeyContext, first: number, behind: number): EntryRef[] | null {
   const refs: EntryRef[] = [];
   for (let index = first; index < behind; index++) {
@@ -18,7 +18,7 @@ function findSets(context: KeyContext, first: number, behind: number): EntryRef[
   return refs;
 }
 
-/** Sets that are asked for the members of one that is walked. */
+/** The sets that are probed for each member of the iterated set. */
 class OtherSets {
   readonly readers: readonly SetReader[];
   readonly #keyspace: KeyspaceApi;
@@ -32,7 +32,7 @@ class OtherSets {
     this.#rest = refs.slice(OWN_READERS_MAX);
   }
 
-  /** Whether `has` is the answer of any of them. */
+  /** Whether any of the sets contains (`has`) or lacks (`!has`) the current member of `asked`. */
   anyAnswers(has: boolean, asked: SetReader): boolean {
     for (const set of this.readers) if (set.hasThatOf(asked) === has) return true;
     for (const ref of this.#rest) if (setHas(this.#keyspace, ref, asked) === has) return true;
@@ -40,7 +40,7 @@ class OtherSets {
   }
 }
 
-/** Until `take` returns false. */
+/** Stops early when `take` returns false. */
 export function intersect(
   context: KeyContext,
   first: number,
@@ -89,7 +89,7 @@ export function unite(context: KeyContext, first: number, take: (set: SetReader)
   });
 }
 
-/** A member comes once for each set that has it. */
+/** Visits a member once for each set that contains it. */
 export function walkAll(
   context: KeyContext,
   first: number,

@@ -118,7 +118,7 @@ function popSeveral(context: WriteContext): void {
   reply.set(count);
   let removed = 0;
   drawRanks(context, { count, length }, (rank) => {
-    // Those before it that are gone already do not count.
+    // Ranks come in ascending order, and each removal shifts the later ones down.
     keyspace.sets.deleteAt(rank - removed, reply);
     removed++;
   });
@@ -158,7 +158,7 @@ export const smove: WriteCommand = write("smove", "set", {
       return;
     }
     tellRemoval(context, 1, KeyEvent.Set, "srem", sets.isMissing);
-    // The other set may have moved meanwhile.
+    // The removal may have moved the destination's entry, so look it up again.
     const { buffer, start, end } = destination.set(argv, 2);
     sets.edit(destination, keyspace.find(buffer, start, end, nowMs), nowMs);
     if (sets.add(member.set(argv, 3))) context.changed(2, KeyEvent.Set, "sadd");

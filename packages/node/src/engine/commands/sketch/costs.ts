@@ -16,7 +16,7 @@ export function creationCost(bytesOf: (argv: Argv) => number): Cost {
 /** The first chunk describes a filter of any size. */
 export const loadChunkCost: Cost = creationCost(() => SKETCH_BYTES_MAX);
 
-/** Every argument behind the key is hashed once for each of `rows`. */
+/** Charges for hashing every argument after the key once per row. */
 export function addHashing(estimate: Estimate, rows: number): void {
   const { count, starts, ends } = estimate.argv;
   estimate.work(rows * ((count - 2) * 40 + ends[count - 1] - starts[2]));

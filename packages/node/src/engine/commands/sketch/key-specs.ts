@@ -1,15 +1,15 @@
-/** The first argument of the commands on probabilistic structures and vector sets, by what they do to it. */
+/** Key specifications of the commands on probabilistic structures and vector sets. */
 import type { KeySpec } from "../command.ts";
 import { countedKeys, keyAt } from "../builders.ts";
 
 export const READ_KEY: readonly KeySpec[] = [keyAt(1, "RO", "access")];
-/** It gets more, or comes into being. */
+/** The command creates the key or adds to it. */
 export const GROWN_KEY: readonly KeySpec[] = [keyAt(1, "RW", "insert")];
-/** It is changed, and the answer says what it holds. */
+/** The command changes the key, and its reply reveals the contents. */
 export const CHANGED_KEY: readonly KeySpec[] = [keyAt(1, "RW", "access", "update")];
 export const REDUCED_KEY: readonly KeySpec[] = [keyAt(1, "RW", "delete")];
 
-/** For MERGE: what is written, and how many keys are read. */
+/** For MERGE: the destination, followed by `numkeys` sources. */
 export const MERGED_KEYS: readonly KeySpec[] = [
   keyAt(1, "RW", "access", "update"),
   countedKeys(2, "RO", "access"),

@@ -1,14 +1,13 @@
 /**
- * The bytes of a probabilistic structure, read and written where they lie. Both views begin at its first byte and end behind its last
- * one, so that nothing else can be reached. All numbers are little-endian.
+ * In-place access to the bytes of a probabilistic structure. Both views cover exactly the value, so no other data is
+ * reachable. All numbers are little-endian.
  */
 import type { EntryRef, KeyspaceApi, SketchType } from "@ferrite/storage";
 import type { WriteContext } from "../command.ts";
 import { addCopyEffort } from "../effort.ts";
 
-/** What one may take. */
 export const SKETCH_BYTES_MAX: number = 64 * 1024 * 1024;
-/** Behind the words of RedisBloom for what could not be made. */
+/** Appended to RedisBloom's allocation errors. */
 export const TOO_LARGE = "it would take more than 64 MiB";
 
 export class SketchValue {
@@ -28,7 +27,7 @@ export class SketchValue {
     return this.bytes.length;
   }
 
-  /** To be called before a command writes, and where the length changes: what is there is kept, new bytes are zero. */
+  /** Must be called before writing, and to change the length. Existing bytes are kept and new ones are zero. */
   open(length: number = this.length): void {
     if (this.#isOpen && length === this.length) return;
     if (length !== this.length) addCopyEffort(Math.abs(length - this.length));
@@ -41,13 +40,13 @@ export class SketchValue {
     const { buffer, byteOffset } = this.#keyspace.valueBuffer(this.#ref);
     const start = byteOffset + this.#keyspace.valueStart(this.#ref);
     const length = this.#keyspace.valueLength(this.#ref);
-    // Not a Buffer, whose `slice` copies nothing.
+    // Not a Buffer, because `Buffer.slice` does not copy.
     this.bytes = new Uint8Array(buffer, start, length);
     this.view = new DataView(buffer, start, length);
   }
 }
 
-/** A new one of `length` zeros, under the key that is the first argument. */
+/** Creates a zero-filled value at the key of argument 1. */
 export function makeSketch(
   { argv, keyspace, nowMs }: WriteContext,
   type: SketchType,

@@ -8,7 +8,7 @@ import { subcommandSyntaxText } from "../registry/refusal.ts";
 
 const COUNT_DEFAULT = 10;
 
-/** SLOWLOG GET [count]: what took long, newest first. */
+/** SLOWLOG GET [count] */
 const slowlogGet: EdgeCommand = edge("slowlog|get", "server", {
   summary: "Returns the entries of the slow log",
   differs:

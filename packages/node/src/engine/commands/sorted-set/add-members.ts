@@ -13,7 +13,7 @@ export interface AddOptions {
   onlyLower: boolean;
   countsChanged: boolean;
   isIncrement: boolean;
-  /** The first argument behind them. */
+  /** The index of the first argument after the options. */
   end: number;
 }
 
@@ -51,14 +51,14 @@ export function addMembers(context: WriteContext, isIncrement: boolean): void {
   putMembers(context, options, { scores, first: options.end + 1, step: 2 });
 }
 
-/** Scores, and the arguments that are their members: the first one, and how far it is to the next. */
+/** Parsed scores. The member of score `i` is argument `first + i * step`. */
 export interface ScoredArguments {
   readonly scores: readonly number[];
   readonly first: number;
   readonly step: number;
 }
 
-/** Gives members their scores, as far as the options let it, and answers as ZADD does. */
+/** Sets the scores that the options allow, and replies as ZADD does. */
 export function putMembers(
   context: WriteContext,
   options: AddOptions,
@@ -98,7 +98,10 @@ export function putMembers(
   else reply.double(result);
 }
 
-/** The score that a member gets; null when an option holds it back, NaN when infinities cancel out. `old` is NaN without one. */
+/**
+ * The member's new score: null if an option prevents the update, NaN if infinities cancel out. `old` is NaN for a new
+ * member.
+ */
 function scoreAfter(options: AddOptions, old: number, given: number): number | null {
   if (Number.isNaN(old)) return options.onlyThere ? null : given;
   if (options.onlyNew) return null;
@@ -107,7 +110,7 @@ function scoreAfter(options: AddOptions, old: number, given: number): number | n
   return isHeldBack ? null : score;
 }
 
-/** The options that stand behind the key, of those that the command has. */
+/** Parses the options after the key. Only those in `words` are recognized. */
 export function readOptions(argv: Argv, words: readonly OptionWord[]): AddOptions {
   const options: AddOptions = {
     onlyNew: false,
@@ -119,7 +122,7 @@ export function readOptions(argv: Argv, words: readonly OptionWord[]): AddOption
     end: 2,
   };
   for (; options.end < argv.count; options.end++) {
-    // Nearly always a score stands there.
+    // Fast path: the argument is usually a score.
     if (argv.buffer[argv.starts[options.end]] < LETTERS_MIN) break;
     const word = words.find((candidate) => argv.isWord(options.end, candidate));
     if (word === undefined) break;

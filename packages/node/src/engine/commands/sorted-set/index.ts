@@ -1,4 +1,3 @@
-/** The sorted set family. */
 import type { CommandSpec } from "../command.ts";
 import { bzmpop, bzpopmax, bzpopmin, zmpop, zpopmax, zpopmin } from "./pop/commands.ts";
 import { zadd, zincrby, zrem } from "./write-commands.ts";

@@ -3,20 +3,19 @@ import { BulkRow } from "../bulk-row.ts";
 import type { Reply } from "../../resp/reply.ts";
 
 /**
- * Members alone, each followed by its score, or each with its score in an array of its own; bare: followed by its score, in an array
- * that has begun already.
+ * The layout of a reply: members only ("alone"), alternating with scores ("flat"), as [member, score] arrays ("pairs"),
+ * or like "flat" inside an array that the caller has begun ("bare").
  */
 export type MemberForm = "alone" | "flat" | "pairs" | "bare";
 
 const row = new BulkRow();
 
-/** What WITHSCORES means in the client's protocol. */
 export function memberForm(reply: Reply, withScores: boolean): MemberForm {
   if (!withScores) return "alone";
   return reply.protocol === 3 ? "pairs" : "flat";
 }
 
-/** Answers with the `count` members of a walk. */
+/** Replies with the `count` members of an iterator. */
 export function replyMembers(
   reply: Reply,
   members: { readonly walk: SortedSetWalk; readonly count: number },
@@ -34,7 +33,7 @@ export function replyMembers(
   row.end();
 }
 
-/** Answers with the next member; false when there is none. */
+/** Replies with the next member; false at the end. */
 export function replyMember(reply: Reply, walk: SortedSetWalk, form: MemberForm): boolean {
   if (!walk.next()) return false;
   if (form === "pairs") reply.array(2);

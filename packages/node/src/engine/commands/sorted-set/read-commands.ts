@@ -13,7 +13,7 @@ import { drawRanks, randomRank, readRandomCount } from "../random-ranks.ts";
 import { wrongArityText } from "../registry/refusal.ts";
 import { memberForm, replyMember, replyMembers } from "./member-reply.ts";
 
-/** ZRANK and ZREVRANK. What stands in the place of WITHSCORE is one word too many, as before there was that. */
+/** ZRANK and ZREVRANK. An option other than WITHSCORE gives an arity error, as in Redis 7.0. */
 function replyRank(context: KeyContext, command: ReadCommand): void {
   const { argv, keyspace, reply } = context;
   const { sortedSets } = keyspace;
@@ -29,7 +29,7 @@ function replyRank(context: KeyContext, command: ReadCommand): void {
   if (withScore) reply.double(score);
 }
 
-/** Answers with the score of the member that is argument `index`, if it is there. `ref` may be 0. */
+/** Replies with the score of the member in argument `index`, or with null. `ref` may be 0. */
 function replyScore({ argv, keyspace, reply }: KeyContext, ref: EntryRef, index: number): void {
   const score =
     ref === 0
@@ -157,7 +157,7 @@ export const zscan: ReadCommand = read("zscan", "sorted-set", {
   },
 });
 
-/** Redis keeps whole scores of small sets as 64-bit integers, and shows them here without an exponent. */
+/** Redis stores the integral scores of small sorted sets as 64-bit integers, so ZSCAN prints them without an exponent. */
 function packedScoreText(redisVersion: number, score: number): string {
   const isWhole = Number.isInteger(score) && Math.abs(score) <= 2 ** 62;
   return isWhole ? BigInt(score).toString() : formatDoubleAs(redisVersion, score);
@@ -226,7 +226,7 @@ function replyDrawn(
   const form = memberForm(reply, withScores);
   const length = sortedSets.length(ref);
   if (count >= length) {
-    // All of them, the highest first, as Redis does it.
+    // Return all members in descending order, as Redis does.
     const walk = sortedSets.walk(ref, length - 1, length, true);
     replyMembers(reply, { walk, count: length }, form);
     return;

@@ -1,12 +1,11 @@
-/** A sorted set that a command makes of others. */
 import type { ByteRange, MemberList } from "@ferrite/storage";
 import { BUILT_COLLECTIONS_LEVEL } from "../../feature-level.ts";
 import type { WriteContext } from "../command.ts";
 import { KeyEvent } from "../key-event.ts";
 
 /**
- * Puts members in the place of what the key of argument `index` has, which Redis calls `event`; without any the key goes. Answers
- * with their number.
+ * Replaces the key of argument `index` by a sorted set of `members`, or deletes it if there are none, and replies with
+ * their number. `event` is the keyspace event.
  */
 export function storeMembers(
   context: WriteContext,

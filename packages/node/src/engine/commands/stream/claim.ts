@@ -1,18 +1,18 @@
-/** Gives an entry that is pending, or becomes so, to the consumer of a command whose first argument is the stream. */
+/** Assigns a new or existing pending entry to a consumer. Argument 1 of the command is the stream. */
 import { addCounters, type Counter, type StreamId } from "@ferrite/storage";
 import type { WriteContext } from "../command.ts";
 import { seeConsumer } from "./see-consumer.ts";
 
 export interface Claim {
-  /** The argument with the consumer. */
+  /** The index of the consumer argument. */
   readonly consumer: number;
   readonly deliveredAtMs: number;
-  /** Deliveries from now on; null: one more than before, or as many with `keepsCount`. */
+  /** The new delivery count. Null increments the old one, unless `keepsCount` is set. */
   readonly deliveries: Counter | null;
   readonly keepsCount: boolean;
 }
 
-/** `before`: how often it was delivered. */
+/** `before` is the entry's previous delivery count. */
 export function claimEntry(
   context: WriteContext,
   claim: Claim,

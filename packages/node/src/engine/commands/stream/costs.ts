@@ -7,12 +7,12 @@ import { parseReadOptions } from "./read-options.ts";
 import { policyAt, progressOfGroups, type ReferencePolicy } from "./references.ts";
 import { TrimOptions } from "./trim-options.ts";
 
-/** For each entry that is sent. */
+/** The cost of replying with one entry. */
 const ENTRY_NS = 600;
-/** For each entry that is delivered, claimed or acknowledged. */
+/** The cost of delivering, claiming or acknowledging one entry. */
 const PENDING_NS = 5000;
 const PENDING_BYTES = 64;
-/** To look up and store an idempotent ID, and to remove old ones. */
+/** The cost of looking up and storing an idempotent ID, and of removing old ones. */
 const IDEMPOTENT_ID_NS = 60_000;
 const IDEMPOTENT_ID_BYTES = 128;
 const OPEN_BRACKET = 0x28;
@@ -54,14 +54,14 @@ function addRow(estimate: Estimate, id: StreamId): number {
   return listpackBytes / (entries + deleted);
 }
 
-/** A write replies with so many entries, which are assumed to be like those near `id`. */
+/** Charges a write for replying with `count` entries, which are assumed to resemble those near `id`. */
 function addEntries(estimate: Estimate, id: StreamId, count: number): void {
   const bytes = addRow(estimate, id) * count;
   estimate.work(bytes * READ_NS);
   estimate.temporary(2 * (bytes + count * PENDING_BYTES));
 }
 
-/** A read replies with at most `most` entries between `from` and `to`. */
+/** Charges a read for at most `most` entries between `from` and `to`. */
 function addRange(estimate: Estimate, most: number): void {
   const { head, range } = estimate.keyspace.streams;
   const nsEach = ENTRY_NS + addRow(estimate, from) * READ_NS;
@@ -140,7 +140,7 @@ export const autoClaimCost: Cost = (estimate) => {
   if (!openGroup(estimate, 1, 2)) return;
   const { count } = estimate.keyspace.streams.group.record.pending;
   const wanted = largestOption(estimate.argv, "COUNT", 6) || 100;
-  // It examines ten pending entries for each that it may claim.
+  // XAUTOCLAIM examines up to ten pending entries for each that it may claim.
   estimate.work(Math.min(wanted * 10, count) * 2 * PENDING_NS);
   if (readBound(estimate, 5, from)) addEntries(estimate, from, Math.min(wanted, count));
 };

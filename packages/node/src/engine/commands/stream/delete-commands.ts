@@ -32,7 +32,7 @@ export const xack: WriteCommand = write("xack", "stream", {
       reply.integer(0);
       return;
     }
-    // All or nothing: a wrong id at the end must not leave half of it done.
+    // Validate all IDs first, so that an invalid one changes nothing.
     for (let index = 3; index < argv.count; index += 1) {
       if (!parseId(context, index, id)) return;
     }
@@ -81,7 +81,7 @@ export const xdel: WriteCommand = write("xdel", "stream", {
       reply.integer(0);
       return;
     }
-    // All or nothing: a wrong id at the end must not leave half of it done.
+    // Validate all IDs first, so that an invalid one changes nothing.
     for (let index = 2; index < argv.count; index += 1) {
       if (!parseId(context, index, id)) return;
     }
@@ -145,7 +145,7 @@ export const xtrim: WriteCommand = write("xtrim", "stream", {
     const { streams } = keyspace;
     const trimmed =
       ref === 0 || options.trim === null ? 0 : trimStream(streams, options.trim, options.policy);
-    // A row whose entries were all deleted before goes without being counted.
+    // Close even if the count is 0: a row of already deleted entries may have been removed.
     if (ref !== 0) streams.close();
     if (trimmed > 0) context.changed(1, KeyEvent.Stream, "xtrim");
     reply.integer(trimmed);

@@ -1,6 +1,6 @@
 /**
- * Writes a stream as Redis 7.0 does (`engine/rdb/stream-reader.ts` has the form): entries in listpacks of some kilobytes, each under the
- * id of its first one, then the groups.
+ * Serializes a stream in the RDB format of Redis 7.0 (see `engine/rdb/stream-reader.ts`): listpacks of entries, each
+ * keyed by its first ID, and then the consumer groups.
  */
 import { StreamId, type EntryRef, type KeyspaceApi, type Streams } from "@ferrite/storage";
 import { ListpackOutput } from "../../rdb/listpack-output.ts";
@@ -30,7 +30,7 @@ export function writeStream({ streams }: KeyspaceApi, ref: EntryRef, output: Val
   for (let rank = 0; rank < head.groups.count; rank += 1) writeGroup(streams, rank, output);
 }
 
-/** The node's own list of fields is empty: each entry has its fields with it. */
+/** The listpack's master entry has no fields, so each entry carries its own. */
 function writeNode({ range }: Streams, count: number, output: ValueOutput): void {
   const row = new ListpackOutput();
   const first = new StreamId();
@@ -49,7 +49,7 @@ function writeNode({ range }: Streams, count: number, output: ValueOutput): void
       row.string(entry.buffer, entry.fieldStart, entry.fieldEnd);
       row.string(entry.valueBuffer, entry.valueStart, entry.valueEnd);
     }
-    // Cells of the entry before this one: flags, id, number of fields, fields.
+    // The entry's lp-count: flags, two ID halves, the field count, and the fields and values.
     row.integer(4 + 2 * fieldCount);
   }
   output.length(first.end);
@@ -59,7 +59,7 @@ function writeNode({ range }: Streams, count: number, output: ValueOutput): void
   output.raw(packed);
 }
 
-/** By how much the 64 bits at `at` of an id are more than those of `base`; it wraps round, as in Redis. */
+/** The difference between the 64-bit halves at offset `at` of an ID and of `base`. It wraps around, as in Redis. */
 function above({ buffer }: StreamId, { buffer: base }: StreamId, at: number): number | bigint {
   return buffer.readUInt32BE(at) === base.readUInt32BE(at)
     ? buffer.readUInt32BE(at + 4) - base.readUInt32BE(at + 4)

@@ -1,4 +1,4 @@
-/** What XDELEX and XACKDEL have in common. */
+/** The implementation of XDELEX and XACKDEL. */
 import { StreamId } from "@ferrite/storage";
 import type { Argv } from "../../resp/argv.ts";
 import { arg, block, multiple } from "../builders.ts";

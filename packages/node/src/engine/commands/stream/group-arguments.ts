@@ -1,4 +1,4 @@
-/** What the sub-commands of XGROUP have in common: options, and which key and group they are about. */
+/** Option parsing and group lookup for the XGROUP subcommands. */
 import { UNKNOWN_READ, type EntryRef, type Counter } from "@ferrite/storage";
 import type { KeyContext, WriteContext } from "../command.ts";
 import { NOT_AN_INTEGER } from "../error-texts.ts";
@@ -17,7 +17,7 @@ export interface GroupOptions {
   entriesRead: Counter;
 }
 
-/** Null after an error was answered. */
+/** Returns null after an error reply. */
 export function readGroupOptions(
   context: KeyContext,
   takesMakeStream: boolean,
@@ -43,7 +43,7 @@ export function readGroupOptions(
   return null;
 }
 
-/** Opens the stream, which has to be there; OTHER_TYPE after an error was answered. */
+/** Opens the stream, which must exist unless `makesStream` is set. Returns OTHER_TYPE after an error reply. */
 export function openStreamOfGroup(context: KeyContext, makesStream: boolean): EntryRef {
   const ref = openStream(context, 2);
   if (ref !== 0 || makesStream) return ref;
@@ -51,7 +51,7 @@ export function openStreamOfGroup(context: KeyContext, makesStream: boolean): En
   return OTHER_TYPE;
 }
 
-/** Opens stream and group, which have to be there; false after an error was answered. */
+/** Opens the stream and the group, which must exist. Returns false after an error reply. */
 export function openExistingGroup(context: KeyContext): boolean {
   const ref = openStreamOfGroup(context, false);
   if (ref === OTHER_TYPE) return false;

@@ -1,4 +1,7 @@
-/** What XREADGROUP does to a group before it answers: new entries become pending, old ones count one delivery more. */
+/**
+ * The changes that XREADGROUP makes to a group: new entries become pending, and redelivered ones get a higher delivery
+ * count.
+ */
 import { addCounters, StreamId, type EntryPlace, type Counter } from "@ferrite/storage";
 import type { WriteContext } from "../command.ts";
 import { IdList } from "./id-list.ts";
@@ -8,11 +11,11 @@ import { seeConsumer } from "./see-consumer.ts";
 import { countRead } from "./stream-lag.ts";
 import { replyDelivered, replyEntry, replyForwards } from "./reply-entry.ts";
 
-/** The entries that a consumer gets of one stream. */
+/** The entries of one stream that are delivered to a consumer. */
 export interface Delivery {
   readonly keyIndex: number;
   readonly ids: IdList;
-  /** Of the first, where they stand one behind the other in the stream and all are there; else null. */
+  /** The position of the first entry if the entries are consecutive and all exist; otherwise null. */
   readonly first: EntryPlace | null;
   /** With CLAIM: the entries that were claimed. They come before `ids` in the reply. */
   readonly claimed?: Claimed;
@@ -28,7 +31,7 @@ interface Claimed {
 
 const start = new StreamId();
 
-/** New entries for a consumer of the group that is open; null when there are none. */
+/** Delivers new entries to a consumer of the open group. Returns null if there are none. */
 export function deliverNew(
   context: WriteContext,
   options: ReadOptions,
@@ -55,7 +58,7 @@ export function deliverNew(
   return { keyIndex, ids, first };
 }
 
-/** What the consumer has not acknowledged, behind `from`. */
+/** Redelivers the consumer's pending entries after `from`. */
 export function deliverAgain(
   context: WriteContext,
   options: ReadOptions,

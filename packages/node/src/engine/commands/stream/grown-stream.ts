@@ -1,4 +1,4 @@
-/** What XREAD answers who has waited: a stream that has grown, and no other. */
+/** Serves a blocked XREAD. The reply contains only the stream that has grown. */
 import { StreamId, ValueType, type KeyspaceApi } from "@ferrite/storage";
 import { encodeRequest } from "../../resp/multibulk.ts";
 import type { AwaitedRead, KeyContext } from "../command.ts";
@@ -10,13 +10,13 @@ import { replyForwards } from "./reply-entry.ts";
 import { replyKeys } from "./reply-streams.ts";
 
 const HALF_BYTES = 8;
-/** In the place of an id: the last entry, whichever that is when there is one. */
+/** The special ID for the stream's last entry, resolved when the read is served. */
 export const LAST_ENTRY = "+";
 
 const from = new StreamId();
 const last = new StreamId().toLast();
 
-/** How the stream `key` is read behind `id`. */
+/** The request that reads the stream `key` after `id`. */
 export function awaitedStream(
   key: Buffer,
   id: StreamId | typeof LAST_ENTRY,
@@ -33,7 +33,10 @@ function textOf(id: StreamId | typeof LAST_ENTRY): string {
   return `${buffer.readBigUInt64BE(0)}-${buffer.readBigUInt64BE(HALF_BYTES)}`;
 }
 
-/** Answers such a request once the stream has had a later entry, which may be gone again; or has a last one, where that is asked for. */
+/**
+ * Replies to a request from `awaitedStream` once the stream has had a later entry, even a deleted one. For `+`, the
+ * stream must not be empty. Returns whether it replied.
+ */
 export function serveGrownStream(context: KeyContext): boolean {
   const { keyspace, reply } = context;
   const options = readOptions(context, false)!;
@@ -52,7 +55,7 @@ export function serveGrownStream(context: KeyContext): boolean {
   return true;
 }
 
-/** Reads into `id` behind which id the last entry of the open stream comes alone; false when it has no entries. */
+/** Sets `id` to the ID just before the last entry of the open stream. Returns false if the stream is empty. */
 export function readBeforeLastEntry({ streams }: KeyspaceApi, id: StreamId): boolean {
   if (streams.head.length === 0) return false;
   streams.range.openBackwards(last);

@@ -1,4 +1,4 @@
-/** Ids that a command has collected, before it answers: one behind the other in one buffer. */
+/** A list of stream IDs, packed into one buffer. */
 import { StreamId } from "@ferrite/storage";
 
 const ID_BYTES = 16;
@@ -21,7 +21,7 @@ export class IdList {
     this.count += 1;
   }
 
-  /** One object for all lists, filled anew by each call. */
+  /** Returns a shared object, which the next call on any list overwrites. */
   at(place: number): StreamId {
     return shown.copy(this.#buffer, place * ID_BYTES);
   }

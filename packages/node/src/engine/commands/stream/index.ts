@@ -1,4 +1,3 @@
-/** The stream family. */
 import type { CommandSpec } from "../command.ts";
 import { xack, xackdel, xdel, xdelex, xtrim } from "./delete-commands.ts";
 import { xadd } from "./xadd.ts";

@@ -1,11 +1,11 @@
-/** How commands open a stream, and a consumer group of it. */
+/** Opens streams and consumer groups for the stream commands. */
 import { ValueType, type EntryRef } from "@ferrite/storage";
 import { ArgumentRange } from "../arguments/argument-range.ts";
 import type { KeyContext } from "../command.ts";
 import { findOfType, findOfTypeToRead, OTHER_TYPE } from "../lookup.ts";
 import { quotedArgument } from "../registry/refusal.ts";
 
-/** Argument `index` as a key; 0 when there is none, OTHER_TYPE after a WRONGTYPE answer. */
+/** Opens the stream at key argument `index`. Returns 0 for a missing key, and OTHER_TYPE after a WRONGTYPE reply. */
 export function openStream(context: KeyContext, index: number): EntryRef {
   return open(context, findOfType(context, index, ValueType.Stream));
 }
@@ -15,19 +15,19 @@ export function openStreamToRead(context: KeyContext, index: number): EntryRef {
   return open(context, findOfTypeToRead(context, index, ValueType.Stream));
 }
 
-/** The group that argument `index` names, in the stream that `ref` opened. */
+/** Opens the group that argument `index` names in the open stream. Returns false if either is missing. */
 export function openGroup(context: KeyContext, ref: EntryRef, index: number): boolean {
   if (ref === 0) return false;
   return context.keyspace.streams.group.open(new ArgumentRange().set(context.argv, index));
 }
 
-/** Writes down what became of a group, and of its stream. */
+/** Writes back the changes to the open group and its stream. */
 export function closeGroup({ argv, keyspace }: KeyContext, index: number): void {
   keyspace.streams.group.close(new ArgumentRange().set(argv, index));
   keyspace.streams.close();
 }
 
-/** "NOGROUP No such key 's' or consumer group 'g'", with more behind it for some. */
+/** "NOGROUP No such key 's' or consumer group 'g'". Some commands append to it. */
 export function noGroup({ argv }: KeyContext, keyIndex: number, groupIndex: number): string {
   const key = quotedArgument(argv, keyIndex);
   return `NOGROUP No such key '${key}' or consumer group '${quotedArgument(argv, groupIndex)}'`;

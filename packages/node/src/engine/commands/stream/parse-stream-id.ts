@@ -1,4 +1,4 @@
-/** Reads ids of entries, in all forms that Redis takes. */
+/** Parses stream IDs in all forms that Redis accepts. */
 import type { StreamId } from "@ferrite/storage";
 import type { KeyContext } from "../command.ts";
 import { INT64_MIN, parseSmallInteger } from "../arguments/integer.ts";
@@ -12,32 +12,31 @@ const STAR = 0x2a;
 const OPEN = 0x28;
 const HALF_BYTES = 8;
 const UINT64_MAX = 0xffff_ffff_ffff_ffffn;
-/** With blanks before them, as C takes them. */
+/** Allows leading whitespace, as strtoull does. */
 const DIGITS = /^[\t-\r ]*[+-]?\d+$/;
-/** As Redis prints a negative number. */
+/** A negative number in canonical form. */
 const NEGATIVE = /^-[1-9]\d*$/;
 
-/** What an id without a number stands for: the first entry of its millisecond, or the last. */
+/** The meaning of an ID without a sequence number: the first or the last entry of its millisecond. */
 type Missing = "first" | "last";
 
-/** Reads argument `index` into `id`; answers and returns false when it is none. */
+/** Parses argument `index` into `id`. Returns false after an error reply. */
 export function parseId({ argv, reply }: KeyContext, index: number, id: StreamId): boolean {
   const isId = readId(argv.buffer, argv.starts[index], argv.ends[index], id);
   if (!isId) reply.error(INVALID_ID);
   return isId;
 }
 
-/** Where a range begins, both ends belonging to it: `-`, `+`, an id, or `(` and an id that does not belong to it. */
+/** Parses `-`, `+`, an ID, or `(` and an exclusive ID into an inclusive bound. */
 export function parseRangeStart(context: KeyContext, index: number, id: StreamId): boolean {
   return parseEnd(context, index, id, "first");
 }
 
-/** Where it ends. */
 export function parseRangeEnd(context: KeyContext, index: number, id: StreamId): boolean {
   return parseEnd(context, index, id, "last");
 }
 
-/** The id of a new entry. `<milliseconds>-*` leaves the number to the stream: "time". Null when it is none. */
+/** Parses the ID of a new entry. Returns "time" for `<milliseconds>-*`, and null if the ID is invalid. */
 export function readNewId(
   buffer: Buffer,
   start: number,
@@ -51,7 +50,7 @@ export function readNewId(
   return readId(buffer, start, textEnd - 2, id) ? "time" : null;
 }
 
-/** An id, without `-` and `+`. */
+/** Parses an explicit ID; `-` and `+` are rejected. */
 export function readId(
   buffer: Buffer,
   start: number,
@@ -87,7 +86,7 @@ function parseEnd(context: KeyContext, index: number, id: StreamId, missing: Mis
   return false;
 }
 
-/** `-` and `+` */
+/** Parses `-` and `+`. */
 export function readEdge(buffer: Buffer, start: number, end: number, id: StreamId): boolean {
   if (end - start !== 1) return false;
   if (buffer[start] === DASH) id.toFirst();
@@ -103,7 +102,7 @@ function endOfText(buffer: Buffer, start: number, end: number): number {
   return at;
 }
 
-/** An unsigned number of 64 bits, as C's strtoull reads it where Redis' own reader gives up. */
+/** Parses an unsigned 64-bit number. Like Redis, it falls back to the rules of strtoull. */
 function readHalf(buffer: Buffer, start: number, end: number, id: StreamId, at: number): boolean {
   const small = parseSmallInteger(buffer, start, end);
   if (!Number.isNaN(small)) {

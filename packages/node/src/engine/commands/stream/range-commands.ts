@@ -74,7 +74,6 @@ export const xrevrange: ReadCommand = read("xrevrange", "stream", {
   },
 });
 
-/** XRANGE and XREVRANGE: the same but for the order, of the arguments too. */
 const from = new StreamId();
 const to = new StreamId();
 
@@ -98,14 +97,14 @@ function runRange(context: KeyContext, isBackwards: boolean): void {
   }
 }
 
-/** An error text when it is wrong. */
+/** Returns an error text for invalid options. */
 function readCount({ argv }: KeyContext): number | string {
   let most = Infinity;
   for (let index = 4; index < argv.count; index += 2) {
     if (!argv.isWord(index, "COUNT") || index + 1 === argv.count) return SYNTAX_ERROR;
     const count = parseInteger(argv.buffer, argv.starts[index + 1], argv.ends[index + 1]);
     if (count === null) return NOT_AN_INTEGER;
-    // Not given, in Redis: the same as all.
+    // A negative count is treated as 0, as in Redis.
     most = Math.max(Number(count), 0);
   }
   return most;

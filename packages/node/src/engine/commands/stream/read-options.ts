@@ -1,4 +1,4 @@
-/** What XREAD and XREADGROUP have in common: which streams are read, how much, and for whom. */
+/** Parses the options of XREAD and XREADGROUP. */
 import type { Argv } from "../../resp/argv.ts";
 import type { KeyContext } from "../command.ts";
 import { NOT_AN_INTEGER, SYNTAX_ERROR } from "../error-texts.ts";
@@ -11,21 +11,21 @@ const UNBALANCED =
   "ERR Unbalanced XREAD list of streams: for each stream key an ID or '$' must be specified.";
 
 export interface ReadOptions {
-  /** Where the keys begin; as many ids follow them. */
+  /** The index of the first key. One ID per key follows the keys. */
   readonly keysFrom: number;
   readonly streams: number;
-  /** Entries of each stream at most. */
+  /** The most entries per stream. */
   readonly most: number;
-  /** The argument with the group, before that with the consumer; 0 in XREAD. */
+  /** The index of the group argument, which the consumer follows; 0 for XREAD. */
   readonly group: number;
   readonly isAcknowledged: boolean;
-  /** How long to wait for entries, in ms, Infinity: for ever; null: not at all. */
+  /** Infinity blocks indefinitely, and null does not block. */
   readonly blockMs: number | null;
   /** Pending entries that have been idle for this long are claimed first; null without CLAIM. */
   readonly claimIdleMs: number | null;
 }
 
-/** Null after an error was answered. */
+/** Returns null after an error reply. */
 export function readOptions(context: KeyContext, isGroup: boolean): ReadOptions | null {
   const options = parseReadOptions(context.argv, isGroup, context.featureLevel);
   if (typeof options !== "string") return options;
@@ -42,7 +42,7 @@ function unbalancedText(isGroup: boolean, redisVersion: number): string {
   return `ERR Unbalanced '${name}' list of streams: for each stream key an ${ids} must be specified.`;
 }
 
-/** See WaitingWrite and WaitingRead. */
+/** Implements `timeoutMsOf` of `WaitingWrite` and `WaitingRead`. */
 export function readTimeoutMsOf(
   argv: Argv,
   isGroup: boolean,
@@ -52,7 +52,7 @@ export function readTimeoutMsOf(
   return typeof options === "string" ? null : options.blockMs;
 }
 
-/** See WaitingWrite. Who takes all leaves nothing for the next. */
+/** Implements `WaitingWrite.portionOf`. A consumer without COUNT takes all new entries. */
 export function portionOf(argv: Argv): number {
   const options = parseReadOptions(argv, true);
   return typeof options === "string" ? Infinity : options.most;

@@ -1,4 +1,4 @@
-/** Entries as clients get them: the id, then fields and values by turns. */
+/** Writes entries to a reply: the ID, then alternating fields and values. */
 import type { EntryPlace, KeyspaceApi, RowReader, StreamId } from "@ferrite/storage";
 import type { Reply } from "../../resp/reply.ts";
 import { replyId } from "./stream-id-text.ts";
@@ -6,7 +6,7 @@ import { SilentReply } from "../../resp/silent-reply.ts";
 
 /** The caller adds `extraItems` after the fields. */
 export function replyEntry(reply: Reply, entry: RowReader, extraItems = 0): void {
-  // A write can name an entry with very many fields again and again.
+  // Skip a discarded reply, because a write can name a very large entry many times.
   if (reply.hasOverflowed || reply instanceof SilentReply) return;
   reply.array(2 + extraItems);
   replyId(reply, entry.id);
@@ -18,7 +18,7 @@ export function replyEntry(reply: Reply, entry: RowReader, extraItems = 0): void
   }
 }
 
-/** The first `count` entries of the open stream from an id or a place on: so many have to be there. */
+/** Replies with `count` entries of the open stream, from an ID or a position on. That many must exist. */
 export function replyForwards(
   reply: Reply,
   { streams }: KeyspaceApi,
@@ -49,7 +49,7 @@ export function replyBackwards(
   }
 }
 
-/** An entry of the open stream; one that was deleted meanwhile has no fields. */
+/** Replies with an entry of the open stream. A deleted entry has null in place of its fields. */
 export function replyDelivered(reply: Reply, { streams }: KeyspaceApi, id: StreamId): void {
   if (streams.has(id)) {
     replyEntry(reply, streams.range.entry);

@@ -1,4 +1,4 @@
-/** A consumer group with its pending entries and consumers, as XINFO STREAM FULL answers it. */
+/** A consumer group with its pending entries and consumers, for XINFO STREAM FULL. */
 import { StreamId, UNKNOWN_READ } from "@ferrite/storage";
 import type { KeyContext } from "../command.ts";
 import { replyIfKnown } from "./info-stream.ts";
@@ -8,7 +8,7 @@ import { REDIS_7_2 } from "../../resp/redis-versions.ts";
 
 const FIRST_ID = new StreamId();
 
-/** The group of this rank, with `most` entries of each list. */
+/** Replies with the group at `rank`. Each pending list is limited to `most` entries. */
 export function replyGroupInFull(context: KeyContext, rank: number, most: number): void {
   const { keyspace, reply } = context;
   const { head, group } = keyspace.streams;

@@ -1,4 +1,4 @@
-/** What XREAD and XREADGROUP answer: for each stream its key, and what is read of it. */
+/** Writes the outer reply of XREAD and XREADGROUP: each stream's key with its entries. */
 import type { KeyContext } from "../command.ts";
 
 export function replyKeys<Found extends { readonly keyIndex: number }>(

@@ -4,8 +4,8 @@ import { KeyEvent } from "../key-event.ts";
 import { REDIS_7_2 } from "../../resp/redis-versions.ts";
 
 /**
- * Finds or makes the consumer that argument `index` names, in the group that is open, of the stream of argument `key`. A stream is
- * as it was, whatever happens to its groups: so does Redis see it.
+ * Finds or creates the consumer of argument `index` in the open group, and updates its times. `key` is the stream's
+ * argument. As in Redis, a change to a group does not count as a change of the key.
  */
 export function seeConsumer(
   context: WriteContext,
@@ -14,7 +14,7 @@ export function seeConsumer(
   isActive = true,
 ): void {
   const { argv, keyspace, nowMs } = context;
-  // Redis 7.0 has one time for both.
+  // Redis 7.0 does not distinguish the seen time from the active time.
   const countsAsActive = isActive || context.redisVersion < REDIS_7_2;
   const isNew = keyspace.streams.group.see(
     new ArgumentRange().set(argv, index),

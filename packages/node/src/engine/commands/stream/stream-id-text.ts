@@ -1,16 +1,16 @@
-/** Ids of entries as clients read and write them: `<milliseconds>-<number>`. */
+/** Formats stream IDs as `<milliseconds>-<sequence>`. */
 import type { StreamId } from "@ferrite/storage";
 import type { Reply } from "../../resp/reply.ts";
 
-/** Two numbers of 20 digits, and what is between them. */
+/** Two 20-digit numbers and the dash. */
 const TEXT_BYTES_MAX = 41;
 const DASH = 0x2d;
 const DIGIT_0 = 0x30;
 const TWO_32 = 0x100000000;
-/** The high words of numbers with which a double is exact. */
+/** A number whose high word is below this is exact as a double. */
 const SAFE_HIGH_MAX = 0x200000;
 const HALF_BYTES = 8;
-/** Numbers are written in two parts, the second with so many digits. */
+/** A number is written in two parts, and the second has this many digits. */
 const BACK_DIGITS = 8;
 const BACK = 100_000_000;
 
@@ -40,7 +40,7 @@ function writeFront(value: number, at: number): number {
   return writeDigits(value, digits, at);
 }
 
-/** Small integers alone: the engine divides them much faster than others. */
+/** Uses only 32-bit integers, which V8 divides much faster than doubles. */
 function writeDigits(value: number, digits: number, at: number): number {
   let rest = value | 0;
   for (let place = at + digits - 1; place >= at; place -= 1) {

@@ -13,7 +13,7 @@ import {
 } from "@ferrite/storage";
 import { FEATURE_LEVEL_MAX, REDIS_8_LEVEL } from "../../feature-level.ts";
 
-/** Entries that are still to be read; null when that can not be told. */
+/** The number of entries that the group has yet to read; null if it is unknown. */
 export function lagOf(
   head: StreamHead,
   group: GroupRecord,
@@ -31,7 +31,7 @@ export function lagOf(
   return read === UNKNOWN_READ ? null : subtractCounters(head.added, read);
 }
 
-/** Counts the entry that a group reads now, and moves the group on to it. */
+/** Advances the group to the entry `id`, and updates its count of entries read. */
 export function countRead(
   head: StreamHead,
   group: GroupRecord,
@@ -50,7 +50,7 @@ export function countRead(
   group.lastId.copyOf(id);
 }
 
-/** How many entries there ever were up to this one, or UNKNOWN_READ. */
+/** The number of entries ever added up to and including `id`, or UNKNOWN_READ. */
 export function readUpTo(head: StreamHead, id: StreamId): Counter {
   if (head.added === 0) return 0;
   const toLast = id.compare(head.lastId);
@@ -64,7 +64,7 @@ export function readUpTo(head: StreamHead, id: StreamId): Counter {
   return addCounters(subtractCounters(head.added, head.length), toFirst === 0 ? 1 : 0);
 }
 
-/** Whether entries are missing from this id on, between those that are there. */
+/** Whether the stream has a gap of deleted entries at or after `id`. */
 function isDeletedFrom({ length, firstId, maxDeletedId }: StreamHead, id: StreamId): boolean {
   if (length === 0 || maxDeletedId.isFirst || firstId.compare(maxDeletedId) > 0) return false;
   return id.compare(maxDeletedId) <= 0;

@@ -1,4 +1,4 @@
-/** What XADD and XTRIM have in common: how much to trim, and where the id of a new entry stands. */
+/** Parses the options of XADD and XTRIM, and the ID of a new entry. */
 import { StreamId, type StreamTrim } from "@ferrite/storage";
 import type { KeyContext } from "../command.ts";
 import { NOT_AN_INTEGER, SYNTAX_ERROR } from "../error-texts.ts";
@@ -7,7 +7,7 @@ import { INVALID_ID, readId, readNewId } from "./parse-stream-id.ts";
 import { FEATURE_LEVEL_MAX, REDIS_8_LEVEL } from "../../feature-level.ts";
 import { policyAt, type ReferencePolicy } from "./references.ts";
 
-/** Rows that go at most when nothing is said, so that no call takes long. */
+/** The most rows that an approximate trim without LIMIT removes, which bounds its duration. */
 const ROWS_TRIMMED = 100;
 const LIMIT_DEFAULT = 10_000;
 const LIMIT_MAX = 1_000_000;
@@ -28,13 +28,12 @@ type Request = Pick<KeyContext, "argv" | "keyspace" | "featureLevel">;
 const newId = new StreamId();
 const minId = new StreamId();
 
-/** Reads the options of one call. */
 export class TrimOptions {
-  /** The argument at which reading ended: the id in XADD. */
+  /** The index of the argument at which parsing stopped. For XADD, it is the ID. */
   index = 2;
   makesStream = true;
   trim: StreamTrim | null = null;
-  /** Of the entry that is added, as far as it is given: nothing of it, its time, or all. One object for all calls. */
+  /** The new entry's ID, of which `given` says how much the client specified. All instances share this object. */
   readonly id: StreamId = newId;
   given: "nothing" | "time" | "id" = "nothing";
   policy: ReferencePolicy | null = null;
@@ -86,12 +85,12 @@ export class TrimOptions {
       : "ERR syntax error, IDMP/IDMPAUTO can be used only with auto-generated IDs";
   }
 
-  /** Everything that is no option is the id. */
+  /** In XADD, the first argument that is not an option is the ID. */
   #isAtId(): boolean {
     if (!this.#isAdding) return false;
     const { argv } = this.#context;
     const { index } = this;
-    // Nearly always one stands there: options begin with a letter.
+    // Fast path: options begin with a letter, and most calls have none.
     if (argv.buffer[argv.starts[index]] < LETTERS_MIN) return true;
     if (argv.isWord(index, "NOMKSTREAM")) return false;
     const hasMore = index + 1 < argv.count;
@@ -124,7 +123,7 @@ export class TrimOptions {
     return null;
   }
 
-  /** Moves on behind an option; returns an error text or null. */
+  /** Consumes one option. Returns an error text or null. */
   #readOption(): string | null {
     const { argv } = this.#context;
     const { index } = this;

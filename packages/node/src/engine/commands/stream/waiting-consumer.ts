@@ -1,4 +1,4 @@
-/** How XREADGROUP serves a consumer that has waited: with the new entries of one stream. */
+/** Serves a blocked XREADGROUP with the new entries of one stream. */
 import { StreamId, ValueType } from "@ferrite/storage";
 import { CORRECTIONS_LEVEL } from "../../feature-level.ts";
 import type { WriteContext } from "../command.ts";
@@ -13,13 +13,13 @@ import { OTHER_TYPE } from "../lookup.ts";
 
 const STREAM_GONE = "UNBLOCKED the stream key no longer exists";
 const GROUP_GONE = "NOGROUP the consumer group this client was blocked on no longer exists";
-/** Entries that are counted to find out for how many consumers there are some; the others hear of the rest when these have theirs. */
+/** The most entries that are counted to decide how many consumers to wake. The others are woken after these are served. */
 const COUNTED_ENTRIES_MAX = 1000;
 
 const start = new StreamId();
 const last = new StreamId().toLast();
 
-/** See WaitingWrite.stock. */
+/** Implements `WaitingWrite.stock`. */
 export function newEntriesFor(context: WriteContext, index: number, enough: number): number {
   const { head, group, range } = context.keyspace.streams;
   const options = readOptions(context, true)!;
@@ -29,7 +29,7 @@ export function newEntriesFor(context: WriteContext, index: number, enough: numb
   if (head.lastId.compare(start) <= 0) return 0;
   start.increment();
   const count = range.count(start, last, Math.min(enough, COUNTED_ENTRIES_MAX));
-  // An entry that came and went is nothing to be answered with.
+  // From this feature level on, an entry that was added and deleted again wakes no consumer.
   return context.featureLevel < CORRECTIONS_LEVEL ? Math.max(1, count) : count;
 }
 
@@ -39,7 +39,7 @@ export function serveConsumer(context: WriteContext, index: number): void {
   const isStream = collectionAt(context, index, ValueType.Stream) !== 0;
   if (!isStream || !openGroup(context, openStream(context, index), options.group)) {
     if (reply.redisVersion < REDIS_7_2) return reply.error(isStream ? GROUP_GONE : STREAM_GONE);
-    // Later versions give the errors of a new request.
+    // Redis 7.2 and later give the same errors as for a new request.
     if (openStream(context, index) === OTHER_TYPE) return;
     return reply.error(`${noGroup(context, index, options.group)} in XREADGROUP with GROUP option`);
   }

@@ -115,7 +115,7 @@ function runXadd(context: WriteContext): void {
   replyId(reply, options.id);
 }
 
-/** An error text, or null. */
+/** Returns an error text or null. */
 function checkEntry({ argv }: WriteContext, { id, given, index }: TrimOptions): string | null {
   const from = index + 1;
   const strings = argv.count - from;
@@ -126,7 +126,7 @@ function checkEntry({ argv }: WriteContext, { id, given, index }: TrimOptions): 
   return bytes > STREAM_ENTRY_BYTES_MAX ? TOO_LARGE : null;
 }
 
-/** An error text when the id would not come behind the last one. */
+/** Completes the new entry's ID. Returns an error text unless it is greater than the stream's last ID. */
 function chooseId({ keyspace, nowMs }: WriteContext, { id, given }: TrimOptions): string | null {
   const { lastId } = keyspace.streams.head;
   if (given === "nothing") {
@@ -142,7 +142,7 @@ function chooseId({ keyspace, nowMs }: WriteContext, { id, given }: TrimOptions)
 const SEEDS = [0x243f6a88, 0x13198a2e];
 const hash = new MurmurHash64();
 
-/** What identifies the message of an XADD with IDMP or IDMPAUTO. */
+/** The deduplication key of an XADD with IDMP or IDMPAUTO. */
 function idempotentIdOf(
   argv: Argv,
   { producer, idempotentId, index }: TrimOptions,

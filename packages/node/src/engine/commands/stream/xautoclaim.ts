@@ -58,11 +58,11 @@ export const xautoclaim: WriteCommand = write("xautoclaim", "stream", {
 });
 
 const COUNT_DEFAULT = 100;
-/** The highest that Redis reads: 2^63 - 1 by the size of an id. */
+/** The largest COUNT that Redis parses: 2^63 - 1 divided by the size of an ID. */
 const COUNT_READ_MAX = 576_460_752_303_423_487n;
-/** Redis takes memory for all at once, and refuses what it does not get. */
+/** Redis allocates memory for COUNT IDs up front, and returns an error if that fails. */
 const COUNT_MAX = 2 ** 40;
-/** Pending entries that are looked at, for each that is wanted. */
+/** The number of pending entries examined per unit of COUNT. */
 const LOOKS = 10;
 const LOOK_STEPS = 512;
 
@@ -75,7 +75,7 @@ interface Options {
   readonly isJustId: boolean;
 }
 
-/** An error text when something is wrong. */
+/** Returns an error text for invalid options. */
 function readOptions({ argv }: WriteContext): Options | string {
   let count = COUNT_DEFAULT;
   let isJustId = false;

@@ -89,7 +89,7 @@ function runXclaim(context: WriteContext): void {
   }
 }
 
-/** Gives the entry with this id to the consumer; false when it stays as it is, or is gone. */
+/** Claims the entry `id`. Returns false if it was deleted or is not eligible. */
 function claim(context: WriteContext, options: Options, minIdleMs: number): boolean {
   const { keyspace, nowMs } = context;
   const { streams } = keyspace;
@@ -107,7 +107,7 @@ function claim(context: WriteContext, options: Options, minIdleMs: number): bool
   return true;
 }
 
-/** An error text when something is wrong. */
+/** Returns an error text for invalid options. */
 function readOptions({ argv, nowMs }: WriteContext): Options | string {
   const { buffer, starts, ends } = argv;
   let index = FIRST_ID;
@@ -132,7 +132,7 @@ function readOptions({ argv, nowMs }: WriteContext): Options | string {
   return options;
 }
 
-/** An option with a value; returns an error text or null. */
+/** Parses an option that has a value. Returns an error text or null. */
 function readValue(
   { argv, nowMs }: Pick<WriteContext, "argv" | "nowMs">,
   options: Options,
@@ -153,7 +153,7 @@ function readValue(
     options.deliveries = value >= 0 ? value : null;
     return null;
   }
-  // Clocks of clients differ: what would lie in the future is now.
+  // A client's clock may be ahead, so a time in the future is treated as now.
   const timeMs = option === "IDLE" ? nowMs - Number(value) : Number(value);
   options.deliveredAtMs = timeMs < 0 || timeMs > nowMs ? nowMs : timeMs;
   return null;

@@ -62,10 +62,10 @@ const COUNT_DEFAULT = 10;
 
 const first = new StreamId();
 
-/** To count one of the nodes that Redis would have. */
+/** The effort of counting one node of the radix tree that Redis would have. */
 const NODE_STEPS = 12;
 
-/** `FULL [COUNT count]`: an error text when it is something else. */
+/** Parses `FULL [COUNT count]`, or returns an error text. */
 function readCount(context: KeyContext): number | string {
   const { argv } = context;
   const isPlain = argv.count === 4;
@@ -80,7 +80,7 @@ function readCount(context: KeyContext): number | string {
   return count === 0 ? Infinity : Number(count);
 }
 
-/** `fields`: how many the whole reply has in Redis 7.0. */
+/** `fields` is the number of fields of the whole reply in Redis 7.0. */
 function replyHead(context: KeyContext, fields: number): void {
   const { keyspace, reply } = context;
   const { streams } = keyspace;

@@ -61,19 +61,19 @@ export const xpending: ReadCommand = read("xpending", "stream", {
 const from = new StreamId();
 const to = new StreamId();
 
-/** Which pending entries are listed, from `from` to `to`. */
+/** Selects among the pending entries between `from` and `to`. */
 interface Filter {
   readonly minIdleMs: number;
   readonly most: number;
-  /** The argument with a consumer, or 0. */
+  /** The index of the consumer argument, or 0. */
   readonly consumer: number;
 }
 
-/** To pass a pending entry, and a consumer. */
+/** The effort of visiting one pending entry, and one consumer. */
 const PENDING_STEPS = 12;
 const CONSUMER_STEPS = 64;
 
-/** Null after an error was answered. */
+/** Returns null after an error reply. */
 function readFilter(context: KeyContext): Filter | null {
   const { argv, reply } = context;
   const hasIdle = argv.isWord(3, "IDLE");

@@ -48,9 +48,9 @@ export const xread: ReadCommand = read("xread", "stream", {
     for (let place = 0; place < options.streams; place += 1) {
       const keyIndex = options.keysFrom + place;
       const ref = openStreamToRead(context, keyIndex);
-      // Without a stream the id is checked all the same.
+      // The ID is validated even if the stream is missing.
       if (ref === OTHER_TYPE || !readFrom(context, options, keyIndex, ref !== 0)) return;
-      // Nothing comes behind the last of all ids.
+      // `increment` fails at the maximum ID, which no entry can follow.
       const isMore = ref !== 0 && from.increment();
       const count = isMore ? keyspace.streams.range.count(from, last, options.most) : 0;
       if (count > 0) found.push({ keyIndex, count });
@@ -79,13 +79,12 @@ const ONLY_IN_GROUPS =
 const from = new StreamId();
 const last = new StreamId().toLast();
 
-/** What is read of one stream. */
 interface Found {
   readonly keyIndex: number;
   readonly count: number;
 }
 
-/** What `$` means is decided now. */
+/** Resolves `$` at the time when the client blocks. */
 function awaitedStreams(context: KeyContext): readonly AwaitedRead[] {
   const options = readOptions(context, false);
   if (options === null) return [];
@@ -97,7 +96,7 @@ function awaitedStreams(context: KeyContext): readonly AwaitedRead[] {
   });
 }
 
-/** Reads into `from` behind which id a stream is read; false after an error was answered. */
+/** Sets `from` to the ID after which the stream is read. Returns false after an error reply. */
 function readFrom(
   context: KeyContext,
   { streams }: ReadOptions,

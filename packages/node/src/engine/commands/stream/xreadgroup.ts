@@ -62,7 +62,7 @@ function meaninglessIdText(id: string): string {
   return `ERR The ${id} ID is meaningless in the context of XREADGROUP: you want to read the history of this consumer by specifying a proper ID, or use the > ID to get new messages. The ${id} ID would just return an empty result set.`;
 }
 
-/** A client that blocks with CLAIM looks for idle entries at most this often, because each look goes through the log. */
+/** A client that blocks with CLAIM checks for idle entries at most this often, because each check is a Raft log entry. */
 const CLAIM_INTERVAL_MS_MIN = 100;
 
 const from = new StreamId();
@@ -73,7 +73,7 @@ function runXreadgroup(context: WriteContext): void {
   for (let place = 0; place < options.streams; place += 1) {
     if (!check(context, options, options.keysFrom + place)) return;
   }
-  // A single one stays open from its check on.
+  // A single stream is still open from its check.
   const isOfSeveral = options.streams > 1;
   const line = options.blockMs === null ? undefined : context.line;
   const queue = line === undefined ? "" : groupQueue(context.argv.latin1(options.group));
@@ -110,7 +110,7 @@ function runXreadgroup(context: WriteContext): void {
   });
 }
 
-/** Whether stream, group and id are right, before anything is done for any of them. */
+/** Validates one stream, group and ID. It runs for all streams before any of them changes. */
 function check(context: WriteContext, options: ReadOptions, keyIndex: number): boolean {
   const { argv, reply } = context;
   const ref = openStreamToRead(context, keyIndex);
@@ -128,11 +128,11 @@ function check(context: WriteContext, options: ReadOptions, keyIndex: number): b
   return argv.isWord(index, ">") || parseId(context, index, from);
 }
 
-/** Whether new entries are wanted; else `from` is the id behind which the consumer's own ones are. */
+/** Whether the request asks for new entries. If not, it asks for the consumer's pending entries after `from`. */
 function isNew(context: WriteContext, options: ReadOptions, keyIndex: number): boolean {
   const index = keyIndex + options.streams;
   if (context.argv.isWord(index, ">")) return true;
   parseId(context, index, from);
-  // Redis takes the last of all ids for this sign.
+  // Redis represents `>` as the maximum ID, so that ID has the same meaning.
   return from.isLast;
 }

@@ -57,7 +57,7 @@ const id = new StreamId();
 const maxDeleted = new StreamId();
 const top = new StreamId();
 
-/** Entries ever added, null when they stay as they are; or an error text. */
+/** Returns ENTRIESADDED (null if it is absent), or an error text. Sets `maxDeleted`. */
 function readOptions({ argv }: WriteContext): Counter | null | string {
   let added: Counter | null = null;
   maxDeleted.toFirst();
@@ -79,7 +79,7 @@ function readOptions({ argv }: WriteContext): Counter | null | string {
   return added;
 }
 
-/** An error text, or null. */
+/** Returns an error text or null. */
 function checkStream(
   { keyspace, redisVersion }: WriteContext,
   added: Counter | null,

@@ -1,31 +1,31 @@
 /**
- * Reads floats the way C's strtold does, as far as Redis lets it:
+ * Parses floats like C's strtold, with Redis's restrictions:
  *
  *   [+-] digits [. digits] [e[+-]digits]
  *   [+-] 0x hexdigits [. hexdigits] [p[+-]digits]
  *   [+-] inf | infinity
  *
- * No blanks, nothing behind the number, no NaN. What is too large for an extended float, or so small that it would be
- * rounded to zero, is no number either.
+ * Whitespace, trailing characters and NaN are rejected. So are values that overflow an extended float or underflow to
+ * zero.
  */
 import type { ExtendedFloat } from "./extended-float.ts";
 import { infinity, isInfinite, roundToExtended } from "./extended-float.ts";
 
-/** Bytes a float may be written with; Redis' MAX_LONG_DOUBLE_CHARS. */
+/** The longest text of a float, from Redis's MAX_LONG_DOUBLE_CHARS. */
 export const FLOAT_BYTES_MAX: number = 5 * 1024 - 1;
 
 const DECIMAL = /^([+-]?)(\d*)(?:\.(\d*))?(?:[eE]([+-]?\d+))?$/;
 const HEXADECIMAL = /^([+-]?)0[xX]([\da-fA-F]*)(?:\.([\da-fA-F]*))?(?:[pP]([+-]?\d+))?$/;
 const INFINITY = /^([+-]?)inf(?:inity)?$/i;
 
-/** Decimal exponents beyond these are beyond the largest and below the smallest float, whatever the digits. */
+/** Magnitudes beyond these bounds overflow or underflow, whatever the digits are. */
 const DECIMAL_EXPONENT_MAX = 4940;
 const DECIMAL_EXPONENT_MIN = -4970;
 const BINARY_EXPONENT_MAX = 16500;
 
 export const EXTENDED_ZERO: ExtendedFloat = { negative: false, mantissa: 0n, exponent: 0 };
 
-/** The float that `buffer[start, end)` means, or null when Redis would say it is not a valid float. */
+/** Parses `buffer[start, end)`. Returns null where Redis reports an invalid float. */
 export function readExtended(buffer: Uint8Array, start: number, end: number): ExtendedFloat | null {
   if (end - start > FLOAT_BYTES_MAX) return null;
   let text = "";
@@ -33,7 +33,7 @@ export function readExtended(buffer: Uint8Array, start: number, end: number): Ex
   return parseExtended(text);
 }
 
-/** The float that `text` (latin1) means, or null when Redis would say it is not a valid float. */
+/** Parses a latin1 string. Returns null where Redis reports an invalid float. */
 export function parseExtended(text: string): ExtendedFloat | null {
   if (text.length === 0 || text.length > FLOAT_BYTES_MAX) return null;
   const infinite = INFINITY.exec(text);
@@ -91,7 +91,7 @@ function readHexadecimal({ negative, whole, fraction, exponent }: Parts): Extend
 
 const ONE_ZERO = { numerator: 0n, denominator: 1n, exponent: 0 } as const;
 
-/** strtold reports a range error for these, which Redis takes for "not a float". */
+/** strtold reports a range error for overflow and underflow, and Redis then rejects the value. */
 function acceptRounded(value: ExtendedFloat): ExtendedFloat | null {
   return isInfinite(value) || value.mantissa === 0n ? null : value;
 }

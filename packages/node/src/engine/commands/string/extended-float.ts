@@ -1,6 +1,6 @@
 /**
- * Floats with a mantissa of 64 bits, as x86 calls extended precision and C long double. Redis adds them in
- * INCRBYFLOAT; here they are integers times powers of two, so that every node gets the same bits on every machine.
+ * The x86 extended-precision floats (C's long double) that Redis uses for INCRBYFLOAT. They are emulated with integers,
+ * so that every node computes the same bits on any machine.
  *
  *   value = (negative ? -1 : 1) * mantissa * 2^exponent
  *
@@ -19,7 +19,7 @@ export interface ExtendedFloat {
 const MANTISSA_BITS = 64;
 const EXPONENT_MIN = -16445;
 const EXPONENT_MAX = 16320;
-/** Digits after the point that Redis prints before it drops zeros. */
+/** The decimal places that Redis prints before it strips trailing zeros. */
 const FRACTION_DIGITS = 17;
 const FRACTION_SCALE = 10n ** BigInt(FRACTION_DIGITS);
 
@@ -32,8 +32,8 @@ export function infinity(negative: boolean): ExtendedFloat {
 }
 
 /**
- * The float nearest to `numerator / denominator * 2^exponent`, infinity beyond the largest. Both are not negative, the
- * denominator is not 0.
+ * The float nearest to `numerator / denominator * 2^exponent`, or infinity on overflow. The numerator must not be
+ * negative, and the denominator must be positive.
  */
 export function roundToExtended(
   negative: boolean,
@@ -44,7 +44,7 @@ export function roundToExtended(
   addEffort(effortOf(bitLength(numerator) + bitLength(denominator)));
   // The quotient gets 65 or 66 bits: a mantissa and at least one bit to round by.
   let shift = bitLength(denominator) - bitLength(numerator) + MANTISSA_BITS + 1;
-  // Below the smallest normal number the last bit has a fixed place.
+  // Subnormal numbers have a fixed exponent, and so fewer bits.
   shift = Math.min(shift, ratio.exponent - EXPONENT_MIN + 2);
   const scaled = shift >= 0 ? numerator << BigInt(shift) : numerator;
   const divisor = shift >= 0 ? denominator : denominator << BigInt(-shift);
@@ -53,7 +53,7 @@ export function roundToExtended(
   return roundBits(negative, quotient, { exponent: ratio.exponent - shift, isExact });
 }
 
-/** Rounds an integer of any length; `isExact` is false when something between it and the next was cut off. */
+/** Rounds an integer of any length. `isExact` is false if a nonzero remainder was already discarded (the sticky bit). */
 function roundBits(
   negative: boolean,
   bits: bigint,
@@ -94,10 +94,7 @@ function signedAt(value: ExtendedFloat, exponent: number): bigint {
   return value.negative ? -scaled : scaled;
 }
 
-/**
- * 17 digits after the point, rounded from the exact value, without the zeros at the end: what Redis answers and
- * stores. Not for infinities.
- */
+/** Formats a finite value as Redis replies with it and stores it: rounded to 17 decimal places, without trailing zeros. */
 export function formatHuman(value: ExtendedFloat): string {
   const { mantissa, exponent } = value;
   addEffort(effortOf(Math.abs(exponent)));
@@ -120,7 +117,7 @@ export function formatHuman(value: ExtendedFloat): string {
   return fraction === "" ? sign + whole : `${sign}${whole}.${fraction}`;
 }
 
-/** Of computing with an integer of so many bits. */
+/** The effort of computing with an integer of this many bits. */
 function effortOf(bits: number): number {
   return 64 + bits;
 }

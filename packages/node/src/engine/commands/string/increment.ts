@@ -1,11 +1,11 @@
-/** What INCR, DECR, INCRBY and DECRBY do: add to the integer behind a key, exactly, within 64 bits. */
+/** Exact 64-bit arithmetic for INCR, DECR, INCRBY and DECRBY. */
 import type { WriteContext } from "../command.ts";
 import { KeyEvent } from "../key-event.ts";
 import { NOT_AN_INTEGER } from "../error-texts.ts";
 import { INT64_MAX, INT64_MIN, parseInt64, parseSmallInteger } from "../arguments/integer.ts";
 import { findString, NOT_A_STRING, storeInteger, storeText } from "./value.ts";
 
-/** Adds `by` to the value of the key of argument 1 and answers with the sum. A missing key counts as 0. */
+/** Adds `by` to the value at the key of argument 1, and replies with the sum. A missing key counts as 0. */
 export function increment(context: WriteContext, by: number | bigint): void {
   const { keyspace, reply } = context;
   const ref = findString(context, 1);
@@ -17,7 +17,7 @@ export function increment(context: WriteContext, by: number | bigint): void {
   }
   if (typeof by === "number") {
     const sum = old + by;
-    // False for NaN too: what is not a small integer goes the exact way.
+    // False for NaN too, so any value that is not a small integer takes the BigInt path.
     if (Number.isSafeInteger(sum)) {
       storeInteger(context, 1, ref, sum);
       context.changed(1, KeyEvent.String, "incrby");

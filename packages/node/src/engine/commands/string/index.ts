@@ -1,4 +1,3 @@
-/** The string family. */
 import type { CommandSpec } from "../command.ts";
 import { append, getrange, setrange, strlen, substr } from "./range-commands.ts";
 import { decr, decrby, incr, incrby, incrbyfloat } from "./counter-commands.ts";

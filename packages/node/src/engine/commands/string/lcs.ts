@@ -11,7 +11,7 @@ import { LongestCommonSubsequence } from "./longest-common-subsequence.ts";
 import { STRING_BYTES_MAX } from "./value.ts";
 import { lcsCost } from "./costs.ts";
 
-/** Bytes Redis takes per pair of positions; what it refuses to allocate is refused here in the same words. */
+/** The size of a cell in Redis's table. Inputs that Redis rejects as too large get the same error here. */
 const CELL_BYTES = 4;
 
 /** LCS key1 key2 [LEN] [IDX] [MINMATCHLEN length] [WITHMATCHLEN] */
@@ -63,7 +63,7 @@ interface LcsOptions {
   minMatchLength: number;
 }
 
-/** The value of a key's string, nothing for a missing key, null for another type. */
+/** Returns an empty array for a missing key, and null for another type. */
 function stringOrEmpty(context: KeyContext, index: number): Uint8Array | null {
   const { keyspace } = context;
   const ref = findKeyToRead(context, index);

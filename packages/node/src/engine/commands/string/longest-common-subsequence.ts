@@ -1,13 +1,12 @@
 /**
- * The longest common subsequence of two byte strings, by the classical table of lengths:
+ * The longest common subsequence of two byte strings, by dynamic programming:
  *
  *   L(i, j) = 0                              i = 0 or j = 0
  *           = L(i-1, j-1) + 1                a[i-1] = b[j-1]
  *           = max(L(i-1, j), L(i, j-1))      else
  *
- * Walking back from the end finds one of possibly many; which one is part of the contract (Redis prefers to step back
- * in b). The way back needs to know only which of the two neighbours was greater, so the table is one bit per cell
- * and two rows of lengths: a thirtieth of the memory of the full one.
+ * Backtracking must find the same subsequence as Redis, which steps back in b on a tie. It only needs to know which
+ * neighbour was greater, so one bit per cell and two rows of lengths suffice: about a thirtieth of the full table.
  */
 
 export interface MatchRange {
@@ -36,7 +35,6 @@ export class LongestCommonSubsequence {
     return this.#length;
   }
 
-  /** The subsequence itself. */
   bytes(): Uint8Array {
     const bits = this.#table();
     const out = new Uint8Array(this.#length);
@@ -54,7 +52,7 @@ export class LongestCommonSubsequence {
     return out;
   }
 
-  /** The runs of bytes that are next to each other in both strings, the last one first. */
+  /** The runs that are contiguous in both strings, from last to first. */
   ranges(): MatchRange[] {
     const bits = this.#table();
     const ranges: MatchRange[] = [];

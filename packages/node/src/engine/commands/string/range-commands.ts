@@ -153,9 +153,8 @@ export const append: WriteCommand = write("append", "string", {
   },
 });
 
-// What GETRANGE and SUBSTR do.
 
-/** Answers with the bytes from argument 2 to argument 3, both included, negative ones counted from the end. */
+/** Replies with the bytes between the inclusive offsets in arguments 2 and 3. Negative offsets count from the end. */
 function getRange(context: KeyContext): void {
   const { argv, keyspace, reply } = context;
   const first = parseInteger(argv.buffer, argv.starts[2], argv.ends[2]);
@@ -177,14 +176,14 @@ function getRange(context: KeyContext): void {
   else reply.bulkRange(keyspace.valueBuffer(ref), start + from, start + to);
 }
 
-/** The half-open range of `length` bytes that an inclusive one with negative positions means. */
+/** Converts inclusive, possibly negative offsets to a half-open range within `length` bytes. */
 function clampRange(
   first: number | bigint,
   last: number | bigint,
   length: number,
 ): { readonly from: number; readonly to: number } {
   if (first < 0 && last < 0 && first > last) return { from: 0, to: 0 };
-  // Positions beyond 2^53 are beyond any string; as doubles they stay beyond it.
+  // Rounding offsets beyond 2^53 is harmless, because they stay outside any string.
   const start = Number(first);
   const end = Number(last);
   const from = Math.max(0, start < 0 ? length + start : start);

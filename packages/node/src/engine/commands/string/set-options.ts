@@ -21,14 +21,14 @@ export interface SetOptions {
   readonly get: boolean;
   readonly keepTtl: boolean;
   readonly persist: boolean;
-  /** Argument that holds the time, 0 when there is none. */
+  /** The index of the expiry argument, or 0. */
   readonly expiryIndex: number;
   readonly expiryForm: ExpiryForm | null;
 }
 
 /**
- * Reads the options from argument `first` on, by the rules Redis has: an option may be repeated, at most one kind of
- * expiry may be given, and at most one condition. Null when the syntax is wrong.
+ * Parses the options from argument `first` on. As in Redis, an option may be repeated, but only one kind of expiry and
+ * one condition are allowed. Returns null for a syntax error.
  */
 export function parseSetOptions(
   argv: Argv,
@@ -78,7 +78,7 @@ function expiryOption(argv: Argv, index: number): ExpiryForm | null {
   return null;
 }
 
-/** The expiry in Unix ms that argument `index` means; INVALID_EXPIRY after the client was told what is wrong. */
+/** Converts argument `index` to an expiry in Unix ms. Returns INVALID_EXPIRY after an error reply. */
 export function readExpiry(
   context: KeyContext,
   option: { readonly index: number; readonly form: ExpiryForm; readonly commandName: string },

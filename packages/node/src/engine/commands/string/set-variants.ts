@@ -126,7 +126,7 @@ export const msetnx: WriteCommand = write("msetnx", "string", {
   arguments: [multiple(block("key_value", KEY, arg("value", "string")))],
   tips: ["request_policy:multi_shard", "response_policy:agg_min"],
   cost: basicCost,
-  /** All or nothing: one key that is there already keeps the others from being set. */
+  /** Sets no key if any of them exists. */
   run(context) {
     const { argv, reply } = context;
     if (argv.count % 2 === 0) {
@@ -189,9 +189,8 @@ export const msetex: WriteCommand = write("msetex", "string", {
   },
 });
 
-// What MSET and MSETNX do once they may.
 
-/** Stores every value under the key before it, from argument 1 on, without expiry. */
+/** Stores the key-value pairs from argument 1 on, without expiry. */
 function storePairs(context: WriteContext): void {
   const { argv, keyspace, nowMs } = context;
   const { starts, ends } = argv;

@@ -4,7 +4,7 @@ import { OLDEST_REDIS } from "../../rdb/payload.ts";
 import { PLAIN_BYTES, type ValueTypeSpec } from "../value-type-spec.ts";
 
 const RDB_STRING = 0;
-/** Bytes up to which Redis keeps a string in one piece with its header. */
+/** The longest string that Redis encodes as "embstr". */
 const EMBEDDED_BYTES_MAX = 44;
 
 export const stringType: ValueTypeSpec = {
@@ -16,7 +16,10 @@ export const stringType: ValueTypeSpec = {
   nouns: ["string", "strings"],
 };
 
-/** It depends on the bytes and on whether they were last changed in place, so a restored replica gives the same reply. */
+/**
+ * The encoding depends only on the bytes and on whether they were last changed in place, so a restored replica gives
+ * the same reply.
+ */
 function stringEncoding(keyspace: KeyspaceApi, ref: EntryRef): string {
   if (keyspace.isChangedString(ref)) return "raw";
   if (keyspace.isInteger(ref)) return "int";

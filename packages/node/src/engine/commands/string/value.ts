@@ -1,4 +1,4 @@
-/** What the string commands share: reading the value behind a key, answering with it, storing a text. */
+/** Finds, returns and stores string values for the string commands. */
 import { ValueType, WORD_COPY_BYTES_MAX, type EntryRef } from "@ferrite/storage";
 import type { KeyContext } from "../command.ts";
 import { addCopyEffort } from "../effort.ts";
@@ -6,15 +6,15 @@ import { decimalLength, writeDecimal } from "../arguments/integer.ts";
 import { findOfType, findOfTypeToRead, OTHER_TYPE } from "../lookup.ts";
 
 /**
- * Bytes a string may have. Redis' proto-max-bulk-len at its default; fixed here, because what a write does must not
- * depend on the settings of the node that applies it.
+ * The default of Redis's proto-max-bulk-len. It is fixed here, because the result of a write must not depend on the
+ * settings of the node that applies it.
  */
 export const STRING_BYTES_MAX: number = 512 * 1024 * 1024;
 
-/** The key holds another type; the client was told. */
+/** The key holds another type, and WRONGTYPE has been sent. */
 export const NOT_A_STRING: number = OTHER_TYPE;
 
-/** The string entry whose key is argument `index`, 0 when there is none, NOT_A_STRING after a WRONGTYPE answer. */
+/** The string at key argument `index`. Returns 0 for a missing key, and NOT_A_STRING after a WRONGTYPE reply. */
 export function findString(context: KeyContext, index: number): EntryRef {
   return findOfType(context, index, ValueType.String);
 }
@@ -24,7 +24,7 @@ export function findStringToRead(context: KeyContext, index: number): EntryRef {
   return findOfTypeToRead(context, index, ValueType.String);
 }
 
-/** Answers with the value of `ref`, or null for 0. */
+/** Replies with the value of `ref`, or with null if `ref` is 0. */
 export function replyValue(context: KeyContext, ref: EntryRef): void {
   if (ref === 0) {
     context.reply.nullBulk();
@@ -42,8 +42,8 @@ export function replyValue(context: KeyContext, ref: EntryRef): void {
 }
 
 /**
- * Makes `ref` (or, for 0, a new entry under the key of argument `index`) hold `length` bytes: old ones kept, new ones
- * zero. An expiry stays. `isChange` is false for a value that is written anew.
+ * Resizes a string, keeping its bytes and its expiry and padding with zeros. If `ref` is 0, it creates the key of
+ * argument `index`. `isChange` is false when the caller overwrites the whole value.
  */
 export function resizeValue(
   context: KeyContext,

@@ -1,6 +1,6 @@
 /**
- * What a t-digest knows of a distribution: means of neighbours with their number, in order. There are more of them at the ends, so that
- * extreme quantiles are exact. After "Computing Extremely Accurate Quantiles Using t-Digests" by Dunning and Ertl.
+ * A t-digest's summary of a distribution: weighted means in ascending order. They are denser at the tails, which keeps
+ * extreme quantiles accurate. See "Computing Extremely Accurate Quantiles Using t-Digests" by Dunning and Ertl.
  */
 import { log } from "../../lua/numbers/elementary.ts";
 
@@ -11,11 +11,14 @@ export interface Centroids {
   readonly totalWeight: number;
   readonly min: number;
   readonly max: number;
-  /** Of means, `min` and `max`: a power of two that leaves room for their differences, and for products with weights. */
+  /**
+   * The scale of `means`, `min` and `max`: a power of two that keeps their differences and their products with weights
+   * from overflowing.
+   */
   readonly unit: number;
 }
 
-/** Sorts nodes and joins neighbours in place, as far as `compression` lets them. Returns how many are left. */
+/** Sorts the centroids and merges neighbours in place, as far as `compression` allows. Returns the new count. */
 function joinNeighbours(means: Float64Array, weights: Float64Array, compression: number): number {
   sortNodes(means, weights);
   const total = weights.reduce((sum, weight) => sum + weight, 0);
@@ -39,7 +42,10 @@ function joinNeighbours(means: Float64Array, weights: Float64Array, compression:
   return last + 1;
 }
 
-/** The same, and more coarsely where more than `countMax` would be left: with a compression of 1, from some 10^11 values on. */
+/**
+ * Like `joinNeighbours`, but halves the compression until at most `countMax` centroids remain. A compression of 1 needs
+ * this from about 10^11 values on.
+ */
 export function joinWithin(
   means: Float64Array,
   weights: Float64Array,
@@ -60,7 +66,7 @@ function spread(quantile: number): number {
 
 function sortNodes(means: Float64Array, weights: Float64Array): void {
   const order = Uint32Array.from(means.keys());
-  // By place where means are equal: the same on every engine.
+  // Ties are broken by index, so that the order is deterministic.
   order.sort((one, other) => means[one] - means[other] || one - other);
   const [oldMeans, oldWeights] = [means.slice(), weights.slice()];
   for (const [place, from] of order.entries()) {

@@ -1,8 +1,9 @@
 /**
- * A t-digest where it lies. New values are nodes of their own until there is no place left; then neighbours are joined.
+ * In-place access to a stored t-digest. New values are appended as unmerged nodes, which are merged when the digest is
+ * full.
  *
- *   0   | form 1 | - 7 bytes | compression f64 | min f64 | max f64 | joined nodes u32 | others u32 |
- *   40  | weight of the joined f64 | of the others f64 | how often they were joined f64 |
+ *   0   | format 1 | 7 unused bytes | compression f64 | min f64 | max f64 | merged nodes u32 | unmerged nodes u32 |
+ *   40  | merged weight f64 | unmerged weight f64 | number of compressions f64 |
  *   64  | mean f64 | weight f64 |  for each node
  */
 import type { EntryRef } from "@ferrite/storage";
@@ -22,7 +23,7 @@ const OTHERS_WEIGHT_AT = 48;
 const JOINTS_AT = 56;
 const HEADER_BYTES = 64;
 const NODE_BYTES = 16;
-/** Above it numbers of values are not exact. */
+/** Larger counts are not exact as doubles. */
 const WEIGHT_MAX: number = Number.MAX_SAFE_INTEGER;
 /** See `Centroids.unit`: for digests with a value beyond `PLAIN_VALUE_MAX`. */
 const LARGE_UNIT = 2 ** 64;
@@ -30,7 +31,7 @@ const PLAIN_VALUE_MAX = Number.MAX_VALUE / LARGE_UNIT;
 
 export const DEFAULT_COMPRESSION = 100;
 
-/** What a digest lies in: a value of the keyspace, or bytes of its own while it is made. */
+/** A digest's storage: a value in the keyspace, or a temporary buffer while the digest is built. */
 type DigestBytes = Pick<SketchValue, "view" | "open">;
 
 function capacityFor(compression: number): number {
@@ -53,7 +54,7 @@ export class Digest {
     return new Digest(new SketchValue(context.keyspace, ref), context);
   }
 
-  /** An empty one outside of the keyspace; null when it would be too large. */
+  /** Creates an empty digest outside the keyspace. Returns null if it would be too large. */
   static draft(
     context: KeyContext,
     compression: number,
@@ -103,7 +104,7 @@ export class Digest {
     return this.#value.view.getFloat64(OTHERS_WEIGHT_AT, true);
   }
 
-  /** How often neighbours were joined. */
+  /** The number of compressions so far. */
   get joints(): number {
     return this.#value.view.getFloat64(JOINTS_AT, true);
   }
@@ -122,7 +123,7 @@ export class Digest {
     for (const at of [JOINED_WEIGHT_AT, OTHERS_WEIGHT_AT, JOINTS_AT]) view.setFloat64(at, 0, true);
   }
 
-  /** False when it holds as many values as can be counted. */
+  /** Returns false if the total weight would overflow. */
   add(mean: number, weight = 1): boolean {
     if (this.weight + weight > WEIGHT_MAX) return false;
     this.#value.open();
@@ -138,7 +139,7 @@ export class Digest {
     return true;
   }
 
-  /** Adds all that another one knows. False as for `add`. */
+  /** Adds the centroids of another digest. Returns false if the total weight would overflow. */
   merge({ means, weights, count, unit }: Centroids): boolean {
     this.join();
     for (let node = 0; node < count; node++) {
@@ -147,7 +148,7 @@ export class Digest {
     return true;
   }
 
-  /** Joins neighbours where values came since the last time, and until `countMax` nodes are left. */
+  /** Compresses the digest if it has unmerged nodes or more than `countMax` nodes. */
   join(countMax: number = Infinity): void {
     if (this.#isJoined(countMax)) return;
     const { means, weights, count, totalWeight, unit } = this.centroids(countMax);
@@ -158,7 +159,7 @@ export class Digest {
       view.setFloat64(at, means[node] * unit, true);
       view.setFloat64(at + 8, weights[node], true);
     }
-    // What is left over of the others is no part of it any more: equal digests have equal bytes.
+    // Zero the unused nodes, so that equal digests have equal bytes.
     for (let node = count; node < this.joined + this.others; node++) {
       const at = HEADER_BYTES + node * NODE_BYTES;
       view.setFloat64(at, 0, true);
@@ -171,7 +172,7 @@ export class Digest {
     view.setFloat64(JOINTS_AT, this.joints + 1, true);
   }
 
-  /** As they are when neighbours are joined; the digest stays as it is. */
+  /** Returns the compressed centroids without changing the digest. */
   centroids(countMax: number = Infinity): Centroids {
     const { view } = this.#value;
     const nodes = this.joined + this.others;
@@ -186,7 +187,7 @@ export class Digest {
     const [min, max] = [this.min / unit, this.max / unit];
     if (unit !== 1) {
       for (let node = 0; node < nodes; node++) {
-        // Means that have overflowed at an earlier feature level are lost: their weights count with the neighbour's.
+        // A mean that overflowed at an earlier feature level is lost, so its weight goes to the previous mean.
         means[node] = Number.isFinite(means[node]) ? means[node] / unit : (means[node - 1] ?? min);
       }
     }

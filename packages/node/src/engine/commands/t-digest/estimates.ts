@@ -1,10 +1,10 @@
 /**
- * What follows from the centroids of a t-digest. A centroid of one is that very value; of a larger one half lies on each side of its
- * mean, and between two means values are spread evenly.
+ * Estimates from the centroids of a t-digest. A centroid of weight 1 is an exact value. A heavier one has half its
+ * weight on each side of its mean, and values between two means are assumed to be uniform.
  */
 import type { Centroids } from "./centroids.ts";
 
-/** The value below which this share of all lies; NaN when there is none. */
+/** The value at quantile `share`; NaN for an empty digest. */
 export function quantile(centroids: Centroids, share: number): number {
   return unitsAt(centroids, share) * centroids.unit;
 }
@@ -35,7 +35,7 @@ function unitsAt(centroids: Centroids, share: number): number {
   return max;
 }
 
-/** So far behind the middle of one centroid, and so far before that of the next. */
+/** Interpolates between two centroids. `behind` and `ahead` are the weights between the point and their centres. */
 function valueBetween(
   { means, weights }: Centroids,
   left: number,
@@ -52,7 +52,7 @@ function valueBetween(
   return Math.max(means[left], Math.min(value, means[left + 1]));
 }
 
-/** The share of all that is less than `bound`, with half of what is equal to it; NaN when there is none. */
+/** The fraction of values below `bound`, plus half of those equal to it; NaN for an empty digest. */
 export function shareBelow(centroids: Centroids, bound: number): number {
   const { means, weights, count, totalWeight, min, max, unit } = centroids;
   const value = bound / unit;
@@ -76,19 +76,19 @@ export function shareBelow(centroids: Centroids, bound: number): number {
   return 1 - 0.5 / totalWeight;
 }
 
-/** Between an end, where one value is for certain, and the mean of the centroid next to it. */
+/** Interpolates the weight between the minimum or maximum, where exactly one value lies, and the nearest mean. */
 function tailWeight(distance: number, width: number, weight: number): number {
   return distance === 0 ? 0.5 : 1 + (distance / width) * (weight / 2 - 1);
 }
 
-/** Of all centroids with the mean of this one, which is the first of them. */
+/** The total weight of the run of centroids with equal means that starts at `first`. */
 function weightOf({ means, weights, count }: Centroids, first: number): number {
   let weight = 0;
   for (let at = first; at < count && means[at] === means[first]; at++) weight += weights[at];
   return weight;
 }
 
-/** From the beginning of a centroid up to a value between its mean and the next. */
+/** The weight from the start of centroid `left` to `value`, which lies between its mean and the next. */
 function weightUpTo({ means, weights }: Centroids, left: number, value: number): number {
   const isLeftOne = weights[left] === 1;
   const isRightOne = weights[left + 1] === 1;
@@ -99,7 +99,7 @@ function weightUpTo({ means, weights }: Centroids, left: number, value: number):
   return from + (spread * (value - means[left])) / (means[left + 1] - means[left]);
 }
 
-/** The mean without what is below one quantile or above another. */
+/** The mean of the values between the quantiles `low` and `high`. */
 export function trimmedMean(
   { means, weights, count, totalWeight, unit }: Centroids,
   low: number,

@@ -1,4 +1,4 @@
-/** How the commands on t-digests find theirs, make them, and read what they are told. */
+/** Lookup, storage and argument parsing for the t-digest commands. */
 import { ValueType } from "@ferrite/storage";
 import type { Argv } from "../../resp/argv.ts";
 import type { KeyContext, WriteContext } from "../command.ts";
@@ -9,7 +9,7 @@ import { Digest } from "./digest.ts";
 
 export const OVERFLOW = "ERR T-Digest: overflow detected";
 
-/** The one whose key is argument `index`; null after an answer. */
+/** The digest at key argument `index`. Returns null after an error reply. */
 export function requireDigest(
   context: KeyContext,
   index: number = 1,
@@ -24,12 +24,12 @@ export function requireDigestToChange(context: KeyContext): Digest | null {
   return requireDigest(context, 1, findOfType);
 }
 
-/** Under the key that is the first argument, in the place of what there is. */
+/** Replaces the value at the key of argument 1. */
 export function storeDigest(context: WriteContext, bytes: Uint8Array): void {
   makeSketch(context, ValueType.TDigest, bytes.length).bytes.set(bytes);
 }
 
-/** Or an error text. */
+/** Returns an error text for an invalid compression. */
 export function readCompression(argv: Argv, index: number): number | string {
   const compression = readInteger(argv, index);
   if (Number.isNaN(compression)) return "ERR T-Digest: error parsing compression parameter";
@@ -37,7 +37,7 @@ export function readCompression(argv: Argv, index: number): number | string {
   return "ERR T-Digest: compression parameter needs to be a positive integer";
 }
 
-/** The arguments from the second on, or the first error text that `refuse` has for one. */
+/** Parses the arguments after the key, or returns the first error text from `refuse`. */
 export function readArguments(
   argv: Argv,
   read: (argv: Argv, index: number) => number,

@@ -1,4 +1,4 @@
-/** t-digests: quantiles and ranks of numbers that are not kept. */
+/** The commands on t-digests, which estimate quantiles and ranks without storing the values. */
 import type { CommandSpec } from "../command.ts";
 import { tdigestAdd, tdigestCreate, tdigestMerge, tdigestReset } from "./write-commands.ts";
 import {

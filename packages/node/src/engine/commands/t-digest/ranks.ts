@@ -1,4 +1,4 @@
-/** TDIGEST.RANK and TDIGEST.BYRANK, from either end. */
+/** TDIGEST.RANK, TDIGEST.BYRANK and their reverse forms. */
 import type { KeyContext } from "../command.ts";
 import { readInteger, readNumber } from "../sketch/options.ts";
 import { quantile, shareBelow } from "./estimates.ts";
@@ -6,7 +6,10 @@ import { readArguments, requireDigest } from "./found-digest.ts";
 
 const OF_NOTHING = -2;
 
-/** How many values are below each of the arguments, or above it; -1 for what is beyond the last one. */
+/**
+ * Replies with the number of values below each argument, or above it in reverse. The rank is -1 before the first value,
+ * and -2 in an empty digest.
+ */
 export function replyRanks(context: KeyContext, isReverse: boolean): void {
   const { argv, reply } = context;
   const digest = requireDigest(context);
@@ -32,13 +35,13 @@ export function replyRanks(context: KeyContext, isReverse: boolean): void {
   }
 }
 
-/** To the nearest integer, and from the middle to the lower one. */
+/** Rounds to the nearest integer, with ties rounded down. */
 function halfDown(value: number): number {
   const whole = Math.floor(value);
   return value - whole > 0.5 ? whole + 1 : whole;
 }
 
-/** The value that has each of the arguments as its rank. */
+/** Replies with the value at each given rank. */
 export function replyRanked(context: KeyContext, isReverse: boolean): void {
   const { argv, reply } = context;
   const digest = requireDigest(context);

@@ -45,7 +45,7 @@ export const tdigestInfo: ReadCommand = read("tdigest.info", "probabilistic", {
   },
 });
 
-/** What RedisBloom takes besides the nodes. */
+/** RedisBloom's overhead per digest, excluding the nodes. */
 const DIGEST_BYTES = 80;
 const NODE_BYTES = 16;
 

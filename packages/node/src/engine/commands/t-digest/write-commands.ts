@@ -64,7 +64,7 @@ export const tdigestCreate: WriteCommand = write("tdigest.create", "probabilisti
   },
 });
 
-/** Or an error text. */
+/** Returns an error text for invalid options. */
 function compressionOf(argv: Argv): number | string {
   if (argv.count === 2) return DEFAULT_COMPRESSION;
   return argv.isWord(2, "COMPRESSION") ? readCompression(argv, 3) : "ERR T-Digest: wrong keyword";
@@ -149,7 +149,7 @@ const SOURCES_AT = 3;
 
 interface Options {
   readonly count: number;
-  /** Null: that of the destination, or the largest of the sources. */
+  /** Null selects the destination's compression, or else the largest of the sources. */
   readonly compression: number | null;
   readonly isOverriding: boolean;
 }
@@ -190,7 +190,7 @@ function runMerge(context: WriteContext): void {
   reply.ok();
 }
 
-/** Or an error text. */
+/** Returns an error text for invalid options. */
 function readOptions(argv: Argv): Options | string {
   const count = readInteger(argv, 2);
   if (Number.isNaN(count)) return "ERR T-Digest: error parsing numkeys";

@@ -105,7 +105,7 @@ export const topkReserve: WriteCommand = write("topk.reserve", "probabilistic", 
 const COUNT_MAX = 0xffffffff;
 const DEFAULTS = { width: 8, depth: 7, decay: 0.9 } as const;
 
-/** Or an error text. */
+/** Returns an error text for invalid arguments. */
 function readSettings(argv: Argv): TopKSettings | string {
   const k = readInteger(argv, 2);
   if (!isCount(k)) return "TopK: invalid k";
@@ -169,7 +169,7 @@ export const topkIncrby: WriteCommand = write("topk.incrby", "probabilistic", {
       if (!(increment >= 0 && increment <= INCREMENT_MAX)) break;
       increments.push(increment);
     }
-    // Those before a wrong one count; it is the last that is answered.
+    // Increments before an invalid one are applied, and the error is the last element of the reply.
     const isWhole = increments.length === (argv.count - 2) / 2;
     reply.array(increments.length + (isWhole ? 0 : 1));
     for (const [place, increment] of increments.entries()) {
@@ -181,7 +181,7 @@ export const topkIncrby: WriteCommand = write("topk.incrby", "probabilistic", {
 });
 
 const INCREMENT_MAX = 100_000;
-/** With the blanks that RedisBloom has in it. */
+/** RedisBloom's text contains these spaces. */
 const WRONG_INCREMENT = `TopK: increment must be an integer greater or equal to 0${" ".repeat(28)}and smaller or equal to 100,000`;
 
 /** TOPK.QUERY key item [item ...] */
@@ -285,9 +285,8 @@ export const topkInfo: ReadCommand = read("topk.info", "probabilistic", {
   },
 });
 
-// How the commands on the most frequent items find theirs, and what they answer.
 
-/** Null after an answer. */
+/** Returns null after an error reply. */
 function requireTopK(context: KeyContext, find: typeof findOfType = findOfTypeToRead): TopK | null {
   const ref = find(context, 1, ValueType.TopK);
   if (ref === 0) context.reply.error("TopK: key does not exist");
@@ -298,7 +297,7 @@ function requireTopKToChange(context: KeyContext): TopK | null {
   return requireTopK(context, findOfType);
 }
 
-/** Counts the item that is argument `index`, and answers with the one that had to go for it. */
+/** Counts the item in argument `index`, and replies with the item that it expelled, if any. */
 function countItem(context: WriteContext, topK: TopK, index: number, increment: number): void {
   const { argv, reply } = context;
   if (!topK.hasRoomFor(argv.length(index))) {
@@ -310,7 +309,6 @@ function countItem(context: WriteContext, topK: TopK, index: number, increment: 
   else reply.bulk(expelled);
 }
 
-/** The items that were seen most. */
 export const topKCommands: readonly CommandSpec[] = [
   topkAdd,
   topkCount,

@@ -1,9 +1,10 @@
 /**
- * The items that were seen most, by HeavyKeeper: counters that others wear down, and a heap of the k largest with the least on top.
+ * Tracks the most frequent items with HeavyKeeper: counters that decay when other items collide with them, and a
+ * min-heap of the k largest.
  *
- *   0   | form 1 | - 3 bytes | k u32 | width u32 | depth u32 | decay f64 |
+ *   0   | format 1 | 3 unused bytes | k u32 | width u32 | depth u32 | decay f64 |
  *   24  | fingerprint u32 | count u32 |  for each counter, row by row
- *       | fingerprint u32 | count u32 | where its item begins u32 | length + 1 u32, 0 for none |  for each place of the heap
+ *       | fingerprint u32 | count u32 | item offset u32 | length + 1 u32, 0 if empty |  for each heap slot
  *       | items ... |
  */
 import { ValueType, type EntryRef, type KeyspaceApi } from "@ferrite/storage";
@@ -13,7 +14,7 @@ import { addEffort } from "../effort.ts";
 import { murmurHash2 } from "../algorithms/murmur-hash.ts";
 import { makeSketch, SKETCH_BYTES_MAX, SketchValue } from "../sketch/sketch-value.ts";
 
-/** Chances by products alone, which are the same on every processor. */
+/** Uses only multiplication, which gives the same result on every CPU. */
 function power(base: number, exponent: number): number {
   let result = 1;
   let square = base;
@@ -24,13 +25,16 @@ function power(base: number, exponent: number): number {
   return result;
 }
 
-/** How many of `tries` fail before the first one succeeds, each with `chance`: for one number that was `drawn` from [0, 1). */
+/**
+ * Samples a geometric distribution, capped at `tries`: the failures before the first success with probability `chance`.
+ * `drawn` is uniform in [0, 1).
+ */
 function failuresBefore(chance: number, tries: number, drawn: number): number {
   const least = 1 - drawn;
   const fails = 1 - chance;
   if (power(fails, tries) >= least) return tries;
   let failures = 0;
-  // The chance that so many fail in a row.
+  // The probability of `failures` failures in a row.
   let inRow = 1;
   while (failures < tries && inRow * fails >= least) {
     let more = 1;
@@ -60,7 +64,7 @@ export interface TopKSettings {
   readonly k: number;
   readonly width: number;
   readonly depth: number;
-  /** How likely a counter of 1 is worn down by another item; for larger ones its power. */
+  /** A colliding item decrements a counter of value n with probability `decay` to the power of n. */
   readonly decay: number;
 }
 
@@ -90,7 +94,7 @@ export class TopK {
     return new TopK(new SketchValue(keyspace, ref));
   }
 
-  /** Under the key that is the first argument; false when it would be too large. */
+  /** Creates a sketch at the key of argument 1. Returns false if it would be too large. */
   static make(context: WriteContext, { k, width, depth, decay }: TopKSettings): boolean {
     const length = HEADER_BYTES + width * depth * COUNTER_BYTES + k * PLACE_BYTES;
     if (!(length <= SKETCH_BYTES_MAX)) return false;
@@ -103,12 +107,12 @@ export class TopK {
     return true;
   }
 
-  /** Whether an item of so many bytes has room, whatever it takes the place of. */
+  /** Whether an item of this length fits, whichever item it replaces. */
   hasRoomFor(length: number): boolean {
     return this.value.length + length <= SKETCH_BYTES_MAX;
   }
 
-  /** Counts an item, for which there is room, so many times more. Returns the one that had to go for it. */
+  /** Adds `increment` to an item's count, and returns the expelled item, if any. The caller has checked `hasRoomFor`. */
   add(item: Uint8Array, increment: number, dice: Dice): Uint8Array | null {
     this.value.open();
     const fingerprint = murmurHash2(item, 0, item.length, FINGERPRINT_SEED);
@@ -129,7 +133,7 @@ export class TopK {
   count(item: Uint8Array): number {
     const { view } = this.value;
     const fingerprint = murmurHash2(item, 0, item.length, FINGERPRINT_SEED);
-    // What is in the heap was counted as often as its least, so smaller counters are those of others.
+    // An item in the heap has at least the heap's minimum count, so smaller counters belong to other items.
     const least = this.has(item) ? this.#countAt(this.#heapAt) : 0;
     let most = 0;
     for (let row = 0; row < this.settings.depth; row++) {
@@ -140,7 +144,7 @@ export class TopK {
     return most;
   }
 
-  /** Those that were seen most first. */
+  /** Returns the items by descending count. */
   list(): readonly CountedItem[] {
     const items: CountedItem[] = [];
     for (let place = 0; place < this.settings.k; place++) {
@@ -168,7 +172,7 @@ export class TopK {
     return HEADER_BYTES + (row * width + column) * COUNTER_BYTES;
   }
 
-  /** The largest of its counters afterwards. */
+  /** Returns the item's largest counter after the update. */
   #countUp(item: Uint8Array, fingerprint: number, increment: number, dice: Dice): number {
     const { view } = this.value;
     let most = 0;
@@ -189,13 +193,13 @@ export class TopK {
     return most;
   }
 
-  /** What is left of the increment when the counter of another item has come down to 0; 0 when it has not. */
+  /** Decays another item's counter. Returns the rest of the increment if the counter reaches 0, and otherwise 0. */
   #wearDown(at: number, count: number, increment: number, dice: Dice): number {
     let rest = count;
     for (let left = increment; left > 0; left--) {
       const chance = power(this.settings.decay, rest);
       if (left > 1 && dice.featureLevel >= SKETCH_ARITHMETIC_LEVEL) {
-        // To draw for each of 100,000 in each row would hold all nodes for 40 ms an item.
+        // One random number per unit of an increment of 100,000 would block all nodes for 40 ms per item.
         addEffort(16);
         left -= failuresBefore(chance, left, dice.random());
         if (left > 0) rest--;
@@ -238,7 +242,7 @@ export class TopK {
     return expelled;
   }
 
-  /** Moves the items behind that of a place of the heap over it. */
+  /** Removes the item bytes of the heap slot at offset `place` by moving the later items down. */
   #closeGap(place: number, length: number): void {
     const { bytes, view } = this.value;
     const gap = view.getUint32(place + ITEM_AT, true);
@@ -250,7 +254,7 @@ export class TopK {
     }
   }
 
-  /** Equal ones change places once, as in RedisBloom: who goes first among equals follows from it. */
+  /** Equal counts are swapped only in the first step, as in RedisBloom. This decides which of them is expelled first. */
   #sink(from: number): void {
     const { k } = this.settings;
     const countOf = (place: number): number => this.#countAt(this.#heapAt + place * PLACE_BYTES);

@@ -60,7 +60,7 @@ export const watch: EdgeCommand = edge("watch", "transactions", {
   keySpecs: [keyRange(1, -1, "RO")],
   arguments: [multiple(KEY)],
   needsLevel: APPLICATIONS_LEVEL,
-  // It looks whether keys are there, and what was written before is no change of them.
+  // WATCH reads whether the keys exist, and earlier writes must not count as changes.
   isConfirmed: true,
   run({ argv, reply, client }) {
     for (let index = 1; index < argv.count; index++) {
@@ -84,5 +84,4 @@ export const unwatch: EdgeCommand = edge("unwatch", "transactions", {
   },
 });
 
-/** The transactions family. */
 export const transactionCommands: readonly CommandSpec[] = [discard, exec, multi, unwatch, watch];

@@ -1,18 +1,17 @@
-/** The nearest of all elements that are offered, each by its id: of two that are as near, the older one comes first. */
+/** Keeps the IDs of the nearest elements in a bounded max-heap. On a tie, the older element wins. */
 
 export class BestElements {
-  /** Best first, once `sort` was called. */
+  /** Nearest first, after `sort`. */
   readonly distances: Float32Array;
   readonly ids: Float64Array;
   size = 0;
 
-  /** `capacity`: of how many. */
   constructor(capacity: number) {
     this.distances = new Float32Array(capacity);
     this.ids = new Float64Array(capacity);
   }
 
-  /** Ids have to rise from one offer to the next where distances may be the same. */
+  /** Elements with equal distances must be offered in ascending order of ID. */
   offer(distance: number, id: number): void {
     const { distances, ids, size } = this;
     if (size === distances.length) {
@@ -43,7 +42,7 @@ export class BestElements {
     return this;
   }
 
-  /** Puts one in the place of the worst, which is the first of `size`. */
+  /** Replaces the root, which is the farthest element, and restores the heap of `size` elements. */
   #sink(distance: number, id: number, size: number): void {
     const { distances, ids } = this;
     let place = 0;

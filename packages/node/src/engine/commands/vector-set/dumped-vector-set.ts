@@ -1,8 +1,8 @@
 /**
- * Writes a vector set (`engine/rdb/vector-set-reader.ts` draws the form): without links, as RESTORE reads it here, or with those of a graph, as a Redis
- * needs it. The numbers of an element are then:
+ * Serializes a vector set (`engine/rdb/vector-set-reader.ts` shows the format). Without a graph, only Ferrite can
+ * restore it. With a graph, as Redis requires, each element has these numbers:
  *
- *   id | its top layer | for each layer: links, room for links, ids of the others | length and range, as two floats
+ *   ID | top layer | for each layer: link count, link capacity, neighbour IDs | norm and range, as two floats
  */
 import type { VectorSets } from "@ferrite/storage";
 import { MODULE_VALUE } from "../../rdb/module-value.ts";
@@ -24,7 +24,7 @@ const FLOATS = Buffer.alloc(8);
 
 const FLOAT_BYTES = 4;
 
-/** The set is open; `graph` has its elements by their ranks. */
+/** The set must be open. `graph` identifies its elements by rank. */
 export function writeVectorSet(
   sets: VectorSets,
   output: ValueOutput,
@@ -62,14 +62,14 @@ export function writeVectorSet(
   output.length(END_MARK);
 }
 
-/** By which Redis reduces what is added later. */
+/** Redis needs the projection matrix to reduce vectors that are added later. */
 function writeMatrix({ dimensions, inputDimensions }: VectorSets, output: ValueOutput): void {
   output.length(STRING_MARK);
   output.length(dimensions * inputDimensions * FLOAT_BYTES);
   for (let row = 0; row < dimensions; row++) output.raw(projectionRow(row, inputDimensions));
 }
 
-/** Ids begin with 1. */
+/** IDs start at 1. */
 function numbersOf(links: LayeredLinks, rank: number): readonly number[] {
   const top = topLayerOf(rank);
   const numbers = [rank + 1, top];

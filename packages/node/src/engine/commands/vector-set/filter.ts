@@ -1,6 +1,7 @@
 /**
- * VSIM's FILTER: an expression over the fields of an element's attribute, which is JSON, as in `.year > 1980 and "drama" in .genres`.
- * It is compiled once a request. An attribute is read as far as the fields that the expression names, and no object is made of it.
+ * VSIM's FILTER: an expression over the fields of an element's JSON attribute, such as `.year > 1980 and "drama" in
+ * .genres`. It is compiled once per request. Attributes are scanned only as far as the named fields, without building
+ * objects.
  */
 import { addEffort } from "../effort.ts";
 import { AttributeFields } from "./filter/attribute-fields.ts";
@@ -10,17 +11,17 @@ import { orderSteps, type Step } from "./filter/steps.ts";
 import { readTokens, type Token } from "./filter/tokens.ts";
 
 export interface AttributeFilter {
-  /** Whether the attribute `buffer[start, end)` is one that the expression is true for. */
+  /** Whether the expression is true for the attribute `buffer[start, end)`. */
   matches(buffer: Buffer, start: number, end: number): boolean;
 }
 
-/** A text: the error that the expression is answered with. */
+/** Returns an error text for an invalid expression. */
 export function compileFilter(expression: Uint8Array): AttributeFilter | string {
   if (expression.length > EXPRESSION_BYTES_MAX) {
     return `ERR FILTER expression is longer than ${EXPRESSION_BYTES_MAX} bytes`;
   }
   const bytes = Buffer.from(expression);
-  // Redis reads the expression as a text of C.
+  // Redis reads the expression as a C string.
   const nul = bytes.indexOf(0);
   const tokens = readTokens(nul < 0 ? bytes : bytes.subarray(0, nul));
   if (typeof tokens === "number") return syntaxError(bytes, tokens);
@@ -36,14 +37,14 @@ export function compileFilter(expression: Uint8Array): AttributeFilter | string 
   return new CompiledFilter(steps, names);
 }
 
-/** Values of fields are put where the steps find them: a literal and a field are the same then. */
+/** A field step becomes a value step whose operand is overwritten for each attribute. */
 type Computation = Exclude<Step, { kind: "field" }>;
 
 class CompiledFilter implements AttributeFilter {
   readonly #steps: readonly Computation[];
   readonly #fields: AttributeFields;
   readonly #stack: Operand[] = [];
-  /** What an operator gives lies in the one of its place on the stack. */
+  /** Preallocated operands for operator results, one per stack position. */
   readonly #results: readonly Operand[];
 
   constructor(steps: readonly Step[], names: readonly string[]) {
@@ -57,7 +58,7 @@ class CompiledFilter implements AttributeFilter {
 
   matches(buffer: Buffer, start: number, end: number): boolean {
     addEffort(this.#steps.length + ((end - start) >>> 2));
-    // Whatever stands around it: an expression over a field that is not there is not true.
+    // A missing field makes the whole expression false.
     if (!this.#fields.read(buffer, start, end)) return false;
     const stack = this.#stack;
     let height = 0;
@@ -81,7 +82,7 @@ function fieldNames(tokens: readonly Token[]): readonly string[] {
   return [...names];
 }
 
-/** Shows the rest from where it could not be read; all of it when that is the end. */
+/** Quotes the expression from the error position on, or all of it if the error is at the end. */
 function syntaxError(expression: Buffer, position: number): string {
   const start = position < expression.length ? position : 0;
   const [rest] = expression.toString("latin1", start).split("\0", 1);

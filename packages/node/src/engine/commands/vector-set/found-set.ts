@@ -1,9 +1,9 @@
-/** How the commands on vector sets get at the set they are about. */
+/** Opens vector sets and finds their elements for the vector set commands. */
 import { ValueType, type Quantization } from "@ferrite/storage";
 import type { KeyContext } from "../command.ts";
 import { findOfType, findOfTypeToRead, OTHER_TYPE } from "../lookup.ts";
 
-/** "absent": there is no such key. "refused": it holds another type, and the client was told. */
+/** "absent": the key is missing. "refused": it holds another type, and WRONGTYPE has been sent. */
 export type Found = "open" | "absent" | "refused";
 
 /** Opens the set whose key is argument 1, for a read. */
@@ -11,7 +11,6 @@ export function openSetToRead(context: KeyContext): Found {
   return open(context, findOfTypeToRead(context, 1, ValueType.VectorSet));
 }
 
-/** The same for a write. */
 export function openSetToWrite(context: KeyContext): Found {
   return open(context, findOfType(context, 1, ValueType.VectorSet));
 }
@@ -23,19 +22,19 @@ function open({ keyspace }: KeyContext, ref: number): Found {
   return "open";
 }
 
-/** To the element of the open set that argument `index` names; false when there is none. */
+/** Positions the open set on the element that argument `index` names. Returns false if there is none. */
 export function findElement({ argv, keyspace }: KeyContext, index: number): boolean {
   return keyspace.vectorSets.find(argv.buffer, argv.starts[index], argv.ends[index]);
 }
 
-/** As VINFO and VEMB call the ways in which vectors are kept. */
+/** The names of the quantizations in VINFO and VEMB. */
 const NAMES: Readonly<Record<Quantization, string>> = { 0: "f32", 1: "int8", 2: "bin" };
 
 export function quantizationName(quantization: Quantization): string {
   return NAMES[quantization];
 }
 
-/** Answers with the attribute of the element that was found, or null. */
+/** Replies with the attribute of the current element, or with null. */
 export function replyAttribute({ keyspace, reply }: KeyContext): void {
   const { buffer, attributeStart, attributeEnd } = keyspace.vectorSets;
   if (attributeStart === attributeEnd) reply.nullBulk();

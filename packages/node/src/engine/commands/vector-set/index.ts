@@ -1,4 +1,3 @@
-/** The vector set family. */
 import type { CommandSpec } from "../command.ts";
 import { vadd } from "./vadd.ts";
 import { vcard, vdim, vinfo } from "./info-commands.ts";

@@ -1,10 +1,10 @@
-/** The graph by which a Redis searches a vector set. Ours has none, and a Redis takes no set without. */
+/** Builds an HNSW graph for export. Ferrite stores none in the value, but Redis cannot load a vector set without one. */
 import { Quantization, type VectorSets } from "@ferrite/storage";
 import { KeptProducts } from "../../vectors/kept-products.ts";
 import { LayeredGraph, type Distances } from "../../vectors/layered-graph.ts";
 import { differingBits } from "./vector-distance.ts";
 
-/** More links for each element take memory, and find nothing more. */
+/** More links per element cost memory without improving recall. */
 const LINKS_MAX = 64;
 const ELEMENTS_AT_ONCE = 64;
 const FLOAT_BYTES = 4;
@@ -13,7 +13,10 @@ const BYTE_MAX = 127;
 export class VectorSetLinker {
   readonly #products = new KeptProducts();
 
-  /** Links the elements of the open set, a few before each `yield`, which tells how many are linked. Nothing may change meanwhile. */
+  /**
+   * Links the elements of the open set in batches, and yields the number linked so far. The set must not change
+   * meanwhile.
+   */
   *link(sets: VectorSets): Generator<number, LayeredGraph> {
     const distances = new ElementDistances(sets, this.#products);
     const graph = new LayeredGraph(distances, Math.min(sets.links, LINKS_MAX));
@@ -25,7 +28,7 @@ export class VectorSetLinker {
   }
 }
 
-/** Between elements, which are known by their ranks. */
+/** Distances between elements, which are identified by rank. */
 class ElementDistances implements Distances {
   readonly count: number;
   readonly #products: KeptProducts;

@@ -1,4 +1,4 @@
-/** Finds the elements of the open set that are nearest to a vector: among all, or among some that somebody else has picked. */
+/** Finds the elements of the open set that are nearest to a vector, among all elements or among given candidates. */
 import type { VectorSets } from "@ferrite/storage";
 import { BestElements } from "./best-elements.ts";
 import type { AttributeFilter } from "./filter.ts";
@@ -6,13 +6,12 @@ import type { VectorDistance } from "./vector-distance.ts";
 
 export interface Wanted {
   readonly count: number;
-  /** What is farther away is not found. */
+  /** More distant elements are excluded. */
   readonly distanceMax: number;
-  /** Elements without an attribute, or with one that does not match, are passed over. */
+  /** Excludes elements whose attribute is missing or does not match. */
   readonly filter: AttributeFilter | null;
 }
 
-/** Looks at every element. */
 export function nearestOfAll(
   sets: VectorSets,
   distance: VectorDistance,
@@ -24,7 +23,7 @@ export function nearestOfAll(
   return best.sort();
 }
 
-/** Looks at the elements with these ids, as far as they are still there. */
+/** Considers only the given IDs, and skips those that were deleted. */
 export function nearestOf(
   sets: VectorSets,
   ids: Iterable<number>,
@@ -47,7 +46,7 @@ function offer(
   if (found <= distanceMax) best.offer(found, sets.id);
 }
 
-/** Of the element on which the set stands. */
+/** Tests the set's current element. */
 export function matchesFilter(sets: VectorSets, filter: AttributeFilter | null): boolean {
   if (filter === null) return true;
   const { buffer, attributeStart, attributeEnd } = sets;

@@ -1,4 +1,4 @@
-/** Which elements VSIM and VLINKS look at. */
+/** Chooses the candidate elements for VSIM and VLINKS. */
 import { Quantization } from "@ferrite/storage";
 import type { KeyContext } from "../command.ts";
 import type { ElementQuestion } from "../views/element-search-view.ts";
@@ -7,12 +7,12 @@ import { COST_MAX, scanCost } from "./scan-cost.ts";
 import type { SearchOptions } from "./search-options.ts";
 import type { VectorDistance } from "./vector-distance.ts";
 
-/** Of 100,000 elements this finds the nearest ten as a look at each does. With 100, as in Redis, one of 150 is missing. */
+/** Among 100,000 elements, this finds the same nearest ten as a full scan. Redis's default of 100 misses one in 150. */
 const EXPLORED_DEFAULT = 400;
 const TOO_LARGE =
   "ERR this vector set is too large to be searched inside of a transaction or a script";
 
-/** Of the open set, whose key is argument 1. "none": the client was told that it can not be, or is answered later. */
+/** The set at argument 1 must be open. "none" means that an error was sent or that the reply is deferred. */
 export function pickCandidates(
   context: KeyContext,
   {
@@ -28,7 +28,8 @@ export function pickCandidates(
   const cost = scanCost(vectorSets, filter !== null);
   const question = (): ElementQuestion => ({
     key: Buffer.from(argv.bytes(1)),
-    // Elements of bits are scored by the bits of the question: what is near its numbers is often not near those.
+    // Binary elements are scored against the query's sign bits, whose neighbours often differ from those of its exact
+    // values.
     vector:
       vectorSets.quantization === Quantization.Bit
         ? vector.map((number) => (number > 0 ? 1 : -1))

@@ -1,6 +1,6 @@
 /**
- * How Redis reduces vectors (REDUCE): number `i` of the result is the sum of all numbers `j`, of which each counts as negative when
- * `i & j` has an odd number of ones, divided by the root of how many there are. That is a Hadamard transform, and quick to make.
+ * Redis's dimension reduction (REDUCE), a fast Hadamard transform. Output `i` is the sum of all inputs `j`, each
+ * negated if `i & j` has an odd number of bits set, divided by the square root of the input dimension.
  */
 import { addEffort } from "../effort.ts";
 import type { SentVector } from "./sent-vector.ts";
@@ -8,7 +8,7 @@ import type { SentVector } from "./sent-vector.ts";
 const FLOAT_BYTES = 4;
 let sums = new Float64Array(0);
 
-/** Puts `dimensions` numbers in the place of those that the vector has. */
+/** Replaces the vector by its projection to `dimensions` components. */
 export function project(vector: SentVector, dimensions: number): void {
   const { length } = vector.numbers;
   const size = 2 ** Math.ceil(Math.log2(length));
@@ -21,11 +21,11 @@ export function project(vector: SentVector, dimensions: number): void {
   }
   const scale = projectionScale(length);
   const projected = vector.resize(dimensions);
-  // What lies beyond the input has no number, and so no say in the sign.
+  // Bits of `place` above the transform's size do not affect the sign, so the outputs repeat.
   for (let place = 0; place < dimensions; place++) projected[place] = sums[place % size] * scale;
 }
 
-/** Whether a matrix of floats, one row for each number of the result, does the same. */
+/** Whether a float matrix with one row per output component equals this projection. */
 export function isProjection(matrix: Buffer, inputDimensions: number, dimensions: number): boolean {
   if (matrix.length !== inputDimensions * dimensions * FLOAT_BYTES) return false;
   const scale = projectionScale(inputDimensions);
@@ -37,7 +37,7 @@ export function isProjection(matrix: Buffer, inputDimensions: number, dimensions
   return true;
 }
 
-/** One row of that matrix. */
+/** One row of the projection matrix. */
 export function projectionRow(row: number, inputDimensions: number): Buffer {
   const scale = projectionScale(inputDimensions);
   const bytes = Buffer.allocUnsafe(inputDimensions * FLOAT_BYTES);
@@ -53,7 +53,7 @@ function hasOddOnes(number: number): boolean {
   return (ones & 1) === 1;
 }
 
-/** What each number counts, without its sign. */
+/** The absolute value of every matrix element. */
 function projectionScale(inputDimensions: number): number {
   return Math.fround(1 / Math.sqrt(inputDimensions));
 }

@@ -1,4 +1,4 @@
-/** Puts a vector set under a key, as it is read from a payload. */
+/** Builds a vector set at a key while its RDB payload is read. */
 import {
   Quantization,
   vectorBytes,
@@ -28,7 +28,7 @@ export class RestoredVectorSet {
     sets.make(key, form, nowMs);
   }
 
-  /** False when it has an element of this name already. */
+  /** Returns false for a duplicate element name. */
   add({ name, attribute, vector, norm, range }: VectorElement): boolean {
     if (vector.length !== this.#vectorBytes) throw new RdbValueError("a vector has another length");
     if (name.length > NAME_BYTES_MAX || attribute.length > ATTRIBUTE_BYTES_MAX) {
@@ -53,7 +53,7 @@ function formOf({
   if (matrix !== null && !isProjection(matrix, inputDimensions, dimensions)) {
     throw new RdbValueError("vectors are reduced in an unknown way");
   }
-  // Before there was a choice, nothing was written of it.
+  // Older payloads do not record M.
   return { quantization: known, links: links || LINKS_DEFAULT, dimensions, inputDimensions };
 }
 

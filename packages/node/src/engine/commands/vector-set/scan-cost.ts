@@ -1,4 +1,4 @@
-/** What it takes to look at every element of a set, in nanoseconds, about. */
+/** Estimated costs of scanning a vector set, in nanoseconds. */
 import { type VectorSets, ValueType } from "@ferrite/storage";
 import { largestOption, SEEK_NS } from "../costs.ts";
 import type { Cost } from "../views/budget-view.ts";
@@ -11,7 +11,6 @@ const FILTER_COST = 1000;
 /** The limit in scripts below the feature level of budgets. */
 export const COST_MAX: number = 2 ** 27;
 
-/** Of the open set. */
 export function scanCost(
   { count, dimensions }: Pick<VectorSets, "count" | "dimensions">,
   hasFilter: boolean,
@@ -19,7 +18,7 @@ export function scanCost(
   return count * (ELEMENT_COST + dimensions * NUMBER_COST + (hasFilter ? FILTER_COST : 0));
 }
 
-/** A search on its own scans only a set below this size on the main thread. */
+/** A standalone search scans a set on the main thread only up to this size. */
 const SCANNED_ELEMENTS_MAX = 8192;
 
 export const vectorSearchCost: Cost = (estimate) => {

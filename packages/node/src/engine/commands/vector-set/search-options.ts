@@ -1,4 +1,4 @@
-/** What may stand behind the vector of VSIM. */
+/** The options of VSIM. */
 import type { Argv } from "../../resp/argv.ts";
 import { parseDouble } from "../arguments/double.ts";
 import { parseInteger } from "../arguments/integer.ts";
@@ -8,19 +8,19 @@ import { COUNT_DEFAULT, EXPLORED_MAX } from "./limits.ts";
 export interface SearchOptions {
   withScores: boolean;
   withAttributes: boolean;
-  /** Nothing but a look at every element will do. */
+  /** TRUTH: the search must scan every element. */
   isExact: boolean;
   count: number;
-  /** What is farther away than this part of the way to the opposite direction is not answered. */
+  /** The largest distance of a result, on a scale where 1 is the opposite direction. */
   epsilon: number;
-  /** Elements that a search should look at; 0: it was not said. */
+  /** EF, the number of candidates to explore; 0 if it was not given. */
   explored: number;
   filter: AttributeFilter | null;
 }
 
 const ANY_DISTANCE = 2;
 
-/** Or an error text. NOTHREAD and FILTER-EF are read and mean nothing. */
+/** Returns an error text for invalid options. NOTHREAD and FILTER-EF are accepted and ignored. */
 export function readSearchOptions(argv: Argv, first: number): SearchOptions | string {
   const options: SearchOptions = {
     withScores: false,
@@ -44,7 +44,7 @@ export function readSearchOptions(argv: Argv, first: number): SearchOptions | st
   return options;
 }
 
-/** The option `index` with the value behind it. Returns an error text, or null. */
+/** Parses the option at `index` and its value. Returns an error text or null. */
 function readValue(options: SearchOptions, argv: Argv, index: number): string | null {
   if (index + 1 === argv.count) return SYNTAX;
   const value = index + 1;
@@ -73,7 +73,7 @@ function readValue(options: SearchOptions, argv: Argv, index: number): string | 
 
 const SYNTAX = "ERR syntax error in VSIM command";
 
-/** 0 when it is no integer. */
+/** Returns 0 if the argument is not an integer. */
 function readPositive(argv: Argv, index: number): number {
   return Number(parseInteger(argv.buffer, argv.starts[index], argv.ends[index]) ?? 0);
 }

@@ -1,4 +1,4 @@
-/** Vectors as requests have them: `FP32 bytes`, or `VALUES count number ...`. */
+/** Parses the vector of a request: `FP32 bytes` or `VALUES count number ...`. */
 import type { Argv } from "../../resp/argv.ts";
 import { parseDouble } from "../arguments/double.ts";
 import { parseSmallInteger } from "../arguments/integer.ts";
@@ -7,21 +7,21 @@ import { DIMENSIONS_MAX } from "./limits.ts";
 export const INVALID_VECTOR = "ERR invalid vector specification";
 const FLOAT_BYTES = 4;
 
-/** One serves for all requests: what it holds is good until the next one is read. */
+/** An instance is reused across requests, so its contents are valid only until the next `read`. */
 export class SentVector {
   numbers: Float32Array = new Float32Array(0);
-  /** The argument behind it. */
+  /** The index of the argument after the vector. */
   next = 0;
   #room: Float32Array = new Float32Array(0);
 
-  /** Takes the vector that begins at argument `index`. False when there is none, or one that is not finite. */
+  /** Parses the vector that starts at argument `index`. Returns false if it is invalid or not finite. */
   read(argv: Argv, index: number): boolean {
     if (index + 1 >= argv.count) return false;
     if (argv.isWord(index, "FP32")) return this.#readBytes(argv, index + 1) && this.#isFinite();
     return argv.isWord(index, "VALUES") && this.#readNumbers(argv, index + 1) && this.#isFinite();
   }
 
-  /** Gives it room for other numbers. */
+  /** Changes the dimension. The contents are undefined afterwards. */
   resize(dimensions: number): Float32Array {
     if (dimensions > this.#room.length) this.#room = new Float32Array(dimensions);
     this.numbers = this.#room.subarray(0, dimensions);
@@ -54,7 +54,7 @@ export class SentVector {
 
   #isFinite(): boolean {
     const { numbers } = this;
-    // A sum is finite only if all numbers are; a double has room for as many floats.
+    // The sum is finite exactly if all components are, because this many floats cannot overflow a double.
     let sum = 0;
     for (let at = 0; at < numbers.length; at++) sum += Math.abs(numbers[at]);
     return sum < Infinity;

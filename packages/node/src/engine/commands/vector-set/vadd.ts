@@ -89,7 +89,7 @@ function runVadd(context: WriteContext): void {
     dimensions: vector.numbers.length,
     inputDimensions: reducedTo > 0 ? sent : 0,
   };
-  // What is longer than a float can say has lost its direction.
+  // If the norm overflows a float, normalization loses the direction.
   if (code.encode(vector.numbers, form).norm === Infinity) {
     reply.error(INVALID_VECTOR);
     return;
@@ -101,7 +101,7 @@ function runVadd(context: WriteContext): void {
   reply.boolean(isNew);
 }
 
-/** To how many numbers vectors are reduced, 0: they are not. Null when that is no number. */
+/** The dimension given by REDUCE: 0 without the option, null if it is invalid. */
 function readReduction(argv: Argv): number | null {
   if (!argv.isWord(FIRST, "REDUCE")) return 0;
   const dimensions = parseSmallInteger(argv.buffer, argv.starts[FIRST + 1], argv.ends[FIRST + 1]);
@@ -122,7 +122,7 @@ export function attributeProblem(argv: Argv, index: number): string | null {
     : null;
 }
 
-/** Why the set that is there does not take such a vector, or null. */
+/** The error if the vector is incompatible with the existing set, or null. */
 function mismatchOf(
   set: VectorForm,
   { quantization, links }: AddOptions,
@@ -143,22 +143,21 @@ function mismatchOf(
   return isReduced ? inputProblem(set, sent) : null;
 }
 
-/** The error for a vector that can not be reduced as those of the set were, or null. */
+/** The error if the vector does not have the input dimension of the set's projection, or null. */
 export function inputProblem({ inputDimensions }: VectorForm, sent: number): string | null {
   return sent === inputDimensions
     ? null
     : `ERR Input dimension mismatch for projection - got ${sent} but projection expects ${inputDimensions}`;
 }
 
-/** What may stand behind the element of VADD. */
 interface AddOptions {
   readonly quantization: Quantization;
   readonly links: number;
-  /** The argument that is the attribute; 0: there is none. */
+  /** The index of the attribute argument, or 0. */
   readonly attribute: number;
 }
 
-/** Or an error text. CAS and EF are read and mean nothing: no graph is made while a client waits. */
+/** Returns an error text for invalid options. CAS and EF are accepted and ignored, because VADD builds no graph. */
 function readAddOptions(argv: Argv, first: number): AddOptions | string {
   let quantization: Quantization = Quantization.Byte;
   let links = LINKS_DEFAULT;
@@ -180,7 +179,7 @@ function readAddOptions(argv: Argv, first: number): AddOptions | string {
   return { quantization, links, attribute };
 }
 
-/** NaN when it is none, or has more than 15 digits. */
+/** Returns NaN unless the argument is an integer of at most 15 digits. */
 function readCount(argv: Argv, index: number): number {
   return parseSmallInteger(argv.buffer, argv.starts[index], argv.ends[index]);
 }

@@ -1,6 +1,6 @@
 /**
- * A vector as it is kept, to the last bit as Redis has it: each step of a sum is rounded to a float, in the same order. So clients see
- * the same numbers, and all nodes have the same bytes.
+ * Encodes a vector for storage, bit for bit as Redis does: each step of a sum is rounded to a float, in the same order.
+ * Clients therefore see the same numbers, and all nodes store the same bytes.
  */
 import { Quantization, vectorBytes, type StoredVector, type VectorForm } from "@ferrite/storage";
 
@@ -15,7 +15,7 @@ export class VectorCode implements StoredVector {
   range = 0;
   #room: Uint8Array = new Uint8Array(0);
 
-  /** `numbers` have the length 1 afterwards, in space, unless all are 0. */
+  /** Normalizes `numbers` in place to unit length, unless all are 0. */
   encode(numbers: Float32Array, form: VectorForm): this {
     const bytes = this.#resize(vectorBytes(form));
     this.norm = normalize(numbers);
@@ -27,14 +27,14 @@ export class VectorCode implements StoredVector {
     return this;
   }
 
-  /** Takes a copy of one that is kept. */
+  /** Copies a stored vector. */
   copy(buffer: Buffer, start: number, end: number, range: number): this {
     buffer.copy(this.#resize(end - start), 0, start, end);
     this.range = range;
     return this;
   }
 
-  /** Memory of its own begins where floats may. */
+  /** A separate buffer is always aligned for floats. */
   #resize(length: number): Uint8Array {
     if (length > this.#room.length) this.#room = new Uint8Array(length);
     this.bytes = this.#room.subarray(0, length);
@@ -42,7 +42,7 @@ export class VectorCode implements StoredVector {
   }
 }
 
-/** Returns the length that they had; 1 when all are 0, which have none. */
+/** Returns the original norm, or 1 for a zero vector. */
 function normalize(numbers: Float32Array): number {
   const { length } = numbers;
   let sum = 0;
@@ -61,7 +61,7 @@ function normalize(numbers: Float32Array): number {
   return norm;
 }
 
-/** Returns what 127 stands for. */
+/** Quantizes to int8, and returns the magnitude that 127 represents. */
 function toBytes(numbers: Float32Array, bytes: Uint8Array): number {
   let range = 0;
   for (let at = 0; at < numbers.length; at++) {
@@ -71,7 +71,7 @@ function toBytes(numbers: Float32Array, bytes: Uint8Array): number {
   const scale = range === 0 ? 0 : fround(BYTE_MAX / range);
   for (let at = 0; at < numbers.length; at++) {
     const scaled = fround(numbers[at] * scale);
-    // Halves go away from 0.
+    // Round halves away from zero.
     bytes[at] = Math.trunc(scaled < 0 ? scaled - 0.5 : scaled + 0.5);
   }
   return range;

@@ -1,6 +1,6 @@
 /**
- * How far elements are from a vector: 0 for the same direction, 1 for a right angle, 2 for the opposite one. Computed as Redis does,
- * from the vectors as they are kept; whole numbers are exact, and floats are rounded in the same order.
+ * The cosine distance of elements from a vector: 0 for the same direction, 1 for orthogonal, 2 for opposite. As in
+ * Redis, it is computed from the stored vectors, with exact integers and with floats rounded in the same order.
  */
 import { Quantization, type VectorSets } from "@ferrite/storage";
 import { KeptProducts } from "../../vectors/kept-products.ts";
@@ -9,9 +9,9 @@ import type { VectorCode } from "./vector-code.ts";
 const { fround } = Math;
 const BYTE_MAX = 127;
 const FLOAT_BYTES = 4;
-/** Rows that lie one behind the other are brought to where products are made in one go: about a page of them. */
+/** Adjacent vectors are copied into the memory of `products` in batches of about one page. */
 const BROUGHT_BYTES = 8000;
-/** Ones in each byte. */
+/** The population count of each byte value. */
 const ONES: Uint8Array = Uint8Array.from({ length: 256 }, (_, byte) => {
   let ones = 0;
   for (let rest = byte; rest > 0; rest >>>= 1) ones += rest & 1;
@@ -19,7 +19,7 @@ const ONES: Uint8Array = Uint8Array.from({ length: 256 }, (_, byte) => {
 });
 
 const products = new KeptProducts();
-/** Counts those who have used `products`; the last one's query and rows are there. */
+/** Instances share `products` and are numbered. `user` is the one whose query and vectors it holds. */
 let users = 0;
 let user = 0;
 
@@ -29,12 +29,12 @@ export class VectorDistance {
   readonly #quantization: Quantization;
   readonly #range: number;
   readonly #bytes: Uint8Array;
-  /** The part of a buffer that was brought. */
+  /** The buffer range that was copied into `products`. */
   #buffer: Buffer | null = null;
   #start = 0;
   #end = 0;
 
-  /** From the vector `code`, which may change afterwards, to elements of the set that is open. Good until something changes. */
+  /** Measures from a copy of `code` to the elements of the open set. After the set changes, call `renew`. */
   constructor(sets: VectorSets, code: VectorCode) {
     this.#sets = sets;
     this.#quantization = sets.quantization;
@@ -42,12 +42,12 @@ export class VectorDistance {
     this.#bytes = Uint8Array.from(code.bytes);
   }
 
-  /** Something may have changed: what was brought is not what is there. */
+  /** Discards the copied vectors, because the set may have changed. */
   renew(): void {
     this.#buffer = null;
   }
 
-  /** Of the element on which the set stands. */
+  /** The distance to the set's current element. */
   measure(): number {
     if (this.#quantization === Quantization.Bit) return this.#ofBits();
     const { buffer, vectorStart, vectorEnd } = this.#sets;
@@ -88,7 +88,7 @@ export class VectorDistance {
   }
 }
 
-/** Between `bytes` and as many from `start` on. */
+/** The Hamming distance between `bytes` and as many bytes of `buffer` from `start` on. */
 export function differingBits(bytes: Uint8Array, buffer: Uint8Array, start: number): number {
   let count = 0;
   for (let at = 0; at < bytes.length; at++) count += ONES[bytes[at] ^ buffer[start + at]];

@@ -12,7 +12,7 @@ import { VectorCode } from "./vector-code.ts";
 import { VectorDistance } from "./vector-distance.ts";
 import { vectorSearchCost } from "./scan-cost.ts";
 
-/** What VSIM takes where nothing is said. */
+/** The defaults of VSIM. */
 const AS_VSIM = { explored: 0, isExact: false } as const;
 
 /** VLINKS key element [WITHSCORES] */
@@ -58,7 +58,7 @@ function runVlinks(context: KeyContext): void {
   const vector = new Float32Array(sets.dimensions);
   readKeptVector(sets, vector);
   direction.encode(vector, sets);
-  // Twice as many links as elsewhere lead from an element in the lowest layer; and it finds itself.
+  // The lowest HNSW layer has 2 * M links per element, and the search also finds the element itself.
   const wanted = { count: 2 * sets.links + 1, distanceMax: Infinity, filter: null };
   const picked = pickCandidates(context, { ...wanted, ...AS_VSIM }, { vector, distance });
   if (picked === "none") return;

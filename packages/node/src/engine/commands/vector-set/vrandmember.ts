@@ -37,7 +37,7 @@ export const vrandmember: ReadCommand = read("vrandmember", "vector-set", {
   },
 });
 
-/** Or an error text. */
+/** Returns an error text for invalid arguments. */
 function readCount(argv: Argv): number | string {
   if (argv.count > 3) return wrongArityText(vrandmember);
   const count = parseInteger(argv.buffer, argv.starts[2], argv.ends[2]);
@@ -45,7 +45,7 @@ function readCount(argv: Argv): number | string {
   return count < -REPEATED_DRAWS_MAX ? "ERR value is out of range" : Number(count);
 }
 
-/** As many as argument 2 says, each once; or so many as `-count` says, each as often as it is drawn. */
+/** A positive count returns distinct elements. A negative one returns `-count` elements, with repetitions. */
 function replySeveral(context: KeyContext): void {
   const { argv, keyspace, reply } = context;
   const { vectorSets } = keyspace;

@@ -51,7 +51,7 @@ interface NameRange {
   readonly count: number;
 }
 
-/** Or an error text. */
+/** Returns an error text for invalid arguments. */
 function readRange(argv: Argv): NameRange | string {
   if (argv.count > 5) return wrongArityText(vrange);
   const count = argv.count < 5 ? -1 : parseInteger(argv.buffer, argv.starts[4], argv.ends[4]);

@@ -75,7 +75,7 @@ export const vsim: ReadCommand = read("vsim", "vector-set", {
 const vector = new SentVector();
 const code = new VectorCode();
 
-/** Puts what the request is about into `vector`. An error text, or null. */
+/** Reads the query into `vector`. Returns an error text or null. */
 function readVector(context: KeyContext): string | null {
   const { argv, keyspace } = context;
   const { vectorSets } = keyspace;

@@ -10,10 +10,10 @@ import { SYNTAX_ERROR } from "../../error-texts.ts";
 import { secretSettings } from "../../secret-arguments.ts";
 import { readEventClasses } from "../../key-event.ts";
 
-/** What Redis leaves out of a name that it repeats: all from a zero byte to the closing quote. */
+/** Matches the part of a quoted name that Redis omits from an error: from a zero byte to the closing quote. */
 const REST_OF_NAME = /^([^\0]*)\0.*?(?='(?:\) - |$))/s;
 
-/** CONFIG SET parameter value [parameter value ...]: all or none. */
+/** CONFIG SET parameter value [parameter value ...] */
 export const configSet: EdgeCommand = edge("config|set", "server", {
   answersLater: true,
   summary: "Changes settings",
@@ -37,7 +37,7 @@ export const configSet: EdgeCommand = edge("config|set", "server", {
     if (argv.count % 2 !== 0) return reply.error(SYNTAX_ERROR);
     const pairs: [string, string][] = [];
     for (let index = 2; index < argv.count; index += 2) {
-      // Names as their bytes, so that an error repeats them as they came; values may be paths.
+      // Names are latin1, so that an error quotes their exact bytes. Values are UTF-8, because they may be paths.
       pairs.push([argv.latin1(index), argv.utf8(index + 1)]);
     }
     const blocked = context.server.audit.refusal();
@@ -53,7 +53,7 @@ const USER_GONE = "NOPERM your user was deleted; nothing was changed";
 
 type Pairs = readonly (readonly [string, string])[];
 
-/** Files that the settings name are looked at first; what is wrong with them leaves everything as it was. */
+/** Waits until the files that the settings name are validated. If one is invalid, nothing changes. */
 function setPrepared(context: LaterContext, pairs: Pairs, preparing: Promise<string | null>): void {
   const { server, client } = context;
   const answer = answerLater(context);
@@ -69,7 +69,7 @@ function setPrepared(context: LaterContext, pairs: Pairs, preparing: Promise<str
     });
 }
 
-/** A trail that can not be written must not keep an administrator from saying that the node shall go on without. */
+/** An administrator must be able to change `audit-on-failure` while the audit log is unwritable. */
 function isWayOut(pairs: Pairs): boolean {
   return pairs.every(([name]) => name.toLowerCase() === "audit-on-failure");
 }
@@ -80,14 +80,14 @@ function isOfUsers(name: string): boolean {
 
 function ofCluster({ replica }: LaterContext["server"], pairs: Pairs): Pairs {
   return pairs.filter(([name]) =>
-    // Beside members of an earlier release, it still changes this node alone.
+    // Below this feature level, the setting is local to the node.
     name.toLowerCase() === KEYSPACE_EVENTS
       ? replica.membership.featureLevel() >= REDIS_8_LEVEL
       : isOfUsers(name) || agreedField(name) !== undefined,
   );
 }
 
-/** Some settings are the cluster's, the rest this node's: the cluster's first, as only those can still fail. */
+/** Changes the cluster-wide settings before the local ones, because only the former can fail after validation. */
 function setInCluster(context: LaterContext, pairs: Pairs): void {
   const { server, client } = context;
   const problem = server.settings.check(pairs);
@@ -102,13 +102,16 @@ function setInCluster(context: LaterContext, pairs: Pairs): void {
   });
 }
 
-/** The cluster has it hashed: the node only keeps that there is one. */
+/** The cluster stores the password's hash. The node's settings only record that one is set. */
 function withoutPassword(pair: Pairs[number]): Pairs[number] {
   const [name, value] = pair;
   return name.toLowerCase() === "requirepass" && value !== "" ? [name, "(set)"] : pair;
 }
 
-/** Changes the settings together and then the users, until one fails. A change that only some shards lack stops nothing. */
+/**
+ * Changes the cluster-wide settings together and then the ACL settings, up to the first failure. A change that reached
+ * only some shards does not count as a failure.
+ */
 async function agree(
   { server, client }: Pick<LaterContext, "server" | "client">,
   pairs: Pairs,
@@ -141,7 +144,7 @@ async function agreeOnSettings(
     if (name.toLowerCase() === KEYSPACE_EVENTS)
       return [["keyspaceEvents", String(readEventClasses(text))]];
     const field = agreedField(name);
-    // As it is printed: units and capitals are matters of this node.
+    // Replicate the canonical text, with units and case normalized by this node.
     return field === undefined ? [] : [[field, server.settings.printed(name, text)]];
   });
   const shared = changes.filter(([field]) => SHARED_FIELDS.some((other) => other === field));

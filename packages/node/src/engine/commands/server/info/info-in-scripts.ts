@@ -1,6 +1,6 @@
 /**
- * What INFO tells a script: only what is the same on all nodes at its place in the log. A script may store it, so that each change of these
- * lines needs a feature level.
+ * INFO for scripts: only the fields that are identical on all nodes at a log position. A script may store the output,
+ * so any change to these lines needs a feature level.
  */
 import type { ScriptContext } from "../../command.ts";
 import { versionText } from "../../redis-version.ts";
@@ -14,7 +14,7 @@ export const SECTIONS_IN_SCRIPTS: readonly InfoSection<ScriptContext>[] = [
     ["server_time_usec", Math.floor(nowMs) * 1000],
   ]),
   section("Memory", ({ settings }) => [["maxmemory_policy", settings.maxMemoryPolicy]]),
-  // Scripts ask for it to be sure of the newest data. One that only reads may run at a node that is behind.
+  // Scripts check the role to be sure of current data. A read-only script may run on a lagging node, so it gets none.
   section("Replication", ({ isReadOnly }) => (isReadOnly ? [] : [["role", "master"]])),
   section("Cluster", ({ slots }) => [["cluster_enabled", Number(slots?.isSharded === true)]]),
   section("Keyspace", ({ keyspace }) => databaseLines(keyspace, () => 0)),

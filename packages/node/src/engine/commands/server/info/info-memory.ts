@@ -26,7 +26,7 @@ export function memoryLines(server: ServerView): readonly InfoLine[] {
     ["maxmemory", limit],
     ["maxmemory_human", humanBytes(limit)],
     ["maxmemory_policy", server.replica.settings.current.maxMemoryPolicy],
-    // What `maxmemory` is held against is `used_memory` without this, as in Redis.
+    // As in Redis, `used_memory` minus this value is compared with `maxmemory`.
     ["mem_not_counted_for_evict", Math.max(0, used - counted)],
     ["mem_replication_backlog", 0],
     ["mem_total_replication_buffers", 0],
@@ -43,7 +43,7 @@ export function memoryLines(server: ServerView): readonly InfoLine[] {
   ];
 }
 
-/** Bytes are those of the texts. */
+/** The sizes are those of the source texts. */
 function scriptLines({ cache, libraries }: ScriptsView): readonly InfoLine[] {
   const { all } = libraries;
   const libraryBytes = all.reduce((sum, { code }) => sum + code.length, 0);

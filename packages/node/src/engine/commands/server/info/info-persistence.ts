@@ -1,6 +1,6 @@
 /**
- * INFO persistence: the log stands where Redis has its append-only file, the snapshot where it has its RDB file. What would tell of
- * forks is 0: there are none. A write that could not be made durable is not answered, so that of the log is always "ok".
+ * INFO persistence. The Raft log is reported as the AOF and the snapshot as the RDB file. Fork fields are 0. The AOF
+ * status is always "ok", because a write that is not durable is never acknowledged.
  */
 import type { ServerView } from "../../views/server-view.ts";
 import { lastSaveSeconds } from "../save-commands.ts";
@@ -56,7 +56,7 @@ export function persistenceLines(server: ServerView): readonly InfoLine[] {
   ];
 }
 
-/** -1 where there is nothing to tell of, as in Redis. */
+/** -1 means no value, as in Redis. */
 function secondsOrNone(milliseconds: number | null): number {
   return milliseconds === null ? -1 : Math.floor(milliseconds / 1000);
 }

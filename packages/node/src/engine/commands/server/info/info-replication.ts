@@ -59,7 +59,7 @@ function replicaLines(replica: ReplicaView): readonly InfoLine[] {
     ["slave_repl_offset", replica.appliedIndex()],
     ...(isUp ? [] : [["master_link_down_since_seconds", silenceSeconds] as const]),
     ["slave_priority", 100],
-    // Writes are taken by every node.
+    // Every node accepts writes.
     ["slave_read_only", 0],
     ["replica_announced", 1],
     ["connected_slaves", 0],

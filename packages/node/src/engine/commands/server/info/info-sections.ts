@@ -1,4 +1,4 @@
-/** The sections of INFO in the order Redis prints them, ours last but one. */
+/** The sections of INFO in Redis's order. Ferrite's own sections come just before Keyspace. */
 import type { ServerView } from "../../views/server-view.ts";
 import { keyspaceLines } from "./info-keyspace.ts";
 import type { InfoLine } from "./info-line.ts";
@@ -35,7 +35,7 @@ function clientLines(server: ServerView): readonly InfoLine[] {
   ];
 }
 
-/** INFO commandstats, latencystats and errorstats */
+/** INFO commandstats */
 function commandLines({ statistics }: ServerView): readonly InfoLine[] {
   return statistics.commands().map((one) => {
     const microseconds = Math.round(one.microseconds);
@@ -46,7 +46,7 @@ function commandLines({ statistics }: ServerView): readonly InfoLine[] {
   });
 }
 
-/** Code words are bytes that scripts may have chosen. What has a meaning in INFO is "_" in them, as in Redis. */
+/** INFO errorstats. Scripts can choose error codes, so INFO's separators are replaced by "_", as in Redis. */
 function errorLines({ statistics }: ServerView): readonly InfoLine[] {
   return statistics
     .errors()
@@ -73,7 +73,7 @@ function processorLines({ process }: ServerView): readonly InfoLine[] {
   ];
 }
 
-/** INFO raft: the node's place in its cluster. */
+/** INFO raft */
 function raftLines({ replica }: ServerView): readonly InfoLine[] {
   const members = replica.members();
   const silenceMs = replica.leaderSilenceMs();
@@ -101,18 +101,18 @@ function raftLines({ replica }: ServerView): readonly InfoLine[] {
   ];
 }
 
-/** INFO security: users, logins, denials and the audit trail of this node. */
+/** INFO security: users, logins, denials and the audit log of this node. */
 function securityLines({ access }: ServerView): readonly InfoLine[] {
   return access.facts();
 }
 
 export interface InfoSection<Source = ServerView> {
-  /** As clients ask for it, lower case. */
+  /** The lower-case name by which clients request the section. */
   readonly name: string;
   readonly title: string;
   /** Whether INFO without arguments prints it. */
   readonly isDefault: boolean;
-  /** "latin1": each character of its lines is a byte. */
+  /** With "latin1", each character of the lines is one byte. */
   readonly encoding: "utf8" | "latin1";
   readonly lines: (source: Source) => readonly InfoLine[];
 }
@@ -144,7 +144,6 @@ export function section<Source>(
   return { name: title.toLowerCase(), title, isDefault: true, encoding: "utf8", lines };
 }
 
-/** INFO certificates: what this node shows to others, until when, and whether its files are good. */
 const SECOND_MS = 1000;
 
 function certificateLines(server: ServerView): readonly InfoLine[] {
@@ -152,7 +151,7 @@ function certificateLines(server: ServerView): readonly InfoLine[] {
   return server.certificates.health().flatMap((health) => linesOf(health, nowMs));
 }
 
-/** Times are Unix seconds, -1 where there is none: what monitors of Redis expect of INFO. */
+/** The INFO certificates lines of one certificate. Times are Unix seconds or -1, as Redis monitoring tools expect. */
 function linesOf(health: CredentialHealth, nowMs: number): readonly InfoLine[] {
   const { use, refused, reloads } = health;
   const field = (name: string, value: string | number): InfoLine => [`tls_${use}_${name}`, value];
@@ -179,7 +178,7 @@ function seconds(ms: number | null): number {
   return ms === null ? -1 : Math.floor(ms / SECOND_MS);
 }
 
-/** A name in a certificate was written by somebody else: it must not make lines of INFO. */
+/** Names in certificates are untrusted and must not inject lines into INFO. */
 function oneLine(text: string): string {
   return text.replace(/[\r\n\0]+/g, " ");
 }

@@ -1,18 +1,18 @@
-/** What INFO memory and MEMORY STATS both tell of this node. */
+/** The figures that INFO memory and MEMORY STATS share, in bytes. */
 import type { ServerView } from "../../views/server-view.ts";
 
 export interface MemoryFigures {
-  /** What the process holds in its heap and outside of it, the keyspace included. */
+  /** Heap and external memory of the process, including the keyspace. */
   readonly used: number;
   readonly peak: number;
-  /** As the system sees it. */
+  /** The resident set size. */
   readonly resident: number;
   /** The part of `used` that is keys and values. */
   readonly dataset: number;
   readonly searchIndexes: number;
-  /** What is compared with `maxmemory`. */
+  /** The amount that counts against `maxmemory`. */
   readonly counted: number;
-  /** What clients have sent and not yet read. */
+  /** The clients' query and output buffers. */
   readonly clients: number;
 }
 

@@ -1,14 +1,14 @@
-/** MEMORY DOCTOR: what is remarkable, with what to do about it. */
+/** The report of MEMORY DOCTOR. */
 import type { ServerView } from "../../views/server-view.ts";
 import { humanBytes } from "../human-bytes.ts";
 import { memoryFigures } from "./memory-figures.ts";
 
-/** Parts of a whole from which on something is worth a word. */
+/** The ratios at which a finding is reported. */
 const NEARLY_FULL = 0.9;
 const PEAK_FACTOR = 1.5;
 const CLIENTS_PART = 0.25;
 const IDLE_PART = 0.5;
-/** Below it a node is so small that parts mean nothing. */
+/** Below this size, ratios are meaningless. */
 const SMALL_BYTES = 64 * 1024 * 1024;
 
 export function memoryReport(server: ServerView): string {

@@ -12,8 +12,8 @@ import { memoryFigures } from "./memory-figures.ts";
 import { memoryReport } from "./memory-report.ts";
 
 /**
- * MEMORY USAGE key [SAMPLES count]: bytes of the entry with its share of the index. The count is checked and has no
- * effect: what an entry takes is known exactly, nothing is estimated from samples.
+ * MEMORY USAGE key [SAMPLES count]: the bytes of the entry, with its share of the index. The size is known exactly, so
+ * the count is validated and ignored.
  */
 const memoryUsage: ReadCommand = read("memory|usage", "server", {
   summary: "Returns the memory usage of a key in bytes",
@@ -35,14 +35,14 @@ const memoryUsage: ReadCommand = read("memory|usage", "server", {
       reply.error(problem);
       return;
     }
-    // Looking at a key from outside is neither a use of it nor a hit.
+    // Introspection counts neither as an access nor as a keyspace hit.
     const ref = keyspace.find(argv.buffer, argv.starts[2], argv.ends[2], nowMs);
     if (ref === 0) reply.nullBulk();
     else reply.integer(keyBytes(context, ref));
   },
 });
 
-/** An error text, or null. */
+/** Returns an error text or null. */
 function checkOptions(argv: Argv): string | null {
   for (let index = 3; index < argv.count; index += 2) {
     if (!argv.isWord(index, "SAMPLES") || index + 1 === argv.count) return SYNTAX_ERROR;
@@ -131,7 +131,7 @@ const memoryMallocStats: EdgeCommand = edge("memory|malloc-stats", "server", {
   },
 });
 
-/** MEMORY PURGE: there is no allocator that would have to be asked. */
+/** MEMORY PURGE: does nothing, because there is no allocator to purge. */
 const memoryPurge: EdgeCommand = edge("memory|purge", "server", {
   summary: "Releases free memory to the operating system",
   differs: "has no effect; a node runs garbage collection automatically after two idle seconds",

@@ -6,7 +6,7 @@ import { NOT_AN_INTEGER, SYNTAX_ERROR } from "../../error-texts.ts";
 import { parseInteger } from "../../arguments/integer.ts";
 import { openSources, type ScoredSource } from "./scored-source.ts";
 
-/** How the scores of a member in two sources become one. */
+/** Combines a member's scores from two sources. */
 export type Aggregate = (left: number, right: number) => number;
 
 export interface WeightedSource {
@@ -18,11 +18,11 @@ export interface CombinationRequest {
   readonly sources: readonly WeightedSource[];
   readonly aggregate: Aggregate;
   readonly withScores: boolean;
-  /** Members that are enough; 0 = all. */
+  /** The most members to find; 0 means all. */
   readonly limit: number;
 }
 
-/** What a command takes besides the keys. */
+/** The options that a command accepts. */
 export interface CombinationForm {
   readonly hasWeights: boolean;
   readonly hasScores: boolean;
@@ -41,8 +41,8 @@ export function zeroForNaN(score: number): number {
 }
 
 /**
- * Reads the request whose number of keys is argument `index`, and opens its sources; null after an error answer. Redis looks at
- * the types of keys before it reads the options.
+ * Parses the request whose `numkeys` is argument `index`, and opens its sources. Returns null after an error reply. As
+ * in Redis, key types are checked before the options.
  */
 export function readCombination(
   context: KeyContext,

@@ -1,14 +1,14 @@
 /**
- * What sorted sets have together, in common, and what only the first one has. Scores are added up in the order in which Redis
- * does it, from the smallest source to the largest, because sums of doubles depend on it.
+ * Union, intersection and difference of sorted sets. Floating-point sums depend on their order, so scores are added
+ * from the smallest source to the largest, as in Redis.
  */
 import type { ByteRange } from "@ferrite/storage";
 import type { CombinationRequest, WeightedSource } from "./combination-request.ts";
 import { zeroForNaN } from "./combination-request.ts";
 
-/** Gets a member and its score, in no certain order. */
+/** Receives members with their scores, in no particular order. */
 export type Take = (member: ByteRange, score: number) => void;
-/** A member may come once for each source: its scores are then to be aggregated as they come. */
+/** May pass a member once per source. The receiver aggregates its scores in that order. */
 export type Combine = (request: CombinationRequest, take: Take) => void;
 
 export function unite({ sources }: CombinationRequest, take: Take): void {

@@ -1,4 +1,4 @@
-/** Sorted sets as ZUNION, ZINTER and ZDIFF read them; and sets, whose members then have the score 1. */
+/** An input of ZUNION, ZINTER or ZDIFF: a sorted set, or a set whose members all have the score 1. */
 import {
   ValueType,
   WALKED_RATIO,
@@ -16,16 +16,19 @@ import { FIRST_OWN_PLACE, OWN_READERS_MAX, setHas, WALKED_PLACE } from "../../se
 
 export interface ScoredSource {
   readonly length: number;
-  /** The member on which it stands. */
+  /** The current member. */
   readonly member: ByteRange;
   readonly score: number;
-  /** To the next member; false when there is none. */
+  /** Advances to the next member; false at the end. */
   next(): boolean;
-  /** Of the member on which another one stands, which walks from its first to its last; NaN when it is not here. Not beside `next`. */
+  /**
+   * This source's score for the current member of `other`, or NaN. `other` must iterate from its first member to its
+   * last, and this source must not be iterated meanwhile.
+   */
   scoreOfThat(other: ScoredSource): number;
 }
 
-/** The sources whose keys are arguments `first` to before `behind`; null after a WRONGTYPE answer. */
+/** The sources at the key arguments `[first, behind)`. Returns null after a WRONGTYPE reply. */
 export function openSources(
   context: KeyContext,
   first: number,
@@ -48,7 +51,7 @@ export function openSources(
   return sources;
 }
 
-/** One of very many: it has a reader only while it is walked. */
+/** A source beyond `OWN_READERS_MAX`, which holds a reader only while it is iterated. */
 class LaterSource implements ScoredSource {
   readonly length: number;
   readonly #keyspace: KeyspaceApi;

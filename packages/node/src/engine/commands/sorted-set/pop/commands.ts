@@ -24,7 +24,7 @@ import { SORTED_SET_QUEUE } from "../../waiting-line.ts";
 import { popOrWait, collectionAt, type Pop } from "../../waiting-pops.ts";
 import { popFromKey, popMembers, type PoppedEnd } from "./pop-members.ts";
 
-/** How a command waits for members of sorted sets; `timeoutAt` is the argument that says how long. */
+/** The blocking behaviour of a sorted set pop. `timeoutAt` gives the index of the timeout argument. */
 function waitsForMembers(timeoutAt: (argv: Argv) => number, pop: Pop): WaitingWrite {
   return {
     timeoutMsOf: (argv) => {
@@ -53,7 +53,7 @@ interface MultiPopRequest {
   readonly count: number;
 }
 
-/** What stands from argument `index`, the number of keys, on; or an error text. */
+/** Parses the arguments from `numkeys` at `index` on, or returns an error text. */
 function multiPopRequest(argv: Argv, index: number): MultiPopRequest | string {
   const keys = positiveAt(argv, index);
   if (keys === null) return "ERR numkeys should be greater than 0";
@@ -74,7 +74,7 @@ function positiveAt(argv: Argv, index: number): number | null {
   return value === null || value < 1 ? null : Number(value);
 }
 
-/** What BZPOPMIN and BZPOPMAX do: key [key ...] timeout */
+/** BZPOPMIN and BZPOPMAX: key [key ...] timeout */
 function popMemberOrWait(context: WriteContext, end: PoppedEnd): void {
   const { argv, reply } = context;
   const timeout = secondsArgument(argv, argv.count - 1);
@@ -95,7 +95,7 @@ function waitsForMember(end: PoppedEnd): WaitingWrite {
   );
 }
 
-/** Answers with key, member and score. */
+/** Replies with the key, the member and its score. */
 function popMember(context: WriteContext, index: number, ref: EntryRef, end: PoppedEnd): void {
   const { argv, reply } = context;
   reply.array(3);
@@ -237,7 +237,7 @@ export const bzmpop: WriteCommand = write("bzmpop", "sorted-set", {
   },
   waits: waitsForMembers(
     () => 1,
-    // The request was right when the client began to wait.
+    // The request was validated before the client blocked.
     (context, index, ref) =>
       popSeveral(context, index, ref, multiPopRequest(context.argv, 2) as MultiPopRequest),
   ),

@@ -10,7 +10,7 @@ import { replyMembers, type MemberForm } from "../member-reply.ts";
 export type PoppedEnd = "lowest" | "highest";
 type PoppedForm = Exclude<MemberForm, "alone">;
 
-/** ZPOPMIN and ZPOPMAX: with a count, RESP3 has pairs. */
+/** ZPOPMIN and ZPOPMAX. With a count, the RESP3 reply is an array of pairs. */
 export function popFromKey(context: WriteContext, end: PoppedEnd): void {
   const { argv, reply } = context;
   if (argv.count > 3) {
@@ -33,7 +33,7 @@ export function popFromKey(context: WriteContext, end: PoppedEnd): void {
   popMembers(context, 1, ref, { end, count: Number(count), form });
 }
 
-/** Answers with up to `count` members of the sorted set of argument `index`, and removes them. */
+/** Removes up to `count` members of the sorted set at key argument `index`, and replies with them. */
 export function popMembers(
   context: WriteContext,
   index: number,

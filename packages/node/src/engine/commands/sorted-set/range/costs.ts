@@ -4,10 +4,10 @@ import { SEEK_NS } from "../../costs.ts";
 import type { Cost, Estimate } from "../../views/budget-view.ts";
 import { parseRangeRequest, walkRange, type RangeForm } from "./range-request.ts";
 
-/** For each member that is sent with its score. */
+/** The cost of replying with one member and its score. */
 const MEMBER_NS = 400;
 
-/** Null if the request is malformed or its key is no sorted set. */
+/** Returns null if the request is malformed or its key is not a sorted set. */
 function rangeOf(
   estimate: Estimate,
   key: number,

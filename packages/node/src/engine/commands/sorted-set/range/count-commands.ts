@@ -10,7 +10,7 @@ import { tellRemoval } from "../../removal-events.ts";
 import { rangeRemovalCost } from "./costs.ts";
 import { parseNames, parseRanks, parseScores, type FindRange } from "./range-bounds.ts";
 
-/** Counts the members of a range, or answers with the error text that its bounds have led to. */
+/** Replies with the size of a range. If `find` is a string, it is the error from parsing the bounds. */
 function countRange(context: KeyContext, find: FindRange | string): void {
   const { keyspace, reply } = context;
   if (typeof find === "string") {
@@ -23,9 +23,7 @@ function countRange(context: KeyContext, find: FindRange | string): void {
   reply.integer(Math.max(to - from, 0));
 }
 
-/**
- * Removes the members of a range, which Redis calls `event`; or answers with the error text that its bounds have led to.
- */
+/** Removes a range and emits the keyspace event `event`. If `find` is a string, it is the error from parsing the bounds. */
 function removeRange(context: WriteContext, find: FindRange | string, event: string): void {
   const { keyspace, reply } = context;
   if (typeof find === "string") {

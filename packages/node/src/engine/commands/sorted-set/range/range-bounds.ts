@@ -1,6 +1,6 @@
 /**
- * The ways in which commands name a range of members: by places, by scores, by the members' bytes. Each is read first, and finds
- * its members once the key was looked up.
+ * Parses ranges by rank, by score and in lexicographical order. Each parser returns an error text, or a function that
+ * resolves the range once the key has been looked up.
  */
 import type { EntryRef, KeyspaceApi, LexBound, RankRange } from "@ferrite/storage";
 import type { Argv } from "../../../resp/argv.ts";
@@ -8,7 +8,7 @@ import { readDouble } from "../../arguments/double.ts";
 import { NOT_AN_INTEGER } from "../../error-texts.ts";
 import { parseInteger } from "../../arguments/integer.ts";
 
-/** With `isReverse` places count from the end. */
+/** With `isReverse`, ranks count from the end. */
 export type FindRange = (keyspace: KeyspaceApi, ref: EntryRef, isReverse: boolean) => RankRange;
 
 const OPEN = 0x28;
@@ -17,7 +17,7 @@ const MINUS = 0x2d;
 const PLUS = 0x2b;
 const NOTHING: RankRange = { from: 0, to: 0 };
 
-/** Two places, of which negative ones count from the other end; or an error text. */
+/** Negative ranks count from the other end. */
 export function parseRanks(argv: Argv, first: number, last: number): FindRange | string {
   const start = parseInteger(argv.buffer, argv.starts[first], argv.ends[first]);
   const end = start === null ? null : parseInteger(argv.buffer, argv.starts[last], argv.ends[last]);
@@ -35,7 +35,7 @@ function fromStart(place: number, length: number): number {
   return place < 0 ? place + length : place;
 }
 
-/** Two scores, exclusive with "(" in front; or an error text. */
+/** A leading "(" makes a bound exclusive. */
 export function parseScores(argv: Argv, min: number, max: number): FindRange | string {
   const lowest = readScoreBound(argv, min);
   const highest = readScoreBound(argv, max);
@@ -52,14 +52,14 @@ function isExclusive(argv: Argv, index: number): boolean {
   return argv.length(index) > 0 && argv.buffer[argv.starts[index]] === OPEN;
 }
 
-/** Redis reads these as C does: blanks in front are skipped, a zero byte ends the text, and none at all is 0. */
+/** Mimics Redis's use of strtod: leading whitespace is skipped, a zero byte ends the text, and an empty text is 0. */
 function readScoreBound(argv: Argv, index: number): number {
   const start = argv.starts[index] + (isExclusive(argv, index) ? 1 : 0);
   const [text = ""] = argv.buffer.toString("latin1", start, argv.ends[index]).split("\0", 1);
   return text === "" ? 0 : readDouble(text.replace(/^[ \t-\r]+/, ""));
 }
 
-/** "-", "+", or a member behind "[" or "("; or an error text. */
+/** A bound is "-", "+", or a member prefixed by "[" or "(". */
 export function parseNames(argv: Argv, min: number, max: number): FindRange | string {
   const lowest = readNameBound(argv, min);
   const highest = readNameBound(argv, max);

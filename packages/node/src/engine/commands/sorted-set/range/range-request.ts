@@ -1,4 +1,4 @@
-/** What ZRANGE and its older relatives ask for: which members, in which order, how many of them, with their scores or without. */
+/** Parses the arguments of ZRANGE and its older variants. */
 import type { EntryRef, KeyspaceApi, SortedSetWalk } from "@ferrite/storage";
 import type { Argv } from "../../../resp/argv.ts";
 import { NOT_AN_INTEGER, SYNTAX_ERROR } from "../../error-texts.ts";
@@ -7,11 +7,11 @@ import { parseNames, parseRanks, parseScores, type FindRange } from "./range-bou
 
 export type RangeOrder = "rank" | "score" | "name";
 
-/** What the command's name says already, and so no option may. */
+/** The choices that the command's name implies. Options may not repeat them. */
 export interface RangeForm {
   readonly order?: RangeOrder;
   readonly isReverse?: boolean;
-  /** ZRANGESTORE: scores go along in any case. */
+  /** Set for ZRANGESTORE, which always stores scores and rejects WITHSCORES. */
   readonly isStored?: true;
 }
 
@@ -19,15 +19,18 @@ export interface RangeRequest {
   readonly find: FindRange;
   readonly isReverse: boolean;
   readonly withScores: boolean;
-  /** Members that are passed over; below 0 none are left. */
+  /** The number of members to skip. A negative offset gives an empty result. */
   readonly offset: number;
-  /** Below 0: all. */
+  /** A negative limit means unlimited. */
   readonly limit: number;
 }
 
 const PARSE_BOUNDS = { rank: parseRanks, score: parseScores, name: parseNames } as const;
 
-/** Reads what follows the key, which is argument `key`; or returns an error text. Order and direction are said once. */
+/**
+ * Parses the arguments after the key at index `key`, or returns an error text. Order and direction may each be given
+ * once.
+ */
 export function parseRangeRequest(argv: Argv, key: number, form: RangeForm): RangeRequest | string {
   let { order, isReverse } = form;
   let withScores = false;
@@ -54,7 +57,7 @@ export function parseRangeRequest(argv: Argv, key: number, form: RangeForm): Ran
   if (withScores && order === "name") {
     return "ERR syntax error, WITHSCORES not supported in combination with BYLEX";
   }
-  // Backwards the higher end comes first, but for places, which then count from the end.
+  // A reverse range gives its upper bound first, except for ranks, which count from the end instead.
   const isSwapped = isReverse && order !== "rank";
   const [first, last] = isSwapped ? [key + 2, key + 1] : [key + 1, key + 2];
   const find = PARSE_BOUNDS[order](argv, first, last);
@@ -67,7 +70,6 @@ function integerAt(argv: Argv, index: number): number | null {
   return value === null ? null : Number(value);
 }
 
-/** The members asked for, and how many they are. */
 export function walkRange(
   keyspace: KeyspaceApi,
   ref: EntryRef,

@@ -210,7 +210,7 @@ export const zrevrangebylex: ReadCommand = read("zrevrangebylex", "sorted-set", 
   run: (context) => readRange(context, ZREVRANGEBYLEX_FORM),
 });
 
-/** ZRANGE and its older relatives. */
+/** ZRANGE and its older variants. */
 function readRange(context: KeyContext, form: RangeForm): void {
   const { argv, keyspace, reply } = context;
   const request = parseRangeRequest(argv, 1, form);

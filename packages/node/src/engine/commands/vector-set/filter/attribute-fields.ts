@@ -1,6 +1,6 @@
 /**
- * The values of some fields of an attribute's outermost object. The JSON is gone through once, up to the last of them; what lies between
- * is passed over and need not be right.
+ * Extracts some top-level fields of a JSON attribute in one pass, which stops at the last of them. Other values are
+ * skipped without validation.
  */
 import { isSpace } from "./characters.ts";
 import { arrayEnd } from "./json-array.ts";
@@ -34,12 +34,12 @@ export class AttributeFields {
     this.#byName = new Map(names.map((name, index) => [name, this.#fields[index].value]));
   }
 
-  /** One of those that the names were given of. */
+  /** `name` must be one of the constructor's names. */
   valueOf(name: string): Operand {
     return this.#byName.get(name)!;
   }
 
-  /** False: one is not there, or is of no kind that an expression works with. */
+  /** Returns false if a field is missing or has an unsupported type. */
   read(json: Buffer, start: number, end: number): boolean {
     this.#missing = this.#fields.length;
     if (this.#missing === 0) return true;
@@ -52,7 +52,7 @@ export class AttributeFields {
     return this.#missing === 0;
   }
 
-  /** Where the next comma may be. -1: nothing more is to be read. */
+  /** Returns the position where a comma may follow, or -1 to stop. */
   #readField(json: Buffer, start: number, end: number): number {
     if (start === end || json[start] !== QUOTE) return -1;
     const nameEnd = skipText(json, start, end);
@@ -70,7 +70,7 @@ export class AttributeFields {
     return valueEnd < end && isSpace(json[valueEnd]) ? skipSpaces(json, valueEnd, end) : valueEnd;
   }
 
-  /** The first of several with one name counts. A name is compared as it is written. */
+  /** The first of duplicate fields wins. Names are compared without unescaping. */
   #find(json: Buffer, start: number, end: number): Field | null {
     for (const field of this.#fields) {
       const { name } = field;
@@ -83,7 +83,7 @@ export class AttributeFields {
   }
 }
 
-/** False: an expression can not work with it. */
+/** Returns false for a value that expressions do not support. */
 function readValue(json: Buffer, at: number, end: number, into: Operand): boolean {
   if (at < end && json[at] === OPEN_ARRAY) {
     const last = arrayEnd(json, at, end);

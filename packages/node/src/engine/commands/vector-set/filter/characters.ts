@@ -1,4 +1,4 @@
-/** Bytes as C's ctype.h sorts them, in the language "C". */
+/** The character classes of ctype.h in the "C" locale. */
 export function isSpace(byte: number): boolean {
   return byte === 0x20 || (byte >= 0x09 && byte <= 0x0d);
 }

@@ -1,4 +1,4 @@
-/** Arrays of an attribute. They stay as they are written: an expression only asks what is in them. */
+/** Arrays in attributes. They stay JSON text, because expressions only test membership. */
 import { skipSpaces } from "./json-skip.ts";
 import { readScalar } from "./json-scalar.ts";
 import { areEqual, Operand } from "./operand.ts";
@@ -7,10 +7,10 @@ const OPEN = 0x5b;
 const CLOSE = 0x5d;
 const COMMA = 0x2c;
 
-/** Called with each element of the outermost array; an array in it is an operand without a number, which compares as 0. True: enough. */
+/** Called for each element of the outermost array; returning true stops the scan. A nested array compares as 0. */
 type Visit = (element: Operand) => boolean;
 
-/** Where the array at `at` ends; -1: it does not, or an object or something else is in it. */
+/** The end of the array at `at`; -1 if it is malformed or contains an object. */
 export function arrayEnd(json: Buffer, at: number, end: number): number {
   return walkArray(json, at, end, () => false);
 }
@@ -24,7 +24,7 @@ export function hasElement(array: Operand, wanted: Operand): boolean {
   return isFound;
 }
 
-/** Counts open arrays, and so gets along with any number of them inside each other. */
+/** Tracks the depth instead of recursing, so that deep nesting cannot overflow the stack. */
 function walkArray(json: Buffer, start: number, end: number, visit: Visit): number {
   const element = new Operand();
   let depth = 0;

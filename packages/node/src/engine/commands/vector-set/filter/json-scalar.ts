@@ -1,10 +1,10 @@
-/** Reads a value of an attribute that is no array: a number, a text, a boolean (which is 1 or 0), or null. */
+/** Parses a scalar in an attribute: a number, a string, a boolean (as 1 or 0) or null. */
 import { parseDouble, readDouble } from "../../arguments/double.ts";
 import { isDigit, isSpace } from "./characters.ts";
 import { skipNumber, skipText, skipWord } from "./json-skip.ts";
 import type { Operand } from "./operand.ts";
 
-/** What stands behind these of a number is not looked at. */
+/** Further characters of a number are ignored. */
 const NUMBER_BYTES_MAX = 255;
 const QUOTE = 0x22;
 const BACKSLASH = 0x5c;
@@ -12,14 +12,14 @@ const TRUE = Buffer.from("true");
 const FALSE = Buffer.from("false");
 const NULL = Buffer.from("null");
 const BEHIND_WORDS: ReadonlySet<number> = new Set(Buffer.from(",]}"));
-/** Other characters behind a backslash stand for themselves. */
+/** Other escaped characters stand for themselves. */
 const ESCAPED: ReadonlyMap<number, number> = new Map([
   [0x6e, 0x0a],
   [0x72, 0x0d],
   [0x74, 0x09],
 ]);
 
-/** Where it ends; -1: it is none. */
+/** Returns the end of the scalar, or -1 if there is none. */
 export function readScalar(json: Buffer, at: number, end: number, into: Operand): number {
   if (at === end) return -1;
   switch (json[at]) {
@@ -47,7 +47,7 @@ function wordEnd(json: Buffer, at: number, end: number, word: Buffer): number {
 
 function readNumber(json: Buffer, at: number, end: number, into: Operand): number {
   const first = json[at];
-  // A plus or a minus may stand before it, but no point.
+  // A number may start with a sign, but not with a decimal point.
   if (!isDigit(first) && first !== 0x2b && first !== 0x2d) return -1;
   const last = skipNumber(json, at, Math.min(end, at + NUMBER_BYTES_MAX));
   const plain = parseDouble(json, at, last);

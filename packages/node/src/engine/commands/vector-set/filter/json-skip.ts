@@ -1,4 +1,4 @@
-/** Passes over JSON without reading it. Each says where what stands at `at` ends; -1: it does not. */
+/** Skips JSON without parsing it. The functions return the end of the token at `at`, or -1 if it is malformed. */
 import { isDigit, isSpace } from "./characters.ts";
 
 const QUOTE = 0x22;
@@ -16,7 +16,7 @@ export function skipSpaces(json: Buffer, at: number, end: number): number {
   return at;
 }
 
-/** `at` is its first quote. */
+/** `at` is the opening quote. */
 export function skipText(json: Buffer, at: number, end: number): number {
   for (let next = at + 1; next < end; next++) {
     const byte = json[next];
@@ -53,13 +53,13 @@ export function skipWord(json: Buffer, at: number, end: number, word: Buffer): n
   return wordEnd <= end && json.compare(word, 0, word.length, at, wordEnd) === 0 ? wordEnd : -1;
 }
 
-/** Whatever numbers are written with. */
+/** Skips any run of characters that can occur in a number. */
 export function skipNumber(json: Buffer, at: number, end: number): number {
   while (at < end && isOfNumber(json[at])) at++;
   return at;
 }
 
-/** Brackets of the other kind do not count: they stand inside these, or the JSON is not right. */
+/** Ignores brackets of the other kind, which valid JSON nests inside these. */
 function skipBrackets(json: Buffer, at: number, end: number, close: number): number {
   const open = json[at];
   let depth = 0;

@@ -1,4 +1,4 @@
-/** What operators work with: a literal of the expression, the value of a field, or what another operator gave. */
+/** An operand in a filter: a literal, the value of a field, or the result of an operator. */
 import { parseDouble, readDouble } from "../../arguments/double.ts";
 
 const NO_BYTES = Buffer.alloc(0);
@@ -8,10 +8,10 @@ export interface Members {
 }
 
 export class Operand {
-  /** `list`: of the expression. `array`: of the attribute, as its JSON. */
+  /** A "list" is a literal in the expression. An "array" is JSON text in the attribute. */
   kind: "number" | "text" | "list" | "array" | "null" = "null";
   number = 0;
-  /** Of a text and an array: `bytes[start, end)`. */
+  /** A text or an array is `bytes[start, end)`. */
   bytes: Buffer = NO_BYTES;
   start = 0;
   end = 0;
@@ -51,7 +51,7 @@ export class Operand {
   }
 }
 
-/** 0 for what is no number. */
+/** Returns 0 for a non-numeric operand. */
 export function toNumber(operand: Operand): number {
   if (operand.kind === "number") return operand.number;
   return operand.kind === "text" ? textNumber(operand.bytes, operand.start, operand.end) : 0;
@@ -72,12 +72,12 @@ export function areEqual(left: Operand, right: Operand): boolean {
   return toNumber(left) === toNumber(right);
 }
 
-/** Longer texts are no numbers. */
+/** Longer texts are not parsed as numbers. */
 const TEXT_BYTES_MAX = 255;
 const SPACES_BEFORE = /^[\t-\r ]+/;
 const NOT_A_NUMBER = /^[+-]?nan(?:\(\w*\))?$/i;
 
-/** The number that the text `bytes[start, end)` is, as C's strtod reads it; 0 when it is none. */
+/** Parses `bytes[start, end)` like C's strtod. Returns 0 if it is not a number. */
 function textNumber(bytes: Buffer, start: number, end: number): number {
   if (start === end || end - start > TEXT_BYTES_MAX) return 0;
   const plain = parseDouble(bytes, start, end);

@@ -2,7 +2,7 @@ import { hasElement } from "./json-array.ts";
 import { areEqual, toBoolean, toNumber, type Operand } from "./operand.ts";
 import { power } from "./power.ts";
 
-/** Whether `whole` is a list or an array with `part` in it, or a text with the text `part` in it. */
+/** Whether `part` is an element of the list or array `whole`, or a substring of the text `whole`. */
 function isIn(part: Operand, whole: Operand): boolean {
   if (whole.kind === "list") return whole.members!.has(part);
   if (whole.kind === "array") return hasElement(whole, part);
@@ -10,10 +10,10 @@ function isIn(part: Operand, whole: Operand): boolean {
 }
 
 export interface Operator {
-  /** Those with more are computed first. */
+  /** Higher values bind more tightly. */
   readonly precedence: number;
   readonly operands: 1 | 2;
-  /** An operator with one operand is given it twice. */
+  /** A unary operator gets its operand as both arguments. */
   readonly compute: (left: Operand, right: Operand) => number;
   readonly isRightAssociative?: boolean;
 }
@@ -50,7 +50,6 @@ function comparison(compute: (left: Operand, right: Operand) => boolean) {
   } as const satisfies Operator;
 }
 
-/** As they are written. */
 export const OPERATORS: ReadonlyMap<string, Operator> = new Map<string, Operator>([
   ["!", not],
   ["not", not],
@@ -73,10 +72,10 @@ export const OPERATORS: ReadonlyMap<string, Operator> = new Map<string, Operator
   ["||", or],
 ]);
 
-/** Buffer's own search compares so many bytes at each place at worst. */
+/** The longest needle for `Buffer.includes`, whose worst case compares the whole needle at every position. */
 const QUICK_BYTES_MAX = 64;
 
-/** Whether the bytes of one text are in the other. Takes no more than a few steps for each byte of both, whatever they are. */
+/** A substring search whose worst case is linear in both lengths. */
 function includesText(whole: Operand, part: Operand): boolean {
   const length = part.end - part.start;
   if (length > whole.end - whole.start) return false;
@@ -85,7 +84,7 @@ function includesText(whole: Operand, part: Operand): boolean {
   return length <= QUICK_BYTES_MAX ? searched.includes(wanted) : includesLong(searched, wanted);
 }
 
-/** Knuth, Morris and Pratt: never looks at a byte of `searched` again. */
+/** The Knuth-Morris-Pratt search. */
 function includesLong(searched: Buffer, wanted: Buffer): boolean {
   const borders = bordersOf(wanted);
   let matched = 0;
@@ -97,7 +96,7 @@ function includesLong(searched: Buffer, wanted: Buffer): boolean {
   return false;
 }
 
-/** For each beginning of the text, how long a shorter beginning is that it also ends with. */
+/** For each prefix of the text, the length of its longest proper prefix that is also its suffix. */
 function bordersOf(text: Buffer): Uint32Array {
   const borders = new Uint32Array(text.length);
   let length = 0;

@@ -1,25 +1,25 @@
 /**
- * x to the power of y, the same on every machine, as a filter may run inside of a write. That of Lua's scripts is so too and takes 70 us,
- * which is too long for each of many elements. Here logarithm and exponential are sums of two doubles, which makes 100 bits of them, and
- * the result is the nearest double in all but a few of ten thousand cases.
+ * A `pow` that gives the same result on every machine, because a filter may run inside a write. The one for Lua scripts
+ * is deterministic too, but its 70 µs are too slow to spend per element. This one uses double-double arithmetic (about
+ * 100 bits), and rounds correctly in all but a few of 10,000 cases.
  */
 import { quickPower } from "../../../lua/numbers/power.ts";
 
-/** The sum of both, of which `low` is what does not fit into `high`. */
+/** A double-double: the unevaluated sum `high + low`. */
 interface Pair {
   readonly high: number;
   readonly low: number;
 }
 
 const LN_2: Pair = { high: Math.LN2, low: 2.3190468138462996e-17 };
-/** Raised to a larger one, every number but 1 is infinity or 0. */
+/** With a larger exponent, every base but 1 gives infinity or 0. */
 const FACTOR_MAX = 2 ** 64;
 const RESULT_LOG_MAX = 710;
 const RESULT_LOG_MIN = -746;
-/** Splits a double into halves of 26 bits, the products of which are exact. */
+/** Splits a double into 26-bit halves, whose products are exact. */
 const SPLITTER = 2 ** 27 + 1;
 const SUBNORMAL_SCALE_BITS = 54;
-/** Terms of the series that are pairs; the others are small enough for doubles. */
+/** The number of series terms that need double-double precision. Doubles suffice for the rest. */
 const PAIR_TERMS = 7;
 const LOG_TERMS = 16;
 const EXP_TERMS = 19;
@@ -63,7 +63,7 @@ function exponential(x: Pair): number {
   const doublings = Math.round(x.high / LN_2.high);
   const rest = added(x, product(LN_2, { high: -doublings, low: 0 }));
   const { high, low } = polynomial(FACTORIAL_PARTS, rest);
-  // In two steps, as 2^n alone may be no double.
+  // Scale in two steps, because 2^n alone may be out of range.
   const half = Math.trunc(doublings / 2);
   return (high + low) * 2 ** half * 2 ** (doublings - half);
 }
@@ -88,7 +88,7 @@ function factorialParts(): readonly Pair[] {
   return parts;
 }
 
-/** Exact. */
+/** The exact sum of two doubles. */
 function sum(a: number, b: number): Pair {
   const high = a + b;
   const ofB = high - a;

@@ -1,4 +1,4 @@
-/** Puts operators behind what they work with, so that an expression is computed from the first step to the last. */
+/** Converts tokens to postfix order with the shunting-yard algorithm. */
 import type { Operand } from "./operand.ts";
 import type { Operator } from "./operators.ts";
 import type { Token } from "./tokens.ts";
@@ -11,8 +11,8 @@ export type Step =
 type Waiting = Extract<Token, { kind: "operator" | "open" }>;
 
 /**
- * Null: they are no expression. What comes out must leave one value; where operators stood does not matter, as it does not to
- * Redis, which takes `1 2 +` too.
+ * Returns null unless the steps leave exactly one value. As in Redis, the position of operators is not checked, so `1 2
+ * +` is valid.
  */
 export function orderSteps(tokens: readonly Token[]): readonly Step[] | null {
   const order = new StepOrder();
@@ -23,7 +23,7 @@ export function orderSteps(tokens: readonly Token[]): readonly Step[] | null {
 class StepOrder {
   readonly #steps: Step[] = [];
   readonly #waiting: Waiting[] = [];
-  /** Values that are there when the steps up to now are done. */
+  /** The stack height after the steps so far. */
   #values = 0;
 
   take(token: Token): boolean {
@@ -69,7 +69,7 @@ class StepOrder {
     return true;
   }
 
-  /** False: an open bracket was never closed, or values are missing. */
+  /** Returns false for an unclosed parenthesis or a missing operand. */
   #place(token: Waiting): boolean {
     if (token.kind === "open" || this.#values < token.operator.operands) return false;
     this.#values -= token.operator.operands - 1;

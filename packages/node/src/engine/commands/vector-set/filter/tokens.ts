@@ -1,4 +1,4 @@
-/** Cuts an expression into literals, fields, operators and brackets, where Redis does. */
+/** Splits an expression into literals, fields, operators and parentheses, as Redis does. */
 import { readDouble } from "../../arguments/double.ts";
 import { isDigit, isLetter, isSpace } from "./characters.ts";
 import { Operand, toNumber, type Members } from "./operand.ts";
@@ -6,7 +6,7 @@ import { OPERATORS, type Operator } from "./operators.ts";
 
 export type Token =
   | { readonly kind: "value"; readonly value: Operand }
-  /** Of the attribute's outermost object; the name as it is written there. */
+  /** A top-level field of the attribute, with its name as written in the JSON. */
   | { readonly kind: "field"; readonly name: string }
   | { readonly kind: "operator"; readonly operator: Operator }
   | { readonly kind: "open" }
@@ -14,7 +14,7 @@ export type Token =
 
 const NUMBER_BYTES_MAX = 255;
 const OPERATOR_BYTES_MAX = 3;
-/** Of a row of signs and letters: enough to tell "null" from a longer word. */
+/** The lookahead in a run of letters and signs: enough to distinguish "null" from a longer word. */
 const WORD_BYTES_READ = 5;
 const MINUS = 0x2d;
 const POINT = 0x2e;
@@ -27,7 +27,7 @@ const CLOSE_LIST = 0x5d;
 const SIGNS: ReadonlySet<number> = new Set(Buffer.from("+-*%/!()<>=|&"));
 const OF_NUMBER: ReadonlySet<number> = new Set(Buffer.from("0123456789.eE"));
 
-/** A number: where it can not be read on. */
+/** Returns the position of the error if the expression is invalid. */
 export function readTokens(expression: Buffer): readonly Token[] | number {
   const reader = new TokenReader(expression);
   const tokens: Token[] = [];
@@ -52,7 +52,7 @@ class TokenReader {
     return this.at < this.#bytes.length;
   }
 
-  /** Null: there is none. */
+  /** Returns null for an invalid token. */
   next(last: Token | undefined): Token | null {
     const byte = this.#bytes[this.at];
     const following = this.#bytes[this.at + 1];
@@ -75,7 +75,7 @@ class TokenReader {
     return Number.isNaN(value) ? null : new Operand().setNumber(value);
   }
 
-  /** A backslash keeps a quote from ending the text, and stays in it. */
+  /** A backslash escapes a quote, and remains part of the text. */
   #text(): Operand | null {
     const quote = this.#bytes[this.at++];
     const start = this.at;
@@ -93,7 +93,7 @@ class TokenReader {
     return { kind: "field", name: this.#bytes.toString("latin1", start, this.at) };
   }
 
-  /** Numbers and texts; a comma may stand behind the last. */
+  /** Reads a list of numbers and texts. A trailing comma is allowed. */
   #list(): Operand | null {
     const items: Operand[] = [];
     this.at++;
@@ -116,7 +116,7 @@ class TokenReader {
     return byte === SINGLE_QUOTE || byte === DOUBLE_QUOTE ? this.#text() : null;
   }
 
-  /** The longest operator that what stands here begins with. "null" is one only when nothing stands at it. */
+  /** Reads the longest operator at this position. "null" is recognized only if no letter or sign follows it. */
   #word(): Token | null {
     const start = this.at;
     while (this.at - start < WORD_BYTES_READ && isOfWord(this.#bytes[this.at])) this.at++;
@@ -128,7 +128,7 @@ class TokenReader {
       this.at = start + length;
       return token;
     }
-    // The error quotes what is behind it.
+    // The error quotes the text after the word.
     while (isOfWord(this.#bytes[this.at])) this.at++;
     return null;
   }
@@ -145,7 +145,7 @@ function asValue(value: Operand | null): Token | null {
   return value === null ? null : { kind: "value", value };
 }
 
-/** Whether a minus belongs to the number behind it. */
+/** Whether a minus after this token is the sign of a number. */
 function isSignAfter(last: Token | undefined): boolean {
   return last === undefined || last.kind === "operator" || last.kind === "open";
 }
@@ -158,11 +158,11 @@ function isOfName(byte: number): boolean {
   return isLetter(byte) || isDigit(byte) || byte === 0x5f || byte === MINUS;
 }
 
-/** The numbers and texts of a list such as `[1, 2, "three"]`, found without going through all of them. */
+/** The members of a list such as `[1, 2, "three"]`, indexed for constant-time lookups. */
 class ListMembers implements Members {
   readonly #numbers = new Set<number>();
   readonly #texts = new Set<string>();
-  /** What the texts are when they are compared with a number. */
+  /** The numeric values of the texts, for comparisons with a number. */
   readonly #textNumbers = new Set<number>();
   #textBytesMax = 0;
 
@@ -173,7 +173,7 @@ class ListMembers implements Members {
       else {
         this.#texts.add(item.bytes.toString("latin1", item.start, item.end));
         this.#textBytesMax = Math.max(this.#textBytesMax, item.end - item.start);
-        // The text "nan" is equal to no number, not even to itself as one.
+        // NaN equals no number, but a Set would find it.
         if (!Number.isNaN(number)) this.#textNumbers.add(number);
       }
     }
