@@ -1,12 +1,12 @@
-/** In a file of their own: one process looks for them while another runs the rest of the simulator's tests. */
+/** The canaries have their own file, so that they run in parallel with the other simulator tests. */
 import { describe, expect, it } from "vitest";
 import { CANARIES } from "./world/canary.ts";
 import { simulate } from "./world/world.ts";
 
-/** A defect put in on purpose must be found within so many seeds. */
+/** Each planted defect must be caught within this many seeds. */
 const SEEDS_MAX = 400;
 
-/** Tried first, which saves minutes: `pnpm sim --canary NAME` names one. When it no longer catches, the others are tried. */
+/** Seeds to try first, which saves minutes. `pnpm sim --canary NAME` finds one. If it misses, all seeds are tried. */
 const KNOWN_SEEDS: Readonly<Record<string, number | undefined>> = {
   "commit-old-term": 20,
   "lose-vote": 14,

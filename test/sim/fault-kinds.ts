@@ -1,6 +1,6 @@
-/** Every kind of fault there is: a run of many seeds in which one of them never struck has shown less than it says. */
+/** All fault kinds. A run of many seeds fails if one of them never occurred. */
 
-/** Strikes in every few seeds. */
+/** Faults that occur every few seeds. */
 export const COMMON_FAULTS: readonly string[] = [
   "loss",
   "delay",
@@ -57,7 +57,7 @@ export const COMMON_FAULTS: readonly string[] = [
   "client dies in the middle of a request",
 ];
 
-/** One disk at a time, and the cluster has to be whole before: in one seed of many. */
+/** Rare faults. Disk faults need a healthy cluster and affect one disk at a time. */
 export const RARE_FAULTS: readonly string[] = [
   "wiped disk",
   "lost syncs",
@@ -78,5 +78,5 @@ export const RARE_FAULTS: readonly string[] = [
   "states compared",
 ];
 
-/** With so many seeds all of them have to have happened. */
+/** Every fault kind must occur within this many seeds. */
 export const ALL_FAULTS_WITHIN_SEEDS = 500;

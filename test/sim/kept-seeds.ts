@@ -1,4 +1,4 @@
-/** Seeds that have once found something, with a line of history each (seeds.txt): they are run before any others. */
+/** Regression seeds from seeds.txt, each with a note on the bug that it found. */
 import { readFileSync } from "node:fs";
 
 export interface KeptSeed {
@@ -6,7 +6,7 @@ export interface KeptSeed {
   readonly history: string;
 }
 
-/** @throws Error for a line that is none */
+/** @throws Error for a malformed line */
 export function keptSeeds(): KeptSeed[] {
   const text = readFileSync(new URL("seeds.txt", import.meta.url), "utf8");
   return text

@@ -1,9 +1,11 @@
 /**
- *   pnpm sim --seeds N [--from S] [--jobs P] [--kept]   run N seeds, in P processes; those of seeds.txt first
- *   pnpm sim --seed X [--trace]                         run one, twice, and show that both runs are the same
- *   pnpm sim --seed X --shrink                          make a failing run smaller
- *     with --skip-faults-after N, --safety-ms T           the beginning of the same run
- *   pnpm sim --canary NAME                              put a defect in and show that it is found
+ * The simulator's command line.
+ *
+ *   pnpm sim --seeds N [--from S] [--jobs P] [--kept]   run N seeds in P processes; --kept adds those of seeds.txt
+ *   pnpm sim --seed X [--trace]                         run one seed twice and check that both runs are identical
+ *   pnpm sim --seed X --shrink                          shrink a failing run
+ *     with --skip-faults-after N, --safety-ms T         run a prefix of the same run
+ *   pnpm sim --canary NAME                              plant a defect and check that it is caught
  */
 import { fileURLToPath } from "node:url";
 import { parseArgs } from "node:util";
@@ -15,9 +17,9 @@ import { CANARIES } from "./world/canary.ts";
 import type { SimulationOptions, SimulationResult } from "./world/simulation.ts";
 import { simulate } from "./world/world.ts";
 
-/** Seeds tried until a defect put in on purpose must have been found. */
+/** A planted defect must be caught within this many seeds. */
 const CANARY_SEEDS_MAX = 300;
-/** One of so many passing seeds is run again, to see that it is the same to the byte. */
+/** Every Nth seed runs twice, to check determinism. */
 const REPEAT_EVERY = 50;
 
 const { values } = parseArgs({
@@ -32,7 +34,7 @@ const { values } = parseArgs({
     shrink: { type: "boolean", default: false },
     "skip-faults-after": { type: "string" },
     "safety-ms": { type: "string" },
-    /** For the processes of `--jobs`: tell the parent what it came to. */
+    /** Internal: a child process of `--jobs` sends its totals to the parent. */
     tally: { type: "boolean", default: false },
   },
 });
@@ -56,7 +58,7 @@ function report(result: SimulationResult): void {
   print(`  again: pnpm sim --seed ${result.seed} --trace`);
 }
 
-/** The run as a whole, or its beginning. */
+/** Options for the full run, or for a prefix of it. */
 function runOptions(seed: number): SimulationOptions {
   const { "skip-faults-after": strikes, "safety-ms": safety } = values;
   return {
@@ -100,7 +102,7 @@ async function runShrink(seed: number): Promise<number> {
   return 1;
 }
 
-/** What has once found something, each in one line. */
+/** Runs the regression seeds. */
 async function runKept(tally: Tally): Promise<void> {
   for (const { seed, history } of keptSeeds()) {
     const result = await simulate({ seed });

@@ -1,6 +1,6 @@
 /**
- * A node that was restored from a snapshot is the same as one that has replayed the log, whatever keys hold: both go on with the
- * same writes, answer alike, and have the same state hash. Made-up requests of each family, with the chance of apply.
+ * A node restored from a snapshot must equal one that replayed the log, for every data type. Both run the same
+ * generated requests with the same randomness, and must give the same replies and state hash.
  */
 import { Keyspace } from "@ferrite/storage";
 import { describe, expect, it } from "vitest";
@@ -28,7 +28,7 @@ const FAMILIES: readonly Profile[] = [
   "types",
 ];
 
-/** A node's commands and keyspace; chance is drawn anew for each request, as for an entry of the log. */
+/** A node's commands and keyspace. The random generator is reseeded for each request, as it is for each log entry. */
 class Node {
   readonly evaluator: Evaluator;
   #chance = new Prng(0);
@@ -76,7 +76,7 @@ describe("A restored node is the same as one that has replayed the log", () => {
       const other = new Node();
       for (let number = 0; number < REQUESTS; number++) {
         const words = generator.next();
-        // The other one begins anew from a snapshot now and then.
+        // The second node periodically restores a snapshot of the first.
         if (number % 50 === 10) {
           other.evaluator.keyspace = restored(replayed.evaluator.keyspace);
         }

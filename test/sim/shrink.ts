@@ -1,11 +1,11 @@
-/** Makes a failing run smaller: fewer faults, and less time, as long as it still fails. */
+/** Shrinks a failing run to fewer faults and less time, as long as it still fails. */
 import type { SimulationOptions, SimulationResult } from "./world/simulation.ts";
 import { simulate } from "./world/world.ts";
 
 export interface ShrunkRun {
   readonly options: SimulationOptions;
   readonly result: SimulationResult;
-  /** Runs that it took. */
+  /** Number of runs that the search took. */
   readonly runs: number;
 }
 
@@ -21,7 +21,7 @@ export async function shrink(seed: number): Promise<ShrunkRun | null> {
     best = fails ? { options, result, runs } : { ...best, runs };
     return fails;
   };
-  // The draws up to a fault do not depend on those behind it: what is left is the beginning of the same run.
+  // Random draws before a fault do not depend on later faults, so the shorter run is a prefix of the original.
   const strikesMax = await smallest(whole.strikes, (count) =>
     tries({ ...best.options, strikesMax: count }),
   );
@@ -30,7 +30,7 @@ export async function shrink(seed: number): Promise<ShrunkRun | null> {
   return best;
 }
 
-/** By halves; `most` is known to fail. A smaller one that passes may lie between: then it is not the smallest of all. */
+/** Binary search, where `most` is known to fail. Failure is not monotonic, so the result may not be the minimum. */
 async function smallest(most: number, fails: (value: number) => Promise<boolean>): Promise<number> {
   let low = 0;
   let high = most;

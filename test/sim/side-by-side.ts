@@ -1,8 +1,8 @@
-/** Runs of many seeds, cut in pieces for several processes: a seed needs nothing of another. */
+/** Splits a range of seeds across several processes. Seeds are independent of each other. */
 import { fork, type ChildProcess } from "node:child_process";
 import { constants } from "node:os";
 
-/** What the runs of some seeds came to. */
+/** Totals over several runs. */
 export interface Tally {
   passed: number;
   failed: number;
@@ -28,12 +28,15 @@ export function addTally(sum: Tally, part: Tally): void {
     sum.faults[kind] = (sum.faults[kind] ?? 0) + count;
 }
 
-/** Of the seeds that one process takes. It compiles during its first fifty; with far more it would be left alone at the end for long. */
+/**
+ * Seeds per process. JIT warm-up takes the first fifty, and much larger chunks would leave one process running alone at
+ * the end.
+ */
 const PIECE_SEEDS_MAX = 250;
 
 /**
- * Runs `count` seeds from `from` on in `jobs` processes of the same program, each piece with `--seeds`, `--from`, `--tally` and what
- * else is in `options`. What they print comes out as it comes.
+ * Runs `count` seeds starting at `from` in `jobs` child processes. Each gets `--seeds`, `--from`, `--tally` and
+ * `options`, and inherits the output streams.
  */
 export async function runSideBySide(options: {
   readonly program: string;
@@ -66,7 +69,7 @@ export async function runSideBySide(options: {
 
 const running = new Set<ChildProcess>();
 
-/** The pieces compute without a pause, and would not notice that nobody waits for them. */
+/** The children never yield, so they would not notice that the parent is gone. */
 function endWithPieces(signal: NodeJS.Signals): void {
   for (const child of running) child.kill("SIGKILL");
   process.exit(128 + constants.signals[signal]);

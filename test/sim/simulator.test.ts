@@ -4,15 +4,15 @@ import { keptSeeds } from "./kept-seeds.ts";
 import type { SimulationResult } from "./world/simulation.ts";
 import { simulate } from "./world/world.ts";
 
-/** A few of many: `pnpm sim --seeds N` runs as many as there is time for. */
+/** A small sample. `pnpm sim --seeds N` runs more. */
 const SEEDS = 12;
 
-/** Every common kind of fault must have struck within so many seeds; the rare ones main.ts looks for among more. */
+/** Every common fault kind must occur within this many seeds. main.ts checks the rare kinds in longer runs. */
 const FAULT_SEEDS_MAX = 100;
 
 const firstRuns = new Map<number, SimulationResult>();
 
-/** Several tests look at the same run. */
+/** Caches results, because several tests use the same run. */
 async function firstRun(seed: number): Promise<SimulationResult> {
   const result = firstRuns.get(seed) ?? (await simulate({ seed }));
   firstRuns.set(seed, result);

@@ -1,6 +1,6 @@
 /**
- * A bit that changes on the disk is told or does no harm: the node does not start, or it has the same log, vote and snapshot as
- * without it. Tried on copies of a node's disk, at the end of a run.
+ * A bit flip on disk is either detected or harmless: the node refuses to start, or recovers the same log, vote and
+ * snapshot. Checked on copies of a node's disk at the end of a run.
  */
 import type { Index, Term } from "@ferrite/raft";
 import {
@@ -15,7 +15,7 @@ import { crc32 } from "node:zlib";
 import type { Prng } from "../world/prng.ts";
 import type { VirtualDisk } from "../world/virtual-disk.ts";
 
-/** A node that is as good as stopped. */
+/** The parts of a node that are needed to recover from its disk. */
 export interface StoppedNode {
   readonly name: string;
   readonly disk: VirtualDisk;
@@ -25,10 +25,10 @@ export interface StoppedNode {
 }
 
 const FLIPS = 4;
-/** Of segments that an opening begins: nothing is written behind it. */
+/** Salt for segments that recovery creates. It can be constant because nothing is appended to them. */
 const SALT = 1;
 
-/** `cuts` puts the defect in that this has to find: everything behind the bit is gone with it. */
+/** `cuts` plants the canary: it zeroes the rest of the file instead of flipping a bit. */
 export function damageNotTold(node: StoppedNode, prng: Prng, cuts: boolean): string[] {
   const whole = recovered(node, node.disk.copy());
   return Array.from({ length: FLIPS }, () => {
@@ -49,7 +49,7 @@ function isToldOrHarmless(node: StoppedNode, disk: VirtualDisk, whole: string): 
   }
 }
 
-/** In what is written of log and snapshots: there is more to find than in space that is reserved. */
+/** Picks a written byte of the log or a snapshot, because flips in preallocated space would test little. */
 function flipBit(node: StoppedNode, disk: VirtualDisk, prng: Prng, cuts: boolean): string {
   const directories = [node.places.log.directory, node.places.snapshots.directory];
   const files = [...disk.files()]
@@ -77,7 +77,7 @@ function writtenBytes(bytes: Buffer): number {
   return end;
 }
 
-/** All that a node would start with, in words. Throws `StorageError` when it would not. */
+/** Describes the state that the node would start with. Throws `StorageError` if it would refuse to start. */
 function recovered(node: StoppedNode, disk: VirtualDisk): string {
   const { keys: encryption, randomBytes } = node;
   const snapshots = FileSystemSnapshotStore.open(disk, {

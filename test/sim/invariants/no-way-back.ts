@@ -1,6 +1,6 @@
 import { Violation, type Invariant, type NodeFacts } from "./observer.ts";
 
-/** R21: a node never answers reads from a state older than one it has answered from, restarts included. */
+/** R21: a node never serves reads from an older state than it has served before, even across restarts. */
 export class NoWayBack implements Invariant {
   readonly #shown: Map<string, number> = new Map();
 

@@ -1,13 +1,13 @@
 /**
- * No two messages are encrypted under one data key and one nonce: that would give away both, and the key that proves them.
- * Looked at where records and headers of segments are written, whether a crash lets them arrive or not.
+ * No two messages are encrypted with the same data key and nonce, which would reveal both and the authentication key.
+ * Checked on every write of a record or segment header, even if a crash then loses the write.
  */
 const HEADER_BYTES = 512;
 const ENCRYPTED_FLAG = 2;
-/** Where a segment's header has its flags and the slot of its wrapped data key (packages/storage, segment-format.ts). */
+/** Offsets of the flags and the wrapped data key in a segment header (packages/storage, segment-format.ts). */
 const FLAGS_AT = 10;
 const SLOT = { start: 280, end: 352 } as const;
-/** Where a record has its flags, its checksum and the two parts of its nonce (record-format.ts). */
+/** Offsets of the flags, the checksum and the two parts of the nonce in a record (record-format.ts). */
 const RECORD_FLAGS_AT = 5;
 const RECORD_CHECKSUM_AT = 56;
 const SEQUENCE = { start: 8, end: 12 } as const;
@@ -15,14 +15,14 @@ const SALT = { start: 48, end: 56 } as const;
 
 export class NonceUsedOnce {
   readonly #node: string;
-  /** Of each segment, the data key it was begun with, by its first wrapping. */
+  /** The data key of each segment, identified by its wrapped bytes. */
   readonly #keys: Map<string, string> = new Map();
-  /** Data key and nonce; the checksum of what was written under them. */
+  /** Maps a data key and nonce to the checksum of the message written with them. */
   readonly #used: Map<string, number> = new Map();
 
   readonly #report: (sentence: string) => void;
 
-  /** `report` is told of each that is used twice; it must not throw: who writes would take that for the disk's failure. */
+  /** `report` is called for each reuse. It must not throw, because the writer would treat that as a disk failure. */
   constructor(node: string, report: (sentence: string) => void) {
     this.#node = node;
     this.#report = report;

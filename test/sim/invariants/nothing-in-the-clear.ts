@@ -1,16 +1,16 @@
 /**
- * S40: nothing that clients wrote stands on the disk of a node that takes encrypted files only; what a file was before its last
- * sync counts, too. Looked at once, at the end of a run.
+ * S40: no client data is stored in plaintext on a node that requires encryption. The contents of a file before its last
+ * sync count too. Checked once, at the end of a run.
  */
 import type { VirtualDisk } from "../world/virtual-disk.ts";
 
-/** Tokens of clients and of users (oracle/history.ts), and what the workload fills its values with. */
+/** Matches client and user tokens (oracle/history.ts) and the workload's value padding. */
 const VALUES = /\d\.\d{5};|u\d{6};|x{16}/;
 
-/** A damaged file from before encryption is kept as it is, for a person who looks what is left of it; its name says so. */
+/** A corrupt file from before encryption is kept unchanged under this suffix, for manual inspection. */
 const QUARANTINED = /\.damaged-\d+$/;
 
-/** A sentence for each file in which a value can be read. */
+/** Returns one problem for each file that contains a plaintext value. */
 export function valuesInTheClear(node: string, disk: VirtualDisk): string[] {
   const problems = new Set<string>();
   for (const { path, bytes } of disk.traces()) {

@@ -1,4 +1,4 @@
-/** What a simulation shows to its invariants. Each invariant is one file; it throws `Violation` when it is broken. */
+/** The interface between a simulation and its invariants. A broken invariant throws `Violation`. */
 import type { Entry, EntryKind, LogPosition, Message } from "@ferrite/raft";
 
 export class Violation extends Error {
@@ -11,21 +11,21 @@ export class Violation extends Error {
   }
 }
 
-/** What one log entry is, without its bytes. */
+/** Identifies a log entry without holding its bytes. */
 export interface EntryMark {
   readonly term: number;
   /** Checksum of kind and data. */
   readonly sum: number;
   readonly kind: EntryKind;
-  /** Term of the entry before it; -1 when that is in a snapshot. */
+  /** Term of the previous entry, or -1 if that entry is in a snapshot. */
   readonly previousTerm: number;
 }
 
-/** A node's log as it stands, written or on its way to the disk. Index to mark. */
+/** A node's current log by index, including entries that are not durable yet. */
 export interface LogMirror {
   readonly marks: ReadonlyMap<number, EntryMark>;
   readonly lastIndex: number;
-  /** Index of the newest snapshot below it. */
+  /** Index of the snapshot that precedes the log. */
   readonly baseIndex: number;
 }
 
@@ -36,18 +36,18 @@ export interface NodeFacts {
   readonly commitIndex: number;
   readonly appliedIndex: number;
   readonly lastIndex: number;
-  /** Whether a client's read would be answered now. */
+  /** Whether the node would serve a client's read now. */
   readonly servesReads: boolean;
   readonly followerLease?: { readIndex(): number };
 }
 
 export interface Invariant {
-  /** After every step, for every node that is up. */
+  /** Called after every step, for every running node. */
   step?(node: NodeFacts): void;
-  /** A node came back after a crash with what its disk kept. */
+  /** Called when a node has restarted from its disk. */
   restarted?(node: NodeFacts): void;
   becameLeader?(node: NodeFacts, log: LogMirror): void;
-  /** Before the entries are put into the mirror. */
+  /** Called before the entries are added to the mirror. */
   logWritten?(
     node: NodeFacts,
     log: LogMirror,
@@ -59,8 +59,8 @@ export interface Invariant {
     index: number,
     mark: { readonly term: number; readonly sum: number },
   ): void;
-  /** A message has arrived, and is about to be taken in. */
+  /** Called before the receiver processes a message. */
   delivered?(from: string, to: string, message: Message): void;
-  /** A node hands a message over. `floor`: where its log ended before it was damaged, or null. */
+  /** Called when a node sends a message. `floor` is the end of its log before corruption, or null. */
   sent?(from: string, to: string, message: Message, floor: LogPosition | null): void;
 }

@@ -1,10 +1,10 @@
 import type { PeerPayload } from "@ferrite/node/simulation";
 import { Violation } from "./observer.ts";
 
-/** A refused batch is sent again after a pause of 20 ms: so often in a row means that it will be refused for ever. */
+/** A refused batch is resent after 20 ms. This many refusals count as a permanent refusal. */
 const REFUSALS_MAX = 150;
 
-/** What a leader refuses for now it takes sooner or later, or another one leads. */
+/** A temporary refusal ends: the leader eventually accepts the batch, or leadership changes. */
 export class RefusalsEnd {
   readonly #counts: Map<string, number> = new Map();
 

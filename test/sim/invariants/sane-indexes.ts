@@ -1,6 +1,6 @@
 import { Violation, type Invariant, type NodeFacts } from "./observer.ts";
 
-/** applied <= commit <= last, and within one life of a node term, commit and applied never go back. */
+/** applied <= commit <= last. Between restarts, the term, commit index and applied index never decrease. */
 export class SaneIndexes implements Invariant {
   readonly #before: Map<string, NodeFacts> = new Map();
 

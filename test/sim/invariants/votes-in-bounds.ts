@@ -1,7 +1,7 @@
 /**
- * Who may vote, and for whom. A disk votes only when some configuration in some log has ever counted its vote (O07): before that it
- * has nothing to give. A disk whose log was damaged votes for nobody whose log is shorter than its own once was (R58): with its
- * vote an entry that it had acknowledged could be lost.
+ * Limits on voting. A node votes only if some configuration in some log has listed it as a voter (O07). A node whose
+ * log was corrupted never votes for a candidate that is behind its former log (R58), because that vote could lose an
+ * entry that the node had acknowledged.
  */
 import {
   decodeConfiguration,
@@ -14,7 +14,7 @@ import { Violation, type Invariant, type NodeFacts } from "./observer.ts";
 
 export class VotesInBounds implements Invariant {
   readonly #everVoter: Set<string>;
-  /** By voter, candidate and term: what the candidate said of its log. */
+  /** The last log position in each vote request, by voter, candidate and term. */
   readonly #asked: Map<string, LogPosition> = new Map();
 
   constructor(founders: readonly string[]) {
@@ -35,7 +35,7 @@ export class VotesInBounds implements Invariant {
     this.#asked.set(`${to} ${from} ${message.term}`, { index, term });
   }
 
-  /** `floor`: where the voter's log ended before it was damaged; null when it is whole. */
+  /** `floor` is the end of the voter's log before corruption, or null if the log is intact. */
   sent(from: string, to: string, message: Message, floor: LogPosition | null): void {
     if (message.kind !== "voteResponse" || !message.granted) return;
     if (!this.#everVoter.has(from)) {

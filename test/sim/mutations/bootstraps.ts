@@ -1,9 +1,9 @@
-/** Random bootstraps: which nodes form a cluster, in a world of broken links, dying processes and new disks. */
+/** Random cluster bootstraps with link failures, process crashes and replaced disks. */
 import { BootstrapWorld } from "../../../packages/node/test/cluster/transport/bootstrap-world.ts";
 
 const STEPS = 1500;
 
-/** One bootstrap in which a majority of disks stays, one in which any may be lost; what was wrong in either. */
+/** Runs one bootstrap in which a majority of disks survives and one in which any disk may be lost. */
 export function bootstrapProblems(seed: number): readonly string[] {
   return [false, true].flatMap((wild) => {
     const world = new BootstrapWorld(seed, { wild });

@@ -1,6 +1,6 @@
-/** What noticed a problem: the name of the check that stands in the table. */
+/** Maps a problem message to the name of the check that reported it. */
 
-/** Sentences of the simulator's checks, and what they are called. The first that fits counts. */
+/** Message patterns and their check names. The first match wins. */
 const CHECKS: readonly (readonly [RegExp, string])[] = [
   [/raft: (\w+):/, "assertion $1"],
   [/^answers, (\w+):/, "answers: $1"],
@@ -33,10 +33,10 @@ const CHECKS: readonly (readonly [RegExp, string])[] = [
   [/ReplicaError: /, "the replica's own checks"],
 ];
 
-/** A patch that does not run proves nothing: errors of the language are no catch. */
+/** These errors mean that the patch itself is broken, so they do not count as a catch. */
 const BROKEN_PATCH = /\b(?:TypeError|ReferenceError|SyntaxError)\b/;
 
-/** Null: the problem is the patch's own. */
+/** Returns null if the patch itself is broken. */
 export function checkName(problem: string): string | null {
   if (BROKEN_PATCH.test(problem)) return null;
   for (const [sentence, name] of CHECKS) {

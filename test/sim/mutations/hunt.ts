@@ -1,6 +1,6 @@
 /**
- * One process, one mutation: puts it into the sources and runs the simulator until something notices it. Started by
- * main.ts, which reads the one line of JSON that this prints.
+ * Applies one mutation in this process and runs the simulator until a check fails. main.ts starts this program and
+ * reads the line of JSON that it prints.
  *
  *   node --conditions=@ferrite/source hunt.ts MUTATION|none SECONDS_MAX PLAN_JSON [PREPARED_SOURCES]
  */
@@ -11,15 +11,15 @@ import type { Hunt } from "./mutation.ts";
 import { usePreparedSources } from "./prepared-sources.ts";
 
 export interface HuntResult {
-  /** Null: nothing was noticed. */
+  /** Null if no check failed. */
   readonly caught: {
-    /** "faults", "answers" or a scenario. */
+    /** The kind of run, as in `Hunt.in`. */
     readonly in: string;
     readonly seed: number;
     readonly check: string;
     readonly problem: string;
   } | null;
-  /** Runs, of all kinds. */
+  /** Total number of runs. */
   readonly runs: number;
   readonly elapsedMs: number;
 }
@@ -31,11 +31,11 @@ if (mutation === undefined && name !== "none") throw new RangeError(`no mutation
 if (prepared !== "") usePreparedSources(prepared);
 const loaded = mutation === undefined ? null : loadMutation(mutation);
 
-// Only now: what is imported from here on is the mutated code.
+// Imported after the load hook is registered, so that it loads the mutated code.
 const { runOf } = await import("./runs.ts");
 loaded?.checkLoaded();
 
-/** Not the clock: beside other suites a hunt has the lowest priority, and may wait most of the time. */
+/** The limit is CPU time, because a hunt has the lowest priority and may mostly wait while other suites run. */
 function processorSeconds(): number {
   const { user, system } = process.cpuUsage();
   return (user + system) / 1e6;
@@ -54,7 +54,7 @@ async function search(): Promise<HuntResult> {
       for (const problem of await run(seed)) {
         const check = checkName(problem);
         if (check === null) {
-          // The mutated code fell over something that nobody checks: that proves nothing, another seed may.
+          // The mutated code crashed without failing a check. That is no catch, so try the next seed.
           broken ??= problem;
           break;
         }

@@ -1,7 +1,7 @@
 /**
- * Patches source text on its way into this process, and nowhere else: the files stay as they are, and nothing under
- * packages/ knows of it. Works because the simulator runs the sources themselves (condition `@ferrite/source`); Node
- * strips the types of what a load hook hands over as "module-typescript".
+ * Patches source text as this process loads it, and leaves the files unchanged. This works because the simulator runs
+ * the sources directly (condition `@ferrite/source`), and Node strips the types from a load hook's "module-typescript"
+ * result.
  */
 import { readFileSync } from "node:fs";
 import { registerHooks } from "node:module";
@@ -11,13 +11,12 @@ import { PatchError, patchSource, patchesByFile } from "./patch-source.ts";
 
 const root = new URL("../../../", import.meta.url);
 
-/** Tells afterwards whether every patched file was really loaded. */
 export interface LoadedMutation {
-  /** Throws `PatchError` when a file that was to be patched was not loaded. */
+  /** Throws `PatchError` if a file to be patched was never loaded. */
   checkLoaded(): void;
 }
 
-/** Has to be called before the first import of the packages. Throws `PatchError`, there or at the import. */
+/** Call before the first import of the packages. A patch that does not apply throws `PatchError` at the import. */
 export function loadMutation(mutation: Mutation): LoadedMutation {
   const waiting = new Map(
     [...patchesByFile(mutation)].map(([file, patches]) => [new URL(file, root).href, patches]),
@@ -41,7 +40,7 @@ export function loadMutation(mutation: Mutation): LoadedMutation {
   };
 }
 
-/** The source of a file of the repository, as it is without any mutation. */
+/** Reads the unmodified source of a repository file. */
 export function sourceOf(file: string): string {
   return readFileSync(
     fileURLToPath(new URL(file, pathToFileURL(`${fileURLToPath(root)}/`))),

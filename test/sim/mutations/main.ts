@@ -1,12 +1,12 @@
 /**
- * Known defects are put back one by one, and each has to be noticed.
+ * Mutation testing: plants known defects one at a time and requires the simulator to catch each.
  *
- *   pnpm mutations [--only R04,C01]   hunt for all, or for some; with --jobs P in so many processes at a time
- *   pnpm mutations --list             say what there is
- *   pnpm mutations --json FILE        write the results down
+ *   pnpm mutations [--only R04,C01]   run all mutations or the given ones; --jobs P uses P processes
+ *   pnpm mutations --list             list the mutations
+ *   pnpm mutations --json FILE        write the results to a file
  *
- * Each mutation has a process of its own, so that no patched module is left for the next. Ends with 1 when one is not
- * noticed, when it does not run at all, or when the code as it is fails one of the same runs.
+ * Each mutation runs in its own process, so that patched modules do not leak into the next. Exits with 1 if a mutation
+ * is missed or does not run, or if the unmodified code fails one of the same runs.
  */
 import { execFile } from "node:child_process";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
@@ -20,23 +20,23 @@ import type { Hunt, Mutation } from "./mutation.ts";
 import { NOT_APPLICABLE } from "./not-applicable.ts";
 import { prepareSources } from "./prepared-sources.ts";
 
-/** Processor time of one mutation's hunt, however many seeds are left. */
+/** CPU time limit for one mutation, even if seeds remain. */
 const HUNT_SECONDS_MAX = 240;
-/** The code as it is has to pass all runs that were used. */
+/** CPU time limit for repeating all runs with the unmodified code. */
 const PROOF_SECONDS_MAX = 600;
-/** A run that hangs is ended by the clock, after so many times as long. */
+/** A hung process is killed after this multiple of its CPU limit in wall-clock time. */
 const CLOCK_FACTOR = 4;
 
 interface Catch {
   readonly mutation: Mutation;
-  /** "faults" or a scenario. */
+  /** The kind of run, as in `Hunt.in`. */
   readonly in: string;
   readonly seed: number;
   readonly check: string;
 }
 
 const run = promisify(execFile);
-/** Hunts compute without a pause, and would not notice that nobody waits for them. */
+/** Kills the child processes on exit. They never yield, so they would not notice that the parent is gone. */
 const ending = new AbortController();
 
 const { values } = parseArgs({
@@ -97,7 +97,7 @@ interface Hunted {
   readonly missed: readonly string[];
 }
 
-/** Hunts for all that are chosen, so many at a time as there are jobs. */
+/** Runs the selected mutations, `--jobs` at a time. */
 async function huntAll(prepared: string): Promise<Hunted> {
   const catches: Catch[] = [];
   const missed: string[] = [];
@@ -128,7 +128,7 @@ function jobs(): number {
   throw new RangeError(`--jobs takes a whole number from 1 on, not "${values.jobs}"`);
 }
 
-/** The same runs without any mutation. */
+/** Checks that the same runs pass without any mutation. */
 async function proveHarmless(catches: readonly Catch[]): Promise<boolean> {
   const wanted = new Map<string, Hunt>();
   for (const { mutation, in: run, seed } of catches) {

@@ -1,47 +1,50 @@
-/** A known defect as it is put back into the source, and where the simulator is to look for it. */
+/** Types that describe a planted defect and the runs that should catch it. */
 
-/** One place of one source file. `find` occurs in it exactly once, or the table is out of date and says so. */
+/** One replacement in a source file. `find` must occur exactly once. */
 export interface Patch {
-  /** From the root of the repository. */
+  /** Path from the repository root. */
   readonly file: string;
   readonly find: string;
   readonly replace: string;
 }
 
-/** So many seeds of one kind of run. */
+/** A range of seeds for one kind of run. */
 export interface Hunt {
-  /** "faults": the simulator's own runs, decided by their seed alone; "answers": the same, with the cache of answers; "moves" and "revocations": several shards; else the name of a directed scenario. */
+  /**
+   * "faults" (ordinary random runs), "answers" (random runs that all use the semantic cache), "bootstraps", "moves" or
+   * "revocations" (several shards), or the name of a scripted scenario.
+   */
   readonly in: string;
   readonly seedsMax: number;
-  /** 1 when not given: a defect that shows in few runs is looked for where it is known to. */
+  /** Defaults to 1. Set it for a rare defect, to start at a seed that is known to catch it. */
   readonly firstSeed?: number;
 }
 
 export interface Mutation {
-  /** An id of test/ids.md, with an addition when it is one of several forms of that fault. */
+  /** Usually an id from test/ids.md, with a suffix if that bug has several variants. */
   readonly id: string;
-  /** The faults R of test/ids.md that this is, in our words and our code. */
+  /** The R ids from test/ids.md that this mutation reproduces. */
   readonly bugs: readonly string[];
-  /** What is broken, in a few words. */
+  /** A short description of the defect. */
   readonly title: string;
-  /** Where it was found in the wild, or the rule of the paper that it breaks. */
+  /** The original bug report, or the rule that the defect breaks. */
   readonly source: string;
   readonly patches: readonly Patch[];
   /** Tried in this order. */
   readonly hunts: readonly Hunt[];
 }
 
-/** Runs of the simulator as everybody runs it. */
+/** Ordinary random runs. */
 export function inFaults(seedsMax: number): Hunt {
   return { in: "faults", seedsMax };
 }
 
-/** The same, each with clients of the cache of answers. */
+/** Random runs that all have semantic cache clients. */
 export function inAnswers(seedsMax: number, firstSeed = 1): Hunt {
   return { in: "answers", seedsMax, firstSeed };
 }
 
-/** Runs of a directed scenario: the schedule is written down, the seed decides about times and bytes. */
+/** Runs of a scripted scenario. The script fixes the schedule, and the seed decides timings and data. */
 export function inScenario(name: string, seedsMax = 20): Hunt {
   return { in: name, seedsMax };
 }

@@ -14,7 +14,7 @@ import { runOf } from "./runs.ts";
 import { SCENARIOS } from "./scenarios/all.ts";
 
 const explained = readExplainedIds();
-/** Those that are numbered as bugs of other clusters. */
+/** The R ids, which stand for bugs of other systems. */
 const KNOWN_BUGS = [...explained.shown, ...explained.waiting].filter((id) => id.startsWith("R"));
 
 function hunt(name: string, hunts: readonly Hunt[]): ReturnType<typeof spawnSync> {

@@ -1,4 +1,4 @@
-/** Numbers of the list of known bugs that can not be put back: what they need is not there, or they name no defect. */
+/** Known bugs that have no mutation, each with the reason. */
 export const NOT_APPLICABLE: ReadonlyMap<string, string> = new Map([
   ["R33", "no locks are promised, so none without a fencing token"],
   [

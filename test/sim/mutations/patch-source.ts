@@ -1,4 +1,4 @@
-/** Puts a mutation's patches into the text of a source file. A patch that does not fit is an error, never skipped. */
+/** Applies a mutation's patches to source text. A patch that does not match is an error and is never skipped. */
 import type { Mutation, Patch } from "./mutation.ts";
 
 export class PatchError extends Error {
@@ -8,7 +8,6 @@ export class PatchError extends Error {
   }
 }
 
-/** Patches of a mutation by file. */
 export function patchesByFile(mutation: Mutation): Map<string, Patch[]> {
   const byFile = new Map<string, Patch[]>();
   for (const patch of mutation.patches) {
@@ -18,8 +17,8 @@ export function patchesByFile(mutation: Mutation): Map<string, Patch[]> {
 }
 
 /**
- * The text with all patches in it. Each is looked for in the text as it was, so that their order does not matter.
- * Throws `PatchError` when a text to be replaced is missing, stands there more than once, or overlaps another.
+ * All patches are located in the original text, so their order does not matter. Throws `PatchError` if a text to
+ * replace is missing, occurs more than once or overlaps another.
  */
 export function patchSource(source: string, patches: readonly Patch[]): string {
   const places = patches

@@ -1,19 +1,19 @@
 /**
- * To find the simulator's 1,600 modules and strip their types takes longer than most hunts. One process does it and writes down
- * what it came to; the others read that.
+ * Resolving the simulator's modules and stripping their types takes longer than most hunts. One process does it and
+ * caches the result in a file for the others.
  */
 import { readFileSync, writeFileSync } from "node:fs";
 import { registerHooks, stripTypeScriptTypes } from "node:module";
 import { deserialize, serialize } from "node:v8";
 
 interface Prepared {
-  /** By who imports, and how it names the module. */
+  /** Resolved URLs, by importing module and specifier. */
   readonly urls: Map<string, string>;
-  /** JavaScript, by URL. */
+  /** Type-stripped source, by URL. */
   readonly sources: Map<string, string>;
 }
 
-/** Has to be called before anything of the simulator is imported. */
+/** Call before importing any simulator module. */
 export async function prepareSources(file: string): Promise<void> {
   const prepared: Prepared = { urls: new Map(), sources: new Map() };
   loadThrough(prepared);
@@ -21,12 +21,12 @@ export async function prepareSources(file: string): Promise<void> {
   writeFileSync(file, serialize(prepared));
 }
 
-/** Has to be called before a mutation is loaded: the later hook is asked first. */
+/** Call before `loadMutation`, because the hook that is registered last runs first. */
 export function usePreparedSources(file: string): void {
   loadThrough(deserialize(readFileSync(file)) as Prepared);
 }
 
-/** What is not there yet is added. */
+/** Serves modules from the cache, and adds missing ones to it. */
 function loadThrough({ urls, sources }: Prepared): void {
   registerHooks({
     resolve(specifier, context, nextResolve) {

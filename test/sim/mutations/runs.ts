@@ -1,14 +1,14 @@
-/** What can be run with a seed: the simulator itself, simulated bootstraps, and the directed scenarios in it. */
+/** The kinds of seeded run: random simulations, bootstraps, shard simulations and scripted scenarios. */
 import { simulateMove, simulateRevocation } from "../shards/move-run.ts";
 import { simulate } from "../world/world.ts";
 import { bootstrapProblems } from "./bootstraps.ts";
 import { SCENARIOS } from "./scenarios/all.ts";
 import { playScenario } from "./scenarios/scenario.ts";
 
-/** Problems of one run; none when all is well. */
+/** Runs one seed and returns the problems found. */
 export type Run = (seed: number) => readonly string[] | Promise<readonly string[]>;
 
-/** Throws RangeError for a name that is none. */
+/** Throws RangeError for an unknown name. */
 export function runOf(name: string): Run {
   if (name === "faults") return async (seed) => (await simulate({ seed })).problems;
   if (name === "answers") {

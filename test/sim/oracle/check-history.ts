@@ -1,7 +1,7 @@
-/** Holds the clients' history against the final values. Every broken promise is one sentence. */
+/** Checks the clients' history against the final values, and returns one message per violation. */
 import type { AppendRecord, History, ReadRecord } from "./history.ts";
 
-/** `finalValues`: per key the tokens in the order in which they took effect. */
+/** `finalValues` holds each key's tokens in the order in which they took effect. */
 export function checkHistory(
   history: History,
   finalValues: ReadonlyMap<string, readonly string[]>,
@@ -20,7 +20,7 @@ export function checkHistory(
   return problems;
 }
 
-/** No acknowledged write is lost, none is applied twice, none that failed for sure is there. */
+/** No acknowledged write is lost, no write is applied twice, and no definitely failed write is applied. */
 function checkAppends(
   key: string,
   appends: readonly AppendRecord[],
@@ -99,7 +99,7 @@ function checkReads(
   );
 }
 
-/** On one connection reads never go back, and neither on one node, whatever becomes of it (R21). */
+/** Reads are monotonic on each connection, and on each node even across restarts (R21). */
 function checkNeverBack(key: string, reads: readonly ReadRecord[], problems: string[]): void {
   const longest: Map<string, number> = new Map();
   for (const read of [...reads].sort((left, right) => left.endMs - right.endMs)) {
@@ -111,7 +111,7 @@ function checkNeverBack(key: string, reads: readonly ReadRecord[], problems: str
   }
 }
 
-/** A linearizable read holds all that was acknowledged, or linearizably read, before it began. */
+/** A linearizable read sees every write that was acknowledged, or linearizably read, before it began. */
 function checkLinearizable(
   key: string,
   reads: readonly ReadRecord[],

@@ -1,4 +1,4 @@
-/** What simulated clients did, as the checkers take it, and more: which promise each read was made under. */
+/** The simulated clients' operations in the checkers' format, plus the consistency level of each read. */
 import type { Operation } from "../../checkers/history.ts";
 import type { CounterInput, CounterOutput } from "../../checkers/counter.ts";
 import type {
@@ -9,7 +9,7 @@ import type {
 } from "../../checkers/models.ts";
 import type { SetInput, SetOutput } from "../../checkers/set.ts";
 
-/** `local` promises nothing but a state that was; `session` what a connection has seen; the others are linearizable. */
+/** `local` returns some past state, `session` keeps the session guarantees, and the other two are linearizable. */
 export type ReadMode = "local" | "session" | "linearizable" | "lease";
 
 export interface ReadPromise {
@@ -23,9 +23,9 @@ type Open<Input, Output> = {
   -readonly [Field in keyof Operation<Input, Output>]: Operation<Input, Output>[Field];
 };
 
-/** An operation on its way: its end, outcome and answer are filled in when they are known. */
+/** An operation whose end time, outcome and output are filled in when they are known. */
 export interface RecordedOperation<Input, Output> extends Open<Input, Output>, ReadPromise {
-  /** The client has not waited for an answer, or was told that all members have to be upgraded first. */
+  /** The client did not wait for the reply, or the command was refused until all members are upgraded. */
   isAbandoned: boolean;
 }
 
@@ -34,13 +34,13 @@ export type RegisterOperation = RecordedOperation<RegisterInput, RegisterOutput>
 export type SetOperation = RecordedOperation<SetInput, SetOutput>;
 export type CounterOperation = RecordedOperation<CounterInput, CounterOutput>;
 
-/** In the order in which requests were sent. */
+/** All operations, in the order in which they were sent. */
 export class ClientRecord {
   readonly lists: ListOperation[] = [];
   readonly registers: RegisterOperation[] = [];
   readonly counters: CounterOperation[] = [];
   readonly sets: SetOperation[] = [];
-  /** Verdicts that the bound of a search left open. */
+  /** Number of linearizability searches that reached their limit without a verdict. */
   undecided = 0;
 
   get reads(): number {

@@ -1,6 +1,6 @@
 /**
- * What the clients saw. Every write appends a token of its own to a key, so that the final value of a key is the
- * order in which its writes took effect, and every value ever read must be a beginning of it.
+ * The clients' history. Every write appends a unique token to a key, so a key's final value gives the order of its
+ * writes, and every value read must be a prefix of it.
  */
 export type Outcome = "applied" | "failed" | "unknown";
 
@@ -15,9 +15,9 @@ export interface AppendRecord {
 
 export interface ReadRecord {
   readonly client: number;
-  /** Of the node that was asked. */
+  /** Name of the node that served the read. */
   readonly node: string;
-  /** Counts the client's connections: what a session promises ends with the connection. */
+  /** Number of the client's connection. Session guarantees end with the connection. */
   readonly connection: number;
   readonly key: string;
   readonly mode: "session" | "linearizable";
@@ -33,7 +33,7 @@ export class History {
   readonly reads: ReadRecord[] = [];
 }
 
-/** Tokens have a fixed length, so that a value can be taken apart again. */
+/** Tokens have a fixed length, so that a value can be split into them. */
 export const TOKEN_LENGTH = 8;
 
 export function splitTokens(value: string): string[] {

@@ -1,4 +1,4 @@
-/** Holds what the clients saw against what was promised, with all checkers, and against the final values. */
+/** Runs all consistency checkers on the clients' record and the final values. */
 import { checkCounter } from "../../checkers/counter.ts";
 import { groupByKey, type ListTransaction, type Operation } from "../../checkers/history.ts";
 import { checkLinearizable } from "../../checkers/linearizability.ts";
@@ -20,7 +20,7 @@ import {
   type RegisterOperation,
 } from "./client-record.ts";
 
-/** What the cluster holds in the end, when all nodes hold the same. */
+/** The cluster's data after it has converged. */
 export interface FinalValues {
   readonly atMs: number;
   readonly lists: ReadonlyMap<string, readonly string[]>;
@@ -29,10 +29,10 @@ export interface FinalValues {
   readonly sets: ReadonlyMap<string, readonly string[]>;
 }
 
-/** Tried by one search for an order before it is called undecided. */
+/** Step limit of one linearizability search. Beyond it, the result is undecided. */
 const LOOKS_MAX = 300_000;
 
-/** Every broken promise is one sentence. */
+/** Returns one message per violation. */
 export function judge(record: ClientRecord, final: FinalValues): string[] {
   return [
     ...judgeLists(record, final),
@@ -54,7 +54,7 @@ function judgeLists(record: ClientRecord, final: FinalValues): string[] {
     problems.push(...judgeLeaderReads(key, operations));
     const transactions = withEnd.map(transaction);
     problems.push(...anomaliesOf(transactions, true));
-    // Reads of a session may be late: they have to fit into some order, not into that of time.
+    // Session reads may be stale, so they must fit a serial order but not real-time order.
     const all = [...operations, finalRead(key, order, final.atMs)].map(transaction);
     problems.push(...anomaliesOf(all, false));
   }
@@ -175,7 +175,7 @@ function judgeRegisters(record: ClientRecord, final: FinalValues): string[] {
   return problems;
 }
 
-/** Values are unlike each other: a set of unknown outcome whose value nobody saw can always come behind everything. */
+/** Values are unique, so a SET with an unknown outcome whose value was never read can always be ordered last. */
 function withoutUnseenSets(operations: readonly RegisterOperation[]): RegisterOperation[] {
   const seen = new Set(operations.map(({ output }) => output?.value));
   return operations.filter(({ input, outcome }) => {

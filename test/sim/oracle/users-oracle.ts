@@ -1,18 +1,18 @@
 /**
- * "ACL monotone": what the cluster makes of changes of its users, held against what it answered.
+ * Checks ACL changes against the replies that the cluster gave for them.
  *
- *  - No write of a user takes effect behind the log position at which the user was deleted, has expired or was disabled.
- *  - A change takes effect once when it was answered OK, not at all when it failed for sure.
- *  - Once a deletion was answered OK no node honours the user for longer than the bound; and no node at all does from
- *    that very moment while every node is in contact with the leader.
+ *  - No write takes effect after the log index at which its user was deleted, expired or disabled.
+ *  - An acknowledged change takes effect exactly once, and a definitely failed change never does.
+ *  - After a deletion is acknowledged, no node accepts the user for longer than the staleness bound. While all nodes
+ *    are in contact with the leader, no node accepts the user at all.
  *
- * Log positions are seen when the first node applies them: all nodes apply the same.
+ * Each index is observed on the first node that applies it, since all nodes apply the same entries.
  */
 import type { UsersChange } from "@ferrite/acl";
 
 export type ChangeOutcome = "ok" | "failed" | "unknown";
 
-/** A change on its way, by the tag that makes it unlike any other. */
+/** A proposed change, identified by a unique tag. */
 export interface ProposedChange {
   readonly tag: number;
   readonly kind: "set" | "delete";
@@ -21,24 +21,23 @@ export interface ProposedChange {
   outcome: ChangeOutcome | "open";
 }
 
-/** A node as this oracle sees it. */
 export interface HonouringNode {
   readonly member: { readonly name: string };
-  /** Ids of users that could do something now; empty when the node honours no credentials. */
+  /** Ids of the users that the node accepts now. Empty if it rejects all credentials. */
   honouredUsers(): readonly number[];
 }
 
-/** The cluster as it is now. */
+/** The current state of the cluster. */
 export interface Moment {
   readonly nowMs: number;
   readonly nodes: readonly HonouringNode[];
-  /** It is whole, and has been for long enough. */
+  /** The cluster is healthy and has been for long enough. */
   readonly allInContact: boolean;
 }
 
 const TAG = /~tag(\d+)/;
 
-/** A pattern that names the proposal in the user that it makes. */
+/** Returns a key pattern that marks a user with the tag of the proposal that changed it. */
 export function tagRule(tag: number): string {
   return `~tag${tag}`;
 }
@@ -47,12 +46,12 @@ export class UsersOracle {
   readonly problems: string[] = [];
   readonly changes: ProposedChange[] = [];
   readonly #boundMs: number;
-  /** Where a user was deleted, has expired or was disabled (allowed false), or enabled again, oldest first. */
+  /** For each user, the indexes at which it lost or regained access, oldest first. */
   readonly #turns: Map<number, { readonly index: number; readonly allowed: boolean }[]> = new Map();
   readonly #tagsApplied: Map<number, number> = new Map();
-  /** Users that were answered as deleted, and when. */
+  /** The time at which each user's deletion was acknowledged. */
   readonly #deletedAtMs: Map<number, number> = new Map();
-  /** Who was deleted at a position: for the answer that names it. */
+  /** The users deleted at each log index, for the reply that names the index. */
   readonly #deletions: Map<number, number[]> = new Map();
   #lastChangeIndex = 0;
   #lastRevision = 0;
@@ -61,10 +60,10 @@ export class UsersOracle {
     this.#boundMs = boundMs;
   }
 
-  /** A node has applied a change. */
+  /** Called when a node applies a change. */
   changed(change: UsersChange, index: number): void {
     if (index < this.#lastChangeIndex) return;
-    // Two nodes may be in the middle of one entry.
+    // Two nodes may be at different points within one entry.
     if (index === this.#lastChangeIndex && change.revision <= this.#lastRevision) return;
     this.#lastChangeIndex = index;
     this.#lastRevision = change.revision;
@@ -82,25 +81,25 @@ export class UsersOracle {
     }
   }
 
-  /** A write of the user has taken effect at a position. */
+  /** Called when a user's write takes effect at a log index. */
   wrote(userId: number, token: string, index: number): void {
     const turns = this.#turns.get(userId) ?? [];
     const turn = turns.findLast((candidate) => candidate.index < index);
     if (turn === undefined || turn.allowed) return;
-    // One entry holds many writes: it may have been allowed again right before.
+    // An entry holds many writes, so the user may have been enabled earlier in the same entry.
     if (turns.some((candidate) => candidate.index === index && candidate.allowed)) return;
     this.problems.push(
       `acl: ${token} of user ${userId} took effect at ${index}, behind the end of its rights at ${turn.index}`,
     );
   }
 
-  /** A deletion was answered OK: it was at this position. */
+  /** Called when the deletion at this log index is acknowledged. */
   deleted(index: number, now: Moment): void {
     for (const id of this.#deletions.get(index) ?? []) this.#deletedAtMs.set(id, now.nowMs);
     this.check(now);
   }
 
-  /** Looks whether any node honours a user that was answered as deleted. */
+  /** Checks that no node still accepts a user whose deletion was acknowledged. */
   check({ nodes, nowMs, allInContact }: Moment): void {
     for (const node of nodes) {
       for (const id of node.honouredUsers()) {
@@ -114,7 +113,7 @@ export class UsersOracle {
     }
   }
 
-  /** At the end: what was answered is what happened. */
+  /** Checks at the end of a run that each reply matches what was applied. */
   finish(): readonly string[] {
     for (const { tag, kind, outcome } of this.changes) {
       if (kind !== "set") continue;

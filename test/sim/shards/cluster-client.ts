@@ -10,7 +10,7 @@ import type { SimShards } from "./sim-shards.ts";
 
 const PATIENCE_MS = 800;
 const REDIRECTS_MAX = 5;
-/** Of requests, that they go to any node of any shard, as those of a client with an outdated map do. */
+/** The share of requests that go to a random node of any shard, as with an outdated slot map. */
 const STRAY_RATE = 0.15;
 
 export type Answer =
@@ -74,7 +74,7 @@ export class ClusterClient {
     return connection.stream.send(commandBytes(...words));
   }
 
-  /** Repeats a request until it succeeds, and lets time pass meanwhile. */
+  /** Retries a request until it succeeds, advancing virtual time. */
   ask(...words: string[]): SimReply {
     let last: SimReply | null = null;
     const attempt = (): void =>

@@ -1,4 +1,4 @@
-/** What a shard does without the first shard, and what the first shard reports of it. */
+/** How a shard behaves without the first shard, and how the first shard reports it. */
 import {
   BEHIND_AFTER_MS,
   FIRST_CONTACT_MS,

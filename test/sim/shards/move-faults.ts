@@ -1,6 +1,9 @@
-/** Which fault strikes at which step of a move. A seed counts through all combinations, and then again with other timings. */
+/**
+ * The fault and the move step that a seed selects. Seeds enumerate all combinations, then repeat them with other
+ * timings.
+ */
 
-/** The writes of a move in the order of its logs. `prepare` is the last import. */
+/** The log entries of a move, in order. `prepare` is the last import. */
 export const STEPS = [
   "begin",
   "open",

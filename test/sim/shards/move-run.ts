@@ -14,7 +14,7 @@ import { STALENESS_MS, type SimGroup, type SimShards } from "./sim-shards.ts";
 const SOURCE_AHEAD_MS = 700;
 const LATE_MS = 2500;
 
-/** The problems that it finds; none if all is well. */
+/** Returns the problems found. */
 export function simulateMove(seed: number): readonly string[] {
   const planned = faultOfSeed(seed);
   if (isQuorumLoss(planned)) return problemsOf(() => runRecovery(seed, planned));
@@ -91,7 +91,7 @@ function strike(
     for (const node of nodes) node.kill();
     return () => nodes.forEach((node) => node.start());
   };
-  /** It still reaches the other shards, so it can act as a deposed leader. */
+  /** The partitioned leader still reaches the other shards, so it can act as a deposed leader. */
   const partition = ({ leader, nodes, network }: SimGroup): (() => void) => {
     const others = nodes.filter((node) => node !== leader).map(({ member }) => member.id);
     for (const other of others) {
@@ -103,7 +103,7 @@ function strike(
       for (const other of others) network.reset(leader.member.id, other);
     };
   };
-  /** Of the next batch that has keys. */
+  /** Tampers with the next batch that has keys. */
   const tamper = (change: (keys: Uint8Array) => number): (() => void) => {
     links.tamper = ({ body }) => {
       const { keys } = (body ?? {}) as { keys?: unknown };

@@ -1,4 +1,7 @@
-/** What clients do while slots move, and what they may expect: linearizable keys, complete searches, rising tokens and final expiry. */
+/**
+ * The client workload during a slot move. It checks that keys are linearizable, searches are complete, fencing tokens
+ * increase and expired keys stay expired.
+ */
 import {
   Argv,
   ChunkPool,
@@ -23,7 +26,7 @@ import { ClusterClient, type Answer } from "./cluster-client.ts";
 import { LargeValues } from "./large-values.ts";
 import type { SimShards } from "./sim-shards.ts";
 
-/** Together they fill more than one batch. */
+/** The stored keys together fill more than one batch. */
 const STORED_KEYS = 16;
 const STORED_BYTES = 20_000;
 const EXPIRING_KEYS = 60;
@@ -56,7 +59,7 @@ export class MoveWorkload {
   #isStopped = false;
   #searches = 0;
   #expiringSinceMs = 0;
-  /** Of the expiring keys. */
+  /** Upper bound on the number of expiring keys that may still exist. */
   #aliveMax = EXPIRING_KEYS;
 
   /** `tags` are hash tags whose slots will move. */
@@ -160,7 +163,7 @@ export class MoveWorkload {
     );
   }
 
-  /** Keys that expire one after the other, and a client that never sees one again after it was gone. */
+  /** Creates keys that expire one by one, and checks that none reappears. */
   #watchExpiry(): void {
     const client = new ClusterClient(this.#shards);
     const keys = this.#keys("expiring", EXPIRING_KEYS).map(
@@ -234,7 +237,7 @@ export class MoveWorkload {
     });
   }
 
-  /** When the cluster is whole again. @throws Violation */
+  /** Runs the final checks, once the cluster has healed. @throws Violation */
   finish(): void {
     this.#isStopped = true;
     this.#shards.until("the last requests", () => this.#running === 0);

@@ -1,4 +1,4 @@
-/** A pipeline whose requests are in flight when their slot is frozen keeps its order, whatever becomes of the move. */
+/** A pipeline that is in flight when its slot is frozen keeps its order, whether the move completes or not. */
 import { slotOf } from "@ferrite/node/simulation";
 import { expect, it } from "vitest";
 import { commandBytes } from "../world/command-bytes.ts";
@@ -19,8 +19,8 @@ function plain(reply: SimReply): unknown {
 }
 
 /**
- * A follower of the source hears nothing for `deafMs` from the freeze on, so it forwards the `early` requests. The `late` ones follow
- * after 80 ms. If it is still deaf then, they reach the leader only afterwards.
+ * A follower of the source receives nothing for `deafMs` after the freeze, so it forwards the `early` requests. The
+ * `late` requests follow after 80 ms. If the follower is still partitioned then, they reach the leader only afterwards.
  */
 function run(scene: {
   readonly isAbandoned: boolean;

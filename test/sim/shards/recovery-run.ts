@@ -30,7 +30,7 @@ export function runRecovery(seed: number, planned: MoveFault): void {
   const shards = startCluster(seed);
   const { prng, groups, scheduler } = shards;
   const [role] = planned.fault.split(" ");
-  // The first shard is also the source or the target in some runs of those two.
+  // When the source or the target is lost, it may also be the first shard.
   const movers = role === "first" ? groups.slice(1) : groups;
   const source = prng.pick(movers);
   const target = prng.pick(movers.filter((group) => group !== source));
@@ -173,7 +173,7 @@ interface Loss {
   readonly survivingSlots: readonly SlotRanges[];
 }
 
-/** What is beyond repair when the replacement starts, judged by the data and not by the epochs. */
+/** Determines what is unrecoverable when the replacement starts, from the data and not from the epochs. */
 function lossOf(
   shards: SimShards,
   victim: SimGroup,

@@ -1,6 +1,6 @@
 /**
- * A user is deleted while shard 2 may be cut off from the other shards. No node honours the user after the reply OK, and any other
- * reply names shard 2. The seed chooses the scenario.
+ * A user is deleted while shard 2 may be partitioned from the other shards. No node accepts the user after the reply
+ * OK, and any other reply names shard 2. The seed chooses the scenario.
  */
 import { Violation } from "../invariants/observer.ts";
 import { saveState } from "./saved-state.ts";
@@ -35,7 +35,7 @@ export function runRevocation(seed: number): void {
   const isRestored = scenario.includes("restored");
   if (scenario.startsWith("refuse") || isRestored) {
     expectReply(setRule(shards, "refuse"), null);
-    // The first shard hears that the others have the rule.
+    // Let the first shard learn that the others have the rule.
     shards.run(STALENESS_MS / 2);
   }
   const backup = saveState(shards.groups[0].leader.replica!.machine);
@@ -96,7 +96,7 @@ export function replyOf(
   return replies[0];
 }
 
-/** Through any node of shards 0 and 1. `atOk` runs at the moment of the reply OK. */
+/** Proposes the change at a random node of shard 0 or 1. `atOk` runs at the moment of the reply OK. */
 export function changeUsers(
   shards: SimShards,
   proposal: Proposal,

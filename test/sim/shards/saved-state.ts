@@ -3,9 +3,9 @@ import type { StateMachine } from "@ferrite/node/simulation";
 
 export interface SavedState {
   readonly header: ReturnType<StateMachine["header"]>;
-  /** Keys and values in turn. */
+  /** Alternating keys and values. */
   readonly pairs: readonly Buffer[];
-  /** For the checks. It includes hidden keys. */
+  /** All key names, including hidden keys, for the checks. */
   readonly keys: ReadonlySet<string>;
 }
 

@@ -26,7 +26,7 @@ export function firstMap({ groups }: SimShards): SlotMap | undefined {
   return groups[0].leader.replica?.machine.shards.record?.map;
 }
 
-/** Every node serves, has the final map, owns what it says and has no hidden keys. */
+/** Whether every node serves, has the final map, owns the slots that the map assigns and has no hidden keys. */
 export function isAtRest(shards: SimShards): boolean {
   const map = firstMap(shards);
   if (map?.moves.length !== 0 || isRepairing(map)) return false;

@@ -50,7 +50,7 @@ export class SimGroup {
   readonly id: number;
   readonly network: VirtualNetwork;
   readonly nodes: SimNode[] = [];
-  /** According to the highest index that any member has applied. */
+  /** The group's slots as of the highest index that any member has applied. */
   owned: SlotRanges = [];
   appliedIndex = 0;
   /** Every entry that each node has written, by index. */
@@ -61,7 +61,7 @@ export class SimGroup {
     this.network = network;
   }
 
-  /** The one with the highest term, or else any node. */
+  /** The leader with the highest term, or any node if there is no leader. */
   get leader(): SimNode {
     const rank = ({ replica }: SimNode): number =>
       replica?.role() === "leader" ? replica.core.term() : 0;
@@ -74,15 +74,15 @@ export class SimShards {
   readonly prng: Prng;
   readonly links: VirtualShardLinks;
   readonly groups: SimGroup[];
-  /** Of each node's current life. */
+  /** The shard service of each node's current process. */
   readonly services = new Map<SimNode, ShardService>();
   /** Restored nodes whose shard service has not started. A real node refuses clients until then. */
   readonly booting = new Set<SimNode>();
   onStep: (step: Step, moment: MoveFault["moment"]) => void = () => undefined;
   onService: (node: SimNode, service: ShardService) => void = () => undefined;
-  /** What every node says of its memory when keys are imported. */
+  /** The out-of-memory error that every node returns for an import, or null. */
   memoryRefusal: string | null = null;
-  /** Of the nodes that start from now on. */
+  /** Options for nodes that start from now on. */
   options: Partial<ShardOptions> = {};
   readonly #watches: Watch[] = [];
 
@@ -114,7 +114,7 @@ export class SimShards {
     this.until("time", () => this.scheduler.nowMs >= endMs);
   }
 
-  /** What `ferrite recover` makes of this node: it applies its whole log, whether committed or not. */
+  /** Returns the state that `ferrite recover` builds from this node: its whole log is applied, committed or not. */
   survivorOf(group: SimGroup, node: SimNode): SavedState {
     const replica = node.replica!;
     replica.stop();

@@ -1,4 +1,4 @@
-/** Moves that cannot go on: each stops with its reason, and the source keeps its keys. */
+/** Moves that cannot proceed. Each stops with a reason, and the source keeps its keys. */
 import { slotOf, type ShardChange, type SlotRanges } from "@ferrite/node/simulation";
 import { expect, it } from "vitest";
 import { commandBytes } from "../world/command-bytes.ts";
@@ -90,7 +90,7 @@ it.each([
   send(leader, "CONFIG", "SET", "maxmemory-policy", policy);
   const key = Buffer.from(`${KEY}large`);
   client.ask("SETRANGE", String(key), String(1024 * 1024), "x");
-  // The chunks are far apart, so all nodes lose the value at the same place in their log.
+  // The chunks are far apart, so all nodes lose the value at the same log position.
   shards.links.latencyMs = { low: 100, high: 100 };
   shards.onStep = (step, moment) => {
     if (step !== "import" || moment !== "applied") return;

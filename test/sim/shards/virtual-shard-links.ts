@@ -10,11 +10,11 @@ import { decodeMessagePack, encodeMessagePack } from "@ferrite/storage";
 import type { Prng } from "../world/prng.ts";
 import type { Scheduler } from "../world/scheduler.ts";
 
-/** One life of a node. */
+/** One process of a node. */
 export interface LinkEnd {
   readonly name: string;
   isAlive(): boolean;
-  /** Runs in that life: later if the node is paused, and never after its end. */
+  /** Schedules work in that process. The work is delayed during a pause and dropped after an exit. */
   readonly schedule: Pick<Scheduler, "after">;
 }
 

@@ -1,9 +1,8 @@
 /**
- * Money that moves between accounts in transactions, through every node and under all faults. None comes into being and none is lost:
- * whoever looks at all accounts at once finds that they add up to nothing, at any time and on any node.
- *
- * Some tellers add and subtract, in a transaction or in a script. Others are careful: they watch two accounts, read them, think, and write what should be there. An
- * account that changes meanwhile and is overwritten all the same would leave too much or too little.
+ * The bank workload. Transactions move money between accounts, through every node and under all faults. An atomic read
+ * of all accounts must sum to zero, at any time and on any node.
+ * Some transfers increment and decrement in a transaction or script. Others WATCH two accounts, read them, wait, and
+ * write the new balances, so a missed conflict changes the sum.
  */
 import { hash } from "node:crypto";
 import type { SimReply } from "./edge/reply-reader.ts";
@@ -15,13 +14,13 @@ import type { SimNode } from "./sim-node.ts";
 import { TellerConnection } from "./teller-connection.ts";
 
 const ACCOUNTS: readonly string[] = ["account0", "account1", "account2"];
-/** Looks at all accounts in the end. */
+/** The script returns all balances, so that its result can be audited. */
 const MOVE = `redis.call("DECRBY", KEYS[1], ARGV[1])
 redis.call("INCRBY", KEYS[2], ARGV[1])
 return redis.call("MGET", unpack(KEYS))`;
 const TELLERS = 3;
 const PAUSE_MS_MAX = 150;
-/** Between what a careful teller reads and what it writes: some hundred messages of the nodes. */
+/** Maximum delay between a WATCH transfer's read and its write. It spans hundreds of peer messages. */
 const THINK_MS_MAX = 60;
 
 export interface BankOptions {
@@ -48,7 +47,7 @@ export class Bank {
     for (const teller of this.#tellers) this.#next(teller);
   }
 
-  /** What is under way comes to its end. */
+  /** Starts no more transfers. Pending ones finish. */
   stop(): void {
     this.#isStopped = true;
   }
@@ -61,7 +60,7 @@ export class Bank {
     for (const teller of this.#tellers) teller.nodeDied(node);
   }
 
-  /** In the end, when all nodes hold the same. */
+  /** Audits every node, after they have converged. */
   finish(): void {
     for (const node of this.#options.nodes) {
       this.#audit(askNode(node, ["MGET", ...ACCOUNTS]), node.label);
@@ -128,7 +127,7 @@ export class Bank {
     });
   }
 
-  /** The cluster knows the script since somebody gave its text, also what has begun with a snapshot. */
+  /** Tries EVALSHA first. After one EVAL every node must know the script, even one that was restored from a snapshot. */
   #moveByScript(teller: TellerConnection, done: () => void): void {
     const { amount, from, to } = this.#order();
     const rest = ACCOUNTS.filter((account) => account !== from && account !== to);

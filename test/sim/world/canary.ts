@@ -1,27 +1,24 @@
-/**
- * Defects that can be put into a simulated cluster on purpose. A simulator that does not find them proves nothing by
- * finding nothing.
- */
+/** Defects that can be planted in a simulated cluster, to show that the checks detect them. */
 import type { AccessPorts, PeerPayload, Transport } from "@ferrite/node/simulation";
 
 export interface Canary {
-  /** A leader counts copies of an entry of an earlier term as a commit (figure 8 of the paper). */
+  /** A leader commits an entry of an earlier term by counting replicas (figure 8 of the paper). */
   readonly commitOldTerm: boolean;
-  /** The vote is not on disk when the term is. */
+  /** The term is persisted without the vote. */
   readonly loseVote: boolean;
   /** Writes are reported durable when they are not. */
   readonly ackBeforeSync: boolean;
-  /** A change of the users is answered without asking the other nodes whether they have it. */
+  /** An ACL change is acknowledged without waiting for the other nodes. */
   readonly settleEarly: boolean;
-  /** Credentials are honoured by a node that can not know whether they are still good. */
+  /** A node accepts credentials although its ACL state is stale. */
   readonly honourStale: boolean;
-  /** Apply believes what the edge has checked, whatever became of the user since. */
+  /** Apply trusts the server's permission check, even if the user has changed since. */
   readonly applyUnchecked: boolean;
   /** Every opening of an encrypted segment draws the same salt for its nonces. */
   readonly reuseNonces: boolean;
-  /** The node has keys at rest and does not use them. */
+  /** The node has encryption keys but writes plaintext. */
   readonly inTheClear: boolean;
-  /** What is damaged on the disk is cut, with all behind it. */
+  /** Corruption silently truncates the file. */
   readonly cutDamage: boolean;
 }
 
@@ -49,7 +46,7 @@ export const CANARIES: Readonly<Record<string, Canary>> = {
   "cut-damage": { ...NO_CANARY, cutDamage: true },
 };
 
-/** Ports of a state machine that takes every user for there and allowed, for ever. */
+/** Access ports that resolve every user id to the default user, so that apply refuses nothing. */
 export function uncheckedAccess(access: AccessPorts): AccessPorts {
   return {
     ...access,
@@ -62,7 +59,7 @@ export function uncheckedAccess(access: AccessPorts): AccessPorts {
   };
 }
 
-/** A transport that answers in the others' place when they are asked whether they have a change of the users. */
+/** A transport that fakes the peers' confirmations of an ACL change. */
 export function settlingEarly<Given extends Transport>(
   transport: Given,
   receive: (from: string, payload: PeerPayload) => void,

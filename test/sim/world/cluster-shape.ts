@@ -1,4 +1,4 @@
-/** What kind of cluster a seed is about: how many nodes, which limits, how fast its disks. */
+/** The cluster that a seed selects: its size, limits and disk speeds. */
 import type { Genesis, ReplicaLimits } from "@ferrite/node/simulation";
 import type { Prng } from "./prng.ts";
 import type { DiskSpeed } from "./virtual-log-writer.ts";
@@ -6,28 +6,28 @@ import type { DiskSpeed } from "./virtual-log-writer.ts";
 export interface ClusterShape {
   readonly genesis: Genesis;
   readonly limits: Partial<ReplicaLimits> & { readonly aclMaxStalenessMs: number };
-  /** From the first thing that arrives at a node to the round that works on it, and on all that has come meanwhile. */
+  /** Delay between a node's first input and the round that processes it along with any later input. */
   readonly roundAfterMs: number;
-  /** Some seeds are all about leaders that do not last: figure 8 of the paper needs four deaths in a row. */
+  /** Leaders crash soon after election. Figure 8 of the paper needs four crashes in a row. */
   readonly shortReigns: boolean;
-  /** False: a follower that lags stays behind while clients write. */
+  /** If false, a lagging follower cannot catch up while clients write. */
   readonly keepsUp: boolean;
-  /** Four entries are on their way at most: with a slow disk that is no more than clients write meanwhile. */
+  /** At most four entries are in flight, which with a slow disk only matches the clients' write rate. */
   readonly barelyKeepsUp: boolean;
-  /** Operators change the members all the time; disks lose what they had; versions are mixed. */
+  /** The next three flags enable continual membership changes, disk data loss and mixed versions. */
   readonly churns: boolean;
   readonly losesData: boolean;
   readonly mixesVersions: boolean;
-  /** Monotonic clocks differ by up to so much from true time. */
+  /** Maximum relative error of a monotonic clock's rate. */
   readonly clockDrift: number;
-  /** A follower may run after one snapshot and the next while clients write. */
+  /** A follower may need one snapshot after another while clients write. */
   readonly chasesSnapshots: boolean;
 }
 
-/** Two clocks then differ by 1 %: what bounds of leases and of credentials have to bear. */
+/** Two clocks then differ by 1%, which leases and the ACL staleness bound must tolerate. */
 const CLOCK_DRIFT_MAX = 0.005;
 
-/** Mostly three: there a majority is lost soonest. */
+/** Mostly three nodes, where a quorum is lost most easily. */
 const CLUSTER_SIZES = [3, 3, 3, 3, 3, 3, 5, 1];
 
 /** Seven runs in ten have the default lease settings. */
@@ -38,7 +38,7 @@ const LEASE_SETTINGS: readonly Partial<ReplicaLimits>[] = [
   { leaseReads: false },
 ];
 
-/** `onlyShortReigns`: whatever the seed says, for a defect that nothing else shows. */
+/** `onlyShortReigns` forces short-lived leaders, for a canary that shows only with them. */
 export function drawShape(prng: Prng, onlyShortReigns: boolean): ClusterShape {
   const shortReigns = prng.chance(0.15) || onlyShortReigns;
   const members = Array.from({ length: prng.pick(CLUSTER_SIZES) }, (_, index) => ({
@@ -52,7 +52,7 @@ export function drawShape(prng: Prng, onlyShortReigns: boolean): ClusterShape {
     snapshotLogBytes: prng.pick([4 * 1024, 16 * 1024, 1024 * 1024]),
     logCacheBytesMax: prng.pick([2 * 1024, 16 * 1024, 1024 * 1024]),
     electionTimeoutMs,
-    // Time without news costs ticks and heartbeats: mostly coarse ones, so that more of a run is about something.
+    // Ticks are mostly coarse, so that a run spends fewer steps on idle time.
     tickMs: electionTimeoutMs >= 500 ? prng.pick([10, 50, 50]) : prng.pick([10, 25, 25]),
     heartbeatIntervalMs: prng.pick([25, 50, 50]),
     appendBytesMax: shortReigns ? 1 : prng.pick([1, 500, 1024 * 1024]),
@@ -61,7 +61,7 @@ export function drawShape(prng: Prng, onlyShortReigns: boolean): ClusterShape {
     snapshotChunkBytes: prng.pick([300, 5000, 1024 * 1024]),
     ...prng.pick(LEASE_SETTINGS),
   };
-  // Not both: a voter that is removed while another loses its disk is one loss too many for three.
+  // Never both: three nodes cannot survive the removal of one voter and the loss of another's disk.
   const turbulence =
     shortReigns || members.length < 3 ? "none" : prng.pick(["none", "churn", "loss"]);
   return {
@@ -73,10 +73,10 @@ export function drawShape(prng: Prng, onlyShortReigns: boolean): ClusterShape {
     losesData: turbulence === "loss",
     mixesVersions: members.length > 1 && prng.chance(0.15),
     clockDrift: prng.pick([0, 0, 0.001, CLOCK_DRIFT_MAX]),
-    // One entry at a time and each on disk before the next: who lags stays behind while clients write.
+    // With one entry per round trip and sync, a lagging follower never catches up under load.
     keepsUp: limits.appendBytesMax > 1 || limits.inflightMessagesMax > 1,
     barelyKeepsUp: limits.appendBytesMax === 1 && limits.inflightMessagesMax === 4,
-    // A snapshot in small pieces may take longer than the log behind it is kept: the next one follows it, and so on.
+    // A transfer in small chunks can outlast the retention of the following log, so another snapshot is needed.
     chasesSnapshots: limits.snapshotChunkBytes < 1000 && limits.logCacheBytesMax < 1024 * 1024,
   };
 }

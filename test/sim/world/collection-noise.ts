@@ -1,13 +1,13 @@
 /**
- * Writes to collections of every type that nobody waits for: small ones become large, large ones empty, keys are renamed, copied
- * and expire. The nodes' states are compared at the end, and some of them have come there by a snapshot.
+ * Fire-and-forget writes to collections of every type, which grow, empty, rename, copy and expire them. They are
+ * checked by the final comparison of states, which includes nodes restored from snapshots.
  */
 import type { Prng } from "./prng.ts";
 
 const TYPES = ["list", "hash", "set", "sorted", "stream"] as const;
 type Type = (typeof TYPES)[number];
 
-/** More than a packed collection takes, now and then. */
+/** Occasionally exceeds the limit of the packed encoding. */
 const MANY_MAX = 150;
 const FEW_MAX = 8;
 

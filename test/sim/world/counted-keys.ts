@@ -1,4 +1,4 @@
-/** Counters of clients: a string, and a field of a hash. */
+/** The clients' counters: a string and a hash field. */
 export interface CounterType {
   readonly increment: readonly string[];
   readonly read: readonly string[];

@@ -30,13 +30,13 @@ export class CrashLoop {
   /** A command that contains this text kills the process, unless the node is immune. */
   poison: string | null = null;
   isImmune = false;
-  /** Of the current process. */
+  /** Whether the poisoned command has killed the current process. */
   hasDied = false;
   heldAt: LogPlace | null = null;
   safeMode!: SafeMode;
   #progress: ApplyProgress = NO_PROGRESS;
 
-  /** A process starts. */
+  /** Called when a process starts. */
   open(
     node: SimNode,
     { genesis, network }: SimNodeOptions,

@@ -1,4 +1,4 @@
-/** What of a payload is worth a place in the trace. */
+/** Summarizes a payload for the trace. */
 import type { PeerPayload, SnapshotOffer } from "@ferrite/node/simulation";
 import type { Message } from "@ferrite/raft";
 

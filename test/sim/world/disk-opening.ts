@@ -1,6 +1,6 @@
 /**
- * Opens log and snapshots of a simulated node, and repairs its disk first where that is damaged: the steps of production
- * (packages/node/src/cluster/disk-repair/group-disk.ts), which waits with promises for the thread that writes the log.
+ * Opens a simulated node's log and snapshots, and repairs corruption first. This is a synchronous counterpart of
+ * packages/node/src/cluster/disk-repair/group-disk.ts.
  */
 import { TrackedSnapshots } from "@ferrite/node/simulation";
 import type { LogPosition, SnapshotMeta } from "@ferrite/raft";
@@ -24,9 +24,8 @@ export interface OpenedDisk {
   readonly snapshot: SnapshotMeta | null;
   readonly log: SegmentedLog;
   readonly recovered: ReturnType<typeof SegmentedLog.open>["recovered"];
-  /** Where the log ended before it was damaged; null: it is whole. */
+  /** The end of the log before corruption, or null if the log is intact. */
   readonly floor: LogPosition | null;
-  /** A repair is not over. */
   readonly isRepairing: boolean;
 }
 
@@ -35,15 +34,15 @@ export interface DiskOpening {
   readonly places: RepairPlaces & {
     readonly snapshots: SnapshotStoreOptions & { readonly schedule: (run: () => void) => void };
   };
-  /** Others have what this disk may have lost. */
+  /** Whether other nodes can supply data that this disk has lost. */
   readonly hasPeers: boolean;
   readonly repaired: (what: string) => void;
 }
 
-/** Nobody can say what this node has voted for: under its id it must not go on. */
+/** The node's vote is lost, so it must not continue under the same id. */
 export class PastUnknown extends Error {}
 
-/** @throws PastUnknown, StorageError, what the disk says */
+/** @throws PastUnknown, StorageError or a disk error */
 export function openDisk(opening: DiskOpening): OpenedDisk {
   const { disk, places } = opening;
   openRepair(disk, places);
@@ -57,7 +56,7 @@ export function openDisk(opening: DiskOpening): OpenedDisk {
   return { ...opened, floor, isRepairing: true };
 }
 
-/** The log is as far again as it was. */
+/** Ends the repair, once the log has regained its former end. */
 export function repairIsOver(disk: VirtualDisk, places: RepairPlaces): void {
   endRepair(disk, places);
 }

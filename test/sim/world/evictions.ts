@@ -1,6 +1,6 @@
 /**
- * Memory that runs short now and then, on one node or all, while the policy changes: keys of the workload that expire are evicted,
- * those of clients never. That all nodes evict the same is seen when their states are compared.
+ * Imposes memory limits on random nodes and changes the eviction policy. The final comparison of states shows that all
+ * nodes evict the same keys.
  */
 import type { EvictionPolicy } from "@ferrite/node/simulation";
 import type { Prng } from "./prng.ts";
@@ -8,7 +8,7 @@ import type { Scheduler } from "./scheduler.ts";
 import type { SimNode } from "./sim-node.ts";
 
 const PAUSE_MS_MAX = 1500;
-/** Clients' keys do not expire. */
+/** These policies evict only keys with a TTL, so the keys that the oracle checks are never evicted. */
 const POLICIES: readonly EvictionPolicy[] = [
   "volatile-lru",
   "volatile-lru",
@@ -43,7 +43,7 @@ export class Evictions {
     });
   }
 
-  /** There is memory for everything. */
+  /** Lifts all memory limits. */
   stop(): void {
     this.#isStopped = true;
     for (const { replica } of this.#options.nodes) {
@@ -63,7 +63,7 @@ export class Evictions {
       );
       return;
     }
-    // No limit, hardly any memory, or a little less than there is.
+    // No limit, a tiny limit, or slightly less than the current usage.
     const { dataBytes } = replica.keyspace;
     replica.eviction.limits.own = prng.pick([0, 1, dataBytes - 100, dataBytes - 1000]);
   }

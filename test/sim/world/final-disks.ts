@@ -1,4 +1,4 @@
-/** What the disks hold in the end, and what would become of one that changes a bit. */
+/** Adds the final disk contents to the trace, checks them for plaintext, and tests that bit flips are detected. */
 import { crc32 } from "node:zlib";
 import { damageNotTold } from "../invariants/damage-is-told.ts";
 import { valuesInTheClear } from "../invariants/nothing-in-the-clear.ts";

@@ -1,4 +1,4 @@
-/** What clients' keys hold in the end, for the judge: all nodes hold the same by then. */
+/** Reads the final values of the clients' keys from one node, after all nodes have converged. */
 import type { FinalValues } from "../oracle/judge.ts";
 import { COUNTERS } from "./counted-keys.ts";
 import { GROWING_KEYS, itemsOf, textOf } from "./growing-keys.ts";

@@ -1,17 +1,14 @@
-/**
- * Keys that clients make longer, each write by a token of its own: strings, lists and streams. All of them are held against the
- * same promise, that of a list that grows at its end.
- */
+/** Strings, lists and streams to which clients append unique tokens. All are checked as append-only lists. */
 import { splitTokens } from "../oracle/history.ts";
 import type { SimReply } from "./edge/reply-reader.ts";
 
 export interface GrowingType {
   append(key: string, token: string): readonly string[];
-  /** Elements behind an append, as its answer says; null when it does not say. */
+  /** The number of elements after an append, or null if the reply does not give it. */
   lengthIn(reply: SimReply, token: string): number | null;
   readonly read: (key: string) => readonly string[];
   tokensIn(reply: SimReply): readonly string[];
-  /** What is wrong with the answer to a read, whatever was written. */
+  /** Returns a defect of the reply that is independent of the history, or null. */
   flawIn(reply: SimReply): string | null;
 }
 
@@ -44,7 +41,7 @@ const STREAM: GrowingType = {
   },
 };
 
-/** Few keys, so that clients meet; the oracle reads their final values. */
+/** There are few keys, so that clients contend. The oracle reads their final values. */
 export const GROWING_KEYS: ReadonlyMap<string, GrowingType> = new Map([
   ["a", STRING],
   ["b", STRING],

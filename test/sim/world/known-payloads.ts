@@ -1,7 +1,7 @@
-/** What an older version knows of what nodes say to each other: it ends a link that brings it anything else. */
+/** The peer payloads that each feature level understands. An older version closes a link that carries any other. */
 import type { PeerPayload } from "@ferrite/node/simulation";
 
-/** The version that supports this level was the first to lend snapshots. */
+/** The first feature level at which followers serve snapshots. */
 const LENDS_SINCE_LEVEL = 1;
 const EVICTS_SINCE_LEVEL = 2;
 const RELAYS_MESSAGES_SINCE_LEVEL = 3;

@@ -1,8 +1,8 @@
-/** Requests of clients that were not answered in time, while the cluster should have served them at once. */
+/** Finds requests that failed or were slow while the cluster should have been available. */
 import type { ClientRecord } from "../oracle/client-record.ts";
 
 export interface ServedTime {
-  /** Requests that began within it. */
+  /** Only requests that began between `fromMs` and `untilMs` are checked. */
   readonly fromMs: number;
   readonly untilMs: number;
   readonly answerMs: number;

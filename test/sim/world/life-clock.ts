@@ -1,13 +1,13 @@
-/** The clocks of one machine: they go on when its node is restarted. */
+/** The clocks of one machine, which keep running across process restarts. */
 import type { Scheduler } from "./scheduler.ts";
 
-/** As Linux tells it. */
+/** The resolution at which Linux reports the time since boot. */
 const BOOT_CLOCK_STEP_MS = 10;
 const EPOCH_MS = 1_700_000_000_000;
 
 export class MachineClock {
   readonly #scheduler: Scheduler;
-  /** How fast it goes: quartz differs. */
+  /** Clock rate relative to true time. */
   rate = 1;
   #wallOffsetMs = 0;
   #sleptMs = 0;
@@ -16,17 +16,17 @@ export class MachineClock {
     this.#scheduler = scheduler;
   }
 
-  /** Of the wall clock only. */
+  /** Steps the wall clock only. */
   jump(byMs: number): void {
     this.#wallOffsetMs += byMs;
   }
 
-  /** The machine was suspended for so much true time until now. */
+  /** Records a suspension of `afterMs` of true time that has just ended. */
   woke(afterMs: number): void {
     this.#sleptMs += afterMs * this.rate;
   }
 
-  /** Stands still while the machine is suspended. */
+  /** The monotonic clock, which stops while the machine is suspended. */
   readonly runningMs = (): number => this.#sinceStartMs() - this.#sleptMs;
 
   readonly sinceBootMs = (): number => {
@@ -38,7 +38,7 @@ export class MachineClock {
 
   readonly #sinceStartMs = (): number => this.#scheduler.nowMs * this.rate;
 
-  /** How much true time passes while this clock shows `ms`. */
+  /** Converts a duration on this clock to true time. */
   truly(ms: number): number {
     return ms / this.rate;
   }

@@ -1,4 +1,4 @@
-/** What a simulated node has handed to its log, entry by entry, without the bytes. */
+/** Mirrors the entries that a simulated node has submitted to its log, without their bytes. */
 import type { Entry } from "@ferrite/raft";
 import { crc32 } from "node:zlib";
 import type { EntryMark, LogMirror } from "../invariants/observer.ts";

@@ -1,4 +1,4 @@
-/** Makes the nodes of a simulated cluster, those it begins with and those that come later, all with the same events. */
+/** Creates the founding and later nodes of a simulated cluster, with shared event handlers. */
 import {
   accessPorts,
   createCommandTable,
@@ -25,11 +25,11 @@ export interface NodeFactoryOptions {
   readonly atRestPrng: Prng;
   readonly canary: Canary;
   readonly events: SimNodeEvents;
-  /** Of the version that runs under this name. */
+  /** The feature level of the version that the named node runs. */
   readonly featureLevel: (name: string) => number;
 }
 
-/** Ids of the genesis end in 1 to 9. */
+/** Founders' ids end in 1 to 9. */
 const LATER_IDS = 0x10;
 
 export class NodeFactory {
@@ -50,7 +50,7 @@ export class NodeFactory {
     return this.#options.shape.genesis.members.map((member) => this.#make(member));
   }
 
-  /** With an empty disk, and nobody has heard of it. */
+  /** Creates a node with an empty disk that is not a member yet. */
   newcomer(name: string): SimNode {
     const id = this.#newId();
     const at = parseInt(id.slice(-2), 16);

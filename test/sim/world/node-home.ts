@@ -1,4 +1,7 @@
-/** The disk of a simulated node, and who the node is because of it: another disk is another node under the same name (O05). */
+/**
+ * A simulated node's disk and the identity that is tied to it. A new disk gives a new node id under the same name
+ * (O05).
+ */
 import type { Genesis, Member } from "@ferrite/node/simulation";
 import { quarantineAll, type RepairPlaces } from "@ferrite/storage";
 import { NodeAtRest } from "./at-rest/node-at-rest.ts";
@@ -11,10 +14,10 @@ export interface NodeHomeOptions {
   readonly member: Member;
   readonly genesis: Genesis;
   readonly prng: Prng;
-  /** Of its keys at rest alone. */
+  /** A separate generator for encryption at rest. */
   readonly atRestPrng: Prng;
   readonly canary: Canary;
-  /** Of its next disk. */
+  /** Generates the node id for a replaced disk. */
   readonly newId?: () => string;
 }
 
@@ -24,7 +27,7 @@ const SEGMENT_BYTES = 32 * 1024;
 export class NodeHome {
   readonly #options: NodeHomeOptions;
   member: Member;
-  /** Unlike that of any other disk. */
+  /** The node's name, with a suffix that is unique to its disk. */
   label: string;
   disk: VirtualDisk;
   atRest: NodeAtRest;
@@ -38,7 +41,7 @@ export class NodeHome {
     this.atRest = this.#newAtRest();
   }
 
-  /** Where everything is on its disk, and whose. */
+  /** The paths on the disk, and the cluster and group that own them. */
   get places(): RepairPlaces {
     const owner = { clusterId: this.#options.genesis.clusterId, groupId: 0 };
     return {
@@ -53,13 +56,13 @@ export class NodeHome {
     };
   }
 
-  /** An empty one is put in. */
+  /** Installs an empty disk. */
   replaceDisk(): void {
     this.disk = new VirtualDisk(this.#options.prng.fork());
     this.#moveIn();
   }
 
-  /** O07: nobody knows what the node has voted for. It goes on under a new id, with nothing of what it had. */
+  /** O07: a node that has lost its vote quarantines all its files and continues under a new id. */
   renew(): void {
     quarantineAll(this.disk, this.places, [`${DATA_DIRECTORY}/keyring`]);
     this.#moveIn();
@@ -84,7 +87,7 @@ export class NodeHome {
       directory: DATA_DIRECTORY,
       prng,
       canary,
-      // What a fault has damaged is met while it is rewritten, too; damage without a fault is the node's own.
+      // Re-encryption can encounter injected corruption. Corruption that was not injected is a bug.
       isDiskFault: (error) => isDiskFault(error) || (disk.wasDamaged && isDamage(error)),
     });
   }

@@ -1,10 +1,10 @@
-/** What the lives of a simulated node are made of beside the replica. */
+/** Helpers for a simulated node's process: error classification, an observed state machine and incarnation numbers. */
 import { StateMachine } from "@ferrite/node/simulation";
 import type { Entry } from "@ferrite/raft";
 import { keepSpareRoom, StorageError, writeFileDurably } from "@ferrite/storage";
 import type { VirtualDisk } from "./virtual-disk.ts";
 
-/** What the virtual disk was told to do, as opposed to what is wrong with the node. */
+/** Whether the error comes from an injected disk fault, as opposed to a bug. */
 export function isDiskFault(error: unknown): boolean {
   for (let cause = error; cause instanceof Error; cause = cause.cause) {
     const { code } = cause as NodeJS.ErrnoException;
@@ -13,12 +13,12 @@ export function isDiskFault(error: unknown): boolean {
   return false;
 }
 
-/** Bytes that were durable are not what was written. */
+/** Whether the error reports corruption of durable data. */
 export function isDamage(error: unknown): boolean {
   return error instanceof StorageError && error.code === "damaged";
 }
 
-/** Tells the invariants what is applied. */
+/** Reports applied entries to the invariants. */
 export class ObservedMachine extends StateMachine {
   onApply: (entry: Entry) => void = () => {};
 
@@ -28,7 +28,7 @@ export class ObservedMachine extends StateMachine {
   }
 }
 
-/** Of how many lives this disk knows; the next one is counted durably. Throws what the disk says. */
+/** Durably increments the disk's start counter and returns the new incarnation. Throws disk errors. */
 export function nextIncarnation(disk: VirtualDisk, directory: string): number {
   const path = `${directory}/incarnation`;
   let last = 0;

@@ -1,11 +1,11 @@
-/** What a node holds right now, asked by a command, past its edge and whatever its reads promise. */
+/** Runs a read command directly on a node's state, bypassing the server and all consistency checks. */
 import { Argv, createCommandTable, RespReply, type ReadCommand } from "@ferrite/node/simulation";
 import { ReplyReader, type SimReply } from "./edge/reply-reader.ts";
 import type { SimNode } from "./sim-node.ts";
 
 const table = createCommandTable();
 
-/** An empty answer when the node is down. */
+/** Returns a nil reply if the node is down. */
 export function askNode(node: SimNode, words: readonly string[]): SimReply {
   const machine = node.replica?.machine;
   if (machine === undefined) return { kind: "bulk", text: null };

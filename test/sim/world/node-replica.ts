@@ -1,4 +1,4 @@
-/** Puts a replica of one life of a simulated node together, on virtual ports. */
+/** Assembles the replica of one simulated process on virtual ports. */
 import {
   ContinuousClock,
   DEFAULT_REPLICA_LIMITS,
@@ -35,16 +35,16 @@ export interface ReplicaLife {
   readonly machine: ObservedMachine;
   readonly incarnation: number;
   readonly clock: MachineClock;
-  /** Of this life. */
+  /** Schedules work in this process only. */
   readonly schedule: Pick<Scheduler, "after">;
   readonly ticker: Ticker;
   readonly newMachine: () => ObservedMachine;
   readonly failed: (error: Error) => void;
-  /** Undefined until the edge is open. */
+  /** Returns undefined until the server exists. */
   readonly server: () => { flush(): void; readonly isSendingBehind: boolean } | undefined;
 }
 
-/** So few that most entries take several rounds. */
+/** Small, so that most entries take several rounds. */
 const RECORDS_PER_ROUND = 3;
 
 export function replicaLimits(options: SimNodeOptions): ReplicaLimits {
@@ -55,7 +55,7 @@ export function replicaLimits(options: SimNodeOptions): ReplicaLimits {
   };
 }
 
-/** By the clock of its machine. */
+/** Creates a ticker that runs on the machine's drifting clock. */
 export function newTicker(
   tickMs: number,
   clock: MachineClock,
@@ -92,7 +92,7 @@ function logCursorOf({
   };
 }
 
-/** The steps of production (packages/node/src/app/startup/boot/open-replica.ts). */
+/** Restores the snapshot and replays the log, as packages/node/src/app/startup/boot/open-replica.ts does. */
 export function loadState(life: StartingLife, done: (error: Error | null) => void): void {
   const { opened, machine, schedule } = life;
   const { left } = opened.recovered;
@@ -177,7 +177,7 @@ function transport({
 function events(life: ReplicaLife): ConstructorParameters<typeof Replica>[1]["events"] {
   const { node, options, failed } = life;
   const trace = (line: string): void => options.events.trace(`${node.label} ${line}`);
-  // As production: the node goes on.
+  // As in production, the node survives these storage errors.
   const told = (error: Error): void => {
     if (isDiskFault(error) || error instanceof StorageError) options.events.diskFailed(node, error);
     else failed(error);

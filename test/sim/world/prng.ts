@@ -1,4 +1,4 @@
-/** The one source of chance in a simulation: everything drawn from a seed, nothing from the machine (sfc32). */
+/** The seeded generator (sfc32) that is the only source of randomness in a simulation. */
 export class Prng {
   #a: number;
   #b: number;
@@ -27,7 +27,7 @@ export class Prng {
     return this.nextUint32() / 0x100000000;
   }
 
-  /** Whole, in [low, high). */
+  /** An integer in [low, high). */
   between(low: number, high: number): number {
     return low + Math.floor(this.next() * (high - low));
   }
@@ -40,7 +40,7 @@ export class Prng {
     return items[this.between(0, items.length)];
   }
 
-  /** A generator of its own, so that one part's draws do not move another's. */
+  /** Returns an independent generator, so that one component's draws do not shift another's. */
   fork(): Prng {
     return new Prng(this.nextUint32() * 0x100000000 + this.nextUint32());
   }

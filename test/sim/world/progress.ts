@@ -1,21 +1,21 @@
-/** How far nodes are, seen from outside. */
+/** Predicates on the replication progress of a set of nodes. */
 import type { SimNode } from "./sim-node.ts";
 
 const ABREAST_ENTRIES = 10;
 
-/** One of them leads. */
+/** Whether exactly one node is leader. */
 export function hasLeader(nodes: readonly SimNode[]): boolean {
   return nodes.filter((node) => node.replica?.role() === "leader").length === 1;
 }
 
-/** All are up and close behind each other, while clients go on. */
+/** Whether all nodes are up and nearly caught up. This can hold under load. */
 export function isAbreast(nodes: readonly SimNode[]): boolean {
   const facts = nodes.map((node) => node.facts());
   const lastIndex = Math.max(...facts.map((node) => node?.lastIndex ?? 0));
   return facts.every((node) => node !== null && node.appliedIndex + ABREAST_ENTRIES >= lastIndex);
 }
 
-/** All up, one leader, everything applied everywhere. */
+/** Whether all nodes are up, one is leader, and all have applied the same complete log. */
 export function hasConverged(nodes: readonly SimNode[]): boolean {
   const facts = nodes.map((node) => node.facts());
   const first = facts[0];
@@ -31,12 +31,12 @@ export function hasConverged(nodes: readonly SimNode[]): boolean {
   );
 }
 
-/** All are abreast, and none still misses what its disk once held. */
+/** Whether all nodes are nearly caught up and none still lacks entries that it lost to corruption. */
 export function isWhole(nodes: readonly SimNode[]): boolean {
   return isAbreast(nodes) && nodes.every(({ replica }) => replica?.core.floor() === null);
 }
 
-/** What is wrong with nodes that should hold the same by now. */
+/** Returns the problems of nodes that should have converged by now. */
 export function differences(nodes: readonly SimNode[]): readonly string[] {
   if (!hasConverged(nodes))
     return [`liveness: the nodes did not come together: ${statesOf(nodes)}`];

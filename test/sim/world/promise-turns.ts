@@ -1,6 +1,6 @@
 /**
- * Lets promises go on inside a run, at moments that the run decides: behind an event that may have settled one, until nothing follows
- * any more, before the next event. Their order is that of their making, so that a seed still decides everything.
+ * Runs promise callbacks at deterministic points: after an event that may have settled a promise, all of them run
+ * before the next event. They run in creation order, so the seed still determines the run.
  */
 export class PromiseTurns {
   /** An event may have settled a promise. */
@@ -8,7 +8,8 @@ export class PromiseTurns {
 
   async turn(): Promise<void> {
     this.isDue = false;
-    // A tick comes when no promise can go on. Twice: streams inside of a node close, and go on, by a tick as well.
+    // A tick runs once the microtask queue is empty. Wait for two, because in-process streams also close and resume on
+    // a tick.
     await nextTick();
     await nextTick();
   }

@@ -1,7 +1,7 @@
 /**
- * A queue of jobs: some push, others wait for a job with BLPOP, and leave or lose patience now and then. In the end every job that was
- * taken in has been given to one worker, or is still there. With a node that dies may go what its workers were about to be given, and
- * one that catches up by a snapshot does not know what that was.
+ * The job queue workload. Producers push jobs, and workers wait with BLPOP and sometimes time out or disconnect. At the
+ * end, every accepted job was delivered once or is still queued. A job may be lost only for a worker whose node died,
+ * or caught up by a snapshot and so never saw the reply.
  */
 import {
   APPLICATIONS_LEVEL,
@@ -22,7 +22,7 @@ const WORKERS = 3;
 const PUSH_PAUSE_MS_MAX = 250;
 const WORK_MS_MAX = 200;
 const PATIENCE_MS_MAX = 1500;
-/** Of workers that leave while they wait. */
+/** The share of workers that disconnect while blocked. */
 const LEAVE_RATE = 0.15;
 
 interface Wait {
@@ -31,7 +31,7 @@ interface Wait {
   isOver: boolean;
 }
 
-/** Of a worker who has left. His node puts back what came for him, if it gets to know of it. */
+/** The request of a disconnected worker. Its node pushes a delivered job back, if it learns of the delivery. */
 interface LeftRequest {
   readonly node: SimNode;
   readonly life: number;
@@ -49,12 +49,12 @@ export interface QueueWorkersOptions {
 export class QueueWorkers {
   readonly #options: QueueWorkersOptions;
   readonly problems: string[] = [];
-  /** What became of each job that was pushed. */
+  /** The outcome of each push. */
   readonly #pushed: Map<string, "taken in" | "refused" | "unknown"> = new Map();
   readonly #given: Map<string, number> = new Map();
   readonly #waits: Set<Wait> = new Set();
   readonly #left: Set<LeftRequest> = new Set();
-  /** Workers of whom nobody knows what they were given. */
+  /** Number of waits with an unknown outcome. */
   #unknown = 0;
   #isStopped = false;
 
@@ -67,7 +67,7 @@ export class QueueWorkers {
     for (let worker = 0; worker < WORKERS; worker++) this.#work();
   }
 
-  /** No more jobs, and nobody begins to wait. */
+  /** Starts no more pushes or waits. */
   stop(): void {
     this.#isStopped = true;
   }
@@ -90,7 +90,7 @@ export class QueueWorkers {
     }
   }
 
-  /** All nodes hold the same. */
+  /** Call after the nodes have converged. */
   check(node: SimNode): readonly string[] {
     const left = itemsOf(askNode(node, ["LRANGE", JOBS, "0", "-1"])).map(textOf);
     const problems = [...this.problems];

@@ -1,4 +1,4 @@
-/** Tracks what reads are promised during a run, and switches the cluster's default consistency in some runs. */
+/** Tracks the consistency level of each read, and switches the cluster's default level in some runs. */
 import type { ReadMode, ReadPromise } from "../oracle/client-record.ts";
 import type { Prng } from "./prng.ts";
 import type { Scheduler } from "./scheduler.ts";
@@ -56,7 +56,7 @@ export class ReadLevels {
     this.#electedAtMs.set(termAsLeader(node)!, this.#options.scheduler.nowMs);
   }
 
-  /** The client calls this when it sends a read, and the result when the read has succeeded. */
+  /** Call when sending a read, and call the returned function when the read has succeeded. */
   beginRead(connection: ReadingConnection): () => ReadPromise {
     const { node } = connection;
     const term = termAsLeader(node);

@@ -1,4 +1,4 @@
-/** Virtual time: events in order of their moment, and among equals in the order they were planned. Nothing waits. */
+/** Virtual time. Events run in time order, and ties run in the order in which they were scheduled. */
 interface Event {
   readonly atUs: number;
   readonly order: number;
@@ -19,7 +19,7 @@ export class Scheduler {
   }
 
   after(delayMs: number, run: () => void): void {
-    // A time that is none would end the simulation without a word.
+    // A NaN delay would silently end the simulation.
     if (!(delayMs >= 0)) throw new RangeError(`an event can not come after ${delayMs} ms`);
     const atUs = this.#nowUs + Math.round(delayMs * 1000);
     this.#push({ atUs, order: this.#order++, run });

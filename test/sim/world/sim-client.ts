@@ -1,7 +1,7 @@
 /**
- * A client of the simulated cluster: it speaks RESP with a node over a connection of its own, one request or a small pipeline at a
- * time, on one node until that node dies, does not answer, or the client has had enough. It appends to strings, lists and streams,
- * adds to a set, sets registers, counts, and reads all of them, under one promise per connection.
+ * A simulated RESP client. It sends one request or a small pipeline at a time, and stays on a node until the node dies,
+ * a request times out or the client disconnects at random. It appends to strings, lists and streams, adds to a set,
+ * writes registers and counters, and reads them all at one consistency level per connection.
  */
 import type { Outcome } from "../../checkers/history.ts";
 import type { ClientRecord, ReadMode, RecordedOperation } from "../oracle/client-record.ts";
@@ -22,33 +22,32 @@ export const REGISTER_KEYS: readonly string[] = ["r0", "r1"];
 export const SET_KEY = "set";
 const KEYS: readonly string[] = [...GROWING_KEYS.keys()];
 const COUNTER_KEYS: readonly string[] = [...COUNTERS.keys()];
-/** Without an answer for so long a client goes to another node and counts the outcome as unknown. */
+/** Client timeout. The outcome then counts as unknown, and the client reconnects. */
 const PATIENCE_MS = 15_000;
 const PIPELINE_MAX = 4;
-/** A write that is in the state of the client's own node for this long must have been answered. */
+/** A write must get its reply within this time after the client's own node has applied it. */
 const ANSWER_WITHIN_MS = 300;
-/** Between two operations of one client. */
+/** Maximum pause between two operations. */
 const THINK_MS_MAX = 100;
-/** Of requests that are typed instead of encoded; of pipelines that end in the middle, or right behind the last byte. */
+/** Probabilities of an inline request, a truncated pipeline, a reset after sending, and a half-close. */
 const INLINE_RATE = 0.1;
 const CUT_OFF_RATE = 0.01;
 const LEAVE_RATE = 0.02;
 const HALF_CLOSE_RATE = 0.01;
-/** Of pipelines that a further read follows while they are in flight, and its longest delay. */
+/** Probability and maximum delay of an extra read while a pipeline is in flight. */
 const LATE_READ_RATE = 0.15;
 const LATE_READ_MS_MAX = 20;
 
-/** The other connections select one of the modes. */
+/** The share of connections that use the default level. The others select one of `READ_MODES`. */
 const DEFAULT_MODE_RATE = 0.55;
 const READ_MODES: readonly ReadMode[] = ["session", "session", "linearizable", "lease", "local"];
 
 interface Request {
   readonly words: readonly string[];
-  /** Its answer is there. */
   readonly answered: (reply: SimReply) => void;
-  /** No answer will come; `isSent`: the node may have got all of it. */
+  /** Called when no reply will come. `isSent` means that the node may have received the whole request. */
   readonly lost: (isSent: boolean) => void;
-  /** Of an append: what the node's own state would show. */
+  /** For an append, the token that appears in the node's state once it is applied. */
   readonly token?: { readonly key: string; readonly text: string };
 }
 
@@ -86,9 +85,9 @@ export class SimClient {
     readonly record: ClientRecord;
     readonly levels: ReadLevels;
     readonly trace: (line: string) => void;
-    /** A promise was broken that the history does not show. */
+    /** Reports a violation that the history does not show. */
     readonly problem: (sentence: string) => void;
-    /** Something worth counting among the faults. */
+    /** Counts an event in the fault statistics. */
     readonly count: (kind: string) => void;
   }) {
     this.#id = options.id;
@@ -106,12 +105,12 @@ export class SimClient {
     this.#later(() => this.#next());
   }
 
-  /** Finishes what is open and begins nothing new. */
+  /** Finishes pending requests and starts no more. */
   stop(): void {
     this.#stopping = true;
   }
 
-  /** From now on it keeps away from these nodes. */
+  /** Stops using these nodes. */
   avoid(nodes: ReadonlySet<SimNode>): void {
     this.#avoided = nodes;
     const connection = this.#connection;
@@ -120,7 +119,7 @@ export class SimClient {
     this.#disconnected();
   }
 
-  /** A node died: what was open on it has an unknown outcome. */
+  /** Gives the pending requests on a dead node an unknown outcome. */
   nodeDied(node: SimNode): void {
     if (this.#connection?.node === node) this.#disconnected();
   }
@@ -132,7 +131,7 @@ export class SimClient {
     });
   }
 
-  /** The connection is over. Of a request that was not sent whole the node can have made nothing. */
+  /** Ends the connection. `unsent` is a request that was only partly sent, and so cannot have run. */
   #disconnected(unsent: Request | null = null): void {
     const pending = this.#pending;
     this.#pending = [];
@@ -171,19 +170,19 @@ export class SimClient {
     const stream = node.connect(events, this.#prng.fork());
     if (stream === null) return false;
     this.#connection = { node, number: ++this.#connections, mode, hasRead: false, stream, replies };
-    // What comes behind it may count on it only when it was answered.
+    // Wait for the reply to the level selection, because reads may rely on the level only if it was accepted.
     if (mode === null) this.#send(this.#connection);
     else this.#sendAll(this.#connection, [this.#choose(mode)]);
     return true;
   }
 
-  /** One request or a few at once; now and then the connection does not outlive them. */
+  /** Sends one request or a pipeline, and sometimes closes the connection right after. */
   #send(connection: OpenConnection): void {
     const count = this.#prng.between(1, PIPELINE_MAX + 1);
     const key = this.#prng.pick(KEYS);
     const writes = this.#prng.chance(0.5);
     const requests = Array.from({ length: writes ? count : 1 }, (_, at) => {
-      // Reads behind writes of the same pipeline have to show them.
+      // Reads must see the earlier writes of their pipeline.
       return writes && (at === 0 || this.#prng.chance(0.7))
         ? this.#writeRequest(connection, key)
         : this.#readRequest(connection, key);
@@ -212,7 +211,7 @@ export class SimClient {
     this.#expectAnswer(connection);
   }
 
-  /** The client dies in the middle of a request: that one must not run, however much of it has arrived. */
+  /** Disconnects in the middle of the last request, which must not run however much of it has arrived. */
   #cutOff(connection: OpenConnection, requests: readonly Request[]): void {
     this.#count("client dies in the middle of a request");
     const last = requests.at(-1)!;
@@ -234,7 +233,7 @@ export class SimClient {
     for (const reply of replies) {
       const request = this.#pending.shift();
       if (request === undefined) {
-        // Of a client that is not served it is told so, and asked nothing.
+        // A server that rejects a connection sends an error without a request.
         if (reply.kind !== "error") this.#problem(`client ${this.#id} got an answer to nothing`);
         continue;
       }
@@ -255,7 +254,7 @@ export class SimClient {
     });
   }
 
-  /** What this node has applied it can answer: a client must not wait for its patience to end. */
+  /** Checks that an append gets its reply soon after the node has applied it, and not only a timeout. */
   #expectAnswer({ node }: OpenConnection): void {
     const generation = this.#generation;
     const waiting = this.#pending.find(({ token }) => token !== undefined);
@@ -284,7 +283,7 @@ export class SimClient {
 
   // ---- requests -------------------------------------------------------------------------------------------------
 
-  /** The promise that this connection's reads are under. */
+  /** Selects the connection's consistency level. */
   #choose(mode: ReadMode): Request {
     return {
       words: ["FERRITE.CONSISTENCY", mode],
@@ -323,7 +322,7 @@ export class SimClient {
     return {
       client: this.#id,
       connection: connection.number,
-      // A successful read gets its own mode.
+      // A successful read replaces this with its actual level.
       mode: "local",
       isAbandoned: false,
       key,
@@ -335,7 +334,7 @@ export class SimClient {
     };
   }
 
-  /** Fills in what became of an operation. */
+  /** Builds a request that records its outcome in `operation`. */
   #follow<Output>(
     operation: RecordedOperation<{ readonly kind: string }, Output>,
     words: readonly string[],
@@ -352,7 +351,7 @@ export class SimClient {
       words,
       answered: (reply) => {
         if (reply.kind === "error") {
-          // Until all members are upgraded nobody can be served with this.
+          // The command is unavailable until all members are upgraded.
           if (reply.text.startsWith("REFUSED")) operation.isAbandoned = true;
           const isUnknown = reply.text.startsWith("UNKNOWNOUTCOME");
           end(isUnknown ? "unknown" : "fail", `: ${reply.text}`);
@@ -458,7 +457,7 @@ export class SimClient {
   }
 }
 
-/** What this node has applied of a key that grows. */
+/** The tokens of an append-only key in this node's state. */
 export function tokensOn(node: SimNode, key: string): readonly string[] {
   const type = GROWING_KEYS.get(key)!;
   return type.tokensIn(askNode(node, type.read(key)));

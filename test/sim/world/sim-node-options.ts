@@ -1,4 +1,4 @@
-/** What a simulated node is made of, and what it tells. */
+/** The options and events of a simulated node. */
 import type {
   AccessPorts,
   CommandTable,
@@ -23,7 +23,7 @@ import type { DiskSpeed } from "./virtual-log-writer.ts";
 import type { VirtualNetwork } from "./virtual-network.ts";
 
 export interface SimNodeEvents {
-  /** Something happens in the node. */
+  /** An event is about to run in the node. */
   touched?(node: SimNode): void;
   logWritten(node: SimNode, entries: readonly Entry[], marks: readonly EntryMark[]): void;
   becameLeader(node: SimNode): void;
@@ -37,25 +37,25 @@ export interface SimNodeEvents {
   usersChanged(change: UsersChange, index: number): void;
   restarted(node: SimNode): void;
   trace(line: string): void;
-  /** The node stopped by itself: its disk failed, or it found a broken invariant. */
+  /** The node hit an unexpected error or a broken invariant. */
   failed(node: SimNode, error: Error): void;
-  /** It could not start, or not take or receive a snapshot, for what its disk did. */
+  /** A disk fault failed a start, a snapshot or the log. */
   diskFailed(node: SimNode, error: Error): void;
-  /** Its log failed: the process ends now. */
+  /** The log has failed, so the process exits. */
   ended(node: SimNode): void;
-  /** It has a disk of its own, or the same under a new id, since a moment ago. */
+  /** The node has a new id, with a new disk or the same one. */
   rehoused?(node: SimNode): void;
-  /** Its disk is damaged in a way that it does not repair: an operator has to come. */
+  /** The node cannot repair its disk, and needs an operator. */
   givenUp?(node: SimNode, error: Error): void;
-  /** It has applied the end of a change of the membership. */
+  /** The node has applied the end of a membership change. */
   changeEnded?(node: SimNode, change: MemberChange): void;
-  /** It was removed from its cluster, and ends. */
+  /** The node was removed from the cluster and stops. */
   removed?(node: SimNode): void;
-  /** Keys, for want of memory. */
+  /** The node has evicted keys. */
   evicted?(): void;
-  /** It reads its log again, for this. */
+  /** The node reads log entries back from disk. */
   readsLog?(purpose: "for a follower" | "at a start"): void;
-  /** What it made of damage to its disk. */
+  /** Reports the progress of a disk repair. */
   repaired?(node: SimNode, what: string): void;
 }
 
@@ -65,7 +65,7 @@ export interface SimNodeOptions {
   readonly scheduler: Scheduler;
   readonly network: VirtualNetwork;
   readonly prng: Prng;
-  /** Of its keys at rest alone. */
+  /** A separate generator for encryption at rest. */
   readonly atRestPrng: Prng;
   readonly table: CommandTable;
   readonly access: AccessPorts;
@@ -73,20 +73,20 @@ export interface SimNodeOptions {
   readonly canary: Canary;
   readonly limits: Partial<ReplicaLimits>;
   readonly events: SimNodeEvents;
-  /** See ClusterShape; at once when it is not given. */
+  /** See `ClusterShape`. The default is almost no delay. */
   readonly roundAfterMs?: number;
-  /** Absent: it has no server, and clients talk to its replica. */
+  /** If absent, the node has no server and clients call its replica directly. */
   readonly edge?: EdgeParts;
-  /** Makes the shard service of one life. Absent: the cluster is unsharded. */
+  /** Creates the shard service of one process. If absent, the cluster is unsharded. */
   readonly shards?: (replica: Replica, schedule: Pick<Scheduler, "after">) => ShardService;
-  /** Absent: the members are those of the genesis, for ever. */
+  /** If absent, the node runs no membership service. */
   readonly links?: SimLinks;
-  /** The highest feature level that it supports at a start; the newest when it is not given. */
+  /** The highest supported feature level, read at each start. Defaults to the newest. */
   readonly featureLevel?: () => number;
-  /** Of its keyspace: with another one keys stand in another order, in snapshots as well. */
+  /** The keyspace's hash seed, which determines the key order, also in snapshots. */
   readonly hashSeed?: number;
   /** Fills the empty state of a node that starts as a restored cluster. */
   readonly restore?: (machine: StateMachine) => void;
-  /** Of its next disk. */
+  /** Generates the node id for a replaced disk. */
   readonly newId?: () => string;
 }

@@ -1,7 +1,7 @@
 /**
- * One node of the simulated cluster: the real replica, state machine, log format and snapshots, on virtual time, disk
- * and network. It can be paused, killed (its unsynced writes may be lost), started again from its disk, and lose its disk: then it
- * is another node under the same name.
+ * A simulated node: the real replica, state machine, log format and snapshots on virtual time, disk and network. It can
+ * be paused, killed (losing unsynced writes) and restarted. With a new disk, it gets a new id under the same name. A
+ * "life" is one process, from start to exit.
  */
 import {
   FEATURE_LEVEL_MAX,
@@ -34,10 +34,10 @@ import type { SimNodeOptions } from "./sim-node-options.ts";
 import type { VirtualDisk } from "./virtual-disk.ts";
 import { VirtualLogWriter } from "./virtual-log-writer.ts";
 
-/** As in production: idle clients, those that take too long to go; the membership. */
+/** Intervals of client maintenance and of the membership service, as in production. */
 const HOUSEKEEPING_MS = 250;
 const MEMBERSHIP_TICK_MS = 200;
-/** A stop that takes longer is given up. */
+/** A graceful stop is aborted after this time. */
 const STOP_WITHIN_MS = 1000;
 const CLOSING_MS_MAX = 100;
 const PRIORITY = 50;
@@ -47,14 +47,14 @@ export class SimNode {
   readonly crashLoop: CrashLoop = new CrashLoop();
   mirror: Mirror = new Mirror();
   readonly clock: MachineClock;
-  /** Counts starts: what belongs to an earlier life does nothing any more. */
+  /** Incremented at each start and exit. Events of an earlier life are dropped. */
   life = 0;
   replica: Replica | null = null;
-  /** False: for followers it is as if the segments of what has left memory were removed. */
+  /** If false, entries that have left the cache cannot be read for followers, as if their segments were compacted. */
   findsStoredEntries = true;
   #edge: NodeEdge | null = null;
   #connections = 0;
-  /** Of the version that runs in this life. */
+  /** The feature level of the running version. */
   #featureLevel = FEATURE_LEVEL_MAX;
   readonly #options: SimNodeOptions;
   #writer: VirtualLogWriter | null = null;
@@ -75,7 +75,7 @@ export class SimNode {
     return this.#home.member;
   }
 
-  /** Unlike that of any other disk. */
+  /** The node's name, with a suffix that is unique to its disk. */
   get label(): string {
     return this.#home.label;
   }
@@ -115,7 +115,7 @@ export class SimNode {
     };
   }
 
-  /** Users that could write here now, as the edge sees it; none while credentials are refused. */
+  /** Ids of the users that the server would accept now. Empty while it rejects all credentials. */
   honouredUsers(): number[] {
     const { replica } = this;
     if (replica === null || this.#paused) return [];
@@ -131,7 +131,7 @@ export class SimNode {
       .map(({ id }) => id);
   }
 
-  /** The value of a key behind its first bytes. */
+  /** The value of a key without its first `skipBytes` bytes. */
   valueFrom(key: string, skipBytes: number): string {
     const keyspace = this.replica?.machine.keyspace;
     const bytes = Buffer.from(key);
@@ -144,12 +144,12 @@ export class SimNode {
     );
   }
 
-  /** Its cache of answers, in this life; null when nothing listens. */
+  /** The semantic cache of this process, or null if the node is not listening. */
   get answers(): NodeAnswers | null {
     return this.#edge === null || this.#stopping ? null : this.#edge.answers;
   }
 
-  /** A client connects, from this machine; null when nothing listens. */
+  /** Opens a loopback connection, or returns null if the node is not listening. */
   connect(client: ClientEvents, prng: Prng): VirtualStream | null {
     const edge = this.#edge;
     if (edge === null || this.#stopping) return null;
@@ -159,13 +159,13 @@ export class SimNode {
     return edge.connect({ scheduler, inNode, prng }, client, 1024 + this.#connections++);
   }
 
-  /** An operator puts an empty disk in: under the old name it is another node. It has to be down. */
+  /** Installs an empty disk, which gives the node a new id. The node must be down. */
   replaceDisk(): void {
     this.#home.replaceDisk();
     this.#options.events.rehoused?.(this);
   }
 
-  /** Comes up from what the disk holds. When that has no room for what a start writes it stays down. */
+  /** Starts the node from its disk. It stays down after a disk fault, such as a full disk. */
   start(): void {
     try {
       this.#start();
@@ -234,21 +234,21 @@ export class SimNode {
     });
   }
 
-  /** Power off: everything in memory is gone, and of the disk what was not synced may be. */
+  /** Power failure: memory is lost, and unsynced writes may be lost. */
   kill(): void {
     this.#writer?.kill();
     this.#end();
     this.disk.crash();
   }
 
-  /** The process dies and the machine does not (kill -9). */
+  /** Kills the process (kill -9). The machine and its page cache survive. */
   killProcess(): void {
     this.#writer?.end();
     this.#end();
     this.disk.processEnded();
   }
 
-  /** An orderly stop: clients are answered, the log is closed, the process ends. `stopped` is told of the end. */
+  /** Stops gracefully: replies to clients, closes the log, exits, and then calls `stopped`. */
   stop(stopped: () => void): void {
     if (this.#stopping) return;
     this.#stopping = true;
@@ -261,9 +261,9 @@ export class SimNode {
     const { scheduler, prng } = this.#options;
     this.replica!.stop();
     this.atRest.detach();
-    // A process has more to close than its log, and what was begun before goes on meanwhile.
+    // A real process takes time to exit after closing its log, and pending work continues meanwhile.
     this.#writer!.close(() => scheduler.after(prng.next() * CLOSING_MS_MAX, end));
-    // On a full disk the log does not close; nobody waits for what was never acknowledged.
+    // The log cannot close on a full disk. Exiting is safe, because the pending writes were never acknowledged.
     scheduler.after(STOP_WITHIN_MS, end);
   }
 
@@ -280,7 +280,7 @@ export class SimNode {
     this.#options.links?.detach(this.member.id);
   }
 
-  /** The process stands still; with `isAsleep` the whole machine, and its monotonic clock with it. */
+  /** Pauses the process. `isAsleep` suspends the whole machine, including its monotonic clock. */
   pause(isAsleep = false): void {
     this.#paused = true;
     this.#asleepSinceMs = isAsleep ? this.#options.scheduler.nowMs : null;
@@ -393,7 +393,7 @@ export class SimNode {
     every(schedule, HOUSEKEEPING_MS, () => opened.server.runMaintenance());
   }
 
-  /** The membership of this life: links follow it, and a node that was removed ends. */
+  /** Starts the membership service, which updates the links and stops the node when it is removed. */
   #join(replica: Replica, schedule: Pick<Scheduler, "after">): void {
     const { links, events } = this.#options;
     if (links === undefined) return;
@@ -416,7 +416,6 @@ export class SimNode {
     every(schedule, MEMBERSHIP_TICK_MS, () => service.tick());
   }
 
-  /** Of the version that runs. */
   get featureLevel(): number {
     return this.#featureLevel;
   }
@@ -472,7 +471,7 @@ export class SimNode {
     };
   }
 
-  /** Runs now, after the pause, or never when the life it belongs to is over. */
+  /** Runs the work now, or after the pause. Drops it if its life has ended. */
   #gate(life: number, run: () => void): void {
     if (life !== this.life) return;
     if (!this.#paused) {
@@ -483,7 +482,7 @@ export class SimNode {
     }
   }
 
-  /** A disk that fails ends the node, as in production; anything else is a problem of its own. */
+  /** A disk fault ends the process, as in production. Any other error fails the run. */
   #failed(error: Error): void {
     const hasLostSnapshot = this.replica?.service.lacksKeys === true && isDamage(error.cause);
     if (!isDiskFault(error) && !hasLostSnapshot) {

@@ -1,4 +1,4 @@
-/** What a simulation is asked for, and what comes of it. */
+/** The options and result of a simulation. */
 import type { Canary } from "./canary.ts";
 
 export interface SimulationOptions {
@@ -6,24 +6,24 @@ export interface SimulationOptions {
   readonly canary?: Canary;
   /** Virtual length of the phase with faults. */
   readonly safetyMs?: number;
-  /** Of the faults that strike by themselves, only so many. */
+  /** Maximum number of scheduled faults. */
   readonly strikesMax?: number;
-  /** Whether there are clients of the cache of answers; the seed says it when not given. */
+  /** Whether to run semantic cache clients. By default the seed decides. */
   readonly hasAnswers?: boolean;
   /** Called with every line of the trace. */
   readonly onTrace?: (line: string) => void;
 }
 
-/** Every third seed has such clients. */
+/** Every third seed has semantic cache clients. */
 export function asksForAnswers({ seed, hasAnswers }: SimulationOptions): boolean {
   return hasAnswers ?? seed % 3 === 2;
 }
 
 export interface SimulationResult {
   readonly seed: number;
-  /** Empty when all went well. */
+  /** Empty if the run passed. */
   readonly problems: readonly string[];
-  /** Equal for equal runs. */
+  /** Identical for identical runs. */
   readonly traceHash: string;
   readonly virtualMs: number;
   readonly steps: number;
@@ -31,7 +31,7 @@ export interface SimulationResult {
   readonly strikes: number;
   readonly appends: number;
   readonly reads: number;
-  /** Searches for an order that reached their bound. */
+  /** Number of linearizability searches that reached their limit. */
   readonly undecided: number;
   readonly faults: ReadonlyMap<string, number>;
 }

@@ -1,6 +1,6 @@
 /**
- * Asks the cluster to compare the states of its members while everything goes on (R32). A node that is told that it differs stops,
- * and that is a problem of the run: nothing here makes states differ.
+ * Requests state comparisons during a run (R32). No fault makes states differ, so a node that stops on a mismatch fails
+ * the run.
  */
 import { askNode } from "./membership/operator.ts";
 import type { Prng } from "./prng.ts";

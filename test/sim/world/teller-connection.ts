@@ -1,4 +1,4 @@
-/** A connection that goes on with the next request when the last one is answered, and is made anew when it breaks. */
+/** A bank client's connection. It sends one pipeline at a time and reconnects after a failure. */
 import { commandBytes } from "./command-bytes.ts";
 import { ReplyReader, type SimReply } from "./edge/reply-reader.ts";
 import type { VirtualStream } from "./edge/virtual-stream.ts";
@@ -6,10 +6,10 @@ import type { Prng } from "./prng.ts";
 import type { Scheduler } from "./scheduler.ts";
 import type { SimNode } from "./sim-node.ts";
 
-/** Without an answer for so long it goes to another node. */
+/** Client timeout, after which it reconnects. */
 const PATIENCE_MS = 15_000;
 
-/** Null: some of them did not come. */
+/** Receives null if any reply is missing. */
 type Answered = (answers: readonly SimReply[] | null) => void;
 
 export class TellerConnection {
@@ -19,9 +19,9 @@ export class TellerConnection {
   readonly #trace: (line: string) => void;
   #node: SimNode | null = null;
   #stream: VirtualStream | null = null;
-  /** Another one for each connection: what was watched on the last one is forgotten. */
+  /** Changes with every reconnect, which discards the watched keys. */
   connections = 0;
-  /** Of what was asked last. */
+  /** The pending pipeline. */
   #waiting: {
     readonly wanted: number;
     readonly answers: SimReply[];
@@ -51,12 +51,15 @@ export class TellerConnection {
     this.#stream!.send(Buffer.concat(requests.map((words) => commandBytes(...words))));
   }
 
-  /** Null: nobody knows, or nothing has run. An empty list: a watched key has changed. */
+  /**
+   * Runs MULTI/EXEC. The result is null if it did not run or the outcome is unknown, and empty if a watched key
+   * changed.
+   */
   transact(
     commands: readonly (readonly string[])[],
     done: (answer: SimReply | null) => void,
   ): void {
-    // What follows would run alone if this were refused.
+    // Wait for the reply to MULTI. If it were refused, the commands would run outside a transaction.
     this.ask([["MULTI"]], (begun) => {
       if (begun?.[0].kind !== "text") return this.forget(() => done(null));
       this.ask([...commands, ["EXEC"]], (answers) => {
@@ -67,7 +70,7 @@ export class TellerConnection {
     });
   }
 
-  /** Whatever was begun: the next request is one of a new connection. */
+  /** Drops the connection with any open transaction or watch. */
   forget(done: () => void): void {
     this.leave();
     done();

@@ -1,4 +1,4 @@
-/** Everything that happens in a simulation, as a hash, and in words for somebody who reads them. */
+/** Records every event of a simulation in the trace hash, and optionally as text. */
 import type { Member, PeerPayload } from "@ferrite/node/simulation";
 import { describePayload } from "./describe-payload.ts";
 import type { Scheduler } from "./scheduler.ts";

@@ -1,6 +1,6 @@
 /**
- * A running hash over everything that happened: two runs of one seed must have the same. Millions of things happen, so that
- * numbers are mixed as numbers and bytes as bytes; words are only made for somebody who reads them.
+ * A running hash of all events, which must be equal for two runs of one seed. There are millions of events, so numbers
+ * and bytes are hashed without formatting them.
  */
 import { crc32 } from "node:zlib";
 
@@ -9,19 +9,19 @@ export class TraceHash {
   #low = 0;
   #events = 0;
 
-  /** Something that is told in words. */
+  /** Hashes a line of text. */
   line(timeMs: number, line: string): void {
     this.#low = crc32(line, this.#low);
     this.event(timeMs, line.length);
   }
 
-  /** Bytes that arrived somewhere. */
+  /** Hashes delivered bytes. */
   bytes(timeMs: number, place: number, bytes: Uint8Array): void {
     this.#low = crc32(bytes, this.#low);
     this.event(timeMs, place);
   }
 
-  /** Something that two numbers tell. */
+  /** Hashes an event that two numbers describe. */
   event(timeMs: number, what: number, which = 0): void {
     this.#events++;
     this.#mix(Math.round(timeMs * 1000));

@@ -1,13 +1,13 @@
-/** Makes, changes, disables and deletes users, on any node, all the time. */
+/** Continually creates, changes, disables and deletes users, on random nodes. */
 import type { UsersProposal } from "@ferrite/node/simulation";
 import { tagRule, type ProposedChange, type UsersOracle } from "../oracle/users-oracle.ts";
 import type { Prng } from "./prng.ts";
 import type { Scheduler } from "./scheduler.ts";
 import type { SimNode } from "./sim-node.ts";
 
-/** Few names, so that deleted users come back under the same one. */
+/** There are few names, so that deleted users are recreated. */
 export const USER_NAMES: readonly string[] = ["ann", "bob", "cid"];
-/** Where users append their tokens. */
+/** The keys to which users append their tokens. */
 export const USER_KEYS: readonly string[] = ["ua", "ub"];
 const PAUSE_MS_MAX = 600;
 /** Users that expire do so within this many seconds. */
@@ -31,9 +31,9 @@ export class UserAdmin {
     readonly prng: Prng;
     readonly oracle: UsersOracle;
     readonly trace: (line: string) => void;
-    /** The cluster is whole and has been for long enough. */
+    /** Whether the cluster is healthy and has been for long enough. */
     readonly allInContact: () => boolean;
-    /** A change of this user is on its way. */
+    /** Called when a change to this user has been proposed. */
     readonly proposed: (name: string) => void;
   }) {
     this.#nodes = options.nodes;
@@ -57,12 +57,12 @@ export class UserAdmin {
     this.#stopped = true;
   }
 
-  /** Nothing waits for an answer that can still come. */
+  /** Whether no change is waiting for a reply. */
   get isIdle(): boolean {
     return this.#asked.size === 0;
   }
 
-  /** A node died: what was asked there has an unknown outcome. */
+  /** Gives the pending changes on a dead node an unknown outcome. */
   nodeDied(node: SimNode): void {
     for (const [change, asked] of this.#asked) {
       if (asked !== node) continue;

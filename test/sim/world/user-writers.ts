@@ -1,6 +1,6 @@
 /**
- * Clients of the users: they append tokens as long as their node takes them for allowed, as the edge of a real node does. What
- * becomes of a token is told by the history (was it answered?) and by the log (where did it take effect?).
+ * Clients that append tokens as ACL users while their node accepts them, as a real server would. The history records
+ * each reply, and the log shows where each token took effect.
  */
 import { ChunkPool, RespReply, type WriteClient } from "@ferrite/node/simulation";
 import { splitTokens, TOKEN_LENGTH, type AppendRecord, type History } from "../oracle/history.ts";
@@ -13,7 +13,7 @@ import { USER_KEYS } from "./user-admin.ts";
 
 const PAUSE_MS_MAX = 400;
 const PIPELINE_MAX = 3;
-/** Users that exist are looked at this often: does anybody honour one that is gone? */
+/** Interval of the check that no node accepts a deleted user. */
 const LOOK_MS = 20;
 
 export class UserWriters {
@@ -27,7 +27,7 @@ export class UserWriters {
   readonly #pool: ChunkPool = new ChunkPool();
   readonly #reply: RespReply = new RespReply(this.#pool);
   readonly #userOfToken: Map<string, number> = new Map();
-  /** Of each key, the bytes that were there when it was looked at last, and at which position that was. */
+  /** Each key's length as of `#seenIndex`. */
   readonly #seenBytes: Map<string, number> = new Map();
   #seenIndex = 0;
   #tokens = 0;
@@ -60,7 +60,7 @@ export class UserWriters {
     this.#stopped = true;
   }
 
-  /** All who may still do it write as this user, right now: something is about to become of it. */
+  /** Writes as this user on most nodes that still accept it, to race with a change to the user. */
   rush(name: string): void {
     for (const node of this.#nodes) {
       const user = node.replica?.access.users().get(name);
@@ -69,7 +69,7 @@ export class UserWriters {
     }
   }
 
-  /** A node has applied the log up to `index`: tokens that are new there took effect at this position. */
+  /** Called when a node has applied `index`. Tokens that are new in its state took effect at that index. */
   applied(node: SimNode, index: number): void {
     if (index <= this.#seenIndex) return;
     this.#seenIndex = index;

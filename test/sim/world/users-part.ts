@@ -1,4 +1,4 @@
-/** All that a simulation has to do with users: who changes them, who writes as them, and what is promised about both. */
+/** The ACL part of a simulation: the administrator, the writers and their oracle. */
 import { checkHistory } from "../oracle/check-history.ts";
 import { History, splitTokens } from "../oracle/history.ts";
 import { UsersOracle } from "../oracle/users-oracle.ts";
@@ -15,7 +15,7 @@ export class UsersPart {
   readonly #oracle: UsersOracle;
   readonly #admin: UserAdmin;
   readonly #writers: UserWriters;
-  /** Every node is in contact with the leader, and will be. */
+  /** Every node is in contact with the leader and will stay so. */
   allInContact = false;
 
   constructor(options: {
@@ -47,12 +47,12 @@ export class UsersPart {
     });
   }
 
-  /** What was promised and did not hold so far. */
+  /** The violations found so far. */
   get problems(): readonly string[] {
     return this.#oracle.problems;
   }
 
-  /** Every change that can still be answered has been. */
+  /** Whether no change is waiting for a reply. */
   get isIdle(): boolean {
     return this.#admin.isIdle;
   }
@@ -82,7 +82,7 @@ export class UsersPart {
     this.#writers.applied(node, index);
   }
 
-  /** In a whole cluster changes are answered at once. */
+  /** Finds changes that got a late reply although the cluster was healthy. */
   overdue(window: {
     readonly fromMs: number;
     readonly untilMs: number;
@@ -96,7 +96,7 @@ export class UsersPart {
       });
   }
 
-  /** At the end, when all nodes hold the same. */
+  /** Call after the nodes have converged. */
   finish(): string[] {
     const values = new Map(
       USER_KEYS.map((key) => [key, splitTokens(this.#nodes[0].valueFrom(key, 0))] as const),

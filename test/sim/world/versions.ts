@@ -1,4 +1,4 @@
-/** A cluster whose nodes run different versions: upgraded one by one, while everything else goes on (O13). */
+/** Mixed versions: nodes are upgraded one by one under load and faults (O13). */
 import { FEATURE_LEVEL_MAX } from "@ferrite/node/simulation";
 import type { Prng } from "./prng.ts";
 import type { Scheduler } from "./scheduler.ts";
@@ -35,7 +35,7 @@ export class Versions {
     }
   }
 
-  /** Of the version that this node is started with next. */
+  /** The feature level that the node has at its next start. */
   levelOf(name: string): number {
     return this.#levels.get(name) ?? FEATURE_LEVEL_MAX;
   }
@@ -50,12 +50,12 @@ export class Versions {
     }
   }
 
-  /** No node is restarted any more. */
+  /** Cancels the scheduled upgrades. */
   stop(): void {
     this.#isHealed = true;
   }
 
-  /** The rest is upgraded now: who asks for members needs it. */
+  /** Upgrades the remaining nodes, so that membership changes can finish. */
   finish(): void {
     for (const node of this.#nodes) {
       if (this.levelOf(node.member.name) < FEATURE_LEVEL_MAX) this.#upgrade(node);

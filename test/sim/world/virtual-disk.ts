@@ -1,7 +1,7 @@
 /**
- * A disk that forgets. What was written and not synced may be gone after a crash, sector by sector: a write may be
- * torn in the middle. What was synced stays. Directory entries follow the same rule: a file created or renamed
- * without a directory sync may be back under its old name, or nowhere.
+ * A disk with crash semantics. After a power failure, each unsynced sector may be lost, so writes can be torn. Synced
+ * data survives. Likewise, a file that was created or renamed without a directory sync may have its old name or be
+ * missing.
  */
 import type { FileHandle, FileSystem } from "@ferrite/storage";
 import type { Prng } from "./prng.ts";
@@ -9,9 +9,9 @@ import type { Prng } from "./prng.ts";
 const SECTOR_BYTES = 512;
 
 class Inode {
-  /** As programs see it. */
+  /** The contents that reads return. */
   current: Buffer = Buffer.alloc(0);
-  /** As it would be after a crash that loses everything unsynced. */
+  /** The contents after a crash that loses all unsynced writes. */
   durable: Buffer = Buffer.alloc(0);
   /** Sectors that differ between the two. */
   readonly dirty: Set<number> = new Set();
@@ -44,7 +44,7 @@ class Inode {
     this.dirty.clear();
   }
 
-  /** Power is lost: every unsynced sector is there or not, as chance has it. */
+  /** Power failure: each unsynced sector survives or not, at random. */
   crash(prng: Prng): void {
     const keepSize = this.dirty.size === 0 || prng.chance(0.5);
     const survivor = Buffer.alloc(keepSize ? this.current.length : this.durable.length);
@@ -65,37 +65,37 @@ function systemError(code: string, path: string): Error {
 
 export class VirtualDisk implements FileSystem {
   readonly #prng: Prng;
-  /** Names as programs see them, and as a crash would leave them. */
+  /** The visible directory entries, and the durable ones. */
   #names: Map<string, Inode> = new Map();
   #durableNames: Map<string, Inode> = new Map();
   readonly #directories: Set<string> = new Set();
   /** The next sync fails with EIO when set. */
   failNextSync = false;
-  /** Of the syncs before it, so many go well. */
+  /** Number of syncs that succeed before that failure. */
   syncsBeforeFailure = 0;
   /** The next write to a file whose path holds this text fails with EIO. */
   failNextWriteTo: string | null = null;
   #isFull = false;
-  /** Of a full disk: what files have given back since it is. */
+  /** Bytes freed since the disk became full. */
   #freedBytes = 0;
-  /** Syncs are answered and not made: what is written since then is gone with the power. */
+  /** Syncs report success without making anything durable. */
   isLying = false;
-  /** Something was changed on it behind the back of the node. */
+  /** A fault has corrupted a file. */
   wasDamaged = false;
-  /** The power went while it lied: what it had promised may be gone, and nobody can tell. */
+  /** Power failed while syncs were ignored, so acknowledged data may be lost undetectably. */
   hasBrokenPromises = false;
-  /** How many times as long as usual a log write takes. */
+  /** Factor on the duration of a log write. */
   slowness = 1;
-  /** Told of every write that reaches a file. */
+  /** Called for every successful write. */
   onWrite: (path: string, bytes: Uint8Array, position: number) => void = () => {};
-  /** Handles of before the last crash are dead. */
+  /** Incremented when the process ends, which invalidates open handles. */
   #epoch = 0;
 
   constructor(prng: Prng) {
     this.#prng = prng;
   }
 
-  /** No file can grow, but into what another has given back. */
+  /** On a full disk, files can grow only into space that other files have freed. */
   get isFull(): boolean {
     return this.#isFull;
   }
@@ -157,7 +157,7 @@ export class VirtualDisk implements FileSystem {
     }
   }
 
-  /** The process is gone and the machine is not: what was written is there, and as little durable as before. */
+  /** The process has ended but the machine has not, so unsynced writes stay visible and unsynced. */
   processEnded(): void {
     this.#epoch++;
     this.failNextSync = false;
@@ -165,7 +165,7 @@ export class VirtualDisk implements FileSystem {
     this.failNextWriteTo = null;
   }
 
-  /** Power is lost. Each unsynced change of a name happened or not. */
+  /** Power failure: each unsynced directory change survives or not, at random. */
   crash(): void {
     this.processEnded();
     if (this.isLying) this.hasBrokenPromises = true;
@@ -182,14 +182,14 @@ export class VirtualDisk implements FileSystem {
     this.#durableNames = new Map(survivors);
   }
 
-  /** All files as programs see them, by name. Nothing of it may be changed. */
+  /** All visible files, sorted by path. The caller must not modify the bytes. */
   *files(): Generator<{ readonly path: string; readonly bytes: Buffer }> {
     for (const path of [...this.#names.keys()].sort()) {
       yield { path, bytes: this.#names.get(path)!.current };
     }
   }
 
-  /** Everything that is on the platters or on its way there, files that lost their name included. */
+  /** The current and durable contents of all files, including files whose removal is not durable yet. */
   *traces(): Generator<{ readonly path: string; readonly bytes: Buffer }> {
     for (const names of [this.#names, this.#durableNames]) {
       for (const [path, { current, durable }] of names) {
@@ -199,7 +199,7 @@ export class VirtualDisk implements FileSystem {
     }
   }
 
-  /** Bytes of a file change behind everybody's back, on the platters, too. */
+  /** Corrupts a file's current and durable contents. */
   damage(path: string, bytes: Uint8Array, position: number): void {
     const inode = this.#names.get(path);
     if (inode === undefined) throw systemError("ENOENT", path);
@@ -207,7 +207,7 @@ export class VirtualDisk implements FileSystem {
     if (position + bytes.length <= inode.durable.length) inode.durable.set(bytes, position);
   }
 
-  /** A disk of its own with the same files, as programs see them. */
+  /** Returns an independent disk on which the visible files are durable. */
   copy(): VirtualDisk {
     const copy = new VirtualDisk(this.#prng);
     for (const directory of this.#directories) copy.#directories.add(directory);

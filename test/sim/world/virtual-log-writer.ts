@@ -1,7 +1,7 @@
 /**
- * The log of a simulated node: the real segmented log on the virtual disk, with the worker thread's behaviour played
- * by events: writes are gathered while one is under way, and become durable together, in order, some time later. On a
- * full disk they wait, in order, and are tried again.
+ * A simulated node's log writer: the real segmented log on the virtual disk, with events in place of the worker thread.
+ * Writes that arrive during a sync are batched and become durable together, in order. On a full disk they wait and are
+ * retried.
  */
 import { crc32 } from "node:zlib";
 import type { Entry } from "@ferrite/raft";
@@ -21,35 +21,35 @@ import type { Scheduler } from "./scheduler.ts";
 import type { VirtualDisk } from "./virtual-disk.ts";
 
 export interface DiskSpeed {
-  /** One write with its sync. */
+  /** Duration of one write, including its sync. */
   readonly syncMs: { readonly low: number; readonly high: number };
-  /** One step of a snapshot that is written or read. */
+  /** Duration of one step of writing or reading a snapshot. */
   readonly stepMs: number;
 }
 
 export interface LogObserver {
-  /** The node handed entries to its log (they replace what is at and behind the first index). */
+  /** The node has submitted entries, which replace the log from their first index on. */
   logWritten(entries: readonly Entry[]): void;
   logReset(index: number): void;
 }
 
-/** Defects put in on purpose: the checks must find them. */
+/** The planted defects that affect the log writer. */
 export interface LogCanary {
   readonly ackBeforeSync: boolean;
   readonly loseVote: boolean;
 }
 
 interface Task {
-  /** Hands it to the log, when its turn comes. */
+  /** Passes the task to the log when its group starts. */
   readonly take: () => void;
-  /** Makes it durable; the log's own `sync` when null. */
+  /** Makes the task durable. If null, the log's `sync` does. */
   readonly finish: (() => void) | null;
   readonly done: () => void;
 }
 
-/** As the production writer. */
+/** The same retry interval as in production. */
 const SPACE_RETRY_MS = 200;
-/** A write that takes longer is looked at this often. */
+/** A longer write rechecks the disk's speed at this interval. */
 const SLICE_MS = 100;
 
 export class VirtualLogWriter implements KeyedLogWriter {
@@ -68,7 +68,7 @@ export class VirtualLogWriter implements KeyedLogWriter {
   #full = false;
   #compactIndex = 0;
   #retryPlanned = false;
-  /** Of rolls that the log was asked for. */
+  /** Callbacks of pending segment rolls. */
   #rolls: (() => void)[] = [];
 
   constructor(options: {
@@ -162,15 +162,15 @@ export class VirtualLogWriter implements KeyedLogWriter {
     this.#closing = true;
   }
 
-  /** The process ends: nothing it planned happens any more. What it wrote is in the system's memory. */
+  /** The process exits. Pending work is dropped, and completed writes stay in the page cache. */
   end(): void {
     this.#dead = true;
     this.#queue = [];
   }
 
   /**
-   * The node crashed: nothing it planned happens any more. A write that was under way has reached the disk's cache
-   * and not its platters: the disk decides, sector by sector, what is left of it.
+   * Power fails. A write in progress has reached the cache but is not synced, so the disk decides which sectors
+   * survive.
    */
   kill(): void {
     if (this.#busy && !this.#dead) {
@@ -178,7 +178,7 @@ export class VirtualLogWriter implements KeyedLogWriter {
       try {
         this.#log.sync();
       } catch {
-        // That is the point: the power went before the sync was over.
+        // Expected: the failed sync stands for the power failure.
       }
     }
     this.end();
@@ -190,7 +190,7 @@ export class VirtualLogWriter implements KeyedLogWriter {
     if (!this.#busy) this.#begin();
   }
 
-  /** Takes all that waits up to the first that is more than a write (group commit): durable after the disk's time. */
+  /** Starts a group commit of the queued tasks, up to the first that is not a plain write. */
   #begin(): void {
     const barrier = this.#queue.findIndex((task) => task.finish !== null);
     const count = barrier < 0 ? this.#queue.length : Math.max(1, barrier);
@@ -205,7 +205,7 @@ export class VirtualLogWriter implements KeyedLogWriter {
     this.#workOff(group, workMs);
   }
 
-  /** As fast as the disk is at each moment: one that was slow, or hung, may be well again in the middle of a write. */
+  /** Progresses at the disk's current speed, because a slow or hung disk may recover during a write. */
   #workOff(group: readonly Task[], workMs: number): void {
     const { slowness } = this.#disk;
     const takesMs = workMs * slowness;
@@ -238,7 +238,7 @@ export class VirtualLogWriter implements KeyedLogWriter {
     if (!this.#dead && !this.#busy) this.#begin();
   }
 
-  /** Reserves what is due of the next segment; on a full disk again and again. */
+  /** Preallocates the next segment, and retries while the disk is full. */
   #prepare(): void {
     const room = this.#hasRoom(() => {
       while (this.#log.prepare()) continue;
@@ -262,7 +262,7 @@ export class VirtualLogWriter implements KeyedLogWriter {
     this.#events.onSpace(full ? "room" : null);
   }
 
-  /** False when there is no room on the disk; any other error ends the log. */
+  /** Returns false if `run` fails. A full disk can be retried, and any other error fails the log. */
   #hasRoom(run: () => void): boolean {
     try {
       run();

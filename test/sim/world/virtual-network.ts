@@ -1,6 +1,6 @@
 /**
- * A network that loses, delays, repeats and reorders, and that can be cut in one direction at a time. Payloads really
- * become bytes and are decoded again, so that the codec is part of every simulation.
+ * A network that drops, delays, duplicates and reorders messages, and can be cut per direction. Payloads are really
+ * encoded and decoded, so every simulation tests the codec.
  */
 import { BatchReader, decodePayload, encodePayload, FrameWriter } from "@ferrite/node/simulation";
 import type { PeerPayload, Transport, TransportEvents } from "@ferrite/node/simulation";
@@ -12,9 +12,9 @@ import type { Scheduler } from "./scheduler.ts";
 export interface NetworkFaults {
   lossRate: number;
   repeatRate: number;
-  /** Of messages that are held back for much longer than the others. */
+  /** The share of messages that are delayed much longer than usual. */
   lateRate: number;
-  /** Messages overtake each other, as they never do on one connection. */
+  /** Messages can overtake each other, which never happens on one real connection. */
   reorders: boolean;
   latencyMs: { readonly low: number; readonly high: number };
 }
@@ -41,7 +41,7 @@ interface NodeMemory {
   readonly writer: FrameWriter;
 }
 
-/** A frame that a node has handed over. Like a socket write, it refers to the entries in it until it is finished. */
+/** A frame that a node has sent. Like a socket write, it references its entries until it is finished. */
 export interface PendingFrame {
   readonly bytes: Buffer;
   /** Verifies that the entries have not changed, and releases them. */
@@ -51,7 +51,7 @@ export interface PendingFrame {
 /** One direction between two nodes. */
 class Lane {
   isCut = false;
-  /** Counts the breaks: what was on its way before one is lost. */
+  /** Counts connection resets. Messages in flight during a reset are lost. */
   breaks = 0;
   /** When the newest message arrives. */
   arrivesAtMs = 0;
@@ -66,11 +66,11 @@ export class VirtualNetwork {
   readonly #memories: Map<string, NodeMemory> = new Map();
   /** Called with every payload that is delivered, and its bytes, for the trace. */
   onDeliver: (from: string, to: string, payload: PeerPayload, bytes: Buffer) => void = () => {};
-  /** Called with every payload that a node hands over, before chance has its say. */
+  /** Called with every payload that a node sends, before faults apply. */
   onSend: (from: string, payload: PeerPayload, to: string) => void = () => {};
   onBufferReleased: () => void = () => {};
   faults: NetworkFaults = CALM_NETWORK;
-  /** False: one of the two refuses a link to the other. */
+  /** Returns false if either node refuses a link to the other. */
   mayLink: (left: string, right: string) => boolean = () => true;
 
   constructor(scheduler: Scheduler, prng: Prng) {
@@ -78,7 +78,7 @@ export class VirtualNetwork {
     this.#prng = prng;
   }
 
-  /** A node comes up: it can be reached from now on. */
+  /** Makes a started node reachable. */
   attach(id: string, endpoint: Endpoint): void {
     this.#endpoints.set(id, endpoint);
     for (const [other, { events }] of this.#endpoints) {
@@ -92,7 +92,7 @@ export class VirtualNetwork {
     }
   }
 
-  /** A node is gone: what is on its way to it is lost, and its peers' connections are reset. */
+  /** Removes a node. Messages to it are lost, and its peers see a disconnect. */
   detach(id: string): void {
     this.#endpoints.delete(id);
     for (const [other, { events }] of this.#endpoints) {
@@ -104,7 +104,7 @@ export class VirtualNetwork {
     }
   }
 
-  /** The connections between two nodes break, and what is on them is lost; both find out and connect again. */
+  /** Resets the connections between two nodes. Messages in flight are lost, and both sides reconnect. */
   reset(left: string, right: string): void {
     for (const [from, to] of [
       [left, right],
@@ -132,7 +132,7 @@ export class VirtualNetwork {
     }
   }
 
-  /** Both are there and nothing is cut between them. */
+  /** Whether both nodes are up and neither direction is cut. */
   isReachable(left: string, right: string): boolean {
     const areThere = this.#endpoints.has(left) && this.#endpoints.has(right);
     return areThere && !this.#lane(left, right).isCut && !this.#lane(right, left).isCut;
@@ -170,7 +170,7 @@ export class VirtualNetwork {
 
   protected encode(from: string, payload: PeerPayload): PendingFrame {
     const { pool, writer } = this.#memoryOf(from);
-    // The leader would ignore it, as if it had been lost.
+    // Check here, because the leader would silently ignore a poisoned batch.
     if (payload.kind === "forward" && !new BatchReader().open(payload.batch)) {
       throw new Violation("buffer reuse", `${from} forwards a batch that it has released`);
     }
@@ -201,7 +201,7 @@ export class VirtualNetwork {
       if (this.#prng.chance(this.faults.lossRate)) continue;
       this.#scheduler.after(this.#delayMs(lane), () => {
         frame.finish();
-        // Each receiver keeps views into the bytes it got: no two may have the same.
+        // Receivers keep views into the bytes, so each delivery needs its own copy.
         const own = Buffer.from(frame.bytes);
         if (lane.breaks === breaks && !lane.isCut) this.#deliver(from, to, own, sentAtMs);
       });
@@ -209,7 +209,7 @@ export class VirtualNetwork {
     return true;
   }
 
-  /** A connection keeps its order: what is held back holds back all behind it. */
+  /** Without reordering, a delayed message delays all later ones. */
   #delayMs(lane: Lane): number {
     const latencyMs = this.#latencyMs();
     if (this.faults.reorders) return latencyMs;
@@ -249,7 +249,7 @@ export class VirtualNetwork {
   }
 }
 
-/** A forward and its refusal arrive at most once: the transport promises that (cluster/replica/transport.ts). So do messages. */
+/** The transport delivers forwards, their refusals and Pub/Sub messages at most once (cluster/replica/transport.ts). */
 function mayBeRepeated({ kind }: PeerPayload): boolean {
   return kind !== "forward" && kind !== "forwardRefused" && kind !== "messages";
 }

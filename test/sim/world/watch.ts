@@ -1,4 +1,4 @@
-/** Watches a simulation: every invariant is asked whenever something happens that it is about, and work has to be bounded. */
+/** Dispatches simulation events to the invariants, and limits the number of steps per unit of time. */
 import { CommittedEntries } from "../invariants/committed-entries.ts";
 import { ElectionSafety } from "../invariants/election-safety.ts";
 import { LeaderAppendOnly } from "../invariants/leader-append-only.ts";
@@ -14,8 +14,8 @@ import type { PeerPayload } from "@ferrite/node/simulation";
 import type { SimNode } from "./sim-node.ts";
 
 /**
- * Steps within a while. A node that plans round after round without any news makes 100,000 in every second; a long backlog in
- * messages of one entry each, on a network on which they overtake each other, has been seen to make as many, in one second.
+ * The step limit detects busy loops. A node that schedules idle rounds takes 100,000 steps every second. A long backlog
+ * of one-entry messages on a reordering network has reached that rate too, but only for one second.
  */
 const STEPS_WINDOW_MS = 3000;
 const STEPS_PER_WINDOW_MAX = 200_000;
@@ -32,13 +32,13 @@ export class Watch {
     new OneChangeAtATime(),
   ];
   readonly #stepInvariants: readonly Invariant[];
-  /** Nodes in which something happened in this step. */
+  /** Nodes that ran an event in this step. */
   readonly #touched: Set<SimNode> = new Set();
   #window = { atMs: 0, steps: 0 };
   readonly #refusals: RefusalsEnd = new RefusalsEnd();
   steps = 0;
 
-  /** `founders`: ids of the members that the cluster begins with. */
+  /** `founders` are the ids of the initial members. */
   constructor(founders: readonly string[]) {
     this.#invariants.push(new VotesInBounds(founders));
     this.#stepInvariants = this.#invariants.filter((invariant) => "step" in invariant);
@@ -48,7 +48,7 @@ export class Watch {
     this.#touched.add(node);
   }
 
-  /** Tells all of them. @throws Violation */
+  /** Calls `tell` for each invariant. @throws Violation */
   each(tell: (invariant: Invariant) => void): void {
     for (const invariant of this.#invariants) tell(invariant);
   }
@@ -60,7 +60,7 @@ export class Watch {
     for (const invariant of this.#invariants) invariant.delivered?.(from, to, payload.message);
   }
 
-  /** A node hands a message over. @throws Violation */
+  /** A node sends a message. @throws Violation */
   sent(node: SimNode | undefined, to: string, payload: PeerPayload): void {
     if (payload.kind !== "raft" || node === undefined) return;
     const floor = node.replica?.core.floor() ?? null;
@@ -68,7 +68,7 @@ export class Watch {
       invariant.sent?.(node.member.id, to, payload.message, floor);
   }
 
-  /** A step is over. Nothing of a node changes but by an event of its own. @throws Violation */
+  /** Checks the touched nodes after a step. A node changes only through its own events. @throws Violation */
   stepped(nowMs: number): void {
     this.#countStep(nowMs);
     for (const node of this.#touched) {

@@ -1,6 +1,6 @@
 /**
- * Writes beside the clients' own, so that apply has something that can go wrong in it: expiry, counters, renames, big values,
- * collections. Nobody waits for them; the nodes' states are compared at the end.
+ * Fire-and-forget background writes that exercise apply: expiry, counters, renames, large values and collections. The
+ * final comparison of states checks them.
  */
 import { collectionNoise } from "./collection-noise.ts";
 import { DATABASES_LEVEL, inDatabase, RespReply, type WriteClient } from "@ferrite/node/simulation";
@@ -51,12 +51,12 @@ export class Workload {
     });
   }
 
-  /** Only a write now and then: a log that does not grow is not cut either. */
+  /** Reduces the write rate. Writes cannot stop, because a log that does not grow is never compacted. */
   trickle(): void {
     this.#pauseMsMax = TRICKLE_MS_MAX;
   }
 
-  /** As often as in the beginning. */
+  /** Restores the initial write rate. */
   flow(): void {
     this.#pauseMsMax = PAUSE_MS_MAX;
   }
@@ -74,7 +74,7 @@ export class Workload {
     replica.submitRecord(bytes, 0, bytes.length, new Nobody(), 0);
   }
 
-  /** Every fourth write is about other keys of the same names. */
+  /** Every fourth write goes to another database. */
   #databaseOf(featureLevel: number): number {
     this.#writes++;
     const isElsewhere = this.#writes % 4 === 0 && featureLevel >= DATABASES_LEVEL;

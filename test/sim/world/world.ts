@@ -1,7 +1,7 @@
 /**
- * One simulation, decided by its seed alone: a cluster of three nodes with clients, first under faults (safety
- * phase: the invariants hold at every step), then healed (liveness phase: every request ends, all nodes agree), and at the end
- * the clients' history is held against what the cluster says (oracle).
+ * One simulation, determined by its seed. In the safety phase, a cluster serves clients under faults and the invariants
+ * hold at every step. In the liveness phase it is healed, every request ends and all nodes converge. Finally, the
+ * oracle checks the clients' history.
  */
 import type { Entry } from "@ferrite/raft";
 import { breakCommitRule } from "@ferrite/raft/testing";
@@ -40,21 +40,21 @@ import { Workload } from "./workload.ts";
 
 const SAFETY_MS = { low: 5000, high: 20_000 };
 const CLIENTS = 4;
-/** A healed cluster must be quiet and equal again within this time. */
+/** A healed cluster must finish all requests and converge within this time. */
 const LIVENESS_MS = 60_000;
 const LOOK_MS = 20;
-/** A disk that is turned away knocks again after up to a minute. */
+/** A rejected node retries its join after up to a minute. */
 const MEMBERSHIP_MS = 180_000;
 /**
- * After the faults: how long all must be abreast before the cluster counts as recovered (and at most how long that may take until
- * it is called well in any case), how long service is then watched, when a write is overdue.
+ * After the faults, the cluster counts as recovered once all nodes have kept up for WELL_MS, or after SETTLE_MS at the
+ * latest. Service is then observed for SERVICE_MS, and each reply is due within ANSWER_MS.
  */
 const WELL_MS = 500;
 const SETTLE_MS = 5000;
 const SERVICE_MS = 1600;
 const ANSWER_MS = 1000;
 
-/** Keeps the draws of encryption at rest apart from all others of a seed. */
+/** Separate random streams, so that one workload's draws do not affect the others. */
 const AT_REST_STREAM = 0x5ea1;
 const EVICTION_STREAM = 0xe71c;
 const BANK_STREAM = 0xba4c;
@@ -62,7 +62,7 @@ const QUEUE_STREAM = 0x90b5;
 const ANSWERS_STREAM = 0xa45e;
 const LEVELS_STREAM = 0x1e7e;
 
-/** One at a time in a process. */
+/** Only one simulation may run at a time in a process. */
 export function simulate(options: SimulationOptions): Promise<SimulationResult> {
   return new World(options).run();
 }
@@ -73,7 +73,7 @@ class World {
   readonly #scheduler: Scheduler = new Scheduler();
   readonly #prng: Prng;
   readonly #network: VirtualNetwork;
-  /** Those that run, or should: they come and go. */
+  /** The nodes in service. The list changes with the membership. */
   readonly #nodes: SimNode[];
   readonly #clients: readonly SimClient[];
   readonly #levels: ReadLevels;
@@ -91,7 +91,7 @@ class World {
   readonly #queue: QueueWorkers;
   readonly #answers: AnswerClients;
   readonly #states: StateAsker;
-  /** Of encryption at rest alone: what the other seeds do stays as it is. */
+  /** A separate generator for encryption at rest. */
   readonly #atRestPrng: Prng;
   readonly #shape: ClusterShape;
   /** Virtual length of the phase with faults. */
@@ -132,7 +132,7 @@ class World {
       featureLevel: (name) => this.#versions.levelOf(name),
     });
     this.#nodes = factory.founders();
-    /** Parts with a stream of their own: the other draws of a seed stay as they are. */
+    /** Options for a workload with its own random stream. */
     const apart = (stream: number) => ({
       nodes: this.#nodes,
       scheduler: this.#scheduler,
@@ -219,7 +219,7 @@ class World {
       for (const node of this.#nodes) node.start();
       for (const client of this.#clients) client.start();
       this.#workload.start();
-      // Those seeds are about what a leader leaves in the others' logs: more writes would only bury it.
+      // Runs with short-lived leaders test leftover log tails, which more writes would overwrite.
       if (!this.#shape.shortReigns) this.#users.start();
       this.#atRest.start();
       this.#membership.start();
@@ -227,7 +227,7 @@ class World {
       this.#states.start();
       this.#levels.start();
       if (!this.#shape.shortReigns) this.#evictions.start();
-      // Seeds take turns: with both a run would take a third longer.
+      // Seeds alternate between the two, because running both would take a third longer.
       if (!this.#shape.shortReigns)
         (this.#options.seed % 2 === 0 ? this.#bank : this.#queue).start();
       if (!this.#shape.shortReigns && asksForAnswers(this.#options)) this.#answers.start();
@@ -281,7 +281,7 @@ class World {
     this.#answers.nodeDied(node);
   }
 
-  /** Nothing is missing anywhere, and members could be changed. */
+  /** Whether no node lacks data and the membership could be changed. */
   #isWhole(): boolean {
     return this.#membership.isReady && this.#membership.isSettled && isWhole(this.#nodes);
   }
@@ -339,7 +339,7 @@ class World {
     };
   }
 
-  /** Until that moment, or until it is done: looked at every `LOOK_MS`. */
+  /** Runs until `endMs`, a problem, or `done`, which is polled every `LOOK_MS`. */
   async #runUntil(endMs: number, done: () => boolean): Promise<void> {
     let looksAtMs = 0;
     while (this.#scheduler.nowMs < endMs) {
@@ -355,7 +355,7 @@ class World {
     }
   }
 
-  /** Nobody asks for anything new. */
+  /** Stops the clients and slows the background writes. */
   #quieten(): void {
     this.#workload.trickle();
     this.#states.stop();
@@ -366,7 +366,7 @@ class World {
     for (const client of this.#clients) client.stop();
   }
 
-  /** Every change that was begun ends, and every node that is wanted is a member. */
+  /** Checks that every membership change finishes and all nodes in service are members. */
   async #checkMembership(): Promise<void> {
     // A node that does not keep up while clients write never becomes a voter.
     if (!this.#shape.keepsUp || this.#shape.chasesSnapshots) this.#quieten();
@@ -378,7 +378,7 @@ class World {
     );
   }
 
-  /** With a minority that stays broken the rest does what clients ask, in bounded time. */
+  /** Checks that the majority serves clients in bounded time while a minority stays broken. */
   async #checkMajority(): Promise<void> {
     const { abandoned } = this.#faults.scene;
     if (abandoned.size === 0 || !this.#shape.keepsUp) return;
@@ -393,7 +393,7 @@ class World {
     for (const client of this.#clients) client.avoid(new Set());
   }
 
-  /** Once it is whole again for a while, the cluster does what clients ask, at once. */
+  /** Checks that the recovered cluster serves clients promptly. */
   async #checkService(): Promise<void> {
     const { keepsUp, chasesSnapshots } = this.#shape;
     if (!keepsUp || chasesSnapshots || this.#problems.length > 0) return;
@@ -407,7 +407,10 @@ class World {
     this.#checkAnswers(fromMs, "long after the faults");
   }
 
-  /** While clients write: a segment stays until a snapshot is behind all that was ever in it, entries that were taken back, too. */
+  /**
+   * Waits for re-encryption, which needs writes: a segment stays until a snapshot covers every index in it, even
+   * overwritten ones.
+   */
   async #settleDisks(): Promise<void> {
     if (this.#problems.length > 0) return;
     await this.#runUntil(this.#scheduler.nowMs + LIVENESS_MS, () => this.#atRest.isSettled);
@@ -420,7 +423,7 @@ class World {
     }
   }
 
-  /** Less is written for a while: a follower that takes no more than comes stays as far behind as it is. */
+  /** Lowers the write rate for a while, because a follower that only matches it never catches up. */
   async #letCatchUp(nodes: readonly SimNode[]): Promise<void> {
     this.#workload.trickle();
     await this.#runUntil(this.#scheduler.nowMs + SETTLE_MS, () => isAbreast(nodes));
@@ -428,7 +431,7 @@ class World {
     this.#workload.flow();
   }
 
-  /** Until these have been abreast behind one leader for a while. */
+  /** Waits until these nodes have kept up with one leader for a while. */
   async #settle(nodes: readonly SimNode[]): Promise<void> {
     let sinceMs = this.#scheduler.nowMs;
     await this.#runUntil(sinceMs + SETTLE_MS, () => {
@@ -452,14 +455,14 @@ class World {
     this.#problems.push(...differences(this.#nodes));
   }
 
-  /** Nobody waits for an answer. */
+  /** Whether no request is pending. */
   #isQuiet(): boolean {
     const isServed = this.#bank.isIdle || this.#shape.shortReigns;
     const isDone = this.#users.isIdle && this.#queue.isIdle && this.#answers.isIdle && isServed;
     return this.#clients.every((client) => client.isIdle) && isDone;
   }
 
-  /** What each node's index of answers knows, now that all hold the same. */
+  /** Compares each node's semantic cache index with its keyspace. */
   async #auditAnswers(): Promise<void> {
     if (this.#problems.length > 0) return;
     this.#answers.audit();
@@ -489,7 +492,7 @@ class World {
 
   #nodeFailed(node: SimNode, error: Error): void {
     if (error instanceof Violation) throw error;
-    // With a defect put in on purpose, damage that a node finds in its own files is a catch as well.
+    // This also catches a canary whose corruption a node detects in its own files.
     this.#problems.push(`${node.member.name} stopped: ${error.stack ?? error.message}`);
   }
 }

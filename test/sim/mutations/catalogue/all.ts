@@ -1,4 +1,4 @@
-/** All mutations, in the order of the table. */
+/** All mutations, sorted by id. */
 import type { Mutation } from "../mutation.ts";
 import { answers } from "./answers.ts";
 import { collections } from "./collections.ts";

@@ -1,4 +1,4 @@
-/** Answers of the semantic cache that are found when they are gone, missed when they are there, or given to others. */
+/** Defects that make the semantic cache return deleted entries, miss existing ones or cross namespaces. */
 import { inAnswers, type Mutation } from "../mutation.ts";
 
 const INDEX = "packages/node/src/search/semantic-cache/answer-index.ts";

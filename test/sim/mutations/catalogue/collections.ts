@@ -1,4 +1,4 @@
-/** Collections that lose, double or mix up what clients put there, alike on all nodes: only what clients have seen tells. */
+/** Defects that lose, duplicate or reorder elements identically on all nodes, so only client histories reveal them. */
 import { inFaults, type Mutation } from "../mutation.ts";
 
 const LISTS = "packages/storage/src/keyspace/values/list/lists.ts";
@@ -7,7 +7,7 @@ const STREAM_ROWS = "packages/storage/src/keyspace/values/stream/stream-rows.ts"
 const HINCRBY = "packages/node/src/engine/commands/hash/field-writes.ts";
 
 const SOURCE = "What clients see of collections has to be judged, too";
-/** The elements of a packed list go into the first page. */
+/** The line that moves the elements of a packed list into the first page. */
 const SPREAD = '    this.#tree.add(root, "end", moved);\n';
 
 export const collections: readonly Mutation[] = [

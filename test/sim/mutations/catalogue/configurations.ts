@@ -1,4 +1,4 @@
-/** Who counts, and when that changes. */
+/** Defects in quorum counting and configuration changes. */
 import { inScenario, type Mutation } from "../mutation.ts";
 
 const LEADER = "packages/raft/src/leader.ts";

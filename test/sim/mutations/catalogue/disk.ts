@@ -1,4 +1,4 @@
-/** The log on the disk: what is durable, and what a start makes of what it finds. */
+/** Defects in log durability and recovery. */
 import { inFaults, inScenario, type Mutation } from "../mutation.ts";
 
 const ACTIVE = "packages/storage/src/disk/log/active-segment.ts";

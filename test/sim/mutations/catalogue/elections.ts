@@ -1,4 +1,4 @@
-/** Who leads: terms, votes, and the peace of a healthy cluster. */
+/** Defects in terms, votes and leader stability. */
 import { inFaults, inScenario, type Mutation } from "../mutation.ts";
 
 const FOLLOWER = "packages/raft/src/follower.ts";
@@ -104,7 +104,7 @@ export const elections: readonly Mutation[] = [
         replace: "  state.outbox.send(response);",
       },
     ],
-    // The power has to go before either of its two places has the vote.
+    // Needs more seeds: power must fail before either copy of the vote is on disk.
     hunts: [inScenario("two-candidates", 60)],
   },
   {

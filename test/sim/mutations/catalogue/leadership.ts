@@ -1,4 +1,4 @@
-/** Offices that end by the clock, or for what a disk does. */
+/** Defects in leases, clocks, and the handling of stalled or corrupt disks. */
 import { inScenario, type Mutation } from "../mutation.ts";
 
 const CLOCK = "packages/node/src/platform/os/continuous-clock.ts";

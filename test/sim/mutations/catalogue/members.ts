@@ -1,4 +1,4 @@
-/** Who is a member: forming, joining, leaving, and what a change of it must not do. */
+/** Defects in bootstrapping a cluster and in adding or removing members. */
 import { inScenario, type Mutation } from "../mutation.ts";
 
 const BOOTSTRAP = "packages/node/src/cluster/transport/bootstrap/bootstrap.ts";

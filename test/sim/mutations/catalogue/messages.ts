@@ -1,4 +1,4 @@
-/** What clients are told without asking. */
+/** Defects in Pub/Sub delivery. */
 import { inScenario, type Mutation } from "../mutation.ts";
 
 const INBOX = "packages/node/src/server/pubsub/inbox.ts";

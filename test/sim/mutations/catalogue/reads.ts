@@ -1,4 +1,4 @@
-/** Reads: what they may be answered from, and when. */
+/** Defects that let a node serve stale reads. */
 import { inFaults, inScenario, type Mutation } from "../mutation.ts";
 
 const LEADER = "packages/raft/src/leader.ts";

@@ -1,4 +1,4 @@
-/** The log and what of it is committed: appends, their answers, the rule of counting. */
+/** Defects in log replication and the commit rule. */
 import { inFaults, inScenario, type Mutation } from "../mutation.ts";
 
 const ACCEPTOR = "packages/raft/src/log-acceptor.ts";

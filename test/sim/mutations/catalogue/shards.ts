@@ -1,4 +1,4 @@
-/** Moves of slots that lose, repeat or strand keys. The first seven are failures of other systems. */
+/** Defects in slot migration that lose, duplicate or orphan keys. The first seven are bugs of other systems. */
 import { seedOf, type MoveFault, type Step } from "../../shards/move-faults.ts";
 import type { Hunt, Mutation } from "../mutation.ts";
 

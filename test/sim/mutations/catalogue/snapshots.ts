@@ -1,4 +1,4 @@
-/** Snapshots: taken, sent, installed, restored, and the log that is cut behind them. */
+/** Defects in taking, sending, installing and restoring snapshots, and in log compaction. */
 import { inFaults, inScenario, type Mutation } from "../mutation.ts";
 
 const FORMAT = "packages/node/src/engine/state-machine/snapshot-format.ts";

@@ -1,4 +1,4 @@
-/** Nodes compare their states at one log position: who counts, who is right, and what becomes of who is wrong (R32). */
+/** Defects in the comparison of state hashes between nodes, and in the response to a mismatch (R32). */
 import { inScenario, type Mutation } from "../mutation.ts";
 
 const CHECKS = "packages/node/src/cluster/replica/checks/state-checks.ts";

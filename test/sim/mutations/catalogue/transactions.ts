@@ -1,4 +1,4 @@
-/** Transactions and scripts that are no whole, and watched keys that change unnoticed: the accounts of the bank tell. */
+/** Defects that break the atomicity of transactions and scripts, or WATCH. The bank workload detects them. */
 import { inFaults, type Mutation } from "../mutation.ts";
 
 const IN_APPLY = "packages/node/src/engine/state-machine/transactions-in-apply.ts";

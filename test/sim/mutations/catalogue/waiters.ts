@@ -1,4 +1,4 @@
-/** Clients that wait for keys and lose what comes for them, or get what others have. */
+/** Defects that make blocking commands lose or duplicate elements. */
 import { inFaults, inScenario, type Mutation } from "../mutation.ts";
 
 const SERVICE = "packages/node/src/engine/state-machine/waiting-service.ts";

@@ -1,4 +1,4 @@
-/** Writes on their way: forwarding, sessions, what a client is told, what apply may look at. */
+/** Defects in write forwarding, deduplication, error replies and deterministic apply. */
 import { inFaults, inScenario, type Mutation } from "../mutation.ts";
 
 const MACHINE = "packages/node/src/engine/state-machine/state-machine.ts";

@@ -1,4 +1,4 @@
-/** All directed scenarios by name. */
+/** All scripted scenarios, by name. */
 import { commitScenarios } from "./commits.ts";
 import { configurationScenarios } from "./configurations.ts";
 import { connectionReadScenarios } from "./connection-reads.ts";

@@ -1,9 +1,9 @@
-/** What counts as committed, and who must have it. */
+/** Scenarios for the commit rule and the durability of committed entries. */
 import { EntryKind } from "@ferrite/raft";
 import { bringsEntries, messageOf } from "./message-of.ts";
 import type { Scenario } from "./scenario.ts";
 
-/** Figure 8 of the paper, with three nodes: an entry of an earlier term on a majority is not committed by that. */
+/** Figure 8 of the paper, with three nodes: reaching a majority does not commit an entry of an earlier term. */
 const figure8: Scenario = {
   name: "figure-8",
   about:
@@ -14,12 +14,12 @@ const figure8: Scenario = {
     const first = stage.servingLeader();
     stage.write(first);
     const [one, two] = stage.others(first);
-    // The first leader takes an entry that nobody gets.
+    // The first leader appends an entry that no follower receives.
     stage.network.rule((_from, _to, payload) => (bringsEntries(payload) ? "drop" : "pass"));
     stage.client.write(first);
     stage.run(30);
     stage.kill(first);
-    // The second one's own entry stays with it, too.
+    // The second leader's no-op is not replicated either.
     const second = stage.leader([one, two]);
     stage.run(5);
     const third = second === one ? two : one;
@@ -28,7 +28,7 @@ const figure8: Scenario = {
       return status !== undefined && status.durableIndex === status.lastIndex;
     });
     stage.kill(second);
-    // The first one leads again: what it had goes out, the entry of its new term does not.
+    // The first leader is elected again. It replicates its old entry, but not the no-op of its new term.
     first.start();
     stage.network.rule((_from, to, payload) => {
       const message = messageOf(payload);
@@ -36,7 +36,7 @@ const figure8: Scenario = {
       const isOwn = message.entries.some(
         ({ term, kind }) => term === message.term && kind === EntryKind.NoOp,
       );
-      // One that would only be refused may go: the refusal is what makes the leader begin further back.
+      // Appends that will be rejected may pass, because a rejection makes the leader probe further back.
       const receiver = stage.nodes.find(({ member }) => member.id === to);
       const lastIndex = receiver?.replica?.core.lastIndex() ?? 0;
       return isOwn && lastIndex >= message.previousIndex ? "drop" : "pass";
@@ -51,7 +51,7 @@ const figure8: Scenario = {
   },
 };
 
-/** The target of a transfer can not take over. */
+/** The target of a leadership transfer never receives TimeoutNow. */
 const lostTransfer: Scenario = {
   name: "lost-transfer",
   about:
@@ -69,7 +69,7 @@ const lostTransfer: Scenario = {
   },
 };
 
-/** A record that was written and not synced is read back after kill -9, and answered for; then the power goes. */
+/** An unsynced record is read back after kill -9 and acknowledged. Then power fails. */
 const unsyncedRecord: Scenario = {
   name: "unsynced-record",
   about:
@@ -95,7 +95,7 @@ const unsyncedRecord: Scenario = {
   },
 };
 
-/** A node alone: nobody else has what it acknowledges. */
+/** A single node has the only copy of each acknowledged write. */
 const aloneWithoutPower: Scenario = {
   name: "alone-without-power",
   about: "a cluster of one node loses power right after it acknowledged a write",

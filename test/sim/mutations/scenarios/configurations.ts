@@ -1,4 +1,4 @@
-/** Who counts, while that is changing (thesis, chapter 4; paper, section 6). */
+/** Scenarios for quorums during configuration changes (thesis, chapter 4; paper, section 6). */
 import type { Configuration } from "@ferrite/raft";
 import { enterJoint } from "@ferrite/raft";
 import type { SimNode } from "../../world/sim-node.ts";
@@ -19,7 +19,7 @@ function simple(voters: readonly SimNode[], learners: readonly SimNode[] = []): 
   };
 }
 
-/** The leader takes the change; waits until it is committed and all in it have it. */
+/** Proposes a configuration and waits until all of its members have applied it. */
 function change(stage: Stage, to: Configuration): void {
   const leader = stage.servingLeader();
   if (!stage.configure(leader, to)) stage.skip();
@@ -32,7 +32,7 @@ function change(stage: Stage, to: Configuration): void {
   });
 }
 
-/** Leader and both learners are apart from the two other voters. */
+/** The leader and both learners are partitioned from the other two voters. */
 const learnersDoNotCount: Scenario = {
   name: "learners-do-not-count",
   about: "the leader is alone with two learners; the two other voters go on without it",
@@ -50,7 +50,7 @@ const learnersDoNotCount: Scenario = {
   },
 };
 
-/** Half of a joint configuration is not enough. */
+/** One half of a joint configuration cannot commit alone. */
 const halfOfJoint: Scenario = {
   name: "half-of-joint",
   about:
@@ -71,7 +71,7 @@ const halfOfJoint: Scenario = {
   },
 };
 
-/** What is taken back with the log is not in force any more. */
+/** A configuration stops applying when its log entry is overwritten. */
 const takenBack: Scenario = {
   name: "taken-back",
   about: "a leader that is cut off appends a change that nobody else gets; it is overwritten",
@@ -87,7 +87,7 @@ const takenBack: Scenario = {
   },
 };
 
-/** The bug in single-server changes that was found in 2015, as its report tells it. */
+/** The bug in single-server membership changes that was reported in 2015. */
 const twoChangesInTwoTerms: Scenario = {
   name: "two-changes-in-two-terms",
   about:
@@ -101,7 +101,7 @@ const twoChangesInTwoTerms: Scenario = {
     stage.write(first);
     stage.run(60);
     const [second, helper, other] = founders.filter((node) => node !== first);
-    // The first change: one node more. Only the first leader and the newcomer get it.
+    // The first change adds a node. Only the first leader and the new node receive it.
     const gets = (id: string): boolean => id === first.member.id || id === newcomer.member.id;
     stage.network.rule((_from, to, payload) => {
       return !gets(to) && bringsEntries(payload) ? "drop" : "pass";
@@ -110,7 +110,7 @@ const twoChangesInTwoTerms: Scenario = {
     stage.run(40);
     stage.kill(first);
     stage.kill(newcomer);
-    // The second one, without the first leader; it is committed by two of three. The other one gets nothing.
+    // The second change removes the first leader. Two of three nodes commit it, and `other` receives nothing.
     stage.network.rule((_from, to, payload) => {
       return to === other.member.id && bringsEntries(payload) ? "drop" : "pass";
     });
@@ -133,7 +133,7 @@ const twoChangesInTwoTerms: Scenario = {
   },
 };
 
-/** A leader that is cut off removes those who are missing, one after the other. */
+/** A partitioned leader tries to remove the unreachable members one by one. */
 const lonelyRemoval: Scenario = {
   name: "lonely-removal",
   about: "a leader that is cut off is asked to remove the others and to write",
@@ -153,7 +153,7 @@ const lonelyRemoval: Scenario = {
   },
 };
 
-/** Only a learner could win, as the voters' questions are lost. */
+/** The voters' pre-vote requests are dropped, so only a learner could win. */
 const quietLearner: Scenario = {
   name: "quiet-learner",
   about: "the leader dies and no voter's campaign gets through; the learner does not campaign",
@@ -175,7 +175,7 @@ const quietLearner: Scenario = {
   },
 };
 
-/** Messages of nodes that are in no configuration, before and after there is a leader. */
+/** A node outside the configuration sends messages, before and after an election. */
 const strangers: Scenario = {
   name: "strangers",
   about: "a node that nobody knows answers, asks and votes at random",

@@ -30,7 +30,7 @@ function scenario(
   };
 }
 
-/** Waits for the replies. A scenario whose requests end differently has not tested what it is about. */
+/** Waits for the replies and checks the kind of the last one. Another kind means that the scenario missed its case. */
 function expectLast(stage: Stage, connection: StageConnection, kind: string): void {
   stage.until("a reply", () => connection.isAnswered());
   const last = connection.replies.at(-1)!;

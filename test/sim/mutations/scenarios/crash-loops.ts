@@ -1,4 +1,4 @@
-/** A command that kills the nodes that apply it, and the ways out through safe mode. */
+/** Scenarios in which a command crashes every node that applies it, and safe mode recovers the cluster. */
 import type { LogPlace } from "@ferrite/node/simulation";
 import type { AppendRecord } from "../../oracle/history.ts";
 import type { SimNode } from "../../world/sim-node.ts";
@@ -104,7 +104,7 @@ const appliedElsewhere: Scenario = {
     const strong = stage.servingLeader();
     strong.crashLoop.isImmune = true;
     const write = poison(stage, strong);
-    // Its disk never learns of the commit, so only its progress record knows of the command after the restart.
+    // The commit index never reaches this node's disk, so after the restart only its progress record shows the command.
     stage.until("the acknowledgement", () => write.outcome === "applied");
     stage.killProcess(strong);
     const isHeld = ({ crashLoop }: SimNode): boolean => crashLoop.heldAt !== null;

@@ -1,11 +1,11 @@
-/** Who leads, and for how long: what pre-vote, stickiness, check-quorum and the no-op are there for. */
+/** Scenarios for pre-vote, leader stickiness, check-quorum and the new leader's no-op. */
 import type { Message } from "@ferrite/raft";
 import type { SimNode } from "../../world/sim-node.ts";
 import { messageOf } from "./message-of.ts";
 import type { Scenario } from "./scenario.ts";
 import type { Stage } from "./stage.ts";
 
-/** Elections of a node that is back after it was alone must not happen: nobody else has missed the leader. */
+/** A follower that returns from a partition must not cause an election. */
 const loneFollower: Scenario = {
   name: "lone-follower",
   about: "a follower is cut off for seconds and comes back; the leader stays",
@@ -24,7 +24,7 @@ const loneFollower: Scenario = {
   },
 };
 
-/** Nodes rest while nobody wants anything; their leader must not rest for so long that the others miss it. */
+/** Idle nodes tick less often, but the leader must still send heartbeats in time. */
 const idleCluster: Scenario = {
   name: "idle-cluster",
   about: "nobody does anything for half a minute; the leader stays",
@@ -39,7 +39,7 @@ const idleCluster: Scenario = {
   },
 };
 
-/** Leader and follower do not hear each other, both hear the third: the case of Cloudflare in 2020. */
+/** The leader and a follower cannot reach each other, but both reach the third node (Cloudflare's 2020 outage). */
 const brokenLink: Scenario = {
   name: "broken-link",
   about: "the link between the leader and one follower is cut, both reach the third node",
@@ -57,7 +57,7 @@ const brokenLink: Scenario = {
   },
 };
 
-/** Whoever leads and hears nobody must know within an election timeout that it can not be sure of anything. */
+/** An isolated leader must step down (check-quorum). */
 const isolatedLeader: Scenario = {
   name: "isolated-leader",
   about:
@@ -76,7 +76,7 @@ const isolatedLeader: Scenario = {
   },
 };
 
-/** All restart and nobody writes: without an entry of the new term nothing would be known to be committed. */
+/** All nodes restart and no client writes, so only the no-op can establish the commit index. */
 const quietRestart: Scenario = {
   name: "quiet-restart",
   about: "all nodes lose power; without any write what was acknowledged is read again",
@@ -95,8 +95,8 @@ const quietRestart: Scenario = {
 };
 
 /**
- * Both of two rivals ask for votes in one term, the requests to the voter are held: either could be elected. Takes
- * the network's rule over. Skips the run when chance does not bring it about.
+ * Makes both rivals campaign in the same term and holds their vote requests, so that either could win. Replaces the
+ * network rule. Skips the run if the seed does not produce this state.
  */
 function campaignTogether(stage: Stage, rivals: readonly SimNode[], voter: SimNode): void {
   const ids = rivals.map(({ member }) => member.id);
@@ -124,7 +124,7 @@ function campaignTogether(stage: Stage, rivals: readonly SimNode[], voter: SimNo
   stage.skip();
 }
 
-/** Votes of an earlier campaign arrive when the candidate has begun another one. */
+/** A vote from an earlier term arrives during the candidate's next campaign. */
 const lateVotes: Scenario = {
   name: "late-votes",
   about:
@@ -133,7 +133,7 @@ const lateVotes: Scenario = {
   play(stage) {
     const [voter, one, two] = stage.nodes;
     campaignTogether(stage, [one, two], voter);
-    // The first vote is on its way for long.
+    // Delay the first vote.
     const late: (() => void)[] = [];
     stage.network.releaseSome((from, to) => from === one.member.id && to === voter.member.id);
     stage.network.divert((from, _to, payload, send) => {
@@ -152,7 +152,7 @@ const lateVotes: Scenario = {
   },
 };
 
-/** Ends of logs: one that is longer and older must not win over one that is shorter and newer. */
+/** A longer log with an older last term must lose to a shorter log with a newer one. */
 const longOldLog: Scenario = {
   name: "long-old-log",
   about:
@@ -170,7 +170,7 @@ const longOldLog: Scenario = {
     stage.kill(old);
     const next = stage.servingLeader(stage.others(old));
     stage.write(next);
-    // Only its log decides now: the one that leads is gone.
+    // With the leader gone, the log comparison alone decides the election.
     stage.network.heal();
     stage.kill(next);
     old.start();
@@ -179,7 +179,7 @@ const longOldLog: Scenario = {
   },
 };
 
-/** A vote is asked for twice in one term, the voter loses power between the two. */
+/** A voter loses power between two vote requests of the same term. */
 const twoCandidates: Scenario = {
   name: "two-candidates",
   about:

@@ -121,7 +121,7 @@ export const followerLeaseScenarios: readonly Scenario[] = [
     (stage, { leader, other }) => {
       const dropAppends = (_from: string, to: string, payload: PeerPayload): "drop" | "pass" =>
         to === other.member.id && messageOf(payload)?.kind === "append" ? "drop" : "pass";
-      // Its first request is refused, and it catches up only as far as the second one requires.
+      // The follower's first lease request is refused, and it catches up only as far as the second request requires.
       stage.network.rule((from, to, payload) => {
         const isHeld = dropAppends(from, to, payload) === "drop" || payload.kind === "leaseGrant";
         return isHeld && to === other.member.id ? "hold" : "pass";

@@ -1,16 +1,16 @@
-/** Offices that end by the clock: leases that run out, disks that hang, damage that must not vote. */
+/** Scenarios for lease expiry, stalled disks and voters with corrupt logs. */
 import { carryOutRepair, planAnew } from "@ferrite/storage";
 import type { SimNode } from "../../world/sim-node.ts";
 import { bringsEntries, messageOf } from "./message-of.ts";
 import type { Scenario } from "./scenario.ts";
 import type { Stage } from "./stage.ts";
 
-/** Reads by lease until the leader has one. */
+/** Waits until the leader holds a lease. */
 function holdLease(stage: Stage, leader: SimNode): void {
   stage.until("a lease", () => leader.replica?.mayReadNow("lease", 0) === true, 2000);
 }
 
-/** A leader with a lease stands still; when it goes on, its ticks know nothing of it. */
+/** A leader with a lease is paused. Its tick count does not reflect the pause when it resumes. */
 const leaseAfterPause: Scenario = {
   name: "lease-after-pause",
   about:
@@ -30,7 +30,7 @@ const leaseAfterPause: Scenario = {
   },
 };
 
-/** A follower has promised to elect nobody, and is restarted. */
+/** A follower restarts after it has promised not to vote. */
 const leaseAfterRestart: Scenario = {
   name: "lease-after-restart",
   about: "a follower on whose promise a lease rests is restarted and asked for its vote at once",
@@ -40,10 +40,10 @@ const leaseAfterRestart: Scenario = {
     const old = stage.servingLeader();
     stage.write(old);
     const [promiser, rival] = stage.others(old);
-    // The rival hears nothing of the leader from now on, and is soon ready to campaign.
+    // The rival loses contact with the leader and soon campaigns.
     stage.network.cut(old.member.id, rival.member.id);
     stage.network.cut(rival.member.id, old.member.id);
-    // Its question is on its way for long.
+    // Delay the rival's pre-vote request.
     stage.network.rule((from, to, payload) => {
       const asks = from === rival.member.id && to === promiser.member.id;
       return asks && messageOf(payload)?.kind === "preVoteRequest" ? "hold" : "pass";
@@ -66,7 +66,7 @@ const leaseAfterRestart: Scenario = {
   },
 };
 
-/** A machine sleeps, and its monotonic clock with it: what its node was told before looks as fresh as ever. */
+/** The monotonic clock stops while a machine is suspended, so the node's ACL state still looks fresh on waking. */
 const usersAfterSleep: Scenario = {
   name: "users-after-sleep",
   about:
@@ -87,7 +87,7 @@ const usersAfterSleep: Scenario = {
   },
 };
 
-/** The log's device hangs and everything else goes on. */
+/** The leader's disk hangs while the rest of the node keeps running. */
 const hungDisk: Scenario = {
   name: "hung-disk",
   about:
@@ -107,7 +107,7 @@ const hungDisk: Scenario = {
   },
 };
 
-/** Nobody takes over, as nobody hears that he should. */
+/** The leader's disk hangs, and its TimeoutNow messages are dropped. */
 const hungDiskAlone: Scenario = {
   name: "hung-disk-alone",
   about:
@@ -128,7 +128,7 @@ const hungDiskAlone: Scenario = {
   },
 };
 
-/** All of its log and snapshots is lost but the votes and where it ended: what its next start does about it. */
+/** Applies the repair for a total loss of log and snapshots, which keeps only the vote and the last log position. */
 function loseLog({ disk, places }: SimNode): void {
   const damage = { file: places.log.directory, offsetBytes: 0, reason: "all is lost" };
   const plan = planAnew(disk, places, damage);
@@ -136,7 +136,7 @@ function loseLog({ disk, places }: SimNode): void {
   carryOutRepair(disk, places, { ...plan, kept: plan.kept });
 }
 
-/** A node has lost what it acknowledged, and nobody else that is left has it. */
+/** A node has lost an entry that it acknowledged, and no other running node has it. */
 const damagedVoter: Scenario = {
   name: "damaged-voter",
   about:

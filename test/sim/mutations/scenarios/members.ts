@@ -1,4 +1,4 @@
-/** Changes of the members as operators ask for them: from the word to the configuration, driven by the leader. */
+/** Scenarios for operators' membership changes, from the request to the committed configuration. */
 import { FEATURE_LEVEL_MAX } from "@ferrite/node/simulation";
 import type { SimNode } from "../../world/sim-node.ts";
 import type { Scenario } from "./scenario.ts";
@@ -20,13 +20,13 @@ function propose(stage: Stage, write: MemberWrite): Outcome {
   return outcome!;
 }
 
-/** The cluster can change its members once the leader has seen that all nodes know how. */
+/** Waits until the leader has raised the feature level, which membership changes require. */
 export function readyToChange(stage: Stage): void {
   const leader = stage.servingLeader();
   stage.until("a feature level", () => leader.replica!.members.featureLevel() > 0);
 }
 
-/** As its own hello would have a member say it. */
+/** Proposes the join request that the node's handshake would trigger. */
 function knock(stage: Stage, node: SimNode): Outcome {
   const { member } = node;
   const known = { tlsAddress: null, priority: 100, featureLevel: FEATURE_LEVEL_MAX, version: "" };
@@ -39,13 +39,13 @@ function isOver(stage: Stage, changeId: number): boolean {
   return change?.id === changeId && ["done", "refused", "cancelled"].includes(change.phase);
 }
 
-/** A node of this name may join; nobody of that name comes. */
+/** Begins to add a member of this name, without a node that joins. */
 export function invite(stage: Stage, name: string): void {
   const asked = propose(stage, { ...CHANGE, kind: "add", name });
   if (!asked.ok) stage.violated("members", asked.errorText);
 }
 
-/** Asks for a change and waits for its end. Returns the phase in which it ended. */
+/** Requests a change, waits for it to finish and returns its final phase. */
 function carryOut(
   stage: Stage,
   change: Partial<MemberWrite> & { readonly kind: "add" | "remove"; readonly name: string },

@@ -1,4 +1,4 @@
-/** Clients that listen, at the nodes' real servers. */
+/** Scenarios with Pub/Sub clients that connect to the nodes' real RESP servers. */
 import { commandBytes } from "../../world/command-bytes.ts";
 import { ReplyReader, type SimReply } from "../../world/edge/reply-reader.ts";
 import type { SimNode } from "../../world/sim-node.ts";
@@ -8,7 +8,7 @@ import type { Stage } from "./stage.ts";
 
 const ROUNDS = 12;
 
-/** A connection; `onReply` is told of each reply. */
+/** Opens a connection and returns a function that sends a command. */
 function talk(
   stage: Stage,
   node: SimNode,
@@ -68,7 +68,7 @@ const toldOfAWrite: Scenario = {
     read("GET", "k");
     stage.run(10);
     stage.until("the session's first read", () => expected.length === 0);
-    // Entries and commits come to the listener's node a little later than messages.
+    // Appends and heartbeats reach the subscriber's node later than Pub/Sub messages.
     stage.network.rule((from, to, payload) => {
       const kind = messageOf(payload)?.kind;
       const isLate = kind === "append" || kind === "heartbeat";

@@ -1,10 +1,10 @@
-/** Reads while leadership changes hands: what random clients rarely ask in the right millisecond. */
+/** Scenarios for reads during a leader change, with timings that random clients rarely hit. */
 import type { SimNode } from "../../world/sim-node.ts";
 import { messageOf } from "./message-of.ts";
 import type { Scenario } from "./scenario.ts";
 import type { Stage } from "./stage.ts";
 
-/** A deposed leader that does not know it yet is asked, after the next one has acknowledged a write. */
+/** A leader that does not know it is deposed gets a read, after its successor has acknowledged a write. */
 const deposedLeader: Scenario = {
   name: "deposed-leader",
   about:
@@ -41,7 +41,7 @@ function isAbreast(
 /** Returns a successor that does not know that the last acknowledged write is committed. */
 export function electUnsureLeader(stage: Stage, old: SimNode): SimNode {
   const rest = stage.others(old);
-  // The last write's commit is told to nobody.
+  // No follower learns that the last write is committed.
   stage.network.rule((from, _to, payload) => {
     const message = messageOf(payload);
     if (from !== old.member.id || message === null) return "pass";
@@ -50,7 +50,7 @@ export function electUnsureLeader(stage: Stage, old: SimNode): SimNode {
   });
   stage.write(old);
   stage.kill(old);
-  // The new leader's entries get no answers, its heartbeats do.
+  // The new leader gets responses to its heartbeats, but not to its appends.
   stage.network.rule((_from, _to, payload) => {
     return messageOf(payload)?.kind === "appendResponse" ? "drop" : "pass";
   });
@@ -75,7 +75,7 @@ const unsureLeader: Scenario = {
   },
 };
 
-/** A follower gets its reads confirmed, and not the entries that they are about. */
+/** A follower gets ReadIndex responses, but not the entries up to that index. */
 const followerBehind: Scenario = {
   name: "follower-behind",
   about: "a follower whose appends are lost is asked for a value that was acknowledged elsewhere",
@@ -97,7 +97,7 @@ const followerBehind: Scenario = {
   },
 };
 
-/** The leader's answer to a process that is gone reaches the next one of the same node. */
+/** A ReadIndex response for a dead process reaches the restarted node. */
 const answerToTheDead: Scenario = {
   name: "answer-to-the-dead",
   about:

@@ -1,30 +1,30 @@
-/** A schedule that is written down instead of drawn: what a random run would meet once in many thousands. */
+/** A scripted schedule, for situations that random runs reach only once in thousands of seeds. */
 import type { ReplicaLimits } from "@ferrite/node/simulation";
 import { Violation } from "../../invariants/observer.ts";
 import { Stage, StageFailed, StageSkipped } from "./stage.ts";
 
 export interface Scenario {
   readonly name: string;
-  /** One sentence for the table. */
+  /** A one-sentence description. */
   readonly about: string;
-  /** Nodes that found the cluster. */
+  /** Number of founding members. */
   readonly members: number;
-  /** Nodes that run besides, outside of the configuration. */
+  /** Number of additional nodes that run outside the configuration. */
   readonly joiners?: number;
   readonly limits?: Partial<ReplicaLimits>;
-  /** Of one write to the log with its sync. */
+  /** Duration of one log write, including its sync. */
   readonly syncMs?: { readonly low: number; readonly high: number };
-  /** Of one step of a snapshot that is written or read. */
+  /** Duration of one step of writing or reading a snapshot. */
   readonly stepMs?: number;
-  /** Disks fail as the scenario tells them to: that ends a process, and is no problem. */
+  /** The scenario injects disk failures, so a process that exits on one is not a problem. */
   readonly expectsDiskFaults?: boolean;
   /** Clients can connect to the nodes. */
   readonly hasServers?: boolean;
-  /** Says what happens. What it does not wait for goes on by itself. */
+  /** The script. The cluster keeps running whenever the script lets time pass. */
   play(stage: Stage): void;
 }
 
-/** Plays it with times and bytes that the seed decides; returns what was noticed. */
+/** Runs a scenario with the seed's timings and data, and returns the problems found. */
 export function playScenario(
   scenario: Scenario,
   seed: number,

@@ -1,10 +1,10 @@
-/** A network whose messages a scenario lets through, drops, or keeps to deliver them when they are out of date. */
+/** A network in which a scenario passes, drops or holds each message. */
 import type { PeerPayload } from "@ferrite/node/simulation";
 import { VirtualNetwork } from "../../world/virtual-network.ts";
 
-/** Of one message; ends are node ids. "hold" keeps it until it is released. */
+/** Decides the fate of one message. `from` and `to` are node ids, and "hold" keeps the message until it is released. */
 export type Ruling = (from: string, to: string, payload: PeerPayload) => "pass" | "drop" | "hold";
-/** Takes a message out of the network's hands: `send` puts it on its way, now or later. */
+/** Intercepts a message. Calling `send`, now or later, hands it to the network. */
 export type Diversion = (from: string, to: string, payload: PeerPayload, send: () => void) => void;
 
 interface Held {
@@ -22,12 +22,12 @@ export class ScriptedNetwork extends VirtualNetwork {
     return this.#held.length;
   }
 
-  /** What is held of the messages between these ends. */
+  /** Returns the held messages between the selected nodes. */
   held(which: (from: string, to: string) => boolean): PeerPayload[] {
     return this.#held.filter(({ from, to }) => which(from, to)).map(({ payload }) => payload);
   }
 
-  /** From now on, in the place of what was said before. */
+  /** Replaces the previous rule or diversion. */
   rule(ruling: Ruling): void {
     this.divert((from, to, payload, send) => {
       const verdict = ruling(from, to, payload);
@@ -40,12 +40,12 @@ export class ScriptedNetwork extends VirtualNetwork {
     this.#divert = diversion;
   }
 
-  /** All messages pass from now on; what was held is still held. */
+  /** Passes all further messages. Held messages stay held. */
   passAll(): void {
     this.divert((_from, _to, _payload, send) => send());
   }
 
-  /** What was held goes on its way, in the order in which it was sent. */
+  /** Sends the held messages in their original order. */
   release(): void {
     this.releaseSome(() => true);
   }
@@ -58,7 +58,7 @@ export class ScriptedNetwork extends VirtualNetwork {
     }
   }
 
-  /** What was held is lost. */
+  /** Drops the held messages. */
   forget(): void {
     this.#held = [];
   }

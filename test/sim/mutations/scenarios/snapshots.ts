@@ -1,10 +1,10 @@
-/** Snapshots that meet something else on their way: another leader, another snapshot, the log itself. */
+/** Scenarios in which a snapshot races with a leader change, another snapshot or the log. */
 import type { SimNode } from "../../world/sim-node.ts";
 import { messageOf } from "./message-of.ts";
 import type { Scenario } from "./scenario.ts";
 import type { Stage } from "./stage.ts";
 
-/** So many writes that a snapshot has several chunks. */
+/** Enough writes for a snapshot of several chunks. */
 const ROUNDS = 6;
 const LARGE_BYTES = 2000;
 
@@ -15,7 +15,7 @@ function writeMuch(stage: Stage, leader: SimNode, valueBytes = LARGE_BYTES): voi
   }
 }
 
-/** The node takes a snapshot of now, and its log begins behind it. */
+/** Takes a snapshot and compacts the node's log up to it. */
 function compactAt(stage: Stage, node: SimNode): void {
   const { replica } = node;
   const { appliedIndex } = replica!.machine;
@@ -25,7 +25,7 @@ function compactAt(stage: Stage, node: SimNode): void {
   node.findsStoredEntries = false;
 }
 
-/** A follower that is behind the leader's log; it is up again, nothing is on its way yet. */
+/** Leaves a follower isolated and behind the leader's compacted log. */
 export function lagBehind(stage: Stage): { leader: SimNode; follower: SimNode; third: SimNode } {
   const leader = stage.servingLeader();
   const [follower, third] = stage.others(leader);
@@ -37,7 +37,7 @@ export function lagBehind(stage: Stage): { leader: SimNode; follower: SimNode; t
   return { leader, follower, third };
 }
 
-/** The leader dies while its snapshot is on its way, and the next one sends another. */
+/** The leader dies during a snapshot transfer, and the next leader sends a different snapshot. */
 const twoSnapshots: Scenario = {
   name: "two-snapshots",
   about: "half of a snapshot has arrived when its leader dies; the next leader sends a newer one",
@@ -61,7 +61,7 @@ const twoSnapshots: Scenario = {
     stage.kill(leader);
     stage.network.passAll();
     stage.network.heal();
-    // The third one needs the follower's vote; what it sends then is a snapshot of its own.
+    // The third node wins with the follower's vote, and then sends its own snapshot.
     const next = stage.servingLeader([third, follower]);
     stage.run(50);
     leader.start();
@@ -69,7 +69,7 @@ const twoSnapshots: Scenario = {
   },
 };
 
-/** The same leader's snapshot arrives again, when the log has gone on. */
+/** An installed snapshot arrives again after the log has advanced. */
 const oldSnapshot: Scenario = {
   name: "old-snapshot",
   about: "the chunks of a snapshot that was installed long ago arrive a second time",
@@ -95,7 +95,7 @@ const oldSnapshot: Scenario = {
   },
 };
 
-/** A new leader, who still has the whole log, appends while the old one's snapshot is being installed. */
+/** A new leader with the full log sends appends while the old leader's snapshot is being installed. */
 const appendsMeanwhile: Scenario = {
   name: "appends-meanwhile",
   about: "a whole snapshot is being installed when a new leader comes and sends the log instead",
@@ -112,7 +112,7 @@ const appendsMeanwhile: Scenario = {
     });
     stage.heal();
     if (!stage.wait(() => done, 2000)) stage.skip();
-    // Its log begins anew behind the snapshot when the disk gets to it.
+    // A slow disk delays the log reset that follows the snapshot.
     follower.disk.slowness = 20;
     leader.replica!.handOver();
     const next = stage.leader([third]);
@@ -126,7 +126,7 @@ const appendsMeanwhile: Scenario = {
   },
 };
 
-/** A node applies what a majority has before its own disk does, takes a snapshot of it, and loses power. */
+/** A node applies committed entries before its own disk has them, takes a snapshot and loses power. */
 const snapshotAndPower: Scenario = {
   name: "snapshot-and-power",
   about: "nodes take snapshots under load and lose power at once",
@@ -136,7 +136,7 @@ const snapshotAndPower: Scenario = {
   play(stage) {
     for (let round = 0; round < 6; round++) {
       const leader = stage.servingLeader();
-      // More than a segment of the log, so that there is something to cut.
+      // Write more than one log segment, so that compaction has something to remove.
       writeMuch(stage, leader, 12_000);
       stage.run(stage.prng.next() * 3);
       stage.kill(...stage.nodes);
@@ -146,7 +146,7 @@ const snapshotAndPower: Scenario = {
   },
 };
 
-/** Files of two nodes at one position need not have the same bytes. */
+/** Two nodes' snapshots of the same index need not have the same bytes. */
 const lentSnapshot: Scenario = {
   name: "lent-snapshot",
   about:

@@ -1,4 +1,4 @@
-/** The client of a scenario: appends tokens to one key on the node it is told, and reads them there. */
+/** The client of a scenario. It appends tokens to one key and reads them, on the node that the script chooses. */
 import {
   Argv,
   ChunkPool,
@@ -48,9 +48,9 @@ class OneWrite implements WriteClient {
   }
 }
 
-/** A linearizable read that was asked for. */
+/** The result of a linearizable read. */
 export interface StageRead {
-  /** Null while it waits; false: refused. */
+  /** Null while pending, false if refused. */
   outcome: readonly string[] | false | null;
 }
 
@@ -78,7 +78,7 @@ export class StageClient {
     return [...this.#open.keys()].every((append) => append.endMs !== Infinity);
   }
 
-  /** Begins a write; its record tells what became of it. */
+  /** Starts a write. The returned record receives its outcome. */
   write(node: SimNode): AppendRecord {
     const token = `0.${String(this.#tokens++).padStart(TOKEN_LENGTH - 3, "0")};`;
     const append: AppendRecord = {
@@ -94,7 +94,7 @@ export class StageClient {
     return append;
   }
 
-  /** Begins a write of a large value to one of some keys of its own. */
+  /** Starts a write of a large value to a separate key, outside the history. */
   writeLarge(node: SimNode, valueBytes: number, number: number): AppendRecord {
     const append: AppendRecord = {
       client: 0,
@@ -115,7 +115,7 @@ export class StageClient {
     if (error !== null) client.writeFailed(error);
   }
 
-  /** What was open on a node that died has an unknown outcome. */
+  /** Stops waiting for the dead node's pending writes. Their outcome stays unknown. */
   nodeDied(node: SimNode): void {
     for (const [append, at] of this.#open) {
       if (at === node) this.#open.delete(append);
@@ -172,7 +172,7 @@ export class StageClient {
     return tokens;
   }
 
-  /** Reads by the node's lease, if it says that it has one: in this step, without asking anybody. */
+  /** Reads locally in this step if the node claims to hold a lease. */
   readByLease(node: SimNode): void {
     if (node.replica?.mayReadNow("lease", 0) !== true) return;
     this.#record(node, this.#scheduler.nowMs);

@@ -1,6 +1,6 @@
 /**
- * The simulated cluster with its invariants, moved by a script: the same nodes, disks, network and virtual time as in
- * random runs. All invariants hold after every step, the history is held against the state in the end.
+ * A simulated cluster that a script drives, with the same nodes, disks, network and virtual time as random runs.
+ * Invariants are checked after every step, and the client history at the end.
  */
 import {
   accessPorts,
@@ -28,15 +28,15 @@ import type { Scenario } from "./scenario.ts";
 import { ScriptedNetwork } from "./scripted-network.ts";
 import { STAGE_KEY, StageClient } from "./stage-client.ts";
 
-/** Steps within which a cluster of a few nodes must have done what a scenario waits for. */
+/** Step limit for one scenario. */
 const STEPS_MAX = 400_000;
-/** Until a healed cluster has come together. */
+/** Time limit for a healed cluster to converge. */
 const SETTLE_MS = 20_000;
 
-/** Ends a scenario: why is among its problems already. */
+/** Aborts a scenario whose failure is already recorded in `problems`. */
 export class StageFailed extends Error {}
 
-/** Ends a scenario whose situation did not come about with this seed. */
+/** Aborts a scenario whose situation did not arise with this seed. */
 export class StageSkipped extends Error {}
 
 export class Stage {
@@ -47,9 +47,9 @@ export class Stage {
   readonly nodes: readonly SimNode[];
   readonly client: StageClient;
   onTrace: (line: string) => void = () => undefined;
-  /** A node stopped by itself: is that what the scenario is about? */
+  /** Whether the scenario expects this node to stop with this error. */
   expectsStop: (node: SimNode, error: Error) => boolean = () => false;
-  /** How often a node became leader. */
+  /** Number of elections won. */
   elections = 0;
   readonly #scheduler: Scheduler = new Scheduler();
   readonly #invariants: readonly Invariant[] = [
@@ -82,26 +82,26 @@ export class Stage {
     for (const node of this.nodes) node.start();
   }
 
-  /** Lets time pass. */
+  /** Advances virtual time. */
   run(ms: number): void {
     const endMs = this.nowMs + ms;
     this.#runWhile(() => this.nowMs < endMs);
   }
 
-  /** Lets time pass until something is so, or so long. Says whether it is. */
+  /** Advances time until the condition holds or the limit is reached, and returns the condition. */
   wait(isSo: () => boolean, withinMs: number): boolean {
     const endMs = this.nowMs + withinMs;
     this.#runWhile(() => !isSo() && this.nowMs < endMs);
     return isSo();
   }
 
-  /** Lets time pass until something is so. Too late is a problem of liveness. */
+  /** Advances time until the condition holds. A timeout is a liveness violation. */
   until(what: string, isSo: () => boolean, withinMs = 10_000): void {
     if (!this.wait(isSo, withinMs))
       throw new Violation("liveness", `${what} took more than ${withinMs} ms`);
   }
 
-  /** The newest leader among these; waits for one. */
+  /** Waits for a leader among these nodes and returns the one with the highest term. */
   leader(among: readonly SimNode[] = this.nodes): SimNode {
     const find = (): SimNode | undefined =>
       among
@@ -111,7 +111,7 @@ export class Stage {
     return find()!;
   }
 
-  /** A leader that has committed in its term. */
+  /** Waits for a leader that has applied an entry of its own term. */
   servingLeader(among: readonly SimNode[] = this.nodes): SimNode {
     const leader = this.leader(among);
     this.until("a leader's first commit", () => {
@@ -124,7 +124,7 @@ export class Stage {
     return this.nodes.filter((node) => !apart.includes(node));
   }
 
-  /** Nothing passes between these and the rest, in either direction. */
+  /** Partitions these nodes from the rest, in both directions. */
   isolate(...apart: readonly SimNode[]): void {
     for (const inside of apart) {
       for (const outside of this.others(...apart)) {
@@ -134,7 +134,7 @@ export class Stage {
     }
   }
 
-  /** All links are whole; connections that a cut has made useless are made anew. */
+  /** Restores all links and resets their connections, which a cut may have left unusable. */
   heal(): void {
     this.network.heal();
     for (const [position, node] of this.nodes.entries()) {
@@ -162,11 +162,11 @@ export class Stage {
   write(node: SimNode): void {
     const append = this.client.write(node);
     this.until("a write", () => append.endMs !== Infinity, 30_000);
-    // What begins in the same moment as it ends is beside it, and not behind it.
+    // Advance time, or the checker would treat the next operation as concurrent with this write.
     this.run(0.1);
   }
 
-  /** A change of the configuration at this leader; returns what the core says. */
+  /** Proposes a configuration at this leader and returns whether the Raft core accepted it. */
   configure(leader: SimNode, configuration: Configuration): boolean {
     const { replica } = leader;
     const data = encodeConfiguration(configuration);
@@ -175,17 +175,17 @@ export class Stage {
     return accepted;
   }
 
-  /** A broken promise that only the scenario knows of. */
+  /** Reports the violation of a scenario-specific check. */
   violated(check: string, sentence: string): never {
     throw new Violation(check, sentence);
   }
 
-  /** What the scenario is about did not come about: this seed shows nothing. */
+  /** Skips this seed because the scenario's situation did not arise. */
   skip(): never {
     throw new StageSkipped();
   }
 
-  /** Faults end; all come together, hold the same state, and no promise to the client was broken. */
+  /** Heals all faults, waits for convergence, and checks the states and the client history. */
   end(): void {
     this.network.passAll();
     this.heal();
@@ -226,7 +226,7 @@ export class Stage {
     return machine.appliedTerm === core.term();
   }
 
-  /** All up, with one leader, and everything applied by all that the leader's configuration knows. */
+  /** Whether there is one leader and every member of its configuration has applied its whole log. */
   #isTogether(): boolean {
     const leaders = this.nodes.filter((node) => node.replica?.role() === "leader");
     if (leaders.length !== 1) return false;

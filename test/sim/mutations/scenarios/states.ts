@@ -1,4 +1,4 @@
-/** Nodes that compare their states (R32): one bit of one node's memory is another one, or none is and all must see that. */
+/** Scenarios for state comparison (R32), with and without a bit flip in a node's memory. */
 import type { SimNode } from "../../world/sim-node.ts";
 import { invite, readyToChange } from "./members.ts";
 import type { Scenario } from "./scenario.ts";
@@ -8,10 +8,10 @@ import type { Stage } from "./stage.ts";
 
 type Verdict = NonNullable<NonNullable<SimNode["replica"]>["checks"]["verdict"]>;
 
-/** Longer than a check waits for who is silent. */
+/** Longer than a state check waits for an unresponsive node. */
 const VERDICT_WITHIN_MS = 70_000;
 
-/** All have the same state; its writes are acknowledged. */
+/** Writes some data and waits until all nodes have applied it. */
 function fill(stage: Stage): void {
   readyToChange(stage);
   for (let count = 0; count < 3; count++) stage.write(stage.servingLeader());
@@ -21,7 +21,7 @@ function fill(stage: Stage): void {
   });
 }
 
-/** In memory alone: the disk and the other nodes have it right. */
+/** Corrupts the node's memory only. Its disk and the other nodes stay correct. */
 function flipBit(node: SimNode): void {
   const { keyspace } = node.replica!.machine;
   const key = Buffer.from(STAGE_KEY);
@@ -29,7 +29,7 @@ function flipBit(node: SimNode): void {
   keyspace.valueBuffer(ref)[keyspace.valueStart(ref)] ^= 1;
 }
 
-/** These are to stop, each once, and nobody else. What is returned grows by who has. */
+/** Allows only these nodes to stop, once each. The returned set collects the nodes that have stopped. */
 function onlyTheseStop(stage: Stage, wrong: readonly SimNode[]): ReadonlySet<SimNode> {
   const stopped = new Set<SimNode>();
   stage.expectsStop = (node, error) => {
@@ -43,7 +43,7 @@ function onlyTheseStop(stage: Stage, wrong: readonly SimNode[]): ReadonlySet<Sim
   return stopped;
 }
 
-/** Asks for a comparison; the answer comes later. */
+/** Starts a comparison. The returned object receives the verdict. */
 function begin(node: SimNode): { verdict: Verdict | string | null } {
   const asked: { verdict: Verdict | string | null } = { verdict: null };
   node.replica!.checks.check((verdict) => (asked.verdict = verdict));
@@ -62,7 +62,7 @@ function expectOutcome(stage: Stage, verdict: Verdict, outcome: Verdict["outcome
   stage.violated("states", `the verdict is ${verdict.outcome} and should be ${outcome}`);
 }
 
-/** Its process ends, another one makes its memory anew from its disk. */
+/** Restarts the nodes, which rebuilds their memory from disk. */
 function startAnew(stage: Stage, ...nodes: readonly SimNode[]): void {
   stage.killProcess(...nodes);
   for (const node of nodes) node.start();
@@ -75,7 +75,7 @@ function isAlarmed(stage: Stage, about: SimNode): boolean {
   return alarms.some(({ kind, nodeId }) => kind === "state" && nodeId === about.member.id);
 }
 
-/** One node's memory is wrong: it alone stops, all are told, and it comes back. */
+/** Corrupts one node, and checks that only this node stops, that an alarm is raised, and that a restart clears it. */
 function differs(stage: Stage, wrong: SimNode): void {
   const right = stage.others(wrong);
   const stopped = onlyTheseStop(stage, [wrong]);
@@ -95,7 +95,7 @@ function differs(stage: Stage, wrong: SimNode): void {
   stage.killProcess(wrong);
   stage.write(stage.servingLeader(right));
   stage.until("an alarm", () => isAlarmed(stage, wrong));
-  // The check and what it said itself come up again, and are of a process that is no more.
+  // The restart replays the check and the old process's report, which must not count against the new process.
   startAnew(stage, wrong);
   stage.run(1000);
   expectOutcome(stage, compare(stage, wrong), "equal");
@@ -137,7 +137,7 @@ const aSilentNode: Scenario = {
     expectOutcome(stage, verdict, "incomplete");
     const states = verdict.members.filter(({ id }) => id === silent.member.id);
     if (states[0]?.state !== "unknown") stage.violated("states", "silence is taken for an answer");
-    // What it says later is an answer.
+    // A late report still counts.
     stage.heal();
     stage.until("a late verdict", () => stopped.has(silent));
     startAnew(stage, silent);
@@ -194,7 +194,7 @@ const twoAreBusy: Scenario = {
     fill(stage);
     onlyTheseStop(stage, []);
     const leader = stage.servingLeader();
-    // Of a snapshot of much more than these nodes have.
+    // An open snapshot walk stands for a long-running snapshot of a large keyspace.
     const walks = stage.others(leader).map(({ replica }) => {
       return replica!.machine.keyspace.beginSnapshot();
     });

@@ -1,14 +1,14 @@
-/** Entries of a deposed leader that nobody needs: overwritten, acknowledged too late, or found where others are expected. */
+/** Scenarios for the uncommitted log tail of a deposed leader. */
 import type { PeerPayload } from "@ferrite/node/simulation";
 import type { SimNode } from "../../world/sim-node.ts";
 import { bringsEntries, messageOf } from "./message-of.ts";
 import type { Scenario } from "./scenario.ts";
 import type { Stage } from "./stage.ts";
 
-/** Tails are counted in entries here. */
+/** Disables batching, so that each write is one entry. */
 const ENTRY_PER_WRITE = { gatherMsMax: 0 };
 
-/** Leadership goes to this node, as soon as it has all that the leader has. */
+/** Transfers leadership to the target once it has caught up. */
 function handTo(stage: Stage, target: SimNode): void {
   stage.servingLeader();
   stage.until("a transfer", () => {
@@ -22,8 +22,8 @@ function handTo(stage: Stage, target: SimNode): void {
 }
 
 /**
- * The first leader and one follower have a tail that the three others do not have; those elect another leader, which is
- * returned. Both are still cut off.
+ * Gives the first leader and one follower a tail that the other three nodes lack, and partitions the two. Returns the
+ * leader that the other three elect.
  */
 function growTail(
   stage: Stage,
@@ -49,7 +49,7 @@ function growTail(
   return stage.servingLeader(rest);
 }
 
-/** A follower's acknowledgement of what it has lost since arrives when the same node leads a later term. */
+/** An acknowledgement of entries that were later overwritten arrives when the same node leads a later term. */
 const lateAcknowledgement: Scenario = {
   name: "late-acknowledgement",
   about:
@@ -66,7 +66,7 @@ const lateAcknowledgement: Scenario = {
     stage.heal();
     stage.write(next);
     handTo(stage, first);
-    // What it writes now reaches one other node only; the late acknowledgements speak of more.
+    // New writes reach only one other node, but the late acknowledgements suggest a quorum.
     stage.network.rule((_from, to, payload) => {
       return to !== helper.member.id && bringsEntries(payload) ? "drop" : "pass";
     });
@@ -82,7 +82,7 @@ const lateAcknowledgement: Scenario = {
   },
 };
 
-/** What was durable and is cut counts for nothing when that node leads. */
+/** Truncated entries must not count as durable when the node later leads. */
 const countsWhatIsCut: Scenario = {
   name: "counts-what-is-cut",
   about:
@@ -99,7 +99,7 @@ const countsWhatIsCut: Scenario = {
     stage.until("being overwritten", () => lastIndexOf(follower) === lastIndexOf(next));
     stage.run(30);
     handTo(stage, follower);
-    // From here on it writes slowly, and two of the five have all that it sends.
+    // The new leader's disk is slow, and only two of the five nodes receive its entries.
     follower.disk.slowness = 100_000;
     const [helper, other] = stage.others(first, follower, next);
     stage.network.rule((_from, to, payload) => {
@@ -117,7 +117,7 @@ const countsWhatIsCut: Scenario = {
   },
 };
 
-/** A new leader begins at the beginning of a follower's log: what agrees is known, what stands behind it is not. */
+/** A follower must not commit past the prefix that is known to match the new leader's log. */
 const tailOfTheDeposed: Scenario = {
   name: "tail-of-the-deposed",
   about:
@@ -134,7 +134,7 @@ const tailOfTheDeposed: Scenario = {
         stage.run(4);
       }
     };
-    // Entries that all get and nobody acknowledges, then some that only one follower gets.
+    // First write entries that all nodes receive but none acknowledges, then entries that only one follower receives.
     stage.network.rule((_from, _to, payload) => {
       return messageOf(payload)?.kind === "appendResponse" ? "drop" : "pass";
     });
@@ -155,7 +155,7 @@ const tailOfTheDeposed: Scenario = {
   },
 };
 
-/** A deposed leader's long tail stands where a later leader looks first. */
+/** A later leader's first append falls inside a deposed leader's long tail. */
 const longTail: Scenario = {
   name: "long-tail",
   about:

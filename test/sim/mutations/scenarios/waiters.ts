@@ -1,4 +1,4 @@
-/** Clients that wait for a list, and nodes that are gone when something comes for them. */
+/** Scenarios in which a blocked client or its node disappears as an element arrives. */
 import { RespReply } from "@ferrite/node/simulation";
 import { commandBytes } from "../../world/command-bytes.ts";
 import { askNode } from "../../world/node-reader.ts";
@@ -15,7 +15,7 @@ interface Waiting {
   withdraw(unanswered: () => void): void;
 }
 
-/** Waits for an element at this node; what it is answered is in what is returned. */
+/** Sends BLPOP at this node. Replies are collected in the result's `answers`. */
 function wait(node: SimNode): Waiting {
   const answers: string[] = [];
   const reply = new RespReply();
@@ -53,7 +53,7 @@ function inLine(stage: Stage, count: number): void {
   );
 }
 
-/** The first in line is gone: what comes is for the second. */
+/** The first blocked client's node has died, so the second client must get the element. */
 const goneWaiter: Scenario = {
   name: "gone-waiter",
   about: "an element comes for a client whose node has just died; the next in line gets it",
@@ -76,7 +76,7 @@ const goneWaiter: Scenario = {
   },
 };
 
-/** Nobody is there any more to take what is on its way to him. */
+/** The client disconnects while an element is being delivered to it. */
 const leftWaiter: Scenario = {
   name: "left-waiter",
   about: "a client leaves while an element is on its way to it; the list has it again",
@@ -95,7 +95,7 @@ const leftWaiter: Scenario = {
   },
 };
 
-/** The node stops as soon as it is done with its client. */
+/** The node stops as soon as it has unblocked its client. */
 const withdrawnWaiter: Scenario = {
   name: "withdrawn-waiter",
   about: "a node sends a client away while an element comes for it; the client has it, or the list",

@@ -1,8 +1,8 @@
-/** Writes whose way is cut in the middle: sent twice, given up, taken over by the next leader. */
+/** Scenarios in which a forwarded write is resent, times out or is overtaken. */
 import { bringsEntries, messageOf } from "./message-of.ts";
 import type { Scenario } from "./scenario.ts";
 
-/** The next leader has a forwarded write in its log and gets it once more. */
+/** The next leader already has a forwarded write in its log and receives it again. */
 const sentTwice: Scenario = {
   name: "sent-twice",
   about:
@@ -12,7 +12,7 @@ const sentTwice: Scenario = {
     const leader = stage.servingLeader();
     const [origin, third] = stage.others(leader);
     stage.write(origin);
-    // The leader brings the write to all and never hears that they have it.
+    // The leader replicates the write but receives no acknowledgements.
     stage.network.rule((_from, to, payload) => {
       const isAnswer = messageOf(payload)?.kind === "appendResponse";
       return isAnswer && to === leader.member.id ? "drop" : "pass";
@@ -30,7 +30,7 @@ const sentTwice: Scenario = {
   },
 };
 
-/** A write is given up by its node and committed all the same. */
+/** A write times out at its origin and is committed afterwards. */
 const givenUp: Scenario = {
   name: "given-up",
   about: "a forwarded write is in the leader's log, its node gives it up, then it is committed",
@@ -60,7 +60,7 @@ const overtaken: Scenario = {
     const old = stage.servingLeader();
     const [origin, third] = stage.others(old);
     stage.write(origin);
-    // The new leader has appended nothing of that node yet: only apply can know what is missing.
+    // The new leader has appended no batch of that node yet, so only apply can detect the gap.
     old.replica!.core.transferLeadership(third.member.id);
     stage.until("a transfer", () => third.replica?.role() === "leader");
     stage.servingLeader([third]);

@@ -1,6 +1,6 @@
 /**
- * Requests to the cache of answers that are under way, and what became of all. One that is not answered has an unknown outcome: its node
- * died, or its client has lost patience.
+ * Tracks semantic cache requests and records their outcomes. The outcome is unknown if the node dies or the client
+ * times out.
  */
 import { HttpError, type AnswersError } from "@ferrite/node/simulation";
 import type { AnswerOperation } from "../../../checkers/answers.ts";
@@ -12,14 +12,14 @@ import type { AnswerBook } from "./answer-book.ts";
 import type { AnswerRequest, Told } from "./answer-requests.ts";
 import { ASKERS } from "./node-answers.ts";
 
-/** Without an answer for so long a client counts the outcome as unknown. */
+/** Client timeout, after which the outcome counts as unknown. */
 const PATIENCE_MS = 15_000;
 const LINEARIZABLE_RATE = 0.5;
-/** Nobody knows whether it was done. */
+/** The HTTP status for an unknown outcome. */
 const UNKNOWN = 504;
-/** The request itself is wrong, or the node: neither may be. */
+/** Statuses that indicate a bad request or a server bug. Neither may occur. */
 const NEVER: ReadonlySet<number> = new Set([400, 401, 422, 500]);
-/** But for a vector of another kind than those of the place. */
+/** The one exception: a vector whose dimension differs from that of its namespace. */
 const MISMATCH = "dimension mismatch";
 
 type Recorded = { -readonly [Field in keyof AnswerOperation]: AnswerOperation[Field] };
@@ -48,7 +48,7 @@ export class AnswerAskings {
   readonly #next: (ended: AnswerOperation) => void;
   readonly #underWay = new Set<Asking>();
 
-  /** `next`: the client has its answer, or gives up. */
+  /** `next` is called when a request gets its response or is given up. */
   constructor(
     options: AnswerClientsOptions,
     book: AnswerBook,
@@ -114,7 +114,7 @@ export class AnswerAskings {
     this.#end(asking);
   }
 
-  /** Vectors that can not be compared are never in one place. */
+  /** Checks that all vectors in a namespace have the same dimension. */
   #checkPlace(node: SimNode, place: string): void {
     const dimensions = [...this.#book.dimensionsAt(node, place)];
     if (dimensions.length < 2) return;

@@ -1,9 +1,9 @@
-/** What clients of the cache say and ask, drawn: a few topics, so that much is similar, in places whose names could be taken for others. */
+/** Random request bodies for the semantic cache. There are few topics, so that many entries are similar. */
 import type { AnswerPlace } from "@ferrite/node/simulation";
 import type { KeptAnswer } from "../../../checkers/answers.ts";
 import type { Prng } from "../prng.ts";
 
-/** Glued together with colons, several of them would be one. */
+/** Namespaces that would collide if their parts were simply joined with colons. */
 export const PLACES: readonly AnswerPlace[] = [
   { model: "a", scope: "", conversation: "" },
   { model: "a", scope: "b", conversation: "" },
@@ -16,10 +16,10 @@ const TOPICS: readonly (readonly number[])[] = [
   [0, 9, 1, 0],
   [1, 0, 8, 4],
 ];
-/** Of another model for vectors: where there are answers by the usual one they are refused. */
+/** A vector of another embedding model. A namespace that holds ordinary vectors must refuse it. */
 const OTHER_VECTOR: readonly number[] = [9, 1, 1];
 const OTHER_VECTOR_RATE = 0.1;
-/** Soon the place is free again. */
+/** A short TTL, so that the namespace soon accepts ordinary vectors again. */
 const OTHER_LIFE_S = 1;
 const SAME_TOPIC = [0.5, 0.9, 0.97, 1];
 const QUESTIONS = 4;
@@ -64,13 +64,13 @@ export function drawThreshold(prng: Prng): number {
   return prng.pick(SAME_TOPIC);
 }
 
-/** The question as it is, and as somebody types it. */
+/** A question in normalized form, and with the case and spacing that a user might type. */
 export function drawQuestion(prng: Prng): { readonly plain: string; readonly typed: string } {
   const plain = `how many ${prng.between(0, QUESTIONS)}?`;
   return { plain, typed: prng.chance(0.5) ? plain : ` ${plain.toUpperCase().replace(" ", "  ")}` };
 }
 
-/** Empty: the embedding alone says what is asked. */
+/** An empty question means a search by embedding only. */
 export function drawAskedQuestion(prng: Prng): ReturnType<typeof drawQuestion> {
   return prng.chance(QUESTION_RATE) ? drawQuestion(prng) : { plain: "", typed: "" };
 }

@@ -1,4 +1,4 @@
-/** What clients know of the answers that they have inserted, and which of those that expire a node still has. */
+/** The clients' knowledge of the cache entries that they inserted, and lookups of those entries on a node. */
 import { answerKey, readAnswerKey } from "@ferrite/node/simulation";
 import type { KeptAnswer } from "../../../checkers/answers.ts";
 import type { SimNode } from "../sim-node.ts";
@@ -16,12 +16,12 @@ export class AnswerBook {
     return this.#byText.size;
   }
 
-  /** It is about to be inserted. */
+  /** Records an entry before it is inserted. */
   add(answer: KeptAnswer): void {
     this.#byText.set(answer.text, answer);
   }
 
-  /** The cluster has said its id: to who has inserted it, or who has found it. */
+  /** Records the id that an insert or a search returned for the entry. */
   name(text: string, id: string): void {
     const answer = this.#byText.get(text);
     if (answer === undefined || this.#byId.has(id)) return;
@@ -37,21 +37,21 @@ export class AnswerBook {
     return this.#byId.get(id)?.answer.text;
   }
 
-  /** How many dimensions the vectors have that this node holds of a place. */
+  /** The dimensions of the vectors that this node holds in a namespace. */
   dimensionsAt(node: SimNode, place: string): ReadonlySet<number> {
     const ofPlace = [...this.#byId.values()].filter(({ answer }) => answer.place === place);
     const held = ofPlace.filter(({ key }) => has(node, key));
     return new Set(held.map(({ answer }) => answer.embedding.length));
   }
 
-  /** Of those that expire, what this node has now. */
+  /** The entries with a TTL that this node still holds. */
   heldBy(node: SimNode): ReadonlySet<string> {
     const known = [...this.#byId.values()].filter(({ answer }) => answer.lifeMs !== null);
     return new Set(known.filter(({ key }) => has(node, key)).map(({ answer }) => answer.text));
   }
 }
 
-/** Keys of all answers that this node has at `nowMs`: 0, also those whose time is up and that are not removed yet. */
+/** Keys of all cache entries on this node at `nowMs`. With 0, it includes expired entries that are not removed yet. */
 export function answerKeysOn(
   node: SimNode,
   nowMs: number = node.replica!.logicalNowMs(),

@@ -1,7 +1,7 @@
 /**
- * Clients of the semantic cache: they insert answers, ask for them by text, by meaning and by id, delete them, invalidate by meaning,
- * and let some expire, at any node and under all faults. What they were told is held against what is promised in the end
- * (`test/checkers/answers.ts`), and the index of each node against its keyspace.
+ * Semantic cache clients. At any node and under all faults, they insert entries, look them up by text, similarity and
+ * id, delete and invalidate them, and let some expire. At the end, `test/checkers/answers.ts` checks the responses, and
+ * each node's index is compared with its keyspace.
  */
 import { APPLICATIONS_LEVEL } from "@ferrite/node/simulation";
 import { checkAnswers, type AnswerOperation } from "../../../checkers/answers.ts";
@@ -22,7 +22,7 @@ import { IndexAudit } from "./index-audit.ts";
 const CLIENTS = 3;
 const PAUSE_MS_MAX = 250;
 const LOST_THREAD_RATE = 0.01;
-/** Who has just kept an answer has it invalidated at another node, which may not have heard of it yet. */
+/** The share of inserts that are invalidated at once on another node, which may not have applied them yet. */
 const TAKEN_BACK_RATE = 0.1;
 const BEHIND_MS = 0.01;
 
@@ -46,7 +46,7 @@ export class AnswerClients {
     for (let client = 0; client < CLIENTS; client++) this.#next();
   }
 
-  /** What is asked comes to its end. */
+  /** Starts no more requests. Pending ones finish. */
   stop(): void {
     this.#isStopped = true;
   }
@@ -55,7 +55,7 @@ export class AnswerClients {
     return this.#askings.isIdle;
   }
 
-  /** Something has happened in a node: a promise may go on. */
+  /** Called after an event in a node, which may have settled a promise. */
   touched(node: SimNode): void {
     if (this.#askings.isAsked(node) || !this.#audit.isDone) this.turns.isDue = true;
   }
@@ -64,7 +64,7 @@ export class AnswerClients {
     this.#askings.nodeDied(node);
   }
 
-  /** Nobody asks any more, and all nodes hold the same: each index has to know that. */
+  /** Compares each index with its keyspace. Call when the clients have stopped and the nodes have converged. */
   audit(): void {
     if (this.#askings.operations.length > 0) this.#audit.begin();
   }
@@ -100,7 +100,7 @@ export class AnswerClients {
     });
     if (others.length === 0) return false;
     const node = prng.pick(others);
-    // What begins in the moment in which another request ends is beside it, and not behind it.
+    // Without a delay, the checker would treat this request as concurrent with the insert.
     scheduler.after(BEHIND_MS, () => {
       if (node.isPaused || node.answers === null) return this.#next();
       this.#askings.ask(node, invalidateRequest(prng, this.#book, input.answer));

@@ -1,4 +1,4 @@
-/** Each request that a client makes of the cache: what it asks, how it is asked, and what the answer says. */
+/** The semantic cache requests. Each has an input for the checker, and a function that sends it and reads the result. */
 import {
   HttpError,
   readNeighbourhood,
@@ -36,7 +36,7 @@ export interface AnswerRequest {
   ): Promise<Told>;
 }
 
-/** `mayDiffer`: all members judge whether the vectors of a place have as many dimensions. */
+/** `mayDiffer` allows a vector of another dimension. It requires that all members check dimensions. */
 export function insertRequest(prng: Prng, book: AnswerBook, mayDiffer: boolean): AnswerRequest {
   const text = `answer${book.count}`;
   const { place, embedding, body, lifeS } = drawNew(prng, mayDiffer);
@@ -87,7 +87,7 @@ export function removeRequest(book: AnswerBook, id: string): AnswerRequest {
   };
 }
 
-/** `near`: where this answer is, and by its own embedding. */
+/** With `near`, the request uses that entry's namespace and embedding. */
 export function invalidateRequest(prng: Prng, book: AnswerBook, near?: KeptAnswer): AnswerRequest {
   const { place, embedding, body } = near === undefined ? drawPlace(prng) : placeOf(near);
   const similarityMin = drawThreshold(prng);
@@ -96,7 +96,7 @@ export function invalidateRequest(prng: Prng, book: AnswerBook, near?: KeptAnswe
     input: { kind: "invalidate", place: nameOf(place), embedding, similarityMin },
     async ask({ service }, asker) {
       const ids = await service.invalidate(asker, readNeighbourhood(fields));
-      // Of an insert that was not answered nobody knows the id.
+      // The id of an insert that got no response is unknown.
       return { ended: ids.map((id) => book.textOf(id)).filter((text) => text !== undefined) };
     },
   };
@@ -109,7 +109,7 @@ export function lookUpRequest(book: AnswerBook, id: string): AnswerRequest {
     async ask({ service, index, isLoading }, asker) {
       await index.ready();
       const key = index.byId(id);
-      // It was there before the start, and is not read yet: the service waits for that.
+      // The entry may predate the restart and not be indexed yet. The real service waits in this case.
       if (key === null && isLoading()) throw new HttpError(503, "LOADING");
       const answer = key === null ? null : await service.read(asker, key);
       if (answer === null) return {};

@@ -1,4 +1,4 @@
-/** In the end, when all nodes hold the same: whether the index of each knows what its keyspace has, and nothing else. */
+/** Checks, after the nodes have converged, that each semantic cache index matches its keyspace exactly. */
 import { readAnswerKey } from "@ferrite/node/simulation";
 import type { PromiseTurns } from "../promise-turns.ts";
 import type { SimNode } from "../sim-node.ts";
@@ -6,7 +6,7 @@ import { nameOf, PLACES } from "./answer-bodies.ts";
 import { answerKeysOn } from "./answer-book.ts";
 import type { NodeAnswers } from "./node-answers.ts";
 
-/** As many dimensions as clients' vectors have: others are not compared. */
+/** One query per dimension that clients use, because vectors of other dimensions are not compared. */
 const VECTORS = [Float32Array.of(1, 1, 1, 1), Float32Array.of(1, 1, 1)];
 
 export class IndexAudit {
@@ -46,7 +46,7 @@ export class IndexAudit {
     const tell = (what: string): void => {
       this.#problem(`answers, index: that of ${node.label} ${what}`);
     };
-    // Some may have expired and not be removed yet.
+    // The index may be larger, because expired entries may not be removed yet.
     if (index.count < there.length) tell(`knows ${index.count} of ${there.length} answers`);
     for (const place of PLACES) {
       const keys = new Set<string>();

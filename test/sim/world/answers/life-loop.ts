@@ -1,12 +1,12 @@
-/** The event loop of one life of a node, on virtual time. */
+/** The event loop of one simulated process, on virtual time. */
 import type { EventLoop, PlannedCall } from "@ferrite/node/simulation";
 
-/** What looking at the clock is said to take: without it no slice of work would ever be full. */
+/** Each clock read advances time by this much. Otherwise no time slice would ever end. */
 const LOOK_MS = 0.02;
 
 export interface LifeTime {
   readonly monotonicMs: () => number;
-  /** Both in this life only. */
+  /** Both schedule work in this process only. */
   readonly defer: (run: () => void) => void;
   readonly after: (milliseconds: number, run: () => void) => void;
 }

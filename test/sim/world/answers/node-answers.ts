@@ -1,4 +1,4 @@
-/** The cache of answers of one life of a simulated node: the real index, and the real service that HTTP hands requests to. */
+/** The semantic cache of one simulated process: the real index, and the real service behind the HTTP routes. */
 import {
   AnswerCounts,
   AnswerIndex,
@@ -13,7 +13,7 @@ import type { Prng } from "../prng.ts";
 import { LifeLoop, type LifeTime } from "./life-loop.ts";
 import { VirtualVectors } from "./virtual-vectors.ts";
 
-/** So little that answers have to be read in several turns, that places become too large for the main thread, and wait for the other one. */
+/** Small limits, so that indexing takes several time slices and searches go to the worker thread. */
 const LIMITS = { sliceMs: 0.1, sentBytesMax: 100_000, nearNumbersMax: 16 };
 const QUIET = { debug() {}, info() {}, warn() {}, error() {} };
 const FROM = {
@@ -21,7 +21,7 @@ const FROM = {
   isTls: false,
 } as const;
 
-/** A token with scopes is no user, and is served all the same while users change. */
+/** A token with scopes is not an ACL user, and must keep working while users change. */
 export const ASKERS: readonly Asker[] = [
   { name: "", rights: { kind: "user", user: "default" }, from: FROM },
   {
@@ -36,7 +36,7 @@ const LOSSES_WAITED_FOR = 2;
 
 export class NodeAnswers {
   readonly index: AnswerIndex;
-  /** It reads at the cluster's default level. The other two behave as on a node that sets `read-consistency`. */
+  /** `service` reads at the cluster's default level. The other two behave as on a node that sets `read-consistency`. */
   readonly service: AnswerService;
   readonly session: AnswerService;
   readonly linearizable: AnswerService;
@@ -74,7 +74,10 @@ export class NodeAnswers {
     this.linearizable = serviceOn(backendAt("linearizable", server, backend));
   }
 
-  /** False: there is none, or the next loss would have searches refused for longer than a run takes. */
+  /**
+   * Kills the worker thread. Returns false if there is none, or if another crash would block searches for longer than a
+   * run.
+   */
   loseThread(): boolean {
     if (this.#lossesLeft === 0) return false;
     const thread = this.#thread;

@@ -1,6 +1,6 @@
 /**
- * The thread with the vectors of answers, on virtual time: the code that runs in it (`VectorSpaces`), and around that what
- * `packages/node/src/search/worker/vectors-worker.ts` does. A machine with much to do lets it wait now and then.
+ * The semantic cache's vector worker on virtual time. It runs the real `VectorSpaces`, and mimics
+ * `packages/node/src/search/worker/vectors-worker.ts` around it. It stalls occasionally, as on a busy machine.
  */
 import { EventEmitter } from "node:events";
 import type { Worker } from "node:worker_threads";
@@ -29,7 +29,7 @@ export class VirtualVectors extends EventEmitter {
     this.#prng = prng;
   }
 
-  /** What the owner takes for its thread. */
+  /** This object, typed as the `Worker` that it stands in for. */
   get worker(): Worker {
     return this as unknown as Worker;
   }
@@ -39,7 +39,7 @@ export class VirtualVectors extends EventEmitter {
     this.#goOn();
   }
 
-  /** Threads end for want of memory. */
+  /** Simulates a thread crash, such as running out of memory. */
   lose(): void {
     this.#isOver = true;
     this.emit("exit", 1);
@@ -78,7 +78,7 @@ export class VirtualVectors extends EventEmitter {
     this.#goOn();
   }
 
-  /** A real thread would end, and be started anew: nobody would see why. */
+  /** An exception is a violation, because a real thread would just restart and hide the cause. */
   #handle(request: VectorRequest): VectorReport {
     try {
       return this.#spaces.handle(request);

@@ -1,15 +1,15 @@
-/** What the operators of a simulated cluster do with encryption at rest, and when, by the seed's choice. */
+/** The operator's actions for encryption at rest: enabling it and rotating keys, as the seed decides. */
 import { NonceUsedOnce } from "../../invariants/nonce-used-once.ts";
 import type { Prng } from "../prng.ts";
 import type { Scheduler } from "../scheduler.ts";
 import type { SimNode } from "../sim-node.ts";
 
-/** Nothing is encrypted; all is from the start; it is switched on while the cluster runs, node by node. */
+/** "switched on" enables encryption node by node while the cluster runs. */
 type Mode = "off" | "on" | "switched on";
 
-/** A switch waits at most so long for its turn. */
+/** Maximum delay before encryption is enabled on a node. */
 const SWITCH_WITHIN_MS = 6000;
-/** A node that did not come up with encryption is restarted again after this. */
+/** A node that is not encrypting yet is restarted again after this delay. */
 const SWITCH_AGAIN_MS = 300;
 
 export class AtRestPart {
@@ -22,7 +22,7 @@ export class AtRestPart {
   readonly #problem: (sentence: string) => void;
   readonly #rewraps: (node: SimNode) => void;
   readonly #mode: Mode;
-  /** The operator has switched it on there. */
+  /** Nodes on which the operator has enabled encryption. */
   readonly #isSwitched: Set<SimNode> = new Set();
   readonly #rotationMeanMs: number;
   #isHealed = false;
@@ -31,14 +31,14 @@ export class AtRestPart {
   constructor(options: {
     readonly nodes: readonly SimNode[];
     readonly scheduler: Scheduler;
-    /** Nobody else's: clusters without encryption run as if this were not there. */
+    /** A separate generator, so that these draws do not affect the rest of the run. */
     readonly prng: Prng;
-    /** Stops the node in order or not, and has it started again. */
+    /** Restarts the node, gracefully or by a crash. */
     readonly restart: (node: SimNode) => void;
     readonly rotated: (node: SimNode) => void;
     readonly rewraps: (node: SimNode) => void;
     readonly count: (kind: string) => void;
-    /** A promise was broken. */
+    /** Reports a violation. */
     readonly problem: (sentence: string) => void;
   }) {
     this.#nodes = options.nodes;
@@ -54,7 +54,7 @@ export class AtRestPart {
     for (const node of this.#nodes) this.equip(node);
   }
 
-  /** A node has another disk, or the same one under another id. */
+  /** Sets up a node. Call it again when the node gets a new disk or a new id. */
   equip(node: SimNode): void {
     if (this.#mode === "off") return;
     const nonces = new NonceUsedOnce(node.label, this.#problem);
@@ -78,7 +78,7 @@ export class AtRestPart {
     }
   }
 
-  /** The faults are over: no node is restarted any more. */
+  /** Called when faults end. No node is restarted afterwards. */
   heal(): void {
     this.#isHealed = true;
   }
@@ -87,7 +87,7 @@ export class AtRestPart {
     this.#isStopped = true;
   }
 
-  /** Every file of every node that has keys is under the newest one. */
+  /** Whether all files of all encrypting nodes use the newest key. */
   get isSettled(): boolean {
     return this.#nodes.every(({ atRest }) => atRest.isSettled);
   }

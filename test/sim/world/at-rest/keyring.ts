@@ -1,7 +1,7 @@
 /**
- * The node keys of a simulated node, in a file on its disk. The rules are those of production (packages/node/src/security/encryption-at-rest): a new
- * key is durable before anything is encrypted with it, an old one goes after the last file that needs it. The file itself is in
- * the clear here: what is simulated is what becomes of the files below the keys.
+ * A simulated node's keys, in a file on its disk. As in production (packages/node/src/security/encryption-at-rest), a
+ * new key is durable before its first use, and an old key is kept until no file needs it. The keyring itself is not
+ * encrypted here.
  */
 import {
   atRestKeyBytes,
@@ -14,7 +14,7 @@ import type { VirtualDisk } from "../virtual-disk.ts";
 interface KeyringContents {
   readonly acceptsPlainFiles: boolean;
   readonly lastKeyId: number;
-  /** Newest first: that one is current. */
+  /** Newest first. The first key is the current one. */
   readonly keys: readonly { readonly id: number; readonly hex: string }[];
 }
 
@@ -25,7 +25,7 @@ export interface KeyringHome {
   readonly randomBytes: RandomBytes;
 }
 
-/** As in production: with so many keys files have to be rewritten first. */
+/** As in production, files must be re-encrypted before more keys are added. */
 const KEYS_MAX = 16;
 
 export class SimKeyring {
@@ -37,7 +37,7 @@ export class SimKeyring {
     this.#contents = contents;
   }
 
-  /** What an earlier life has left; null when there is none. */
+  /** Loads the keyring from disk, or returns null if there is none. */
   static open(home: KeyringHome): SimKeyring | null {
     if (!home.disk.exists(home.path)) return null;
     const handle = home.disk.open(home.path, "read");
@@ -47,7 +47,7 @@ export class SimKeyring {
     return new SimKeyring(home, JSON.parse(bytes.toString("latin1")) as KeyringContents);
   }
 
-  /** A first one, durably. */
+  /** Durably creates a keyring with one key. */
   static create(home: KeyringHome, acceptsPlainFiles: boolean): SimKeyring {
     const none = { acceptsPlainFiles, lastKeyId: 0, keys: [] };
     const keyring = new SimKeyring(home, none);
@@ -67,7 +67,7 @@ export class SimKeyring {
     return { nodeId: this.#home.nodeId, current, older, acceptsPlainFiles };
   }
 
-  /** A new key in front; false when there are too many already. Throws what the disk says; then all is as it was. */
+  /** Adds a new current key, or returns false if there are too many. On a disk error it throws and changes nothing. */
   rotate(): boolean {
     const { keys, lastKeyId } = this.#contents;
     if (keys.length >= KEYS_MAX) return false;
@@ -77,7 +77,7 @@ export class SimKeyring {
     return true;
   }
 
-  /** Everything is encrypted with the current key. Throws what the disk says; then all is as it was. */
+  /** Drops the old keys once all files use the current one. On a disk error it throws and changes nothing. */
   settle(): void {
     const keys = this.#contents.keys.slice(0, 1);
     this.#replace({ ...this.#contents, acceptsPlainFiles: false, keys });

@@ -1,4 +1,4 @@
-/** Encryption at rest of one simulated node: its keys through all its lives, and the rewriting of its files in each. */
+/** Encryption at rest for one simulated node: its keys across restarts, and the re-encryption of its files. */
 import type { Replica, TrackedSnapshots } from "@ferrite/node/simulation";
 import type { AtRestKeys, KeyedLogWriter, RandomBytes } from "@ferrite/storage";
 import type { Canary } from "../canary.ts";
@@ -11,14 +11,14 @@ import { SimRewriting } from "./rewriting.ts";
 export interface NodeAtRestOptions {
   readonly nodeId: string;
   readonly disk: VirtualDisk;
-  /** Data of the node: its keyring, `log/` and `snapshots/` are there. */
+  /** The node's data directory, which holds the keyring, `log/` and `snapshots/`. */
   readonly directory: string;
   readonly prng: Prng;
   readonly canary: Canary;
   readonly isDiskFault: (error: unknown) => boolean;
 }
 
-/** What a life of the node has to be rewritten in. */
+/** The parts of a running process that re-encryption needs. */
 export interface AttachedLife {
   readonly log: KeyedLogWriter;
   readonly snapshots: TrackedSnapshots;
@@ -27,13 +27,13 @@ export interface AttachedLife {
   readonly onFailed: (error: Error) => void;
 }
 
-/** A data key and a nonce of the wrapping are longer: only the salt that each opening of a segment draws has this length. */
+/** Identifies a request for a segment salt by its length. Data keys and wrapping nonces are longer. */
 const SALT_BYTES = 8;
 
 export class NodeAtRest {
-  /** What the operator has configured: in force from the next start on. */
+  /** Whether encryption is configured. It takes effect at the next start. */
   isWanted = false;
-  /** The disk is about to wrap a key anew; faults listen. */
+  /** Called before a file's key is rewrapped, so that faults can be injected. */
   onRewrap: () => void = () => {};
   onSettled: () => void = () => {};
   readonly #options: NodeAtRestOptions;
@@ -44,7 +44,7 @@ export class NodeAtRest {
     this.#options = options;
   }
 
-  /** The seed's: a run can be repeated to the byte. */
+  /** Seeded, so that a run is reproducible to the byte. */
   readonly randomBytes: RandomBytes = (count) => {
     const { prng, canary } = this.#options;
     const bytes = new Uint8Array(count);
@@ -52,7 +52,7 @@ export class NodeAtRest {
     return canary.reuseNonces && count === SALT_BYTES ? bytes.fill(5) : bytes;
   };
 
-  /** The keys of the life that begins, durably; null when nothing is encrypted. Throws what the disk says. */
+  /** Loads or durably creates the keys at a start. Returns null without encryption, and throws disk errors. */
   open(): AtRestKeys | null {
     const { directory, disk, nodeId, canary } = this.#options;
     this.#rewriting = null;
@@ -68,7 +68,7 @@ export class NodeAtRest {
     return canary.inTheClear ? null : this.keys();
   }
 
-  /** From now on files follow the keys. What an earlier life left unfinished goes on. */
+  /** Enables re-encryption in this process, and resumes any that an earlier process left unfinished. */
   attach(life: AttachedLife): void {
     const keyring = this.#keyring;
     if (keyring === null || this.#options.canary.inTheClear) return;
@@ -93,20 +93,20 @@ export class NodeAtRest {
     if (!keyring.isSettled) rewriting.begin();
   }
 
-  /** The node ends, in order or not. */
+  /** Called when the process stops or crashes. */
   detach(): void {
     this.#rewriting?.stop();
     this.#rewriting = null;
   }
 
-  /** A new node key; false when the node is not up, has too many, or its disk does not take it. */
+  /** Rotates the node key. Returns false if the node is down, has too many keys or cannot write the keyring. */
   rotate(): boolean {
     const rewriting = this.#rewriting;
     if (rewriting === null) return false;
     try {
       if (!this.#keyring!.rotate()) return false;
     } catch (error) {
-      // As it was before: an operator would be told, and would try again.
+      // Nothing has changed. An operator would see the error and retry.
       if (this.#options.isDiskFault(error)) return false;
       throw error;
     }
@@ -119,12 +119,12 @@ export class NodeAtRest {
     return this.#keyring?.keys() ?? null;
   }
 
-  /** Nothing is left to be rewritten. */
+  /** Whether no file is left to re-encrypt. */
   get isSettled(): boolean {
     return this.#keyring === null || this.#keyring.isSettled || this.#options.canary.inTheClear;
   }
 
-  /** Whether the node takes encrypted files only. */
+  /** Whether the node accepts only encrypted files. */
   get isSealed(): boolean {
     const keys = this.keys();
     return keys !== null && !keys.acceptsPlainFiles;

@@ -1,9 +1,10 @@
 /**
- * Brings every file of a simulated node under its newest key, in the order of production (packages/node/src/security/encryption-at-rest/rewriting.ts
- * and node-disk.ts), which waits with promises and threads; here every wait is an event, so that a crash falls into each of them.
+ * Re-encrypts a simulated node's files with its newest key, in the same order as production (rewriting.ts and
+ * node-disk.ts in packages/node/src/security/encryption-at-rest). Each promise or thread wait of production is an event
+ * here, so that a crash can occur at any of them.
  *
- *   new keys, new segment -> look -> all current? -> settled
- *                             ^          no -> wrap anew what is encrypted; have the rest renewed -> wait -'
+ *   new keys, new segment -> scan -> all current? -> settled
+ *                             ^          no -> rewrap encrypted files; replace plaintext files -> wait -'
  */
 import { isCurrent, type Replica, type TrackedSnapshots } from "@ferrite/node/simulation";
 import {
@@ -24,21 +25,21 @@ export interface RewritingParts {
   readonly snapshots: TrackedSnapshots;
   readonly replica: Replica;
   readonly randomBytes: RandomBytes;
-  /** Of this life: nothing happens after its end. */
+  /** Schedules work in this process only. */
   readonly schedule: Pick<Scheduler, "after">;
   readonly keys: () => AtRestKeys;
-  /** A file's key is about to be wrapped anew. */
+  /** Called before a file's key is rewrapped. */
   readonly onRewrap: () => void;
-  /** Every file is current. May throw what the disk says: it is called again. */
+  /** Called when every file uses the current key. If it throws a disk error, it is called again later. */
   readonly onSettled: () => void;
-  /** Of an error that is not the disk's: nothing goes on. */
+  /** Called for an error that is not a disk fault. Re-encryption does not continue. */
   readonly onFailed: (error: Error) => void;
   readonly isDiskFault: (error: unknown) => boolean;
 }
 
 const PAUSE_MS = 200;
 const FAILURE_PAUSE_MS = 5000;
-/** Between two files that are wrapped anew. */
+/** Delay between rewrapping two files. */
 const FILE_MS = 1;
 const PIECE_BYTES = 4096;
 
@@ -48,7 +49,7 @@ export class SimRewriting {
   #hasNewKeys = false;
   /** The last entry that may be in a segment from before the last roll. */
   #rolledAt = 0;
-  /** Of the snapshot that the log was asked to begin behind. */
+  /** Index of the snapshot up to which compaction was last requested. */
   #compactedAt = 0;
   #isCopying = false;
 
@@ -56,7 +57,7 @@ export class SimRewriting {
     this.#parts = parts;
   }
 
-  /** There are new keys, or files of earlier ones: goes on until all is current. */
+  /** Starts re-encryption, which continues until all files use the current key. */
   begin(): void {
     if (this.#state === "stopped") return;
     this.#hasNewKeys = true;
@@ -143,7 +144,7 @@ export class SimRewriting {
     });
   }
 
-  /** A snapshot behind all that is plain, after which that goes. */
+  /** Replaces plaintext files by taking a snapshot that covers them and then compacting. */
   #renew(plain: readonly AtRestFile[]): void {
     const { snapshots, log, replica } = this.#parts;
     const latest = snapshots.latest();
@@ -154,7 +155,7 @@ export class SimRewriting {
     }
     const isSnapshot = ({ path }: AtRestFile): boolean => path.startsWith(this.#snapshotDirectory);
     if (this.#compactedAt === latest.index && !plain.every(isSnapshot)) {
-      // A plain segment holds entries that were taken back, with higher indexes than the last one at the roll.
+      // A plaintext segment holds overwritten entries whose indexes exceed the last index at the roll.
       if (machine.appliedIndex > latest.index) replica.snapshots.takeNow();
     }
     log.compact(latest.index);
@@ -167,7 +168,7 @@ export class SimRewriting {
     return `${this.#parts.directory}/snapshots`;
   }
 
-  /** Nothing was written since the newest snapshot: it is written again in its own place, encrypted. */
+  /** Rewrites the newest snapshot in encrypted form, for when no later entry exists to take a new one. */
   #copyLatest(): void {
     const { snapshots } = this.#parts;
     const meta = snapshots.latest()!;

@@ -1,7 +1,7 @@
 /**
- * What stands between clients and the replica in one life of a simulated node: the real RESP server with its connections, access
- * control and users, on virtual streams. Passwords are not hashed here: that takes a thread, and a promise never goes on inside
- * a run. Users without a password are let in by the same code.
+ * The client-facing side of a simulated process: the real RESP server with connections and access control, on virtual
+ * streams. Password hashing needs a thread and is not simulated. Users without a password authenticate through the same
+ * code.
  */
 import {
   AclLog,
@@ -28,7 +28,7 @@ import { NodeAnswers } from "../answers/node-answers.ts";
 import type { Prng } from "../prng.ts";
 import { VirtualStream, type ClientEvents, type StreamWorld } from "./virtual-stream.ts";
 
-/** What all nodes of a simulation share, made once. */
+/** Parts that all nodes of a simulation share. */
 export interface EdgeParts {
   readonly table: CommandTable;
   readonly catalogue: ReturnType<typeof commandCatalogue>;
@@ -41,7 +41,7 @@ export function edgeParts(table: CommandTable): EdgeParts {
   return { table, catalogue: commandCatalogue(table), config };
 }
 
-/** A life of a node, as its edge needs it. */
+/** The parts of a running process that the server needs. */
 export interface EdgeLife {
   readonly replica: Replica;
   readonly genesis: Genesis;
@@ -50,7 +50,7 @@ export interface EdgeLife {
   readonly wallClockMs: () => number;
   readonly monotonicMs: () => number;
   readonly prng: Prng;
-  /** At the end of the current event, in this life. */
+  /** Runs after the current event, in this process only. */
   readonly defer: (run: () => void) => void;
   readonly after: (milliseconds: number, run: () => void) => void;
 }
@@ -61,11 +61,11 @@ const NO_HASHING: Hashing = {
   },
 };
 const NO_FILE = { ok: false, errorText: "ERR a simulated node has no ACL file" } as const;
-/** It has time for one client in a turn, as if it had thousands. */
+/** This node flushes replies to one client per tick, as if it had thousands of clients. */
 const SLOW_SENDER = "node2";
 const QUIET = { debug() {}, info() {}, warn() {}, error() {} };
 
-/** Of no process: what this one is like would be different in every run, and asking the system takes longer than a step. */
+/** Fixed values, because real ones would differ between runs and take longer to read than a step. */
 const PROCESS_FACTS: ProcessFacts = {
   processId: 1,
   operatingSystem: "simulated",
@@ -80,7 +80,7 @@ const PROCESS_FACTS: ProcessFacts = {
   cpuSystemSeconds: () => 0,
 };
 
-/** A server goes on behind a command that has thrown. */
+/** Fails the run on a logged error, because the server itself survives a command that throws. */
 function failRun({ err }: Record<string, unknown>, message: string): never {
   throw new Error(message, { cause: err });
 }
@@ -153,7 +153,7 @@ export class NodeEdge {
       clock: { nowMs: wallClockMs, nowMicroseconds: () => Math.round(wallClockMs() * 1000) },
       logger: { ...QUIET, error: failRun },
       staticReads: false,
-      // What a request takes on this machine must not change a run.
+      // Disable limits that depend on real time, which would make runs nondeterministic.
       limits: {
         requestsPerTurnMs: Infinity,
         queuedWorkMsMax: Infinity,
@@ -171,14 +171,14 @@ export class NodeEdge {
     replica.hearKeys(this.server.keyEvents);
   }
 
-  /** Made when somebody asks for the first time: the other seeds have none. */
+  /** The semantic cache. It is created on first use, because most seeds do not need it. */
   get answers(): NodeAnswers {
     const { server } = this;
     this.#answers ??= new NodeAnswers(server, this.#view, this.#life, this.#life.prng.fork());
     return this.#answers;
   }
 
-  /** A client of this machine connects. */
+  /** Accepts a loopback connection. */
   connect(world: StreamWorld, client: ClientEvents, port: number): VirtualStream {
     const stream = new VirtualStream(world, client);
     const ends = {

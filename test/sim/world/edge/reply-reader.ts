@@ -1,17 +1,17 @@
-/** Takes a stream of RESP2 replies apart, however it was chopped up. */
+/** An incremental parser for RESP2 replies. */
 export type SimReply =
   | { readonly kind: "text" | "error"; readonly text: string }
   | { readonly kind: "integer"; readonly value: number }
-  /** Null: there is none. */
+  /** `text` is null for a nil reply. */
   | { readonly kind: "bulk"; readonly text: string | null }
   | { readonly kind: "list"; readonly items: readonly SimReply[] };
 
 export class ReplyReader {
   #rest = "";
-  /** Where the reply that is being read goes on. */
+  /** Parse offset in `#rest`. */
   #at = 0;
 
-  /** The replies that are whole now, in order. @throws Error when it is none: the server has lost its place. */
+  /** Returns the replies that are now complete. @throws Error for malformed input */
   push(bytes: Buffer): SimReply[] {
     this.#rest += bytes.toString("latin1");
     const replies: SimReply[] = [];
@@ -26,7 +26,7 @@ export class ReplyReader {
     return reply;
   }
 
-  /** Null: not all of it is there. */
+  /** Returns null if the reply is incomplete. */
   #next(): SimReply | null {
     const lineEnd = this.#rest.indexOf("\r\n", this.#at);
     if (lineEnd < 0) return null;

@@ -1,34 +1,33 @@
 /**
- * A connection between a client and a node: bytes in both directions, in order, late, in pieces. Closed by either side, or reset,
- * in the middle of anything.
+ * A simulated TCP connection between a client and a node. Bytes arrive in order, delayed and fragmented. Either side
+ * can close or reset it at any point.
  *
- *   client  send -> [ pieces on their way ] -> data     node (ByteStream)
- *           data <- [ pieces on their way ] <- write
+ *   client  send -> [ fragments in flight ] -> data     node (ByteStream)
+ *           data <- [ fragments in flight ] <- write
  */
 import type { ByteStream } from "@ferrite/node/simulation";
 import type { Prng } from "../prng.ts";
 import type { Scheduler } from "../scheduler.ts";
 
 export interface StreamWorld {
-  /** Of the client: it goes on whatever becomes of the node. */
+  /** The client's scheduler, which is independent of the node. */
   readonly scheduler: Scheduler;
-  /** What happens in the node: not while it is paused, and never in its next life. */
+  /** Runs work in the node's process. The work is delayed during a pause and dropped after an exit. */
   readonly inNode: (run: () => void) => void;
   readonly prng: Prng;
 }
 
-/** What the client hears. */
 export interface ClientEvents {
   onData(bytes: Buffer): void;
-  /** Nothing more comes, in either direction. */
+  /** The connection is closed in both directions. */
   onClosed(): void;
 }
 
 const LATENCY_MS = { low: 0.02, high: 0.4 };
-/** Of a write, that the kernel does not take it at once. */
+/** Probability that the kernel does not accept a write at once. */
 const BACKLOG_RATE = 0.03;
 const BACKLOG_MS_MAX = 5;
-/** Of what a client sends, that it arrives in pieces. */
+/** Probability that a client's bytes are split. */
 const PIECES_RATE = 0.15;
 
 export class VirtualStream implements ByteStream {
@@ -40,7 +39,7 @@ export class VirtualStream implements ByteStream {
   #onClose: () => void = () => {};
   #onError: (error: Error) => void = () => {};
   #isPaused = false;
-  /** Arrived while it was paused. */
+  /** Data that arrived while the stream was paused. */
   #held: Buffer[] = [];
   #isServerEnded = false;
   #isClientEnded = false;
@@ -55,7 +54,7 @@ export class VirtualStream implements ByteStream {
 
   // ---- the client's side ----------------------------------------------------------------------------------------
 
-  /** Bytes to the node, as a whole or cut anywhere. */
+  /** Sends bytes to the node, possibly split at random offsets. */
   send(bytes: Buffer): void {
     let rest = bytes;
     while (rest.length > 1 && this.#world.prng.chance(PIECES_RATE)) {
@@ -66,7 +65,7 @@ export class VirtualStream implements ByteStream {
     this.#sendPiece(rest);
   }
 
-  /** The client sends nothing more and still listens. */
+  /** Half-close: the client stops sending but keeps reading. */
   endByClient(): void {
     this.#toNode(() => {
       this.#isClientEnded = true;
@@ -75,7 +74,7 @@ export class VirtualStream implements ByteStream {
     });
   }
 
-  /** The client is gone, all at once: what it sent may still arrive, what comes back is dropped. */
+  /** Resets the connection. Data already sent may still arrive. */
   resetByClient(): void {
     this.#toNode(() => {
       this.#onError(Object.assign(new Error("read ECONNRESET"), { code: "ECONNRESET" }));
@@ -83,7 +82,7 @@ export class VirtualStream implements ByteStream {
     });
   }
 
-  // ---- the node's side: what a socket does ------------------------------------------------------------------------
+  // ---- the node's side: the socket interface ------------------------------------------------------------------------
 
   on(event: "data" | "end" | "close" | "error", listener: (value: never) => void): this {
     switch (event) {
@@ -105,7 +104,7 @@ export class VirtualStream implements ByteStream {
 
   write(bytes: Uint8Array, done: (error?: Error | null) => void): boolean {
     if (this.#isClosed || this.#isServerEnded) return false;
-    // What is given to a socket may be used again as soon as the kernel has it.
+    // Copy the bytes, because the caller may reuse its buffer once the write completes.
     const own = Buffer.from(bytes);
     this.#toClient(() => this.#client.onData(own));
     const isTaken = this.writableLength === 0 && !this.#world.prng.chance(BACKLOG_RATE);
@@ -158,7 +157,7 @@ export class VirtualStream implements ByteStream {
       const bytes = this.#held.shift();
       if (bytes === undefined) return;
       this.#onData(bytes);
-      // The real read buffer is one for all connections: whoever keeps a view into it must be found out.
+      // The real read buffer is shared by all connections. Overwriting it exposes code that keeps a view into it.
       bytes.fill(0xaa);
       if (this.#held.length === 0 && this.#isClientEnded) this.#onEnd();
     }
@@ -188,7 +187,7 @@ export class VirtualStream implements ByteStream {
     this.#world.scheduler.after(this.#toClientAtMs - this.#world.scheduler.nowMs, run);
   }
 
-  /** In order: what was sent before arrives before. */
+  /** Returns an arrival time that keeps the sending order. */
   #laterThan(earlierMs: number): number {
     const { scheduler, prng } = this.#world;
     const { low, high } = LATENCY_MS;

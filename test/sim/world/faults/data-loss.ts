@@ -1,8 +1,8 @@
 /**
- * Disks that lose what they had, or have it changed: wiped, bits that flip, sectors that land elsewhere, syncs that were none. One at a
- * time, and the next only when the cluster has made good for the last: what a majority of the disks holds must not be lost, and
- * that is the most that can be asked for. A disk that lies about syncs *and* goes on after a power cut is outside of what any
- * majority can bear: it has promised votes and copies that are gone, and nobody can know. Its operator replaces it.
+ * Faults that lose or corrupt data: wiped disks, bit flips, misdirected writes and ignored syncs. Raft only preserves
+ * data that a majority holds, so one disk is affected at a time, and the next only after the cluster has recovered.
+ * A disk that ignored syncs and then lost power has undetectably lost votes and acknowledged entries. No quorum can
+ * tolerate that, so the operator replaces it.
  */
 import type { SimNode } from "../sim-node.ts";
 import { flipBit, misdirectSector } from "./disk-damage.ts";
@@ -10,15 +10,15 @@ import type { FaultScene } from "./fault-scene.ts";
 import type { ProcessFaults } from "./process-faults.ts";
 
 export interface DataLossOptions {
-  /** Those whose copies count; empty while nobody can say. */
+  /** The current voters, or none while the configuration is unsettled. */
   readonly voters: () => readonly SimNode[];
-  /** All are members, have everything, and repair nothing. */
+  /** Whether all nodes are members, caught up and not repairing. */
   readonly isWhole: () => boolean;
 }
 
 const LOOK_MS = 200;
 const WAIT_MS = 4000;
-/** Fewer voters can not do without one of them. */
+/** With fewer voters, the quorum cannot spare one. */
 const VOTERS_MIN = 3;
 const BACK_WITHIN_MS = [5, 500, 3000];
 
@@ -26,7 +26,7 @@ export class DataLoss {
   readonly #scene: FaultScene;
   readonly #processes: ProcessFaults;
   readonly #options: DataLossOptions;
-  /** Whose disk has lost something that is not made good for yet. */
+  /** The node whose data loss is not repaired yet. */
   #suffering: SimNode | null = null;
   #isPending = false;
 
@@ -40,12 +40,12 @@ export class DataLoss {
     return this.#suffering === null;
   }
 
-  /** Something was begun of which the worst is still to come: it comes, even when no new faults do. */
+  /** Whether a fault has started and its crash is still to come. The crash happens even after faults end. */
   get isPending(): boolean {
     return this.#isPending;
   }
 
-  /** As soon as the cluster can bear it, if that is soon enough. */
+  /** Injects a fault as soon as the cluster can tolerate it, or gives up after `withinMs`. */
   strike(withinMs: number = WAIT_MS): void {
     if (this.#suffering !== null) return;
     const voters = this.#options.voters();
@@ -73,7 +73,7 @@ export class DataLoss {
     }
   }
 
-  /** Its disk is damaged in a way that it does not repair by itself: an operator puts another one in. */
+  /** The node cannot repair its disk, so the operator replaces it. */
   givenUp(node: SimNode): void {
     this.#scene.count("damaged disk that wants an operator");
     this.#replace(node);
@@ -92,7 +92,7 @@ export class DataLoss {
     this.#processes.startAgain(node, this.#scene.prng.pick(BACK_WITHIN_MS));
   }
 
-  /** What it calls synced is not; then the power goes, and with it the disk. */
+  /** The disk ignores syncs and later loses power. */
   #lie(node: SimNode): void {
     this.#scene.count("lost syncs");
     node.disk.isLying = true;
@@ -101,7 +101,7 @@ export class DataLoss {
     this.#scene.until(3000, () => {
       this.#isPending = false;
       if (node.disk === disk && !disk.hasBrokenPromises) {
-        // Also one that is not up yet: it may be reading what it will start from.
+        // Also kill a node that is still starting, because it may be reading unsynced data.
         node.kill();
         this.#scene.killed(node);
         this.#processes.startAgain(node, this.#scene.prng.pick(BACK_WITHIN_MS));
@@ -113,7 +113,7 @@ export class DataLoss {
   #damage(node: SimNode, kind: string, damage: typeof flipBit): void {
     const { log, snapshots } = node.places;
     const places = [log.directory, snapshots.directory, log.voteFile!];
-    // Behind the back of a node that runs, or of one that is down.
+    // Corrupt the disk either while the node runs or after it is down.
     const isFirst = this.#scene.prng.chance(0.5);
     const strike = (): void => {
       const place = damage(node.disk, places, this.#scene.prng);
@@ -136,7 +136,7 @@ export class DataLoss {
     });
   }
 
-  /** The worst has happened: from here on it can become whole. */
+  /** Polls until the cluster has recovered from the fault. */
   #lookLater(): void {
     this.#scene.scheduler.after(LOOK_MS, () => {
       if (this.#options.isWhole()) this.#suffering = null;

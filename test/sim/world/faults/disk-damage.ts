@@ -1,10 +1,10 @@
-/** Changes what stands on a disk behind the back of the node that wrote it. */
+/** Corrupts files on a disk without the node's knowledge. */
 import type { Prng } from "../prng.ts";
 import type { VirtualDisk } from "../virtual-disk.ts";
 
 const SECTOR_BYTES = 512;
 
-/** One bit of what is written in a file under one of these places is another one. False: nothing is there. */
+/** Flips one written bit in a file under one of these paths. Returns its location, or null if there is no such file. */
 export function flipBit(disk: VirtualDisk, places: readonly string[], prng: Prng): string | null {
   const file = pickFile(disk, places, prng);
   if (file === null) return null;
@@ -15,7 +15,7 @@ export function flipBit(disk: VirtualDisk, places: readonly string[], prng: Prng
   return `byte ${position} of ${file.path}`;
 }
 
-/** A sector of one file has landed in another, or in another place of the same. */
+/** Copies a sector to another file, or to another offset of the same file. */
 export function misdirectSector(
   disk: VirtualDisk,
   places: readonly string[],
@@ -54,7 +54,7 @@ function pickFile(
   return files.length === 0 ? null : prng.pick(files);
 }
 
-/** Without the room that is reserved behind it. */
+/** The file's length without its preallocated zeros. */
 function writtenBytes(bytes: Buffer): number {
   let end = bytes.length;
   while (end > 0 && bytes[end - 1] === 0) end--;

@@ -23,7 +23,7 @@ export class DiskFaults {
     this.#scene.until(3000, () => this.#wellAgain(node));
   }
 
-  /** Nothing fails and nothing ends (R50). */
+  /** Disk operations neither fail nor complete (R50). */
   hang(node: SimNode): void {
     this.#scene.count("hung disk");
     node.disk.slowness = Infinity;
@@ -34,7 +34,7 @@ export class DiskFaults {
     node.disk.slowness = 1;
   }
 
-  /** One operation fails. What it is about is not written, or not for sure. */
+  /** Fails one operation. Its data may or may not be written. */
   fail(node: SimNode): void {
     if (!node.isUp) return;
     switch (this.#scene.prng.between(0, 5)) {
@@ -53,7 +53,7 @@ export class DiskFaults {
     }
   }
 
-  /** One of the two syncs fails with which a file's key is wrapped anew. */
+  /** Fails one of the two syncs that rewrap a file's key. */
   failRewrap(node: SimNode): void {
     this.#scene.count("failed sync while a key is wrapped anew");
     node.disk.failNextSync = true;

@@ -1,24 +1,24 @@
-/** What all kinds of faults share: whom they strike, and how it is counted. */
+/** The context that all fault injectors share: their targets, timers and counters. */
 import type { Prng } from "../prng.ts";
 import type { Scheduler } from "../scheduler.ts";
 import type { SimNode } from "../sim-node.ts";
 import type { VirtualNetwork } from "../virtual-network.ts";
 
 export interface FaultSceneOptions {
-  /** Of which some may come and go. */
+  /** The list changes with the membership. */
   readonly nodes: readonly SimNode[];
   readonly network: VirtualNetwork;
   readonly scheduler: Scheduler;
   readonly prng: Prng;
-  /** Its clients lose their connections. */
+  /** Called after a crash, so that the node's clients lose their connections. */
   readonly killed: (node: SimNode) => void;
   readonly note: (line: string) => void;
-  /** Faults that may strike at all; Infinity: as many as come. */
+  /** Maximum number of faults, or Infinity. */
   readonly strikesMax: number;
 }
 
 export class FaultScene {
-  /** Every kind is counted, so that a run shows what it has really done. */
+  /** Occurrences of each fault kind, which show the coverage of a run. */
   readonly counts: Map<string, number> = new Map();
   readonly nodes: readonly SimNode[];
   readonly network: VirtualNetwork;
@@ -26,9 +26,9 @@ export class FaultScene {
   readonly prng: Prng;
   readonly killed: (node: SimNode) => void;
   readonly #note: (line: string) => void;
-  /** No fault begins any more. */
+  /** Once set, no new fault starts. */
   isHealed = false;
-  /** Nodes that stay as they are when the faults end: a minority. */
+  /** A minority of nodes that stays broken when the faults end. */
   readonly abandoned: Set<SimNode> = new Set();
 
   constructor(options: FaultSceneOptions) {
@@ -49,7 +49,7 @@ export class FaultScene {
     this.#note(line);
   }
 
-  /** Starts a node again. A disk that lied until the power went is not trusted any more: its operator puts in another one. */
+  /** Restarts a node. If its disk ignored syncs before a power failure, the disk is replaced first. */
   startNode(node: SimNode): void {
     if (node.disk.hasBrokenPromises) {
       this.count("power cut of a disk that lied");
@@ -58,14 +58,14 @@ export class FaultScene {
     node.start();
   }
 
-  /** After a while of up to `withinMs`, unless the faults are over. */
+  /** Runs after a random delay of up to `withinMs`, unless the faults have ended. */
   later(withinMs: number, run: () => void): void {
     this.scheduler.after(this.prng.next() * withinMs, () => {
       if (!this.isHealed) run();
     });
   }
 
-  /** The same, in this life of the node. */
+  /** Like `later`, but only if the same process is still running. */
   inLife(node: SimNode, withinMs: number, run: () => void): void {
     const { life } = node;
     this.later(withinMs, () => {
@@ -73,7 +73,7 @@ export class FaultScene {
     });
   }
 
-  /** Ends something that has begun, whatever else is over; at most once. */
+  /** Like `later`, but runs even after the faults have ended. It is used to finish a fault. */
   until(withinMs: number, run: () => void): void {
     this.scheduler.after(this.prng.next() * withinMs, run);
   }

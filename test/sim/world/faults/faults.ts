@@ -1,4 +1,4 @@
-/** What goes wrong, when, by the seed's choice. */
+/** Chooses and schedules the faults of a run. */
 import type { PeerPayload } from "@ferrite/node/simulation";
 import type { SnapshotChunk } from "@ferrite/raft";
 import type { SimNode } from "../sim-node.ts";
@@ -9,17 +9,17 @@ import { LinkFaults } from "./link-faults.ts";
 import { ProcessFaults } from "./process-faults.ts";
 
 export interface FaultOptions extends FaultSceneOptions {
-  /** Leaders die young, on a slow network, and are back for the next election but one. */
+  /** Leaders crash soon after election, on a slow network, and return for the election after next. */
   readonly shortReigns: boolean;
-  /** Disks lose what they had; null: they do not. */
+  /** Null disables data loss. */
   readonly dataLoss: DataLossOptions | null;
 }
 
-/** Wall clocks jump by at most so much. */
+/** Maximum jump of a wall clock. */
 const CLOCK_JUMP_MS_MAX = 5000;
-/** Of faults, where disks lose data. */
+/** The share of faults that lose data, in runs that allow it. */
 const DATA_LOSS_RATE = 0.25;
-/** Of clusters in which a minority stays broken when the faults end. */
+/** The share of runs in which a minority stays broken when the faults end. */
 const MINORITY_STAYS_RATE = 0.3;
 
 export class Faults {
@@ -29,9 +29,9 @@ export class Faults {
   readonly #disks: DiskFaults;
   readonly #dataLoss: DataLoss | null;
   readonly #strikesMax: number;
-  /** Faults that have struck, not counting those that hang on something else. */
+  /** Number of scheduled faults so far, excluding faults that an event triggered. */
   strikes = 0;
-  /** Mean time between two faults; some seeds are calm, some are storms. */
+  /** Mean time between two faults, which varies by seed. */
   readonly #meanMs: number;
 
   constructor(options: FaultOptions) {
@@ -62,14 +62,14 @@ export class Faults {
     });
   }
 
-  /** No fault begins any more. Those that go on may go on: see `heal`. */
+  /** Starts no more faults. Active ones continue until `heal`. */
   stop(): void {
     this.scene.isHealed = true;
   }
 
   /**
-   * Ends the faults for good: links whole, nodes up. `minorityStays`: some nodes, fewer than half of `voters`, stay as they are:
-   * down, cut off, or with a disk that hangs.
+   * Ends the faults, restores links and restarts nodes. In some runs, a minority of `voters` stays partitioned, and
+   * possibly down or on a hung disk.
    */
   heal(voters: readonly SimNode[]): void {
     this.scene.isHealed = true;
@@ -84,14 +84,14 @@ export class Faults {
     this.scene.note("healed");
   }
 
-  /** The rest is healed as well. */
+  /** Also heals the minority that `heal` left broken. */
   healAll(): void {
     if (this.scene.abandoned.size === 0) return;
     this.scene.abandoned.clear();
     this.heal([]);
   }
 
-  /** Nothing of what was begun is still to come. */
+  /** Whether no started fault still has a step to come. */
   get areOver(): boolean {
     return !(this.#dataLoss?.isPending ?? false);
   }
@@ -114,7 +114,7 @@ export class Faults {
     }
   }
 
-  // ---- the moments at which something hurts most ------------------------------------------------------------------
+  // ---- faults that events trigger ---------------------------------------------------------------------------------
 
   sent(from: string, payload: PeerPayload): void {
     this.#processes.sent(from, payload);
@@ -128,7 +128,7 @@ export class Faults {
     this.#processes.ended(node);
   }
 
-  /** A node has a whole snapshot in its hands, or nearly: its state and its log are about to be replaced. */
+  /** May inject a fault when the last snapshot chunk arrives, just before the node replaces its state and log. */
   delivered(to: string, payload: PeerPayload): void {
     const { scene } = this;
     if (payload.kind === "chunkBytes" && payload.data.length > 0) {
@@ -146,7 +146,7 @@ export class Faults {
     });
   }
 
-  /** A node has a new key at rest: its files are about to be rewritten. */
+  /** May inject a fault after a key rotation, while files are being re-encrypted. */
   keyRotated(node: SimNode): void {
     const { scene } = this;
     if (scene.isHealed || !scene.prng.chance(0.3)) return;
@@ -156,7 +156,7 @@ export class Faults {
     });
   }
 
-  /** A file's key is about to be wrapped anew; the power may go with it. */
+  /** May fail a sync, and possibly the power, while a file's key is rewrapped. */
   keyRewrapped(node: SimNode): void {
     const { scene } = this;
     if (scene.isHealed || !scene.prng.chance(0.05)) return;
@@ -165,14 +165,14 @@ export class Faults {
     scene.inLife(node, 0, () => this.#processes.crash([node]));
   }
 
-  /** For a setting that is in force after a restart only. */
+  /** Restarts a node, for a setting that takes effect only at a start. */
   restart(node: SimNode): void {
     if (!node.isUp || node.isPaused) return;
     if (this.scene.prng.chance(0.5)) this.#processes.stopNow(node);
     else this.#processes.crashOfProcess(node);
   }
 
-  /** Who lends a snapshot is gone before all of it is there. */
+  /** Injects a fault at the follower that serves a snapshot, before the transfer completes. */
   #troubleSource(id: string): void {
     const { scene } = this;
     const node = scene.nodes.find((candidate) => candidate.member.id === id);
@@ -200,7 +200,7 @@ export class Faults {
     }
   }
 
-  /** A node does not start with what its disk holds. False: nothing was done to its disk. */
+  /** Called when a node cannot start from its disk. Returns false if no injected data loss explains that. */
   givenUp(node: SimNode): boolean {
     if (this.#dataLoss === null || this.#dataLoss.isOver) return false;
     this.#dataLoss.givenUp(node);

@@ -1,11 +1,11 @@
-/** What becomes of the links between nodes. */
+/** Network faults between nodes. */
 import type { SimNode } from "../sim-node.ts";
 import { CALM_NETWORK, type NetworkFaults } from "../virtual-network.ts";
 import type { FaultScene } from "./fault-scene.ts";
 
 export class LinkFaults {
   readonly #scene: FaultScene;
-  /** How the network is when nothing is wrong with it: in one rack, or far apart. */
+  /** The network's behaviour without faults, with the latency of one rack or of distant sites. */
   readonly #usual: NetworkFaults;
 
   constructor(scene: FaultScene, shortReigns: boolean) {
@@ -19,14 +19,14 @@ export class LinkFaults {
     network.faults = this.#usual;
   }
 
-  /** One node is cut off. */
+  /** Partitions one node from the rest. */
   isolate(alone: SimNode): void {
     this.#scene.count("partition");
     for (const other of this.#scene.nodes) if (other !== alone) this.#cutBoth(alone, other);
     this.#healLater();
   }
 
-  /** In two, each node on a side of its own choice. */
+  /** Partitions the nodes into two random sides. */
   split(): void {
     this.#scene.count("partition into two sides");
     const sides = new Map(this.#scene.nodes.map((node) => [node, this.#scene.prng.chance(0.5)]));
@@ -49,7 +49,7 @@ export class LinkFaults {
     this.#healLater();
   }
 
-  /** Any set of directed cuts. */
+  /** Cuts a random set of link directions. */
   tangle(): void {
     this.#scene.count("tangle of one-way cuts");
     for (const [left, right] of this.#pairs()) {
@@ -75,7 +75,7 @@ export class LinkFaults {
     }
   }
 
-  /** Some of it, or all. */
+  /** Enables a random combination of loss, duplication, delay and reordering. */
   badNetwork(): void {
     const { prng, network } = this.#scene;
     const faults = {

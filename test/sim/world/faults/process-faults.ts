@@ -1,18 +1,18 @@
-/** Nodes that die, are stopped, stand still, and come back. */
+/** Process faults: crashes, graceful stops, pauses and restarts. */
 import type { PeerPayload } from "@ferrite/node/simulation";
 import type { SimNode } from "../sim-node.ts";
 import type { FaultScene } from "./fault-scene.ts";
 
-/** Deaths in a row of a node that does not get to its feet. */
+/** Maximum number of crashes in a crash loop. */
 const LOOP_DEATHS_MAX = 8;
 
 export class ProcessFaults {
   readonly #scene: FaultScene;
-  /** How often a node dies right after it has promised its vote. */
+  /** Probability that a node crashes right after granting a vote. */
   readonly #deathAfterVote: number;
-  /** How often a leader dies before it has got far. */
+  /** Probability that a leader crashes soon after its election. */
   readonly #deathAfterElection: number;
-  /** Deaths that are still to come of nodes in a crash loop. */
+  /** Remaining crashes of each node in a crash loop. */
   readonly #loops: Map<SimNode, number> = new Map();
   #isNextAsleep = false;
 
@@ -38,7 +38,7 @@ export class ProcessFaults {
     this.startAgain(node, this.#scene.prng.pick([5, 500]));
   }
 
-  /** It dies again and again, soon after each start. */
+  /** Crashes the node repeatedly, soon after each start. */
   crashLoop(node: SimNode): void {
     if (!node.isUp || this.#loops.has(node)) return;
     this.#scene.count("crash loop");
@@ -62,7 +62,7 @@ export class ProcessFaults {
     });
   }
 
-  /** A restart as an operator does it: leadership is handed over, the node stops in order. */
+  /** A graceful restart: the node transfers leadership and then stops. */
   orderlyStop(node: SimNode): void {
     if (!node.isUp || node.isPaused) return;
     this.#scene.count("orderly stop");
@@ -88,7 +88,7 @@ export class ProcessFaults {
 
   pause(node: SimNode): void {
     if (!node.isUp || node.isPaused) return;
-    // Every other time, so that it takes no random number from the seeds that are kept.
+    // Alternate instead of drawing, because an extra random number would change the regression seeds.
     this.#isNextAsleep = !this.#isNextAsleep;
     this.#scene.count(this.#isNextAsleep ? "suspended machine" : "pause");
     node.pause(this.#isNextAsleep);
@@ -98,7 +98,7 @@ export class ProcessFaults {
     });
   }
 
-  /** The moments at which a crash hurts most: a node has just promised something. */
+  /** May crash a node right after it grants a vote or acknowledges an append, when lost state does the most harm. */
   sent(from: string, payload: PeerPayload): void {
     const scene = this.#scene;
     if (scene.isHealed || payload.kind !== "raft") return;
@@ -118,7 +118,7 @@ export class ProcessFaults {
     });
   }
 
-  /** A leader that dies while it brings its log to the others leaves what figure 8 of the paper is about. */
+  /** May crash a new leader while it replicates its log, which produces the logs of figure 8 of the paper. */
   elected(node: SimNode): void {
     const scene = this.#scene;
     if (scene.isHealed || !scene.prng.chance(this.#deathAfterElection)) return;
@@ -128,7 +128,7 @@ export class ProcessFaults {
     });
   }
 
-  /** A node's log failed for what its disk did: its process has ended. */
+  /** Called when a disk fault has failed a node's log, which ends its process. */
   ended(node: SimNode): void {
     const { life } = node;
     this.#scene.scheduler.after(0, () => {
@@ -151,7 +151,7 @@ export class ProcessFaults {
     this.#scene.scheduler.after(this.#scene.prng.next() * withinMs, () => {
       if (node.isUp || node.life !== life || this.#scene.abandoned.has(node)) return;
       this.#scene.startNode(node);
-      // A full disk: somebody looks after it.
+      // The start may fail on a full disk, so retry.
       if (!node.isUp && !this.#scene.isHealed) this.startAgain(node, 1000);
     });
   }

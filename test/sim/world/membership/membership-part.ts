@@ -1,6 +1,6 @@
 /**
- * The members of a simulated cluster through all their changes: who asks for them, over the real commands, which nodes are started
- * for them, and what has to have become of them in the end.
+ * Membership changes in a simulated cluster. It requests them with the real commands, starts and retires nodes, and
+ * reports when the membership has settled.
  */
 import { FEATURE_LEVEL_MAX, underWay } from "@ferrite/node/simulation";
 import type { Prng } from "../prng.ts";
@@ -9,15 +9,15 @@ import type { SimNode } from "../sim-node.ts";
 import { askNode } from "./operator.ts";
 
 export interface MembershipPartOptions {
-  /** Those that run, or should: changed in place. */
+  /** The nodes in service. This class modifies the array. */
   readonly nodes: SimNode[];
   readonly scheduler: Scheduler;
   readonly prng: Prng;
-  /** Operators ask for changes all the time. */
+  /** Whether operators request changes continually. */
   readonly churns: boolean;
   /** Makes a node with an empty disk. */
   readonly newNode: (name: string) => SimNode;
-  /** Its clients lose their connections. */
+  /** Called when a node is retired, so that its clients lose their connections. */
   readonly ended: (node: SimNode) => void;
   readonly count: (kind: string) => void;
   readonly trace: (line: string) => void;
@@ -25,7 +25,7 @@ export interface MembershipPartOptions {
 
 const NODES_MAX = 6;
 const PAUSE_MS_MAX = 2500;
-/** Of nodes that are started before somebody invites them. */
+/** The share of new nodes that start before they are invited. */
 const EARLY_RATE = 0.3;
 const TIDY_MS = 500;
 
@@ -47,25 +47,28 @@ export class MembershipPart {
     if (this.#options.churns) this.#askLater();
   }
 
-  /** Nobody asks for changes any more; what is under way is brought to its end. */
+  /** Requests no more changes, and finishes or cancels the current one. */
   heal(): void {
     this.#isHealed = true;
     this.#tidyLater();
   }
 
-  /** A node has learnt that it is no member any more, and ends in order. */
+  /** Retires a node that has learned of its removal. */
   removed(node: SimNode): void {
     if (!node.isUp || !this.#nodes.includes(node)) return;
     this.#options.count("removed node ends");
     this.#retire(node);
   }
 
-  /** Members can be changed: until all have supported that once, not even one that is lost can be replaced. */
+  /**
+   * Whether the cluster has reached the newest feature level. Membership changes, even replacing a lost disk, need a
+   * raised level.
+   */
   get isReady(): boolean {
     return (this.#newest()?.replica?.machine.members.level ?? 0) >= FEATURE_LEVEL_MAX;
   }
 
-  /** The nodes of which the newest configuration anybody has applied counts votes; none while it is changing. */
+  /** The voters of the newest applied configuration, or none during a change. */
   voters(): readonly SimNode[] {
     const newest = this.#newest();
     if (newest === null) return [];
@@ -76,7 +79,7 @@ export class MembershipPart {
     return isWhole && underWay(machine.members.change) === null ? nodes : [];
   }
 
-  /** No change is under way, and every node that runs is a member by the records of all of them. */
+  /** Whether no change is in progress and every node lists exactly the nodes in service as members. */
   get isSettled(): boolean {
     return this.#nodes.every((node) => {
       if (!node.isUp) return false;
@@ -103,7 +106,7 @@ export class MembershipPart {
     return tables.join("\n    ");
   }
 
-  /** A change that some node has applied the end of. */
+  /** Counts a finished change once, however many nodes apply it. */
   changeEnded(change: {
     readonly id: number;
     readonly kind: string;
@@ -148,7 +151,7 @@ export class MembershipPart {
     }
   }
 
-  /** One that could be promoted: of a name drawn from all that is rarely true. */
+  /** Finds a learner to promote, since a random node is rarely one. */
   #learner(): string | undefined {
     const learners = this.#newest()?.replica?.machine.configuration.learners ?? [];
     return this.#nodes.find(({ member }) => learners.includes(member.id))?.member.name;
@@ -196,7 +199,7 @@ export class MembershipPart {
     );
   }
 
-  // ---- the end --------------------------------------------------------------------------------------------------
+  // ---- settling -------------------------------------------------------------------------------------------------
 
   #tidyLater(): void {
     this.#options.scheduler.after(TIDY_MS, () => {
@@ -206,7 +209,7 @@ export class MembershipPart {
     });
   }
 
-  /** Nodes that nobody wants are ended; a change that waits for a node that nobody starts is taken back. */
+  /** Retires nodes that are not members, and cancels a change that waits for a node that will never start. */
   #tidy(): void {
     const newest = this.#newest();
     if (newest === null) return;

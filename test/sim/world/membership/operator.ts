@@ -1,4 +1,4 @@
-/** Asks one node for one thing over RESP, as somebody at redis-cli does, and hears the answer or does not. */
+/** Sends one command to a node over a new RESP connection, as an operator would with redis-cli. */
 import { commandBytes } from "../command-bytes.ts";
 import { ReplyReader, type SimReply } from "../edge/reply-reader.ts";
 import type { VirtualStream } from "../edge/virtual-stream.ts";
@@ -6,10 +6,10 @@ import type { Prng } from "../prng.ts";
 import type { Scheduler } from "../scheduler.ts";
 import type { SimNode } from "../sim-node.ts";
 
-/** After this the operator gives up and looks what became of it some other way. */
+/** Timeout for the reply. */
 const PATIENCE_MS = 15_000;
 
-/** `done` is called once: with the answer, or with null when there is none. False: nothing listens there. */
+/** Calls `done` once, with the reply or null. Returns false, without calling it, if the node is not listening. */
 export function askNode(
   node: SimNode,
   words: readonly string[],

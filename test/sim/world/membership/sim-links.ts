@@ -1,6 +1,6 @@
 /**
- * What links between real nodes know beside the bytes: who is a member, who was one, who knocks. In production a hello says it on
- * every new link (packages/node/src/cluster/transport); here nodes that can reach each other find it out by looking, a few times a second.
+ * The membership state of peer links: members, removed nodes and join requests. Production exchanges it in each link's
+ * handshake (packages/node/src/cluster/transport). Here, nodes poll their reachable peers a few times per second.
  */
 import type {
   JoinRequest,
@@ -13,12 +13,12 @@ import type { VirtualNetwork } from "../virtual-network.ts";
 
 const LOOK_MS = 250;
 
-/** One life of a node on the links. */
+/** One process of a node. */
 export interface LinkedLife {
   readonly nodeId: string;
   readonly schedule: Pick<Scheduler, "after">;
   readonly self: () => MemberRecord;
-  /** It is in its own table, or still has to knock. */
+  /** Whether the node is in its own member table. If not, it sends join requests. */
   readonly isMember: () => boolean;
 }
 
@@ -33,7 +33,7 @@ export class SimLinks {
     this.#network.mayLink = (left, right) => this.#mayLink(left, right);
   }
 
-  /** The links of a life that begins; its end ends them. */
+  /** Registers a new process, until `detach`. */
   attach(life: LinkedLife): MemberLinks {
     const own = new Life(life, (peer) => this.levelOf(life.nodeId, peer));
     this.#lives.set(life.nodeId, own);
@@ -49,7 +49,7 @@ export class SimLinks {
     this.#lives.delete(nodeId);
   }
 
-  /** What a peer said in its hello that it supports; null without a link. */
+  /** The feature level from a peer's handshake, or null without a link. */
   levelOf(nodeId: string, peer: string): number | null {
     if (!this.#network.isLinked(nodeId, peer)) return null;
     return this.#lives.get(peer)?.life.self().featureLevel ?? null;
@@ -103,7 +103,7 @@ class Life implements MemberLinks {
   }
 
   hear(request: JoinRequest): void {
-    // It takes its way over a link, like everything else.
+    // Simulate the link's latency.
     this.life.schedule.after(1, () => this.#onJoinRequest(request));
   }
 
