@@ -1,4 +1,4 @@
-/** The bench can not go on: a server did not come up, answered wrongly, or the machine lacks a part. */
+/** The benchmark cannot continue: a server did not start or gave a wrong reply, or a program is missing. */
 export class BenchError extends Error {
   readonly code = "ERR_FERRITE_BENCH";
 }

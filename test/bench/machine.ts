@@ -7,7 +7,7 @@ export interface Machine {
   readonly memoryBytes: number;
   readonly system: string;
   readonly node: string;
-  /** Programs that wanted to run in the minute before, on average. */
+  /** The one-minute load average. */
   readonly loadAverage: number;
   readonly dataFolderInMemory: boolean;
 }
@@ -15,7 +15,7 @@ export interface Machine {
 const TMPFS_MAGIC = 0x01021994;
 const RAMFS_MAGIC = 0x858458f6;
 
-/** Returns what tells which share of the processors' time the host of this virtual machine has given to others since (Linux). */
+/** Returns a function that gives the fraction of CPU time stolen by the hypervisor since this call (Linux only). */
 export function watchStolenTime(): () => number {
   const ticks = (): readonly number[] =>
     readFileSync("/proc/stat", "latin1").split(/ +/, 9).slice(1).map(Number);
@@ -26,7 +26,6 @@ export function watchStolenTime(): () => number {
   };
 }
 
-/** What the numbers were measured on. */
 export function describeMachine(dataFolder: string): Machine {
   const fileSystem = statfsSync(dataFolder).type;
   return {

@@ -1,6 +1,6 @@
 /**
- * `pnpm bench`: Ferrite against its peers on this machine, as the table of docs/reference/benchmarks.md.
- * Asserts nothing about speed; fails if a server fails or answers with errors.
+ * `pnpm bench`: compares Ferrite with Redis and etcd on this machine, for the table in docs/reference/benchmarks.md. It
+ * asserts nothing about speed, and fails only if a server fails or replies with errors.
  */
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -71,7 +71,7 @@ async function runBench(rows: readonly Row[], settings: BenchSettings): Promise<
   const dataFolder = mkdtempSync(join(values.dir ?? tmpdir(), "ferrite-bench-"));
   const peers = new PeerSet(dataFolder);
   const abort = (): void => {
-    // The row that runs now fails, which ends the run by the usual way.
+    // This fails the current row, which ends the run through the normal cleanup.
     void peers.close();
   };
   process.once("SIGINT", abort);

@@ -24,14 +24,14 @@ export interface RowResult {
   readonly floor: number;
   readonly goal: number;
   readonly floorReached: boolean;
-  /** What happened that must not, over all rounds. */
+  /** The failures that `Row.fault` reported in all rounds. */
   readonly faults: readonly string[];
   readonly rounds: readonly RoundResult[];
 }
 
 /**
- * Measures both sides of a row in alternating rounds. Each round's ratio is taken for itself: what
- * slows the machine for a minute slows both sides of a round, and the median drops the odd one.
+ * Measures both sides of a row in alternating rounds. Ratios are taken per round, because a slow phase of the machine
+ * affects both sides, and the median drops outliers.
  */
 export async function measureRow(
   row: Row,
@@ -42,7 +42,7 @@ export async function measureRow(
   await peers.stopAllBut([row.ours.peer, row.theirs.peer]);
   const rounds: RoundResult[] = [];
   const count = row.once ? 1 : settings.rounds;
-  // Servers that have just been started are no subject: what is compared has been running.
+  // Rounds with negative numbers warm up the servers and are not counted.
   const first = row.once ? 0 : -settings.uncountedRounds;
   const turns = new Turns(settings);
   const measure = async (side: Side, round: Round): Promise<Measurement> => {
@@ -53,7 +53,7 @@ export async function measureRow(
     const round = { peers, settings, number };
     let ours: Measurement;
     let theirs: Measurement;
-    // Who goes first changes, so that neither always meets a warm or a tired machine.
+    // Alternate the order, so that neither side always runs first.
     if (number % 2 === 0) {
       ours = await measure(row.ours, round);
       theirs = await measure(row.theirs, round);

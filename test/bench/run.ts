@@ -2,7 +2,7 @@
 import { join } from "node:path";
 import { runInForeground } from "../../scripts/setup/child.mjs";
 
-/** By name: the program, relative to this folder, and what it measures. */
+/** Maps each name to its program, relative to this folder, and its description. */
 const BENCHMARKS: ReadonlyMap<string, readonly [program: string, about: string]> = new Map([
   [
     "compare",

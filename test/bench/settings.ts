@@ -1,7 +1,7 @@
-/** How long and how large a run is. */
+/** The durations and sizes of a run. */
 export interface BenchSettings {
   readonly rounds: number;
-  /** Rounds before those, of both sides, that are not counted: code is compiled while it runs. */
+  /** Warm-up rounds for both sides, which let the JIT compiler finish. */
   readonly uncountedRounds: number;
   readonly warmupMs: number;
   readonly durationMs: number;
@@ -9,9 +9,9 @@ export interface BenchSettings {
   readonly keyCount: number;
   /** Keys loaded for the memory row. */
   readonly memoryKeyCount: number;
-  /** How long fixed buffers are filled before the memory row takes its first look. */
+  /** How long fixed-size buffers are filled before the memory row's first measurement. */
   readonly memoryWarmupMs: number;
-  /** How long a server is left alone before it is taken to be at rest. */
+  /** How long a server must be idle before it counts as settled. */
   readonly settleMs: number;
   readonly valueBytes: number;
   /** False if the run is too short to be compared with anything. */
@@ -31,7 +31,7 @@ export const fullSettings: BenchSettings = {
   conclusive: true,
 };
 
-/** Shows that rows run; their numbers say nothing. */
+/** Only checks that the rows run; the figures are meaningless. */
 export const quickSettings: BenchSettings = {
   rounds: 1,
   uncountedRounds: 1,

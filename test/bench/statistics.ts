@@ -1,4 +1,4 @@
-/** The middle value; the mean of the two middle ones of an even count. NaN of nothing. */
+/** Returns NaN for an empty list. */
 export function median(values: readonly number[]): number {
   const sorted = values.toSorted((left, right) => left - right);
   const middle = Math.floor(sorted.length / 2);

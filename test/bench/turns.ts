@@ -1,7 +1,10 @@
 import { setTimeout as delay } from "node:timers/promises";
 import type { BenchSettings } from "./settings.ts";
 
-/** Peers that are loaded by turns. Ferrite collects its garbage some seconds after its load has ended, which must not count against the next. */
+/**
+ * Pauses when the load switches to another peer. Ferrite collects its garbage some seconds after a load ends, which
+ * must not count against the next peer.
+ */
 export class Turns {
   readonly #pauseMs: number;
   #lastPeer: string | null = null;

@@ -1,6 +1,6 @@
 /**
- * Promises broken on purpose, when the clients have stopped and before anything is checked: a run with one of them has to
- * fail, or its checkers look at nothing.
+ * Deliberate violations, injected after the clients stop and before the checks. A run with a canary must fail, which
+ * shows that the checkers work.
  */
 import { RespError } from "../e2e/harness/resp-client.ts";
 import { ChaosError } from "./errors.ts";
@@ -8,14 +8,14 @@ import type { History } from "./clients/history.ts";
 import { isWrite, type Operation } from "./clients/operation.ts";
 import type { Machines } from "./machines.ts";
 
-/** Says what it has done. */
+/** Returns a description of the injected violation. */
 export type Canary = (machines: Machines, history: History) => Promise<string>;
 
 export const CANARIES: Readonly<Record<string, Canary | undefined>> = {
   "lost-write": async (machines, history) => {
     const { key, call } = lastAppend(history);
     const token = call.kind === "append" ? `${call.token},` : "";
-    // As a write: a read would not wait for what the node lacks.
+    // Read through a write, because a read might not wait for entries that the node lacks.
     const value = await ask(machines, "GETSET", key, "");
     await ask(machines, "SET", key, value.replace(token, ""));
     return `the acknowledged token ${token} is taken out of ${key}`;

@@ -1,6 +1,6 @@
 export type ChaosErrorCode = "badArgument" | "notPossible" | "programFailed" | "interrupted";
 
-/** What a run of chaos can fail with besides what it looks for. */
+/** A failure of the harness itself, as opposed to a violation that it found. */
 export class ChaosError extends Error {
   readonly code: ChaosErrorCode;
 

@@ -1,7 +1,7 @@
 /**
- * How long clients had to wait while a fault was at work: the longest time between two acknowledged writes, for each probe (a
- * client that writes all the time) on a node that the fault did not hit. With no majority left nobody can be served: then what counts is the time from the
- * fault's end to the first acknowledged write, for every client.
+ * Unavailability windows during a fault: the longest time between two acknowledged writes, for each probe on a node
+ * that the fault did not hit. If the fault leaves no quorum, the window is the time from its end to each probe's first
+ * acknowledged write.
  */
 import { minorityOf } from "./faults/fault.ts";
 import type { MadeFault } from "./nemesis.ts";
@@ -19,7 +19,7 @@ export interface GapStatistics {
   readonly maxMs: number;
 }
 
-/** One gap per client that could expect something. */
+/** One window for each client that could expect service. */
 export function gapsOf(fault: MadeFault, clients: readonly Acknowledgements[]): number[] {
   if (!fault.keepsMajority)
     return clients.map((client) => timeToFirst(client, fault.endedMs, fault));
@@ -27,7 +27,7 @@ export function gapsOf(fault: MadeFault, clients: readonly Acknowledgements[]): 
   return spared.map((client) => longestGap(client.acknowledgedMs, fault.startedMs, fault.wellMs));
 }
 
-/** Faults that were at work at the same time, as one: together they may leave no majority. */
+/** Combines overlapping faults into one, because together they may leave no quorum. */
 export function joined(round: readonly MadeFault[], nodes: number): MadeFault {
   const hit = [...new Set(round.flatMap((fault) => fault.hit))];
   return {
@@ -43,7 +43,7 @@ export function joined(round: readonly MadeFault[], nodes: number): MadeFault {
   };
 }
 
-/** Null of no gaps. */
+/** Returns null for an empty list. */
 export function statisticsOf(gapsMs: readonly number[]): GapStatistics | null {
   if (gapsMs.length === 0) return null;
   const sorted = gapsMs.toSorted((one, other) => one - other);
@@ -60,7 +60,7 @@ function timeToFirst(
   return Math.max(0, (first ?? wellMs) - fromMs);
 }
 
-/** Of those that lie at least partly between the two times. */
+/** Considers the windows that overlap the interval. */
 function longestGap(acknowledgedMs: readonly number[], startedMs: number, endedMs: number): number {
   let longest = 0;
   let previous = startedMs;

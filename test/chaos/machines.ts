@@ -1,6 +1,6 @@
 /**
- * The machines of a run: a cluster of real processes, and for each node what can be done to it from outside: signals, its
- * disk, its clock. Whoever does something to a node says so here, so that an end nobody asked for is noticed.
+ * A run's cluster of real processes, with control over each node's signals, disk and clock. Faults stop nodes through
+ * this class, so that it can detect unexpected exits.
  */
 import { cpSync, mkdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
@@ -10,11 +10,10 @@ import { SmallDisk } from "../e2e/harness/small-disk.ts";
 import type { ChaosNetwork } from "./network/chaos-network.ts";
 import { ShiftedClock } from "./shifted-clock.ts";
 
-/** Small enough to be filled at once, large enough for what a run writes between two snapshots. */
+/** Small enough to fill at once, and large enough for a run's writes between two snapshots. */
 const SMALL_DISK_BYTES = 96 * 1024 ** 2;
-/** A node that was asked to stop has to be gone by then. */
 const STOP_TIMEOUT_MS = 60_000;
-/** A node that does not say by then whether it leads is taken for one that does not. */
+/** A node that does not report its role in time counts as a non-leader. */
 const ROLE_TIMEOUT_MS = 1_000;
 
 export interface MachinesOptions {
@@ -27,21 +26,21 @@ export interface MachinesOptions {
 export class Machines {
   readonly cluster: TestCluster;
   readonly network: ChaosNetwork;
-  /** Of each node. */
+  /** By node index. */
   readonly disks: readonly HungDisk[];
-  /** Of each node; empty where libfaketime is not installed. */
+  /** By node index; empty if libfaketime is not installed. */
   readonly clocks: readonly ShiftedClock[];
   readonly smallDisks: ReadonlyMap<number, SmallDisk>;
-  /** Ends of processes that nobody asked for, as sentences. */
+  /** Descriptions of exits that no fault asked for. */
   readonly unexpectedEnds: string[] = [];
   readonly #paused: Set<number> = new Set();
-  /** Nodes whose end is somebody's doing. */
+  /** Nodes whose exit is expected. */
   readonly #ending: Set<number> = new Set();
 
   /** Prepares everything and starts all nodes, without waiting for them. */
   static async start(network: ChaosNetwork, options: MachinesOptions): Promise<Machines> {
     const smallDisks = mountSmallDisks(options.smallDisks);
-    // Known only when the cluster has its directory; asked for only when the first node is started.
+    // Filled once the cluster has its directory, and read only when the first node starts.
     const environments: Record<string, string>[] = [];
     const cluster = await TestCluster.prepare({
       ...network.clusterOptions,
@@ -93,7 +92,7 @@ export class Machines {
     await this.network.nodeStarts(index);
     this.#ending.delete(index);
     const child = this.cluster.spawn(index);
-    // Unless it has been started again since.
+    // Tell the network about the exit, unless the node has been restarted since.
     void this.cluster.ended(index).then(async () => {
       if (!this.cluster.isRunning(index)) await this.network.nodeEnded(index);
     });
@@ -103,7 +102,7 @@ export class Machines {
     });
   }
 
-  /** Ends a node with this signal and waits for its end. */
+  /** Sends the signal and waits for the exit. */
   async endNode(index: number, signal: "SIGKILL" | "SIGTERM"): Promise<void> {
     this.#ending.add(index);
     const timer = setTimeout(() => {
@@ -116,12 +115,12 @@ export class Machines {
     await this.network.nodeEnded(index);
   }
 
-  /** The node's process may end by itself from now on, until it is started again. */
+  /** Allows the node to exit by itself, until it is started again. */
   mayEnd(index: number): void {
     this.#ending.add(index);
   }
 
-  /** What a node that does not run has on its disk is gone. */
+  /** Deletes the data of a stopped node. */
   wipe(index: number): void {
     rmSync(this.cluster.nodes[index].dataDir, { recursive: true, force: true });
   }
@@ -136,7 +135,7 @@ export class Machines {
     process.kill(this.cluster.pid(index), "SIGCONT");
   }
 
-  /** The node that leads as far as one can be asked now, or null. */
+  /** The leader among the running, unpaused nodes, or null. */
   async leader(): Promise<number | null> {
     const running = this.nodeIndexes.filter((index) => {
       return this.cluster.isRunning(index) && !this.#paused.has(index);
@@ -145,7 +144,7 @@ export class Machines {
     return running.find((_, at) => roles[at] === "master") ?? null;
   }
 
-  /** As the node says itself; null when it does not. */
+  /** The role that the node reports; null if it does not reply. */
   async #role(index: number): Promise<string | null> {
     const asked = this.cluster.info(index, "replication").then(
       (info) => info.get("role") ?? null,
@@ -154,21 +153,21 @@ export class Machines {
     return await Promise.race([asked, pause(ROLE_TIMEOUT_MS).then(() => null)]);
   }
 
-  /** Ends all nodes. What they wrote stays, also what lay on small disks. */
+  /** Stops all nodes and keeps their data, including that on small disks. */
   async stop(): Promise<void> {
     for (const { index } of this.cluster.nodes) this.#ending.add(index);
     await this.cluster.endAll();
     await this.network.close();
   }
 
-  /** After `stop`: copies what lies on small disks beside the rest. */
+  /** After `stop`, copies the data from the small disks into the cluster's directory. */
   keepData(): void {
     for (const [index, disk] of this.smallDisks) {
       cpSync(disk.directory, join(this.cluster.directory, this.name(index)), { recursive: true });
     }
   }
 
-  /** After `stop`. */
+  /** Call after `stop`. */
   unmount(): void {
     for (const disk of this.smallDisks.values()) disk.unmount();
   }

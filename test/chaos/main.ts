@@ -1,7 +1,7 @@
 /**
- *   pnpm chaos --minutes N [--nodes 3|5] [--seed S] [--faults a,b]     see options.ts
+ * `pnpm chaos --minutes N [--nodes 3|5] [--seed S] [--faults a,b]`; see options.ts.
  *
- * Exit code 0: nothing was found. 1: a promise was broken, or the run could not be made. 2: wrong arguments.
+ * Exits with 0 if nothing was found, 1 for a violation or a failure of the harness, and 2 for invalid arguments.
  */
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -27,9 +27,9 @@ function save(report: ChaosReport): string {
 }
 
 /**
- * Ends the process here and now. Left to end by itself, Node takes its environment apart first, and with the request of a lost
- * connection still open it does not come to an end of that: it spins for ever (https://github.com/nodejs/node/issues/47748).
- * What was printed is out: a pipe, a socket and a file take it at once.
+ * Exits immediately. In a natural exit, Node.js can spin forever while tearing down a lost connection with a pending
+ * request (https://github.com/nodejs/node/issues/47748). No output is lost, because writes to pipes, sockets and files
+ * are synchronous.
  */
 function end(code: number): never {
   process.exit(code);
@@ -38,7 +38,7 @@ function end(code: number): never {
 async function run(options: ChaosOptions): Promise<number> {
   const abort = new AbortController();
   for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"] as const) {
-    // The second one does not wait: processes end with this one, mounts with their namespace.
+    // A second signal exits at once. The nodes exit with this process, and the mounts vanish with their namespace.
     process.on(signal, () => (abort.signal.aborted ? process.exit(1) : abort.abort()));
   }
   print(`chaos: seed ${options.seed}`);

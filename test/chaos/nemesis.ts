@@ -1,28 +1,28 @@
-/** Makes faults, one after the other and sometimes two at once, with rests in which everything has to become well again. */
+/** Injects faults in sequence, sometimes two at once, and waits for all nodes to recover in between. */
 import { pause } from "../e2e/harness/cluster.ts";
 import type { Prng } from "../sim/world/prng.ts";
 import type { AimedFault, FaultKind } from "./faults/fault.ts";
 import { drawMs } from "./faults/fault.ts";
 import type { Machines } from "./machines.ts";
 
-/** Two faults at once with this probability; the second begins so long behind the first at the most. */
+/** The probability of two overlapping faults, and the longest delay before the second. */
 const OVERLAP_PROBABILITY = 0.25;
 const OVERLAP_DELAY_MAX_MS = 2_000;
 const REST_MIN_MS = 500;
 const REST_MAX_MS = 2_500;
-/** Looks for another kind so often when one finds nobody to aim at. */
+/** The most attempts to find a kind of fault that has a target. */
 const AIMS_MAX = 20;
 
-/** A fault that was made. Times are the history's milliseconds. */
+/** An injected fault. Times are on the history's clock. */
 export interface MadeFault {
   readonly kind: string;
   readonly about: string;
   readonly hit: readonly number[];
   readonly keepsMajority: boolean;
   readonly startedMs: number;
-  /** What it did was taken back. */
+  /** When the fault was undone. */
   endedMs: number;
-  /** All nodes were ready again. */
+  /** When all nodes were ready again. */
   wellMs: number;
 }
 
@@ -31,15 +31,14 @@ export interface NemesisPorts {
   readonly random: Prng;
   readonly kinds: readonly FaultKind[];
   readonly nowMs: () => number;
-  /** A fault begins. */
   readonly onBegin: (fault: MadeFault) => void;
-  /** Everything is well again after these. */
+  /** Called when all nodes have recovered from a round of faults. */
   readonly onWell: (round: readonly MadeFault[]) => void;
   readonly abort: AbortSignal;
 }
 
 export class Nemesis {
-  /** Faults that were at work at the same time stand together. */
+  /** Overlapping faults share a round. */
   readonly rounds: MadeFault[][] = [];
   readonly #ports: NemesisPorts;
 
@@ -47,7 +46,7 @@ export class Nemesis {
     this.#ports = ports;
   }
 
-  /** Begins no fault after `untilMs` of the history. Rejects when nodes do not become ready between faults. */
+  /** Starts no fault after `untilMs` on the history's clock. Rejects if the nodes do not become ready between faults. */
   async run(untilMs: number): Promise<void> {
     const { random, abort, onWell, nowMs } = this.#ports;
     while (nowMs() < untilMs && !abort.aborted) {
@@ -115,7 +114,7 @@ export class Nemesis {
     await Promise.all(machines.nodeIndexes.map((node) => machines.cluster.ready(node)));
   }
 
-  /** Shorter when the run is to end. */
+  /** Returns early if the run is aborted. */
   async #sleep(ms: number): Promise<void> {
     const { abort } = this.#ports;
     if (abort.aborted) return;

@@ -1,4 +1,4 @@
-/** What a run of chaos can be asked for on the command line. */
+/** The command-line options of a chaos run. */
 import { parseArgs } from "node:util";
 import { ChaosError } from "./errors.ts";
 import { CANARIES, type Canary } from "./canary.ts";
@@ -32,7 +32,7 @@ export interface ChaosOptions {
   readonly keep: boolean;
 }
 
-/** Null when only help or the list was asked for, which then was printed. */
+/** Returns null after printing the help or the list of faults. */
 export function parseOptions(
   words: readonly string[],
   print: (line: string) => void,

@@ -1,14 +1,14 @@
 /**
- * A mount namespace of the run's own, and with `--network namespaces` a network namespace: what is mounted and built there
- * is seen by nobody else, and gone when the last process of the run is, however it ends. A user who is not root becomes
- * root of a user namespace, where the machine allows that.
+ * Moves a run into its own mount namespace, and with `--network namespaces` into a network namespace. Its mounts and
+ * links are then private and vanish with its last process. An unprivileged user becomes root of a user namespace, if
+ * the machine allows that.
  */
 import { spawnSync } from "node:child_process";
 import { findProgram } from "../e2e/harness/program.ts";
 import { ChaosError } from "./errors.ts";
 import { missingForNamespaces } from "./network/namespace-network.ts";
 
-/** Set inside. */
+/** Set in the environment inside the namespaces. */
 const INSIDE = "FERRITE_CHAOS_INSIDE";
 
 /** Whether this process is in namespaces of its own. */

@@ -1,4 +1,4 @@
-/** One run: starts the cluster and its clients, lets the nemesis work, heals, checks, and clears away. */
+/** One run: starts the cluster and its clients, injects faults, checks the results and cleans up. */
 import { pause } from "../e2e/harness/cluster.ts";
 import { SmallDisk } from "../e2e/harness/small-disk.ts";
 import { Prng } from "../sim/world/prng.ts";
@@ -19,15 +19,15 @@ import { ProxyNetwork } from "./network/proxy-network.ts";
 import type { ChaosOptions } from "./options.ts";
 import { faultRows, type ChaosReport, type OperationRow } from "./report.ts";
 
-/** Snapshots every few seconds, so that faults meet them. */
+/** Snapshots are taken every few seconds, so that faults overlap with them. */
 const SETTINGS = {
   "log-segment-bytes": "1mb",
   "snapshot-log-bytes": "512kb",
   "proposal-timeout-ms": "10000",
-  // As nodes are outside of tests: a leader whose disk hangs hands over.
+  // The production default: a leader whose disk hangs transfers leadership.
   "disk-stall-timeout-ms": "0",
 };
-/** Undisturbed at the beginning, so that there is something to disturb. */
+/** Clients run without faults at first, so that there is data to lose. */
 const WARM_UP_MS = 1_500;
 const MODELS: readonly Model[] = ["register", "list", "counter", "set"];
 
@@ -50,7 +50,7 @@ export class ChaosRun {
     this.#random = new Prng(options.seed);
   }
 
-  /** Rejects when the run itself could not be made; what it found is in the report. */
+  /** Rejects if the harness fails. Violations are in the report. */
   async run(): Promise<ChaosReport> {
     const network = await this.#network();
     const { reads } = this.#options;
@@ -80,7 +80,7 @@ export class ChaosRun {
       await nemesis.run(this.#options.minutes * 60_000);
       this.#judge("ready again", nemesis.rounds.flat().length, []);
     } catch (error) {
-      // A node that does not come back is a finding; the others may tell more.
+      // A node that does not recover is a violation. The remaining verdicts may explain it.
       this.#judge("ready again", nemesis.rounds.flat().length, [messageOf(error)]);
     } finally {
       await population.stop();
@@ -101,7 +101,7 @@ export class ChaosRun {
     return new ProxyNetwork(() => random.next());
   }
 
-  /** A minority, so that the others go on syncing to a real disk. */
+  /** Only a minority, so that the other nodes sync to a real disk. */
   #smallDisks(): number[] {
     if (!SmallDisk.isPossible()) return [];
     return Array.from({ length: minorityOf(this.#options.nodes) }, (_, index) => index);
@@ -148,7 +148,7 @@ export class ChaosRun {
     readonly durationMs: number;
     readonly machines: Machines;
   }): ChaosReport {
-    // What was read at the end, for the checkers, is not counted.
+    // Exclude the final reads.
     const asked = run.history.operations.filter(({ client }) => client < run.clients);
     return {
       startedAt: this.#startedAt,

@@ -1,21 +1,21 @@
 /**
- * The wall clock of one node, moved while it runs by libfaketime (package `faketime` of Debian). Monotonic time goes on as
- * it is: that is how a clock jumps that somebody sets.
+ * Shifts a running node's wall clock with libfaketime (Debian package `faketime`). The monotonic clock is unaffected,
+ * as when an operator sets the time.
  */
 import { existsSync, readdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 
-/** Where distributions put it; the first level is that of architectures. */
+/** Searched directly and in their multiarch subfolders. */
 const LIBRARY_FOLDERS = ["/usr/lib", "/usr/lib64", "/usr/local/lib"];
 const LIBRARY = join("faketime", "libfaketimeMT.so.1");
-/** The library looks into its file so often. */
+/** How often the library rereads its file. */
 const LOOK_EVERY_SECONDS = 1;
 
 export class ShiftedClock {
   readonly environment: Readonly<Record<string, string>>;
   readonly #file: string;
 
-  /** `file` is where the shift is kept; not on the node's own disk. */
+  /** `file` holds the offset, and must not be on the node's own disk. */
   constructor(library: string, file: string) {
     this.#file = file;
     this.environment = {
@@ -38,7 +38,7 @@ export class ShiftedClock {
     return null;
   }
 
-  /** The node's wall clock is so far ahead (negative: behind), within a second from now. */
+  /** Sets the offset, which may be negative. It takes effect within a second. */
   set(aheadSeconds: number): void {
     writeFileSync(this.#file, `${aheadSeconds >= 0 ? "+" : ""}${aheadSeconds}\n`);
   }

@@ -1,10 +1,10 @@
-/** Whether an answer is one that is asked for by its meaning. Near the border of what is similar enough both may be right. */
+/** Decides whether a semantic cache entry matches a query. Near the threshold, both results are valid. */
 import type { Asked, KeptAnswer } from "./answers.ts";
 
-/** Vectors are kept in 32 bits, and similarities told in seven digits. */
+/** Vectors are stored as 32-bit floats, and similarities are reported with seven digits. */
 const MARGIN = 1e-6;
 
-/** The cosine. */
+/** The cosine similarity. */
 export function similarityOf(one: readonly number[], other: readonly number[]): number {
   const product = (left: readonly number[], right: readonly number[]): number =>
     left.reduce((sum, number, at) => sum + number * right[at], 0);
@@ -16,7 +16,7 @@ export function isSame(one: number, other: number): boolean {
 }
 
 export function surelyMatches({ embedding, similarityMin }: Asked, answer: KeptAnswer): boolean {
-  // What is asked for by its own vector is wholly similar.
+  // An entry always matches its own vector.
   const isItself = embedding.every((number, at) => number === answer.embedding[at]);
   return isItself || similarityOf(embedding, answer.embedding) >= similarityMin + MARGIN;
 }

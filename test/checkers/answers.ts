@@ -1,24 +1,24 @@
 /**
- * Answers that are kept under the vector of their question, found by what they mean, and gone one day: deleted, invalidated together
- * with all that mean the same, or because their time is up. What is promised of each search that is answered:
+ * Checks a history of the semantic cache. Entries are stored under the embedding of their question, found by
+ * similarity, and removed by deletion, invalidation or expiry. A successful search must show none of these anomalies:
  *
- *   gone      what had ended before the search began is not found
- *   missed    nothing is said to be missing that is there and is asked for
- *   hidden    nothing worse is given in place of what is there: the same question first, then the nearest
- *   untrue    the similarity is that of the vectors, and at least what was asked for; the place is one that was asked
- *   phantom   nobody has inserted it, or that was refused
+ *   gone      it finds an entry that was removed before the search began
+ *   missed    it finds nothing although a matching entry exists
+ *   hidden    it returns a worse entry than the best: the same question comes first, then the nearest vector
+ *   untrue    the similarity is wrong or below the threshold, or the namespace was not requested
+ *   phantom   it finds an entry that was never inserted, or whose insert failed
  *
- * What a search has to know: everything that was answered by its own node before it began; a linearizable one that finds nothing,
- * everything that any node had answered. What is deleted or invalidated goes by the whole cluster, always.
+ * A search must reflect every reply that its own node gave before it began. A linearizable search that finds nothing
+ * must reflect the replies of all nodes, and so must every deletion and invalidation.
  *
- * An operation of unknown outcome may have ended an answer, or may do it later: nobody counts on that answer from then on, and nobody
- * on its end.
+ * A removal with an unknown outcome may take effect at any time, so the entry may be either present or absent from then
+ * on.
  */
 import type { Outcome } from "./history.ts";
 import { isCloser, isSame, mayMatch, similarityOf, surelyMatches } from "./answer-matching.ts";
 
 export interface KeptAnswer {
-  /** Unlike that of any other. */
+  /** Unique among all entries. */
   readonly text: string;
   readonly place: string;
   readonly question: string;
@@ -34,9 +34,9 @@ export interface Asked {
 
 export interface SearchInput extends Asked {
   readonly kind: "search";
-  /** One after the other. */
+  /** The namespaces, in the order in which they are searched. */
   readonly places: readonly string[];
-  /** Empty: the vector alone says what is asked. */
+  /** If it is empty, only the vector is matched. */
   readonly question: string;
 }
 
@@ -45,7 +45,7 @@ export type AnswerInput =
   | { readonly kind: "remove"; readonly text: string }
   | (Asked & { readonly kind: "invalidate"; readonly place: string })
   | SearchInput
-  /** By its id. */
+  /** A lookup by ID. */
   | { readonly kind: "look up"; readonly text: string };
 
 export interface FoundText {
@@ -55,23 +55,23 @@ export interface FoundText {
   readonly isExact: boolean;
 }
 
-/** Of an operation that is ok. */
+/** The result of a successful operation. */
 export interface AnswerOutput {
-  /** What a search has found; the texts of what was deleted. */
+  /** The hits of a search, and the texts of the deleted entries. */
   readonly found: readonly FoundText[];
   readonly ended: readonly string[];
-  /** Of answers that expire: those that the node still had when it answered. */
+  /** The expiring entries that the node still held when it replied. */
   readonly held: ReadonlySet<string>;
 }
 
 export interface AnswerOperation {
-  /** The node that was asked. */
+  /** The node that received the request. */
   readonly node: string;
   readonly isLinearizable: boolean;
   readonly startMs: number;
   readonly endMs: number;
   readonly outcome: Outcome;
-  /** The cluster's own time, as the node had it: answers expire by that. */
+  /** The cluster's logical time on that node, by which entries expire. */
   readonly clock: { readonly startMs: number; readonly endMs: number };
   readonly input: AnswerInput;
   readonly output: AnswerOutput | null;
@@ -82,19 +82,19 @@ interface Moment {
   readonly ms: number;
 }
 
-/** What is known of one answer. */
+/** The observations of one entry. */
 interface Life {
   readonly answer: KeptAnswer;
   readonly insert: AnswerOperation;
-  /** Somebody was told that it is there. */
+  /** The replies that showed the entry to exist. */
   readonly seen: Moment[];
-  /** Somebody was told that it is not there any more. */
+  /** The replies that showed it to be removed. */
   readonly ended: Moment[];
-  /** Whatever may have ended it. */
+  /** The operations that may have removed it. */
   readonly endings: AnswerOperation[];
 }
 
-/** Every broken promise is one sentence. */
+/** Returns one sentence per violation. */
 export function checkAnswers(operations: readonly AnswerOperation[]): string[] {
   const lives = new Map<string, Life>();
   for (const insert of operations) {
@@ -123,7 +123,7 @@ function noteEndings(operation: AnswerOperation, lives: ReadonlyMap<string, Life
   for (const life of lives.values()) {
     if (!mayEnd(operation, life)) continue;
     life.endings.push(operation);
-    // What is told as deleted is gone; so is, whoever did it, what was there before and is asked for.
+    // An entry is gone if the reply lists it as deleted, or if it existed before and matches the request.
     const isTold = output?.ended.includes(life.answer.text) === true;
     const isAsked = input.kind === "remove" || surelyMatches(input, life.answer);
     const wasThere = life.seen.some((seen) => seen.ms < operation.startMs);
@@ -221,7 +221,7 @@ function isWanted(search: SearchInput, answer: KeptAnswer): boolean {
   return isAskedFor(search, answer) || surelyMatches(search, answer);
 }
 
-/** An earlier place counts more than anything, then the very question, then the similarity. */
+/** An earlier namespace ranks first, then the exact question, then the similarity. */
 function isBetter(
   search: SearchInput,
   answer: KeptAnswer,
@@ -234,7 +234,7 @@ function isBetter(
   return isAskedFor(search, answer) || isCloser(search.embedding, answer, given);
 }
 
-/** Whether the answer was there all the time, and the operation has to know that. */
+/** Whether the entry existed throughout the operation, and the operation must reflect that. */
 function isThere(operation: AnswerOperation, life: Life, goesByAll: boolean): boolean {
   const { startMs, endMs, node, output } = operation;
   const isKnown = life.seen.some((seen) => seen.ms < startMs && (goesByAll || seen.node === node));
@@ -243,7 +243,7 @@ function isThere(operation: AnswerOperation, life: Life, goesByAll: boolean): bo
   return isKnown && isHeld && !mayBeOver;
 }
 
-/** Whether the answer had ended before the operation began, and it has to know that. */
+/** Whether the entry was removed before the operation began, and the operation must reflect that. */
 function wasOver(operation: AnswerOperation, { answer, insert, ended }: Life): boolean {
   const { startMs, node, clock, isLinearizable } = operation;
   const isOld = answer.lifeMs !== null && clock.startMs > insert.clock.endMs + answer.lifeMs;

@@ -1,4 +1,4 @@
-/** A counter that only grows, by one: every increment takes effect exactly once when it is answered, at most once otherwise. */
+/** Checks a counter: each increment takes effect exactly once if it is acknowledged, and at most once otherwise. */
 import type { Operation } from "./history.ts";
 
 export type CounterInput = { readonly kind: "increment" } | { readonly kind: "read" };
@@ -9,7 +9,7 @@ export interface CounterOutput {
 
 type CounterOperation = Operation<CounterInput, CounterOutput>;
 
-/** Every broken promise is one sentence. All operations are on one counter; reads have to be linearizable ones. */
+/** Returns one sentence per violation. All operations must be on one counter, and reads must be linearizable. */
 export function checkCounter(
   operations: readonly CounterOperation[],
   finalValue: number | null,
@@ -32,7 +32,7 @@ export function checkCounter(
   return problems;
 }
 
-/** Two increments with one answer were one, or one was lost. */
+/** Two increments with the same reply mean that one was lost. */
 function checkAnswersDiffer(answered: readonly CounterOperation[], problems: string[]): void {
   const values = new Set<number>();
   for (const { output } of answered) {
@@ -42,7 +42,7 @@ function checkAnswersDiffer(answered: readonly CounterOperation[], problems: str
   }
 }
 
-/** At least what was acknowledged before it began, at most what had begun before it ended. */
+/** A value is at least the increments acknowledged before the operation began, and at most those begun before it ended. */
 function checkBounds(
   operation: CounterOperation,
   increments: {
@@ -64,7 +64,7 @@ function checkBounds(
     problems.push(`${operation.input.kind} gave ${value} where at most ${most} had begun`);
 }
 
-/** What was answered before another began is not more than that one's answer. */
+/** A value is never below one that was returned before the operation began. */
 function checkNeverBack(operations: readonly CounterOperation[], problems: string[]): void {
   const known = operations.filter(({ outcome }) => outcome === "ok");
   const byStart = [...known].sort((left, right) => left.startMs - right.startMs);

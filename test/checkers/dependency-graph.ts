@@ -1,8 +1,8 @@
-/** Which transaction must have come before which, and why; and the cycles in that. */
+/** The dependencies between transactions, and the search for cycles in them. */
 
 /**
- * ww: its write was overwritten by the other's. wr: what it wrote the other read. rw: what it read the other overwrote.
- * rt: it was over before the other began.
+ * In "ww", `to` overwrote a write of `from`. In "wr", `to` read a write of `from`. In "rw", `to` overwrote a value that
+ * `from` read. In "rt", `from` ended before `to` began.
  */
 export type DependencyKind = "ww" | "wr" | "rw" | "rt";
 
@@ -10,7 +10,7 @@ export interface Dependency {
   readonly from: number;
   readonly to: number;
   readonly kind: DependencyKind;
-  /** What it was about, for people. */
+  /** The key, for messages. */
   readonly key: string;
 }
 
@@ -26,8 +26,8 @@ export class DependencyGraph {
   }
 
   /**
-   * For each strongly connected part of the graph with these kinds of dependencies only, a shortest cycle through one of them for
-   * which `wanted` is true; parts without such a cycle are left out.
+   * Returns at most one cycle per strongly connected component of the edges of these kinds: the first that satisfies
+   * `wanted`, among the shortest cycles through each edge.
    */
   cycles(
     kinds: ReadonlySet<DependencyKind>,
@@ -88,7 +88,7 @@ export class DependencyGraph {
     return path;
   }
 
-  /** Tarjan's algorithm, without recursion: histories are long. Parts of one transaction are left out. */
+  /** Tarjan's algorithm, iterative because histories are long. Components with a single transaction are omitted. */
   #components(kinds: ReadonlySet<DependencyKind>): ReadonlySet<number>[] {
     const parts: ReadonlySet<number>[] = [];
     const order = new Map<number, number>();

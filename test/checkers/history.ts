@@ -1,32 +1,32 @@
 /**
- * What clients did and what became of it, in one form for all checkers, wherever it comes from: a simulation or real processes.
- * Times are of one clock that all clients share (virtual, or one machine's monotonic one), in ms.
+ * The history format of all checkers, for simulations and real processes alike. Times are in ms, on one clock that all
+ * clients share (virtual time, or one machine's monotonic clock).
  *
- *   ok       it took effect, between start and end
- *   fail     it did not and never will
- *   unknown  it did, does later, or never does; its end is not known: Infinity
+ *   ok       the operation took effect between its start and its end
+ *   fail     it did not take effect and never will
+ *   unknown  it may take effect at any time after its start, or never; its end is Infinity
  *
- * Two operations are ordered in time only when one ended before the other began; in the same moment they are beside each other.
+ * Two operations are ordered only if one ended strictly before the other began. Otherwise they are concurrent.
  */
 export type Outcome = "ok" | "fail" | "unknown";
 
 interface Timed {
   readonly client: number;
-  /** Counts the client's connections: what a session promises ends with it. */
+  /** Numbers the client's connections. Session guarantees hold per connection. */
   readonly connection: number;
   readonly startMs: number;
   readonly endMs: number;
   readonly outcome: Outcome;
 }
 
-/** One operation on one key. `Input` is what was asked, `Output` the answer of one that is ok, else null. */
+/** One operation on one key. `output` is null unless the outcome is ok. */
 export interface Operation<Input, Output> extends Timed {
   readonly key: string;
   readonly input: Input;
   readonly output: Output | null;
 }
 
-/** A part of a transaction on lists: elements are unlike any other element of the same key. */
+/** One step of a transaction on lists. Elements are unique per key. */
 export type ListStep =
   | { readonly kind: "append"; readonly key: string; readonly element: string }
   | {
@@ -41,7 +41,6 @@ export interface ListTransaction extends Timed {
   readonly steps: readonly ListStep[];
 }
 
-/** Whether `left` was over before `right` began. */
 export function isBefore(left: Pick<Timed, "endMs">, right: Pick<Timed, "startMs">): boolean {
   return left.endMs < right.startMs;
 }

@@ -1,35 +1,35 @@
 /**
- * Whether there is an order of all operations of one key that a single, sequential object could have gone through, in which
- * everything lies between its start and its end. Wing and Gong's search (1993) with Lowe's memory of what was tried (2017), as in
- * porcupine: depth first over operations that may come next; a pair of "done so far" and "state" is looked at once.
+ * Checks that the operations on one key have a sequential order in which each takes effect between its start and its
+ * end. This is Wing and Gong's search (1993) with Lowe's memoization (2017), as in Porcupine: depth first, visiting
+ * each pair of linearized set and state once.
  *
- * What failed is left out. What has no known outcome may come anywhere behind its start, with any answer: at the very end it is as
- * if it had never happened.
+ * Failed operations are omitted. One with an unknown outcome may be placed anywhere after its start, with any output.
+ * Placing it last is equivalent to it never happening.
  */
 import type { Operation } from "./history.ts";
 
 /** A sequential object. States are compared by their text. */
 export interface Model<State, Input, Output> {
   readonly initial: State;
-  /** The state behind it, or null when the answer can not be. `output` null: any answer is good. */
+  /** Returns the next state, or null if the output is impossible. A null `output` matches any result. */
   step(state: State, input: Input, output: Output | null): State | null;
   describe(state: State): string;
 }
 
 export type Verdict =
   | { readonly kind: "linearizable" }
-  /** `operation` is the position of the first one that could not be placed, in the search that got furthest. */
+  /** `operation` is the index of the first operation that could not be linearized, on the deepest path of the search. */
   | { readonly kind: "violation"; readonly operation: number; readonly placed: number }
-  /** The bound was reached. */
+  /** The search reached `looksMax`. */
   | { readonly kind: "undecided"; readonly looks: number };
 
 export const LOOKS_MAX_DEFAULT = 1_000_000;
 
-/** A call or a return, in a list in order of time from which pairs are taken out and put back. */
+/** A call or a return, in a time-ordered linked list from which the search removes and restores pairs. */
 class Event {
   previous: Event | null = null;
   next: Event | null = null;
-  /** The return of a call; null of a return. */
+  /** For a call, its return; null for a return. */
   match: Event | null = null;
   readonly at: number;
   constructor(at: number) {
@@ -37,7 +37,7 @@ class Event {
   }
 }
 
-/** `looksMax` bounds the operations that are tried, in all orders together. */
+/** `looksMax` bounds the total number of steps that the search tries. */
 export function checkLinearizable<State, Input, Output>(
   operations: readonly Operation<Input, Output>[],
   model: Model<State, Input, Output>,
@@ -68,7 +68,7 @@ export function checkLinearizable<State, Input, Output>(
       }
       continue;
     }
-    // An operation ends here that has not been placed: what came before was wrong.
+    // This is the return of an operation that is not linearized yet, so backtrack.
     if (path.length > furthest.placed) furthest = { placed: path.length, operation: event.at };
     const last = path.pop();
     if (last === undefined) return { kind: "violation", ...furthest };
@@ -101,7 +101,7 @@ function eventsInOrder(
       { atMs: outcome === "ok" ? endMs : Infinity, isEnd: true, event: end },
     ];
   });
-  // In the same moment calls come first: they are beside what ends there.
+  // At equal times, calls come first, which makes them concurrent with the operations that return then.
   moments.sort((left, right) =>
     left.atMs === right.atMs ? Number(left.isEnd) - Number(right.isEnd) : left.atMs - right.atMs,
   );
@@ -129,7 +129,7 @@ function putBack(call: Event): void {
   }
 }
 
-/** Which operations are placed: all up to one, and some behind it. */
+/** The set of linearized operations, as a bitset. */
 class Done {
   readonly #bits: Uint32Array;
 
@@ -145,7 +145,7 @@ class Done {
     this.#bits[at >>> 5] &= ~(1 << (at & 31));
   }
 
-  /** As text, with one more. Words that are full at the front are only counted. */
+  /** A cache key for the set with `at` added. Leading full words are only counted. */
   with(at: number): string {
     this.add(at);
     let full = 0;

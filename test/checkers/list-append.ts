@@ -1,8 +1,9 @@
 /**
- * Transactions on lists, after Elle (Kingsbury and Alvaro, 2020): because every element is unlike any other and a read shows the
- * whole list, reads tell in which order the appends took effect, and with that who depends on whom. Names of anomalies are those of
- * Adya (1999): G0 dirty write, G1a aborted read, G1b intermediate read, G1c circular information flow, G-single read skew,
- * G2 anti-dependency cycle; "-realtime" when it needs the order in time to be a cycle (strict serializability).
+ * Checks transactions on lists, after Elle (Kingsbury and Alvaro, 2020). Elements are unique and a read returns the
+ * whole list, so reads reveal the order of the appends and the dependencies between transactions.
+ * Anomalies have Adya's names (1999): G0 dirty write, G1a aborted read, G1b intermediate read, G1c circular information
+ * flow, G-single read skew, G2 anti-dependency cycle. "-realtime" marks a cycle that needs real-time edges, which
+ * violates only strict serializability.
  */
 import { DependencyGraph, type Dependency, type DependencyKind } from "./dependency-graph.ts";
 import type { ListTransaction } from "./history.ts";
@@ -41,11 +42,11 @@ interface Append {
 interface Read {
   readonly by: number;
   readonly elements: readonly string[];
-  /** Elements that are there without those that the same transaction had appended before. */
+  /** The list's length without this transaction's own earlier appends. */
   readonly foundLength: number;
 }
 
-/** `realtime` false: serializability only, which lets a transaction see a past that is over. */
+/** Without `realtime`, it checks only serializability, which allows stale reads. */
 export function checkListAppend(
   transactions: readonly ListTransaction[],
   realtime = true,
@@ -82,7 +83,7 @@ class ListAppendCheck {
   }
 
   #gather(at: number, { steps, outcome }: ListTransaction): void {
-    /** What this transaction has appended to each list so far, and what it has seen of it. */
+    /** This transaction's appends to each list so far, and its last read of each. */
     const own = new Map<string, string[]>();
     const seen = new Map<string, readonly string[]>();
     for (const [position, step] of steps.entries()) {
@@ -105,7 +106,7 @@ class ListAppendCheck {
     }
   }
 
-  /** A transaction sees its own appends at the end, and before them what it has seen before. */
+  /** A transaction must read the same list as before, followed by its own appends. */
   #checkInternal(
     at: number,
     elements: readonly string[],
@@ -129,8 +130,8 @@ class ListAppendCheck {
   }
 
   /**
-   * The order in which the appends took effect: the longest read, of which every other one is a beginning. What is to be said of
-   * elements is said of it and of reads that are none.
+   * The order of the appends is the longest read, of which all others must be prefixes. Elements are validated in that
+   * read and in any read that is not a prefix.
    */
   #order(key: string): readonly string[] {
     const reads = this.#reads.get(key) ?? [];
@@ -192,7 +193,7 @@ class ListAppendCheck {
       const from = writers[elements.length - 1] ?? -1;
       if (elements.length > 0 && from >= 0) graph.add({ from, to: by, kind: "wr", key });
       const next = writers[elements.length];
-      // An append that no read shows came behind all that they show.
+      // An append that no read shows comes after all the elements that were read.
       const overwriters = next === undefined ? unseen : [next];
       for (const to of overwriters) if (to >= 0) graph.add({ from: by, to, kind: "rw", key });
       const same = readers.get(foundLength) ?? [];
@@ -211,7 +212,7 @@ class ListAppendCheck {
       .map(([, { by }]) => by);
   }
 
-  /** Two that read the same list and both appended to it: one of them did not know of the other. */
+  /** If two transactions read the same list and both appended to it, one missed the other's append. */
   #checkLostUpdates(key: string, readers: ReadonlyMap<number, readonly number[]>): void {
     for (const [length, same] of readers) {
       const writers = [...new Set(same)].filter((at) => {
@@ -234,7 +235,7 @@ class ListAppendCheck {
     if (this.#realtime && !isFound) this.#findCyclesOf(graph, [...plain, "rt"], "-realtime");
   }
 
-  /** The strongest anomaly first; weaker ones hold the stronger in them and are not told again. */
+  /** Reports only the strongest class of anomaly, because the weaker classes include its cycles. */
   #findCyclesOf(
     graph: DependencyGraph,
     kinds: readonly DependencyKind[],

@@ -1,17 +1,17 @@
-/** Sequential objects that histories are held against. */
+/** Sequential models for the linearizability checker. */
 import type { Operation } from "./history.ts";
 import type { Model } from "./linearizability.ts";
 
 export type RegisterInput =
   | { readonly kind: "set"; readonly value: string }
   | { readonly kind: "get" }
-  /** Sets only what is `expected`; the answer says whether it did. */
+  /** Sets the value only if it equals `expected`. The output says whether it did. */
   | { readonly kind: "compareAndSet"; readonly expected: string | null; readonly value: string };
 
-/** Of a set nothing, of a get the value, of a compare-and-set "1" or "0". */
+/** Nothing for a set, the value for a get, and "1" or "0" for a compare-and-set. */
 export type RegisterOutput = { readonly value: string | null };
 
-/** Its states: "-" of one that was never set, else "=" and the value. */
+/** The state is "-" before the first set, and then "=" followed by the value. */
 export const REGISTER: Model<string, RegisterInput, RegisterOutput> = {
   initial: "-",
   step: (state, input, output) => {
@@ -29,20 +29,20 @@ function registerState(value: string | null): string {
   return value === null ? "-" : `=${value}`;
 }
 
-/** A list that grows at its end: one element each, and reads of the whole. */
+/** An append-only list that is read as a whole. */
 export type AppendInput =
   | { readonly kind: "append"; readonly element: string }
   | { readonly kind: "read" };
 
-/** Of an append its length behind it, or nothing that is known; of a read all elements. */
+/** An append returns the new length, if it is known. A read returns all elements. */
 export type AppendOutput = { readonly elements: readonly string[] } | { readonly length: number };
 
-/** Its states are how long it is: which elements those are is said by the longest read (`appendModel`). */
+/** The state is the list's length. Its elements come from the longest read (`appendModel`). */
 export type AppendModel = Model<number, AppendInput, AppendOutput>;
 
 /**
- * A list of which the order is known: `order` has every element that anybody saw, as the longest read showed them. An element that
- * is not in it comes behind all reads. Searching without it would try all orders of appends that are beside each other.
+ * A list whose order is known from the longest read. An element that is not in `order` comes after all reads. Without
+ * it, the search would try every order of concurrent appends.
  */
 export function appendModel(order: readonly string[]): AppendModel {
   const positions = new Map(order.map((element, position) => [element, position]));
@@ -65,7 +65,8 @@ export function appendModel(order: readonly string[]): AppendModel {
 }
 
 /**
- * Leaves out appends of unknown outcome that nobody saw: they can always come behind everything. Each would double the search.
+ * Omits appends with an unknown outcome that no read shows. They can always be placed last, and each would double the
+ * search.
  */
 export function withoutUnseenAppends(
   operations: readonly Operation<AppendInput, AppendOutput>[],
@@ -77,7 +78,6 @@ export function withoutUnseenAppends(
   });
 }
 
-/** The longest list that a read of these shows. */
 export function longestRead(
   operations: readonly Operation<AppendInput, AppendOutput>[],
 ): readonly string[] {

@@ -1,15 +1,15 @@
 /**
- * What one connection is promised, whatever others do (Terry et al., 1994), on lists that only grow:
+ * Checks the session guarantees of each connection (Terry et al., 1994) on append-only lists:
  *
- *   read your writes     a read shows what the connection has appended before
- *   monotonic reads      a read shows all that an earlier one has shown
- *   monotonic writes     its appends take effect in its own order
- *   writes follow reads  an append comes behind all that the connection had read
+ *   read your writes     a read shows the connection's earlier appends
+ *   monotonic reads      a read shows everything that an earlier read showed
+ *   monotonic writes     the connection's appends take effect in order
+ *   writes follow reads  an append comes after everything that the connection had read
  *
- * One of unknown outcome only behind reads that were answered before it was sent: a pipeline that is answered with
- * "unknown" may be shown in later reads of its own as a whole.
+ * An append with an unknown outcome need only follow the reads that returned before it was sent, because the reads of
+ * its own pipeline may already show it.
  *
- * Operations of a connection are in order of their start; a pipeline's in the order in which they were sent.
+ * A connection's operations must be in the order in which they were sent.
  */
 import type { Operation } from "./history.ts";
 import type { AppendInput, AppendOutput } from "./models.ts";
@@ -27,7 +27,7 @@ export interface SessionAnomaly {
 
 type ListOperation = Operation<AppendInput, AppendOutput>;
 
-/** `orders`: of each key the order in which appends took effect, as far as it is known. */
+/** `orders` has the known order of the appends to each key. */
 export function checkSessions(
   operations: readonly ListOperation[],
   orders: ReadonlyMap<string, readonly string[]>,
@@ -58,7 +58,7 @@ function checkSession(
   const tell = (guarantee: SessionGuarantee, sentence: string): void => {
     anomalies.push({ guarantee, sentence: `${place}: ${sentence}` });
   };
-  /** Elements that the session knows to be there: from its own appends, and from what it has read. */
+  /** The session's successful reads so far. */
   const reads: { readonly length: number; readonly endMs: number }[] = [];
   let written = 0;
   let read = 0;
@@ -74,7 +74,7 @@ function checkSession(
       if (position < known)
         tell("writes follow reads", `${input.element} is in what was read before`);
       lastAppend = Math.max(lastAppend, position);
-      // Without an answer it may take effect at any time.
+      // An append with an unknown outcome may take effect at any time.
       if (outcome === "ok") written = Math.max(written, position + 1);
       continue;
     }
@@ -89,7 +89,7 @@ function checkSession(
   return anomalies;
 }
 
-/** What the session had read and been answered before that moment. */
+/** The longest list that a read returned before this time. */
 function answered(
   reads: readonly { readonly length: number; readonly endMs: number }[],
   beforeMs: number,

@@ -8,13 +8,13 @@ export interface StateReport {
 
 export interface HashDisagreement {
   readonly appliedIndex: number;
-  /** Hash to nodes, most nodes first. */
+  /** The nodes by hash, with the largest group first. */
   readonly groups: readonly { readonly hash: string; readonly nodes: readonly string[] }[];
-  /** Nodes that are not with a majority of those that reported; all of them when there is none. */
+  /** The nodes outside the majority of those that reported; all of them if there is no majority. */
   readonly suspects: readonly string[];
 }
 
-/** Reports of different indexes say nothing about each other. */
+/** Compares only reports with the same applied index. */
 export function checkStateHashes(reports: readonly StateReport[]): HashDisagreement[] {
   const byIndex = new Map<number, StateReport[]>();
   for (const report of reports) {

@@ -1,11 +1,8 @@
-/** The order in time of transactions, as dependencies: as few as say the same as one between each two. */
+/** Adds the real-time order of transactions to a graph, as its transitive reduction. */
 import type { DependencyGraph } from "./dependency-graph.ts";
 import type { ListTransaction } from "./history.ts";
 
-/**
- * From each transaction that ended to those that began behind it, unless one that is between the two says so already. What has no
- * known outcome has no known end and comes before nothing.
- */
+/** A transaction with an unknown outcome has no end, so it precedes no other. */
 export function addTimeOrder(
   graph: DependencyGraph,
   transactions: readonly ListTransaction[],
@@ -14,7 +11,7 @@ export function addTimeOrder(
   const ends = indexesBy(transactions, ({ endMs }) => endMs).filter(
     (at) => transactions[at].outcome === "ok",
   );
-  /** Ended, and nothing that began behind them has ended yet. */
+  /** The ended transactions that precede no other ended one. */
   let frontier: number[] = [];
   let nextEnd = 0;
   for (const to of starts) {

@@ -1,23 +1,26 @@
-/** What clients of the semantic cache do: 50 keep answers, one asks. */
+/** The semantic cache load: 50 clients insert entries, and one client queries. */
 import { LatencyHistogram } from "../load/latency-histogram.ts";
 import { HttpLine, postRequest } from "./http-line.ts";
 import { embeddingAt, type Embeddings } from "./made-embeddings.ts";
 
 const INSERTING_CLIENTS = 50;
-/** Requests that are written down before they are sent: to write numbers takes longer than to send them. */
+/**
+ * Requests are encoded in batches before the timing starts, because formatting the numbers takes longer than sending
+ * them.
+ */
 const PREPARED_MAX = 10_000;
 export const MODEL = "bench";
-/** Before queries are timed: V8 compiles what runs often. */
+/** Untimed queries that let V8 compile the hot code. */
 const WARM_QUERIES = 3000;
 
 export interface Hits {
   readonly medianMs: number;
   readonly p99Ms: number;
-  /** Share of queries that were given the nearest answer. */
+  /** The fraction of queries that returned the nearest entry. */
   readonly recall: number;
 }
 
-/** Keeps the answers from `first` to `end`, and returns how many it were in a second, until the last can be found. */
+/** Inserts the entries `[first, end)`. Returns the inserts per second, timed until the last entry is searchable. */
 export async function insertAnswers(
   port: number,
   embeddings: Embeddings,
@@ -28,7 +31,7 @@ export async function insertAnswers(
     const count = Math.min(PREPARED_MAX, end - from);
     const requests = Array.from({ length: count }, (_, at) => insertion(embeddings, from + at));
     const last = query(embeddingAt(embeddings, from + count - 1));
-    // Not before: the node closes a connection that is silent for long.
+    // Connect only now, because the node closes idle connections.
     const lines = await Promise.all(
       Array.from({ length: INSERTING_CLIENTS }, () => HttpLine.open(port)),
     );
@@ -47,7 +50,7 @@ export async function insertAnswers(
   return ((end - first) * 1000) / ms;
 }
 
-/** @param nearest for each query the number of the answer that is the nearest */
+/** @param nearest the index of the nearest entry for each query */
 export async function askAnswers(
   port: number,
   queries: Embeddings,
@@ -83,7 +86,7 @@ function insertion(embeddings: Embeddings, place: number): Buffer {
   });
 }
 
-/** Whatever is the nearest is a hit. */
+/** With a threshold of 0, the nearest entry counts as a hit. */
 function query(embedding: Float32Array): Buffer {
   return postRequest("/query", { embedding: [...embedding], model_id: MODEL, threshold: 0 });
 }

@@ -1,6 +1,6 @@
 /**
- * `bare-growth.ts BYTES MS`: what the machine itself does to a loop. It writes into new memory at an even pace and does nothing else, and
- * prints its longest gap in ms. A virtual machine may have to ask its host for each page.
+ * `bare-growth.ts BYTES MS`: a baseline for event loop delays. It only touches new memory at a steady rate, and prints
+ * its longest pause in ms. A virtual machine may have to request each page from its host.
  */
 const STEP_BYTES = 4096;
 

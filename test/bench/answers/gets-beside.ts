@@ -1,4 +1,4 @@
-/** What is left for 50 clients that send GETs to a node which has answers to care for. */
+/** Measures the GET throughput of 50 clients on a node that also maintains a semantic cache. */
 import { setTimeout as delay } from "node:timers/promises";
 import { threadTimes, timesSince } from "../budget/thread-times.ts";
 import { runLoad } from "../load/run-load.ts";
@@ -10,16 +10,19 @@ import { median } from "../statistics.ts";
 const GETS = { connections: 50, pipeline: 1, keyCount: 1000, valueBytes: 64, seed: 1 } as const;
 const WARMUP_MS = 1000;
 const GETS_MS = 5000;
-/** Single rounds lie a fifth below and above the median. */
+/** Single rounds deviate from the median by up to a fifth. */
 const ROUNDS = 25;
 const ROUND_MS = 2000;
 
-/** `moreKeys`: besides those that are asked for. */
+/** `moreKeys` are written in addition to the keys that the GETs read. */
 export function fillForGets(port: number, moreKeys = 0): Promise<void> {
   return fill(port, { keyCount: GETS.keyCount + moreKeys, valueBytes: GETS.valueBytes });
 }
 
-/** How many a second, and which share of a core the threads that do not serve take meanwhile: that says the same on a noisy machine. */
+/**
+ * Returns the GETs per second, and the percentage of a core that background threads use meanwhile. The latter is stable
+ * on a noisy machine.
+ */
 export async function gets(port: number): Promise<string> {
   const processId = await processIdOf(port);
   const rate = perSecond(port, GETS_MS);
@@ -31,8 +34,9 @@ export async function gets(port: number): Promise<string> {
 }
 
 /**
- * The ratio to a node without answers, which is started in `folder`: median and range of the rounds. The one with answers is held still
- * while it is the other's turn, or its work would slow down both. `plainKeys`: what the other has in their place; a key is found more slowly among many.
+ * The throughput ratio to a node without cache entries, which is started in `folder`: the median and range of the
+ * rounds. The node with entries is paused while the other is measured, or its background work would slow down both.
+ * The other node holds `plainKeys` extra keys instead, because lookups are slower in a large keyspace.
  */
 export async function getsByTurns(
   port: number,

@@ -1,4 +1,4 @@
-/** A connection that is kept and asked one thing at a time: a client that takes little time itself. */
+/** A minimal keep-alive HTTP client with one request in flight, so that the client adds little latency. */
 import { connect, type Socket } from "node:net";
 import { BenchError } from "../errors.ts";
 
@@ -62,7 +62,6 @@ export class HttpLine {
   }
 }
 
-/** The bytes of a request with a JSON body. */
 export function postRequest(path: string, body: object): Buffer {
   const bytes = Buffer.from(JSON.stringify(body));
   const head = `POST ${path} HTTP/1.1\r\nhost: localhost\r\ncontent-type: application/json\r\ncontent-length: ${bytes.length}${HEAD_END}`;

@@ -1,18 +1,18 @@
 /**
- * Embeddings that are made up, the same ones in every run. Random numbers would say nothing: with 384 dimensions all are equally far
- * from each other. These lie near a space of few dimensions, as those of sentences do: of 100,000 the nearest has a cosine of
- * about 0.75.
+ * Reproducible synthetic embeddings. Uniformly random vectors with 384 dimensions are all about equally far apart, so
+ * these lie near a low-dimensional subspace, like sentence embeddings. Among 100,000, the nearest has a cosine of about
+ * 0.75.
  */
 
 const DIRECTIONS = 24;
-/** What each number has besides, as a share of its size. */
+/** The noise in each component, relative to its magnitude. */
 const NOISE = 0.2;
 const SEED = 0x5eed;
 
 export interface Embeddings {
   readonly dimensions: number;
   readonly count: number;
-  /** One behind the other. */
+  /** All vectors, concatenated. */
   readonly numbers: Float32Array;
 }
 
@@ -42,12 +42,12 @@ export function makeEmbeddings(dimensions: number, count: number): Embeddings {
   return { dimensions, count, numbers };
 }
 
-/** About as a bell: the sum of a few even ones. */
+/** Approximates a normal distribution by a sum of uniform values. */
 function bell(random: () => number): number {
   return random() + random() + random() + random() - 2;
 }
 
-/** From 0 to 1 (mulberry32). */
+/** Uniform in [0, 1) (mulberry32). */
 function randomNumbers(seed: number): () => number {
   let state = seed;
   return () => {

@@ -1,9 +1,10 @@
 /**
- * `pnpm bench semantic-cache`: the semantic cache of three nodes on this machine, and libraries of PyPI that search the same embeddings.
+ * `pnpm bench semantic-cache`: compares the semantic cache of three local nodes with PyPI libraries on the same
+ * embeddings.
  *
  *   --dimensions N   default 384
  *   --entries N      default 100000
- *   --python PATH    that has hnswlib and usearch, or one of them; default python3
+ *   --python PATH    an interpreter with hnswlib, usearch or both; default python3
  */
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -37,14 +38,14 @@ function part(all: Embeddings, first: number, end: number): Embeddings {
   return { dimensions, count: end - first, numbers };
 }
 
-/** What the answers take of a node: in its keyspace, and in its index. */
+/** The memory of the cache entries on one node, in its keyspace and its index. */
 async function keptBytes(port: number): Promise<number> {
   const keyspaceBytes = Number(await infoField(port, "memory", "used_memory_dataset"));
   const tableBytes = await answersMetric(port, "table_bytes");
   return keyspaceBytes + tableBytes + (await answersMetric(port, "vector_bytes"));
 }
 
-/** At once, and when the nodes have put the answers in order. */
+/** Measures right after the inserts, and again once the nodes have built the vector index. */
 async function measureFerrite(
   folder: string,
   { stored, queries, nearest }: Measured,

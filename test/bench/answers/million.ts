@@ -1,6 +1,7 @@
 /**
- * `pnpm bench semantic-cache-pauses`: how long others wait at one node while a million answers are written, put in order, read again after a start, and
- * expire; and how many GETs it serves meanwhile. They are written as keys: that is quicker than HTTP, and harder on the index.
+ * `pnpm bench semantic-cache-pauses`: the event loop delays and GET throughput of one node while a million cache
+ * entries are written, indexed, reloaded after a restart, and expired. They are written as keys, which is faster than
+ * HTTP and harder on the index.
  *
  *   --entries N      default 1000000
  */
@@ -27,7 +28,7 @@ const DIMENSIONS = 384;
 const PIPELINE = 100;
 const PLACE = { model: MODEL, scope: "", conversation: "" };
 const ORDERING_MS = 10_000;
-/** About what an answer takes, and how many are written in a ms. */
+/** The approximate size and write rate of entries. */
 const ANSWER_BYTES = 2000;
 const ANSWERS_PER_MS = 20;
 const STEP_TIMEOUT_MS = 600_000;
@@ -84,7 +85,7 @@ async function step(node: Peer, name: string, work: () => Promise<string | void>
   console.log(`| ${[name, ...times, served, (stolen() * 100).toFixed(0)].join(" | ")} |`);
 }
 
-/** The longest gap of a program that only takes as much memory, in pages such as a node's. */
+/** The longest pause of a program that only allocates as much memory, with the same page size as a node. */
 function bareGapMs(): string {
   const program = join(import.meta.dirname, "bare-growth.ts");
   const words = [program, String(entries * ANSWER_BYTES), String(entries / ANSWERS_PER_MS)];
@@ -98,7 +99,7 @@ let node = await startSingleFerrite(folder);
 try {
   let [port] = node.ports;
   await fillForGets(port);
-  // The index begins when somebody asks.
+  // The first query starts the index.
   await askAnswers(httpPortOf(port), made, [0]);
   await gets(port);
   console.log(

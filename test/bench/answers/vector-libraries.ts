@@ -1,4 +1,4 @@
-/** What libraries of PyPI take for the same embeddings, in the process that asks them: nothing is sent, agreed or kept. */
+/** Measures PyPI libraries on the same embeddings. They run in-process, without network, consensus or persistence. */
 import { execFile } from "node:child_process";
 import { promisify } from "node:util";
 import { fileURLToPath } from "node:url";
@@ -9,11 +9,11 @@ const PROGRAM = fileURLToPath(new URL("./libraries.py", import.meta.url));
 const run = promisify(execFile);
 
 export interface LibraryJob {
-  /** All numbers, 32 bits each: those that are stored, then the queries. */
+  /** A file of 32-bit floats: the stored vectors, then the queries. */
   readonly file: string;
   readonly dimensions: number;
   readonly stored: number;
-  /** Searched first, when there are no more. */
+  /** The number of vectors that are stored for the first round of searches. */
   readonly few: number;
   readonly nearest: { readonly few: readonly number[]; readonly all: readonly number[] };
 }
@@ -22,14 +22,14 @@ export interface LibraryResult {
   readonly name: string;
   readonly few: Hits;
   readonly all: Hits;
-  /** By processor time of one thread. */
+  /** Based on the CPU time of one thread. */
   readonly addedPerSecond: number;
   readonly bytesEach: number;
 }
 
 export interface LibraryResults {
   readonly found: readonly LibraryResult[];
-  /** Not installed. */
+  /** The libraries that are not installed. */
   readonly missing: readonly string[];
 }
 
@@ -39,7 +39,7 @@ export async function measureLibraries(python: string, job: LibraryJob): Promise
     return JSON.parse(stdout) as LibraryResults;
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === "ENOENT") return { found: [], missing: [python] };
-    // The message has the whole command, with a number for each query.
+    // Avoid the error's message, which quotes the whole command with a number for each query.
     const { code, stderr } = error as { readonly code?: unknown; readonly stderr?: string };
     const reason =
       stderr === undefined ? (error as Error).message : `ended with ${String(code)}\n${stderr}`;

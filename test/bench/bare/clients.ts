@@ -1,4 +1,4 @@
-/** Clients of a bare node. Their requests are counted and not read; every answer was made before. */
+/** The client side of a bare node. Requests are counted instead of parsed, and all replies are prepared. */
 import { createServer } from "node:net";
 import type { ByteStream } from "../../../packages/node/src/server/redis/sockets/byte-stream.ts";
 import { directSocket } from "../../../packages/node/src/server/redis/sockets/direct-socket.ts";
@@ -9,12 +9,12 @@ import { Takers } from "./takers.ts";
 const READ_BUFFER_BYTES = 256 * 1024;
 const ANSWERS_MAX = 64;
 const STAR = 0x2a;
-/** `*3`: a SET, an LPUSH or a BLPOP. All else is answered as a GET. */
+/** `*3` marks a SET, LPUSH or BLPOP. Any other request is treated as a GET. */
 const WRITE_WORDS = 0x33;
 const NAME_AT = "*3\r\n$5\r\n".length;
 const KEY_LENGTH_AT = NAME_AT + "BLPOP\r\n".length;
 
-/** By their number. */
+/** The reply repeated 0 to `ANSWERS_MAX` times, indexed by the count. */
 const repeated = (answer: string): readonly Buffer[] =>
   Array.from({ length: ANSWERS_MAX + 1 }, (_, count) => Buffer.from(answer.repeat(count)));
 const OKS = repeated("+OK\r\n");
@@ -26,11 +26,11 @@ const PUSHED = Buffer.from(":1\r\n");
 const takers = new Takers();
 const ignore = (): void => undefined;
 
-/** Who waits for how many answers. */
+/** A client and the number of replies that it is owed. */
 export interface Waiting {
   readonly client: ByteStream;
   readonly count: number;
-  /** Of an LPUSH or a BLPOP. */
+  /** The key of an LPUSH or BLPOP. */
   readonly key: string | null;
   readonly isTaker: boolean;
 }
@@ -46,7 +46,7 @@ export function answerWrites(waiting: readonly Waiting[]): void {
   }
 }
 
-/** `onWrites` gets what a client has sent: it lies at the start of `bytes` until it returns. */
+/** `onWrites` gets a client's requests at the start of `bytes`, which are valid until it returns. */
 export function serveClients(
   port: number,
   onWrites: (waiting: Waiting, bytes: Buffer, length: number) => void,
@@ -64,7 +64,7 @@ export function serveClients(
       const key = isTaker || initial === "L" ? keyOf(bytes) : null;
       const waiting = { client, count: countRequests(bytes, length), key, isTaker };
       if (bytes[1] === WRITE_WORDS) onWrites(waiting, bytes, length);
-      // Together, as Redis does it: a client that is woken finds many.
+      // Reply to all readers together, as Redis does, so that the load generator finds many replies per wake-up.
       else if (readers.push(waiting) === 1) setImmediate(answerReads);
     });
     if (socket === null) throw new Error("this Node.js has no short way to read a socket");
@@ -80,13 +80,13 @@ function initialOf(request: Buffer): string {
   return String.fromCharCode(request[NAME_AT]);
 }
 
-/** Of a BLPOP or an LPUSH. */
+/** The key of a BLPOP or LPUSH. */
 function keyOf(request: Buffer): string {
   const start = request.indexOf("\n", KEY_LENGTH_AT) + 1;
   return request.toString("latin1", start, request.indexOf("\r", start));
 }
 
-/** The bench sends requests of one length, and a connection's in one piece: only the first is looked through. */
+/** The benchmark sends requests of equal length in one write, so only the first needs scanning. */
 function countRequests(bytes: Buffer, length: number): number {
   let firstBytes = 1;
   while (firstBytes < length && bytes[firstBytes] !== STAR) firstBytes += 1;

@@ -1,23 +1,23 @@
-/** Frames between two bare nodes: a kind, a number, and as many bytes as the number says where it is a batch. */
+/** Frames between two bare nodes: a kind and a number. For a batch, the number is the length of the bytes that follow. */
 import type { TLSSocket } from "node:tls";
 import { readTlsIntoStaticBuffer } from "../../../packages/node/src/platform/os/tls-static-read.ts";
 
 export const Frame = {
   batch: 0,
-  /** A batch that had come from the follower that gets it. */
+  /** A batch that originated at the receiving follower. */
   ownBatch: 1,
-  /** So many batches are on the sender's disk. */
+  /** The number of batches on the sender's disk. */
   durable: 2,
   committed: 3,
 } as const;
 
 const HEADER_BYTES = 5;
-/** Far more than the bench has under way. */
+/** Far more than the benchmark has in flight. */
 const BUFFER_BYTES = 4 * 1024 * 1024;
 const READ_BYTES = 64 * 1024;
 
 export interface FrameListener {
-  /** `bytes` are there until it returns. */
+  /** `bytes` are valid until it returns. */
   batch(bytes: Buffer, isOwn: boolean): void;
   count(kind: number, count: number): void;
 }

@@ -1,28 +1,28 @@
-/** The log of a bare node: a thread of its own writes what has come over the zeros of one file, round and round, and syncs it. */
+/** The log of a bare node. A thread writes the batches to one zero-filled circular file and syncs it. */
 import { fdatasyncSync, openSync, writeSync } from "node:fs";
 import { isMainThread, parentPort, Worker, workerData } from "node:worker_threads";
 
-/** Of the file, and of the memory that is written to the same places of it. Far more than the bench has under way. */
+/** The size of the file and of the ring buffer that mirrors it. Far more than the benchmark has in flight. */
 const LOG_BYTES = 16 * 1024 * 1024;
 const ZERO_BYTES = 4096;
 
 interface Shared {
   readonly path: string;
   readonly bytes: Uint8Array;
-  /** One word: how many bytes were handed over, modulo 2^32. */
+  /** One word: the bytes appended so far, modulo 2^32. */
   readonly end: Int32Array;
 }
 
 export class BareLog {
   readonly #shared: Shared;
   readonly #thread: Worker;
-  /** Of the batches that are not durable yet. */
+  /** The end offsets of the batches that are not durable yet. */
   readonly #ends: number[] = [];
   #end = 0;
   #flushedEnd = 0;
   #durableCount = 0;
 
-  /** `onDurable`: with the number of all batches that are. */
+  /** `onDurable` gets the total number of durable batches. */
   constructor(path: string, onDurable: (count: number) => void) {
     const bytes = new Uint8Array(new SharedArrayBuffer(LOG_BYTES));
     this.#shared = { path, bytes, end: new Int32Array(new SharedArrayBuffer(4)) };
@@ -47,7 +47,7 @@ export class BareLog {
     Atomics.store(end, 0, this.#end);
   }
 
-  /** What was appended is written. */
+  /** Wakes the thread to write the appended batches. */
   flush(): void {
     if (this.#flushedEnd === this.#end) return;
     this.#flushedEnd = this.#end;
@@ -59,7 +59,7 @@ export class BareLog {
   }
 }
 
-/** Until the thread is ended. */
+/** Runs until the thread is terminated. */
 function keepWriting({ path, bytes, end }: Shared): void {
   const file = openSync(path, "w", 0o600);
   const zeros = new Uint8Array(ZERO_BYTES);
@@ -68,7 +68,7 @@ function keepWriting({ path, bytes, end }: Shared): void {
   for (let written = 0; ;) {
     Atomics.wait(end, 0, written);
     const until = Atomics.load(end, 0);
-    // It may be woken for what it has written with the batch before.
+    // The wake-up may be for bytes that the previous round has already written.
     if (until === written) continue;
     while (written !== until) {
       const at = written & (LOG_BYTES - 1);

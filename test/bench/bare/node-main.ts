@@ -1,7 +1,7 @@
 /**
- * A bare node: what Node.js has to do for Ferrite's promise, and nothing else. A write is answered when two of three have synced its
- * bytes, which travel over mutual TLS. No request is parsed, checked or applied, nothing has a checksum, nobody is elected, no key is kept.
- * What it reaches, Ferrite could only reach if all of that took no time.
+ * A bare node: only the work that Node.js must do for Ferrite's durability guarantee. A write is acknowledged when two
+ * of three nodes have synced its bytes, which travel over mutual TLS. There is no parsing, validation, state, checksum
+ * or election, so its speed is an upper bound for Ferrite's.
  */
 import { readFileSync } from "node:fs";
 import { connect, createServer, type TLSSocket } from "node:tls";
@@ -19,7 +19,7 @@ export interface BareNode {
   readonly certificates: CertificateFiles;
 }
 
-/** As in Ferrite, the follower that no majority needs is sent so many batches at a time. */
+/** As in Ferrite, the follower that the quorum does not need gets this many batches at a time. */
 const SPARE_BATCHES = 8;
 const FOLLOWER_COUNT = 2;
 
@@ -31,7 +31,7 @@ const credentials = {
 };
 const own = new OwnWrites();
 
-/** Makes a function that has `work` done once, after the I/O that is ready. */
+/** Returns a function that schedules one run of `work` after the pending I/O. */
 function rounds(work: () => void): () => void {
   let isPlanned = false;
   const run = (): void => {
@@ -55,7 +55,7 @@ interface Follower {
   readonly link: Link;
   durable: number;
   unsentCount: number;
-  /** The last batch that came from its clients, and what it was told to be committed. */
+  /** The index of the last batch from this follower's clients, and the last commit index sent to it. */
   awaited: number;
   told: number;
 }

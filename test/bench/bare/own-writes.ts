@@ -1,7 +1,10 @@
-/** The writes of a bare node's clients, gathered by Ferrite's rule: until they are as many as those on their way. */
+/**
+ * Batches the writes of a bare node's clients by Ferrite's rule: a batch is sealed when it has as many clients as are
+ * in flight.
+ */
 import { answerWrites, type Waiting } from "./clients.ts";
 
-/** Far more than the bench has under way. */
+/** Far more than the benchmark has in flight. */
 const GATHERED_BYTES_MAX = 4 * 1024 * 1024;
 
 export class OwnWrites {
@@ -11,7 +14,7 @@ export class OwnWrites {
   /** Oldest first. */
   readonly #onTheirWay: Waiting[][] = [];
   #clientsOnTheirWay = 0;
-  /** Places in the log of those batches of which it is known. */
+  /** The log indexes of the batches in flight, as far as they are known. */
   readonly #places: number[] = [];
 
   add(waiting: Waiting, bytes: Buffer, length: number): void {
@@ -23,7 +26,7 @@ export class OwnWrites {
     return this.#gathered.length > 0 && this.#gathered.length >= this.#clientsOnTheirWay;
   }
 
-  /** The batch, which is there until the next `add`. */
+  /** Returns the batch, which is valid until the next `add`. */
   seal(): Buffer {
     const batch = this.#bytes.subarray(0, this.#length);
     this.#onTheirWay.push(this.#gathered);
@@ -33,7 +36,7 @@ export class OwnWrites {
     return batch;
   }
 
-  /** The oldest batch that had no place is the `place`th of the log. */
+  /** Records the log index of the oldest batch that has none yet. */
   placed(place: number): void {
     this.#places.push(place);
   }

@@ -1,6 +1,6 @@
 /**
- * The hand-over of a list at a bare node. A BLPOP goes through the log as an LPUSH does, as that is what gives the clients of all nodes
- * one order; it is answered when both are durable.
+ * Blocking pops on a bare node. A BLPOP goes through the log like an LPUSH, because that orders the clients of all
+ * nodes. It gets its reply when both are durable.
  */
 import type { ByteStream } from "../../../packages/node/src/server/redis/sockets/byte-stream.ts";
 
@@ -8,7 +8,7 @@ const ELEMENT = Buffer.from("*2\r\n$3\r\nkey\r\n$7\r\nelement\r\n");
 
 const ignore = (): void => undefined;
 
-/** One taker and one element for a key at a time, whichever comes first. */
+/** Holds at most one blocked client or one element per key. */
 export class Takers {
   readonly #waiting = new Map<string, ByteStream>();
   readonly #given = new Set<string>();

@@ -1,4 +1,4 @@
-/** What a profile of V8 (`node --cpu-prof`) says of a span of time. */
+/** Attributes the samples of a V8 profile (`node --cpu-prof`) to stages and functions. */
 import { readFileSync } from "node:fs";
 import { stageOf, type Stage } from "./stages.ts";
 
@@ -25,7 +25,7 @@ export interface Span {
   readonly toUs: number;
 }
 
-/** Shares of the time in which the thread did something; all together 1. */
+/** Fractions of the thread's busy time, which add up to 1. */
 export interface Shares {
   readonly stages: ReadonlyMap<Stage, number>;
   readonly functions: ReadonlyMap<string, number>;
@@ -52,7 +52,7 @@ export function sharesOf(file: string, spans: readonly Span[]): readonly Shares[
   return times.map(toShares);
 }
 
-/** Where the time of each node of the tree belongs; nothing for idle ones. */
+/** Maps each node of the call tree to its stage and function. Idle nodes are omitted. */
 function placesOf(nodes: readonly ProfileNode[]): Map<number, Place> {
   const byId = new Map(nodes.map((node) => [node.id, node]));
   const places = new Map<number, Place>();
@@ -62,7 +62,7 @@ function placesOf(nodes: readonly ProfileNode[]): Map<number, Place> {
       const [node, above] = next;
       const { functionName, url, lineNumber } = node.callFrame;
       const isCollector = functionName === "(garbage collector)";
-      // What Node.js does for a function of ours belongs to that function.
+      // Time in Node.js counts for the stage of the Ferrite function that called it.
       const stage = isCollector ? "collector" : (stageOf(url) ?? above);
       const file = url.replace(/^.*packages\/([a-z]+)\/dist\//, "$1/");
       if (functionName !== "(idle)") {

@@ -1,13 +1,13 @@
 /**
- * `pnpm bench cpu-time [rows of the bench]`: what a request costs in processor time, by stage of its way and by process. It says the same
- * on a busy machine, where a ratio does not. Needs a build: the program is run as it is compiled, file by file.
+ * `pnpm bench cpu-time [ROW...]`: the CPU time of a request, by stage and process. Unlike a throughput ratio, it is
+ * stable on a busy machine. It needs a build, because it runs the compiled, unbundled files.
  *
- * Each row runs twice: times are taken of nodes as they are, and divided into stages by profiles of others. A profiler takes
- * much of the time itself.
+ * Each row runs twice, because the profiler itself takes much time. The first run gives the times, and the profiled run
+ * divides them into stages.
  *
  *   --seconds N     measured time of a row
- *   --functions N   also the functions that take most
- *   --profiles DIR  keeps the profiles, which browsers' developer tools open
+ *   --functions N   also prints the N most expensive functions
+ *   --profiles DIR  keeps the profiles, which browsers' developer tools can open
  */
 import { mkdirSync, mkdtempSync, readdirSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -27,9 +27,9 @@ import { renderBudget, type NodeBudget, type RowBudget } from "./render-budget.t
 import { threadTimes, timesSince, type Thread } from "./thread-times.ts";
 
 const DEFAULT_ROWS = ["set-50", "set-50-p16", "get", "get-p16"];
-/** Connecting and the first round trips, before processor time is taken. */
+/** Time for connecting and the first round trips, before CPU time is measured. */
 const SETTLE_MS = 500;
-/** Before the first row: ten seconds after its start a node loads its HTTP routes. */
+/** The wait before the first row: a node loads its HTTP routes ten seconds after it starts. */
 const START_MS = 12_000;
 
 const program = fileURLToPath(new URL("../../../packages/cli/dist/bin.js", import.meta.url));
@@ -38,7 +38,7 @@ interface Measured {
   readonly row: Row;
   readonly span: Span;
   readonly operationsPerSecond: number;
-  /** By process, the leader first: microseconds of each thread. */
+  /** The microseconds of each thread, by process ID, with the leader first. */
   readonly times: ReadonlyMap<number, ReadonlyMap<Thread, number>>;
 }
 
@@ -50,7 +50,7 @@ async function measure(row: Row, peers: PeerSet, number: number): Promise<Measur
     ports.map(async (port) => Number(await infoField(port, "server", "process_id"))),
   );
   const settings = { ...fullSettings, durationMs: seconds * 1000 };
-  // Code is compiled while it runs.
+  // A warm-up for the JIT compiler.
   await row.ours.measure({ peers, settings, number: -number });
   const measuring = row.ours.measure({ peers, settings, number: 3 * number });
   await delay(settings.warmupMs + SETTLE_MS);
@@ -64,7 +64,7 @@ async function measure(row: Row, peers: PeerSet, number: number): Promise<Measur
   return { row, span, operationsPerSecond: (await measuring).value, times };
 }
 
-/** The profiles are there once the processes have ended. */
+/** The profiles are written when the processes exit. */
 function budgets(
   folder: string,
   timed: readonly Measured[],

@@ -1,4 +1,4 @@
-/** To which part of the way of a request the code of a node belongs, by the file that it stands in. */
+/** Maps a node's source files to the stages of a request. */
 export const STAGES = [
   "read and parse",
   "check",
@@ -15,7 +15,7 @@ export const STAGES = [
 
 export type Stage = (typeof STAGES)[number];
 
-/** The first that fits counts. What stands below `dist/` of a package. */
+/** Patterns for `package/path`, where the path is below `dist/`. The first match wins. */
 const places: readonly (readonly [RegExp, Stage])[] = [
   [/^node\/engine\/(resp|lua)\/.*(reply|encoder|writer)/, "reply"],
   [/^node\/server\/redis\/(output\/|dispatch\/blocked-answer|sockets\/direct-socket)/, "reply"],
@@ -34,7 +34,7 @@ const places: readonly (readonly [RegExp, Stage])[] = [
   [/^(storage\/keyspace|node\/engine|node\/server\/tracking)\//, "apply"],
 ];
 
-/** `url` as a profile names a file; null when it is none of ours. */
+/** `url` is a file name from a profile. Returns null for code outside Ferrite. */
 export function stageOf(url: string): Stage | null {
   const place = /packages\/([a-z]+)\/dist\/(.*)$/.exec(url);
   if (place === null) return null;

@@ -1,7 +1,7 @@
-/** Processor time of the threads of a process, as Linux counts it (proc(5)). */
+/** The CPU time of a process's threads, from Linux's proc(5). */
 import { readdirSync, readFileSync } from "node:fs";
 
-/** The one that serves, the one that writes the log, and those of the collector, the compiler, snapshots and gossip. */
+/** "others" covers the garbage collector, the compiler, snapshots and gossip. */
 export type Thread = "main" | "log" | "others";
 
 /** In microseconds. */
@@ -12,7 +12,7 @@ export function threadTimes(processId: number): ReadonlyMap<Thread, number> {
     Number(fileOf(thread, "schedstat").split(" ")[0]) / 1000;
   const writtenBytesOf = (thread: string): number =>
     Number(/^write_bytes: (\d+)$/m.exec(fileOf(thread, "io"))?.[1]);
-  // Node.js gives its threads no names: that of the log has written most to the disk.
+  // Node.js does not name its threads, so the one that has written most is taken to be the log's.
   const [log, ...others] = readdirSync(`/proc/${processId}/task`)
     .filter((thread) => thread !== String(processId))
     .map((thread) => ({ timeUs: timeUsOf(thread), writtenBytes: writtenBytesOf(thread) }))

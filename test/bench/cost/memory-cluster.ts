@@ -52,7 +52,7 @@ function unused(): never {
   throw new BenchError("the nodes in memory have no snapshots and cannot read their log");
 }
 
-/** Without its thread, which would run at unpredictable times. What apply does for it remains. */
+/** A recorder without its thread, which would run at unpredictable times. Its cost on the apply path remains. */
 async function progressRecorder(): Promise<ProgressRecorder> {
   const dataDir = mkdtempSync(join(tmpdir(), "ferrite-cost-"));
   const directory = { fileSystem: new NodeFileSystem(), dataDir, clusterId: GENESIS.clusterId };

@@ -1,10 +1,10 @@
-/** A proxy on loopback that hands on all bytes a fixed time after they came: a long line, where the kernel has no `netem`. */
+/** A loopback proxy that forwards all bytes after a fixed delay, for kernels without `netem`. */
 import { once } from "node:events";
 import { connect, createServer, type AddressInfo, type Server, type Socket } from "node:net";
 
-/** Shared by the lines of a cluster, and changed while they are in use. */
+/** Shared by the proxies of a cluster, and changed while they are in use. */
 export interface Delay {
-  /** In each direction. Timers make it up to a millisecond longer: who needs to know it measures it. */
+  /** Timers add up to a millisecond, so `roundTripMs` measures the actual delay. */
   oneWayMs: number;
 }
 
@@ -12,7 +12,7 @@ export class DelayLine {
   readonly #server: Server;
   readonly #sockets = new Set<Socket>();
 
-  /** Nobody need listen on `targetPort` yet. */
+  /** `targetPort` need not be listening yet. */
   static async before(targetPort: number, delay: Delay): Promise<DelayLine> {
     const line = new DelayLine(targetPort, delay);
     await once(line.#server.listen(0, "127.0.0.1"), "listening");
@@ -48,7 +48,7 @@ export class DelayLine {
     source.on("data", (bytes: Buffer) => {
       if (waiting.push({ dueMs: performance.now() + delay.oneWayMs, bytes }) === 1) deliver();
     });
-    // Why a connection broke is for the servers to say.
+    // The servers report connection errors themselves.
     source.on("error", () => destination.destroy());
     source.on("close", () => {
       this.#sockets.delete(source);

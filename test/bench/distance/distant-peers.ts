@@ -1,4 +1,4 @@
-/** Three nodes of Ferrite, and three of Redis, with a long line between each two. Clients are next to them. */
+/** Three Ferrite nodes and three Redis servers with added latency between them. Clients connect without added latency. */
 import { TestCluster } from "../../e2e/harness/cluster.ts";
 import type { Peer } from "../peers/peer.ts";
 import { startReplicatedRedis } from "../peers/redis.ts";

@@ -1,5 +1,6 @@
 /**
- * `pnpm bench network-latency`: writes when the nodes are far from each other, beside three redis-server with AOF always and WAIT 1 on the same lines.
+ * `pnpm bench network-latency`: writes with added latency between the nodes, compared with three Redis servers with
+ * `appendfsync always` and WAIT 1.
  *
  *   --delays A,B   milliseconds each way; default 0,1,30
  *   --rounds N     default 3
@@ -27,7 +28,7 @@ const LOADS: readonly Clients[] = [
   { connections: 200, pipeline: 128 },
 ];
 const WARMUP_MS = 700;
-/** Once, before all: code is compiled while it runs. */
+/** One initial warm-up for the JIT compiler. */
 const COMPILING_MS = 10_000;
 
 const { values } = parseArgs({
@@ -52,7 +53,7 @@ async function write(
   return runLoad({ ...job, ...clients, warmupMs: WARMUP_MS, durationMs });
 }
 
-/** Medians of the rounds: ours, theirs, the ratio. */
+/** The medians of the rounds: Ferrite, Redis and their ratio. */
 async function measure(
   ferrite: DistantPeer,
   redis: DistantPeer,

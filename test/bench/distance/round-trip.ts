@@ -1,4 +1,4 @@
-/** How long a byte takes there and back on a line like those between the servers. */
+/** Measures the round-trip time through a proxy like those between the servers. */
 import { once } from "node:events";
 import { connect, createServer, type AddressInfo } from "node:net";
 import { median } from "../statistics.ts";

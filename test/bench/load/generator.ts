@@ -10,31 +10,31 @@ import { RequestUnit } from "./request.ts";
 
 const READ_BUFFER_BYTES = 256 * 1024;
 const CONNECT_TIMEOUT_MS = 10_000;
-/** At a time: less than the 511 that servers let wait to be accepted. */
+/** Concurrent connection attempts stay below the servers' accept backlog of 511. */
 const CONNECTING_MAX = 250;
-/** After the end of the measured time, replies that are under way may still come. */
+/** How long outstanding replies may take after the measured time. */
 const DRAIN_MS = 15_000;
 
-/** A server closed a connection, or did not answer at all. */
+/** A server closed a connection or did not reply. */
 export class LoadError extends Error {
   readonly code = "ERR_FERRITE_BENCH_LOAD";
 }
 
 /**
- * Keeps `connections` connections busy: each sends a unit, waits for its replies, sends the next.
- * That is a closed loop, as redis-benchmark does it; a slow server is asked less often.
+ * A closed-loop load, like redis-benchmark's: each connection sends a unit, waits for its replies and sends the next. A
+ * slow server therefore gets fewer requests.
  */
 export class Generator {
   readonly #job: LoadJob;
   readonly #keys: KeySequence;
   readonly #histogram = new LatencyHistogram();
-  /** Reads are handled before the next one starts, so that all connections can share it. */
+  /** Each read is handled before the next one starts, so all connections can share this buffer. */
   readonly #readBuffer = Buffer.allocUnsafe(READ_BUFFER_BYTES);
   readonly #lanes: Lane[] = [];
   #measuring = false;
   #stopping = false;
   #operations = 0;
-  /** Units whose WAIT said that no replica has them. */
+  /** Units whose WAIT returned 0. */
   #unreplicated = 0;
   #busyLanes = 0;
   #finish: (error?: Error) => void = () => {};
@@ -237,12 +237,11 @@ export class Generator {
   }
 }
 
-/** One connection and what it is waiting for. */
 interface Lane {
   readonly socket: Socket;
   readonly unit: RequestUnit;
   readonly counter: ReplyCounter;
-  /** Logged in, where the job wants that. */
+  /** Whether the connection has authenticated, or does not need to. */
   isIn: boolean;
   repliesLeft: number;
   operations: number;

@@ -1,7 +1,4 @@
-/**
- * From hand to hand: one client waits, another brings something, and the time runs until the first has it. Pairs of clients, each with a
- * key of its own.
- */
+/** Measures the latency from a push to the reply of a blocked client. Each pair of clients has its own key. */
 import { connect, type Socket } from "node:net";
 import { performance } from "node:perf_hooks";
 import { setTimeout as delay } from "node:timers/promises";
@@ -13,10 +10,10 @@ import { encode } from "./request.ts";
 export interface HandoverJob {
   readonly kind: "list" | "stream";
   readonly pairs: number;
-  /** Where something is brought, and where it is waited for. */
+  /** The ports of the producer and of the blocked consumer. */
   readonly fromPort: number;
   readonly toPort: number;
-  /** It counts only when WAIT 1 was answered, too. */
+  /** The measured time also includes the producer's WAIT 1. */
   readonly awaitsReplica: boolean;
   readonly warmupMs: number;
   readonly durationMs: number;
@@ -28,11 +25,11 @@ export interface HandoverResult {
   readonly perSecond: number;
 }
 
-/** So long before something comes, the client surely waits. */
+/** The pause before a push, so that the consumer has blocked. */
 const WAITING_MS = 2;
 const GROUP = "workers";
 
-/** Throws LoadError when a connection breaks or an error is answered. */
+/** Throws LoadError on a broken connection or an error reply. */
 export async function measureHandover(job: HandoverJob): Promise<HandoverResult> {
   const latencies = new LatencyHistogram();
   const startedMs = performance.now() + job.warmupMs;
@@ -72,7 +69,7 @@ async function runPair(
     if (!isList) await taker.ask(["XGROUP", "CREATE", key, GROUP, "$", "MKSTREAM"]);
     while (performance.now() < endMs) {
       const taken = taker.ask(take);
-      // It is looked at once something was given; until then nobody would hear that it has failed.
+      // The promise is awaited only after the pause, so prevent an unhandled rejection until then.
       taken.catch(() => undefined);
       await delay(WAITING_MS);
       const beganMs = performance.now();
@@ -85,7 +82,7 @@ async function runPair(
   }
 }
 
-/** One connection, one question at a time. */
+/** A connection with one pipeline in flight. */
 class Asker {
   readonly #socket: Socket;
   readonly #counter: ReplyCounter = new ReplyCounter();

@@ -1,13 +1,13 @@
 /**
- * What the load generator is asked to do and what it answers. It runs in a process of its own, so
- * that its event loop is neither slowed by nor slows the program that starts the servers.
+ * The jobs and results of the load generator. It runs in its own process, so that it shares no event loop with the
+ * program that starts the servers.
  */
 
 /**
- * - `set`: SET, answered when the server says so.
- * - `setWait`: SETs followed by one `WAIT 1`, which gives the promise of a Raft write: on a second
- *   machine before the client goes on.
- * - `get`: GET of keys that are there.
+ * The kinds of load:
+ * - `set`: plain SET.
+ * - `setWait`: SETs followed by one `WAIT 1`. Like a Raft write, they are then on a second server.
+ * - `get`: GET of existing keys.
  * - `fill`: SET of every key once, in order.
  * - `command`, `commandWait`: `LoadJob.command`, alone or followed by such a WAIT.
  * - `etcdPut`: put to etcd.
@@ -16,31 +16,31 @@ export type LoadKind = "set" | "setWait" | "get" | "fill" | "command" | "command
 
 export interface LoadJob {
   readonly kind: LoadKind;
-  /** Of the kinds that want one: its words. `{n}` in them becomes the twelve digits of the key that is drawn. */
+  /** The arguments of a custom command. `{n}` is replaced by the twelve digits of the drawn key. */
   readonly command?: readonly string[];
-  /** Every second command of a pipeline has these words instead. */
+  /** Replaces every second command of a pipeline. */
   readonly alternate?: readonly string[];
   /** Ports on 127.0.0.1; the connections are spread over them evenly. */
   readonly ports: readonly number[];
   readonly connections: number;
   /** Commands sent at once on a connection before it waits for all their replies. */
   readonly pipeline: number;
-  /** They stand between MULTI and EXEC. */
+  /** Wraps each pipeline in MULTI and EXEC. */
   readonly transaction?: boolean;
-  /** Keys are drawn evenly from this many. */
+  /** Keys are drawn uniformly from this many. */
   readonly keyCount: number;
-  /** Only those of them that are in these hash slots are drawn. */
+  /** Draws only keys in these hash slots. */
   readonly slots?: readonly (readonly [number, number])[];
   readonly valueBytes: number;
   /** Not measured. */
   readonly warmupMs: number;
-  /** Measured; `fill` ends by itself and takes this as its bound. */
+  /** The measured time. For `fill`, which ends by itself, it is a timeout. */
   readonly durationMs: number;
-  /** First state of the generator of keys: the same seed asks for the same keys. */
+  /** The same seed gives the same sequence of keys. */
   readonly seed: number;
-  /** As whom every connection logs in; without it, as whoever it is. */
+  /** Without it, connections use the default user. */
   readonly login?: Login;
-  /** Over TLS. Whose certificate it is is not looked at: what is measured comes behind the handshakes. */
+  /** The certificate is not verified, because the measurement starts after the handshakes. */
   readonly tls?: boolean;
 }
 
@@ -50,8 +50,9 @@ export interface Login {
 }
 
 /**
+ * A flood of requests that the server rejects:
  * - `denied`: GET of keys that the user may not read.
- * - `wrongAuth`: AUTH as the user "guessed" with a wrong password, another one each time.
+ * - `wrongAuth`: AUTH as the user "guessed", with a different wrong password each time.
  */
 export interface SteadyJob {
   readonly kind: "denied" | "wrongAuth";
@@ -70,9 +71,9 @@ export interface SteadyResult {
 }
 
 export interface LoadResult {
-  /** SETs or GETs answered within the measured time; a WAIT is part of its SET. */
+  /** Commands completed within the measured time. A WAIT counts as part of its SET. */
   readonly operations: number;
-  /** When that began, Unix ms. */
+  /** The start of the measured time, in Unix ms. */
   readonly startedAtMs: number;
   readonly measuredMs: number;
   readonly operationsPerSecond: number;
@@ -83,6 +84,6 @@ export interface LoadResult {
   readonly errorReplies: number;
   /** Text of the first error, or empty. */
   readonly firstError: string;
-  /** Share of the measured time in which the generator used its core: near 1 it is the limit. */
+  /** The generator's CPU time divided by the measured time. Near 1, the generator is the bottleneck. */
   readonly generatorLoad: number;
 }

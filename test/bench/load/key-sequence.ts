@@ -1,4 +1,4 @@
-/** Which keys are asked for: each once in order, or evenly drawn. */
+/** Key sequences for a load: each key once in order, or drawn uniformly. */
 import {
   hasSlot,
   slotOf,
@@ -15,7 +15,7 @@ export function keysInOrder(keyCount: number): KeySequence {
   return { next: () => (key < keyCount ? key++ : -1) };
 }
 
-/** Xorshift of 32 bits: repeatable, and fast enough not to be seen in a measurement. */
+/** Uses a 32-bit xorshift, which is reproducible and too fast to affect a measurement. */
 export function keysDrawn(keyCount: number, seed: number): KeySequence {
   let state = seed | 0 || 0x2545f491;
   return {

@@ -17,7 +17,7 @@ export class LatencyHistogram {
     this.#maxMs = Math.max(this.#maxMs, latencyMs);
   }
 
-  /** The latency that `share` of all stay below (0.99 for the 99th percentile), in ms. */
+  /** `share` is 0.99 for the 99th percentile. */
   percentileMs(share: number): number {
     const wanted = share * this.#total;
     let seen = 0;

@@ -1,6 +1,6 @@
 /**
- * Loaded into a node (`NODE_OPTIONS=--import`): at SIGUSR2 it writes how late the event loop was since the last one, as JSON into the
- * file that TEST_LOOP_DELAYS names. `own` is without the time in which the system had given the processor to others.
+ * Preloaded into a node (`NODE_OPTIONS=--import`). On SIGUSR2 it writes the event loop delays since the previous signal
+ * as JSON to the file that TEST_LOOP_DELAYS names. `own` excludes the time in which the thread waited for a CPU.
  */
 import { openSync, readSync, renameSync, writeFileSync } from "node:fs";
 import { createHistogram } from "node:perf_hooks";
@@ -9,17 +9,17 @@ import { isMainThread } from "node:worker_threads";
 const RESOLUTION_MS = 1;
 const file = process.env["TEST_LOOP_DELAYS"];
 
-/** One for all looks: a new buffer each millisecond would bring collections of its own, which count as gaps. */
+/** Reused, because a new buffer each millisecond would cause garbage collections that count as delays. */
 const line = Buffer.alloc(128);
 
-/** How long the thread of this open `schedstat` was ready to run and had no processor, in ms. */
+/** The thread's total run-queue wait, from its open `schedstat` file. */
 function waitedMs(schedstat: number): number {
   const length = readSync(schedstat, line, 0, line.length, 0);
   const [, waitedNs] = line.toString("latin1", 0, length).split(" ");
   return Number(waitedNs) / 1e6;
 }
 
-// The program that starts the nodes has it, too.
+// The supervisor that starts the nodes preloads this file too.
 if (isMainThread && file !== undefined && process.argv.includes("--supervised")) {
   const schedstat = openSync(`/proc/self/task/${process.pid}/schedstat`, "r");
   const all = createHistogram();

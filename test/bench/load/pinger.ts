@@ -1,4 +1,4 @@
-/** How long a server keeps somebody waiting who asks for nothing: one PING after the other, a millisecond apart. */
+/** Measures how long a server stalls, by sending PINGs a millisecond apart. */
 import { connect, type Socket } from "node:net";
 import { performance } from "node:perf_hooks";
 import { LatencyHistogram } from "./latency-histogram.ts";
@@ -16,11 +16,11 @@ export class Pinger {
       this.#waits.record(performance.now() - this.#askedMs);
       setTimeout(() => this.#ask(), INTERVAL_MS);
     });
-    // The row fails by what it does itself with a server that is gone.
+    // If the server is gone, the row's own requests fail.
     this.#socket.on("error", () => this.#socket.destroy());
   }
 
-  /** What was seen since the last call. */
+  /** The latencies since the last call. */
   take(): { readonly p999Ms: number; readonly maxMs: number } {
     const waits = this.#waits;
     this.#waits = new LatencyHistogram();

@@ -11,17 +11,14 @@ const LINE = 1;
 const LENGTH = 2;
 const BODY = 3;
 
-/**
- * Counts whole replies in a stream of chunks cut anywhere, looking at as few bytes as it can:
- * all that RESP2 has.
- */
+/** Counts complete RESP2 replies in a stream of arbitrary chunks, and examines as few bytes as possible. */
 export class ReplyCounter {
   errorReplies = 0;
-  /** Whether the last reply was an integer of 0: a WAIT that no replica answered in time. */
+  /** Whether the last reply was the integer 0, as from a WAIT that no replica acknowledged in time. */
   endedWithZero = false;
   firstError = "";
 
-  /** What is still to come before the reply is whole: itself, and elements of arrays. */
+  /** The values still missing from the current reply, including array elements. */
   #partsLeft = 1;
   #state = TYPE;
   #length = 0;
@@ -83,7 +80,7 @@ export class ReplyCounter {
     }
   }
 
-  /** Returns 1 if the line was a whole reply, 0 if a body follows. */
+  /** Returns 1 if the line completes a reply, and otherwise 0. */
   #endLine(): number {
     if (this.#lineType === DOLLAR && !this.#negative) {
       this.#bodyLeft = this.#length + 2;
@@ -100,7 +97,7 @@ export class ReplyCounter {
     return this.#endPart();
   }
 
-  /** Returns 1 if nothing more belongs to the reply. */
+  /** Returns 1 if the reply is complete. */
   #endPart(): number {
     this.#partsLeft -= 1;
     if (this.#partsLeft > 0) return 0;

@@ -5,12 +5,12 @@ import { BenchError } from "../errors.ts";
 import type { LoadJob, LoadResult, SteadyJob, SteadyResult } from "./job.ts";
 
 const program = fileURLToPath(new URL("./load-main.ts", import.meta.url));
-/** On top of the job's own time: start of the process, connecting, last replies. */
+/** Added to the job's own time for starting the process, connecting and the last replies. */
 const GRACE_MS = 40_000;
 
 /**
- * Runs one job in a generator process of its own. Throws BenchError if it fails, exceeds its time,
- * or if a server answered with an error: a refused write costs little and would count as fast.
+ * Runs one job in its own generator process. Throws BenchError on a failure, a timeout or an error reply: a rejected
+ * write is cheap and would count as fast.
  */
 export async function runLoad(job: LoadJob): Promise<LoadResult> {
   const text = await runProgram(JSON.stringify(job), job.warmupMs + job.durationMs + GRACE_MS);
@@ -27,7 +27,7 @@ export async function runLoad(job: LoadJob): Promise<LoadResult> {
   return result;
 }
 
-/** Runs a steady job in a process of its own; every answer has to be a refusal. Throws BenchError if one is not. */
+/** Runs a steady job in its own process. Throws BenchError unless at least 90% of the replies are errors. */
 export async function runSteady(job: SteadyJob): Promise<SteadyResult> {
   const text = await runProgram(JSON.stringify(job), job.durationMs + GRACE_MS);
   const result: SteadyResult = JSON.parse(text);

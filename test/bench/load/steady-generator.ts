@@ -7,13 +7,13 @@ import { ReplyCounter } from "./reply-counter.ts";
 
 const TICK_MS = 5;
 const CONNECT_TIMEOUT_MS = 10_000;
-/** What may wait for an answer, in seconds of the rate: a server that is behind is not asked for ever more. */
+/** Bounds the outstanding requests, in seconds of the rate, so that the backlog of a slow server stays finite. */
 const OUTSTANDING_SECONDS_MAX = 2;
 const DIGITS = 9;
 
 /**
- * Asks at a steady rate, whether the server keeps up or not: what somebody does who means harm. Every request is
- * refused; that is what is measured. Passwords and keys differ from request to request.
+ * An open-loop flood, as from a hostile client: it sends at a fixed rate whether or not the server keeps up. Every
+ * request has a different key or password, and is meant to be rejected.
  */
 export class SteadyGenerator {
   readonly #job: SteadyJob;
@@ -96,7 +96,7 @@ export class SteadyGenerator {
     });
   }
 
-  /** Over all connections in turn, one write to each. */
+  /** Spreads the requests round-robin over the connections, with one write to each. */
   #send(count: number): void {
     const pieces = this.#lanes.map(() => "");
     for (let left = count; left > 0; left--) {

@@ -13,7 +13,7 @@ const START_TIMEOUT_MS = 20_000;
 const NODE_COUNT = 3;
 const program = fileURLToPath(new URL("../bare/node-main.ts", import.meta.url));
 
-/** Three bare nodes (`bare/node-main.ts`), the leader first. They answer SET, GET, LPUSH and BLPOP of the bench, and nothing else. */
+/** Three bare nodes (`bare/node-main.ts`), the leader first. They serve only the benchmark's SET, GET, LPUSH and BLPOP. */
 export async function startBare(folder: string): Promise<Peer> {
   const base = await freePortBase([0, 1, 2, NODE_COUNT]);
   const certificates = makeCertificate(join(folder, "certs"));

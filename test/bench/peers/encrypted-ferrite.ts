@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { startFerrite } from "./ferrite.ts";
 import type { Peer } from "./peer.ts";
 
-/** The same three nodes, with log and snapshots encrypted at rest. */
+/** Three nodes whose log and snapshots are encrypted at rest. */
 export async function startEncryptedFerrite(folder: string): Promise<Peer> {
   const keyFile = join(folder, "kek");
   writeFileSync(keyFile, randomBytes(32).toString("base64"), { mode: 0o600 });

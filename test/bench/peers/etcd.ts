@@ -33,7 +33,7 @@ export async function startEtcd(folder: string): Promise<Peer> {
       ["--initial-cluster", cluster],
       ["--initial-cluster-state", "new"],
       ["--log-level", "error"],
-      // The history of old values is Ferrite's business as little as Redis'; let etcd drop it too.
+      // Neither Ferrite nor Redis keeps old values, so let etcd compact them too.
       ["--auto-compaction-mode", "revision"],
       ["--auto-compaction-retention", "10000"],
     ].flat();
@@ -66,7 +66,7 @@ export async function startEtcd(folder: string): Promise<Peer> {
   };
 }
 
-/** The port of the member that leads; puts go there, as a good client would. */
+/** The leader's port, or 0. Puts go to the leader, as from a well-configured client. */
 async function findLeader(ports: readonly number[]): Promise<number> {
   for (const port of ports) {
     const client = await EtcdClient.connect(port);

@@ -17,7 +17,7 @@ const PORT_OFFSETS = [0, TLS_OFFSET, 10_000, 1701];
 const root = fileURLToPath(new URL("../../../", import.meta.url));
 
 interface Run {
-  /** Default: the program of this checkout, put together. */
+  /** The default is the bundle of this checkout. */
   readonly program?: string;
   readonly environment?: Readonly<Record<string, string>>;
   /** Default: all three. */
@@ -25,8 +25,8 @@ interface Run {
 }
 
 /**
- * Three nodes as `ferrite dev` starts them: a process each, mutual TLS between them, every write
- * synced by a majority before its OK. The leader comes first in `ports`. `settings`: further ones, as `name=value`.
+ * Three nodes as `ferrite dev` starts them: one process each, mutual TLS between them, and every write synced by a
+ * quorum before its OK. The leader comes first in `ports`. `settings` are additional ones, as `name=value`.
  */
 export async function startFerrite(
   folder: string,
@@ -75,7 +75,7 @@ export async function startFerrite(
   };
 }
 
-/** Its place among the ports; null unless exactly one node says that it leads. */
+/** The leader's index in `ports`; null unless exactly one node reports that role. */
 async function findLeader(ports: readonly number[]): Promise<number | null> {
   const leaders: number[] = [];
   for (const [at, port] of ports.entries()) {

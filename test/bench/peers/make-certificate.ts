@@ -10,7 +10,7 @@ export interface CertificateFiles {
   readonly key: string;
 }
 
-/** An authority and a server's certificate for this machine, made as Ferrite makes its own. */
+/** Creates a CA and a server certificate for this machine with `ferrite certs gen`. */
 export function makeCertificate(directory: string): CertificateFiles {
   const args = [program, "certs", "gen", "server", "--out", directory];
   execFileSync(process.execPath, args, { stdio: ["ignore", "ignore", "inherit"] });

@@ -8,7 +8,7 @@ export interface Waits {
   readonly maxMs: number;
 }
 
-/** How late an event loop was, and how late without the time in which others had its processor. */
+/** Event loop delays. `own` excludes the time spent waiting for a CPU. */
 export interface LoopDelays {
   readonly all: Waits;
   readonly own: Waits;
@@ -21,22 +21,22 @@ export interface Peer {
   readonly version: string;
   /** Where clients connect, the leader (or master) first. */
   readonly ports: readonly number[];
-  /** Of all its processes, where clients do not connect to each. */
+  /** The ports of all processes, if `ports` omits some. */
   readonly allPorts?: readonly number[];
-  /** `ports` with TLS, where it is spoken. */
+  /** The TLS counterparts of `ports`, if there are any. */
   readonly tlsPorts?: readonly number[];
-  /** Puts the ports of whoever leads now first, where that can change. */
+  /** Moves the current leader's ports to the front, for peers that elect one. */
   readonly followLeader?: () => Promise<void>;
-  /** How late its event loop was since the last call, where it tells. */
+  /** The event loop delays since the last call, for peers that report them. */
   readonly takeLoopDelays?: () => Promise<LoopDelays>;
-  /** Throws if a process of it has ended. */
+  /** Throws if one of its processes has exited. */
   assertRunning(): void;
   stop(): Promise<void>;
 }
 
 const POLL_MS = 50;
 
-/** Asks until `check` holds; a refused connection is an answer that does not hold yet. */
+/** Polls until `check` holds. A BenchError, such as a refused connection, counts as false. */
 export async function waitUntil(
   what: string,
   timeoutMs: number,

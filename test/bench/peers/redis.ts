@@ -11,13 +11,12 @@ import { ServerProcess } from "./server-process.ts";
 const START_TIMEOUT_MS = 20_000;
 const REPLICA_COUNT = 2;
 
-/** Nothing is saved behind our back, and nobody else is let in. */
+/** No automatic snapshots, and only local clients. */
 const COMMON = ["--bind", "127.0.0.1", "--save", "", "--protected-mode", "yes"];
 
 /**
- * One master and two replicas, each with an append-only file that is synced before a write is
- * answered. With WAIT 1 a client gets what Ferrite gives without asking: a second machine has it.
- * `wayTo`: the port at which the replicas reach the master.
+ * One master and two replicas, each of which syncs its append-only file on every write. With WAIT 1, a write is then on
+ * a second server, as in Ferrite. `wayTo` gives the port at which the replicas reach the master.
  */
 export async function startReplicatedRedis(
   folder: string,
@@ -45,7 +44,7 @@ export async function startReplicatedRedis(
   return { ...peer, allPorts: servers.map((_, index) => base + index) };
 }
 
-/** One server that writes nothing to disk: the fastest Redis there is. */
+/** One server without persistence, which is the fastest Redis configuration. */
 export async function startMemoryRedis(folder: string): Promise<Peer> {
   const port = await freePortBase([0]);
   const servers = [startServer(folder, port, ["--appendonly", "no"])];
@@ -54,7 +53,10 @@ export async function startMemoryRedis(folder: string): Promise<Peer> {
   return peer;
 }
 
-/** The same over TLS, with a certificate of the kind that Ferrite has. Clients may show one and need not, as with `ferrite dev`. */
+/**
+ * One server without persistence, with TLS and a certificate like Ferrite's. Client certificates are optional, as with
+ * `ferrite dev`.
+ */
 export async function startTlsRedis(folder: string): Promise<Peer> {
   const port = await freePortBase([0, 1]);
   const directory = join(folder, "certs");

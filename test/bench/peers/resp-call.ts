@@ -5,9 +5,9 @@ import { BenchError } from "../errors.ts";
 const TIMEOUT_MS = 10_000;
 
 /**
- * Sends one command on a connection of its own and returns the reply's text: for questions before
- * and after a measurement, not for load. Understands the one-line and the bulk replies of RESP2.
- * Throws BenchError on an error reply, a refused connection or no answer in ten seconds.
+ * Sends one command on a new connection and returns the reply's text. It is meant for setup and inspection, and
+ * understands only the one-line and bulk replies of RESP2. Throws BenchError on an error reply, a refused connection or
+ * a ten-second timeout.
  */
 export function respCall(port: number, ...words: readonly string[]): Promise<string> {
   return new Promise((resolve, reject) => {
@@ -38,7 +38,7 @@ export function respCall(port: number, ...words: readonly string[]): Promise<str
   });
 }
 
-/** The reply with its type in front, or null while it is not whole. */
+/** The reply prefixed by its type, or null while it is incomplete. */
 function parseReply(bytes: Buffer): string | null {
   const lineEnd = bytes.indexOf("\r\n");
   if (lineEnd < 0) {

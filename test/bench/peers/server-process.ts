@@ -6,7 +6,7 @@ import { BenchError } from "../errors.ts";
 const STOP_TIMEOUT_MS = 20_000;
 const LOG_TAIL_CHARACTERS = 2000;
 
-/** A server that we started and, whatever happens, end again. */
+/** A server process that the benchmark starts and stops. */
 export class ServerProcess {
   readonly #child: ChildProcess;
   readonly #logFile: string;
@@ -14,7 +14,7 @@ export class ServerProcess {
   readonly #exited: Promise<void>;
   #stopping = false;
 
-  /** Starts `command`; what it prints goes to `logFile`. `environment`: besides that of this process. */
+  /** Starts `command` with its output in `logFile`. `environment` is added to that of this process. */
   constructor(
     name: string,
     command: string,
@@ -36,7 +36,7 @@ export class ServerProcess {
     });
   }
 
-  /** Throws BenchError with the end of its log if the server ended by itself. */
+  /** Throws BenchError with the tail of the log if the server exited unexpectedly. */
   assertRunning(): void {
     const { exitCode, signalCode, pid } = this.#child;
     if (!this.#stopping && (pid === undefined || exitCode !== null || signalCode !== null)) {
@@ -45,7 +45,7 @@ export class ServerProcess {
     }
   }
 
-  /** Asks it to stop, and kills it if it does not. */
+  /** Sends the signal, and SIGKILL after a timeout. */
   async stop(signal: NodeJS.Signals = "SIGTERM"): Promise<void> {
     this.#stopping = true;
     this.#child.kill(signal);

@@ -7,7 +7,7 @@ import { infoField, waitUntil, type Peer, type LoopDelays } from "./peer.ts";
 const PRELOAD = fileURLToPath(new URL("../load/loop-delay-preload.ts", import.meta.url));
 const ANSWER_TIMEOUT_MS = 10_000;
 
-/** One node alone, which tells how late its event loop is. */
+/** A single node that reports its event loop delays. */
 export async function startSingleFerrite(folder: string): Promise<Peer> {
   const file = join(folder, "loop-delays.json");
   const peer = await startFerrite(folder, [], {

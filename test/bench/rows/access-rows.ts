@@ -6,11 +6,14 @@ import { fillOnce } from "./fill-once.ts";
 import type { Measurement, Round, Row, Side } from "./row.ts";
 
 const CONNECTIONS = 50;
-/** What somebody who means harm sends a second. */
+/** The request rate of a flood. */
 const HOSTILE_PER_SECOND = 10_000;
-/** A password of each waits to be hashed, and more than may wait at all: the rest is refused at once. */
+/**
+ * Each connection has one password waiting to be hashed. This many overflow the queue, so the rest are rejected at
+ * once.
+ */
 const GUESSING_CONNECTIONS = 500;
-/** The flood begins before the measured time and ends behind it. */
+/** The flood starts before the measured time and ends after it. */
 const LEAD_MS = 1000;
 
 interface AccessUser {
@@ -22,7 +25,7 @@ const RESTRICTED: AccessUser = {
   name: "restricted",
   rules: ["~key:*", "+@all", "-@dangerous"],
 };
-/** The pattern that fits comes last of ten. */
+/** The matching pattern is the last of ten. */
 const MANY_PATTERNS: AccessUser = {
   name: "patterns",
   rules: [
@@ -33,7 +36,7 @@ const MANY_PATTERNS: AccessUser = {
     "(%R~shared:* +@read)",
   ],
 };
-/** Whose password is guessed (SteadyJob). */
+/** The user whose password a `wrongAuth` job guesses. */
 const GUESSED: AccessUser = { name: "guessed", rules: ["resetpass", ">not-a-guess", "+@all"] };
 const DENIED: AccessUser = { name: "denied", rules: ["~own:*", "+@read"] };
 
@@ -96,13 +99,13 @@ function restrictedRow(kind: "get" | "set", user: AccessUser, what: string): Row
 interface Hostile {
   readonly kind: SteadyJob["kind"];
   readonly connections: number;
-  /** Who has to be there. */
+  /** The user that must exist. */
   readonly user: AccessUser;
   /** Whether the connections log in as that user first. */
   readonly isLoggedIn: boolean;
 }
 
-/** The load of others while somebody floods the same node. Elections that come of it are counted. */
+/** Measures normal clients while the same node is flooded, and counts the elections meanwhile. */
 async function underFlood(round: Round, flood: Hostile, unit: Row["unit"]): Promise<Measurement> {
   const peer = await round.peers.get("ferrite");
   const [port] = peer.ports;
@@ -173,7 +176,7 @@ const guesses: Hostile = {
   isLoggedIn: false,
 };
 
-/** What access control costs those who behave: by its checks, and by those who do not behave. */
+/** The cost of access control for normal clients: ACL checks, and floods of rejected requests. */
 export const accessRows: readonly Row[] = [
   restrictedRow("get", RESTRICTED, "a restricted user"),
   restrictedRow("set", RESTRICTED, "a restricted user"),

@@ -20,7 +20,7 @@ function encryptedRow(id: string, pipeline: number, valueBytes?: number): Row {
   };
 }
 
-/** What encryption at rest costs: the same nodes with it and without, one after the other. */
+/** The cost of encryption at rest, against the same cluster without it. */
 export const atRestRows: readonly Row[] = [
   encryptedRow("at-rest-set", 1),
   encryptedRow("at-rest-set-p16", 16),

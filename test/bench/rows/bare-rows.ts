@@ -1,4 +1,4 @@
-/** Rows of SET, GET and BLPOP once more, with bare nodes (`bare/node-main.ts`) in Ferrite's place: how far Node.js gets at all. */
+/** The SET, GET and BLPOP rows with bare nodes (`bare/node-main.ts`) instead of Ferrite: the upper bound for Node.js. */
 import { blpopRowsOf } from "./handover-rows.ts";
 import { readRowsOf } from "./read-rows.ts";
 import type { Row } from "./row.ts";

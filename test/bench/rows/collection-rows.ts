@@ -7,11 +7,14 @@ import { respCall } from "../peers/resp-call.ts";
 import type { Measurement, Round, Row, Side } from "./row.ts";
 
 const CONNECTIONS = 50;
-/** Elements of one command that fills a collection. */
+/** Elements per command when a collection is filled. */
 const FILL_PART = 1000;
-/** So many that hardly one comes twice: to add what is there already is no write, and Redis answers it without a sync. */
+/**
+ * Large enough that duplicates are rare. Adding an existing element changes nothing, so Redis would reply without a
+ * sync.
+ */
 const NEW_ELEMENTS = 1_000_000_000;
-/** More than are popped in a millisecond, also by a fast machine. */
+/** More than even a fast machine pops per millisecond. */
 const POPPED_PER_MS = 60;
 const SCRIPT =
   "local old = redis.call('GET', KEYS[1]) redis.call('SET', KEYS[1], ARGV[1]) return old";
@@ -21,10 +24,10 @@ interface Load {
   readonly title: string;
   /** See `LoadJob.command`. */
   readonly command: readonly string[];
-  /** Commands to send before, once for each measurement. `popped`: more elements than it can take out. */
+  /** The commands to send before each measurement. `popped` is an upper bound on the elements that it removes. */
   readonly prepare?: (popped: number) => Iterable<readonly string[]>;
   readonly isRead?: true;
-  /** Numbers are drawn from so many; default: as many as there are keys in other rows. */
+  /** The range from which `{n}` is drawn. The default is the key count of the other rows. */
   readonly numberCount?: number;
 }
 
@@ -35,7 +38,7 @@ function side(label: string, peer: PeerName, kind: LoadKind, load: Load): Side {
     measure: async (round: Round): Promise<Measurement> => {
       const { ports } = await round.peers.get(peer);
       const { warmupMs, durationMs, keyCount, valueBytes } = round.settings;
-      // Any node answers reads: the rounds go round. Those that do not count have numbers below zero.
+      // Reads rotate over the nodes by round. Warm-up rounds have negative numbers.
       const node = load.isRead === true ? Math.abs(round.number) % ports.length : 0;
       const popped = POPPED_PER_MS * (warmupMs + durationMs);
       for (const words of load.prepare?.(popped) ?? []) await respCall(ports[0], ...words);

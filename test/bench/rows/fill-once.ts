@@ -6,10 +6,9 @@ const FILL_BOUND_MS = 120_000;
 const FILL_CONNECTIONS = 20;
 const FILL_PIPELINE = 32;
 
-/** Peers whose keys are there already. */
 const filled = new WeakSet<Peer>();
 
-/** Writes all keys, once per peer: every GET shall find its key. */
+/** Writes all keys once per peer, so that every GET is a hit. */
 export async function fillOnce(peer: Peer, settings: BenchSettings): Promise<void> {
   if (filled.has(peer)) {
     return;

@@ -1,6 +1,6 @@
 /**
- * How long others wait while one collection of a million elements is written, saved, walked over, expired and deleted. One node alone: three
- * and their clients wait for each other's processors, which says nothing of what a node does at a time.
+ * Event loop delays while a collection of a million elements is written, saved, scanned, expired and deleted. It uses a
+ * single node, because three nodes and their clients would mostly measure the contention for CPUs.
  */
 import { setTimeout as delay } from "node:timers/promises";
 import { Pinger } from "../load/pinger.ts";
@@ -12,7 +12,7 @@ import type { Measurement, Round, Row, Side } from "./row.ts";
 
 const KEY = "gap:collection";
 const FILL = { connections: 10, pipeline: 32, warmupMs: 0, durationMs: 120_000, seed: 1 } as const;
-/** What the project promises of the event loop, where a node need not share its processor with the clients that are measured. */
+/** The targets for event loop delays, excluding the time spent waiting for a CPU. */
 const OWN_P999_MS = 5;
 const OWN_MAX_MS = 20;
 
@@ -20,7 +20,7 @@ function side(
   label: string,
   peer: PeerName,
   command: readonly string[],
-  /** Looks at every element, as a snapshot does. */
+  /** A command that visits every element, as a snapshot does. */
   walk: readonly string[],
 ): Side {
   return {

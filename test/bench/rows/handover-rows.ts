@@ -1,4 +1,4 @@
-/** How long it takes until a client that waits has what another brings. */
+/** The latency from a push to the reply of a blocked client. */
 import { measureHandover, type HandoverJob } from "../load/handover.ts";
 import type { PeerName } from "../peers/peer-set.ts";
 import type { Measurement, Round, Row, Side } from "./row.ts";
@@ -11,7 +11,7 @@ interface Handover {
   readonly id: string;
   readonly title: string;
   readonly kind: HandoverJob["kind"];
-  /** Ports of Ferrite: 0 is the leader. */
+  /** Indexes into the peer's ports; 0 is the leader. */
   readonly from: number;
   readonly to: number;
 }

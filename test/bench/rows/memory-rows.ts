@@ -6,9 +6,9 @@ import type { PeerName } from "../peers/peer-set.ts";
 import type { Measurement, Round, Row, Side } from "./row.ts";
 
 const FILL_BOUND_MS = 300_000;
-/** Buffers and garbage of the loading itself go within this time, in both servers. */
+/** Both servers release the buffers and garbage from loading within this time. */
 const SETTLE_MS_MAX = 20_000;
-/** The server is at rest when its memory has not fallen by a thousandth in so many steps, which take `settleMs` together. */
+/** Memory has settled when it has not fallen by 0.1% in this many steps, which together take `settleMs`. */
 const SETTLE_STEPS = 4;
 
 interface MemoryUse {
@@ -41,13 +41,12 @@ async function memoryAtRest(port: number, settleMs: number): Promise<MemoryUse> 
 }
 
 const LOAD = { connections: 20, pipeline: 64, warmupMs: 0, seed: 1 } as const;
-/** Writes before the first look go to so few keys. */
+/** The number of keys that the warm-up writes to. */
 const WARM_KEY_COUNT = 1000;
 
 /**
- * What `used_memory` grows by per key, or element, when they are loaded. Before the first look both servers have
- * taken as many writes onto a few keys: buffers of fixed size (Ferrite keeps the log's last 64 MiB in
- * memory, for followers) are full by then and are not counted as the keys' own.
+ * The growth of `used_memory` per loaded key or element. Both servers first take writes to a few keys, so that
+ * fixed-size buffers, such as Ferrite's 64 MiB log cache, are already full and are not counted.
  */
 function memorySide(label: string, name: PeerName, command?: readonly string[]): Side {
   return {

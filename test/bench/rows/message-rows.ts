@@ -1,4 +1,4 @@
-/** PUBLISH, to nobody and to many. Who listens reads what comes and throws it away. */
+/** PUBLISH without subscribers and with many. Subscribers discard their messages. */
 import { once } from "node:events";
 import { connect, type Socket } from "node:net";
 import { runLoad } from "../load/run-load.ts";
@@ -8,7 +8,7 @@ import type { Measurement, Round, Row, Side } from "./row.ts";
 const CONNECTIONS = 50;
 const CHANNEL = "bench";
 
-/** Spread over the nodes evenly. Resolves when all are confirmed. */
+/** Spreads the subscribers evenly over the nodes. Resolves when all subscriptions are confirmed. */
 async function listen(ports: readonly number[], count: number): Promise<readonly Socket[]> {
   return await Promise.all(
     Array.from({ length: count }, async (_, index) => {

@@ -12,7 +12,7 @@ function readSide(label: string, name: PeerName, pipeline: number): Side {
       const { warmupMs, durationMs, keyCount, valueBytes } = round.settings;
       const peer = await round.peers.get(name);
       await fillOnce(peer, round.settings);
-      // Any node answers reads: the rounds go round. Those that do not count have numbers below zero.
+      // Reads rotate over the nodes by round. Warm-up rounds have negative numbers.
       const node = Math.abs(round.number) % peer.ports.length;
       const result = await runLoad({
         kind: "get",

@@ -1,4 +1,4 @@
-/** RESTORE of a large collection, as the client waits for it. Both servers get the payload that Redis' DUMP gives. */
+/** The latency of RESTORE for a large collection. Both servers get the payload from Redis's DUMP. */
 import { Redis } from "ioredis";
 import type { PeerName, PeerSet } from "../peers/peer-set.ts";
 import type { Measurement, Round, Row, Side } from "./row.ts";

@@ -5,14 +5,14 @@ import type { BenchSettings } from "../settings.ts";
 export interface Measurement {
   /** In the row's unit. */
   readonly value: number;
-  /** What else was seen, for the JSON file. */
+  /** Further figures for the JSON file. */
   readonly details: Readonly<Record<string, number>>;
 }
 
 export interface Round {
   readonly peers: PeerSet;
   readonly settings: BenchSettings;
-  /** From 0; decides which node is asked where any may be. */
+  /** Negative during the warm-up. Rows that may use any node choose it by this number. */
   readonly number: number;
 }
 
@@ -22,20 +22,20 @@ export interface Side {
   measure(round: Round): Promise<Measurement>;
 }
 
-/** A line of the table: ours against theirs, in the same run. */
+/** A row of the results table: ours against theirs, in the same run. */
 export interface Row {
   readonly id: string;
   readonly title: string;
   readonly unit: "op/s" | "B/key" | "ms" | "µs" | "MiB" | "MB";
   readonly ours: Side;
   readonly theirs: Side;
-  /** The ratio ours / theirs that the design asks for and the one it aims at. */
+  /** The required ratio of ours to theirs, and the target. */
   readonly floor: number;
   readonly goal: number;
   /** False for memory and latencies, where less is better. */
   readonly moreIsBetter: boolean;
-  /** Measured once: it starts from empty servers and takes long. */
+  /** Measured only once, because it starts from empty servers and takes long. */
   readonly once: boolean;
-  /** What must not happen while ours is measured, whatever the ratio: why the row fails, or null. */
+  /** Returns a reason why the row fails regardless of its ratio, or null. */
   readonly fault?: (ours: Measurement) => string | null;
 }

@@ -10,7 +10,7 @@ const FIRST_PART = 0.5;
 /** A cluster counts as warm after this many times the usual warm-up. */
 const WARM_FACTOR = 8;
 
-/** `peer` only tells which program has to be installed: the side starts its own server. */
+/** `peer` only determines which program must be installed; the side starts its own server. */
 function restartSide(
   label: string,
   peer: PeerName,

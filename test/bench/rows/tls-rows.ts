@@ -9,7 +9,7 @@ function side(label: string, peer: PeerName, load: { kind: "get" | "set"; tls: b
   return { label, peer, measure: (round) => measure(round, peer, load) };
 }
 
-/** At the leader, or the only node. */
+/** Measures at the leader, or at the only server. */
 async function measure(
   { peers, settings, number }: Round,
   name: PeerName,
@@ -38,7 +38,7 @@ async function measure(
   };
 }
 
-/** What TLS for clients costs: reads beside those of Redis over TLS, writes beside our own without. */
+/** The cost of client TLS: reads against Redis with TLS, and writes against Ferrite without it. */
 export const tlsRows: readonly Row[] = [
   {
     id: "tls-get",

@@ -4,15 +4,14 @@ import type { PeerName } from "../peers/peer-set.ts";
 import { costOf } from "../scale/server-cost.ts";
 import type { Measurement, Round, Row, Side } from "./row.ts";
 
-/** What is written, and how. */
 interface WriteLoad {
   readonly kind: LoadKind;
   readonly connections: number;
   readonly pipeline: number;
   readonly transaction?: boolean;
-  /** Which of the peer's ports: 0 is the leader. */
+  /** An index into the peer's ports; 0 is the leader. */
   readonly port: number;
-  /** Default: that of the settings. */
+  /** The default comes from the benchmark's settings. */
   readonly valueBytes?: number;
 }
 
@@ -164,7 +163,7 @@ export const setRowsOf = (peer: PeerName): readonly Row[] => [
   againstRedis(peer, "set-50-p16", 50, 16, { floor: 1.25, goal: 1.6 }),
 ];
 
-/** In groups by the other side, so that each is started once. */
+/** Grouped by the compared system, so that each is started once. */
 export const writeRows: readonly Row[] = [
   ...setRowsOf("ferrite"),
   cpuTimeRow("set-50-cpu", 1, { floor: 1.25, goal: 0.9 }),

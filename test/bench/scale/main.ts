@@ -19,7 +19,7 @@ import { costOf, type Cost } from "./server-cost.ts";
 import { fill, sizes, type Size } from "./sizes.ts";
 
 const CLIENTS_MAX = "10100";
-/** Code is compiled while it runs. */
+/** A warm-up for the JIT compiler. */
 const WARMUP_MS = 8000;
 const RESTART = { keyCount: 1_000_000, rounds: 5 };
 
@@ -42,7 +42,7 @@ async function inFolder<T>(work: (folder: string) => Promise<T>): Promise<T> {
   }
 }
 
-/** Of writes, and of reads. */
+/** Returns the cost of writes and the cost of reads. */
 function measure(
   { work, prepare }: Size,
   start: (folder: string) => Promise<Peer>,

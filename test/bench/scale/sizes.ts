@@ -1,4 +1,4 @@
-/** What is made ten times as large, and what is asked of servers of each size. */
+/** The dimensions that are scaled tenfold, and the load for each size. */
 import type { LoadJob } from "../load/job.ts";
 import { runLoad } from "../load/run-load.ts";
 import { respCall } from "../peers/resp-call.ts";
@@ -7,16 +7,16 @@ import { fullSettings } from "../settings.ts";
 export type Work = Pick<LoadJob, "connections" | "pipeline" | "keyCount" | "valueBytes" | "login">;
 
 export interface Size {
-  /** By which it is chosen. */
+  /** The name that selects it on the command line. */
   readonly what: string;
   readonly title: string;
   readonly work: Work;
-  /** Before the keys are written. */
+  /** Runs before the keys are written. */
   readonly prepare?: (port: number) => Promise<void>;
 }
 
 const FILL_BOUND_MS = 900_000;
-/** Of the values that a client which fills sends at once. */
+/** The bytes of values per pipeline while filling. */
 const FILL_BYTES = 4096;
 const VALUES_BYTES = 100_000 * 1024;
 const RULES = 100;
@@ -40,14 +40,14 @@ function connections(count: number): Size {
   return { what: "connections", title: `${shown(count)} connections`, work };
 }
 
-/** Together they are as large each time, and so are snapshots. */
+/** The total size of the values is constant, and so is that of snapshots. */
 function values(kibibytes: number): Size {
   const valueBytes = kibibytes * 1024;
   const work = { ...usual, connections: 10, keyCount: VALUES_BYTES / valueBytes, valueBytes };
   return { what: "values", title: `values of ${shown(kibibytes)} KiB, 10 clients`, work };
 }
 
-/** The one who asks is made last, and only the last of its patterns fits the keys. */
+/** The measured user is created last, and only its last pattern matches the keys. */
 function users(count: number): Size {
   const work = { ...usual, login: { user: `user${count}`, password: PASSWORD } };
   const prepare = async (port: number): Promise<void> => {

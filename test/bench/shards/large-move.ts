@@ -14,11 +14,11 @@ const OTHER_CLIENTS = 8;
 const MOVE_MS_MAX = 600_000;
 
 export interface LargeMove {
-  /** In all shards, from the start of the load until the source has deleted its copy. */
+  /** Counted in all shards, from the start of the load until the source has deleted its copy. */
   readonly elections: number;
   readonly moveMs: number;
   readonly requests: number;
-  /** Of the requests for the two values, which wait in the pause, and of those for other slots. */
+  /** The slowest request for the two moving values, which wait during the pause, and the slowest for other slots. */
   readonly slowestMovingMs: number;
   readonly slowestOtherMs: number;
 }

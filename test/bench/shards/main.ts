@@ -51,10 +51,10 @@ function print(line: string): void {
 }
 
 const keyOf = (index: number): string => `key:${String(index).padStart(12, "0")}`;
-/** 64 bytes that tell which key they belong to and how often it was rewritten. */
+/** 64 bytes that identify their key and its version. */
 const valueOf = (index: number, version: number): string => `${index}.${version}.`.padEnd(64, "x");
 
-/** Clients that rewrite and read random keys, each client its own, until the result is called. */
+/** Starts clients that rewrite and read disjoint sets of random keys. The returned function stops them. */
 function startClients(client: Cluster, versions: Uint32Array): () => Promise<string> {
   const errors: string[] = [];
   const state = { isRunning: true, requests: 0, slowestMs: 0 };

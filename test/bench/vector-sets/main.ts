@@ -1,10 +1,10 @@
 /**
- * `pnpm bench vector-sets --redis PATH`: VADD and VSIM at one node and at a redis-server of version 8, one client each, the same made-up
- * embeddings.
+ * `pnpm bench vector-sets --redis PATH`: VADD and VSIM on one node and on Redis 8, with one client each and the same
+ * synthetic embeddings.
  *
  *   --elements N       default 100000
  *   --dimensions N     default 384
- *   --ports A,B        of a node and a redis-server that run already; what they have is not sent again
+ *   --ports A,B        a node and a redis-server that are already running; existing elements are not sent again
  */
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";

@@ -2,7 +2,7 @@ import { embeddingAt, type Embeddings } from "../answers/made-embeddings.ts";
 
 const COUNT = 10;
 
-/** For each query the places of the ten embeddings that are most similar, by looking at all. All have length 1. */
+/** The indexes of the ten most similar embeddings for each query, by a full scan. All vectors have unit length. */
 export function trueNearestTen(
   stored: Embeddings,
   queries: Embeddings,
@@ -26,7 +26,7 @@ function nearestTo(query: Float32Array, stored: Embeddings, step: number): Reado
   return new Set(best.map(({ place }) => place));
 }
 
-/** Two sums at a time, as the processor waits for each addition. */
+/** Two independent sums hide the latency of each addition. */
 function dot(query: Float32Array, numbers: Float32Array, start: number): number {
   let [even, odd] = [0, 0];
   for (let at = 0; at < query.length; at += 2) {

@@ -1,4 +1,4 @@
-/** Judges what the clients were told, promise by promise. */
+/** Runs all checkers on a run's history. */
 import { checkCounter, type CounterInput, type CounterOutput } from "../../checkers/counter.ts";
 import { groupByKey, type Operation as Checked } from "../../checkers/history.ts";
 import { checkLinearizable, type Model } from "../../checkers/linearizability.ts";
@@ -17,7 +17,7 @@ import {
 import { COUNTER, REGISTER } from "./models.ts";
 import { verdict, type Verdict } from "./verdict.ts";
 
-/** The operations of a run, the reads of everything at its end included. */
+/** `operations` includes the final reads. */
 export function checkHistory(operations: readonly Operation[]): Verdict[] {
   const of = (model: string): Operation[] => operations.filter((each) => each.model === model);
   return [
@@ -29,7 +29,7 @@ export function checkHistory(operations: readonly Operation[]): Verdict[] {
   ];
 }
 
-/** What a reply of a session says may be old; only its writes take part. */
+/** Session reads may be stale, so only a session's writes are checked for linearizability. */
 function isFresh(operation: Operation): boolean {
   return operation.consistency === "linearizable" || isWrite(operation);
 }
@@ -46,7 +46,7 @@ function linearizable<State>(
   return [inOne(checker, found)];
 }
 
-/** Reads that told nothing show nothing, and what failed did not happen. */
+/** Failed operations had no effect and returned nothing. */
 function forgetUseless(operations: readonly CheckedOperation[]): CheckedOperation[] {
   return operations.filter(({ outcome }) => outcome !== "fail");
 }
@@ -139,7 +139,7 @@ function listFinding(
   return sentenceOf(key, relevant, checkLinearizable(relevant, appendModel(order)));
 }
 
-/** One set of all elements; who reads everything at the end reads it once. */
+/** All elements form one set. The final reads of one connection count as a single read of it. */
 function sets(operations: readonly Operation[]): Verdict[] {
   const adds = operations.filter(isWrite).map((operation): Checked<SetInput, SetOutput> => {
     const input = { kind: "add", element: operation.key } as const;

@@ -1,4 +1,4 @@
-/** Operations of a run in the form that the checkers take: times are places in the order of all calls and returns. */
+/** Converts a run's operations to the checkers' format. Times are positions in the sequence of all calls and returns. */
 import type { ListTransaction, Operation as Checked } from "../../checkers/history.ts";
 import type { AppendInput, AppendOutput } from "../../checkers/models.ts";
 import type { Call, Operation } from "../clients/operation.ts";
@@ -12,12 +12,12 @@ export function checkedOperation(operation: Operation): CheckedOperation {
   return { ...timesOf(operation), key: operation.key, input: operation.call, output };
 }
 
-/** Of a list: its tokens, each with a comma behind it. */
+/** A list is stored as a string of tokens, each followed by a comma. */
 export function listOperation(operation: Operation): ListOperation {
   const { key, call, outcome, result } = operation;
   const times = timesOf(operation);
   if (call.kind === "append") {
-    // The reply is a length in bytes, which says nothing about how many tokens there are.
+    // The reply is a length in bytes, which does not give the number of tokens.
     return { ...times, key, input: { kind: "append", element: call.token }, output: null };
   }
   const output = outcome === "ok" ? { elements: tokensOf(result) } : null;

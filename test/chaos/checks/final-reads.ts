@@ -1,4 +1,4 @@
-/** Reads everything that was written, through every node, when nobody writes any more; into the history, as its last reads. */
+/** After all writes have stopped, reads every key through every node and adds these reads to the history. */
 import { RespError } from "../../e2e/harness/resp-client.ts";
 import type { History } from "../clients/history.ts";
 import type { Model } from "../clients/operation.ts";
@@ -11,7 +11,7 @@ export async function readEverything(machines: Machines, history: History): Prom
   const models = new Map<string, Model>(history.operations.map(({ key, model }) => [key, model]));
   let clients = 0;
   let connections = 0;
-  // One by one: a long run has more operations than a call can have arguments.
+  // A loop, because spreading a long history into `Math.max` would exceed the argument limit.
   for (const { client, connection } of history.operations) {
     clients = Math.max(clients, client + 1);
     connections = Math.max(connections, connection + 1);

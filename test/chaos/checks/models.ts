@@ -1,13 +1,13 @@
-/** Sequential objects of a run: what a key would be if one client after the other used it. */
+/** The sequential models against which a run's keys are checked. */
 import type { Model } from "../../checkers/linearizability.ts";
 import type { Call } from "../clients/operation.ts";
 
-/** What a reply said; null: nothing was there. */
+/** A reply's value; null if the key was missing. */
 export interface Reply {
   readonly value: string | number | null;
 }
 
-/** A state of its own for "nothing there": the checkers take null for "can not be". */
+/** Wraps the value, because a null state means an impossible step to the checker. */
 interface Value {
   readonly value: string | null;
 }
@@ -17,7 +17,7 @@ export const REGISTER: Model<Value, Call, Reply> = {
   initial: { value: null },
   step: (state, call, reply) => {
     if (call.kind === "write") return { value: call.value };
-    // A read, and a swap as well: the reply is what was there before.
+    // Both a read and a swap return the previous value.
     if (reply !== null && reply.value !== state.value) return null;
     return call.kind === "swap" ? { value: call.value } : state;
   },

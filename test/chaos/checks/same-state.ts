@@ -1,4 +1,4 @@
-/** At the same log position all nodes hold the same keys with the same values (R32). */
+/** Checks that all nodes hold the same keys and values at the same applied index (R32). */
 import { checkStateHashes } from "../../checkers/state-hash.ts";
 import { pause } from "../../e2e/harness/cluster.ts";
 import { digest, type Digest } from "../../e2e/harness/digest.ts";
@@ -6,11 +6,11 @@ import type { Machines } from "../machines.ts";
 import { verdict, type Verdict } from "./verdict.ts";
 
 const CHECKER = "same state";
-/** All nodes have to come to one position, and stay there for as long as they are read. */
+/** The time for all nodes to reach one index and stay there while they are read. */
 const TIMEOUT_MS = 60_000;
 const LOOK_AGAIN_MS = 200;
 
-/** Nobody may write meanwhile but the nodes themselves. */
+/** No client may write meanwhile. */
 export async function sameState(machines: Machines): Promise<Verdict> {
   const deadlineMs = performance.now() + TIMEOUT_MS;
   let applied: number[];

@@ -1,4 +1,4 @@
-/** Everything that the clients of a run asked for, in the order of their calls, and when it came back. */
+/** All operations of a run's clients in the order of their calls, with their return times. */
 import type { Operation, OperationOutcome } from "./operation.ts";
 
 export type Asked = Omit<
@@ -16,7 +16,7 @@ export class History {
     return performance.now() - this.#startedMs;
   }
 
-  /** To be said before the request is sent. What never returns is unknown. */
+  /** Call this before sending the request. The outcome stays unknown until `returned`. */
   called(asked: Asked): Operation {
     const operation: Operation = {
       ...asked,
@@ -31,13 +31,13 @@ export class History {
     return operation;
   }
 
-  /** To be said when the reply has come, or when none will. */
+  /** Call this when the reply has arrived or no longer can. */
   returned(
     operation: Operation,
     outcome: OperationOutcome,
     result: string | number | null = null,
   ): void {
-    // What may still happen has no end.
+    // An operation with an unknown outcome may still take effect, so it has no return position.
     if (outcome !== "unknown") operation.returnedAt = this.#events++;
     operation.returnedMs = this.nowMs();
     operation.outcome = outcome;

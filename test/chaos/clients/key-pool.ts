@@ -1,6 +1,6 @@
 /**
- * Keys that several clients use at once, each for a while: what has an unknown outcome stays possible for as long as its
- * key is used, and a checker has to think of all of it at every step.
+ * Keys that several clients share, each for a limited number of uses. An operation with an unknown outcome stays
+ * pending while its key is in use, and each one enlarges the checker's search.
  */
 import type { Prng } from "../../sim/world/prng.ts";
 

@@ -1,4 +1,4 @@
-/** The clients of a run: as many on each node, with every kind of workload. */
+/** The clients of a run. Every node gets the same number and the same mix of workloads. */
 import type { Prng } from "../../sim/world/prng.ts";
 import type { Machines } from "../machines.ts";
 import { ChaosClient } from "./chaos-client.ts";
@@ -8,21 +8,21 @@ import { Workloads } from "./workloads.ts";
 
 export interface PopulationOptions {
   readonly clientsPerNode: number;
-  /** Middle of a client's pause between two requests. */
+  /** A client's mean pause between two requests. */
   readonly thinkMs: number;
   /** The cluster's default consistency, or null if it is not set. */
   readonly reads: Consistency | null;
 }
 
-/** Short against any gap that is worth a word. */
+/** Short compared with any unavailability window of interest. */
 const PROBE_THINK_MS = 5;
 
 export class Population {
   readonly clients: readonly ChaosClient[];
-  /** One more on each node, which writes all the time: its gaps are those of the cluster, not its own pauses. */
+  /** One extra client per node that writes continuously, so that its pauses measure the cluster's unavailability. */
   readonly probes: readonly ChaosClient[];
 
-  /** All begin at once. */
+  /** Starts all clients. */
   constructor(machines: Machines, history: History, random: Prng, options: PopulationOptions) {
     const nodes = machines.nodeIndexes.length;
     const workloads = new Workloads(nodes);

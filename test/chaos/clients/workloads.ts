@@ -1,4 +1,4 @@
-/** What clients ask for: registers, lists of tokens, counters and sets, each with keys of its own. */
+/** The clients' workloads: registers, lists of tokens, counters and sets, each on its own keys. */
 import type { Prng } from "../../sim/world/prng.ts";
 import { KeyPool } from "./key-pool.ts";
 import type { Call, Model } from "./operation.ts";
@@ -8,18 +8,18 @@ export interface Request {
   readonly key: string;
   readonly call: Call;
   readonly words: readonly string[];
-  /** WAIT for so many other nodes behind the write. */
+  /** The write is followed by a WAIT for this many other nodes. */
   readonly waitFor?: number;
 }
 
-/** How a client reads, and what it asks for. */
+/** A client's read consistency and its request generator. */
 export interface Role {
   /** A client with the default never sends FERRITE.CONSISTENCY. */
   readonly consistency: "default" | "session";
   readonly next: (random: Prng) => Request;
 }
 
-/** What one run's clients share: their keys, and numbers that are given out once. */
+/** The key pools and the source of unique values that a run's clients share. */
 export class Workloads {
   readonly #registers = new KeyPool("register", { keys: 6, usesMax: 150 });
   readonly #lists = new KeyPool("list", { keys: 4, usesMax: 300 });
@@ -31,7 +31,7 @@ export class Workloads {
     this.#nodes = nodes;
   }
 
-  /** For clients that are numbered: one of each kind, in turns. */
+  /** Assigns the roles round-robin by client number. */
   of(number: number): Role {
     const roles: readonly Role[] = [
       { consistency: "default", next: (random) => this.#register(random) },
@@ -43,7 +43,7 @@ export class Workloads {
     return roles[number % roles.length];
   }
 
-  /** Writes, and nothing else. */
+  /** A role that only writes. */
   probe(): Role {
     return { consistency: "default", next: () => this.#add() };
   }

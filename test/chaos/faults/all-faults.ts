@@ -1,4 +1,3 @@
-/** Every kind of fault there is, by name. */
 import { ChaosError } from "../errors.ts";
 import { badDisks } from "./bad-disks.ts";
 import { badLines } from "./bad-lines.ts";
@@ -23,7 +22,7 @@ export const ALL_FAULTS: readonly FaultKind[] = [
   ...membership,
 ];
 
-/** The kinds of these names; a name may also be the part before the dash, for all of that part ("disk"). */
+/** A name may also be the prefix before the dash, such as "disk", which selects the whole family. */
 export function faultsNamed(names: readonly string[]): FaultKind[] {
   const found = names.flatMap((name) => {
     const kinds = ALL_FAULTS.filter(

@@ -1,4 +1,4 @@
-/** Disks that run full, that hang, and that are slow (R50, R52). */
+/** Full, hung and slow disks (R50, R52). */
 import type { Machines } from "../machines.ts";
 import { always, drawMs, minorityOf, type AimedFault, type FaultKind } from "./fault.ts";
 
@@ -6,7 +6,7 @@ const MIN_MS = 1_500;
 const MAX_MS = 7_000;
 const SLOW_MIN_MS = 5;
 const SLOW_MAX_MS = 120;
-/** A full disk is filled again so often: what the node gives back is taken as well. */
+/** A full disk is refilled at this interval, to take any space that the node frees. */
 const FILL_AGAIN_MS = 100;
 
 export const badDisks: readonly FaultKind[] = [
@@ -26,7 +26,7 @@ export const badDisks: readonly FaultKind[] = [
     missing: always,
     aim: ({ machines, free, leader, random }) => {
       if (free.length === 0) return null;
-      // The leader's is the one that hurts.
+      // Prefer the leader, whose disk matters most.
       const isLeader = leader !== null && free.includes(leader) && random.chance(0.5);
       const node = isLeader ? leader : random.pick(free);
       return {

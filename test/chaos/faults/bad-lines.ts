@@ -1,4 +1,4 @@
-/** Networks that deliver everything, but late, slowly, or over connections that break. */
+/** Added latency, limited bandwidth and connection resets. */
 import { pause } from "../../e2e/harness/cluster.ts";
 import type { Machines } from "../machines.ts";
 import type { LinkChange } from "../network/link-conditions.ts";
@@ -8,7 +8,7 @@ import { Repetition } from "./repetition.ts";
 
 const SHORT_MS = 2_000;
 const LONG_MS = 8_000;
-/** Below what calls an election, and about as much. */
+/** From far below the election timeout to about as long. */
 const DELAY_MIN_MS = 10;
 const DELAY_MAX_MS = 400;
 const THIN_MIN_BYTES_PER_MS = 20;
@@ -53,7 +53,7 @@ export const badLines: readonly FaultKind[] = [
   },
 ];
 
-/** All lines, or those of one node. */
+/** Affects all links, or those of one node. */
 function badLine({ machines, random }: Aim, how: string, change: Partial<LinkChange>): AimedFault {
   const node = random.chance(0.5) ? null : random.pick(machines.nodeIndexes);
   const whose = node === null ? "everything" : `what ${machines.name(node)} sends and gets`;

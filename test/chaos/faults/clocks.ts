@@ -1,9 +1,12 @@
-/** Wall clocks that somebody sets while a node runs, forward and back. */
+/** Steps a running node's wall clock forwards or backwards. */
 import { drawMs, type FaultKind } from "./fault.ts";
 
 const MIN_MS = 2_000;
 const MAX_MS = 7_000;
-/** Certificates are valid from a little before the run on: further back no link can be made, which is not what is asked. */
+/**
+ * Certificates become valid shortly before the run. A larger step back would make all handshakes fail, which this fault
+ * is not meant to test.
+ */
 const BACK_MAX_SECONDS = 200;
 const AHEAD_MAX_SECONDS = 3_600;
 

@@ -1,4 +1,4 @@
-/** Processes that end without a word (kill -9), one or many, once or again and again, or behind a line that is cut. */
+/** SIGKILL of one or several nodes: once, in a loop, or behind a partition. */
 import { pause } from "../../e2e/harness/cluster.ts";
 import type { Prng } from "../../sim/world/prng.ts";
 import type { Machines } from "../machines.ts";
@@ -11,7 +11,7 @@ const DOWN_MIN_MS = 200;
 const DOWN_MAX_MS = 5_000;
 const LOOP_MIN_MS = 4_000;
 const LOOP_MAX_MS = 9_000;
-/** A node that crashes again and again lives so long: from the middle of its start to some time in service. */
+/** A crash-looping node's lifetime, which ends anywhere from mid-startup to normal service. */
 const LIFE_MIN_MS = 150;
 const LIFE_MAX_MS = 2_500;
 
@@ -91,7 +91,7 @@ function crash(machines: Machines, nodes: readonly number[], random: Prng): Aime
   };
 }
 
-/** The others are not told that its connections are gone: for them it is silent, and they are left with half of each. */
+/** The other nodes get no FIN or RST, so they are left with half-open connections. */
 function powerCut(machines: Machines, node: number, random: Prng): AimedFault {
   let heal: Heal | null = null;
   return {

@@ -1,4 +1,4 @@
-/** Disks that give back other bits than were written (R42, R58), found by a node when it starts. */
+/** Bit flips on disk (R42, R58), which a node finds when it starts. */
 import { closeSync, openSync, readdirSync, readFileSync, statSync, writeSync } from "node:fs";
 import { join } from "node:path";
 import type { Prng } from "../../sim/world/prng.ts";
@@ -7,7 +7,7 @@ import { always, drawMs, type FaultKind } from "./fault.ts";
 const DOWN_MIN_MS = 200;
 const DOWN_MAX_MS = 3_000;
 const FLIPS_MAX = 4;
-/** What a node writes by the log's threads; the rest of its directory is small and written once. */
+/** The rest of the data directory is small and written once. */
 const FOLDERS = ["log", "snapshots"];
 
 export const damage: readonly FaultKind[] = [
@@ -35,7 +35,7 @@ export const damage: readonly FaultKind[] = [
   },
 ];
 
-/** Somewhere in what was written: not in the space that is only reserved. */
+/** Flips a bit in the written part of a file, not in its preallocated zeros. */
 function flipBit(dataDir: string, random: Prng): void {
   const files = FOLDERS.map((folder) => join(dataDir, folder)).flatMap(filesIn);
   if (files.length === 0) return;

@@ -1,4 +1,7 @@
-/** Nodes that lose their disk and come back under their old name (O07), and members that leave and come again. */
+/**
+ * Nodes that lose their disk and return under their old name (O07), and members that are removed or demoted and then
+ * return.
+ */
 import { pause } from "../../e2e/harness/cluster.ts";
 import { RespError, type RespValue } from "../../e2e/harness/resp-client.ts";
 import type { Machines } from "../machines.ts";
@@ -7,9 +10,8 @@ import { others } from "./partitions.ts";
 
 const DOWN_MIN_MS = 300;
 const DOWN_MAX_MS = 4_000;
-/** A node that does not answer by then is not waited for. */
 const ANSWER_TIMEOUT_MS = 5_000;
-/** A member that is to come back has to be one again by then, whatever else happens. */
+/** The time within which a node must be a voter again, regardless of other faults. */
 const RETURN_TIMEOUT_MS = 90_000;
 const ASK_AGAIN_MS = 300;
 /** No client uses it. */
@@ -46,7 +48,7 @@ export const membership: readonly FaultKind[] = [
     missing: always,
     aim: ({ machines, free, leader, random }) => {
       if (free.length === 0) return null;
-      // To remove the leader takes a transfer as well.
+      // Prefer the leader, whose removal also needs a leadership transfer.
       const isLeader = leader !== null && free.includes(leader) && random.chance(0.5);
       const node = isLeader ? leader : random.pick(free);
       return removal(machines, node, drawMs(random, DOWN_MIN_MS, DOWN_MAX_MS));
@@ -67,14 +69,14 @@ export const membership: readonly FaultKind[] = [
         begin: async () => {
           await ask(machines, node, "DEMOTE");
         },
-        // Its process is left to other faults.
+        // The node's process may belong to another fault, so leave it alone.
         end: () => votesAgain(machines, node, () => Promise.resolve()),
       };
     },
   },
 ];
 
-/** Removed it stops by itself; an empty disk under its name is a new member, which has to be invited. */
+/** A removed node exits by itself. With an empty disk it is a new member, which must be added again. */
 function removal(machines: Machines, node: number, durationMs: number): AimedFault {
   return {
     about: `${machines.name(node)} is removed, and comes back with an empty disk`,
@@ -89,11 +91,11 @@ function removal(machines: Machines, node: number, durationMs: number): AimedFau
   };
 }
 
-/** Until the node runs and is a voter; it is started as often as it ends. */
+/** Waits until the node runs and is a voter, and restarts it whenever it exits. */
 async function comesBack(machines: Machines, node: number): Promise<void> {
   await votesAgain(machines, node, async (role) => {
     if (!machines.cluster.isRunning(node)) {
-      // A disk that was removed is refused for ever; only an empty one is let in under its name.
+      // A removed member's data is rejected permanently; only an empty disk can join under its name.
       if (role === "none") machines.wipe(node);
       await machines.startNode(node);
     }
@@ -102,8 +104,8 @@ async function comesBack(machines: Machines, node: number): Promise<void> {
 }
 
 /**
- * Removals and demotions that were asked for may have been refused, may be under way, or may only now be carried out: what
- * is asked for depends on what is, again and again.
+ * A requested removal or demotion may have been rejected, be in progress or still be pending. So this keeps reading the
+ * node's role and requesting the next step.
  */
 async function votesAgain(
   machines: Machines,
@@ -125,8 +127,8 @@ async function votesAgain(
 }
 
 /**
- * Whether it votes, and nothing that was asked can change that. A write through a node comes behind all that this node was
- * asked before, so the list of the last one is new, and shows what is still under way.
+ * Whether the node is a voter and no earlier request can still change that. A write through a node is ordered after all
+ * earlier requests to it, so the last node's member list is current and shows any change in progress.
  */
 async function staysVoter(machines: Machines, node: number): Promise<boolean> {
   const asked = others(machines, node);
@@ -138,14 +140,14 @@ async function staysVoter(machines: Machines, node: number): Promise<boolean> {
   return roleIn(list, machines.name(node)) === "voter" && machines.cluster.isRunning(node);
 }
 
-/** What the answer is shows in the members; a refusal is asked about again by who needs it. */
+/** Ignores the reply. Callers check the member list and retry. */
 async function ask(machines: Machines, node: number, verb: string): Promise<void> {
   await askAnother(machines, node, verb, machines.name(node));
 }
 
 /**
- * By the list of another node: "none" of one that is no member, "silent" of a voter to which that node has no link (that of
- * a disk which is gone is one), null without a list.
+ * A node's role in another node's member list, or null without a list. "none" is a non-member, and "silent" is a
+ * disconnected voter, such as the former identity of a wiped node.
  */
 function roleIn(list: ReadonlyMap<string, RespValue> | null, name: string): string | null {
   const members = list?.get("members");
@@ -160,7 +162,7 @@ function roleIn(list: ReadonlyMap<string, RespValue> | null, name: string): stri
   return roles.find((role) => role === "voter") ?? roles.at(-1) ?? "none";
 }
 
-/** The answer of the first other node that gives one. */
+/** The first successful reply from another node. */
 async function askAnother(
   machines: Machines,
   node: number,
@@ -173,20 +175,20 @@ async function askAnother(
   return null;
 }
 
-/** Null for an error, and when none comes in time. */
+/** Returns null on an error or a timeout. */
 async function answerOf(
   machines: Machines,
   node: number,
   ...words: readonly string[]
 ): Promise<RespValue> {
   if (!machines.cluster.isRunning(node)) return null;
-  // Another fault may end the node or its connection at any time. Callers ask again, until their own time is up.
+  // Another fault may kill the node or its connection at any time. Callers retry until their own deadline.
   const answer = machines.cluster.call(node, ...words).catch(() => null);
   const reply = await Promise.race([answer, pause(ANSWER_TIMEOUT_MS).then(() => null)]);
   return reply instanceof RespError ? null : reply;
 }
 
-/** A map of RESP2: names and values in turns. */
+/** Converts a RESP2 map, which alternates names and values. */
 function mapOf(reply: RespValue): ReadonlyMap<string, RespValue> | null {
   if (!Array.isArray(reply)) return null;
   const values = reply as readonly RespValue[];

@@ -1,4 +1,4 @@
-/** Networks that fall apart: of two parts, of one direction, of single lines, and such that come and go. */
+/** Network partitions: symmetric, one-way, partial and flapping. */
 import { pause } from "../../e2e/harness/cluster.ts";
 import type { Prng } from "../../sim/world/prng.ts";
 import type { Machines } from "../machines.ts";
@@ -56,7 +56,8 @@ export const partitions: readonly FaultKind[] = [
     const half = Math.ceil(rest.length / 2);
     const sides = [rest.slice(0, half), rest.slice(half)];
     const about = `${names(machines, sides[0])} and ${names(machines, sides[1])} meet only at ${machines.name(bridge)}`;
-    // Writes go straight to the leader: who does not reach it waits, although a majority could be reached.
+    // Writes are forwarded directly to the leader, so a node that cannot reach it waits even if it could reach a
+    // quorum.
     const hit =
       leader === bridge ? [] : sides.filter((side) => !side.includes(leader ?? -1)).flat();
     return { about, hit, keepsMajority: true, cuts: between(sides[0], sides[1]) };
@@ -69,7 +70,7 @@ export const partitions: readonly FaultKind[] = [
     const lines = cuts.map(({ from, to }) => `${machines.name(from)}→${machines.name(to)}`);
     return {
       about: `cut: ${lines.join(", ") || "nothing"}`,
-      // Who is left with a majority depends on what elections make of it.
+      // Which nodes keep a quorum depends on the elections.
       hit: machines.nodeIndexes,
       keepsMajority: false,
       cuts,
@@ -106,7 +107,7 @@ function partition(name: string, choose: (aim: Aim) => Cuts | null): FaultKind {
   };
 }
 
-/** Beginning and end of something that is wrong with links. */
+/** The `begin` and `end` of a fault that changes links. */
 export function impairment(
   machines: Machines,
   changes: readonly LinkChange[],

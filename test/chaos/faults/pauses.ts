@@ -1,9 +1,9 @@
-/** Processes that stand still and then go on as if nothing had happened: SIGSTOP and SIGCONT (R29, R50). */
+/** Process pauses with SIGSTOP and SIGCONT (R29, R50). */
 import type { Machines } from "../machines.ts";
 import { always, drawMs, minorityOf, sample, type AimedFault, type FaultKind } from "./fault.ts";
 import { names } from "./partitions.ts";
 
-/** Shorter than what calls an election, by the settings of a run. */
+/** Shorter than the election timeout of a run. */
 const BLINK_MAX_MS = 400;
 const LONG_MIN_MS = 1_500;
 const LONG_MAX_MS = 8_000;

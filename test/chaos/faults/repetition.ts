@@ -1,4 +1,4 @@
-/** A fault that is made again and again between its beginning and its end. */
+/** A fault that repeats a step from its beginning to its end. */
 import type { AimedFault } from "./fault.ts";
 
 export class Repetition {
@@ -6,7 +6,7 @@ export class Repetition {
   #stopping = false;
   #ended: Promise<void> = Promise.resolve();
 
-  /** `step` is carried out again as soon as it is over; it must take its time. */
+  /** `step` runs again as soon as it resolves, so it must include a pause. */
   static of(step: () => Promise<void>): Pick<AimedFault, "begin" | "end"> {
     const repetition = new Repetition(step);
     return { begin: () => repetition.#begin(), end: () => repetition.#end() };
@@ -21,7 +21,7 @@ export class Repetition {
     return Promise.resolve();
   }
 
-  /** Lets the last step come to its end. */
+  /** Waits for the current step to finish. */
   async #end(): Promise<void> {
     this.#stopping = true;
     await this.#ended;

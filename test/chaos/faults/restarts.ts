@@ -1,11 +1,11 @@
-/** What people do to a cluster on purpose: stop a node as it should be stopped, and all of them one after the other. */
+/** Planned operations: graceful stops and rolling restarts. */
 import { pause } from "../../e2e/harness/cluster.ts";
 import type { Machines } from "../machines.ts";
 import { always, drawMs, type AimedFault, type FaultKind } from "./fault.ts";
 
 const DOWN_MIN_MS = 200;
 const DOWN_MAX_MS = 4_000;
-/** The next node is stopped so soon after the last one is ready again. */
+/** The pause between one node becoming ready and the next one stopping. */
 const BETWEEN_MS = 300;
 
 export const restarts: readonly FaultKind[] = [
@@ -45,7 +45,7 @@ function orderlyStop(machines: Machines, node: number, durationMs: number): Aime
   };
 }
 
-/** Its clients' connections end one after the other; on the node that is not being restarted there is no gap. */
+/** Every client loses its connection in turn, but the nodes that are running should stay available. */
 function rollingRestart(machines: Machines): AimedFault {
   return {
     about: "all nodes are restarted, one after the other",

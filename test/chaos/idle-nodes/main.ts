@@ -1,7 +1,7 @@
 /**
- *   pnpm bench idle [--seconds N] [--settle N] [--set name=value]...
+ * Prints the CPU time of each node of an idle cluster. Needs a build.
  *
- * Prints what each node of a cluster costs that serves nobody. Needs a build.
+ *   pnpm bench idle [--seconds N] [--settle N] [--set name=value]...
  */
 import { parseArgs } from "node:util";
 import { measureIdleNodes } from "./measure.ts";

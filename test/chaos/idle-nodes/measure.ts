@@ -1,9 +1,9 @@
-/** What three nodes cost that serve nobody: the part of a core that each takes, and how often it wakes up. */
+/** Measures the CPU usage and wake-ups of three idle nodes. */
 import { pause, TestCluster } from "../../e2e/harness/cluster.ts";
 import { costOf } from "./processor-time.ts";
 
 export interface IdleOptions {
-  /** Code that runs often is compiled in the first minute; that is no cost of being idle. */
+  /** Excludes the first minute's JIT compilation, which is not a cost of being idle. */
   readonly settleSeconds: number;
   readonly seconds: number;
   readonly settings: Readonly<Record<string, string>>;

@@ -1,13 +1,13 @@
-/** What a process has cost so far, as Linux counts it (proc(5)). */
+/** The CPU time and wake-ups of a process so far, from Linux's proc(5). */
 import { readdirSync, readFileSync } from "node:fs";
 
 export interface ProcessCost {
   readonly processorMs: number;
-  /** Times at which a thread that had nothing to do was woken up. */
+  /** Voluntary context switches. */
   readonly wakes: number;
 }
 
-/** Of all its threads that live. */
+/** Sums over the live threads. */
 export function costOf(processId: number): ProcessCost {
   let processorMs = 0;
   let wakes = 0;

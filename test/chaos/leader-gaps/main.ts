@@ -1,8 +1,9 @@
 /**
+ * Prints a histogram of how long clients of the other nodes cannot write when the leader fails. Needs a build.
+ *
  *   pnpm bench failover [--end SIGTERM|SIGKILL|SIGSTOP] [--rounds N] [--clients N] [--rest MS] [--set name=value]...
  *
- * Prints how long clients of the other nodes could not write when the leader ended, as a histogram. Needs a build. Exit code 0:
- * no client saw an error. 1: some did. 2: wrong arguments.
+ * Exits with 0 if no client saw an error, 1 if one did, and 2 for invalid arguments.
  */
 import { parseArgs } from "node:util";
 import { renderHistogram } from "./histogram.ts";
@@ -19,7 +20,7 @@ function print(line: string): void {
   process.stdout.write(`${line}\n`);
 }
 
-/** Null when they make no sense; the reason is printed. */
+/** Prints the reason and returns null for invalid arguments. */
 function optionsOf(words: readonly string[]): GapOptions | null {
   try {
     const { values } = parseArgs({

@@ -1,12 +1,12 @@
 /**
- * How long clients of the other nodes wait when the leader ends: nodes as processes, writes without pause on all nodes but the
- * leader's, and for each end the longest time that any connection was without an acknowledgement.
+ * Measures failover with real processes. Clients write continuously to all followers, and each round records the
+ * longest time that any connection went without an acknowledgement.
  */
 import { pause, TestCluster, until } from "../../e2e/harness/cluster.ts";
 import { CounterWorkload } from "../../e2e/load/counter-workload.ts";
 import { LoadClient } from "../../e2e/load/load-client.ts";
 
-/** How a leader ends: asked to stop, killed, or still there and not running. */
+/** A graceful stop, a crash and a hang. */
 export const ENDS = ["SIGTERM", "SIGKILL", "SIGSTOP"] as const;
 export type End = (typeof ENDS)[number];
 
@@ -15,27 +15,27 @@ export interface GapOptions {
   readonly rounds: number;
   /** Connections to each of the other nodes. */
   readonly clientsPerNode: number;
-  /** What a node that is back has to itself before the next leader ends: it loads a second of code after it is ready. */
+  /** The pause before each round. A restarted node loads code for another second after it is ready. */
   readonly restMs: number;
-  /** Of every node, by their names in settings files. */
+  /** Applied to every node, with the names of the configuration file. */
   readonly settings: Readonly<Record<string, string>>;
 }
 
 export interface GapRound {
   readonly gapMs: number;
-  /** What clients were answered that was no acknowledgement, and promises that were broken. */
+  /** Failed writes and consistency violations. */
   readonly errors: readonly string[];
 }
 
-/** Acknowledgements that every connection has had before a leader ends, and again after it. */
+/** The acknowledgements that every connection waits for before and after the leader fails. */
 const WARM_WRITES = 32;
 
-/** One round after the other; each is told as it ends. */
+/** Calls `onRound` after each round. */
 export async function measureGaps(
   options: GapOptions,
   onRound: (round: GapRound) => void = () => undefined,
 ): Promise<readonly GapRound[]> {
-  // As nodes are outside of tests: with the pings that tell of a leader that hangs.
+  // Restore the production defaults, including the gossip pings that detect a hung leader.
   const settings = { "gossip-port": "auto", "disk-stall-timeout-ms": "0", ...options.settings };
   const cluster = await TestCluster.start({ settings });
   try {
@@ -53,7 +53,7 @@ export async function measureGaps(
   }
 }
 
-/** Its library takes a node a second of a core to load. Nothing is waited for where it is switched off. */
+/** A node takes a second of CPU time to load the gossip library. Nodes with gossip disabled count as ready. */
 async function haveGossip({ nodes }: TestCluster): Promise<boolean> {
   const metrics = await Promise.all(
     nodes.map(async ({ host, httpPort }) => {
@@ -64,7 +64,7 @@ async function haveGossip({ nodes }: TestCluster): Promise<boolean> {
   return metrics.every((text) => !/^ferrite_gossip_up 0$/m.test(text));
 }
 
-/** The load goes on until the node that ended is back: its return must not be noticed either. */
+/** The load continues until the old leader is back, because its return must cause no errors either. */
 async function measureOnce(
   cluster: TestCluster,
   { end, clientsPerNode }: GapOptions,
@@ -95,7 +95,7 @@ async function measureOnce(
   return { gapMs, errors: await errorsOf(cluster, leader, workloads) };
 }
 
-/** Until every connection has had some more acknowledgements. A connection that ended is not waited for: it is an error. */
+/** Waits for more acknowledgements on every connection. A closed connection is skipped here and counts as an error. */
 async function moreWrites(load: readonly LoadClient[]): Promise<void> {
   const enough = load.map((client) => client.acknowledged + WARM_WRITES);
   await until("writes on every connection", () =>
@@ -110,7 +110,7 @@ async function errorsOf(
 ): Promise<readonly string[]> {
   const client = await cluster.client(node);
   try {
-    // One that stood still does not know yet what it missed.
+    // A node that was paused may not know yet that it is behind.
     await client.call("FERRITE.CONSISTENCY", "linearizable");
     const errors: string[] = [];
     for (const workload of workloads) {

@@ -1,8 +1,8 @@
 /**
- * Which process has opened a TCP connection to this one. All nodes dial the address that a node announces, so that only
- * the system can tell a proxy there whose connection it has. Linux tells by /proc:
+ * Finds the process that opened a TCP connection. All nodes dial the same advertised address, so a proxy can only learn
+ * a connection's origin from the kernel:
  *
- *   /proc/net/tcp        "  7: 0100007F:C350 0100007F:5BA0 01 ... <inode>": who talks to whom, as sockets
+ *   /proc/net/tcp        "  7: 0100007F:C350 0100007F:5BA0 01 ... <inode>": the endpoints of each socket
  *   /proc/<pid>/fd/*     links to "socket:[<inode>]"
  */
 import { readdirSync, readFileSync, readlinkSync } from "node:fs";
@@ -11,7 +11,7 @@ const LOCAL_COLUMN = 1;
 const REMOTE_COLUMN = 2;
 const INODE_COLUMN = 9;
 
-/** One of `pids`, or null when none of them has it (any more). */
+/** Returns the one of `pids` that holds the socket, or null. */
 export function dialingProcess(
   connection: { readonly dialerPort: number; readonly listenerPort: number },
   pids: readonly number[],
@@ -58,7 +58,7 @@ function targetOf(link: string): string | null {
   }
 }
 
-/** The process ended, or closed the file, while we looked. */
+/** The process exited or closed the file during the scan. */
 function isGone(error: unknown): boolean {
   const { code } = error as NodeJS.ErrnoException;
   return code === "ENOENT" || code === "ESRCH" || code === "EACCES";

@@ -1,13 +1,13 @@
-/** What is wrong with the way from one node to another, all directions apart. Several faults may be at work at once. */
+/** The impairments of each direction of each link, from all active faults. */
 
 /** One direction between two nodes. */
 export interface LinkCondition {
-  /** Nothing arrives any more, and nobody is told. */
+  /** Nothing is delivered, and neither side gets an error. */
   readonly isCut: boolean;
   readonly delayMs: number;
-  /** Up to so much is added to the delay; order is kept. */
+  /** The most random delay that is added. Bytes stay in order. */
   readonly jitterMs: number;
-  /** Infinity: as fast as it goes. */
+  /** Infinity means unlimited. */
   readonly bytesPerMs: number;
 }
 
@@ -18,10 +18,10 @@ export interface LinkChange extends Partial<LinkCondition> {
 
 export const SOUND: LinkCondition = { isCut: false, delayMs: 0, jitterMs: 0, bytesPerMs: Infinity };
 
-/** Takes back what one fault has done to links. */
+/** Undoes one fault's changes to links. */
 export type Heal = () => Promise<void>;
 
-/** Adds up what all faults of this moment do to each direction. */
+/** Combines the active faults, taking the worst value of each condition. */
 export class LinkConditions {
   readonly #changes: Set<readonly LinkChange[]> = new Set();
 
@@ -29,7 +29,7 @@ export class LinkConditions {
     this.#changes.add(changes);
   }
 
-  /** `changes`: the very list that was added. */
+  /** `changes` must be the same array that was added. */
   remove(changes: readonly LinkChange[]): void {
     this.#changes.delete(changes);
   }
@@ -39,7 +39,7 @@ export class LinkConditions {
     return here.reduce<LinkCondition>(worse, SOUND);
   }
 
-  /** Something of this node's links is cut, whichever direction. */
+  /** Whether any link of this node is cut, in either direction. */
   touchesCut(node: number): boolean {
     return [...this.#changes]
       .flat()

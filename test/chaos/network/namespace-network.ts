@@ -1,14 +1,14 @@
 /**
- * The network of a run as network namespaces: each node on a machine of its own, as far as the kernel's network goes.
+ * A run's network with one network namespace per node.
  *
  *   node1 [eth0 10.77.0.1] ──veth──┐
- *   node2 [eth0 10.77.0.2] ──veth──┤ bridge ferrite0, 10.77.0.254: here the clients are
+ *   node2 [eth0 10.77.0.2] ──veth──┤ bridge ferrite0, 10.77.0.254: the clients' address
  *   node3 [eth0 10.77.0.3] ──veth──┘
  *
- * Runs inside a network and a mount namespace that the run made for itself (own-namespaces.ts), so that nothing of it is
- * seen by the machine, and nothing is left when its last process ends, however it ends. What is sent to a node that does
- * not hear its sender is dropped by a rule where it arrives: the direction back is not touched. TCP does not know one-way
- * lines, so that such a cut looks to the nodes like one of both, with other timing; the proxy cuts one direction cleanly.
+ * It is built inside the run's own network and mount namespaces (own-namespaces.ts), so the host sees none of it and it
+ * vanishes with the last process. A cut is a routing rule at the receiver that drops one sender's packets. TCP needs
+ * both directions, so the nodes see a one-way cut as a full one with different timing. The proxy can cut one direction
+ * cleanly.
  */
 import { existsSync, mkdirSync } from "node:fs";
 import { findProgram, runProgram } from "../../e2e/harness/program.ts";
@@ -21,15 +21,15 @@ const BRIDGE = "ferrite0";
 const CLIENTS_ADDRESS = "10.77.0.254";
 /** `ip netns` keeps names of namespaces here. */
 const NAMES_DIRECTORY = "/run/netns";
-/** Policy rules of ours; lower is looked at earlier, and the table "local" stands at 0. */
+/** The priority of the drop rules. Lower values come first, and the "local" table is at 0 by default. */
 const RULE_PREFERENCE = 100;
-/** What one node may send before the rate counts. */
+/** The burst size of the token bucket. */
 const BURST_BYTES = 32 * 1024;
 
 export class NamespaceNetwork implements ChaosNetwork {
   readonly description = "network namespaces, veth pairs and a bridge";
   readonly can: ReadonlySet<LinkFault> = new Set<LinkFault>(["cut", "rate"]);
-  /** Clients are on another machine, as the nodes see it. */
+  /** The nodes see the clients as remote. */
   readonly settings: Readonly<Record<string, string>> = { "protected-mode": "no" };
   readonly clusterOptions: Pick<TestClusterOptions, "hostOf" | "launcherOf"> = {
     hostOf: addressOf,
@@ -37,9 +37,9 @@ export class NamespaceNetwork implements ChaosNetwork {
   };
   readonly #count: number;
   readonly #conditions = new LinkConditions();
-  /** "from to" of all directions that are cut now. */
+  /** The directions that are cut now, as "from to". */
   readonly #cut: Set<string> = new Set();
-  /** The last change, whether it could be made or not: who asked for it is told. */
+  /** Settles when the last change has finished. It never rejects. */
   #changed: Promise<void> = Promise.resolve();
   readonly #slowed: Set<number> = new Set();
 
@@ -74,10 +74,10 @@ export class NamespaceNetwork implements ChaosNetwork {
     };
   }
 
-  /** Two faults at once change the same rules: one after the other, or both would add what is there. */
+  /** Serializes changes, because two overlapping faults could otherwise add the same rule twice. */
   async #change(): Promise<void> {
     const change = this.#changed.then(() => this.#carryOut());
-    // Who asked for this change is told of its error, below; the next one only waits for its end.
+    // The caller gets the error below; the next change only waits for completion.
     this.#changed = change.catch(() => undefined);
     await change;
   }
@@ -110,7 +110,7 @@ export class NamespaceNetwork implements ChaosNetwork {
     await run("ip", "-n", namespace, "addr", "add", `${addressOf(index)}/24`, "dev", "eth0");
     await run("ip", "-n", namespace, "link", "set", "eth0", "up");
     await run("ip", "-n", namespace, "link", "set", "lo", "up");
-    // Ours have to be looked at before the table of local addresses, which takes everything that arrives.
+    // Move the "local" table after the drop rules, because it accepts every incoming packet.
     await run("ip", "-n", namespace, "rule", "add", "preference", "200", "lookup", "local");
     await run("ip", "-n", namespace, "rule", "del", "preference", "0");
   }
@@ -137,7 +137,7 @@ export class NamespaceNetwork implements ChaosNetwork {
     else this.#cut.delete(name);
   }
 
-  /** Of all that the node sends: the kernel's shaper knows lines, not who is at their other end. */
+  /** Limits all of the node's traffic, because the shaper works per device and not per destination. */
   async #setRate(node: number, bytesPerMs: number): Promise<void> {
     const device = ["-n", namespaceOf(node), "qdisc", "del", "dev", "eth0", "root"];
     if (this.#slowed.delete(node)) await run("tc", ...device);
@@ -150,7 +150,7 @@ export class NamespaceNetwork implements ChaosNetwork {
   }
 }
 
-/** What is missing for a network of namespaces on this machine, or null. */
+/** Names the missing programs, or returns null. */
 export function missingForNamespaces(): string | null {
   const missing = ["unshare", "nsenter", "ip", "tc", "mount"].filter(
     (name) => findProgram(name) === null,

@@ -1,17 +1,16 @@
 /**
- * One direction of one connection through the proxy. What is sent while the direction is cut is neither lost nor delivered:
- * it waits, as bytes do that TCP sends again and again, and arrives late when the cut ends. The end of a connection and its
- * reset wait as well, so that a node may be left with a connection whose other side is long gone.
+ * One direction of a proxied connection. Bytes sent during a cut are held and delivered when it ends, as TCP's
+ * retransmissions would be. Closes and resets are held too, so a node can be left with a half-open connection.
  */
 import type { Socket } from "node:net";
 import { SOUND, type LinkCondition } from "./link-conditions.ts";
 
-/** Beyond this nothing more is read from the sender, so that its own buffers fill. */
+/** Above this, reading stops, so that the sender's own buffers fill. */
 const QUEUE_BYTES_MAX = 256 * 1024;
 
 type Item =
   | { readonly kind: "bytes"; readonly dueMs: number; readonly bytes: Buffer }
-  /** The sender sends no more; or its connection is gone, orderly or not. */
+  /** A half-close, a full close or a reset from the sender. */
   | { readonly kind: "end" | "closed" | "reset"; readonly dueMs: number };
 
 export class Passage {
@@ -53,7 +52,7 @@ export class Passage {
     this.#push({ kind: "bytes", dueMs: this.#dueMs(bytes.length), bytes });
   }
 
-  /** When something arrives that is sent now: never before what was sent earlier. */
+  /** The delivery time of data sent now, which is never before that of earlier data. */
   #dueMs(lengthBytes: number): number {
     const { delayMs, jitterMs, bytesPerMs } = this.#condition;
     const arrivesMs = performance.now() + delayMs + jitterMs * this.#random();
@@ -100,7 +99,7 @@ export class Passage {
     }
   }
 
-  /** Nobody is there to deliver to. What comes is read and dropped, so that its end is seen. */
+  /** The destination is gone. Keep reading and discarding, so that the source's close is noticed. */
   #forget(): void {
     clearTimeout(this.#timer ?? undefined);
     this.#queue.length = 0;

@@ -1,4 +1,4 @@
-/** One connection from a node to another, with the proxy between them: two passages, each under its own condition. */
+/** One proxied connection between two nodes, with a separate condition for each direction. */
 import { connect, type Socket } from "node:net";
 import type { LinkCondition } from "./link-conditions.ts";
 import { Passage } from "./passage.ts";
@@ -28,7 +28,7 @@ export class ProxiedConnection {
     this.#inbound = inbound;
     this.#random = random;
     inbound.setNoDelay(true);
-    // Why a connection broke is seen by the nodes; that it did is handed on by the passages.
+    // The nodes see the error themselves, and each direction forwards the close.
     inbound.on("error", () => undefined);
     inbound.on("close", () => {
       if (this.#outbound?.destroyed ?? true) onClosed();
@@ -36,14 +36,14 @@ export class ProxiedConnection {
     this.#onClosed = onClosed;
   }
 
-  /** Conditions of both directions, from now on. The first one that is not cut lets the call through. */
+  /** Sets the conditions of both directions. The proxy connects to the target once the forward direction is not cut. */
   set(there: LinkCondition, back: LinkCondition): void {
     if (this.#outbound === null && !there.isCut && !this.#inbound.destroyed) this.#callThrough();
     this.#there?.set(there);
     this.#back?.set(back);
   }
 
-  /** Breaks it at both ends. */
+  /** Resets both sides. */
   reset(): void {
     this.#inbound.resetAndDestroy();
     this.#outbound?.resetAndDestroy();

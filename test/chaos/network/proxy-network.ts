@@ -1,7 +1,6 @@
 /**
- * The network of a run as a proxy before each node's peer port, in the process of the run itself: works for every user of
- * a Linux machine. A connection that comes is that of the node whose process dialed it, so that each direction between two
- * nodes has a condition of its own although all nodes announce one address each.
+ * A run's network as an in-process proxy in front of each node's peer port, which needs no privileges on Linux. Each
+ * connection is attributed to the process that dialed it, so every direction between two nodes has its own condition.
  */
 import { createServer, type Server, type Socket } from "node:net";
 import { freePorts } from "../../e2e/harness/free-ports.ts";
@@ -14,7 +13,7 @@ import { ProxiedConnection } from "./proxied-connection.ts";
 interface Door {
   readonly port: number;
   readonly targetPort: number;
-  /** Null while nobody listens: dials are refused. */
+  /** Null while the port is closed and connections are refused. */
   server: Server | null;
   isRunning: boolean;
 }
@@ -94,7 +93,7 @@ export class ProxyNetwork implements ChaosNetwork {
     connection.set(this.#conditions.of(from, to), this.#conditions.of(to, from));
   }
 
-  /** A node that is gone refuses; one whose links are cut does not answer at all, whether it is there or not. */
+  /** A stopped node refuses connections. A node with a cut link stays silent, whether it runs or not. */
   async #openOrCloseDoors(): Promise<void> {
     for (const [index, door] of this.#doors) {
       const isOpen = door.isRunning || this.#conditions.touchesCut(index);
@@ -136,7 +135,7 @@ export class ProxyNetwork implements ChaosNetwork {
   }
 }
 
-/** What passes already goes on; its ends are seen by themselves. */
+/** Stops listening. Established connections stay open. */
 function shut(door: Door): void {
   door.server?.close();
   door.server = null;
