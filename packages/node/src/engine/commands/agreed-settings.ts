@@ -1,6 +1,6 @@
 /**
- * Settings that the whole cluster has alike, because what a write does depends on them: how collections are kept, and what is
- * evicted. They are in the replicated state (engine/state-machine/cluster-settings.ts), under these names.
+ * Cluster-wide settings. Writes depend on them, for example for collection encodings and eviction, so they are part of
+ * the replicated state (engine/state-machine/cluster-settings.ts).
  */
 import { defaultCollectionLimits, type CollectionLimits } from "@ferrite/storage/collection-limits";
 import {
@@ -14,7 +14,7 @@ import {
 } from "../feature-level.ts";
 import type { DefaultConsistency } from "./arguments/consistency-levels.ts";
 
-/** In the order in which Redis names them. */
+/** In the order in which Redis lists them. */
 export const EVICTION_POLICIES = [
   "volatile-lru",
   "volatile-lfu",
@@ -27,25 +27,28 @@ export const EVICTION_POLICIES = [
 ] as const;
 export type EvictionPolicy = (typeof EVICTION_POLICIES)[number];
 
-/** What a shard does with its clients while it cannot reach the first shard. */
+/** Whether a shard serves its clients while it cannot reach the first shard. */
 export const ISOLATION_RULES = ["serve", "refuse"] as const;
 export type IsolationRule = (typeof ISOLATION_RULES)[number];
 
 export interface AgreedSettings extends Readonly<CollectionLimits> {
-  /** Kept and shown; nothing is compressed. */
+  /** Stored and reported only: lists are never compressed. */
   readonly listCompressDepth: number;
   readonly maxMemoryPolicy: EvictionPolicy;
-  /** Nodes go by `ClusterSettingsView.defaultConsistency`, which also covers a cluster that is still forming. */
+  /**
+   * Nodes read this through `ClusterSettingsView.defaultConsistency`, which also covers a cluster that is still
+   * forming.
+   */
   readonly defaultReadConsistency: DefaultConsistency;
   /** `unset` becomes `serve` when sharding is turned on. In a cluster that release 0.2.0 has sharded, it stays and means `refuse`. */
   readonly isolatedShards: IsolationRule | "unset";
-  /** How far one script may run, in steps of the Lua engine. */
+  /** The limit for one script, in steps of the Lua engine. */
   readonly scriptStepsMax: number;
-  /** The estimated work of one request; read it with `workLimitMs`. */
+  /** The limit for the estimated work of one request. Read it with `workLimitMs`. */
   readonly workMsMax: number;
   /** Redis's setting, which can raise the work limit; see `workLimitMs`. */
   readonly busyReplyThresholdMs: number;
-  /** The temporary memory of one request. */
+  /** The limit for the temporary memory of one request. */
   readonly requestMemoryBytesMax: number;
   /** The bits of `KEYSPACE_EVENTS`, once the cluster has a value. */
   readonly keyspaceEvents?: number;
@@ -83,7 +86,7 @@ export function defaultAgreedSettings(): AgreedSettings {
   };
 }
 
-/** The name of each, and the one that earlier versions of Redis had for it. Stored in logs. */
+/** Each setting's name, and its name in earlier Redis versions. These names are stored in the log. */
 const NAMES: Readonly<Record<AgreedField, readonly [name: string, former?: string]>> = {
   hashPackedEntriesMax: ["hash-max-listpack-entries", "hash-max-ziplist-entries"],
   hashPackedValueBytesMax: ["hash-max-listpack-value", "hash-max-ziplist-value"],
@@ -122,7 +125,7 @@ export function agreedName(field: keyof AgreedSettings): string {
   return field === "keyspaceEvents" ? KEYSPACE_EVENTS : NAMES[field][0];
 }
 
-/** The feature level from which on the cluster can agree on it. */
+/** Returns the feature level that the cluster needs to replicate this setting. */
 export function levelOfField(field: keyof AgreedSettings): number {
   if (field === "keyspaceEvents") return REDIS_8_LEVEL;
   if (field === "defaultReadConsistency") return DEFAULT_CONSISTENCY_LEVEL;
@@ -137,7 +140,7 @@ export function formerNames(field: AgreedField): readonly string[] {
   return NAMES[field].slice(1) as string[];
 }
 
-/** By either of its names, in any case; undefined when it is no setting of the cluster. */
+/** Looks a setting up by either name, ignoring case. Returns undefined if it is not cluster-wide. */
 export function agreedField(name: string): AgreedField | undefined {
   return FIELD_BY_NAME.get(name.toLowerCase());
 }

@@ -1,4 +1,4 @@
-/** Every command Ferrite knows, by family. */
+/** Every command that Ferrite implements, by family. */
 import { acl } from "./acl/acl.ts";
 import { bitmapCommands } from "./bitmap/index.ts";
 import { bloomCommands } from "./bloom/index.ts";
@@ -69,9 +69,9 @@ const FAMILIES: readonly (readonly CommandSpec[])[] = [
   ferricstoreCommands,
 ];
 
-/** The table of all commands, with COMMAND, which describes the table and so is made together with it. */
+/** Builds the command table. COMMAND is created here because it describes the table that contains it. */
 export function createCommandTable(): CommandTable {
-  // COMMAND looks at the table when it runs, not while the table is being built.
+  // COMMAND reads the table only when it runs, so the view may refer to the table before it exists.
   const view: TableView = {
     get commands() {
       return table.commands;

@@ -104,7 +104,7 @@ export function keyAt(index: number, ...flags: readonly KeyFlag[]): KeySpec {
   return keyRange(index, 0, ...flags);
 }
 
-/** The keys from argument `index` to `lastKey`. That counts from `index`, or from the end if it is negative. */
+/** The keys from argument `index` to `lastKey`, which is relative to `index`, or to the end if it is negative. */
 export function keyRange(index: number, lastKey: number, ...flags: readonly KeyFlag[]): KeySpec {
   return {
     flags,

@@ -1,6 +1,6 @@
 /**
- * Bulk strings that lie near each other in the keyspace and are found one by one, copied word by word. What lies in an unbroken row
- * is written by the keyspace itself (storage's `string-rows.ts`).
+ * Writes scattered keyspace strings to a reply as bulk strings, copying short ones word by word. For contiguous
+ * strings, the keyspace has its own writer (storage's `string-rows.ts`).
  */
 import { copyWords, WORD_COPY_BYTES_MAX, wordsOf } from "@ferrite/storage";
 import type { Reply } from "../resp/reply.ts";
@@ -17,7 +17,7 @@ export class BulkRow {
     this.#reply = reply;
   }
 
-  /** One in memory that stays. */
+  /** `buffer` must be long-lived memory, because a view of it is cached. */
   add(buffer: Buffer, start: number, end: number): void {
     const reply = this.#reply!;
     const length = end - start;
@@ -34,7 +34,7 @@ export class BulkRow {
   }
 
   end(): void {
-    // Memory of the keyspace is not held on to.
+    // Drop the references to keyspace memory.
     this.#buffer = NOTHING;
     this.#words = NO_WORDS;
     this.#reply = null;

@@ -1,4 +1,4 @@
-/** What HSCAN, SSCAN and ZSCAN do: some elements of a collection at each call, with SCAN's cursors and options. */
+/** The shared implementation of HSCAN, SSCAN and ZSCAN. */
 import { ValueType, type EntryRef } from "@ferrite/storage";
 import { ByteStrings } from "./algorithms/byte-strings.ts";
 import type { KeyContext } from "./command.ts";
@@ -14,19 +14,19 @@ import { COPY_NS } from "./costs.ts";
 import { REDIS_8_LEVEL } from "../feature-level.ts";
 
 export interface ScannedRange {
-  /** The hash from which to go on, 0 at the beginning. */
+  /** The hash at which the scan resumes; 0 starts it. */
   readonly cursor: number;
   readonly count: number;
 }
 
-/** Hands the elements of a range to `add`, each with its value if it has one, and returns the next cursor, 0 at the end. */
+/** Passes each element of a range to `add`, with its value if it has one. Returns the next cursor, or 0 at the end. */
 export type ScanElements = (
   ref: EntryRef,
   range: ScannedRange,
   add: (name: Uint8Array, value?: Uint8Array) => void,
 ) => number;
 
-/** Answers a scan of the collection whose key is argument 1. */
+/** Runs a scan of the collection at argument 1, and writes the reply. */
 export function scanCollection(context: KeyContext, type: ValueType, scan: ScanElements): void {
   const { argv, reply, budget } = context;
   const cursor = parseCursor(argv.latin1(2));

@@ -4,10 +4,10 @@ import type { Cost, Estimate, ValueSize } from "./views/budget-view.ts";
 
 /** For each member that is read from one source and looked up in another, or in the result. */
 const PROBE_NS = 250;
-/** What a `MemberList` takes for each member besides its bytes, with the garbage of its growth. */
+/** The overhead of a `MemberList` per member, including the garbage from its growth. */
 export const MEMBER_BYTES = 72;
 
-/** What becomes of the members, and the work for each. */
+/** The work per member for each kind of result. */
 const RESULT_NS = { count: 0, set: 300, storedSet: 700, sorted: 1200, storedSorted: 1700 } as const;
 type Result = keyof typeof RESULT_NS;
 
@@ -26,7 +26,7 @@ export function addResult(
   estimate.expect(destination, size);
 }
 
-/** Adds the work of reading the keys from argument `first` to before `end`, and returns the largest possible result. */
+/** Adds the work of reading the keys in arguments `[first, end)`, and returns the largest possible result. */
 type Operation = (estimate: Estimate, first: number, end: number) => ValueSize;
 
 const OPERATIONS = {
@@ -74,7 +74,7 @@ export function combinationCost(
     if (end <= first) return;
     estimate.temporary((end - first) * 256);
     const size = OPERATIONS[operation](estimate, first, end);
-    // SINTER and SDIFF reply as they go.
+    // SINTER and SDIFF stream their reply and build no result.
     if (result !== "set" || operation === "union") addResult(estimate, result, size);
   };
 }

@@ -1,7 +1,6 @@
 /**
- * What a command is. Each lives in a file of its own under `commands/<family>/` and exports one `CommandSpec`;
- * `table.ts` collects them. The specification is data (COMMAND INFO, DOCS, GETKEYS and the ACL read it), `run` is
- * the behaviour.
+ * The types that define a command. The specification is data, which COMMAND, key extraction and the ACL read; `run` is
+ * the behaviour. Commands are declared with `builders.ts` and collected in `all-commands.ts`.
  */
 import type { KeyspaceApi } from "@ferrite/storage";
 import type { Argv } from "../resp/argv.ts";
@@ -72,7 +71,7 @@ export const ACL_CATEGORIES = [
 
 export type AclCategory = (typeof ACL_CATEGORIES)[number];
 
-/** What is done to a key. */
+/** How a command accesses a key. */
 export type KeyFlag =
   | "RO"
   | "RW"
@@ -86,7 +85,7 @@ export type KeyFlag =
   | "incomplete"
   | "variable_flags";
 
-/** Redis 7 key specifications: where keys are and what is done to them. */
+/** A Redis 7 key specification: which arguments are keys, and how they are accessed. */
 export interface KeySpec {
   readonly flags: readonly KeyFlag[];
   readonly notes?: string;
@@ -116,7 +115,7 @@ export interface KeyReference {
   readonly flags: readonly KeyFlag[];
 }
 
-/** An argument of COMMAND DOCS. */
+/** An argument, as COMMAND DOCS describes it. */
 export interface CommandArgument {
   readonly name: string;
   readonly type:
@@ -166,28 +165,34 @@ export interface CommandFacts {
   /** Lower case. */
   readonly name: string;
   readonly summary: string;
-  /** What is otherwise than in the Redis of `since` or 7.0, and why; absent: nothing that users notice. */
+  /**
+   * How and why the command differs from Redis 7.0, or from the version in `since`. Absent if users notice no
+   * difference.
+   */
   readonly differs?: string;
   readonly complexity: string;
   readonly since: string;
   readonly group: CommandGroup;
-  /** Redis' arity: the command's name counts; negative means at least. */
+  /** The number of arguments, including the command name. As in Redis, -N means at least N. */
   readonly arity: number;
   readonly flags: readonly CommandFlag[];
   readonly categories: readonly AclCategory[];
   readonly keySpecs: readonly KeySpec[];
-  /** Reads every key there is, and names none. */
+  /** The command may read any key, without naming it. */
   readonly readsAllKeys?: true;
-  /** The mask of databases that a request uses, where that is not just the selected one, whose bit is `selected`. */
+  /**
+   * Returns the mask of databases that a request uses, given the bit of the selected one. Absent if it uses only that
+   * one.
+   */
   readonly databasesOf?: (argv: Argv, selected: number) => number;
-  /** The ACL rules for this other command decide whether it may run. */
+  /** The name of another command whose ACL rules decide whether this one may run. */
   readonly authorizedAs?: string;
   /**
-   * It changes no key, and Redis sends it to replicas all the same: scripts that only read can not call it, and CLIENT PAUSE WRITE holds
-   * it up.
+   * The command changes no key, but Redis replicates it. Read-only scripts cannot call it, and CLIENT PAUSE WRITE
+   * delays it.
    */
   readonly mayReplicate?: true;
-  /** What it answers is each node's own: scripts, which run on all with the same outcome, can not call it. */
+  /** The reply depends on the node. Scripts must be deterministic, so they cannot call the command. */
   readonly tellsOfNode?: true;
   readonly arguments: readonly CommandArgument[];
   /** [version, what changed] */
@@ -198,42 +203,42 @@ export interface CommandFacts {
    * `RELEASED_LEVEL`, so that it never reaches a member that does not know it.
    */
   readonly needsLevel: number;
-  /** Members that do not know `needsLevel` know its name all the same, and that scripts may not call it. */
+  /** Members below `needsLevel` already know the command's name, and reject it in scripts. */
   readonly wasNotForScripts?: true;
-  /** The same as `needsLevel`, for scripts alone. */
+  /** Like `needsLevel`, but only for calls from scripts. */
   readonly scriptsNeedLevel?: number;
   readonly docFlags?: readonly ("deprecated" | "syscmd")[];
   readonly deprecatedSince?: string;
   readonly replacedBy?: string;
-  /** For a key specification with "variable_flags": what this very call does to its keys. */
+  /** For a key specification with "variable_flags": returns the flags for this request. */
   readonly keyFlagsOf?: (argv: Argv) => readonly KeyFlag[];
-  /** The arguments that name channels that the client listens to or writes to; `last` counts from the end when negative. */
+  /** The arguments that name channels to subscribe or publish to. A negative `last` counts from the end. */
   readonly channels?: {
     readonly first: number;
     readonly last: number;
-    /** They are patterns, which have to be allowed literally. */
+    /** The arguments are patterns, which an ACL rule must allow literally. */
     readonly arePatterns: boolean;
   };
-  /** Keys among the arguments that no specification can find. */
+  /** Returns keys that the key specifications cannot locate. */
   readonly furtherKeysOf?: (argv: Argv) => readonly KeyReference[];
-  /** Arguments that nobody is shown; absent: there are none. */
+  /** Selects the arguments that must be redacted. */
   readonly secretsOf?: SecretsOf;
   /**
-   * For a request that reads keys which no argument names: the error for who may not read all keys. Null when it names all
-   * that it reads.
+   * If the request reads keys that no argument names, returns the error for users who may not read all keys. Otherwise
+   * returns null.
    */
   readonly unnamedKeysOf?: (argv: Argv) => string | null;
 }
 
-/** Counted by the node that asks, for INFO's keyspace_hits and keyspace_misses; never part of the replicated state. */
+/** The counters behind INFO's `keyspace_hits` and `keyspace_misses`. They are local to a node, and never replicated. */
 export interface LookupCounters {
   hits: number;
   misses: number;
-  /** There is no key `buffer[start, end)`. */
+  /** Called when the key `buffer[start, end)` does not exist. */
   missed?(buffer: Uint8Array, start: number, end: number, database: number): void;
 }
 
-/** What a command that touches keys gets. One object is reused; nothing in it outlives the call. */
+/** The context of reads and writes. The object is reused, so a command must keep nothing from it after the call. */
 export interface KeyContext {
   readonly argv: Argv;
   readonly reply: Reply;
@@ -242,22 +247,25 @@ export interface KeyContext {
   readonly nowMs: number;
   /** In a write: pseudo-random in [0, 1), seeded by the entry, equal on every node. */
   random(): number;
-  /** The client has said CLIENT NO-TOUCH: its reads do not count as uses of their keys. */
+  /** Set by CLIENT NO-TOUCH: reads do not count as key accesses for eviction. */
   readonly leavesNoTrace?: boolean;
-  /** Where lookups by reads are counted; absent where nobody counts. */
+  /** Counts the lookups of reads; absent if they are not counted. */
   readonly lookups?: LookupCounters | undefined;
-  /** Where a command that finds nothing can wait for it; absent where nobody waits. */
+  /** The wait queue for blocking commands; absent if the command may not block. */
   readonly line?: WaitingLine | undefined;
   /**
-   * A script runs it, and may write by what it answers: members of older versions have to come to the same. So reads answer here what they did
-   * when the feature level was released.
+   * The caller is a script, whose writes may depend on the reply. Members of older versions must get the same result,
+   * so a read must reply as it did when the feature level was released.
    */
   readonly isInScript?: boolean;
-  /** In a write or script: what the cluster has reached (engine/feature-level.ts). What older members would refuse has to be refused. */
+  /**
+   * The cluster's feature level (engine/feature-level.ts), in writes and scripts. A command must reject what older
+   * members would reject.
+   */
   readonly featureLevel?: number;
   /** Absent in apply below the feature level of budgets. */
   readonly budget?: BudgetView | undefined;
-  /** Where a read that says `searches` can have near elements found; absent in writes and scripts. */
+  /** The nearest-neighbour index, for reads that declare `searches`; absent in writes and scripts. */
   readonly elements?: ElementSearchView | undefined;
   /** The definitions of the FT indexes. Only writes change them. */
   readonly searchIndexes: SearchIndexes;
@@ -269,102 +277,108 @@ export interface KeyContext {
 }
 
 /**
- * What a write gets. It says which keys it has changed: clients that watch, cache or wait for them go by it, and those that asked for
- * events (`notify-keyspace-events`).
+ * The context of writes. A write must report the keys that it changes, because WATCH, client tracking, blocked clients
+ * and keyspace notifications depend on it.
  */
 export interface WriteContext extends KeyContext {
   readonly featureLevel: number;
   /** The Redis version that the log record names, for stream commands, scripts and transactions. It is equal on all nodes. */
   readonly redisVersion: number;
-  /** Who asks: the rules of this user hold for what a script does. */
+  /** The requesting user, whose ACL rules apply to a script's commands. */
   readonly userId: number;
-  /** The node that took the request had no memory left for more (`maxmemory`), and nothing to evict. Known for scripts alone. */
+  /** The receiving node was at `maxmemory` and had nothing to evict. Set only for scripts. */
   readonly lacksMemory: boolean;
-  /** Who listens to what a script publishes. Absent where nobody is known to. */
+  /** The subscribers of the channels that a script publishes to; absent if none are known. */
   readonly audience?: AudienceView | null;
   readonly scripts: ScriptsView;
   readonly computations: Computations;
   /** Only for a command without key specifications, and absent in scripts. */
   readonly unnamedKeys?: UnnamedKeysView | undefined;
-  /** Where a script speaks to others than its client. Null on the nodes that do not have that. */
+  /** Receives a script's output other than its reply. Null on nodes that do not deliver that output. */
   readonly outlet: ScriptOutlet | null;
-  /** Of the newest change of a key. Each has a higher one than those before it, over all keys and for good. */
+  /** The sequence number of the latest key change. It increases across all keys and is never reset. */
   readonly changeNumber: number;
-  /** The key that is argument `index` has another value now, or is gone. `event` is what Redis calls that ("lpush", "del"). */
+  /** Reports that the key at argument `index` was modified or deleted. `event` is the Redis event name, such as "lpush". */
   changed(index: number, kind: KeyEvent, event: string): void;
-  /** `event` has happened to the key that is argument `index`, which is as it was, or was named as changed just before. */
+  /** Emits a keyspace event for the key at argument `index`, which is unchanged or was just reported with `changed`. */
   happened(index: number, kind: KeyEvent, event: string): void;
-  /** All keys of a database are gone; null: of all. */
+  /** Reports that a database was flushed; null means all databases. */
   allChanged(database: number | null): void;
-  /** Each of the two databases has the keys of the other now. */
+  /** Reports that two databases were swapped. */
   exchanged(first: number, second: number): void;
 }
 
-/** What a command gets that runs at the connection or server that was asked. */
+/** The context of edge commands, which run on the client's node against the connection or server. */
 export interface EdgeContext {
   readonly argv: Argv;
   readonly reply: Reply;
   readonly client: ClientView;
   readonly server: ServerView;
-  /** The command that runs: containers share code between sub-commands. */
+  /** The running command, for subcommands that share code. */
   readonly command: RunnableCommand;
   /**
-   * The answer comes later, and what stands behind this command goes on meanwhile (PUBLISH): its place among the answers is
-   * kept. What is returned is called once with what answers; nothing else may be answered. `sizeBytes`: of the request, where it
-   * is kept until then. Not where `answersNow`.
+   * Reserves this reply's position and lets later commands run meanwhile, as PUBLISH does. Call the returned function
+   * once with a callback that writes the reply, and write nothing else. `sizeBytes` is the request's size, if it is
+   * retained until then. Not allowed if `answersNow` is set.
    */
   answerLater(sizeBytes?: number): LateAnswer;
-  /** The answer is a part of another one (EXEC): it can not wait for anybody. */
+  /** The reply is part of an EXEC reply, so it cannot be deferred. */
   readonly answersNow: boolean;
 }
 
-/** The same for one that may hold up its connection. */
+/** The context of edge commands that may block their connection. */
 export interface LaterContext extends EdgeContext {
   /**
-   * The answer comes later (WAIT): the connection takes no further command until `resume` is called; `reply` stays
-   * valid until then. The callback given to `onGone` runs when the client leaves first; `resume` then does nothing,
-   * and the command must not write to `reply` any more. The arguments are not valid after `run` has returned.
-   * With `unblock`, which CLIENT UNBLOCK calls, the client is blocked (`ClientView.isBlocked`). Without it the answer has to come by
-   * itself: it is waited for also when the client has closed its side, or the server ends.
+   * Defers the reply, as WAIT does: the connection runs no further command until `resume` is called, and `reply` stays
+   * valid until then. If the client disconnects first, `onGone` runs, `resume` does nothing, and the command must not
+   * write to `reply`. The arguments are invalid once `run` has returned.
+   * With `unblock`, which CLIENT UNBLOCK calls, the client counts as blocked (`ClientView.isBlocked`). Without it, the
+   * command must finish by itself, because the server waits for it even after a half-close and during shutdown.
    */
   defer(onGone: () => void, unblock?: Unblock): { resume(): void };
 }
 
-/** Of a write that waits for keys. The client stands in line from where `run` has found nothing (`WaitingLine.join`). */
+/**
+ * The hooks of a blocking write. The client joins the wait queue at the log position where `run` found nothing
+ * (`WaitingLine.join`).
+ */
 export interface WaitingWrite {
-  /** How long this request waits, in ms, Infinity: for ever. Null: it does not, or it is wrong, which `run` will say. */
+  /**
+   * Returns the timeout, or Infinity for none. Returns null if the request does not block or is malformed, which `run`
+   * reports.
+   */
   timeoutMsOf(argv: Argv, featureLevel?: number): number | null;
   /**
-   * How many elements the key that is argument `index` has, the same for all of one queue; more than `enough` need not be counted.
-   * Infinity: all are answered, as with an error.
+   * Returns how many elements the key at argument `index` offers, which must be the same for all waiters of a queue.
+   * Counting may stop at `enough`. Infinity serves all waiters, for example with an error.
    */
   stock(context: WriteContext, index: number, enough: number): number;
-  /** For how many elements this request counts; absent: one. All commands of one queue have the same function. */
+  /** Returns how many elements this request takes; the default is one. All commands of a queue must share this function. */
   portionOf?(argv: Argv): number;
-  /** Serves this one with the key that is argument `index`, which has something for it. */
+  /** Serves this request from the key at argument `index`, which has elements for it. */
   serve(context: WriteContext, index: number): void;
   /**
-   * The command that puts back what a client was given who had left, where it would be lost: `taken` is what it was answered, without
-   * lengths.
+   * Returns the command that puts back elements whose client disconnected before it received them. `taken` holds the
+   * strings of the reply.
    */
   giveBack?(argv: Argv, taken: readonly string[]): readonly string[];
 }
 
-/** What a read looks at again when `key` has changed. */
+/** The request that a blocking read retries when `key` changes. */
 export interface AwaitedRead {
-  /** Byte string. */
+  /** A byte string. */
   readonly key: string;
-  /** In RESP, and about this key only. */
+  /** Encoded as RESP, and restricted to this key. */
   readonly request: Buffer;
 }
 
-/** Of a read that waits for keys. */
+/** The hooks of a blocking read. */
 export interface WaitingRead {
-  /** See WaitingWrite. */
+  /** See `WaitingWrite.timeoutMsOf`. */
   timeoutMsOf(argv: Argv, featureLevel?: number): number | null;
-  /** The keys of a request that has found nothing. */
+  /** Returns the keys to wait for, after the request has found nothing. */
   awaited(context: KeyContext): readonly AwaitedRead[];
-  /** Answers the `request` of an AwaitedRead; false when there is nothing yet. */
+  /** Runs the `request` of an `AwaitedRead`. Returns false if there is still no data. */
   serve(context: KeyContext): boolean;
 }
 
@@ -374,86 +388,94 @@ export interface GrowthToLength {
   lengthOf(argv: Argv): number;
 }
 
-/** Runs inside apply, on every node, with the same outcome. Never touches anything but its context. */
+/** A command that runs in apply on every node. It must be deterministic, and use nothing but its context. */
 export interface WriteCommand extends CommandFacts {
   readonly kind: "write";
   readonly cost: Cost;
   run(context: WriteContext): void;
   readonly waits?: WaitingWrite;
   /**
-   * It can add far more than its request is long (server/redis/dispatch/write-growth.ts): as much as the keys hold that it reads, any amount, that where
-   * the key of argument 1 is new, as much as the connection's last scripts did, or what it takes for the key of argument 1 to have about this
-   * length, which is NaN for a wrong request.
+   * Set if the command can store far more than the size of its request (server/redis/dispatch/write-growth.ts):
+   * - `byCopies`: as much as the keys that it reads.
+   * - `anyhow`: any amount.
+   * - `whenNew`: any amount, if the key at argument 1 is new.
+   * - `asScriptsBefore`: as much as the connection's recent scripts stored.
+   * - `lengthOf`: enough to grow the key at argument 1 to about this length, which is NaN for a malformed request.
    */
   readonly grows?: "byCopies" | "anyhow" | "whenNew" | "asScriptsBefore" | GrowthToLength;
-  /** How this very request runs as a read, when it changes nothing and so needs no place in the log; else null. */
+  /** If this request changes nothing and needs no log entry, returns how to run it as a read. Otherwise returns null. */
   readonly asRead?: (argv: Argv, asker: ScriptAsker) => ReadRun | null;
 }
 
 export type ReadRun = Pick<ReadCommand, "cost" | "run">;
 
-/** Runs on the node that was asked, against its own state, and changes nothing. */
+/** A command that runs against the state of the client's node, and changes nothing. */
 export interface ReadCommand extends CommandFacts {
   readonly kind: "read";
   readonly cost: Cost;
   run(context: KeyContext): void;
   readonly waits?: WaitingRead;
-  /** It may have to wait for an index: it runs when all before it is answered, and may run twice. */
+  /** The read may wait for an index. It runs after all earlier requests have their replies, and may run twice. */
   readonly searches?: true;
   readonly acrossShards?: GatheredRead;
 }
 
 /** How a read that covers the whole keyspace runs in a sharded cluster. */
 export interface GatheredRead {
-  /** Runs on each shard and returns a MessagePack value. Undefined: it has replied with an error, or waits for an index. */
+  /**
+   * Runs on each shard and returns a MessagePack value. Returns undefined after an error reply, or while it waits for
+   * an index.
+   */
   part(context: KeyContext): unknown;
   /** Writes the reply on the client's node. */
   merge(context: KeyContext, parts: readonly unknown[]): void;
 }
 
-/** Runs at the connection or server that was asked (PING, CLIENT, INFO). */
+/** A command that acts on the connection or server, such as PING, CLIENT or INFO. */
 export type EdgeCommand = PromptCommand | LaterCommand;
 
-/** Holds up nobody. */
+/** An edge command that never blocks its connection. */
 export interface PromptCommand extends CommandFacts {
   readonly kind: "edge";
   readonly answersLater?: undefined;
-  /** What it looks at is the cluster's: it is confirmed where reads are (`needsConfirmation`). */
+  /** The command reads replicated state, so it waits for the same confirmation as a read (`needsConfirmation`). */
   readonly isConfirmed?: true;
   readonly run: (context: EdgeContext) => void;
   /**
-   * The same in a script, where nothing of a connection or a node may count: it runs on all of them with the same outcome. Absent:
-   * scripts can not call it.
+   * The implementation for scripts, which must be deterministic and so cannot use the connection or node. If absent,
+   * scripts cannot call the command.
    */
   readonly runInScript?: (context: ScriptContext) => void;
 }
 
-/** Of a command that a script gives. */
+/** The context of a command that a script calls. */
 export interface ScriptContext extends WriteContext {
   readonly settings: AgreedSettings;
-  /** The script may not write. */
   readonly isReadOnly: boolean;
 }
 
-/** May hold up its connection until it has answered. */
+/** An edge command that may block its connection until it has replied. */
 export interface LaterCommand extends CommandFacts {
   readonly kind: "edge";
-  /** Whether a request may do so also where it should answer now: then no transaction takes it. */
+  /** Whether a request may block even if `answersNow` is set. Transactions reject such requests. */
   readonly answersLater: boolean | ((argv: Argv) => boolean);
   readonly run: (context: LaterContext) => void;
   readonly runInScript?: undefined;
 }
 
-/** MULTI, EXEC, DISCARD: they decide what becomes of other requests, and are carried out where that is done (server/transactions). */
+/** MULTI, EXEC and DISCARD. They control other requests, so the server's transaction code implements them. */
 export interface TransactionCommand extends CommandFacts {
   readonly kind: "transaction";
 }
 
-/** CLIENT, CONFIG, COMMAND, OBJECT: the second word decides. Sub-commands are named "object|encoding". */
+/**
+ * A command such as CLIENT or CONFIG, whose second word selects a subcommand. Subcommands have names like
+ * "object|encoding".
+ */
 export interface ContainerCommand extends CommandFacts {
   readonly kind: "container";
   readonly subcommands: readonly RunnableCommand[];
-  /** What the container does when it is called without a sub-command (COMMAND lists); most have none. */
+  /** Runs if no subcommand is given, as for a bare COMMAND. */
   readonly bare?: EdgeCommand;
 }
 

@@ -1,28 +1,29 @@
 /**
- * Who computes which missing value (FETCH_OR_COMPUTE): a part of the state, so that one client in the whole cluster does. Nobody knows
- * whether a client is still at it; so each has COMPUTE_MS, and then the next who asks may.
+ * Tracks which missing values are being computed (FETCH_OR_COMPUTE). This is replicated state, so only one client in
+ * the cluster computes a value. A client may fail unnoticed, so its claim expires after `COMPUTE_MS` and passes to the
+ * next client that asks.
  */
 
-/** Also how long others wait for it. */
+/** The lifetime of a claim, and the longest time that other clients wait for the value. */
 export const COMPUTE_MS = 30_000;
-/** Bytes of keys whose values are being computed. Beyond them several clients may compute the same. */
+/** The limit for the total size of claimed keys. Beyond it, several clients may compute the same value. */
 export const COMPUTED_KEYS_BYTES_MAX: number = 1024 * 1024;
 
 interface Computation {
   readonly untilMs: number;
-  /** What the client that computed has said; null: nothing yet. */
+  /** The error that the computing client reported, or null. */
   readonly errorText: string | null;
 }
 
-/** Keys are named as `nameIn` does. */
+/** `key` is a name made by `nameIn`. */
 export type ComputationRecord = readonly [key: string, untilMs: number, errorText: string | null];
 
 export class Computations {
-  /** Those that end first come first. */
+  /** Ordered by expiry. */
   #byKey: Map<string, Computation> = new Map();
   #usedBytes = 0;
 
-  /** The client that asks for `key` at `nowMs` is to compute it. False: another one does. */
+  /** Claims `key` for the requesting client. Returns false if another client holds the claim. */
   begin(key: string, nowMs: number): boolean {
     const present = this.#byKey.get(key);
     if (present?.errorText === null && present.untilMs > nowMs) return false;
@@ -33,19 +34,19 @@ export class Computations {
     return true;
   }
 
-  /** The value is there. */
+  /** Releases the claim on `key`. */
   end(key: string): void {
     if (this.#byKey.delete(key)) this.#usedBytes -= key.length;
   }
 
-  /** There will be none: those who wait are told why. False when nobody computes it. */
+  /** Records the error for waiting clients. Returns false if no computation is in progress. */
   fail(key: string, errorText: string, nowMs: number): boolean {
     if (this.#byKey.get(key)?.errorText !== null) return false;
     this.#set(key, { untilMs: nowMs + COMPUTE_MS, errorText });
     return true;
   }
 
-  /** Whether nobody is at it any more. */
+  /** Whether the claim is released or has expired. */
   isOver(key: string, nowMs: number): boolean {
     const present = this.#byKey.get(key);
     return present === undefined || present.untilMs <= nowMs;
@@ -55,13 +56,13 @@ export class Computations {
     return this.#byKey.get(key)?.errorText ?? null;
   }
 
-  /** Null when there are none. */
+  /** Returns the state for a snapshot, or null if it is empty. */
   record(): readonly ComputationRecord[] | null {
     if (this.#byKey.size === 0) return null;
     return [...this.#byKey].map(([key, { untilMs, errorText }]) => [key, untilMs, errorText]);
   }
 
-  /** @throws TypeError when the records are none */
+  /** @throws TypeError if the records are malformed */
   restore(records: readonly ComputationRecord[] | null): void {
     this.#byKey = new Map();
     this.#usedBytes = 0;

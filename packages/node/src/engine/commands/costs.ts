@@ -16,7 +16,7 @@ export const SEEK_NS = 1500;
 
 /** A reply buffer doubles as it grows, and its earlier sizes are garbage. */
 const REPLY_COPIES = 2;
-/** Fewer elements than this are not worth measuring. */
+/** Replies with fewer elements are not worth measuring. */
 const MEASURED_ELEMENTS_MIN = 16;
 const SCAN_COUNT_DEFAULT = 10;
 const SCAN_NS = 400;
@@ -36,7 +36,7 @@ export function costPerElement(ns: number): Cost {
   return (estimate) => estimate.work(estimate.length(1) * ns);
 }
 
-/** NaN if the argument is missing or no integer. */
+/** Returns NaN if the argument is missing or not an integer. */
 export function integerAt(argv: Argv, index: number): number {
   if (index >= argv.count) return NaN;
   return Number(parseInteger(argv.buffer, argv.starts[index], argv.ends[index]) ?? NaN);
@@ -51,12 +51,15 @@ export function largestOption(argv: Argv, name: string, first: number): number {
   return largest;
 }
 
-/** The index behind the keys that follow their number, which is argument `index`. */
+/** Returns the index after the last key, where argument `index` is the number of keys. */
 export function endOfKeys(argv: Argv, index: number): number {
   return Math.min(index + 1 + (integerAt(argv, index) || 0), argv.count);
 }
 
-/** A write replies with so many elements of a key. Its reply exists on one node only, so it cannot be metered while it is written. */
+/**
+ * Charges a write's reply of `count` elements up front. The reply exists on one node only, so it cannot be metered
+ * while it is written.
+ */
 function addReply(estimate: Estimate, index: number, count: number): void {
   const ref = count >= MEASURED_ELEMENTS_MIN ? estimate.find(index) : 0;
   if (ref === 0) return;
@@ -113,7 +116,7 @@ export function addScan(estimate: Estimate, length: number, first: number): void
 
 export const collectionScanCost: Cost = (estimate) => addScan(estimate, estimate.length(1), 3);
 
-/** Charges a compressed string of a payload before it is unpacked. */
+/** Returns a function that charges for a payload's compressed string before it is decompressed. */
 export function unpackingCharge({ budget }: KeyContext): (length: number) => void {
   return (length) => budget?.require(length * 2 * READ_NS, length);
 }

@@ -1,10 +1,10 @@
-/** What a client is told when the rules of its user do not allow a request: Redis 7.0's words. */
+/** The errors for requests that the ACL denies, worded as in Redis 7.0. */
 import { Verdict } from "@ferrite/acl";
 import type { AclLogReason } from "./views/access-view.ts";
 
 const KEY_DENIED =
   "NOPERM this user has no permissions to access one of the keys used as arguments";
-/** For commands that name no key and read all. */
+/** For commands that read all keys without naming any. */
 export const ALL_KEYS_DENIED =
   "NOPERM this user has no permissions to access one of the keys: the command reads all, and this user may not (~* or %R~*)";
 const CHANNEL_DENIED =
@@ -22,7 +22,7 @@ const LATE_DENIAL =
   "NOPERM ACLs rules changed between the moment the transaction was accumulated and the EXEC call. " +
   "This command is no longer allowed for the following reason: ";
 
-/** The error of a command that was allowed when it was queued, and is not any more when EXEC runs it. */
+/** The error for a command that was allowed when it was queued, but is denied when EXEC runs it. */
 export function lateDenialText(verdict: Verdict): string {
   if (verdict === Verdict.Key) return `${LATE_DENIAL}no permission to touch the specified keys`;
   if (verdict === Verdict.Database) return `${LATE_DENIAL}no permission to access the database`;
@@ -32,7 +32,7 @@ export function lateDenialText(verdict: Verdict): string {
   return `${LATE_DENIAL}no permission to execute the command or subcommand`;
 }
 
-/** The same as ACL LOG's word. */
+/** Returns the `reason` field of ACL LOG for a verdict. */
 export function denialReason(verdict: Verdict): Exclude<AclLogReason, "auth" | "tls-cert"> {
   if (verdict === Verdict.Key) return "key";
   if (verdict === Verdict.Database) return "database";

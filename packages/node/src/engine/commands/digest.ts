@@ -16,13 +16,13 @@ export class Digest {
     return new Digest(this.#sha1);
   }
 
-  /** In any order. */
+  /** Mixes a part in. The order of calls does not affect the digest. */
   add(part: Uint8Array): void {
     const hash = this.#sha1(part);
     for (let index = 0; index < DIGEST_BYTES; index++) this.bytes[index] ^= hash[index];
   }
 
-  /** In this order. */
+  /** Mixes a part in, so that the order of calls affects the digest. */
   append(part: Uint8Array | string): void {
     this.add(typeof part === "string" ? Buffer.from(part) : part);
     this.bytes.set(this.#sha1(this.bytes));

@@ -1,8 +1,9 @@
 /**
- * What commands do that neither their keys nor their answers show: places that a search passes, bytes that a pattern is tried on.
- * Scripts and transactions pay for it, so it has to follow from the request and the keys alone, never from how a node
- * has stored them; and who counts something else needs a feature level. So nothing counts here that also runs for the listeners of a
- * node, as `Glob` does.
+ * Counts work that neither a command's keys nor its reply reveal, such as geo members visited or pattern bytes
+ * compared.
+ * Scripts and transactions are charged for it, so it must depend only on the request and the data, never on a node's
+ * storage layout, and changing the counts needs a feature level. For the same reason, code that also runs for a node's
+ * subscribers, such as `Glob`, must not count here.
  */
 import type { Glob } from "@ferrite/acl";
 import type { BudgetView } from "./views/budget-view.ts";
@@ -11,17 +12,17 @@ export const effort: { steps: number } = { steps: 0 };
 
 /** The work of one step. */
 export const EFFORT_NS = 15;
-/** For each byte of a pattern that a match looks at. */
+/** The work for each pattern byte that a match examines. */
 const LOOK_NS = 8;
 
-/** Bytes that are copied or cleared in a step. */
+/** Copying or clearing this many bytes counts as one step. */
 export const COPIED_BYTES_PER_STEP = 16;
 
 export function addEffort(steps: number): void {
   effort.steps += steps;
 }
 
-/** Matches a name that is stored. */
+/** Matches a stored name against `glob`, and charges the work. */
 export function matchesWithEffort(
   budget: BudgetView | undefined,
   glob: Glob,

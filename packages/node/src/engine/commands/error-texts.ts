@@ -6,12 +6,11 @@ export const DATABASE_OUT_OF_RANGE = "ERR DB index is out of range";
 export const WRONG_TYPE = "WRONGTYPE Operation against a key holding the wrong kind of value";
 export const NO_SUCH_KEY = "ERR no such key";
 export const STRING_TOO_LONG = "ERR string exceeds maximum allowed size (proto-max-bulk-len)";
-/** Clients know to wait for the end of it. */
+/** Client libraries recognize this error and retry. */
 export const LOADING = "LOADING Redis is loading the dataset in memory";
-/** For a client that CLIENT UNBLOCK ... ERROR has ended the waiting of. */
+/** The reply of a blocked client after CLIENT UNBLOCK ... ERROR. */
 export const UNBLOCKED = "UNBLOCKED client unblocked via CLIENT UNBLOCK";
 
-/** "ERR invalid expire time in 'set' command" */
 export function invalidExpireTime(commandName: string): string {
   return `ERR invalid expire time in '${commandName}' command`;
 }

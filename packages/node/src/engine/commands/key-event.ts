@@ -1,7 +1,4 @@
-/**
- * What can happen to a key, in the classes of `notify-keyspace-events`. An event also has a name, which is Redis' ("lpush",
- * "rename_from").
- */
+/** The event classes of `notify-keyspace-events`. Each event also has a Redis name, such as "lpush" or "rename_from". */
 export const KeyEvent = {
   Generic: 1,
   String: 2,
@@ -10,20 +7,20 @@ export const KeyEvent = {
   Hash: 16,
   SortedSet: 32,
   Stream: 64,
-  /** Types that came to Redis with modules. */
+  /** Types that Redis implements as modules. */
   Module: 128,
   Expired: 256,
   Evicted: 512,
-  /** A key that was not there before. */
+  /** A key was created. */
   New: 1024,
-  /** A read found none. */
+  /** A read found no key. */
   Missed: 2048,
-  /** A key came from another shard or went there. No subscriber is told. */
+  /** A key moved to or from another shard. Subscribers are not notified. */
   Transferred: 0,
 } as const;
 export type KeyEvent = (typeof KeyEvent)[keyof typeof KeyEvent];
 
-/** Who is told of events: those who listen to a key, or to a kind of event. */
+/** The channel families on which events are published: per key, and per event name. */
 export const EventChannels = { Keyspace: 4096, Keyevent: 8192 } as const;
 
 /** In the order in which Redis prints them. */
@@ -43,10 +40,10 @@ const LETTERS: readonly (readonly [string, number])[] = [
   ["E", EventChannels.Keyevent],
   ["m", KeyEvent.Missed],
 ];
-/** What `A` stands for. */
+/** The classes that the letter `A` stands for. */
 const ALL: number = lettersOf("g$lshzxetd");
 
-/** The bits of `notify-keyspace-events`, or null when a letter stands for nothing. */
+/** Parses a value of `notify-keyspace-events`. Returns null for an unknown letter. */
 export function readEventClasses(text: string): number | null {
   let classes = 0;
   for (const letter of text) {
@@ -57,10 +54,10 @@ export function readEventClasses(text: string): number | null {
   return classes;
 }
 
-/** As CONFIG GET shows them. */
+/** Formats the classes for CONFIG GET. */
 export function printEventClasses(classes: number): string {
   const hasAll = (classes & ALL) === ALL;
-  // Redis leaves `n` out behind an `A`, though that does not stand for it.
+  // Redis omits `n` after `A`, although `A` does not include it.
   const isInAll = (bit: number): boolean => (bit & (ALL | KeyEvent.New)) !== 0;
   const shown = LETTERS.filter(([, bit]) => (classes & bit) !== 0 && !(hasAll && isInAll(bit))).map(
     ([letter]) => letter,

@@ -1,12 +1,12 @@
-/** How commands find keys. */
+/** Key lookup for commands. */
 import type { EntryRef, ValueType } from "@ferrite/storage";
 import type { KeyContext } from "./command.ts";
 import { WRONG_TYPE } from "./error-texts.ts";
 
-/** The key holds another type than the command is for; the client was told. */
+/** Returned after a WRONGTYPE reply. */
 export const OTHER_TYPE = -1;
 
-/** The living entry whose key is argument `index`, or 0. Marks it as used. */
+/** Returns the unexpired entry for the key at argument `index`, or 0, and records the access. */
 export function findKey(context: KeyContext, index: number): EntryRef {
   const { argv, keyspace, nowMs } = context;
   const ref = keyspace.find(argv.buffer, argv.starts[index], argv.ends[index], nowMs);
@@ -23,7 +23,7 @@ export function findKeyToRead(context: KeyContext, index: number): EntryRef {
   return counted(context, index, findKey(context, index));
 }
 
-/** The same for a key that is no argument, but a latin1 text. */
+/** `findKeyToRead` for a key that is given as latin1 text. */
 export function findNamedToRead(context: KeyContext, name: string): EntryRef {
   const { keyspace, nowMs, lookups } = context;
   const key = Buffer.from(name, "latin1");
@@ -52,14 +52,14 @@ function counted(context: KeyContext, index: number, ref: EntryRef): EntryRef {
   return ref;
 }
 
-/** `findKeyToRead` that leaves no trace on the key (TTL, TYPE, OBJECT). */
+/** `findKeyToRead` without recording an access (TTL, TYPE, OBJECT). */
 export function findKeyUntouched(context: KeyContext, index: number): EntryRef {
   const { argv, keyspace, nowMs } = context;
   const ref = keyspace.find(argv.buffer, argv.starts[index], argv.ends[index], nowMs);
   return counted(context, index, ref);
 }
 
-/** The living entry of this type whose key is argument `index`, 0 when there is none, OTHER_TYPE after a WRONGTYPE answer. */
+/** `findKey` with a type check. Returns `OTHER_TYPE` after a WRONGTYPE reply. */
 export function findOfType(context: KeyContext, index: number, type: ValueType): EntryRef {
   return requireType(context, findKey(context, index), type);
 }

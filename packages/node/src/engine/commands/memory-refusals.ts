@@ -1,16 +1,16 @@
-/** When writes that need memory get none, and in which words. */
+/** The conditions and errors for rejecting writes that need memory. */
 import type { KeyspaceApi } from "@ferrite/storage";
 import type { EvictionPolicy } from "./agreed-settings.ts";
 
-/** Redis' words: maxmemory is reached, and nothing can be evicted. */
+/** The error of Redis when `maxmemory` is reached and nothing can be evicted. */
 export const OOM = "OOM command not allowed when used memory > 'maxmemory'.";
 
-/** For a write that adds keys or makes values longer, when the keyspace can address no more (see KeyspaceApi.blockBytesMax). */
+/** The error for a growing write when the keyspace's address space is exhausted (see `KeyspaceApi.blockBytesMax`). */
 export const KEYSPACE_FULL = "OOM the keyspace is full: delete keys, or let some expire";
-/** The rest is for what one command may add, and for writes that make little longer (EXPIRE, RENAME). */
+/** The remainder is headroom for one command's growth, and for writes that add little, such as EXPIRE and RENAME. */
 const KEYSPACE_FILL_MAX = 15 / 16;
 
-/** The same on all nodes at the same position of the log. */
+/** The result is equal on all nodes at the same log index. */
 export function isFull({
   blockBytes,
   blockBytesMax,

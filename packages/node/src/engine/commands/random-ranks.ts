@@ -1,14 +1,14 @@
-/** Elements of a collection by chance, each known by its rank: HRANDFIELD, SRANDMEMBER and their kin. */
+/** Samples the elements of a collection by rank, for HRANDFIELD, SRANDMEMBER and similar commands. */
 import type { KeyContext } from "./command.ts";
 import { NOT_AN_INTEGER } from "./error-texts.ts";
 import { INT64_MIN, parseInteger } from "./arguments/integer.ts";
 
-/** As often as this elements may be drawn that can repeat: there is no other end to such an answer. */
+/** The limit for a negative count. Elements may then repeat, so nothing else bounds the reply. */
 export const REPEATED_DRAWS_MAX = 1_048_576;
-/** Above this part of a collection it is walked through once, below each element is looked up. */
+/** From this fraction of a collection on, one pass over all ranks replaces individual draws. */
 const WALKED_PART = 1 / 3;
 
-/** The count that argument `index` gives, or null after an error answer. */
+/** Parses the count at argument `index`. Returns null after an error reply. */
 export function readRandomCount(
   { argv, reply }: KeyContext,
   index: number,
@@ -28,7 +28,7 @@ export function randomRank(context: KeyContext, length: number): number {
   return Math.floor(context.random() * length);
 }
 
-/** Visits `count` of the ranks below `length`, each once and in order; or `-count`, each as often as it is drawn. */
+/** Visits `count` distinct ranks below `length` in ascending order, or `-count` ranks that may repeat. */
 export function drawRanks(
   context: KeyContext,
   { count, length }: { readonly count: number; readonly length: number },
@@ -44,7 +44,7 @@ export function drawRanks(
   } else drawMany(context, count, length, visit);
 }
 
-/** Robert Floyd's sampling: as many draws as ranks are wanted. */
+/** Robert Floyd's sampling algorithm, which needs one draw per rank. */
 function drawFew(context: KeyContext, count: number, length: number): Float64Array {
   const drawn = new Set<number>();
   for (let last = length - count; last < length; last++) {
@@ -54,7 +54,7 @@ function drawFew(context: KeyContext, count: number, length: number): Float64Arr
   return Float64Array.from(drawn).sort();
 }
 
-/** Each rank in turn, with the chance that those which are still wanted have among those that are left. */
+/** Selection sampling: takes each rank with the probability wanted / remaining. */
 function drawMany(
   context: KeyContext,
   count: number,

@@ -1,8 +1,10 @@
-/** What is told when elements are taken out of a collection: with the last one goes the key. */
 import type { WriteContext } from "./command.ts";
 import { KeyEvent } from "./key-event.ts";
 
-/** Elements have left the collection of argument `index`, and with them the key if it `isGone`. */
+/**
+ * Reports that elements were removed from the collection at argument `index`. If `isGone`, also emits "del" for the
+ * emptied key.
+ */
 export function tellRemoval(
   context: WriteContext,
   index: number,

@@ -26,7 +26,7 @@ export class SearchIndexes {
     this.#sha1 = sha1;
   }
 
-  /** Oldest first. It is another array after each change, but a definition stays the same object until it is dropped. */
+  /** Oldest first. Each change creates a new array, but a definition keeps its identity until it is dropped. */
   all(): readonly IndexDefinition[] {
     return this.#all;
   }
@@ -35,7 +35,7 @@ export class SearchIndexes {
     return this.#byName.get(name)?.definition;
   }
 
-  /** It is the same on every shard that has the same definition. */
+  /** The digest is equal on all shards that have the same definition. */
   digestOf(name: string): string | undefined {
     return this.#byName.get(name)?.digest;
   }

@@ -1,10 +1,7 @@
-/**
- * Which arguments of a request are shown to nobody: SLOWLOG and MONITOR have `(redacted)` in their place. A command that takes
- * secrets names one of these.
- */
+/** The selectors for `secretsOf`. SLOWLOG and MONITOR show `(redacted)` in place of the selected arguments. */
 import type { Argv } from "../resp/argv.ts";
 
-/** Indexes of arguments. `isSecretSetting` knows the names of settings. */
+/** Returns the indexes of a request's secret arguments. */
 export type SecretsOf = (
   argv: Argv,
   isSecretSetting: (name: string) => boolean,
@@ -12,12 +9,12 @@ export type SecretsOf = (
 
 const WITH_SECRETS = ["AUTH", "HELLO", "ACL", "CONFIG", "MIGRATE"];
 
-/** All from `first` on. */
+/** Selects all arguments from `first` on. */
 export function secretsFrom(first: number): SecretsOf {
   return (argv) => range(first, argv.count);
 }
 
-/** Name and password behind the word AUTH. */
+/** Selects the user name and password after each AUTH keyword. */
 export const secretsBehindAuth: SecretsOf = (argv) => {
   const secrets: number[] = [];
   for (let index = 1; index < argv.count; index++) {
@@ -28,13 +25,13 @@ export const secretsBehindAuth: SecretsOf = (argv) => {
   return secrets;
 };
 
-/** Values of CONFIG SET; also those of what is no setting, which may be a secret one with an error in its name. */
+/** Selects CONFIG SET's values for secret settings, and for unknown names, which may be misspelled secret settings. */
 export const secretSettings: SecretsOf = (argv, isSecretSetting) =>
   range(3, argv.count).filter(
     (index) => index % 2 === 1 && isSecretSetting(argv.latin1(index - 1)),
   );
 
-/** The request that is asked about begins at `at`. */
+/** For commands that quote another request at argument `at`: selects its arguments if that command can carry secrets. */
 export function secretsOfQuoted(at: number): SecretsOf {
   return (argv) => {
     const isSecret = at < argv.count && WITH_SECRETS.some((word) => argv.isWord(at, word));

@@ -1,14 +1,14 @@
-/** How long clients say that they will wait. Redis takes 0 for ever. */
+/** Parses the timeouts of blocking commands. As in Redis, 0 means no timeout. */
 import type { Argv } from "../resp/argv.ts";
 import { parseDouble } from "./arguments/double.ts";
 import { parseInteger } from "./arguments/integer.ts";
 import { readExtended } from "./string/extended-float-text.ts";
 
 const NEGATIVE = "ERR timeout is negative";
-/** What Redis can not count in 64 bits becomes negative there. */
+/** From this value on, a timeout overflows in Redis and becomes negative. */
 const MILLISECONDS_END = 2 ** 63;
 
-/** Argument `index` in seconds, as ms; Infinity: for ever. Or an error text. */
+/** Parses argument `index` as seconds. Returns ms, Infinity for no timeout, or an error text. */
 export function secondsArgument(argv: Argv, index: number): number | string {
   const seconds = readSeconds(argv, index);
   if (seconds === null) return "ERR timeout is not a float or out of range";
@@ -17,7 +17,7 @@ export function secondsArgument(argv: Argv, index: number): number | string {
   return milliseconds === 0 ? Infinity : milliseconds;
 }
 
-/** The same for one in whole ms. */
+/** Like `secondsArgument`, for an integer in ms. */
 export function millisecondsArgument(argv: Argv, index: number): number | string {
   const milliseconds = parseInteger(argv.buffer, argv.starts[index], argv.ends[index]);
   if (milliseconds === null) return "ERR timeout is not an integer or out of range";
@@ -28,7 +28,7 @@ export function millisecondsArgument(argv: Argv, index: number): number | string
 function readSeconds({ buffer, starts, ends }: Argv, index: number): number | null {
   const seconds = parseDouble(buffer, starts[index], ends[index]);
   if (!Number.isNaN(seconds)) return seconds;
-  // Redis reads a wider float here. What no double can hold is beyond all times, or next to none.
+  // Redis parses a long double here. Values outside the range of a double are effectively infinite or minimal.
   const wide = readExtended(buffer, starts[index], ends[index]);
   if (wide === null) return null;
   const size = wide.exponent > 0 ? Infinity : Number.MIN_VALUE;

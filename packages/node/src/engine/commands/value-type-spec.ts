@@ -17,15 +17,15 @@ export interface ValueTypeSpec {
   readonly redisType: number;
   /** The reply of OBJECT ENCODING. */
   readonly encoding: (keyspace: KeyspaceApi, ref: EntryRef) => string;
-  /** The number of elements, from which costs are computed; 0 for one run of bytes. */
+  /** The number of elements, from which costs are computed; 0 for a plain byte string. */
   readonly length: (keyspace: KeyspaceApi, ref: EntryRef) => number;
-  /** What scripts pay for instead below the feature level of budgets. It must not change between versions. */
+  /** The size that scripts are charged for below the feature level of budgets. It must not change between versions. */
   readonly sizeInScripts: (keyspace: KeyspaceApi, ref: EntryRef) => number;
   /** Adds the contents to the digest of DEBUG DIGEST. */
   readonly digest: (keyspace: KeyspaceApi, ref: EntryRef, digest: Digest, nowMs: number) => void;
   /** Null: DUMP refuses the type, and `ferrite export` skips it. */
   readonly rdb: RdbSpec | null;
-  /** What `ferrite export` calls one and several keys of the type that it skips. */
+  /** The singular and plural name that `ferrite export` uses for skipped keys of this type. */
   readonly nouns: readonly [one: string, several: string];
 }
 
@@ -33,7 +33,7 @@ export interface ValueTypeSpec {
 export interface RdbSpec {
   /** For each RDB type byte that is written, the oldest Redis that reads it; 704 is 7.4. `rdb/value-reader.ts` must read each. */
   readonly forms: Readonly<Record<number, number>>;
-  /** Writes the type byte and the value, as DUMP replies them. */
+  /** Writes the type byte and the value, as in the reply of DUMP. */
   readonly dump: (keyspace: KeyspaceApi, ref: EntryRef, output: ValueOutput, nowMs: number) => void;
   /** Creates the writer for one export. Null: an export contains what `dump` writes. */
   readonly newExporter: (() => Exporter) | null;
@@ -46,7 +46,7 @@ export type Exporter = (
   output: ValueOutput,
 ) => Iterable<number>;
 
-/** The parts of a declaration that are the same for all types whose value is one run of bytes. */
+/** The fields shared by all types whose value is a plain byte string. */
 export const PLAIN_BYTES: Pick<ValueTypeSpec, "length" | "sizeInScripts" | "digest"> = {
   length: () => 0,
   sizeInScripts: (keyspace, ref) => keyspace.valueLength(ref) / BYTES_PER_ELEMENT,

@@ -30,7 +30,7 @@ export const VALUE_TYPES: Readonly<Record<ValueType, ValueTypeSpec>> = {
   [ValueType.Json]: jsonType,
 };
 
-/** As TYPE answers and SCAN's TYPE option compares. */
+/** The name in the reply of TYPE, and in the TYPE option of SCAN. */
 export function typeName(type: ValueType): string {
   return VALUE_TYPES[type].name;
 }

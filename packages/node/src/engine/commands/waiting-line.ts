@@ -1,11 +1,14 @@
-/** How a command that finds nothing stands in line for its keys: what it says of that, and what there is to be asked. */
+/** The interface between blocking commands and the wait queues. */
 
-/** What a client waits for. */
+/** The keys and queue that a blocked client waits on. */
 export interface WaitingPlace {
-  /** Its keys are `count` arguments, from `first` on. */
+  /** The keys are the `count` arguments from `first` on. */
   readonly first: number;
   readonly count: number;
-  /** Those who want the same of a key stand in one queue: LIST_QUEUE, SORTED_SET_QUEUE or that of a group of a stream. */
+  /**
+   * Clients that compete for the same data of a key share a queue: `LIST_QUEUE`, `SORTED_SET_QUEUE` or a consumer
+   * group's.
+   */
   readonly queue: string;
   /** When time alone may give the command a result. The client's node then submits it again. This is not replicated state. */
   readonly retryAfterMs?: number;
@@ -13,11 +16,11 @@ export interface WaitingPlace {
 
 export const LIST_QUEUE = "list";
 export const SORTED_SET_QUEUE = "zset";
-/** Of those who read a stream without a group: each gets all, and nobody is served before another. */
+/** The queue of stream readers without a group. Each receives every entry, so their order does not matter. */
 export const STREAM_QUEUE = "stream";
 const GROUP_QUEUE = "group:";
 
-/** Of those who wait for new entries of a stream as consumers of a group; its name is a byte string. */
+/** Returns the queue of a consumer group, whose name is a byte string. */
 export function groupQueue(group: string): string {
   return GROUP_QUEUE + group;
 }
@@ -26,10 +29,10 @@ export function isGroupQueue(queue: string): boolean {
   return queue.startsWith(GROUP_QUEUE);
 }
 
-/** Where commands stand in line. There is none where nobody waits: in transactions and scripts. */
+/** The wait queues. Transactions and scripts have none, because they never block. */
 export interface WaitingLine {
-  /** Somebody came before and waits for the key that is argument `index`: what is there is his. */
+  /** Whether an earlier client waits for the key at argument `index`, and so has priority for its elements. */
   isTaken(index: number, queue: string): boolean;
-  /** The client waits. The command answers nothing. */
+  /** Blocks the client. The command must not write a reply. */
   join(place: WaitingPlace): void;
 }

@@ -1,13 +1,13 @@
-/** What all commands do that wait for elements of lists or sorted sets: BLPOP, BZMPOP and their like. */
+/** Helpers for the blocking pops on lists and sorted sets, such as BLPOP and BZMPOP. */
 import type { EntryRef, ValueType } from "@ferrite/storage";
 import type { KeyContext, WriteContext } from "./command.ts";
 import { findOfType, OTHER_TYPE } from "./lookup.ts";
 import type { WaitingPlace } from "./waiting-line.ts";
 
-/** Takes something out of the collection that is argument `index`, and answers with it. */
+/** Pops from the collection at argument `index`, and writes the reply. */
 export type Pop = (context: WriteContext, index: number, ref: EntryRef) => void;
 
-/** Pops from the first of the keys that has anything, or waits for it; where nobody waits the answer is that of a timeout. */
+/** Pops from the first key with available elements, or blocks. If blocking is not allowed, replies as after a timeout. */
 export function popOrWait(
   context: WriteContext,
   type: ValueType,
@@ -26,7 +26,7 @@ export function popOrWait(
   else line.join(place);
 }
 
-/** The collection of this type that is argument `index`, or 0. Nobody is answered, and it does not count as used. */
+/** Returns the collection of this type at argument `index`, or 0. It writes no error and records no access. */
 export function collectionAt(context: KeyContext, index: number, type: ValueType): EntryRef {
   const { argv, keyspace, nowMs } = context;
   const ref = keyspace.find(argv.buffer, argv.starts[index], argv.ends[index], nowMs);

@@ -1,4 +1,4 @@
-/** ACL, and its subcommands that need no change of the users. */
+/** The ACL container, and its subcommands CAT, GENPASS, WHOAMI and HELP. */
 import type { CommandCatalogue, CommandEntry } from "@ferrite/acl";
 import { BASE_LEVEL } from "../../feature-level.ts";
 import { parseInteger } from "../arguments/integer.ts";
@@ -40,7 +40,7 @@ const aclCat: EdgeCommand = edge("acl|cat", "server", {
   },
 });
 
-/** Sub-commands follow their container, which may be of another category. */
+/** Lists subcommands after their container, which may be in another category. */
 function commandsIn(catalogue: CommandCatalogue, category: string): string[] {
   const isIn = ({ categories, isForeseen }: CommandEntry): boolean =>
     isForeseen !== true && categories.includes(category);
@@ -57,7 +57,7 @@ const OUT_OF_RANGE =
   "ERR ACL GENPASS argument must be the number of bits for the output password, " +
   `a positive number up to ${BITS_MAX}`;
 
-/** ACL GENPASS [bits]: random hexadecimal digits, as many as hold that many bits. */
+/** ACL GENPASS [bits] */
 const aclGenpass: EdgeCommand = edge("acl|genpass", "server", {
   summary: "Generates a random password",
   complexity: "O(1)",
@@ -81,7 +81,7 @@ const aclGenpass: EdgeCommand = edge("acl|genpass", "server", {
   },
 });
 
-/** ACL WHOAMI: the user this connection acts as. */
+/** ACL WHOAMI */
 const aclWhoami: EdgeCommand = edge("acl|whoami", "server", {
   summary: "Returns the username of the connection",
   complexity: "O(1)",
@@ -126,7 +126,7 @@ const LINES: readonly string[] = [
   "    Return the current connection username.",
 ];
 
-/** ACL HELP: Redis' text, and EXPLAIN, which Redis does not have. */
+/** ACL HELP: the text of Redis, plus EXPLAIN. */
 const aclHelp: EdgeCommand = edge("acl|help", "server", {
   summary: "Returns help text for the subcommands",
   complexity: "O(1)",

@@ -1,4 +1,4 @@
-/** Answers that wait for a hash, a disk or the agreement of the cluster. */
+/** Sends a reply that had to wait for password hashing, disk I/O or a commit. */
 import type { Reply } from "../../resp/reply.ts";
 import type { LaterContext } from "../command.ts";
 import type { Unblock } from "../views/client-view.ts";
@@ -6,9 +6,9 @@ import type { Unblock } from "../views/client-view.ts";
 export type Answer = (write: (reply: Reply) => void) => void;
 
 /**
- * Makes the client wait until the function that is returned is called; what that one is given writes the reply. It
- * does nothing when the client has left meanwhile. The request's arguments are not valid any more by then: copy first.
- * `unblock`: see LaterContext.defer.
+ * Blocks the connection until the returned function is called with a callback that writes the reply. That call does
+ * nothing if the client has disconnected. The request's arguments are invalid by then, so copy them first. For
+ * `unblock`, see `LaterContext.defer`.
  */
 export function answerLater(context: LaterContext, unblock?: Unblock): Answer {
   const { reply } = context;

@@ -1,4 +1,4 @@
-/** Names and rules are byte strings (latin1, one character a byte): they leave as the bytes they came as. */
+/** User names and rules are byte strings (latin1, one character per byte), so replies return the original bytes. */
 import type { Reply } from "../../resp/reply.ts";
 
 export function replyBytes(reply: Reply, text: string): void {

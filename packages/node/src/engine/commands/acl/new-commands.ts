@@ -1,19 +1,19 @@
 /**
- * Rules that name a command which not all members of the cluster know yet. Each of them reads the rules for itself: the older ones would refuse
- * what the others take, and then they would have different users.
+ * Rejects ACL rules that name a command, category or database that some member does not support yet. Each member parses
+ * the rules itself, so older members would reject a change that the others accept, and their users would diverge.
  */
 import type { CommandCatalogue } from "@ferrite/acl";
 import type { UsersProposal } from "../views/access-state.ts";
 import { DOCUMENTS_LEVEL, REDIS_8_LEVEL } from "../../feature-level.ts";
 
-/** What follows `+` or `-` at the beginning of a rule, also of one in a selector. */
+/** Matches the command name after `+` or `-` at the start of a rule, including a rule inside a selector. */
 const NAMED = /(?:^|[\s(])[+-]([a-z][^\s)]*)/gi;
 
 const DOCUMENTS_CATEGORY = /(?:^|[\s("'])[+-](@json|@search)/i;
 
 const DATABASE_RULE = /(?:^|[\s("'])(?:db=|alldbs|resetdbs)/i;
 
-/** The error for a proposal that has to wait, or null. `level`: that the cluster has reached. */
+/** Returns the error for a proposal that needs a feature level above the cluster's `level`, or null. */
 export function newCommandRefusal(
   proposal: UsersProposal,
   catalogue: Pick<CommandCatalogue, "find">,

@@ -12,21 +12,21 @@ import { secretsOfQuoted } from "../secret-arguments.ts";
 import type { AclLogEntry } from "../views/access-view.ts";
 import { replyBytes } from "./byte-string.ts";
 
-/** The words behind "ACL DRYRUN username", copied. */
+/** Copies the arguments after `ACL DRYRUN username` or `ACL EXPLAIN username`. */
 function requestWords(argv: Argv): Buffer[] {
   const words: Buffer[] = [];
   for (let index = 3; index < argv.count; index++) words.push(Buffer.from(argv.bytes(index)));
   return words;
 }
 
-/** Full name of the command that runs, lower case: "get", "client|kill". */
+/** Returns the request's full command name in lower case, such as "get" or "client|kill". */
 function commandName(catalogue: CommandCatalogue, words: readonly Buffer[]): string {
   const [first = "", second] = words.slice(0, 2).map((word) => word.toString("latin1"));
   const subcommand = second === undefined ? undefined : catalogue.find(`${first}|${second}`);
   return (subcommand ?? catalogue.find(first))?.name ?? first;
 }
 
-/** ACL DRYRUN username command [arg ...]: OK, or why not; nothing is run. */
+/** ACL DRYRUN username command [arg ...] */
 export const aclDryrun: EdgeCommand = edge("acl|dryrun", "server", {
   summary: "Checks whether a user may run a command, without running it",
   complexity: "O(1)",
@@ -53,7 +53,7 @@ export const aclDryrun: EdgeCommand = edge("acl|dryrun", "server", {
   },
 });
 
-/** `what` is the command, key or channel. */
+/** `what` is the denied command, key or channel. */
 function refusalOf(verdict: Verdict, what: string): string {
   if (verdict === Verdict.Command) {
     return `This user has no permissions to run the '${what}' command`;
@@ -64,9 +64,9 @@ function refusalOf(verdict: Verdict, what: string): string {
 }
 
 /**
- * ACL EXPLAIN username command [arg ...]: what ACL DRYRUN says, and which rule decides about each part of the request. A
- * map: allowed, denied-part and denied-object (null when it is allowed), findings. A request is allowed when one selector
- * allows all its parts; selector 0 are the user's own rules.
+ * ACL EXPLAIN username command [arg ...]
+ * Replies with the verdict of ACL DRYRUN and the rule that decides each part of the request. A request is allowed if
+ * one selector allows all its parts. Selector 0 holds the user's root rules.
  */
 export const aclExplain: EdgeCommand = edge("acl|explain", "ferrite", {
   summary: "Returns the ACL rule that allows or denies a command for a user",
@@ -136,7 +136,7 @@ function replyOptional(reply: Reply, text: string | null): void {
 
 const COUNT_DEFAULT = 10;
 
-/** ACL LOG [count | RESET]: what was denied on this node, newest first. */
+/** ACL LOG [count | RESET]: the requests that this node denied, newest first. */
 export const aclLog: EdgeCommand = edge("acl|log", "server", {
   summary: "Lists recently denied requests, or clears the list",
   complexity: "O(N) where N is the number of entries returned",
@@ -156,7 +156,7 @@ export const aclLog: EdgeCommand = edge("acl|log", "server", {
     if (argv.count === 3) {
       const given = parseInteger(argv.buffer, argv.starts[2], argv.ends[2]);
       if (given === null) return reply.error(NOT_AN_INTEGER);
-      // As in Redis, a negative number is none.
+      // As in Redis, a negative count returns no entries.
       count = given < 0 ? 0 : given;
     }
     const entries = log.entries().slice(0, Number(count));

@@ -11,12 +11,13 @@ import type { UsersProposal } from "../views/access-state.ts";
 import { newCommandRefusal } from "./new-commands.ts";
 
 const MALFORMED_NAME = "ERR Usernames can't contain spaces or null characters";
-/** What C's isspace() takes for a space, and the zero byte. */
+/** Matches the whitespace of C's `isspace`, and the zero byte. */
 const NOT_IN_A_NAME = /[\0\t-\r ]/;
 
 /**
- * ACL SETUSER username [rule ...]: all rules or none. Passwords are hashed before anything leaves this node; OK means
- * that the rules hold on every node that is in contact.
+ * ACL SETUSER username [rule ...]
+ * Applies all rules or none. Passwords are hashed before anything leaves this node. OK means that the rules are in
+ * force on every reachable node.
  */
 export const aclSetuser: EdgeCommand = edge("acl|setuser", "server", {
   answersLater: true,
@@ -43,7 +44,8 @@ export const aclSetuser: EdgeCommand = edge("acl|setuser", "server", {
     const rules: string[] = [];
     for (let index = 3; index < argv.count; index++) rules.push(argv.latin1(index));
     const { access } = server;
-    // Before passwords are hashed and the cluster is bothered; what was in force then is checked when it is applied.
+    // Reject invalid rules before paying for hashing and replication. Apply validates them again, against the state at
+    // that time.
     const problem = access.users().checkRules(name, rules, server.nowMs());
     if (problem !== null) return reply.error(problem);
     const answer = answerLater(context);
@@ -58,10 +60,7 @@ export const aclSetuser: EdgeCommand = edge("acl|setuser", "server", {
   },
 });
 
-/**
- * ACL DELUSER username [username ...]: the number of users there were. Their connections are closed on every node
- * before the answer is given.
- */
+/** ACL DELUSER username [username ...]: closes the users' connections on every node before it replies. */
 export const aclDeluser: EdgeCommand = edge("acl|deluser", "server", {
   answersLater: true,
   summary: "Removes users",
@@ -86,10 +85,7 @@ export const aclDeluser: EdgeCommand = edge("acl|deluser", "server", {
   },
 });
 
-/**
- * ACL GETUSER username: Redis' map. Limits that Redis does not know (expire-at, max-clients, ops-per-sec) follow behind
- * its fields, and only where the user has them.
- */
+/** ACL GETUSER username: the fields of Redis, followed by Ferrite's limits if the user has any. */
 export const aclGetuser: EdgeCommand = edge("acl|getuser", "server", {
   summary: "Returns information about the rules of a user",
   differs:
@@ -128,7 +124,7 @@ export const aclGetuser: EdgeCommand = edge("acl|getuser", "server", {
   },
 });
 
-/** Its fields; each of `selectors` is a map of three. */
+/** The number of fields in the reply of Redis. */
 const REDIS_FIELDS = 6;
 
 function replyFlags(reply: Reply, flags: readonly string[]): void {
@@ -137,7 +133,7 @@ function replyFlags(reply: Reply, flags: readonly string[]): void {
   for (const flag of flags) reply.bulkText(flag);
 }
 
-/** Three names and their values, and Valkey's `databases` where they are restricted. */
+/** Writes three fields, plus Valkey's `databases` if the selector restricts them. */
 function replySelector(
   reply: Reply,
   { commands, keys, channels, databases }: SelectorDescription,
@@ -153,7 +149,7 @@ function replySelector(
   reply.bulkText(databases);
 }
 
-/** In the units of the rules that set them: seconds since 1970, connections, commands a second. */
+/** Uses the units of the ACL rules: Unix seconds, connections, and commands per second. */
 function limitsOf(user: User): readonly (readonly [string, number])[] {
   const all: readonly (readonly [string, number])[] = [
     ["expire-at", Math.ceil(user.expiresAtMs / 1000)],
@@ -163,7 +159,7 @@ function limitsOf(user: User): readonly (readonly [string, number])[] {
   return all.filter(([, value]) => value > 0);
 }
 
-/** ACL LIST: the users as lines of the ACL file, in the order of their names. */
+/** ACL LIST: sorted by user name. */
 export const aclList: EdgeCommand = edge("acl|list", "server", {
   summary: "Lists all users in ACL file format",
   differs: "returns command rules as they were entered, and slow password hashes",
@@ -181,7 +177,7 @@ export const aclList: EdgeCommand = edge("acl|list", "server", {
   },
 });
 
-/** ACL USERS: names, in the order of their bytes. */
+/** ACL USERS: sorted bytewise. */
 export const aclUsers: EdgeCommand = edge("acl|users", "server", {
   summary: "Lists the names of all users",
   complexity: "O(N) where N is the number of users",
@@ -199,8 +195,8 @@ export const aclUsers: EdgeCommand = edge("acl|users", "server", {
 });
 
 /**
- * ACL LOAD: the users of this node's ACL file become the users of the whole cluster, all of them or, when a line is
- * wrong, none.
+ * ACL LOAD: replaces the cluster's users with the ones in this node's ACL file. One invalid line rejects the whole
+ * file.
  */
 export const aclLoad: EdgeCommand = edge("acl|load", "server", {
   answersLater: true,
@@ -226,7 +222,7 @@ export const aclLoad: EdgeCommand = edge("acl|load", "server", {
   },
 });
 
-/** ACL SAVE: writes all users into the ACL file of this node. */
+/** ACL SAVE: writes all users to this node's ACL file. */
 export const aclSave: EdgeCommand = edge("acl|save", "server", {
   answersLater: true,
   summary: "Writes all users to the ACL file",
@@ -247,11 +243,9 @@ export const aclSave: EdgeCommand = edge("acl|save", "server", {
   },
 });
 
-// Changes of users from the commands of this family.
-
 /**
- * Proposes a change and answers when every node in contact has applied it, or with the error. `write` gets how many
- * users the change concerned.
+ * Proposes a change and replies once every reachable node has applied it, or with an error. `write` receives the number
+ * of affected users.
  */
 function proposeUsers(
   context: LaterContext,
@@ -261,7 +255,7 @@ function proposeUsers(
   proposeWith(context, proposal, { answer: answerLater(context), write });
 }
 
-/** The same for a client that waits already. */
+/** Like `proposeUsers`, for a client whose reply is already deferred. */
 function proposeWith(
   { server, client }: Pick<LaterContext, "server" | "client">,
   proposal: UsersProposal,

@@ -1,20 +1,20 @@
 /**
- * Copies of many byte strings, outside of V8's heap. A string or Buffer for each takes twenty times what a short element of a list
- * does, and a node whose heap is full ends: in a write, every node, and again at each start.
+ * Holds copies of many byte strings outside V8's heap. A string or Buffer each would take twenty times the memory of a
+ * short list element. Exhausting the heap in a write would crash every node, and crash it again at each replay.
  */
 import { compareBytes, copyBytes } from "@ferrite/storage";
 
 const ROOM_BYTES = 256;
-/** V8 makes a typed array of so few cheaply. */
+/** V8 allocates a typed array of this size cheaply. */
 const ROOM_STRINGS = 8;
 
 export class ByteStrings {
   count = 0;
-  /** The string on which it stands. */
+  /** `buffer[start, end)` is the string that `seek` selected. */
   buffer: Buffer = Buffer.allocUnsafe(ROOM_BYTES);
   start = 0;
   end = 0;
-  /** And behind the last one, where the next will start. */
+  /** The offset of each string, followed by the offset for the next one. */
   #starts = new Float64Array(ROOM_STRINGS);
 
   add(bytes: Uint8Array, start: number, end: number): void {
@@ -35,14 +35,14 @@ export class ByteStrings {
     this.#starts[this.count] = behind;
   }
 
-  /** Stands on the string of this place. */
+  /** Selects the string with this index. */
   seek(place: number): this {
     this.start = this.#starts[place];
     this.end = this.#starts[place + 1];
     return this;
   }
 
-  /** Of two places, by their bytes. */
+  /** Compares the strings at two indexes bytewise. */
   compare(left: number, right: number): number {
     const { buffer } = this;
     const starts = this.#starts;

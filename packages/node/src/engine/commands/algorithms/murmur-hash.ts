@@ -1,20 +1,20 @@
 /**
- * MurmurHash64A and MurmurHash2, by Austin Appleby. Numbers of 64 bits are two halves of 32, because BigInt would cost more than all
- * that is done with them.
+ * MurmurHash64A and MurmurHash2, by Austin Appleby. 64-bit numbers are held as two 32-bit halves, because BigInt would
+ * dominate the cost.
  */
 
-/** The factor of the longer one, 0xc6a4a7935bd1e995. Its lower half is the factor of the shorter one. */
+/** The multiplier of MurmurHash64A, 0xc6a4a7935bd1e995. Its lower half is the multiplier of MurmurHash2. */
 const FACTOR_HIGH = 0xc6a4a793;
 const FACTOR_LOW = 0x5bd1e995;
 const FACTOR_LOW_HEAD: number = FACTOR_LOW >>> 16;
 const FACTOR_LOW_TAIL: number = FACTOR_LOW & 0xffff;
 
-/** Holds the last hash that was taken, as two signed integers. */
+/** Holds the most recently computed hash as two signed 32-bit integers. */
 export class MurmurHash64 {
   low = 0;
   high = 0;
 
-  /** Of `buffer[start, end)`. */
+  /** Hashes `buffer[start, end)`. */
   take(
     buffer: Uint8Array,
     start: number,
@@ -53,7 +53,7 @@ export class MurmurHash64 {
   }
 }
 
-/** The one of 32 bits, of `buffer[start, end)`. */
+/** Returns the 32-bit hash of `buffer[start, end)`. */
 export function murmurHash2(buffer: Uint8Array, start: number, end: number, seed: number): number {
   let hash = seed ^ (end - start);
   let at = start;
@@ -74,11 +74,14 @@ function word(buffer: Uint8Array, at: number): number {
   return buffer[at] | (buffer[at + 1] << 8) | (buffer[at + 2] << 16) | (buffer[at + 3] << 24);
 }
 
-/** The upper half of the product with the factor, modulo 2^64; the lower one is `Math.imul(low, FACTOR_LOW)`. */
+/**
+ * Returns the upper half of the product with the multiplier, modulo 2^64. The lower half is `Math.imul(low,
+ * FACTOR_LOW)`.
+ */
 function highOfProduct(low: number, high: number): number {
   const head = low >>> 16;
   const tail = low & 0xffff;
-  // By halves of 16 bits, whose products and carries stay below 2^32.
+  // Multiply 16-bit halves, so that products and carries stay below 2^32.
   const middle = head * FACTOR_LOW_TAIL + ((tail * FACTOR_LOW_TAIL) >>> 16);
   const carry = ((middle & 0xffff) + tail * FACTOR_LOW_HEAD) >>> 16;
   const upper = head * FACTOR_LOW_HEAD + (middle >>> 16) + carry;

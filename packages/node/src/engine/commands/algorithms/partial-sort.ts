@@ -1,17 +1,16 @@
 /**
- * Puts only a part of a list in order: the quicksort of Bentley and McIlroy ("Engineering a sort function", 1993), which leaves out
- * what the part does not touch. Redis sorts so where a limit is given, and which of several equal elements come first follows from
- * it.
+ * The quicksort of Bentley and McIlroy ("Engineering a sort function", 1993), skipping partitions outside the requested
+ * range. Redis uses it when a limit is given, and it determines the order of equal elements.
  */
 export type Compare<Item> = (left: Item, right: Item) => number;
 
-/** Up to here elements are inserted one by one. */
+/** Ranges up to this length use insertion sort. */
 const INSERTED_MAX = 6;
-/** Above these the middle one of three, or of three times three, divides the list. */
+/** Above these lengths, the pivot is the median of three elements, or the median of three such medians. */
 const SINGLE_MAX = 7;
 const TRIPLE_MAX = 40;
 
-/** Elements from `from` to before `to` are then where they would be if all were sorted. */
+/** Afterwards, the elements in `[from, to)` are at their sorted positions. */
 export function partialSort<Item>(
   items: Item[],
   compare: Compare<Item>,
@@ -35,7 +34,7 @@ class PartialSort<Item> {
     this.#part = part;
   }
 
-  /** The smaller side by recursion, the larger in the next turn: no list can make the stack deep. */
+  /** Recurses into the smaller side and loops over the larger one, which bounds the stack depth. */
   sort(first: number, behind: number): void {
     let start = first;
     let end = behind;
@@ -53,9 +52,9 @@ class PartialSort<Item> {
     }
   }
 
-  /** Moves what is less than the first element to the start and what is greater to the end; returns how many these are. */
+  /** Partitions around the first element. Returns the number of smaller and of greater elements. */
   #divide(start: number, end: number): { readonly below: number; readonly above: number } {
-    // Equal elements are gathered at both ends, and then go to the middle.
+    // Elements equal to the pivot collect at both ends, and move to the middle afterwards.
     let equalBelow = start + 1;
     let low = start + 1;
     let high = end - 1;
@@ -77,7 +76,7 @@ class PartialSort<Item> {
     return { below, above };
   }
 
-  /** Exchanges the first elements from `start` with the last before `end`. */
+  /** Swaps the first `count` elements of `[start, end)` with the last `count`. */
   #swapRows(start: number, end: number, count: number): void {
     for (let place = 0; place < count; place++) this.#swap(start + place, end - count + place);
   }

@@ -1,4 +1,4 @@
-/** Arguments as the keyspace takes them, without an object for each: one is filled anew for every argument. */
+/** A reusable `ByteRange` over one argument, which avoids allocating an object per argument. */
 import type { ByteRange } from "@ferrite/storage";
 import type { Argv } from "../../resp/argv.ts";
 
@@ -17,7 +17,7 @@ export class ArgumentRange implements ByteRange {
 
 const NO_BYTES = Buffer.alloc(0);
 
-/** An ASCII text. */
+/** `text` must be ASCII. */
 export function textRange(text: string): ByteRange {
   return { buffer: Buffer.from(text, "latin1"), start: 0, end: text.length };
 }

@@ -1,9 +1,11 @@
-/** What reads promise, and when they may be answered at once. */
+/** The read consistency levels. */
 
 /**
- * session: a connection's first read is linearizable; later ones see its own writes and never go back in time. linearizable: a read
- * sees every write that was acknowledged before it. lease: the same, without a round trip on a node that holds a lease. bounded: a
- * read sees every write older than the bound. local: whatever this node has, also without a leader.
+ * - `session`: a connection's first read is linearizable. Later reads see its own writes and are monotonic.
+ * - `linearizable`: a read sees every write that was acknowledged before it.
+ * - `lease`: linearizable, without a round trip on a node that holds a lease.
+ * - `bounded`: a read sees every write older than the bound.
+ * - `local`: a read sees this node's state, even without a leader.
  */
 export type Consistency = "session" | "linearizable" | "lease" | "bounded" | "local";
 
@@ -25,11 +27,11 @@ export interface ConsistencyChoice {
 export const DEFAULT_CONSISTENCY_LEVELS = ["lease", "linearizable", "session"] as const;
 export type DefaultConsistency = (typeof DEFAULT_CONSISTENCY_LEVELS)[number];
 
-/** Reads of these levels need a word of the leader, unless this node knows by itself that they may go. */
+/** Whether reads at this level need the leader's confirmation, unless the node can prove locally that it is current. */
 export function needsConfirmation(level: Consistency): boolean {
   return level !== "session" && level !== "local";
 }
 
-/** Shortest and longest bound, in ms: below it would be a linearizable read, above it may as well be local. */
+/** The range of the staleness bound. A shorter bound amounts to a linearizable read, and a longer one to a local read. */
 export const READ_BOUND_MS_MIN = 1;
 export const READ_BOUND_MS_MAX: number = 24 * 3_600_000;

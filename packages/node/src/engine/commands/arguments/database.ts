@@ -1,6 +1,6 @@
 /**
- * Databases, which share one keyspace: every key is in one of them. A client is in 0 until it says SELECT, and what runs for it finds
- * the keys of its own (KeyspaceApi.database). Members of older versions know of 0 only.
+ * Helpers for numbered databases, which share one keyspace. A request sees only the keys of `KeyspaceApi.database`,
+ * which is 0 until the client sends SELECT. Members of older versions support only database 0.
  */
 import { DATABASES, type KeyspaceApi } from "@ferrite/storage";
 import { DATABASES_LEVEL } from "../../feature-level.ts";
@@ -11,7 +11,7 @@ import { parseInt64 } from "./integer.ts";
 const INT32_MAX = 2_147_483_647n;
 const INT32_MIN = -2_147_483_648n;
 
-/** The number, or an error text when Redis would not read it as one. */
+/** Returns the database number, or the error that Redis gives for a malformed one. */
 export function readDatabase(argv: Argv, index: number): number | string {
   const number = parseInt64(argv.buffer, argv.starts[index], argv.ends[index]);
   if (number === null) return NOT_AN_INTEGER;
@@ -21,7 +21,7 @@ export function readDatabase(argv: Argv, index: number): number | string {
   return Number(number);
 }
 
-/** The same for one that is to be used in a cluster of this feature level: below that of databases there is 0 alone. */
+/** Like `readDatabase`, but also checks the range. Below `DATABASES_LEVEL`, only database 0 exists. */
 export function usableDatabase(argv: Argv, index: number, featureLevel: number): number | string {
   const database = readDatabase(argv, index);
   if (typeof database === "string") return database;
@@ -35,7 +35,7 @@ export function databaseBit(argv: Argv, index: number): number {
   return typeof database === "string" ? 0 : 1 << database;
 }
 
-/** Does something with the keys of a database. What runs around it, a transaction that is applied perhaps, goes on in its own. */
+/** Calls `run` with `database` selected, then restores the selection of the caller, such as a transaction. */
 export function withDatabase<Outcome>(
   keyspace: KeyspaceApi,
   database: number,
@@ -50,22 +50,25 @@ export function withDatabase<Outcome>(
   }
 }
 
-/** The database that SELECT, as what follows it in a transaction sees it, changes to; null when this is no such request. */
+/**
+ * Returns the database that a SELECT in a transaction selects for later commands, or null if the request is no valid
+ * SELECT.
+ */
 export function selectedDatabase(argv: Argv, featureLevel: number): number | null {
   if (argv.count !== 2 || !argv.isWord(0, "SELECT")) return null;
   const database = usableDatabase(argv, 1, featureLevel);
   return typeof database === "string" ? null : database;
 }
 
-/** Behind it stands the name of a key in another database than 0; no byte string has such a character. */
+/** Keys outside database 0 get the prefix `FIRST_MARK + database`, a character that no byte string contains. */
 const FIRST_MARK = 0x100;
 
-/** Names the key `key`, a byte string, among those of all databases. */
+/** Returns a name for the byte string `key` that is unique across databases. */
 export function nameIn(database: number, key: string): string {
   return database === 0 ? key : String.fromCharCode(FIRST_MARK + database) + key;
 }
 
-/** In which database the key of that name is. */
+/** Returns the database of a name made by `nameIn`. */
 export function databaseOfName(name: string): number {
   const mark = name.length === 0 ? 0 : name.charCodeAt(0);
   return mark < FIRST_MARK ? 0 : mark - FIRST_MARK;

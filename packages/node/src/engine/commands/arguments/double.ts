@@ -1,6 +1,6 @@
 /**
- * Reads doubles the way C's strtod does, as far as Redis lets it: decimals, hexadecimal ones with a binary exponent, infinity.
- * No blanks, nothing behind the number, no NaN.
+ * Parses doubles as Redis does with C's `strtod`: decimals, hexadecimals with a binary exponent, and infinity.
+ * Whitespace, trailing characters and NaN are rejected.
  */
 const DECIMAL = /^[+-]?(?:\d+(?:\.\d*)?|\.\d+)(?:[eE][+-]?\d+)?$/;
 const HEXADECIMAL = /^([+-]?)0[xX]([\da-fA-F]*)(?:\.([\da-fA-F]*))?(?:[pP]([+-]?\d+))?$/;
@@ -15,10 +15,10 @@ const POWERS_OF_TEN: readonly number[] = Array.from(
   { length: PLAIN_DIGITS_MAX + 1 },
   (_, exponent) => 10 ** exponent,
 );
-/** Powers of two between these are normal doubles. */
+/** Powers of two with exponents up to this magnitude are normal doubles. */
 const EXPONENT_MAX = 1000;
 
-/** The double `buffer[start, end)`; NaN when it is none, or one that is too large or too small for a double. */
+/** Parses `buffer[start, end)`. Returns NaN if it is malformed, overflows or underflows. */
 export function parseDouble(buffer: Buffer, start: number, end: number): number {
   const plain = parsePlain(buffer, start, end);
   if (!Number.isNaN(plain)) return plain;
@@ -28,7 +28,7 @@ export function parseDouble(buffer: Buffer, start: number, end: number): number 
   return isRounded ? NaN : value;
 }
 
-/** A decimal of up to 15 digits without an exponent, which most are; else NaN. Makes no text of it. */
+/** The allocation-free path for decimals of up to 15 digits without an exponent. Returns NaN for anything else. */
 function parsePlain(buffer: Buffer, start: number, end: number): number {
   const isNegative = buffer[start] === MINUS;
   const first = isNegative ? start + 1 : start;
@@ -44,12 +44,12 @@ function parsePlain(buffer: Buffer, start: number, end: number): number {
     } else return NaN;
   }
   if (digits === 0 || digits > PLAIN_DIGITS_MAX) return NaN;
-  // Both are exact, and so their quotient is the nearest double.
+  // Both operands are exact, so the quotient is correctly rounded.
   if (point < end - 1) value /= POWERS_OF_TEN[end - 1 - point];
   return isNegative ? -value : value;
 }
 
-/** What a text means, NaN when it is no number. What is too large is infinity, what is too small is 0. */
+/** Returns NaN for malformed text, infinity on overflow, and 0 on underflow. */
 export function readDouble(text: string): number {
   if (DECIMAL.test(text)) return Number(text);
   const infinite = INFINITY.exec(text);
@@ -69,7 +69,7 @@ function readHexadecimal([
   const mantissa = Number(BigInt(`0x${whole}${fraction}`));
   let scale = Number(exponent) - fraction.length * BITS_PER_DIGIT;
   let value = sign === "-" ? -mantissa : mantissa;
-  // In steps: 2 to the power of the scale alone may be no double where the product is one.
+  // Scale in steps, because `2 ** scale` alone may be out of range although the product is not.
   while (scale !== 0 && value !== 0 && Number.isFinite(value)) {
     const step = Math.max(-EXPONENT_MAX, Math.min(EXPONENT_MAX, scale));
     value *= 2 ** step;
@@ -78,7 +78,7 @@ function readHexadecimal([
   return value;
 }
 
-/** Whether a number has a digit that is not 0, before its exponent. */
+/** Whether the mantissa has a nonzero digit. */
 function hasDigit(text: string): boolean {
   return /^[+-]?0x/i.test(text)
     ? /^[^pP]*[1-9a-fA-F]/.test(text.slice(text.search(/x/i)))

@@ -1,13 +1,13 @@
-/** When a key expires, from what a client wrote: seconds or milliseconds, from now or since 1970. */
+/** Converts a client's expiry time (seconds or milliseconds, relative or absolute) to Unix ms. */
 import { INT64_MAX, INT64_MIN } from "./integer.ts";
 
 /**
- * The latest expiry that is stored, in Unix ms: the last one a double holds exactly, in the year 287396. What lies
- * behind it (Redis takes 63 bits) is brought down to it.
+ * The latest expiry that is stored: the largest safe integer, in the year 287396. Redis accepts 63 bits, so later times
+ * are clamped to this one.
  */
 export const EXPIRY_MS_MAX: number = Number.MAX_SAFE_INTEGER;
 
-/** Not a time Redis takes. */
+/** Stands for a time that Redis rejects. */
 export const INVALID_EXPIRY = -1;
 
 export interface ExpiryForm {
@@ -16,8 +16,8 @@ export interface ExpiryForm {
 }
 
 /**
- * The expiry in Unix ms for SET, GETEX and their kin, which take positive times only; INVALID_EXPIRY for others and
- * for those beyond 63 bits of milliseconds.
+ * For SET, GETEX and similar commands. Returns `INVALID_EXPIRY` if the time is not positive or exceeds 63 bits of
+ * milliseconds.
  */
 export function positiveExpiry(value: number | bigint, form: ExpiryForm, nowMs: number): number {
   if (value <= 0) return INVALID_EXPIRY;
@@ -32,10 +32,7 @@ export function positiveExpiry(value: number | bigint, form: ExpiryForm, nowMs: 
   return EXPIRY_MS_MAX;
 }
 
-/**
- * The expiry in Unix ms for EXPIRE and its kin, which also take times that have passed; null
- * when seconds do not fit into 63 bits of milliseconds or the sum does not.
- */
+/** For the EXPIRE commands, which also accept past times. Returns null if the time overflows 63 bits of milliseconds. */
 export function anyExpiry(value: number | bigint, form: ExpiryForm, nowMs: number): number | null {
   const factor = form.unit === "seconds" ? 1000n : 1n;
   const base = form.origin === "now" ? nowMs : 0;

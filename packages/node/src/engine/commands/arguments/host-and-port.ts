@@ -1,6 +1,4 @@
-/** Takes announced addresses apart for tools that want host and port in fields of their own. */
-
-/** `host:port` or `[v6]:port`; a text without a port gives port 0. */
+/** Splits `host:port` or `[v6]:port`. An address without a port gives port 0. */
 export function splitAddress(address: string): { readonly host: string; readonly port: number } {
   const colon = address.lastIndexOf(":");
   if (colon < 0) return { host: address, port: 0 };

@@ -1,21 +1,18 @@
 /**
- * 64-bit integers in the text form Redis takes: an optional minus, no plus, no blanks, no leading zeros. Numbers that
- * a double holds exactly stay doubles; BigInt is for the rest.
+ * 64-bit integers in the syntax of Redis: an optional minus, and no plus, whitespace or leading zeros. Small values are
+ * doubles, and the rest are BigInt.
  */
 
 export const INT64_MAX = 9_223_372_036_854_775_807n;
 export const INT64_MIN = -9_223_372_036_854_775_808n;
 
-/** Up to here the digits need no BigInt. */
+/** Integers of up to this many digits are exact as doubles. */
 const SAFE_DIGITS = 15;
 const INT64_DIGITS_MAX = 19;
 const MINUS = 0x2d;
 const ZERO = 0x30;
 
-/**
- * The integer `buffer[start, end)` when it is one with at most 15 digits, else NaN. Allocates nothing: try this first,
- * `parseInt64` next.
- */
+/** Parses an integer of at most 15 digits, or returns NaN. It allocates nothing, so try it before `parseInt64`. */
 export function parseSmallInteger(buffer: Uint8Array, start: number, end: number): number {
   let at = start;
   const negative = at < end && buffer[at] === MINUS;
@@ -32,7 +29,7 @@ export function parseSmallInteger(buffer: Uint8Array, start: number, end: number
   return negative ? -value : value;
 }
 
-/** The 64-bit integer `buffer[start, end)`, or null when it is not one or does not fit. */
+/** Returns null if `buffer[start, end)` is malformed or out of range. */
 export function parseInt64(buffer: Uint8Array, start: number, end: number): bigint | null {
   let at = start;
   const negative = at < end && buffer[at] === MINUS;
@@ -50,7 +47,7 @@ export function parseInt64(buffer: Uint8Array, start: number, end: number): bigi
   return value < INT64_MIN || value > INT64_MAX ? null : value;
 }
 
-/** A number when it is small, a BigInt when it is not, null when it is no 64-bit integer. */
+/** Returns a number for up to 15 digits, a BigInt for more, and null for anything but a 64-bit integer. */
 export function parseInteger(
   buffer: Uint8Array,
   start: number,
@@ -60,7 +57,7 @@ export function parseInteger(
   return Number.isNaN(small) ? parseInt64(buffer, start, end) : small;
 }
 
-/** Characters of the decimal form of a safe integer. */
+/** Returns the length of a safe integer in decimal, including its sign. */
 export function decimalLength(value: number): number {
   let rest = Math.abs(value);
   let length = value < 0 ? 2 : 1;
@@ -71,7 +68,7 @@ export function decimalLength(value: number): number {
   return length;
 }
 
-/** Writes the decimal form of a safe integer, `length` as `decimalLength` says. */
+/** Writes a safe integer in decimal. `length` must come from `decimalLength`. */
 export function writeDecimal(out: Uint8Array, start: number, length: number, value: number): void {
   let rest = Math.abs(value);
   const first = value < 0 ? start + 1 : start;

@@ -1,4 +1,4 @@
-/** The cursor and the options that SCAN and its kin for collections have in common. */
+/** Parses the cursor and options of SCAN, HSCAN, SSCAN and ZSCAN. */
 import { Glob, GLOB_BYTES_MAX, PATTERN_TOO_LONG } from "@ferrite/acl";
 import type { Argv } from "../../resp/argv.ts";
 import { NOT_AN_INTEGER, SYNTAX_ERROR } from "../error-texts.ts";
@@ -10,16 +10,16 @@ const COUNT_DEFAULT = 10;
 export interface ScanOptions {
   count: number;
   glob: Glob | null;
-  /** Lower case; a name no type has finds nothing. */
+  /** In lower case. An unknown type name matches no key. */
   type: string | null;
-  /** Only the fields of a hash, or the members of a sorted set. */
+  /** Return only the fields of a hash, or the members of a sorted set. */
   noValues: boolean;
 }
 
-/** What only one of the commands has. */
+/** An option that only one of the scan commands accepts. */
 export type ScanExtra = "type" | "noValues" | "noScores";
 
-/** The options from argument `first` on, or an error text. TYPE is one where keys are looked for, NOVALUES for hashes. */
+/** Returns the options from argument `first` on, or an error text. */
 export function parseScanOptions(
   argv: Argv,
   first: number,
@@ -55,12 +55,12 @@ export function parseScanOptions(
 
 const CURSOR = /^[+-]?\d+$/;
 const CURSOR_LIMIT = 2n ** 64n;
-/** More digits than 2^64 has, leading zeros aside. */
+/** The number of decimal digits of 2^64. */
 const DIGITS_MAX = 20;
 
 /**
- * The cursor, read the way C's strtoul reads it, or null when Redis would call it invalid. An empty text is 0, a sign is taken, a negative number counts
- * down from 2^64.
+ * Parses a cursor like C's `strtoul`: empty text is 0, a sign is allowed, and a negative number wraps around 2^64.
+ * Returns null if Redis would reject it.
  */
 export function parseCursor(text: string): bigint | null {
   if (text === "") return 0n;

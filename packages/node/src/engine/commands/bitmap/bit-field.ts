@@ -1,22 +1,21 @@
 /**
- * Integers of 1 to 64 bits at any place of a string, the highest bit first. Up to 48 bits they are doubles; wider ones,
- * and what is counted with larger numbers, are BigInt.
+ * Reads and writes integers of 1 to 64 bits at any bit offset of a string, most significant bit first. Fields of up to
+ * 48 bits use doubles. Wider fields and large operands use BigInt.
  */
 
-/** What a field is: `u8`, `i16`. */
+/** A BITFIELD encoding, such as `u8` or `i16`. */
 export interface FieldType {
   readonly isSigned: boolean;
   readonly width: number;
 }
 
-/** What becomes of a value that does not fit. */
 export type Overflow = "wrap" | "sat" | "fail";
 
-/** Sums of two such numbers are exact in a double. */
+/** The sum of two numbers of this width is exact in a double. */
 export const SMALL_FIELD_BITS = 48;
 const LOW_HALF_BITS = 32;
 
-/** The `width` (at most 53) bits from `offset` on in the string `buffer[start, end)`, behind which all are 0. */
+/** Reads `width` (at most 53) bits at `offset` of the string `buffer[start, end)`. Bits past its end are 0. */
 export function readBits(
   buffer: Uint8Array,
   start: number,
@@ -40,7 +39,7 @@ export function readBits(
   return value;
 }
 
-/** Writes the lowest `width` (at most 53) bits of `value`, which is not negative, from `offset` on. */
+/** Writes the lowest `width` (at most 53) bits of the non-negative `value` at `offset`. */
 export function writeBits(
   buffer: Uint8Array,
   start: number,
@@ -79,7 +78,7 @@ export function readWideBits(
   return (BigInt(high) << 32n) | BigInt(low);
 }
 
-/** `writeBits` for any width and any value: what does not fit is cut off. */
+/** `writeBits` for any width. The value is truncated to the width. */
 export function writeWideBits(
   buffer: Uint8Array,
   start: number,
@@ -97,7 +96,7 @@ export function writeWideBits(
   writeBits(buffer, start, offset + highBits, LOW_HALF_BITS, Number(bits & 0xffff_ffffn));
 }
 
-/** `value` as a field of up to 48 bits can have it; NaN when it can not and shall not be changed. */
+/** Applies the overflow mode for a field of up to 48 bits. Returns NaN if the value does not fit and the mode is `fail`. */
 export function fitSmall(value: number, type: FieldType, overflow: Overflow): number {
   const span = 2 ** type.width;
   const lowest = type.isSigned ? -span / 2 : 0;
@@ -108,7 +107,7 @@ export function fitSmall(value: number, type: FieldType, overflow: Overflow): nu
   return value - Math.floor((value - lowest) / span) * span;
 }
 
-/** `fitSmall` for any field; null instead of NaN. */
+/** `fitSmall` for any width, with null instead of NaN. */
 export function fitWide(value: bigint, type: FieldType, overflow: Overflow): bigint | null {
   const width = BigInt(type.width);
   const highest = (1n << (type.isSigned ? width - 1n : width)) - 1n;

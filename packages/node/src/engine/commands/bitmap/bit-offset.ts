@@ -1,4 +1,7 @@
-/** How commands are told of a bit: bit 0 is the highest of the first byte, and the last one a string can have is 2^32 - 1. */
+/**
+ * Parses bit offsets and ranges. Bit 0 is the most significant bit of the first byte, and the highest offset is 2^32 -
+ * 1.
+ */
 import { parseInteger, parseSmallInteger } from "../arguments/integer.ts";
 import type { KeyContext } from "../command.ts";
 import { STRING_BYTES_MAX } from "../string/value.ts";
@@ -7,27 +10,27 @@ const BITS_MAX = STRING_BYTES_MAX * 8;
 const BAD_OFFSET = "ERR bit offset is not an integer or out of range";
 const HASH = 0x23;
 
-/** Answered instead of an offset when the client was told that it is none. */
+/** Returned instead of an offset after an error reply has been written. */
 export const NO_OFFSET = -1;
 
-/** Argument `index` as an offset in bits. */
+/** Parses argument `index` as an offset in bits. */
 export function readBitOffset(context: KeyContext, index: number): number {
   const { argv, reply } = context;
   const offset = parseSmallInteger(argv.buffer, argv.starts[index], argv.ends[index]);
-  // False for NaN too.
+  // This test also fails for NaN.
   if (offset >= 0 && offset < BITS_MAX) return offset;
   reply.error(BAD_OFFSET);
   return NO_OFFSET;
 }
 
-/** The same for BITFIELD, where `#3` is the place of the fourth field of this width. */
+/** Like `readBitOffset`, but also accepts BITFIELD's `#N`, which means N times `width`. */
 export function readFieldOffset(context: KeyContext, index: number, width: number): number {
   const { argv, reply } = context;
   const start = argv.starts[index];
   if (argv.length(index) === 0 || argv.buffer[start] !== HASH) return readBitOffset(context, index);
   const place = parseInteger(argv.buffer, start + 1, argv.ends[index]);
   if (place !== null) {
-    // Redis multiplies within 64 bits, so a place far behind the end may come out within the string.
+    // Redis multiplies modulo 2^64, so a huge index may wrap around to a valid offset.
     const offset = Number(BigInt.asIntN(64, BigInt(place) * BigInt(width)));
     if (offset >= 0 && offset < BITS_MAX) return offset;
   }
@@ -35,16 +38,14 @@ export function readFieldOffset(context: KeyContext, index: number, width: numbe
   return NO_OFFSET;
 }
 
-// The part of a string that BITCOUNT and BITPOS look at: both ends included, negative ones counted from the end.
-
-/** Where a span begins, of `total` bytes or bits. */
+/** Resolves the start of a range over `total` bytes or bits. A negative position counts from the end. */
 export function spanStart(position: number | bigint, total: number): number {
-  // Positions beyond 2^53 are beyond any string; as doubles they stay beyond it.
+  // Rounding is harmless: a position beyond 2^53 stays beyond any string.
   const at = Number(position);
   return Math.max(0, at < 0 ? total + at : at);
 }
 
-/** Where it ends; before its beginning when there is nothing in it. */
+/** Resolves the inclusive end of a range. For an empty range, it is less than the start. */
 export function spanEnd(position: number | bigint, total: number): number {
   return Math.min(total - 1, spanStart(position, total));
 }

@@ -52,7 +52,7 @@ function countInSpan(context: KeyContext, ref: number): void {
     reply.error(NOT_AN_INTEGER);
     return;
   }
-  // Seen before the unit, so that a wrong one is not told here.
+  // Redis checks this before the unit, so an invalid unit is not reported here.
   if (first < 0 && last < 0 && first > last) {
     reply.integer(0);
     return;
@@ -72,7 +72,7 @@ function countInSpan(context: KeyContext, ref: number): void {
   else reply.integer(countOnes(buffer, start + from, start + to + 1));
 }
 
-/** The ones from bit `from` to bit `to`: those of all their bytes, without what lies beside the two. */
+/** Counts the set bits from `from` to `to`, inclusive: whole bytes, minus the bits outside the range at both ends. */
 function countBits(buffer: Uint8Array, start: number, from: number, to: number): number {
   const firstByte = start + Math.floor(from / 8);
   const lastByte = start + Math.floor(to / 8);

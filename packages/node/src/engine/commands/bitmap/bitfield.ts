@@ -95,7 +95,7 @@ export const bitfield: WriteCommand = write("bitfield", "bitmap", {
   run(context) {
     const operations = readFieldOperations(context);
     if (operations === null) return;
-    // The string grows for all operations at once, also for those that then leave it as it is.
+    // The string grows once for all writing operations, including ones that then fail on overflow.
     let length = 0;
     for (const { kind, offset, type } of operations) {
       if (kind !== "get") length = Math.max(length, Math.ceil((offset + type.width) / 8));
@@ -116,7 +116,7 @@ export const bitfield: WriteCommand = write("bitfield", "bitmap", {
 const READS: readonly KeyFlag[] = ["RO", "access"];
 const WRITES: readonly KeyFlag[] = ["RW", "access", "update"];
 
-/** Only GET reads without writing; what is not understood counts as writing. */
+/** A request with only GET and OVERFLOW is a read. Anything else, including bad syntax, counts as a write. */
 function keyFlags(argv: Argv): readonly KeyFlag[] {
   let index = 2;
   while (index < argv.count) {

@@ -77,7 +77,7 @@ function readOperation({ argv, featureLevel }: WriteContext): Operation | null {
   return known.find((name) => argv.isWord(1, name.toUpperCase())) ?? null;
 }
 
-/** Made beside the keyspace, because the result may replace one of the sources. */
+/** Uses a temporary buffer, because the destination may be one of the sources. */
 function combine(
   { keyspace }: WriteContext,
   sources: readonly number[],

@@ -48,7 +48,7 @@ export const bitpos: ReadCommand = read("bitpos", "bitmap", {
     }
     const ref = findStringToRead(context, 1);
     if (ref === NOT_A_STRING) return;
-    // What is not there is as good as zeros without end.
+    // A missing key counts as an endless string of zeros.
     if (ref === 0) reply.integer(bit === 1 ? -1 : 0);
     else searchString(context, ref, bit);
   },
@@ -78,6 +78,6 @@ function searchString(context: KeyContext, ref: number, bit: 0 | 1): void {
     return;
   }
   const found = findBit(keyspace.valueBuffer(ref), keyspace.valueStart(ref), bit, from, to);
-  // Zeros follow a string whose end was not named.
+  // Without an explicit end, the string counts as padded with zeros.
   reply.integer(found === -1 && bit === 0 && count <= 4 ? bytes * 8 : found);
 }

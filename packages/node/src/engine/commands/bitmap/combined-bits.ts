@@ -3,14 +3,14 @@ import type { ByteRange } from "@ferrite/storage";
 
 type BitOperation = "andNot" | "and" | "or" | "xor";
 
-/** Which order words are read in does not matter, as long as they are written in the same; this one costs nothing. */
+/** Any byte order works if reads and writes agree. Little-endian needs no byte swap. */
 const LITTLE_ENDIAN = true;
 
-/** Combines `target` with `source`, which is as long or shorter and goes on with zeros. */
+/** Combines `source` into `target`. The source must not be longer, and counts as padded with zeros. */
 export function combineBits(target: Buffer, source: ByteRange, operation: BitOperation): void {
   const { buffer, start, end } = source;
   const length = end - start;
-  // Values begin anywhere, so their words are read through a view that does not mind.
+  // Values may be unaligned, which a DataView allows.
   const ours = new DataView(target.buffer, target.byteOffset, length);
   const theirs = new DataView(buffer.buffer, buffer.byteOffset + start, length);
   let at = 0;

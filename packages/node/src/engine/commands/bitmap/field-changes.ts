@@ -1,4 +1,4 @@
-/** What BITFIELD and BITFIELD_RO do with a string. */
+/** Executes the operations of BITFIELD and BITFIELD_RO. */
 import type { EntryRef } from "@ferrite/storage";
 import type { KeyContext } from "../command.ts";
 import {
@@ -12,20 +12,19 @@ import {
 } from "./bit-field.ts";
 import type { FieldOperation } from "./field-operations.ts";
 
-/** The bytes of a string; an empty range for none. */
+/** The bytes of a string. The range is empty for a missing key. */
 interface StringBytes {
   readonly buffer: Uint8Array;
   readonly start: number;
   readonly end: number;
-  /** Whether a field has another value now. */
   isChanged: boolean;
 }
 
 const NO_BYTES = new Uint8Array(0);
 
 /**
- * Answers with what each operation gives. Those that write find the string of `ref` long enough. Returns whether one has changed
- * anything.
+ * Replies with each operation's result, and returns whether a field changed. The caller must have grown the string for
+ * all writes.
  */
 export function runFieldOperations(
   { keyspace, reply }: KeyContext,
@@ -50,7 +49,7 @@ export function runFieldOperations(
   return string.isChanged;
 }
 
-/** With doubles only. Null when the value did not fit and was to be left. */
+/** Computes with doubles. Returns null on overflow in mode `fail`. */
 function runSmall(
   string: StringBytes,
   { kind, type, offset, overflow }: FieldOperation,
@@ -69,7 +68,7 @@ function runSmall(
   return kind === "set" ? old : value;
 }
 
-/** The same for fields and operands of up to 64 bits. */
+/** `runSmall` for fields and operands of up to 64 bits. */
 function runWide(
   string: StringBytes,
   { kind, type, offset, operand, overflow }: FieldOperation,

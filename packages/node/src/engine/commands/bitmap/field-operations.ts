@@ -1,4 +1,4 @@
-/** What BITFIELD and BITFIELD_RO are asked to do, read completely before anything is done. */
+/** One operation of BITFIELD or BITFIELD_RO. All operations are parsed before the first one runs. */
 import type { Argv } from "../../resp/argv.ts";
 import type { KeyContext } from "../command.ts";
 import { NOT_AN_INTEGER, SYNTAX_ERROR } from "../error-texts.ts";
@@ -11,7 +11,7 @@ export interface FieldOperation {
   readonly type: FieldType;
   /** In bits. */
   readonly offset: number;
-  /** What is stored or added; 0 for "get". */
+  /** The value to store or add; 0 for "get". */
   readonly operand: number | bigint;
   readonly overflow: Overflow;
 }
@@ -22,7 +22,7 @@ const NUMBER_SIGN = 0x23;
 const LETTER_I = 0x69;
 const LETTER_U = 0x75;
 
-/** The operations from argument 2 on, or null when the client was told what is wrong with them. */
+/** Parses the operations from argument 2 on. Returns null after an error reply. */
 export function readFieldOperations(context: KeyContext): FieldOperation[] | null {
   const { argv, reply } = context;
   const operations: FieldOperation[] = [];
@@ -52,7 +52,10 @@ export function readFieldOperations(context: KeyContext): FieldOperation[] | nul
   return operations;
 }
 
-/** At most, as if each field that is counted with "#" had 64 bits. The request may be wrong. */
+/**
+ * Estimates the highest byte that the request writes, assuming 64-bit fields for `#` offsets. The request may be
+ * malformed.
+ */
 export function farthestChangedByte(argv: Argv): number {
   let farthest = 0;
   for (let index = 4; index < argv.count; index++) {
@@ -66,7 +69,7 @@ export function farthestChangedByte(argv: Argv): number {
   return farthest;
 }
 
-/** The operation that argument `index` names, if as many arguments follow as it takes. */
+/** Returns the operation that argument `index` names, if enough arguments follow it. */
 function readKind(
   { argv }: Pick<KeyContext, "argv">,
   index: number,
@@ -117,9 +120,9 @@ function readType({ argv }: KeyContext, index: number): FieldType | null {
 }
 
 /**
- * A value to be set as Redis measures it: in 64 bits without a sign for a field without one, and in 64 bits by its distance
- * from the highest value for others. So negative ones, or those at the lowest edge, are too high and not too low, which
- * shows when they saturate.
+ * Converts a SET operand to the value that the overflow check of Redis sees. That check uses unsigned 64 bits for an
+ * unsigned field, and the 64-bit distance from the maximum for a signed one. So negative or extremely low values count
+ * as too high, which SAT makes visible.
  */
 function asMeasured(value: number | bigint, { isSigned, width }: FieldType): number | bigint {
   if (value >= 0 || (isSigned && (width === 64 || typeof value === "number"))) return value;

@@ -1,10 +1,10 @@
-/** Looks for a bit, passing over words in which it can not be. */
+/** Finds the first 0 or 1 bit, skipping whole words that cannot contain it. */
 
 const NOT_FOUND = -1;
-/** Shorter strings are searched without a view of words, which would have to be made. */
+/** For shorter strings, creating a word view costs more than it saves. */
 const VIEWED_BYTES_MIN = 256;
 
-/** Where in the string at `start` the first `bit` is, from bit `first` to bit `last`, or -1. */
+/** Returns the position of the first `bit` from `first` to `last` in the string at `start`, or -1. */
 export function findBit(
   buffer: Uint8Array,
   start: number,
@@ -14,7 +14,7 @@ export function findBit(
 ): number {
   const firstByte = start + Math.floor(first / 8);
   const endByte = start + Math.floor(last / 8) + 1;
-  // A byte that has nothing to offer; what is left of `first` in the first byte does not count.
+  // `dull` is a byte without the wanted bit. The mask ignores the bits before `first`.
   const dull = bit === 1 ? 0 : 0xff;
   let at = firstByte;
   let found = (buffer[at] ^ dull) & (0xff >>> (first % 8));
@@ -27,7 +27,7 @@ export function findBit(
   return position <= last ? position : NOT_FOUND;
 }
 
-/** Where the first byte is that is not `dull`, or `end`. */
+/** Returns the position of the first byte that differs from `dull`, or `end`. */
 function firstUnlike(buffer: Uint8Array, start: number, end: number, dull: number): number {
   let at = start;
   if (end - start >= VIEWED_BYTES_MIN) {

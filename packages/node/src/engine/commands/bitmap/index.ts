@@ -1,4 +1,4 @@
-/** The bitmap family: strings seen as bits. */
+/** The bitmap commands, which treat strings as arrays of bits. */
 import type { CommandSpec } from "../command.ts";
 import { bitcount } from "./bitcount.ts";
 import { bitfield, bitfieldRo } from "./bitfield.ts";

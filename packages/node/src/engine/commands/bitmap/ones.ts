@@ -1,11 +1,13 @@
-/** Counts bits that are 1, in 32-bit words where there are many. */
+/** Population count, using 32-bit words for long strings. */
 
-/** Shorter strings are counted without a view of words, which would have to be made. */
+/** For shorter strings, creating a word view costs more than it saves. */
 const VIEWED_BYTES_MIN = 256;
-/** So many words are added before their sum is taken apart: 4 words have at most 128 bits in four bytes of it. */
+/**
+ * The per-byte counts of this many words are added before `sumOfBytes`. Four words have at most 128 set bits, which
+ * fits in a byte.
+ */
 const WORDS_AT_ONCE = 4;
 
-/** The ones in `buffer[start, end)`. */
 export function countOnes(buffer: Uint8Array, start: number, end: number): number {
   if (end - start < VIEWED_BYTES_MIN) return countInBytes(buffer, start, end);
   const firstWord = start + (-(buffer.byteOffset + start) & 3);
@@ -20,7 +22,7 @@ export function countOnes(buffer: Uint8Array, start: number, end: number): numbe
   );
 }
 
-/** The ones of a 32-bit word. */
+/** Counts the set bits of a 32-bit word. */
 export function onesOf(word: number): number {
   return sumOfBytes(onesByByte(word));
 }
@@ -52,7 +54,7 @@ function countInWords(words: Int32Array): number {
   return ones;
 }
 
-/** In each byte of the result, how many ones that byte of `word` has. */
+/** Each byte of the result is the number of set bits in that byte of `word`. */
 function onesByByte(word: number): number {
   const pairs = word - ((word >>> 1) & 0x55555555);
   const nibbles = (pairs & 0x33333333) + ((pairs >>> 2) & 0x33333333);

@@ -69,7 +69,7 @@ export const setbit: WriteCommand = write("setbit", "bitmap", {
     if (byte < length) {
       old = (keyspace.valueBuffer(ref)[keyspace.valueStart(ref) + byte] >>> shift) & 1;
     }
-    // A bit that is so already changes nothing, unless the string has to grow for it.
+    // Setting a bit to its current value is no change, unless the string has to grow.
     if (byte >= length || old !== bit) {
       const entry = resizeValue(context, 1, ref, Math.max(length, byte + 1));
       keyspace.valueBuffer(entry)[keyspace.valueStart(entry) + byte] ^= (old ^ bit) << shift;

@@ -1,5 +1,5 @@
 /**
- * The head of a filter as BF.SCANDUMP of RedisBloom has it, packed:
+ * The filter header of BF.SCANDUMP, in RedisBloom's packed format:
  *
  *   | items u64 | parts u32 | options u32 | expansion u32 |
  *   | bytes u64 | bits u64 | items u64 | error rate f64 | bits per item f64 | hashes u32 | capacity u64 | - u8 |  for each part
@@ -9,10 +9,10 @@ import { BloomFilter, bitsPerItem, PARTS_MAX, type BloomPart } from "./bloom-fil
 
 const HEAD_BYTES = 20;
 const PART_BYTES = 53;
-/** Bits are not rounded to a power of two, hashes have 64 bits. */
+/** RedisBloom's flags for 64-bit hashes and for bit counts that are not rounded to a power of two. */
 const OPTIONS = 5;
 const IS_FIXED = 8;
-/** An error rate that a double can hold needs no more. */
+/** No error rate that a double can represent needs more hashes. */
 const HASHES_MAX = 1100;
 
 export function dumpHead(filter: BloomFilter): Uint8Array {
@@ -36,7 +36,7 @@ export function dumpHead(filter: BloomFilter): Uint8Array {
   return bytes;
 }
 
-/** Makes an empty filter of such a head. False when it is none, or too large. */
+/** Creates an empty filter from a dumped header. Returns false if the header is invalid or the filter is too large. */
 export function loadHead(context: WriteContext, bytes: Uint8Array): boolean {
   if (bytes.length < HEAD_BYTES) return false;
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);

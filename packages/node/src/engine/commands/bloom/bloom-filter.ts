@@ -1,7 +1,7 @@
 /**
- * A Bloom filter that grows by parts, each with half the error rate of the one before.
+ * A scalable Bloom filter. It grows by parts (sub-filters), each with half the error rate of the previous one.
  *
- *   0   | form 1 | does not grow | - 2 bytes | expansion u32 | parts u32 | - u32 | items f64 |
+ *   0   | format 1 | non-scaling u8 | - 2 bytes | expansion u32 | parts u32 | - u32 | items f64 |
  *   24  | capacity f64 | items f64 | error rate f64 | bytes u32 | hashes u32 | bits of the part ... |  for each part
  */
 import { ValueType, type EntryRef, type KeyspaceApi } from "@ferrite/storage";
@@ -11,11 +11,11 @@ import { addEffort } from "../effort.ts";
 import { makeSketch, SKETCH_BYTES_MAX, SketchValue } from "../sketch/sketch-value.ts";
 import { MurmurHash64 } from "../algorithms/murmur-hash.ts";
 
-/** Where the bits of an item are: those of RedisBloom, so that filters can be moved. */
+/** RedisBloom's seed. Items map to the same bits, so filters can be moved between the two. */
 const SEED_LOW = 0x5bd1e995;
 const SEED_HIGH = 0xc6a4a793;
 
-/** Two hashes of 64 bits in unsigned halves. The bits of the item are `first + n * step`, for n from 0 on, modulo 2^64. */
+/** Two 64-bit hashes, as unsigned halves. An item's bit positions are `first + n * step` modulo 2^64, for n = 0, 1, ... */
 class BloomHash {
   firstLow = 0;
   firstHigh = 0;
@@ -35,14 +35,14 @@ class BloomHash {
   }
 }
 
-/** Of a number of 64 bits by a divisor of up to 2^29. */
+/** Returns the remainder of a 64-bit number for a divisor of up to 2^29. */
 function remainder(high: number, low: number, divisor: number): number {
-  // By 16 bits more at a time: 45 bits are exact in a double.
+  // Bring in 16 bits at a time, because 45 bits are exact in a double.
   const upper = rest(rest(high, divisor) * 65536 + (low >>> 16), divisor);
   return rest(upper * 65536 + (low & 0xffff), divisor);
 }
 
-/** As `%`, which is slow for what is no small integer. */
+/** Replaces `%`, which is slow for operands that are not small integers. */
 function rest(value: number, divisor: number): number {
   const left = value - Math.floor(value / divisor) * divisor;
   // The quotient may have been rounded up to the next integer.
@@ -62,10 +62,10 @@ const PART_BYTES_AT = 24;
 const PART_HASHES_AT = 28;
 const PART_HEADER_BYTES = 32;
 
-/** Each costs a look with every item. */
+/** Every lookup probes each part, so their number is limited. */
 export const PARTS_MAX = 1000;
 const TIGHTENING = 0.5;
-/** With the digits of RedisBloom, which decide how many hashes an error rate of 1/4 needs. */
+/** RedisBloom's digits, which decide how many hashes an error rate of 1/4 needs. */
 // eslint-disable-next-line oxc/approx-constant -- see above
 const LN_2 = 0.693147180559945;
 const LN_2_SQUARED = 0.480453013918201;
@@ -77,7 +77,7 @@ export interface BloomSettings {
   readonly capacity: number;
   readonly errorRate: number;
   readonly expansion: number;
-  /** It does not grow. */
+  /** NONSCALING: the filter never grows. */
   readonly isFixed: boolean;
 }
 
@@ -89,7 +89,7 @@ export interface BloomPart {
   readonly hashes: number;
 }
 
-/** What became of an item: whether it was new, or why there is no room. */
+/** Whether the added item was new, or an error text if the filter is full. */
 export type BloomOutcome = boolean | string;
 
 const FULL = "ERR non scaling filter is full";
@@ -104,7 +104,7 @@ export function bitsPerItem(errorRate: number): number {
 
 export class BloomFilter {
   readonly value: SketchValue;
-  /** The newest part, which takes the items. */
+  /** The offset of the newest part, which receives new items. */
   #newest = HEADER_BYTES;
 
   constructor(value: SketchValue) {
@@ -117,7 +117,7 @@ export class BloomFilter {
     return new BloomFilter(new SketchValue(keyspace, ref));
   }
 
-  /** Under the key that is the first argument; null when it would be too large. */
+  /** Creates a filter at the key of argument 1. Returns null if it would be too large. */
   static make(context: WriteContext, settings: BloomSettings): BloomFilter | null {
     const { capacity, isFixed, expansion } = settings;
     const errorRate = settings.errorRate * (isFixed ? 1 : TIGHTENING);
@@ -197,7 +197,10 @@ export class BloomFilter {
     return true;
   }
 
-  /** Where the bits are that stand at `offset` among those of all parts, and how many bytes the part has from there on. */
+  /**
+   * Maps a byte offset in the concatenated bit arrays to a position in the value, and the bytes that remain in that
+   * part.
+   */
   locate(offset: number): { readonly at: number; readonly bytesLeft: number } | null {
     let before = 0;
     let at = HEADER_BYTES;
@@ -222,7 +225,7 @@ export class BloomFilter {
     view.setFloat64(at, view.getFloat64(at, true) + 1, true);
   }
 
-  /** Null when there is another part now; else why not. */
+  /** Adds a part. Returns an error text, or null on success. */
   #grow({ capacity, errorRate }: BloomPart): string | null {
     if (this.isFixed) return FULL;
     const { partCount } = this;
@@ -248,7 +251,7 @@ export class BloomFilter {
     return false;
   }
 
-  /** Whether all bits of the hashed item are set in a part; with `sets` they are afterwards. */
+  /** Whether all bits of the hashed item were set in a part. With `sets`, it also sets them. */
   #covers(part: number, sets: boolean): boolean {
     const { bytes, view } = this.value;
     const bits = view.getUint32(part + PART_BYTES_AT, true) * 8;
@@ -275,7 +278,6 @@ export class BloomFilter {
   }
 }
 
-/** An empty part for so many items. */
 function planPart(capacity: number, errorRate: number): BloomPart {
   const perItem = bitsPerItem(errorRate);
   const bits = Math.max(1, Math.floor(capacity * perItem));

@@ -25,7 +25,7 @@ export const bfScandump: ReadCommand = read("bf.scandump", "probabilistic", {
   needsLevel: APPLICATIONS_LEVEL,
   arguments: [KEY, arg("iterator", "integer")],
   cost: bloomCost,
-  /** The iterator is 0 for the head, and then one more than the bytes of bits that were given. */
+  /** The iterator is 0 for the header, and after that one more than the number of filter bytes returned so far. */
   run(context) {
     const { argv, reply } = context;
     const filter = requireFilter(context);

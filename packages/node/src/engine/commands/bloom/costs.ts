@@ -18,7 +18,7 @@ function lowestErrorRate(argv: Argv): number {
   return lowest;
 }
 
-/** Every item is looked up in every part, also in those that the command's own items add. */
+/** Every item is looked up in every part, including parts that this command adds. */
 export const bloomCost: Cost = (estimate) => {
   const { argv, keyspace } = estimate;
   const items = argv.count - 1;

@@ -57,7 +57,7 @@ export const bfReserve: WriteCommand = write("bf.reserve", "probabilistic", {
   },
 });
 
-/** Or an error text. */
+/** Returns the settings, or an error text. */
 function readSettings(argv: Argv): BloomSettings | string {
   if (argv.count > ARGUMENTS_MAX) return wrongArityText(bfReserve);
   const errorRate = readNumber(argv, 2);
@@ -142,14 +142,14 @@ export const bfInfo: ReadCommand = read("bf.info", "probabilistic", {
   },
 });
 
-/** What RedisBloom takes besides the bits: for a filter, and for each part. */
+/** RedisBloom's overhead per filter and per part, which the reported size includes. */
 const FILTER_BYTES = 32;
 const PART_BYTES = 64;
 
 interface Field {
   readonly word: string;
   readonly name: string;
-  /** Null: there is none. */
+  /** Returns null if the field does not apply to this filter. */
   read(filter: BloomFilter): number | null;
 }
 
@@ -183,7 +183,7 @@ function replyValue(reply: Reply, value: number | null): void {
   else reply.integer(value);
 }
 
-/** BF.DEBUG key: what RedisBloom's documentation does not name, and tests of clients compare filters by. */
+/** BF.DEBUG key: undocumented in RedisBloom, but the tests of client libraries use it. */
 export const bfDebug: ReadCommand = read("bf.debug", "probabilistic", {
   summary: "Returns information about each part of a Bloom filter",
   complexity: "O(N) where N is the number of parts",
@@ -205,7 +205,7 @@ export const bfDebug: ReadCommand = read("bf.debug", "probabilistic", {
   },
 });
 
-/** Of C's %g. */
+/** The default precision of C's `%g`. */
 const RATIO_DIGITS = 6;
 
 function describePart({ bytes, hashes, capacity, items, errorRate }: BloomPart): string {

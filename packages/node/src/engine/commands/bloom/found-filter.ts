@@ -1,4 +1,4 @@
-/** How the commands on Bloom filters find theirs, and what they answer when there is none. */
+/** Key lookup and creation for the Bloom filter commands. */
 import { ValueType } from "@ferrite/storage";
 import type { KeyContext, WriteContext } from "../command.ts";
 import { findKeyToRead, findOfType, findOfTypeToRead, OTHER_TYPE } from "../lookup.ts";
@@ -15,21 +15,24 @@ export const DEFAULTS: BloomSettings = {
 };
 export const EXPANSION_MAX = 32_768;
 
-/** For a read that wants one; null after an answer. */
+/** For reads that need an existing filter. Returns null after an error reply. */
 export function requireFilter(context: KeyContext): BloomFilter | null {
   const ref = findOfTypeToRead(context, 1, ValueType.Bloom);
   if (ref === 0) context.reply.error(NOT_FOUND);
   return ref === 0 || ref === OTHER_TYPE ? null : BloomFilter.at(context.keyspace, ref);
 }
 
-/** For those to which everything else is an empty filter. */
+/** For reads that treat a missing key or another type as an empty filter. */
 export function findFilter(context: KeyContext): BloomFilter | null {
   const ref = findKeyToRead(context, 1);
   const isFilter = ref !== 0 && context.keyspace.type(ref) === ValueType.Bloom;
   return isFilter ? BloomFilter.at(context.keyspace, ref) : null;
 }
 
-/** The one to add to, made when there is none and `settings` are given; null after an answer. */
+/**
+ * Returns the filter to add to, and creates it if it is missing and `settings` are given. Returns null after an error
+ * reply.
+ */
 export function filterToFill(
   context: WriteContext,
   settings: BloomSettings | null,
@@ -44,7 +47,7 @@ export function filterToFill(
   return makeFilter(context, settings);
 }
 
-/** Null after an answer. */
+/** Returns null after an error reply. */
 export function makeFilter(context: WriteContext, settings: BloomSettings): BloomFilter | null {
   const filter = BloomFilter.make(context, settings);
   if (filter === null) context.reply.error(`ERR could not create filter: ${TOO_LARGE}`);

@@ -1,4 +1,4 @@
-/** Bloom filters: whether something was seen before, with a known share of errors. */
+/** The Bloom filter commands. */
 import type { CommandSpec } from "../command.ts";
 import { bfAdd, bfExists, bfInsert, bfMadd, bfMexists } from "./item-commands.ts";
 import { bfCard, bfDebug, bfInfo, bfReserve } from "./filter-commands.ts";

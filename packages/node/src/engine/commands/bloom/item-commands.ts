@@ -12,10 +12,7 @@ import type { BloomFilter, BloomOutcome, BloomSettings } from "./bloom-filter.ts
 import { bloomCost, bloomInsertCost } from "./costs.ts";
 import { DEFAULTS, EXPANSION_MAX, filterToFill, findFilter } from "./found-filter.ts";
 
-/**
- * Adds the arguments from `first` on and answers with what became of each. Behind one for which there is no room there are no
- * others.
- */
+/** Adds the arguments from `first` on and replies with each outcome. Stops at the first item that does not fit. */
 function addItems(context: WriteContext, filter: BloomFilter, first: number, event: string): void {
   const { argv, reply } = context;
   const outcomes: BloomOutcome[] = [];
@@ -112,7 +109,7 @@ interface Options extends BloomSettings {
   readonly itemsAt: number;
 }
 
-/** Or an error text. */
+/** Returns the options, or an error text. */
 function readOptions(argv: Argv): Options | string {
   const options = { ...DEFAULTS, mayCreate: true, itemsAt: 0 };
   for (let index = 2; index < argv.count && options.itemsAt === 0; index++) {
@@ -132,7 +129,7 @@ function readOptions(argv: Argv): Options | string {
   return isSound ? options : "Bad argument received";
 }
 
-/** Takes an option with a value; an error text when it is none. */
+/** Stores an option's value in `options`. Returns an error text or null. */
 function readValue(
   argv: Argv,
   index: number,

@@ -1,4 +1,4 @@
-/** The cluster family. */
+/** The cluster commands. */
 import type { CommandSpec } from "../command.ts";
 import { asking, readonly, readwrite } from "./routing-commands.ts";
 import { cluster } from "./cluster.ts";

@@ -1,4 +1,4 @@
-/** One node as CLUSTER NODES describes it. */
+/** Formats the node lines of CLUSTER NODES and CLUSTER REPLICAS. */
 import type { MemberHealth } from "../views/liveness-view.ts";
 import { splitAddress } from "../arguments/host-and-port.ts";
 import { formatSlots } from "../../shards/slots.ts";
@@ -10,7 +10,7 @@ import { quotedArgument } from "../registry/refusal.ts";
 /** Tools expect the cluster bus at the client port plus this. */
 const TOOL_BUS_PORT_OFFSET = 10_000;
 
-/** What Redis calls a node that does not answer the one that is asked, and one that does not answer others either. */
+/** The flags of Redis: `fail?` if the queried node cannot reach a node, and `fail` if other nodes cannot either. */
 const FAILURE_FLAGS: Readonly<Record<MemberHealth, string>> = {
   unknown: "",
   alive: "",
@@ -21,7 +21,8 @@ const FAILURE_FLAGS: Readonly<Record<MemberHealth, string>> = {
 /**
  * <id> <ip:port@cport> <flags> <master> <ping-sent> <pong-recv> <config-epoch> <link-state> [<slots>]
  *
- * Without the names of members: behind `cport` there can be a hostname, which clients prefer to the address.
+ * Member names are omitted, because clients would take a name after `cport` for a hostname and prefer it to the
+ * address.
  */
 export function nodeLine(node: ListedNode, { masterId, epoch, slots }: ListedShard): string {
   const { host, port } = splitAddress(node.address);

@@ -1,4 +1,4 @@
-/** Which slot a request belongs to in a sharded cluster. The node that receives it and apply both decide by this. */
+/** Computes the hash slot of a request in a sharded cluster. The receiving node and apply both use it. */
 import type { Argv } from "../../resp/argv.ts";
 import { slotOf } from "../../shards/slots.ts";
 import { readDatabase } from "../arguments/database.ts";
@@ -7,7 +7,7 @@ import { extractKeys } from "../registry/key-extraction.ts";
 
 /** The request names no key, so every shard can run it. */
 export const NO_SLOT = -1;
-/** It changes what all shards share, so only the first shard runs it. */
+/** The request changes state that all shards share, so only the first shard runs it. */
 export const SHARED = -2;
 
 export const CROSSSLOT = "CROSSSLOT Keys in request don't hash to the same slot";
@@ -35,13 +35,16 @@ export function slotOfRequest(command: CommandSpec, argv: Argv, database: number
   return database === 0 || slot === NO_SLOT ? slot : OTHER_DATABASE;
 }
 
-/** The slot of a transaction or script that has `slot` so far, and now also `next`. */
+/** Merges the slot of the `next` command into the `slot` that a transaction or script has so far. */
 export function sameSlot(slot: RequestSlot, next: RequestSlot): RequestSlot {
   if (slot === NO_SLOT || typeof next === "string") return next;
   return typeof slot === "string" || next === NO_SLOT || next === slot ? slot : CROSSSLOT;
 }
 
-/** The arguments that are keys or shard channels. A request that contradicts its key specifications fails by itself. */
+/**
+ * Returns the indexes of keys and shard channels. A request that violates its key specifications has none, and fails
+ * when it runs.
+ */
 export function keyIndexes(command: CommandSpec, argv: Argv): readonly number[] {
   const isChannel = command.keySpecs.some(({ flags }) => flags.includes("not_key"));
   const asKeys = isChannel

@@ -3,7 +3,7 @@ import { BASE_LEVEL } from "../../feature-level.ts";
 import { edge } from "../builders.ts";
 import type { EdgeCommand } from "../command.ts";
 
-/** ASKING: slots move atomically and no ASK is ever sent, so cluster clients just go on. */
+/** ASKING */
 export const asking: EdgeCommand = edge("asking", "cluster", {
   summary: "Signals that the next command follows an ASK redirect",
   differs:
@@ -17,7 +17,7 @@ export const asking: EdgeCommand = edge("asking", "cluster", {
   run: ({ reply }) => reply.ok(),
 });
 
-/** READONLY: every node serves all keys of its shard, so cluster clients just go on. */
+/** READONLY */
 export const readonly: EdgeCommand = edge("readonly", "cluster", {
   summary: "Allows reads from a replica",
   differs: "has no effect and always returns `OK`, because every node serves all keys of its shard",
@@ -30,7 +30,7 @@ export const readonly: EdgeCommand = edge("readonly", "cluster", {
   run: ({ reply }) => reply.ok(),
 });
 
-/** READWRITE: every node serves all keys of its shard, so cluster clients just go on. */
+/** READWRITE */
 export const readwrite: EdgeCommand = edge("readwrite", "cluster", {
   summary: "Reverts READONLY for the connection",
   differs: "has no effect and always returns `OK`, because every node serves all keys of its shard",

@@ -1,8 +1,8 @@
-/** Redis tools want ids of 40 hex digits; ours are UUIDs. */
+/** Redis tools expect node IDs of 40 hex digits, and Ferrite's are UUIDs. */
 
 const DIGITS = 40;
 
-/** A UUID without dashes, filled up with zeros; any other text by its bytes. Equal ids give equal answers on all nodes. */
+/** Removes a UUID's dashes, or hex-encodes any other ID, and pads with zeros. The result is the same on every node. */
 export function toolNodeId(id: string): string {
   const plain = id.replaceAll("-", "").toLowerCase();
   const hex = /^[0-9a-f]{1,40}$/.test(plain) ? plain : Buffer.from(id, "utf8").toString("hex");

@@ -76,7 +76,7 @@ export const clusterMyshardid: EdgeCommand = edge("cluster|myshardid", "cluster"
   run: ({ reply, server }) => reply.bulkText(toolNodeId(server.replica.clusterId)),
 });
 
-/** CLUSTER NODES: a line per member; the leader of a shard is the master that has its slots. */
+/** CLUSTER NODES */
 export const clusterNodes: EdgeCommand = edge("cluster|nodes", "cluster", {
   summary: "Returns the cluster configuration, one line per node",
   differs: "a shard's leader is the master of its slots, and the other members are its replicas",
@@ -108,7 +108,7 @@ export const clusterReplicas: EdgeCommand = edge("cluster|replicas", "cluster", 
   run: replyReplicas,
 });
 
-/** CLUSTER SLAVES node-id: the same. */
+/** CLUSTER SLAVES node-id */
 export const clusterSlaves: EdgeCommand = edge("cluster|slaves", "cluster", {
   summary: "Returns information about the replicas of a node",
   differs: "a shard's other members are the replicas of its leader",
@@ -196,7 +196,7 @@ export const clusterSlots: EdgeCommand = edge("cluster|slots", "cluster", {
     const rows = listShards(context).flatMap(({ slots, nodes, masterId }) => {
       const master = nodes.find(({ id }) => id === masterId);
       if (master === undefined) return [];
-      // Cluster clients connect to the replicas that are listed, so Redis leaves out those that have failed.
+      // Cluster clients connect to every listed replica, so omit failed ones, as Redis does.
       const replicas = nodes.filter(
         (node) => node !== master && (node.isConnected || !server.shards.isSharded),
       );

@@ -8,7 +8,7 @@ import { addressFor } from "../views/shards-view.ts";
 
 export interface ListedNode {
   readonly id: string;
-  /** For the client that asks: the TLS address if it uses TLS. */
+  /** The address for the requesting client: the TLS address if that client uses TLS. */
   readonly address: string;
   readonly clientAddress: string;
   readonly tlsAddress: string | null;
@@ -19,7 +19,7 @@ export interface ListedNode {
 }
 
 export interface ListedShard {
-  /** The Raft term. For this node's own shard it also rises when the slots change, which tells a cluster scan to start again. */
+  /** The Raft term. For this node's shard it also rises when the slots change, which makes a cluster-wide scan restart. */
   readonly epoch: number;
   readonly slots: SlotRanges;
   /** In a sharded cluster a member stands in for a missing leader, because clients do not start unless every slot has a master. */
@@ -28,7 +28,7 @@ export interface ListedShard {
   readonly nodes: readonly ListedNode[];
 }
 
-/** A record is replaced whenever it changes. */
+/** A record is replaced whenever it changes, so this cache cannot go stale. */
 const slotsByRecord = new WeakMap<ShardRecord, ReadonlyMap<number, SlotRanges>>();
 
 export function listShards({ server, client }: EdgeContext): readonly ListedShard[] {

@@ -36,12 +36,13 @@ export const auth: EdgeCommand = edge("auth", "connection", {
   },
 });
 
-// Logging in for AUTH and HELLO, whose answers may come later.
-
-/** An error text, or null. */
+/** An error text, or null on success. */
 export type LoginOutcome = string | null | Promise<string | null>;
 
-/** Calls `done` at once when the outcome is known, else later, with the connection waiting; not when the client has left. */
+/**
+ * Calls `done` at once if the outcome is known. Otherwise blocks the connection until it is, and skips `done` if the
+ * client has disconnected.
+ */
 export function awaitLogin(
   context: LaterContext,
   outcome: LoginOutcome,

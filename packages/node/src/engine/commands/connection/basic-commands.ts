@@ -7,7 +7,7 @@ import { LOADING } from "../error-texts.ts";
 import { wrongArityText } from "../registry/refusal.ts";
 import { isLoading } from "../server/loading.ts";
 
-/** PING [message]: also how programs ask whether a server is ready, so that it answers with an error where it is not. */
+/** PING [message]: programs use it as a readiness probe, so it fails while the node is not ready. */
 export const ping: EdgeCommand = edge("ping", "connection", {
   summary: "Returns PONG, or the given message",
   differs: "returns an error while the node cannot serve requests, as `/readyz` does",
@@ -22,7 +22,7 @@ export const ping: EdgeCommand = edge("ping", "connection", {
     if (argv.count > 2) return reply.error(wrongArityText(ping));
     const refusal = server.readinessRefusal();
     if (refusal !== null) return reply.error(refusal);
-    // As a message: a subscriber in RESP2 reads nothing else.
+    // A RESP2 subscriber expects every reply in the form of a message.
     if (client.subscriptions !== null && client.protocol === 2) {
       reply.array(2);
       reply.bulkText("pong");
@@ -74,7 +74,8 @@ export const select: EdgeCommand = edge("select", "connection", {
       reply.ok();
     } else if (typeof usableDatabase(argv, 1, DATABASES_LEVEL) === "number") {
       if (isLoading(server)) {
-        // The level is not known yet. Some clients do not look at the answer, and would go on in database 0 as soon as they are served.
+        // The feature level is not known yet. Close the connection, because some clients ignore the error and would
+        // continue in database 0.
         reply.error(LOADING);
         client.close(true);
         return;
@@ -88,7 +89,7 @@ export const select: EdgeCommand = edge("select", "connection", {
   runInScript: selectInScript,
 });
 
-/** Until the script ends. */
+/** The selection lasts until the script ends. */
 function selectInScript({ argv, keyspace, featureLevel, reply }: WriteContext): void {
   const database = usableDatabase(argv, 1, featureLevel);
   if (typeof database === "string") return reply.error(database);
@@ -96,7 +97,7 @@ function selectInScript({ argv, keyspace, featureLevel, reply }: WriteContext): 
   reply.ok();
 }
 
-/** RESET: the connection is as it was when it was made; library name and NO-EVICT stay, as in Redis 7.0. */
+/** RESET: the library name and NO-EVICT are kept, as in Redis 7.0. */
 export const reset: EdgeCommand = edge("reset", "connection", {
   summary: "Resets the connection to its initial state",
   complexity: "O(1)",
@@ -116,14 +117,14 @@ export const reset: EdgeCommand = edge("reset", "connection", {
     server.pubsub.forget(client);
     server.tracking.end(client);
     client.chooseConsistency(null);
-    // Behind CLIENT REPLY SKIP it is on already, and this answer stays skipped.
+    // After CLIENT REPLY SKIP the mode is already "on", and this reply stays skipped.
     if (client.replyMode !== "on") client.replyMode = "on";
-    // Read after the mode changed: the answer is given even when replies were off.
+    // Read `context.reply` after the mode change, so that the reply is sent even if replies were off.
     context.reply.simple("RESET");
   },
 });
 
-/** QUIT: answers and closes. */
+/** QUIT */
 export const quit: EdgeCommand = edge("quit", "connection", {
   summary: "Closes the connection",
   differs: "closes the connection also after `CLIENT REPLY OFF`; Redis 7.0 leaves it open",

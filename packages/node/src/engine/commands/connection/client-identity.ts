@@ -34,7 +34,7 @@ export const clientGetname: EdgeCommand = edge("client|getname", "connection", {
   },
 });
 
-/** CLIENT SETNAME connection-name; an empty name takes it away. */
+/** CLIENT SETNAME connection-name: an empty name clears it. */
 export const clientSetname: EdgeCommand = edge("client|setname", "connection", {
   summary: "Sets the name of the connection",
   complexity: "O(1)",
@@ -162,7 +162,7 @@ export const clientList: EdgeCommand = edge("client|list", "connection", {
   },
 });
 
-/** The clients asked for, or an error text. */
+/** Returns the matching clients, or an error text. */
 function chooseClients({ argv, server }: EdgeContext): Iterable<ClientView> | string {
   if (argv.count === 2) return server.clients();
   if (argv.count === 4 && argv.isWord(2, "TYPE")) {
@@ -183,11 +183,13 @@ function chooseClients({ argv, server }: EdgeContext): Iterable<ClientView> | st
   return SYNTAX_ERROR;
 }
 
-/** What a client may call itself and its library: nothing that would break the lines of CLIENT LIST. */
 export const INVALID_CLIENT_NAME =
   "ERR Client names cannot contain spaces, newlines or special characters.";
 
-/** Whether a latin1 text holds printable ASCII only, without blanks. */
+/**
+ * Whether latin1 text is printable ASCII without spaces. Other client or library names would break the lines of CLIENT
+ * LIST.
+ */
 export function isPrintable(text: string): boolean {
   return /^[!-~]*$/.test(text);
 }

@@ -81,12 +81,12 @@ interface KillFilter {
   address?: string;
   localAddress?: string;
   user?: string;
-  /** Those that have been connected for less are spared. */
+  /** Younger connections do not match. */
   leastAgeSeconds?: number;
   skipSelf: boolean;
 }
 
-/** Reads the filter at `index` and its value; an error text or null. */
+/** Parses the filter at `index` and its value into `filter`. Returns an error text or null. */
 function readFilter(context: EdgeContext, index: number, filter: KillFilter): string | null {
   const { argv } = context;
   const value = index + 1;
@@ -122,7 +122,7 @@ function readFilter(context: EdgeContext, index: number, filter: KillFilter): st
   return null;
 }
 
-/** Ends the clients that match; the one that asks gets its answer first. */
+/** Closes the matching connections. The requesting client receives its reply first. */
 function killMatching(context: EdgeContext, filter: KillFilter): number {
   const matching: ClientView[] = [];
   for (const client of context.server.clients()) {

@@ -2,7 +2,10 @@
 import type { ClientView } from "../views/client-view.ts";
 import { REDIS_7_4, REDIS_8_0, REDIS_8_2 } from "../../resp/redis-versions.ts";
 
-/** The fields of the announced Redis version, and at least those of 7.2; no line end. A byte string, as the user's name is one. */
+/**
+ * Returns a byte string without a line ending. It has the fields of the announced Redis version, and at least those of
+ * 7.2.
+ */
 export function clientLine(client: ClientView, nowMs: number): string {
   const output = client.outputBufferBytes();
   const input = client.queryBufferBytes();
@@ -11,7 +14,7 @@ export function clientLine(client: ClientView, nowMs: number): string {
     ["id", client.id],
     ["addr", client.address],
     ["laddr", client.localAddress],
-    // Node does not tell file descriptors.
+    // Node.js does not expose file descriptors.
     ["fd", -1],
     ["name", client.name],
     ["age", wholeSeconds(nowMs - client.connectedAtMs)],

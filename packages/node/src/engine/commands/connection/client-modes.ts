@@ -4,7 +4,7 @@ import { edge, oneOf, word } from "../builders.ts";
 import type { EdgeCommand } from "../command.ts";
 import { SYNTAX_ERROR } from "../error-texts.ts";
 
-/** CLIENT NO-EVICT ON|OFF: kept and shown; clients are not evicted for memory here. */
+/** CLIENT NO-EVICT ON|OFF */
 export const clientNoEvict: EdgeCommand = edge("client|no-evict", "connection", {
   summary: "Exempts the connection from client eviction",
   differs:
@@ -61,7 +61,7 @@ export const clientReply: EdgeCommand = edge("client|reply", "connection", {
     const { argv, client } = context;
     if (argv.isWord(2, "ON")) {
       client.replyMode = "on";
-      // Read after the mode changed: ON is answered even when replies were off.
+      // Read `context.reply` after the mode change, so that the reply is sent even if replies were off.
       context.reply.ok();
     } else if (argv.isWord(2, "OFF")) {
       client.replyMode = "off";

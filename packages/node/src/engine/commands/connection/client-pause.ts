@@ -90,7 +90,7 @@ function runUnblock(context: LaterContext): void {
   }
   const state = { isAnswered: false, isGone: false };
   let waiting: { resume(): void } | null = null;
-  // Whether it was served first is known once the cluster has agreed on it.
+  // Whether the blocked client was served first is known only once the cancellation is committed.
   client.unblock(how, (hasEnded) => {
     state.isAnswered = true;
     if (state.isGone) return;

@@ -51,7 +51,7 @@ interface Asked {
   readonly prefixes: readonly string[];
 }
 
-/** What follows ON or OFF; or an error text. */
+/** Parses the options after ON or OFF, or returns an error text. */
 function readOptions({ argv, server }: EdgeContext): Asked | string {
   const flags = new Set<string>();
   const prefixes: string[] = [];
@@ -89,7 +89,10 @@ function flagAt(argv: Argv, index: number): string | undefined {
   return ["BCAST", "OPTIN", "OPTOUT", "NOLOOP"].find((word) => argv.isWord(index, word));
 }
 
-/** Why these options do not go together, or not with what the client has: in Redis' order. */
+/**
+ * Returns an error if the options conflict with each other or with the client's current mode. The checks are in the
+ * order of Redis.
+ */
 function problemOf({ mode, prefixes }: Asked, { tracking }: ClientView): string | null {
   const { isBroadcast, isOptIn, isOptOut } = mode;
   if (!isBroadcast && prefixes.length > 0) {
@@ -114,7 +117,7 @@ function cantSwitch(what: string): string {
   );
 }
 
-/** A key must not be told of twice. */
+/** Prefixes must not overlap, or a key would be invalidated twice. */
 function overlapOf(prefixes: readonly string[], existing: readonly string[]): string | null {
   const overlapping = overlappingOf([...existing, ...prefixes]);
   const index = prefixes.findIndex((prefix) => overlapping.has(prefix));
@@ -126,7 +129,7 @@ function overlapOf(prefixes: readonly string[], existing: readonly string[]): st
   return overlapText(prefix, `another provided prefix '${next}'`);
 }
 
-/** Sorted, all that begin with a prefix follow it. */
+/** After sorting, all strings that begin with a prefix directly follow it. */
 function overlappingOf(prefixes: readonly string[]): NameSet {
   const found = new NameSet();
   let stem: string | null = null;
@@ -186,7 +189,7 @@ function flagsOf(tracking: ClientTracking): readonly string[] {
 const NOT_TRACKING =
   "ERR CLIENT CACHING can be called only when the client is in tracking mode with OPTIN or OPTOUT mode enabled";
 
-/** CLIENT CACHING YES|NO: about the next command. */
+/** CLIENT CACHING YES|NO */
 export const clientCaching: EdgeCommand = edge("client|caching", "connection", {
   summary: "Sets whether the keys that the next command reads are tracked",
   complexity: "O(1)",

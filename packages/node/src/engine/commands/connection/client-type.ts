@@ -1,4 +1,4 @@
-/** The kinds of clients that CLIENT LIST TYPE and CLIENT KILL TYPE tell apart. */
+/** The client types of CLIENT LIST TYPE and CLIENT KILL TYPE. */
 import type { Argv } from "../../resp/argv.ts";
 import { quotedArgument } from "../registry/refusal.ts";
 import type { ClientView } from "../views/client-view.ts";
@@ -13,18 +13,16 @@ const TYPES: readonly (readonly [string, ClientType])[] = [
   ["MASTER", "master"],
 ];
 
-/** The type an argument names, or null. */
 export function readClientType(argv: Argv, index: number): ClientType | null {
   for (const [word, type] of TYPES) if (argv.isWord(index, word)) return type;
   return null;
 }
 
-/** Redis' words for any other. */
 export function unknownClientType(argv: Argv, index: number): string {
   return `ERR Unknown client type '${quotedArgument(argv, index)}'`;
 }
 
-/** There are no masters and replicas among the clients: nodes talk over links of their own. */
+/** No client is a master or replica, because nodes use their own peer links. */
 export function clientTypeOf({ subscriptions }: ClientView): ClientType {
   return subscriptions === null ? "normal" : "pubsub";
 }

@@ -69,7 +69,7 @@ const LINES: readonly string[] = [
   "    Do not count accesses of this connection as use of keys.",
 ];
 
-/** CLIENT HELP: Redis' text without the sub-commands that are not there. */
+/** CLIENT HELP: the text of Redis, without unsupported subcommands. */
 const clientHelp: EdgeCommand = edge("client|help", "connection", {
   summary: "Returns help text for the subcommands",
   complexity: "O(1)",

@@ -17,12 +17,12 @@ const LOGIN_FIRST =
   "<user> <pass> option can be used to authenticate the client and select the RESP protocol " +
   "version at the same time";
 
-/** Each is checked and noted while nobody else is served. */
+/** The limit for AUTH options in one HELLO. Checking and recording each one blocks the event loop. */
 export const HELLO_LOGINS_MAX = 10_000;
 
 /** HELLO [protover [AUTH username password] [SETNAME clientname]] */
 export const hello: EdgeCommand = edge("hello", "connection", {
-  // AUTH and its two words, behind the version.
+  // Only a request with a version and `AUTH username password` can wait for a login.
   answersLater: (argv) => argv.count > 4,
   summary: "Selects RESP2 or RESP3, and optionally authenticates and names the connection",
   differs:
@@ -67,13 +67,13 @@ export const hello: EdgeCommand = edge("hello", "connection", {
   },
 });
 
-/** One option, in the order given: each takes effect before the next is looked at, as in Redis. */
+/** One option. As in Redis, each option takes effect before the next one is checked. */
 type Step =
   | { readonly kind: "auth"; readonly login: Login }
   | { readonly kind: "name"; readonly name: string }
   | { readonly kind: "unknown"; readonly text: string };
 
-/** Copies the options: passwords are checked later, when the request's bytes are gone. */
+/** Copies the options, because passwords are checked after the request's buffer has been reused. */
 function readSteps(argv: Argv): Step[] {
   const steps: Step[] = [];
   for (let index = 2; index < argv.count; index++) {
@@ -94,7 +94,7 @@ function readSteps(argv: Argv): Step[] {
   return steps;
 }
 
-/** `steps` has the next one at its end. There may be hundreds of thousands. */
+/** `steps` is reversed, so that taking the next one is O(1). There may be hundreds of thousands. */
 function takeSteps(
   context: LaterContext,
   reply: Reply,

@@ -1,4 +1,4 @@
-/** The connection family. */
+/** The connection commands. */
 import type { CommandSpec } from "../command.ts";
 import { auth } from "./auth.ts";
 import { client } from "./client.ts";

@@ -90,7 +90,7 @@ export const cmsInitbyprob: WriteCommand = write("cms.initbyprob", "probabilisti
   },
 });
 
-/** In single precision, as RedisBloom counts. */
+/** Computes in single precision, as RedisBloom does. */
 function depthFor(probability: number): number {
   const [wanted, half] = [probability, 0.5].map((share) => Math.fround(log10(Math.fround(share))));
   return Math.ceil(Math.fround(wanted / half));
@@ -132,7 +132,7 @@ export const cmsIncrby: WriteCommand = write("cms.incrby", "probabilistic", {
   },
 });
 
-/** Or an error text. */
+/** Returns the increments, or an error text. */
 function readIncrements(argv: Argv): readonly (number | bigint)[] | string {
   const increments: (number | bigint)[] = [];
   for (let index = 3; index < argv.count; index += 2) {
@@ -241,7 +241,7 @@ function refuse(argumentCount: number, count: number, weightsAt: number): string
   return isWhole ? null : "CMS: wrong number of keys/weights";
 }
 
-/** Null after an answer. */
+/** Returns null after an error reply. */
 function readParts(
   context: WriteContext,
   { width, depth }: CountMinSketch,
@@ -268,9 +268,7 @@ function readParts(
   return parts;
 }
 
-// How the commands on count-min sketches find theirs.
-
-/** The one whose key is argument `index`; null after an answer. */
+/** Returns the sketch at argument `index`, or null after an error reply. */
 function requireSketch(
   context: KeyContext,
   index: number,
@@ -285,7 +283,7 @@ function requireSketchToChange(context: KeyContext): CountMinSketch | null {
   return requireSketch(context, 1, findOfType);
 }
 
-/** `read` gives width and depth, or an error text. */
+/** `read` returns the width and depth, or an error text. */
 function makeCountMinSketch(
   context: WriteContext,
   event: string,
@@ -307,7 +305,6 @@ function makeCountMinSketch(
   }
 }
 
-/** Count-min sketches: how often something was seen, never too low. */
 export const countMinCommands: readonly CommandSpec[] = [
   cmsIncrby,
   cmsInfo,

@@ -1,9 +1,10 @@
 /**
- * A count-min sketch: each item has one cell in each row, and the least of them is no less than how often it was counted.
+ * A count-min sketch. Each item maps to one cell per row, and the minimum of these cells is an upper bound for its
+ * count.
  *
- *   0   | form 1 | - 3 bytes | width u32 | depth u32 | - u32 | count of all i64 | cells u32, row by row ... |
+ *   0   | format 1 | - 3 bytes | width u32 | depth u32 | - u32 | total count i64 | cells u32, row by row ... |
  *
- * Cells lie where RedisBloom has them.
+ * Items map to the same cells as in RedisBloom.
  */
 import { ValueType, type EntryRef, type KeyspaceApi } from "@ferrite/storage";
 import type { WriteContext } from "../command.ts";
@@ -17,7 +18,7 @@ const DEPTH_AT = 8;
 const COUNT_AT = 16;
 const HEADER_BYTES = 24;
 const CELL_BYTES = 4;
-/** It stays there. */
+/** Cells saturate at this value. */
 export const CELL_MAX = 0xffffffff;
 const COUNT_MAX = 2n ** 63n - 1n;
 
@@ -41,7 +42,7 @@ export class CountMinSketch {
     return new CountMinSketch(new SketchValue(keyspace, ref));
   }
 
-  /** Under the key that is the first argument; false when it would be too large. */
+  /** Creates a sketch at the key of argument 1. Returns false if it would be too large. */
   static make(context: WriteContext, width: number, depth: number): boolean {
     const length = HEADER_BYTES + width * depth * CELL_BYTES;
     if (!(length <= SKETCH_BYTES_MAX)) return false;
@@ -52,12 +53,12 @@ export class CountMinSketch {
     return true;
   }
 
-  /** Of all items. */
+  /** The total count of all items. */
   get count(): bigint {
     return this.value.view.getBigInt64(COUNT_AT, true);
   }
 
-  /** How often an item may have been counted. */
+  /** Returns the item's estimated count. */
   query(buffer: Uint8Array, start: number, end: number): number {
     let least = CELL_MAX;
     for (let row = 0; row < this.depth; row++) {
@@ -67,7 +68,7 @@ export class CountMinSketch {
     return least;
   }
 
-  /** Counts an item so many times more, and tells how often it may have been. */
+  /** Increments an item's count and returns the new estimate. */
   add(buffer: Uint8Array, start: number, end: number, increment: number | bigint): number {
     this.value.open();
     const { view } = this.value;
@@ -82,7 +83,10 @@ export class CountMinSketch {
     return least;
   }
 
-  /** Becomes the sum of sketches of its size, it may be among them. False, and unchanged, when a number gets out of range. */
+  /**
+   * Overwrites this sketch with the weighted sum of equally sized sketches, which may include itself. On overflow, it
+   * changes nothing and returns false.
+   */
   become(parts: readonly WeightedSketch[]): boolean {
     const count = parts.reduce(
       (sum, { sketch, weight }) => sum + sketch.count * BigInt(weight),
@@ -110,7 +114,7 @@ export class CountMinSketch {
   }
 }
 
-/** NaN when it is not exact on the way. */
+/** Returns NaN if a partial sum is not exact. */
 function sumAt(parts: readonly WeightedSketch[], at: number): number {
   let sum = 0;
   for (const { sketch, weight } of parts) {

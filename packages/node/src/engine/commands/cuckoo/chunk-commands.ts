@@ -13,7 +13,7 @@ import { CuckooFilter, PARTS_MAX, roundUp } from "./cuckoo-filter.ts";
 import { NOT_FOUND, requireFilter } from "./found-filter.ts";
 
 /**
- * The head of a filter as CF.SCANDUMP of RedisBloom has it, packed:
+ * The filter header of CF.SCANDUMP, in RedisBloom's packed format:
  *
  *   | items u64 | buckets u64 | deleted u64 | parts u64 | bucket size u16 | iterations u16 | expansion u16 |
  */
@@ -32,7 +32,7 @@ function dumpHead({ items, deleted, partCount, settings }: CuckooFilter): Uint8A
   return bytes;
 }
 
-/** Makes an empty filter of such a head. False when it is none, or too large. */
+/** Creates an empty filter from a dumped header. Returns false if the header is invalid or the filter is too large. */
 function loadHead(context: WriteContext, bytes: Uint8Array): boolean {
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
   const [items, buckets, deleted, parts] = [0, 8, 16, 24].map((at) =>
@@ -66,7 +66,7 @@ export const cfScandump: ReadCommand = read("cf.scandump", "probabilistic", {
   needsLevel: APPLICATIONS_LEVEL,
   arguments: [KEY, arg("iterator", "integer")],
   cost: basicCost,
-  /** The iterator is 0 for the head, and then one more than the slots that were given. */
+  /** The iterator is 0 for the header, and after that one more than the number of slots returned so far. */
   run(context) {
     const { argv, reply } = context;
     const iterator = readInteger(argv, 2);

@@ -1,13 +1,13 @@
 /**
- * A cuckoo filter: of each item a fingerprint of one byte, in one of two buckets. Where none has a place left another part is added,
- * larger by the expansion.
+ * A cuckoo filter, which stores a one-byte fingerprint of each item in one of two buckets. If an item does not fit, the
+ * filter adds a part (sub-filter) that is larger by the expansion factor.
  *
- *   0   | form 1 | - u8 | bucket size u16 | iterations u16 | expansion u16 | buckets of the first part u32 | parts u32 |
+ *   0   | format 1 | - u8 | bucket size u16 | iterations u16 | expansion u16 | buckets of the first part u32 | parts u32 |
  *   16  | items f64 | deleted f64 |
  *   32  | slots of the first part ... | slots of the second ... |
  *
- * Items lie where RedisBloom has them, so that filters can be moved. Numbers of buckets are powers of two: the lower bits of a hash
- * say which one.
+ * Items map to the same slots as in RedisBloom, so filters can be moved between the two. Bucket counts are powers of
+ * two, and the low bits of the hash select the bucket.
  */
 import { ValueType, type EntryRef, type KeyspaceApi } from "@ferrite/storage";
 import type { WriteContext } from "../command.ts";
@@ -25,21 +25,21 @@ const ITEMS_AT = 16;
 const DELETED_AT = 24;
 const HEADER_BYTES = 32;
 
-/** Each costs a look with every item. As `cf-max-expansions` of RedisBloom. */
+/** Every lookup probes each part. The limit matches RedisBloom's `cf-max-expansions`. */
 export const PARTS_MAX = 32;
 const EMPTY = 0;
 const FINGERPRINTS = 255;
-/** Leads from one bucket of a fingerprint to the other, and back. */
+/** Maps each of a fingerprint's two buckets to the other. */
 const OTHER_BUCKET_FACTOR = 0x5bd1e995;
-/** From this share of deleted items on the newest parts are emptied into older ones. */
+/** Above this ratio of deleted to stored items, the newest parts are compacted into older ones. */
 const DELETED_SHARE_MAX = 0.1;
 
 export interface CuckooSettings {
   readonly bucketSize: number;
   readonly iterations: number;
-  /** 0: it does not grow. */
+  /** 0 means that the filter never grows. */
   readonly expansion: number;
-  /** Of the first part; a power of two. */
+  /** The bucket count of the first part, a power of two. */
   readonly buckets: number;
 }
 
@@ -56,14 +56,14 @@ interface Part {
 
 const hash = new MurmurHash64();
 
-/** The next power of two; 0 stays. */
+/** Rounds up to a power of two; 0 stays 0. */
 export function roundUp(count: number): number {
   let power = count > 0 ? 1 : 0;
   while (power < count) power *= 2;
   return power;
 }
 
-/** Bytes of slots in so many parts. */
+/** Returns the total size of the slots in the first `parts` parts. */
 function slotBytes({ buckets, bucketSize, expansion }: CuckooSettings, parts: number): number {
   let bytes = 0;
   for (let index = 0; index < parts; index++) bytes += buckets * bucketSize * expansion ** index;
@@ -75,7 +75,7 @@ export class CuckooFilter {
   readonly settings: CuckooSettings;
   readonly #parts: Part[] = [];
   #fingerprint = 0;
-  /** The lower half of the hash, which names the first bucket. */
+  /** The lower half of the hash, which selects the first bucket. */
   #bucket = 0;
 
   constructor(value: SketchValue) {
@@ -94,7 +94,7 @@ export class CuckooFilter {
     return new CuckooFilter(new SketchValue(keyspace, ref));
   }
 
-  /** Under the key that is the first argument; null when it would be too large. */
+  /** Creates a filter at the key of argument 1. Returns null if it would be too large. */
   static make(
     context: WriteContext,
     settings: CuckooSettings,
@@ -141,11 +141,11 @@ export class CuckooFilter {
     return this.#hasTaken();
   }
 
-  /** How often an item was added, as far as can be told: never less. */
+  /** Returns an upper bound for how often the item was added. */
   count(buffer: Uint8Array, start: number, end: number): number {
     this.#take(buffer, start, end);
     let count = 0;
-    // Where both buckets are the same it counts twice, as in RedisBloom.
+    // If both buckets are the same, an item counts twice, as in RedisBloom.
     for (const part of this.#parts) {
       for (const first of this.#slotsOf(part)) {
         for (let slot = first; slot < first + this.settings.bucketSize; slot++) {
@@ -156,19 +156,19 @@ export class CuckooFilter {
     return count;
   }
 
-  /** False when there is no place left. */
+  /** Returns false if the filter is full. */
   add(buffer: Uint8Array, start: number, end: number): boolean {
     this.#take(buffer, start, end);
     return this.#addTaken();
   }
 
-  /** Null when it is there already. */
+  /** Like `add`, but returns null if the item is already present. */
   addNew(buffer: Uint8Array, start: number, end: number): boolean | null {
     this.#take(buffer, start, end);
     return this.#hasTaken() ? null : this.#addTaken();
   }
 
-  /** Takes it away once. False when it is not there. */
+  /** Removes one occurrence. Returns false if there is none. */
   delete(buffer: Uint8Array, start: number, end: number): boolean {
     this.#take(buffer, start, end);
     const slot = this.#findSlot(this.#fingerprint, this.#parts.toReversed());
@@ -183,7 +183,7 @@ export class CuckooFilter {
     return true;
   }
 
-  /** Where the slots are that stand at `offset` among those of all parts, and how many the part has from there on. */
+  /** Maps an offset in the concatenated slots to a position in the value, and the slots that remain in that part. */
   locate(offset: number): { readonly at: number; readonly bytesLeft: number } | null {
     const at = HEADER_BYTES + offset;
     const part = this.#parts.find((each) => at < this.#endOf(each));
@@ -212,7 +212,7 @@ export class CuckooFilter {
     return start + (bucket & (buckets - 1)) * this.settings.bucketSize;
   }
 
-  /** Where the two buckets of the item begin. */
+  /** Returns the offsets of the current item's two buckets. */
   #slotsOf(part: Part): readonly [number, number] {
     const other = otherBucket(this.#bucket, this.#fingerprint);
     return [this.#slotOf(part, this.#bucket), this.#slotOf(part, other)];
@@ -222,7 +222,7 @@ export class CuckooFilter {
     return this.#findSlot(this.#fingerprint, this.#parts) >= 0;
   }
 
-  /** The first slot with this content in the buckets of the item, or -1. */
+  /** Returns the first slot with this content in the current item's buckets, or -1. */
   #findSlot(content: number, parts: readonly Part[]): number {
     for (const part of parts) {
       for (const first of this.#slotsOf(part)) {
@@ -255,7 +255,10 @@ export class CuckooFilter {
     }
   }
 
-  /** Finds a place in the newest part by moving others to their other bucket. Puts all back when that takes too long. */
+  /**
+   * Frees a slot in the newest part by moving fingerprints to their alternate buckets. Undoes all moves if it reaches
+   * the iteration limit.
+   */
   #displace(): boolean {
     const part = this.#parts.at(-1)!;
     const { bytes } = this.value;
@@ -295,7 +298,7 @@ export class CuckooFilter {
     return true;
   }
 
-  /** Moves items of the newest parts into older ones, and drops the parts that are empty then. */
+  /** Moves items from the newest parts into older ones, and drops the parts that become empty. */
   #compact(): void {
     while (this.partCount > 1 && this.#emptyNewest()) {
       const { start } = this.#parts.pop()!;
@@ -316,7 +319,7 @@ export class CuckooFilter {
       const fingerprint = bytes[slot];
       if (fingerprint === EMPTY) continue;
       this.#fingerprint = fingerprint;
-      // The lower bits are all that older parts, which are no larger, go by.
+      // Older parts are no larger, so these low bits of the hash suffice for them.
       this.#bucket = Math.floor((slot - newest.start) / bucketSize);
       const free = this.#findSlot(EMPTY, older);
       if (free < 0) isEmpty = false;

@@ -71,7 +71,7 @@ const ITERATIONS: Option = {
 const BUCKET_SIZE: Option = { word: "BUCKETSIZE", absent: DEFAULTS.bucketSize, min: 1, max: 255 };
 const EXPANSION: Option = { word: "EXPANSION", absent: DEFAULTS.expansion, min: 0, max: 32_768 };
 
-/** Or an error text. */
+/** Returns the settings, or an error text. */
 function readSettings(argv: Argv): CuckooSettings | string {
   if (argv.count % 2 === 0) return wrongArityText(cfReserve);
   const capacity = readInteger(argv, 2);
@@ -131,7 +131,7 @@ export const cfInfo: ReadCommand = read("cf.info", "probabilistic", {
   },
 });
 
-/** What RedisBloom takes besides the slots: for a filter, and for each part. */
+/** RedisBloom's overhead per filter and per part, which the reported size includes. */
 const FILTER_BYTES = 40;
 const PART_BYTES = 16;
 

@@ -1,4 +1,4 @@
-/** How the commands on cuckoo filters find theirs, and what they answer when there is none. */
+/** Key lookup and creation for the cuckoo filter commands. */
 import { ValueType } from "@ferrite/storage";
 import type { KeyContext, WriteContext } from "../command.ts";
 import { findKeyToRead, findOfTypeToRead, OTHER_TYPE, findOfType } from "../lookup.ts";
@@ -7,25 +7,23 @@ import { TOO_LARGE } from "../sketch/sketch-value.ts";
 
 export const NOT_FOUND = "ERR not found";
 
-/** For a read that wants one; null after an answer. */
+/** For reads that need an existing filter. Returns null after an error reply. */
 export function requireFilter(context: KeyContext): CuckooFilter | null {
   const ref = findOfTypeToRead(context, 1, ValueType.Cuckoo);
   if (ref === 0) context.reply.error(NOT_FOUND);
   return ref === 0 || ref === OTHER_TYPE ? null : CuckooFilter.at(context.keyspace, ref);
 }
 
-/** For those to which everything else is an empty filter. */
+/** For reads that treat a missing key or another type as an empty filter. */
 export function findFilter(context: KeyContext): CuckooFilter | null {
   const ref = findKeyToRead(context, 1);
   const isFilter = ref !== 0 && context.keyspace.type(ref) === ValueType.Cuckoo;
   return isFilter ? CuckooFilter.at(context.keyspace, ref) : null;
 }
 
-/** The filter that items are added to, made when there is none. */
 export const DEFAULT_CAPACITY = 1024;
 export const DEFAULTS = { bucketSize: 2, iterations: 20, expansion: 1 } as const;
 
-/** For so many items at least. */
 export function settingsFor(
   capacity: number,
   { bucketSize, iterations, expansion }: Omit<CuckooSettings, "buckets"> = DEFAULTS,
@@ -34,7 +32,10 @@ export function settingsFor(
   return { buckets, bucketSize, iterations, expansion: roundUp(expansion) };
 }
 
-/** `capacity` null: it has to be there. Null after an answer. */
+/**
+ * Returns the filter to add to, and creates it if it is missing and `capacity` is given. Returns null after an error
+ * reply.
+ */
 export function filterToFill(context: WriteContext, capacity: number | null): CuckooFilter | null {
   const { keyspace, reply } = context;
   const ref = findOfType(context, 1, ValueType.Cuckoo);

@@ -1,4 +1,4 @@
-/** Cuckoo filters: whether something is there, from which it can also be taken away. */
+/** The cuckoo filter commands. */
 import type { CommandSpec } from "../command.ts";
 import {
   cfAdd,

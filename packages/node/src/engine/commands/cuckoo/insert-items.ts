@@ -1,4 +1,4 @@
-/** CF.INSERT and CF.INSERTNX: options, and then items. */
+/** The shared implementation of CF.INSERT and CF.INSERTNX. */
 import type { Argv } from "../../resp/argv.ts";
 import { arg, KEY, multiple, optional, word } from "../builders.ts";
 import type { CommandArgument, CommandSpec, WriteContext } from "../command.ts";
@@ -21,7 +21,7 @@ interface Options {
   readonly itemsAt: number;
 }
 
-/** With `onlyNew` items that are there already are left out. */
+/** With `onlyNew`, items that are already present are skipped. */
 export function insertItems(
   context: WriteContext,
   command: Pick<CommandSpec, "name">,
@@ -49,7 +49,7 @@ export function insertItems(
   if (isChanged) context.changed(1, KeyEvent.Module, command.name);
 }
 
-/** Or an error text. */
+/** Returns the options, or an error text. */
 function readOptions(argv: Argv, command: Pick<CommandSpec, "name">): Options | string {
   let capacity = DEFAULT_CAPACITY;
   let mayCreate = true;

@@ -1,6 +1,6 @@
 /**
- * DEBUG DIGEST and DIGEST-VALUE: the numbers that Redis finds for the same keys and values, whatever the order in which it holds
- * them. So the contents of a Redis and of a cluster can be compared.
+ * DEBUG DIGEST and DEBUG DIGEST-VALUE. They equal the digests of Redis for the same data, in any storage order, so a
+ * Redis server and a cluster can be compared.
  */
 import { DATABASES, type EntryRef, type KeyspaceApi } from "@ferrite/storage";
 import { withDatabase } from "../arguments/database.ts";
@@ -8,7 +8,6 @@ import { Digest } from "../digest.ts";
 import { VALUE_TYPES } from "../value-types.ts";
 import type { Sha1 } from "../views/sha1.ts";
 
-/** Of all keys. */
 export function keyspaceDigest(keyspace: KeyspaceApi, nowMs: number, sha1: Sha1): string {
   const all = new Digest(sha1);
   for (let database = 0; database < DATABASES; database++) {
@@ -30,7 +29,7 @@ function addDatabase(all: Digest, keyspace: KeyspaceApi, nowMs: number): void {
   });
 }
 
-/** Of one value; `ref` 0: there is none. */
+/** `ref` is 0 for a missing key. */
 export function valueDigest(
   keyspace: KeyspaceApi,
   ref: EntryRef,

@@ -1,4 +1,4 @@
-/** The sub-commands of DEBUG. Redis has one command for all of them, and so rules of users know only that. */
+/** The subcommands of DEBUG. As in Redis, they form a single command, so ACL rules cannot tell them apart. */
 import { ValueOutput } from "../../rdb/value-output.ts";
 import { answerLater } from "../acl/answer-later.ts";
 import type { LaterContext } from "../command.ts";
@@ -9,14 +9,14 @@ import { VALUE_TYPES } from "../value-types.ts";
 import { keyspaceDigest, valueDigest } from "./content-digest.ts";
 import { replySample } from "./protocol-samples.ts";
 
-/** For so long the whole node stands still at most. */
+/** DEBUG SLEEP blocks the whole node, so its duration is limited. */
 const SLEEP_SECONDS_MAX = 10;
 /** Redis' LRU clock: seconds in 24 bits. */
 const LRU_CLOCK_MASK = 0xffffff;
 
 export interface DebugWord {
   readonly name: string;
-  /** The least and the most, behind the word itself. */
+  /** The minimum and maximum number of arguments after the subcommand. */
   readonly argumentCounts: readonly [least: number, most: number];
   readonly run: (context: LaterContext) => void;
 }
@@ -94,7 +94,7 @@ function runObject({ argv, client, reply, server: { replica } }: LaterContext): 
     `Value at:0x${ref.toString(16)}`,
     "refcount:1",
     `encoding:${type.encoding(keyspace, ref)}`,
-    // Without its type, as in Redis.
+    // As in Redis, the length excludes the type byte.
     `serializedlength:${Math.max(0, packed.bytes.length - 1)}`,
     `lru:${(Math.floor(nowMs / 1000) - idle) & LRU_CLOCK_MASK}`,
     `lru_seconds_idle:${idle}`,
@@ -102,7 +102,7 @@ function runObject({ argv, client, reply, server: { replica } }: LaterContext): 
   return reply.simple(facts.join(" "));
 }
 
-/** What is kept is the log and snapshots, and a node that starts reads both. Here it is proved that a snapshot can be written. */
+/** A node loads its data only at startup, so RELOAD just proves that a snapshot can be written. */
 function runReload(context: LaterContext): void {
   const { argv, reply, server } = context;
   const options = ["MERGE", "NOFLUSH", "NOSAVE"];

@@ -6,7 +6,6 @@ import { subcommandSyntaxText } from "../registry/refusal.ts";
 import type { ClientView } from "../views/client-view.ts";
 import { DEBUG_WORDS } from "./debug-words.ts";
 
-/** Whether a client is on this machine. */
 function isLocal({ origin }: ClientView): boolean {
   return origin !== "remote";
 }
@@ -14,7 +13,7 @@ function isLocal({ origin }: ClientView): boolean {
 const NOT_ALLOWED =
   'ERR DEBUG command not allowed. If the enable-debug-command option is set to "local", you can run it from a local connection, otherwise you need to set this option in the configuration file, and then restart the server.';
 
-/** DEBUG: what tests of client libraries need of it, where `enable-debug-command` allows it. */
+/** DEBUG: the subcommands that client libraries use in their tests. It requires `enable-debug-command`. */
 export const debug: EdgeCommand = edge("debug", "server", {
   answersLater: (argv) => argv.isWord(1, "RELOAD") || argv.isWord(1, "LOADAOF"),
   summary: "Provides debugging subcommands for testing clients",

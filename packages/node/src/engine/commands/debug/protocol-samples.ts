@@ -1,4 +1,7 @@
-/** DEBUG PROTOCOL: an answer of each type that RESP has. Client libraries test their parsers with them, so they are Redis' own. */
+/**
+ * DEBUG PROTOCOL: a sample reply of each RESP type. Client libraries test their parsers with them, so they match Redis
+ * exactly.
+ */
 import type { LaterContext } from "../command.ts";
 
 const WRONG_TYPE_NAME =

@@ -1,14 +1,17 @@
-/** A restored value of which sets, sorted sets and hashes are gathered first, so that large ones are built a page at a time. */
+/**
+ * A `RestoredValue` that first collects the members of a set, sorted set or hash, so that a large one can be built a
+ * page at a time.
+ */
 import type { MemberList } from "@ferrite/storage";
 import { checkDeadline, checkNew, RestoredValue, wholeOf } from "./restored-value.ts";
 import { SEEK_NS } from "../costs.ts";
 import { MEMBER_BYTES } from "../combination-costs.ts";
 
-/** What becomes of the members of one type. */
+/** Stores the collected members as one type. */
 interface Making {
-  /** False when they are too few for that. */
+  /** Builds the value in bulk. Returns false if there are too few members for that. */
   build(): boolean;
-  /** Then the value begins, and gets them one by one. */
+  /** The fallback: creates the value, which then receives the members through `add`. */
   begin(): void;
   add(member: MemberList): void;
 }

@@ -51,7 +51,10 @@ function dumpCost(estimate: Estimate): void {
   estimate.temporary(bytes * 2);
 }
 
-/** All have expired, and the leader has yet to remove the key. Nobody would restore an empty hash. */
+/**
+ * Whether all fields of a hash have expired, although the leader has not removed the key yet. An empty hash could not
+ * be restored.
+ */
 function hasNoFieldLeft(context: KeyContext, ref: EntryRef): boolean {
   const { keyspace, nowMs, featureLevel = FEATURE_LEVEL_MAX } = context;
   if (keyspace.type(ref) !== ValueType.Hash || featureLevel < EXPIRED_HASH_DUMPS_LEVEL)

@@ -1,4 +1,4 @@
-/** Values as bytes, in the form that Redis reads and writes. */
+/** DUMP and RESTORE, which use the serialization format of Redis. */
 import type { CommandSpec } from "../command.ts";
 import { dump } from "./dump.ts";
 import { restore } from "./restore.ts";

@@ -1,6 +1,6 @@
 /**
- * Up to which version payloads of DUMP are read in a write: older members of the cluster would refuse newer ones, and all have to do the
- * same.
+ * Returns the newest DUMP payload version that a write accepts. It follows the feature level, because older members
+ * would reject newer payloads.
  */
 import { VECTOR_SETS_LEVEL } from "../../feature-level.ts";
 import { REDIS_7_4, REDIS_8_6 } from "../../rdb/payload.ts";

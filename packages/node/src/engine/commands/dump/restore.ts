@@ -84,7 +84,7 @@ function runRestore(context: WriteContext): void {
     return;
   }
   const key = { buffer: argv.buffer, start: argv.starts[1], end: argv.ends[1] };
-  // What has expired is removed at once; it is not there to be exchanged.
+  // Remove an expired entry first, because `exchange` expects the key to be absent.
   if (old === 0) keyspace.remove(key.buffer, key.start, key.end, nowMs);
   if (!keyspace.exchange(old, key, () => build(context, key, content))) {
     reply.error("ERR Bad data format");
@@ -109,13 +109,13 @@ function restoreCost(estimate: Estimate): void {
   estimate.work(estimate.argv.length(3) * 3 * READ_NS);
 }
 
-/** About what the key will take. */
+/** Estimates the size of the restored key. */
 function restoredBytes(argv: Argv): number {
   const payload = argv.bytes(3);
   return unpackedLengthMax(payload) * (payload[0] === STRING_TYPE ? 1 : ELEMENT_GROWTH);
 }
 
-/** False when the value is damaged, or has nothing in it. */
+/** Returns false if the value is corrupt or empty. */
 function build(context: WriteContext, key: ByteRange, content: Buffer): boolean {
   const value =
     context.featureLevel >= BUILT_COLLECTIONS_LEVEL
@@ -133,7 +133,7 @@ function build(context: WriteContext, key: ByteRange, content: Buffer): boolean 
   }
 }
 
-/** When the key will expire, 0 for never, or an error text. */
+/** Returns the expiry in Unix ms, 0 for none, or an error text. */
 function expiryOf(argv: Argv, { isAbsolute }: Options, nowMs: number): number | string {
   const ttl = parseInteger(argv.buffer, argv.starts[2], argv.ends[2]);
   if (ttl === null) return NOT_AN_INTEGER;

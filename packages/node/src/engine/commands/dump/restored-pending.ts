@@ -5,19 +5,19 @@ const ID_BYTES = 16;
 const CLAIMED = -1;
 
 export class RestoredPending {
-  /** Entries that no consumer has claimed yet. */
+  /** The number of entries that no consumer has claimed yet. */
   unclaimed = 0;
-  /** Of the entry that was claimed last. */
+  /** `deliveredAtMs` and `deliveries` describe the most recently claimed entry. */
   deliveredAtMs = 0;
   deliveries = 0;
   #ids: Buffer = Buffer.allocUnsafe(16 * ID_BYTES);
   readonly #times: number[] = [];
   readonly #deliveries: number[] = [];
-  /** Null while the IDs ascend, as in every payload that a server writes. They are searched by bisection then. */
+  /** Null while the IDs ascend, as in every payload that a server writes. Lookups then use binary search. */
   #places: Map<string, number> | null = null;
   #nextPlace = 0;
 
-  /** False when it has this ID already. */
+  /** Returns false for a duplicate ID. */
   add({ id, deliveredAtMs, deliveries }: StreamPending): boolean {
     const count = this.#times.length;
     if (this.#places === null && count > 0 && this.#compare(id, count - 1) <= 0) {
@@ -37,7 +37,7 @@ export class RestoredPending {
     return true;
   }
 
-  /** False when there is no such entry, or it was claimed before. */
+  /** Returns false if there is no such entry, or it is already claimed. */
   claim(id: Buffer): boolean {
     const place = this.#find(id);
     if (place < 0 || this.#deliveries[place] === CLAIMED) return false;

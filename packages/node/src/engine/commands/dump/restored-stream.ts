@@ -1,4 +1,4 @@
-/** Puts a stream under a key, as it is read from a payload. */
+/** Stores a stream under a key while its payload is being decoded. */
 import { StreamId, type ByteRange, type Streams } from "@ferrite/storage";
 import type { EntryFields } from "../../rdb/entry-fields.ts";
 import { RdbValueError } from "../../rdb/errors.ts";
@@ -19,7 +19,7 @@ export class RestoredStream {
   #group: ByteRange | null = null;
   #pending: RestoredPending = new RestoredPending();
 
-  /** `countsRead`: how far groups have read is found out where the payload does not say it. */
+  /** With `countsRead`, a group's `entries-read` is derived if the payload lacks it. */
   constructor(
     streams: Streams,
     key: ByteRange,
@@ -61,7 +61,7 @@ export class RestoredStream {
     group.record.clear();
     group.record.lastId.copy(lastId, 0);
     if (entriesRead !== null) group.record.entriesRead = counterOf(entriesRead);
-    // Redis 6.2 and older did not count: it is told by where the group is.
+    // Payloads of Redis 6.2 and older lack the counter, so derive it from the group's last ID.
     else if (this.#countsRead) group.record.entriesRead = readUpTo(head, group.record.lastId);
   }
 
@@ -89,7 +89,7 @@ export class RestoredStream {
     this.#streams.close();
   }
 
-  /** After an error: writes down what there is, so that it can be removed as a whole. */
+  /** After an error, flushes the partial stream so that it can be removed completely. */
   abandon(): void {
     this.#pending = new RestoredPending();
     this.end();
@@ -111,7 +111,7 @@ function counterOf(value: bigint): number | bigint {
   return Number.isSafeInteger(Number(signed)) ? Number(signed) : signed;
 }
 
-/** 48 bits are kept. */
+/** Stream times are stored in 48 bits. */
 function timeOf(ms: number): number {
   if (ms < 0 || ms >= 2 ** 48) throw new RdbValueError("a time of a stream is beyond all limits");
   return ms;

@@ -1,4 +1,4 @@
-/** Puts what a payload holds under a key, as it is read. */
+/** Stores the value of a RESTORE payload under a key while the payload is being decoded. */
 import type { ByteRange, EntryRef, KeyspaceApi } from "@ferrite/storage";
 import type { EntryFields } from "../../rdb/entry-fields.ts";
 import { RdbValueError } from "../../rdb/errors.ts";
@@ -19,10 +19,10 @@ import { RestoredVectorSet } from "../vector-set/restored-vector-set.ts";
 import type { BudgetView } from "../views/budget-view.ts";
 import { READ_NS, SEEK_NS, WALK_NS } from "../costs.ts";
 
-/** Fields expire before. */
+/** The exclusive upper limit for a hash field's expiry. */
 const DEADLINE_END_MS = 2 ** 48;
 
-/** For each consumer group, consumer, pending entry and vector. */
+/** The charge for each consumer group, consumer, pending entry and vector. */
 const RECORD_NS = 5000;
 const RECORD_BYTES = 256;
 
@@ -39,12 +39,12 @@ export class RestoredValue implements ValueVisitor {
   #stream: RestoredStream | null = null;
   #vectorSet: RestoredVectorSet | null = null;
   #finish: () => void = () => undefined;
-  /** Elements, members, fields. */
+  /** The number of elements, members or fields stored so far. */
   #parts = 0;
   #unchargedNs = 0;
   #unchargedBytes = 0;
 
-  /** The key has no value. */
+  /** `key` must not exist. */
   constructor(
     {
       keyspace,
@@ -61,14 +61,14 @@ export class RestoredValue implements ValueVisitor {
     this.#featureLevel = featureLevel;
   }
 
-  /** After all was read. False when there is nothing: Redis has no empty collections. */
+  /** Completes the value. Returns false if it is empty, because Redis has no empty collections. */
   end(): boolean {
     this.#charge(0, 0, 1);
     this.#finish();
     return this.#parts > 0;
   }
 
-  /** After an error: what there is belongs to the key, and goes with it. */
+  /** After an error, attaches the partial value to the key, so that removing the key frees it. */
   abandon(): void {
     if (this.#stream === null) this.#finish();
     else this.#stream.abandon();
@@ -167,7 +167,7 @@ export class RestoredValue implements ValueVisitor {
   }
 
   vectorSet(facts: VectorSetFacts): void {
-    // Older members have no such type, and refuse it as damaged.
+    // Older members lack this type and reject the payload as corrupt.
     if (this.#featureLevel < VECTOR_SETS_LEVEL) throw new RdbValueError("its type is not known");
     const { vectorSets } = this.keyspace;
     this.#vectorSet = new RestoredVectorSet(vectorSets, this.key, facts, this.nowMs);

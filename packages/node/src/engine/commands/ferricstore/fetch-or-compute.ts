@@ -1,4 +1,4 @@
-/** The commands of FerricStore with which one client computes a missing value for all. */
+/** FerricStore's commands against cache stampedes: one client computes a missing value while the others wait. */
 import type { EntryRef } from "@ferrite/storage";
 import { APPLICATIONS_LEVEL } from "../../feature-level.ts";
 import { nameIn } from "../arguments/database.ts";
@@ -12,13 +12,12 @@ import { valueCost } from "../string/costs.ts";
 import { findString, NOT_A_STRING, replyValue, storeArgument } from "../string/value.ts";
 import { firstKey, NOT_A_COUNT, positiveArgument } from "./own-key.ts";
 
-/** Clients that wait for a value that another one computes. */
+/** The wait queue of clients whose value another client is computing. */
 const COMPUTED_QUEUE = "computed";
 
 /**
  * FETCH_OR_COMPUTE key milliseconds [hint]
- *
- * Nil: who computes has taken COMPUTE_MS. Ask again.
+ * A nil reply means that the client has waited for `COMPUTE_MS`, and should retry.
  */
 export const fetchOrCompute: WriteCommand = write("fetch_or_compute", "ferrite", {
   summary:
@@ -52,7 +51,7 @@ export const fetchOrCompute: WriteCommand = write("fetch_or_compute", "ferrite",
       const isThere = keyspace.find(buffer, starts[index], ends[index], nowMs) !== 0;
       const key = nameIn(keyspace.database, argv.latin1(index));
       if (isThere || computations.errorOf(key) !== null) return Infinity;
-      // Only one of them may go on with it.
+      // Only one waiting client may take over an expired claim.
       return computations.isOver(key, nowMs) ? 1 : 0;
     },
     serve: (context) => {
@@ -62,7 +61,7 @@ export const fetchOrCompute: WriteCommand = write("fetch_or_compute", "ferrite",
   },
 });
 
-/** Of who has waited. */
+/** Replies to a client that has waited. */
 function answer(context: WriteContext, ref: EntryRef): void {
   const { argv, computations, keyspace, nowMs, reply } = context;
   const key = nameIn(keyspace.database, argv.latin1(1));
@@ -129,12 +128,12 @@ export const fetchOrComputeError: WriteCommand = write("fetch_or_compute_error",
   cost: basicCost,
   run(context) {
     const { argv, computations, keyspace, nowMs, reply } = context;
-    // An error is one line.
+    // A RESP error is a single line.
     const text = argv
       .latin1(2)
       .slice(0, ERROR_BYTES_MAX)
       .replace(/[\r\n]+/g, " ");
-    // The key is as it was; but who waits for it has to look.
+    // The key is unchanged, but reporting it wakes the waiting clients.
     if (computations.fail(nameIn(keyspace.database, argv.latin1(1)), text, nowMs)) {
       context.changed(1, KeyEvent.Generic, "compute_failed");
     }

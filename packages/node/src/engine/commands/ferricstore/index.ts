@@ -1,4 +1,4 @@
-/** Commands that FerricStore's users know: locks, limits, and values that one client computes for all. */
+/** The commands from FerricStore: compare-and-set, locks, rate limits and stampede protection. */
 import type { CommandSpec } from "../command.ts";
 import { cas } from "./cas.ts";
 import { extend, lock, unlock } from "./lock-commands.ts";

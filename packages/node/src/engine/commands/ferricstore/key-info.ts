@@ -8,7 +8,7 @@ import { typeName } from "../value-types.ts";
 import { firstKey } from "./own-key.ts";
 import { measuringCost } from "../generic/costs.ts";
 
-/** FERRICSTORE.KEY_INFO key, which is also KEYINFO */
+/** FERRICSTORE.KEY_INFO key, and its alias KEYINFO */
 function keyInfoCalled(name: string): ReadCommand {
   return read(name, "ferrite", {
     summary: "Returns the type, value size in bytes and TTL in milliseconds of a key",
@@ -33,7 +33,7 @@ function keyInfoCalled(name: string): ReadCommand {
         ["type", isThere ? typeName(keyspace.type(ref)) : "none"],
         ["value_size", String(sizeBytes)],
         ["ttl_ms", String(isThere ? livesMs : -2)],
-        // All keys are in memory, and in one log.
+        // These fields exist for compatibility: Ferrite keeps all keys in memory.
         ["hot_cache_status", isThere ? "hot" : "cold"],
         ["last_write_shard", "0"],
       ].flat();

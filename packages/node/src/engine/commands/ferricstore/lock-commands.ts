@@ -12,7 +12,7 @@ import { firstKey, isArgument, NOT_A_COUNT, positiveArgument } from "./own-key.t
 const HELD_BY_ANOTHER = "DISTLOCK lock is held by another owner";
 const NOT_THE_OWNER = "DISTLOCK caller is not the lock owner";
 
-/** The lock that is argument 1 when argument 2 is its owner; 0: nobody holds it. Null: the client was told why not. */
+/** Returns the lock at argument 1 if argument 2 owns it, 0 if it is not held, or null after an error reply. */
 function ownLock(context: WriteContext): EntryRef | null {
   const ref = findString(context, 1);
   if (ref === NOT_A_STRING) return null;
@@ -21,7 +21,7 @@ function ownLock(context: WriteContext): EntryRef | null {
   return null;
 }
 
-/** When a lock ends that is held from now on for as many ms as argument `index` says; null when that is no number above 0. */
+/** Returns the expiry for the duration in ms at argument `index`, or null if that is not a positive integer. */
 function lockEndMs(context: WriteContext, index: number): number | null {
   const milliseconds = positiveArgument(context, index);
   return milliseconds === null ? null : context.nowMs + milliseconds;
@@ -57,7 +57,8 @@ export const lock: WriteCommand = write("lock", "ferrite", {
     storeArgument(context, { key: 1, value: 2 }, endMs);
     context.changed(1, KeyEvent.String, "set");
     context.happened(1, KeyEvent.Generic, "expire");
-    // What changes later has a higher number, whatever becomes of the lock: a store can refuse who comes with a lower one.
+    // Every later change has a higher number, even after the lock is deleted, so an external store can reject stale
+    // tokens.
     if (isFenced) reply.integer(context.changeNumber);
     else reply.ok();
   },

@@ -1,4 +1,4 @@
-/** What all commands here are alike in: one key, which is the first argument, and strings as values. */
+/** Helpers for the FerricStore commands, which all take one key as their first argument. */
 import type { EntryRef } from "@ferrite/storage";
 import type { KeyContext, KeyFlag, KeySpec } from "../command.ts";
 import { parseSmallInteger } from "../arguments/integer.ts";
@@ -15,13 +15,13 @@ export function firstKey(...flags: readonly KeyFlag[]): readonly KeySpec[] {
 
 export const NOT_A_COUNT = "ERR value is not an integer or out of range";
 
-/** Argument `index` as a whole number above 0, or null. */
+/** Returns argument `index` if it is a positive integer, otherwise null. */
 export function positiveArgument({ argv }: KeyContext, index: number): number | null {
   const value = parseSmallInteger(argv.buffer, argv.starts[index], argv.ends[index]);
   return value > 0 ? value : null;
 }
 
-/** Whether the string `ref` has the bytes of argument `index`. */
+/** Whether the string `ref` equals argument `index`. */
 export function isArgument({ argv, keyspace }: KeyContext, ref: EntryRef, index: number): boolean {
   const from = argv.starts[index];
   const length = argv.ends[index] - from;

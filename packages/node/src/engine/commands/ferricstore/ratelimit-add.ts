@@ -1,9 +1,9 @@
 /**
- * A limit over a sliding window, in one small string: when the present window began, what was counted in it, and in the one before,
- * of which as much still counts as the sliding window covers.
+ * A sliding-window rate limiter. One short string holds the start of the present window, its count, and the count of
+ * the window before. The earlier count is weighted by its overlap with the sliding window.
  *
  *   |<---- before ---->|<---- present ---->|
- *               |<---- what counts --->| now
+ *               |<--- sliding window -->| now
  */
 import { APPLICATIONS_LEVEL } from "../../feature-level.ts";
 import { arg, KEY, optional, write } from "../builders.ts";
@@ -71,10 +71,10 @@ function moveOn(windows: Windows, windowMs: number, nowMs: number): Windows {
   return { startMs: nowMs, present: 0, before: elapsedMs < 2 * windowMs ? windows.present : 0 };
 }
 
-/** Three numbers of 15 digits, with blanks between them. */
+/** Three numbers of 15 digits, separated by spaces. */
 const WINDOWS_BYTES_MAX = 47;
 
-/** Null: the client was told that there is something else. */
+/** Returns null after an error reply, if the key holds another kind of value. */
 function readWindows(context: WriteContext): Windows | null {
   const { keyspace, nowMs, reply } = context;
   const ref = findString(context, 1);
@@ -92,7 +92,7 @@ function readWindows(context: WriteContext): Windows | null {
   return { startMs: Number(startMs), present: Number(present), before: Number(before) };
 }
 
-/** Gone when nothing of it counts any more. */
+/** The key expires when its counts no longer affect any window. */
 function store(context: WriteContext, windows: Windows, windowMs: number): void {
   const { argv, keyspace, nowMs } = context;
   const { startMs, present, before } = windows;

@@ -14,7 +14,7 @@ const BOUND =
   `ERR the staleness bound must be from ${READ_BOUND_MS_MIN} to ${READ_BOUND_MS_MAX} ` +
   "milliseconds";
 
-/** FERRITE.CONSISTENCY [session | linearizable | lease | bounded [ms] | local]: of this connection's reads. */
+/** FERRITE.CONSISTENCY [session | linearizable | lease | bounded [ms] | local] */
 export const ferriteConsistency: EdgeCommand = edge("ferrite.consistency", "ferrite", {
   summary: "Sets or returns the read consistency level of the connection",
   complexity: "O(1)",

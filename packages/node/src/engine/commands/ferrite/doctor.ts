@@ -6,7 +6,7 @@ import { replyFacts } from "./facts-reply.ts";
 
 const SYNTAX = "ERR syntax: FERRITE.DOCTOR [SECURITY]";
 
-/** FERRITE.DOCTOR [SECURITY]: what this node finds when it looks at itself and its machine, with what to do about it. */
+/** FERRITE.DOCTOR [SECURITY] */
 export const ferriteDoctor: EdgeCommand = edge("ferrite.doctor", "ferrite", {
   answersLater: true,
   summary: "Checks this node, its host and its configuration for problems",

@@ -1,4 +1,4 @@
-/** Names with their values as a reply: a map, which is a flat array under RESP2. */
+/** Writes name-value pairs as a map, which is a flat array in RESP2. */
 import type { Reply } from "../../resp/reply.ts";
 
 export type Fact = readonly [
@@ -6,7 +6,7 @@ export type Fact = readonly [
   value: string | number | boolean | readonly string[] | null,
 ];
 
-/** `pairsBehind`: so many more of the map are written by the caller. */
+/** `pairsBehind` is the number of further pairs that the caller writes afterwards. */
 export function replyFacts(reply: Reply, facts: readonly Fact[], pairsBehind = 0): void {
   reply.map(facts.length + pairsBehind);
   for (const [name, value] of facts) {

@@ -5,7 +5,7 @@ import type { GossipRow } from "../views/gossip-view.ts";
 import type { MemberLiveness } from "../views/liveness-view.ts";
 import { replyFacts, type Fact } from "./facts-reply.ts";
 
-/** FERRITE.GOSSIP: what this node has heard of each member. */
+/** FERRITE.GOSSIP */
 export const ferriteGossip: EdgeCommand = edge("ferrite.gossip", "ferrite", {
   summary: "Returns the gossip state of each member, including its view of the others",
   complexity: "O(N) where N is the number of members",
@@ -35,7 +35,7 @@ export const ferriteGossip: EdgeCommand = edge("ferrite.gossip", "ferrite", {
   },
 });
 
-/** The same fields for every member: what it has not said is null. */
+/** Every member has the same fields. Fields that it has not reported are null. */
 function factsOf(row: GossipRow, { health, responseMs }: MemberLiveness): readonly Fact[] {
   const { facts } = row;
   const addresses = facts?.addresses ?? null;

@@ -10,7 +10,7 @@ import type { Reply } from "../../resp/reply.ts";
 import { replyFacts, type Fact } from "./facts-reply.ts";
 import { certificateDaysLeft } from "../certificate-days.ts";
 
-/** FERRITE.STATUS: this node and the cluster as it sees it. */
+/** FERRITE.STATUS */
 export const ferriteStatus: EdgeCommand = edge("ferrite.status", "ferrite", {
   summary: "Returns information about this node and the members of its cluster",
   complexity: "O(N) where N is the number of members",
@@ -23,7 +23,7 @@ export const ferriteStatus: EdgeCommand = edge("ferrite.status", "ferrite", {
   run: runStatus,
 });
 
-/** Null for a time that has not begun. */
+/** Returns null for an infinite duration, which means that the event never happened. */
 function wholeMs(durationMs: number): number | null {
   return Number.isFinite(durationMs) ? Math.floor(durationMs) : null;
 }
@@ -76,7 +76,7 @@ function runStatus({ reply, server }: EdgeContext): void {
   for (const health of certificates) replyCertificate(reply, health, server.nowMs());
 }
 
-/** An unsharded cluster has none. The ID is null until the node's group has joined. */
+/** Returns no fields in an unsharded cluster. The shard ID is null until the node's group has joined. */
 function shardFacts({ shards, replica }: EdgeContext["server"]): Fact[] {
   const { record } = shards.slots;
   if (record === null && shards.problem === null) return [];
@@ -119,7 +119,7 @@ function atRestWord({ enabled, isRewriting, plain, outdated }: AtRestStatus): st
   return isRewriting ? `rewriting, ${plain.bytes + outdated.bytes} bytes left` : "encrypted";
 }
 
-/** `heard`: what gossip says of it, where there is any. `health`: whether it answers this node's pings. */
+/** `heard` is the member's gossip state, if any. `health` is the result of this node's pings. */
 function replyMember(
   reply: Reply,
   member: MemberView,

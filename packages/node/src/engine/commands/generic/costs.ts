@@ -3,7 +3,7 @@ import { addScan, COPY_NS, READ_NS } from "../costs.ts";
 import type { Cost } from "../views/budget-view.ts";
 import { parseSortOptions } from "./sort-options.ts";
 
-/** For each key that a walk over the whole keyspace passes. */
+/** The work per key of a walk over the whole keyspace. */
 const KEY_NS = 100;
 const SORT_NS = 1500;
 const LOOKUP_NS = 600;
@@ -26,14 +26,14 @@ export const keysCost: Cost = (estimate) => estimate.work(estimate.keyspace.size
 
 export const scanCost: Cost = (estimate) => addScan(estimate, estimate.keyspace.size, 2);
 
-/** It passes over the keys of other databases. */
+/** RANDOMKEY has to skip the keys of other databases. */
 export const randomKeyCost: Cost = (estimate) => {
   const { keyspace } = estimate;
   const own = keyspace.sizeOf(keyspace.database);
   if (own > 0) estimate.work((keyspace.size / own) * KEY_NS);
 };
 
-/** The size of the key of argument `index` is sampled, for a stream once more for each consumer group. */
+/** The cost of sampling the size of the key at argument `index`. A stream takes another sample per consumer group. */
 export function measuringCost(index: number): Cost {
   return (estimate) => {
     const { streams } = estimate.keyspace;

@@ -204,11 +204,11 @@ export const pexpiretime: ReadCommand = read("pexpiretime", "generic", {
   },
 });
 
-/** What TTL, PTTL, EXPIRETIME and PEXPIRETIME answer. */
+/** The special replies of TTL, PTTL, EXPIRETIME and PEXPIRETIME. */
 const NO_KEY = -2;
 const NO_EXPIRY = -1;
 
-/** When the key of argument 1 expires; seconds are rounded to the nearest, a half up. */
+/** Replies with the expiry of the key at argument 1. Seconds are rounded half up. */
 function replyExpiry(context: KeyContext, form: ExpiryForm): void {
   const { keyspace, nowMs, reply } = context;
   const ref = findKeyUntouched(context, 1);

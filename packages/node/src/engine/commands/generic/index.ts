@@ -1,4 +1,4 @@
-/** The generic family: what works on keys of any type. */
+/** The generic commands, which work on keys of any type. */
 import type { CommandSpec } from "../command.ts";
 import { copy, move, rename, renamenx } from "./move-commands.ts";
 import { del, exists, touch, type, unlink } from "./key-commands.ts";

@@ -74,7 +74,7 @@ export const touch: ReadCommand = read("touch", "generic", {
   arguments: [multiple(KEY)],
   tips: ["request_policy:multi_shard", "response_policy:agg_sum"],
   cost: basicCost,
-  /** Marks the keys as used on the node that was asked, whatever CLIENT NO-TOUCH says: idle times are each node's own. */
+  /** Access times are local, so this updates only the client's node. It ignores CLIENT NO-TOUCH. */
   run(context) {
     const { keyspace, nowMs } = context;
     let count = 0;

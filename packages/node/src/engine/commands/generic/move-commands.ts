@@ -11,9 +11,8 @@ import { copyCost, moveCost } from "./costs.ts";
 import type { Argv } from "../../resp/argv.ts";
 
 /**
- * Moves the value and expiry of the key of argument 1 to the key of argument 2. "missing" after the client was told
- * that there is no such key; "kept" when nothing was done because the keys are one, or because the other is there and
- * `replace` is false.
+ * Renames the key at argument 1 to argument 2, with its expiry. Returns "missing" after an error reply. Returns "kept"
+ * if the names are equal, or if the destination exists and `replace` is false.
  */
 function moveKey(
   context: WriteContext,
@@ -118,11 +117,11 @@ export const copy: WriteCommand = write("copy", "generic", {
 
 interface CopyOptions {
   readonly replace: boolean;
-  /** Where the copy goes. */
+  /** The destination database. */
   readonly database: number;
 }
 
-/** The options, or an error text. */
+/** Returns the options, or an error text. */
 function parseOptions({ argv, keyspace, featureLevel }: WriteContext): CopyOptions | string {
   let replace = false;
   let { database } = keyspace;
@@ -173,7 +172,6 @@ export const move: WriteCommand = write("move", "generic", {
   },
 });
 
-/** Are two arguments the same bytes? */
 function sameArguments(argv: Argv, first: number, second: number): boolean {
   return (
     argv.buffer.compare(

@@ -32,7 +32,7 @@ const objectEncoding: ReadCommand = read("object|encoding", "generic", {
   },
 });
 
-/** What Redis says to who asks for what the policy does not keep. */
+/** Redis appends this to the error for a statistic that the eviction policy does not track. */
 const AFTER_A_CHANGE: string =
   "Please note that when switching between policies at runtime LRU and LFU data will take some time to adjust.";
 
@@ -128,7 +128,7 @@ const objectRefcount: ReadCommand = read("object|refcount", "generic", {
   },
 });
 
-/** Redis shares the objects of the integers below this, and says so by the greatest count there is. */
+/** Redis shares the objects of integers below this limit, and reports the maximum reference count for them. */
 const SHARED_INTEGERS = 10_000;
 const SHARED_COUNT = 2_147_483_647;
 

@@ -10,7 +10,6 @@ import { matchesWithEffort } from "../effort.ts";
 import { typeName } from "../value-types.ts";
 import { keysCost, randomKeyCost, scanCost } from "./costs.ts";
 
-/** Does the key of `ref` match? */
 function entryMatches({ keyspace, budget }: KeyContext, ref: EntryRef, glob: Glob): boolean {
   const start = keyspace.keyStart(ref);
   return matchesWithEffort(
@@ -22,13 +21,11 @@ function entryMatches({ keyspace, budget }: KeyContext, ref: EntryRef, glob: Glo
   );
 }
 
-/** An array of the keys of `refs`. */
 function replyKeys(context: KeyContext, refs: readonly EntryRef[]): void {
   context.reply.array(refs.length);
   for (const ref of refs) replyKey(context, ref);
 }
 
-/** The key of `ref`. */
 function replyKey(context: KeyContext, ref: EntryRef): void {
   const { keyspace } = context;
   const start = keyspace.keyStart(ref);
@@ -77,7 +74,7 @@ export const keys: ReadCommand = read("keys", "generic", {
   },
 });
 
-/** For each key in the list of matches, with the garbage of its growth. */
+/** The memory per matching key, including the garbage from the list's growth. */
 const FOUND_BYTES = 16;
 
 /** SCAN cursor [MATCH pattern] [COUNT count] [TYPE type] */

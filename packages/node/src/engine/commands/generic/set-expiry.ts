@@ -1,4 +1,4 @@
-/** What EXPIRE, PEXPIRE, EXPIREAT and PEXPIREAT do. */
+/** The shared implementation of EXPIRE, PEXPIRE, EXPIREAT and PEXPIREAT. */
 import type { Argv } from "../../resp/argv.ts";
 import type { WriteContext } from "../command.ts";
 import { KeyEvent } from "../key-event.ts";
@@ -12,15 +12,15 @@ import { quotedArgument } from "../registry/refusal.ts";
 interface Conditions {
   /** Only when the key has no expiry. */
   nx: boolean;
-  /** Only when it has one. */
+  /** Only when the key has an expiry. */
   xx: boolean;
-  /** Only when the new one is later; no expiry counts as never. */
+  /** Only when the new expiry is later. No expiry counts as infinitely late. */
   gt: boolean;
-  /** Only when the new one is earlier. */
+  /** Only when the new expiry is earlier. */
   lt: boolean;
 }
 
-/** Sets the expiry of the key of argument 1 to the time of argument 2; a time that has passed removes the key. */
+/** Sets the expiry of the key at argument 1 from argument 2. A time in the past deletes the key. */
 export function setExpiry(context: WriteContext, form: ExpiryForm, commandName: string): void {
   const { argv, keyspace, nowMs, reply } = context;
   const conditions = parseConditions(argv);
@@ -53,7 +53,7 @@ export function setExpiry(context: WriteContext, form: ExpiryForm, commandName: 
   reply.integer(1);
 }
 
-/** The conditions, or an error text. */
+/** Returns the conditions, or an error text. */
 function parseConditions(argv: Argv): Conditions | string {
   if (argv.count === 3) return NO_CONDITIONS;
   const conditions: Conditions = { nx: false, xx: false, gt: false, lt: false };

@@ -1,6 +1,6 @@
 /**
- * What SORT copies of the values that BY and GET name. Each element may name the same long value, so that a short command could
- * take any amount of memory: as a write on every node, and again at each start.
+ * Limits SORT's copies of the values that BY and GET name. Every element may name the same long value, so a short
+ * command could otherwise exhaust memory: as a write on every node, and again at each replay.
  */
 import { FEATURE_LEVEL_MAX, SORT_COPIES_LEVEL } from "../../feature-level.ts";
 import { ByteStrings } from "../algorithms/byte-strings.ts";
@@ -11,7 +11,7 @@ import { READ_NS } from "../costs.ts";
 
 /** The limit below the feature level of budgets. */
 export const SORT_COPIES_BYTES_MAX: number = 256 * 1024 * 1024;
-/** Counted for each besides its length. */
+/** Counted for each copy, in addition to its length. */
 export const COPY_OVERHEAD_BYTES = 8;
 export const TOO_MUCH_TO_COPY =
   "ERR the values that BY or GET name take more than 256 MiB together: sort fewer elements at a time";
@@ -30,7 +30,7 @@ export class SortCopies {
       budget !== undefined || featureLevel < SORT_COPIES_LEVEL ? Infinity : SORT_COPIES_BYTES_MAX;
   }
 
-  /** What is missing becomes an empty string. False when there is no room for it. */
+  /** Copies a value, or an empty string for a missing one. Returns false if that exceeds the limit. */
   add(found: Found | null): boolean {
     const { buffer, start, end } = found ?? NOTHING;
     this.#roomBytes -= COPY_OVERHEAD_BYTES + end - start;

@@ -1,4 +1,4 @@
-/** What SORT and SORT_RO do. */
+/** The shared implementation of SORT and SORT_RO. */
 import { ValueType, type EntryRef } from "@ferrite/storage";
 import { ByteStrings } from "../algorithms/byte-strings.ts";
 import type { KeyContext, WriteContext } from "../command.ts";
@@ -10,7 +10,7 @@ import { parseSortOptions } from "./sort-options.ts";
 import { inSortOrder } from "./sort-order.ts";
 import type { Found, SortPattern } from "./sort-pattern.ts";
 
-/** Sorts the elements of argument 1 as the options say, and answers with them or, given a `write`, may keep them as a list. */
+/** Sorts the elements of the key at argument 1, and replies with them or stores them. STORE requires `write`. */
 export function sortElements(context: KeyContext, write: WriteContext | null): void {
   const { argv, keyspace, reply } = context;
   const options = parseSortOptions(argv, write !== null);
@@ -42,7 +42,7 @@ export function sortElements(context: KeyContext, write: WriteContext | null): v
     }
     return;
   }
-  // All is read before anything changes: the destination may be one of the keys that are read.
+  // Copy everything before writing, because the destination may be one of the keys that are read.
   const values =
     gets.length === 0 ? copyElements(elements, wanted) : copyNamed(context, elements, wanted, gets);
   if (values === null) reply.error(TOO_MUCH_TO_COPY);
@@ -63,7 +63,7 @@ function copyElements(elements: ByteStrings, places: Uint32Array): ByteStrings {
   return copies;
 }
 
-/** What GET names for each of these places; null when that is too much. */
+/** Copies the GET values for the elements at these indexes. Returns null if they exceed the limit. */
 function copyNamed(
   context: KeyContext,
   elements: ByteStrings,
@@ -78,7 +78,7 @@ function copyNamed(
   return copies.strings;
 }
 
-/** Keeps them as a list. */
+/** Stores the values as a list, or deletes the destination if there are none. */
 function store(context: WriteContext, destination: number, values: ByteStrings): void {
   const { argv, keyspace, nowMs, reply } = context;
   const start = argv.starts[destination];
@@ -97,12 +97,11 @@ function store(context: WriteContext, destination: number, values: ByteStrings):
   reply.integer(values.count);
 }
 
-/** What SORT sorts: the elements of a list, the members of a set or sorted set. */
 function isSortable(type: ValueType): boolean {
   return type === ValueType.List || type === ValueType.Set || type === ValueType.SortedSet;
 }
 
-/** All of them, in the order in which they lie; none for `ref` 0. */
+/** Copies all elements in storage order. `ref` is 0 for a missing key. */
 function readSortInput({ keyspace }: KeyContext, ref: EntryRef): ByteStrings {
   const elements = new ByteStrings();
   if (ref === 0) return elements;

@@ -8,18 +8,18 @@ import { hasStar, readSortWords } from "./sort-words.ts";
 export interface SortOptions {
   isDescending: boolean;
   isAlphabetic: boolean;
-  /** BY something that is the same for all: they stay in the order in which they are. */
+  /** BY has a pattern without `*`, so the elements keep their order. */
   isUnsorted: boolean;
   by: SortPattern | null;
   offset: number;
-  /** Below 0: all. */
+  /** A negative count means all. */
   count: number;
   readonly gets: SortPattern[];
-  /** The argument with the key, or 0. */
+  /** The index of STORE's key argument, or 0. */
   destination: number;
 }
 
-/** The options, or an error text. */
+/** Returns the options, or an error text. */
 export function parseSortOptions(argv: Argv, mayStore: boolean): SortOptions | string {
   const options: SortOptions = {
     isDescending: false,

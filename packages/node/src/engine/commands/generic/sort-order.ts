@@ -1,4 +1,4 @@
-/** In which order SORT answers: by number or text, of the elements themselves or of what BY names. */
+/** Computes the order for SORT: numeric or bytewise, by the elements or by the values that BY names. */
 import { CORRECTIONS_LEVEL } from "../../feature-level.ts";
 import type { ByteStrings } from "../algorithms/byte-strings.ts";
 import type { KeyContext } from "../command.ts";
@@ -9,10 +9,13 @@ import { READ_NS } from "../costs.ts";
 import { parseDouble } from "../arguments/double.ts";
 import { addEffort } from "../effort.ts";
 
-/** The number that a text stands for when elements are sorted, as C's strtod reads it. */
+/** The leading whitespace that C's `strtod` skips. */
 const BLANKS = /^[\t-\r ]+/;
 
-/** NaN when it is none. An empty text is 0, blanks before a number are skipped, and a zero byte ends it. */
+/**
+ * Parses like `strtod`: empty text is 0, leading whitespace is skipped, and a zero byte ends the number. Returns NaN
+ * for other text.
+ */
 function sortWeight({ buffer, start, end }: Found): number {
   addEffort((end - start) >>> 1);
   const weight = parseDouble(buffer, start, end);
@@ -28,7 +31,7 @@ type Compare = (left: number, right: number) => number;
 
 const NO_NUMBER = "ERR One or more scores can't be converted into double";
 
-/** The places of the elements in their order, or an error text. */
+/** Returns the indexes of the elements in sorted order, or an error text. */
 export function inSortOrder(
   context: KeyContext,
   elements: ByteStrings,
@@ -36,7 +39,7 @@ export function inSortOrder(
   isSet: boolean,
 ): Uint32Array | string {
   const { by, isAlphabetic, isDescending, isUnsorted, destination } = options;
-  // The order of a set means nothing, and must not be kept in a list or given to a script that may write by it.
+  // A set's order is arbitrary, so it must not reach a stored list or a script whose writes may depend on it.
   const isKept = destination !== 0 || isForScript(context);
   const isUnordered = isSet && isUnsorted && isKept;
   const places = new Uint32Array(elements.count).map((_, place) => place);
@@ -54,7 +57,7 @@ function isForScript({ isInScript = false, featureLevel = 0 }: KeyContext): bool
   return isInScript && featureLevel >= CORRECTIONS_LEVEL;
 }
 
-/** Elements of the same number go by their bytes. What is missing counts as 0. */
+/** Ties are broken bytewise. A missing value counts as 0. */
 function byNumber(
   context: KeyContext,
   elements: ByteStrings,
@@ -75,7 +78,7 @@ function byNumber(
       : weights[left] - weights[right];
 }
 
-/** By bytes, whatever the language of the machine: all nodes have to agree. What is missing comes first. */
+/** Compares bytes and ignores the locale, because all nodes must agree. Missing values come first. */
 function byText(
   context: KeyContext,
   elements: ByteStrings,

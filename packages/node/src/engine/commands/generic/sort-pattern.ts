@@ -1,4 +1,7 @@
-/** What BY and GET name: a key, or a field of a hash, with an element in the place of the first star; or the element itself. */
+/**
+ * A BY or GET pattern. It names a key or hash field, with the element in place of the first `*`. The pattern `#` means
+ * the element itself.
+ */
 import { ValueType, type ByteRange } from "@ferrite/storage";
 import type { KeyContext } from "../command.ts";
 import { findNamedToRead } from "../lookup.ts";
@@ -11,10 +14,10 @@ export interface Found extends ByteRange {
 
 export class SortPattern {
   readonly #isElement: boolean;
-  /** Null when there is no star: then no key is meant. */
+  /** Null if the pattern has no `*`, and so names no key. */
   readonly #prefix: string | null;
   readonly #postfix: string;
-  /** Null: the value of a string. */
+  /** Null if the pattern names a string key. */
   readonly #field: Buffer | null;
 
   /** `text` is latin1. */
@@ -28,7 +31,7 @@ export class SortPattern {
     this.#field = hasField ? Buffer.from(text.slice(arrow + ARROW.length), "latin1") : null;
   }
 
-  /** Where the bytes for this element lie, until something changes; null when there are none. */
+  /** Returns the value for this element, or null. The range is valid until the keyspace changes. */
   find(context: KeyContext, element: Found): Found | null {
     if (this.#isElement) return element;
     if (this.#prefix === null) return null;

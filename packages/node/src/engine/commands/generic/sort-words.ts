@@ -1,4 +1,4 @@
-/** The options of SORT, as words with so many arguments behind them; and the keys that they name, or read without naming them. */
+/** Tokenizes the options of SORT, and finds the keys that they name or read indirectly. */
 import type { Argv } from "../../resp/argv.ts";
 import type { KeyReference } from "../command.ts";
 
@@ -8,11 +8,11 @@ const FIRST_OPTION = 2;
 
 export interface SortWord {
   readonly name: keyof typeof ARGUMENTS;
-  /** Of its first argument. */
+  /** The index of the option's first argument. */
   readonly index: number;
 }
 
-/** The options in turn, up to the first word that is none, or whose arguments are missing. */
+/** Returns the options in order, up to the first unknown or incomplete one. */
 export function readSortWords(argv: Argv): {
   readonly words: readonly SortWord[];
   readonly isComplete: boolean;
@@ -28,7 +28,7 @@ export function readSortWords(argv: Argv): {
   return { words, isComplete: true };
 }
 
-/** Where STORE puts the result. Its place depends on the options before it, which no key specification can tell. */
+/** Returns STORE's key. Its position depends on the preceding options, so no key specification can locate it. */
 export function sortDestination(argv: Argv): readonly KeyReference[] {
   let found = 0;
   for (let index = FIRST_OPTION; index < argv.count; index++) {
@@ -39,7 +39,7 @@ export function sortDestination(argv: Argv): readonly KeyReference[] {
   return found === 0 ? [] : [{ index: found, flags: ["OW", "update"] }];
 }
 
-/** BY with a pattern, and GET, read keys that only the elements tell: who may not read all keys gets this error. */
+/** GET, and BY with a `*`, read keys that depend on the elements. Returns the error for users who may not read all keys. */
 export function unnamedSortKeys(argv: Argv): string | null {
   const reading = readSortWords(argv).words.find(
     ({ name, index }) => name === "GET" || (name === "BY" && hasStar(argv, index)),
@@ -49,7 +49,6 @@ export function unnamedSortKeys(argv: Argv): string | null {
     : `ERR ${reading.name} option of SORT denied due to insufficient ACL permissions.`;
 }
 
-/** Without one a pattern is the same for all elements. */
 export function hasStar(argv: Argv, index: number): boolean {
   return argv.bytes(index).includes("*");
 }

@@ -1,7 +1,7 @@
 /**
- * The grid that places are kept in. The world is cut in two `step` times in each direction; a cell is known by its column and its
- * row, and the bits of both in turn are its number. A place is kept as the number of its cell in the finest grid, 52 bits, which
- * is its score in a sorted set: so the places of any coarser cell lie side by side.
+ * The geohash grid. The map is halved `step` times in each direction, and a cell's number interleaves the bits of its
+ * column and row. A member's score is the 52-bit number of its cell in the finest grid, so the members of any coarser
+ * cell form a contiguous score range.
  */
 export interface Position {
   readonly longitude: number;
@@ -22,13 +22,13 @@ export interface CellBounds {
 }
 
 export const LONGITUDE_MAX = 180;
-/** Behind it the map of Mercator has no square any more. */
+/** The latitude at which the Mercator map is square. */
 export const LATITUDE_MAX = 85.05112878;
 export const FINEST_STEP = 26;
 
 const TWO_32 = 2 ** 32;
 const TWO_64 = 2n ** 64n;
-/** Bits of a column or row that are spread at a time. */
+/** The number of bits of a column or row that are interleaved at a time. */
 const HALF_BITS = 13;
 const HALF_MASK = (1 << HALF_BITS) - 1;
 const HALF_SPREAD = 2 ** (2 * HALF_BITS);
@@ -43,17 +43,16 @@ export function cellAt(
   return { column: Math.floor(column * 2 ** step), row: Math.floor(row * 2 ** step), step };
 }
 
-/** Places at the very edge of the world get the number behind the last one, as in Redis. */
+/** As in Redis, positions on the upper edge of the map get a column or row one past the last. */
 export function numberOf({ column, row }: Cell): number {
   return spread(column) * 2 + spread(row);
 }
 
-/** The score of a place. */
 export function scoreAt(position: Position): number {
   return numberOf(cellAt(position, FINEST_STEP));
 }
 
-/** The lowest score of a place in the cell; one cell further begin those of others. */
+/** Returns the lowest score in the cell. With `further` 1, returns the exclusive end of its score range. */
 export function firstScoreIn(cell: Cell, further = 0): number {
   return (numberOf(cell) + further) * 2 ** (2 * (FINEST_STEP - cell.step));
 }
@@ -69,7 +68,7 @@ export function boundsOf({ column, row, step }: Cell): CellBounds {
   };
 }
 
-/** The middle of the cell that a score stands for. */
+/** Returns the centre of the cell that a score denotes. */
 export function positionOf(score: number): Position {
   const { west, east, south, north } = boundsOf(cellOf(score));
   return {
@@ -89,7 +88,7 @@ function cellOf(score: number): Cell {
   };
 }
 
-/** Scores that no place has: what a processor makes of them when it is asked for 64 bits. */
+/** For scores that are no valid geohash, mimics the CPU's conversion of a double to 64 bits. */
 function wordsOf(score: number): readonly [high: number, low: number] {
   const isBeyond = !Number.isFinite(score) || score >= 2 ** 64 || score < -(2 ** 63);
   if (isBeyond) return [score > 0 ? 0 : 2 ** 31, 0];
@@ -101,13 +100,13 @@ function clamp(value: number, most: number): number {
   return Math.min(Math.max(value, -most), most);
 }
 
-/** Puts a zero before each bit. */
+/** Inserts a zero bit above each bit. */
 function spread(value: number): number {
   const high = value >>> HALF_BITS;
   return spreadHalf(high) * HALF_SPREAD + spreadHalf(value & HALF_MASK);
 }
 
-/** Of up to 14 bits. */
+/** `spread` for up to 14 bits. */
 function spreadHalf(value: number): number {
   let bits = (value | (value << 8)) & 0x00ff00ff;
   bits = (bits | (bits << 4)) & 0x0f0f0f0f;
@@ -115,7 +114,7 @@ function spreadHalf(value: number): number {
   return (bits | (bits << 1)) & 0x55555555;
 }
 
-/** Every other bit of 32, from the lowest on. */
+/** Extracts the even bits of a 32-bit word. */
 function gather(value: number): number {
   let bits = value & 0x55555555;
   bits = (bits | (bits >>> 1)) & 0x33333333;

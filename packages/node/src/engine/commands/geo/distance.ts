@@ -1,8 +1,8 @@
-/** Distances on a sphere of the Earth's mean radius, by the haversine formula. In the order of Redis' operations: digits count. */
+/** Haversine distances on a sphere. The operations are in the same order as in Redis, so that the digits match. */
 import type { Position } from "./cells.ts";
 import { asin, cos, sin } from "./exact-trigonometry.ts";
 
-/** Digits behind the point that are shown. */
+/** The number of decimal places in replies. */
 export const DISTANCE_DIGITS = 4;
 export const EARTH_RADIUS_METERS = 6372797.560856;
 const RADIANS_PER_DEGREE = Math.PI / 180;
@@ -24,7 +24,7 @@ export function distanceMeters(from: Position, to: Position): number {
   return 2 * EARTH_RADIUS_METERS * asin(Math.sqrt(haversine));
 }
 
-/** Right to a few centimetres, and much cheaper: tells what is not worth a closer look. */
+/** A much cheaper distance, accurate to a few centimetres, for ruling out distant members. */
 export function roughDistanceMeters(from: Position, to: Position): number {
   const fromLatitude = toRadians(from.latitude);
   const toLatitude = toRadians(to.latitude);

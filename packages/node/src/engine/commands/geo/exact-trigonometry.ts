@@ -1,18 +1,18 @@
 /**
- * Sine, cosine and arc sine, rounded correctly but for one result in thousands. Those of the engine may end in another digit on
- * another processor, and distances can be stored: they have to be the same on every node.
+ * Sine, cosine and arcsine, correctly rounded in all but one of thousands of cases. V8's results can differ in the last
+ * digit between CPUs, and stored distances must be equal on every node.
  *
- * Where one double does not do, a number is the sum of two, `x` and `xLow`: about 106 bits. Each step adds a smaller number to a
- * larger one, and keeps what was rounded off.
+ * Where one double is too coarse, the code uses double-double arithmetic: a number is the sum of `x` and `xLow`, about
+ * 106 bits. Each step adds a smaller number to a larger one and keeps the rounding error.
  */
 
-/** Pi / 2 in three doubles. */
+/** Pi / 2 as the sum of three doubles. */
 const QUARTER = 1.5707963267948966;
 const QUARTER_LOW = 6.123233995736766e-17;
 const QUARTER_LOWEST = -1.4973849048591698e-33;
 const SPLITTER = 2 ** 27 + 1;
 
-/** Factors of the series, 1 / 3! and so on, and what they lack. */
+/** Taylor coefficients (1 / 3! and so on), each with its rounding error. */
 const SINE_3 = -1 / 6;
 const SINE_3_LOW = -9.25185853854297e-18;
 const SINE_5 = 1 / 120;
@@ -22,7 +22,7 @@ const COSINE_4_LOW = 2.3129646346357427e-18;
 const COSINE_6 = -1 / 720;
 const COSINE_6_LOW = 5.300543954373577e-20;
 
-/** The low part of what `sineOfSmall`, `cosineOfSmall` and `arcOf` have returned last: without an object for each. */
+/** The low part of the last result of `sineOfSmall`, `cosineOfSmall` or `arcOf`. It avoids allocating a pair per call. */
 const rest = new Float64Array(1);
 
 /** For angles of up to a full turn. */
@@ -34,11 +34,11 @@ export function cos(angle: number): number {
   return turned(angle, 1);
 }
 
-/** From 0 to 1. */
+/** For arguments from 0 to 1. */
 export function asin(sine: number): number {
   if (sine >= 1) return QUARTER;
   if (sine <= 0.75) return arcOf(sine, 0);
-  // Near 1 the sine says little about the angle; half of what is missing to a right angle has a small one.
+  // Arcsine is ill-conditioned near 1, so use asin(x) = pi / 2 - 2 * asin(sqrt((1 - x) / 2)).
   const square = (1 - sine) / 2;
   const root = Math.sqrt(square);
   const rootSquare = root * root;
@@ -48,7 +48,7 @@ export function asin(sine: number): number {
   return arc + (QUARTER - arc - missing + QUARTER_LOW - 2 * rest[0]);
 }
 
-/** Newton's step from what the engine says. */
+/** Refines `Math.asin` with one Newton step. */
 function arcOf(sine: number, sineLow: number): number {
   const near = Math.asin(sine);
   const reached = sineOfSmall(near, 0);
@@ -58,11 +58,11 @@ function arcOf(sine: number, sineLow: number): number {
   return arc;
 }
 
-/** The sine of an angle that is `quarters` of a turn further. */
+/** Returns the sine of `angle + quarters * pi / 2`. */
 function turned(angle: number, quarters: number): number {
   const turns = Math.round(angle / QUARTER);
   const quadrant = (turns + quarters) & 3;
-  // The first difference is exact: both are nearly the same.
+  // The first subtraction is exact, because its operands are close.
   const part = angle - turns * QUARTER;
   const behind = turns * QUARTER_LOW;
   const small = part - behind;
@@ -76,7 +76,7 @@ function turned(angle: number, quarters: number): number {
 function sineOfSmall(x: number, xLow: number): number {
   const z = x * x;
   const zLow = productRest(x, x, z) + 2 * x * xLow;
-  // Behind the fifth power terms are so small that one double is enough.
+  // Terms beyond the fifth power are small enough for a single double.
   const tail =
     z *
     (-1 / 5040 +
@@ -124,7 +124,7 @@ function cosineOfSmall(x: number, xLow: number): number {
   return rounded(sum, lowOfSum(1, 0, z, zLow, second, secondLow, sum));
 }
 
-/** What `sum`, which is `a + b * c` as a double has it, lacks; `a` is the largest. */
+/** Returns the rounding error of `sum`, which is `a + b * c` in doubles. `a` must be the larger term. */
 // eslint-disable-next-line max-params -- three numbers of two parts each, and no objects for them.
 function lowOfSum(
   a: number,
@@ -145,7 +145,7 @@ function rounded(sum: number, low: number): number {
   return value;
 }
 
-/** What was rounded off `product`, which is `a * b` (Dekker). */
+/** Returns the rounding error of `product`, which is `a * b` (Dekker). */
 function productRest(a: number, b: number, product: number): number {
   const aParts = SPLITTER * a;
   const aHigh = aParts - (aParts - a);

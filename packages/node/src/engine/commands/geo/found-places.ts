@@ -1,4 +1,4 @@
-/** Looks for places in a sorted set. */
+/** Finds the members of a sorted set that lie inside a search shape. */
 import type { ByteRange, EntryRef, KeyspaceApi, RankRange } from "@ferrite/storage";
 import { addEffort, EFFORT_NS } from "../effort.ts";
 import { partialSort } from "../algorithms/partial-sort.ts";
@@ -8,16 +8,19 @@ import type { SearchRequest } from "./search-request.ts";
 import { distanceWithin, type SearchShape } from "./search-shape.ts";
 import type { KeyContext } from "../command.ts";
 
-/** Where its member lies in the keyspace, until that changes. There may be millions: it holds no other object of its own. */
+/**
+ * The range points into the keyspace and is valid until that changes. There may be millions of matches, so none owns
+ * another object.
+ */
 export interface FoundPlace extends ByteRange {
   readonly score: number;
   readonly distanceMeters: number;
 }
 
-/** To find out how far a place is, and to sort it in. */
+/** The effort of computing a member's distance and sorting it. */
 const PLACE_STEPS = 48;
 
-/** Those that are asked for, in the order of the request. */
+/** Returns the matches, sorted and limited as requested. */
 export function findPlaces(
   context: KeyContext,
   ref: EntryRef,
@@ -26,7 +29,7 @@ export function findPlaces(
 ): readonly FoundPlace[] {
   const found = placesWithin(context, ref, shape, takesAny ? count : Infinity);
   const wanted = count === 0 ? found.length : Math.min(count, found.length);
-  // A count without an order means the nearest, unless any will do.
+  // COUNT without an order means the nearest members, unless ANY is given.
   if (order !== "none" || (count > 0 && !takesAny)) {
     const sign = order === "farthest" ? -1 : 1;
     const compare = (left: FoundPlace, right: FoundPlace): number =>
@@ -37,7 +40,7 @@ export function findPlaces(
   return found.slice(0, wanted);
 }
 
-/** The ranks of the members in the cells that a search looks through. */
+/** Returns the rank ranges of the members in the searched cells. */
 export function candidateRanges(
   { sortedSets }: KeyspaceApi,
   ref: EntryRef,

@@ -1,4 +1,4 @@
-/** Places on the Earth, kept in sorted sets. */
+/** The geo commands, which store positions in sorted sets. */
 import type { CommandSpec } from "../command.ts";
 import { geoadd, geodist, geohash, geopos } from "./member-commands.ts";
 import { georadius, georadiusbymember, georadiusbymemberRo, georadiusRo } from "./georadius.ts";

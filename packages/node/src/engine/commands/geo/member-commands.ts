@@ -24,7 +24,7 @@ import { DISTANCE_DIGITS, distanceMeters } from "./distance.ts";
 import { readPosition, metersIn, UNKNOWN_UNIT } from "./position-arguments.ts";
 import { replyPosition } from "./position-reply.ts";
 
-/** Answers with an array of what `reply` says to the position of each member named, null where there is none. */
+/** Writes an array header, then calls `reply` with the position of each named member, or null for a missing one. */
 function forEachPosition(context: KeyContext, reply: (position: Position | null) => void): void {
   const { argv, keyspace } = context;
   const ref = findOfTypeToRead(context, 1, ValueType.SortedSet);
@@ -165,10 +165,10 @@ export const geohash: ReadCommand = read("geohash", "geo", {
 const ALPHABET = "0123456789bcdefghjkmnpqrstuvwxyz";
 const CHARACTERS = 10;
 const BITS_EACH = 5;
-/** Everybody else's geohashes reach up to the poles. */
+/** Standard geohashes cover latitudes up to the poles, unlike the stored scores. */
 const POLE = 90;
 
-/** 50 of the 52 bits; an eleventh character has always been 0. */
+/** Encodes 50 of the 52 bits. As in Redis, the eleventh character is always 0. */
 function geohashOf(position: Position): string {
   const number = numberOf(cellAt(position, FINEST_STEP, POLE));
   let text = "";

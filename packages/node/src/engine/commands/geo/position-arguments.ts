@@ -4,10 +4,10 @@ import { parseDouble } from "../arguments/double.ts";
 import { NOT_A_FLOAT } from "../error-texts.ts";
 import { LATITUDE_MAX, LONGITUDE_MAX, type Position } from "./cells.ts";
 
-/** Digits that Redis shows of a place that it refuses. */
+/** The decimal places in the Redis error for invalid coordinates. */
 const SHOWN_DIGITS = 6;
 
-/** The longitude that argument `index` is, with the latitude behind it; or an error text. */
+/** Parses the longitude at argument `index` and the latitude after it, or returns an error text. */
 export function readPosition(argv: Argv, index: number): Position | string {
   const longitude = parseDouble(argv.buffer, argv.starts[index], argv.ends[index]);
   const latitude = parseDouble(argv.buffer, argv.starts[index + 1], argv.ends[index + 1]);
@@ -28,7 +28,7 @@ const METERS: readonly (readonly [word: string, meters: number])[] = [
 
 export const UNKNOWN_UNIT = "ERR unsupported unit provided. please use M, KM, FT, MI";
 
-/** Meters in the unit that argument `index` names; NaN when there is none of that name. */
+/** Returns the meters per unit for argument `index`, or NaN for an unknown unit. */
 export function metersIn(argv: Argv, index: number): number {
   return METERS.find(([word]) => argv.isWord(index, word))?.[1] ?? NaN;
 }

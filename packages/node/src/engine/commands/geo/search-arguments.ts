@@ -1,4 +1,4 @@
-/** Reads the arguments of the search commands, in the order in which Redis finds fault with them. */
+/** Parses the arguments of the geo search commands, reporting errors in the same order as Redis. */
 import type { EntryRef, KeyspaceApi } from "@ferrite/storage";
 import type { Argv } from "../../resp/argv.ts";
 import { parseDouble } from "../arguments/double.ts";
@@ -15,7 +15,7 @@ import {
   type SearchRequest,
 } from "./search-request.ts";
 
-/** Each of the functions below returns an error text, or null when it has put what it read into the request. */
+/** An error text, or null if the parsed value was stored in the request. */
 type Refusal = string | null;
 
 export class SearchArguments {
@@ -25,7 +25,7 @@ export class SearchArguments {
   readonly #form: SearchForm;
   readonly #request: SearchRequest = emptyRequest();
 
-  /** `ref` is the sorted set to search, 0 when it is not there. */
+  /** `ref` is the sorted set to search, or 0 if the key is missing. */
   constructor(argv: Argv, keyspace: KeyspaceApi, ref: EntryRef, form: SearchForm) {
     this.#argv = argv;
     this.#keyspace = keyspace;
@@ -33,7 +33,7 @@ export class SearchArguments {
     this.#form = form;
   }
 
-  /** The request, or an error text. */
+  /** Returns the request, or an error text. */
   read(): SearchRequest | string {
     const { kind } = this.#form;
     const request = this.#request;
@@ -45,7 +45,7 @@ export class SearchArguments {
     return refusal ?? request;
   }
 
-  /** What GEORADIUS and GEORADIUSBYMEMBER have in fixed places. */
+  /** Parses the positional arguments of GEORADIUS and GEORADIUSBYMEMBER. */
   #readFixed(): Refusal {
     const { kind } = this.#form;
     if (kind === "radius") return this.#readPlace(2) ?? this.#readRadius(4);
@@ -73,7 +73,7 @@ export class SearchArguments {
     return null;
   }
 
-  /** How many arguments the option takes that stands there; null when none does that the command has. */
+  /** Returns the number of arguments of the option at `index`, or null if the command accepts no such option there. */
   #argumentsBehind(index: number): number | null {
     const argv = this.#argv;
     const { kind, mayStore } = this.#form;

@@ -1,13 +1,13 @@
 /**
- * The cells that a search looks through: that of its centre and those around it, as large as needed for the shape to lie in them.
- * In the order of Redis, in which results come that are not sorted.
+ * Selects the cells to search: the centre's cell and its neighbours, at a size that covers the shape. Their order
+ * matches Redis, because it determines the order of unsorted results.
  */
 import { boundsOf, cellAt, FINEST_STEP, type Cell } from "./cells.ts";
 import { extentOf, type SearchShape } from "./search-shape.ts";
 
-/** Half the width of the map of Mercator. */
+/** Half the width of the Mercator map. */
 const MAP_METERS = 20037726.37;
-/** Columns and rows from the centre, in the order in which they are looked through: north, south, east, west, and the corners. */
+/** The neighbours' column and row offsets in search order: north, south, east, west, then the corners. */
 const AROUND: readonly (readonly [east: number, north: number])[] = [
   [0, 1],
   [0, -1],
@@ -28,7 +28,7 @@ export function searchCells(shape: SearchShape): readonly Cell[] {
     center = cellAt(shape.center, step);
   }
   const bounds = boundsOf(center);
-  // What lies beyond a side of the middle cell that the shape does not reach.
+  // Skip the neighbours beyond any side of the centre cell that the shape does not cross.
   const isNeeded = ([east, north]: readonly [number, number]): boolean =>
     step < 2 ||
     !(
@@ -41,14 +41,14 @@ export function searchCells(shape: SearchShape): readonly Cell[] {
   for (const direction of AROUND.filter(isNeeded)) {
     const cell = beside(center, direction);
     const before = cells.at(-1)!;
-    // Around the world a cell may meet itself.
+    // On a coarse grid, neighbours can wrap around to the same cell.
     const isSame = cell.column === before.column && cell.row === before.row;
     if (cells.length === 1 || !isSame) cells.push(cell);
   }
   return cells;
 }
 
-/** How often the world is cut, so that three cells side by side are wider than the shape in most places. */
+/** Returns a grid step at which three adjacent cells are usually wider than the shape. */
 function stepFor(reachMeters: number, latitude: number): number {
   if (reachMeters === 0) return FINEST_STEP;
   let step = -1;
@@ -68,7 +68,7 @@ function isCovered(center: Cell, extent: ReturnType<typeof extentOf>): boolean {
   );
 }
 
-/** Behind the last column comes the first, and so it is with rows. */
+/** Columns and rows wrap around. */
 function beside(cell: Cell, [east, north]: readonly [number, number]): Cell {
   const last = 2 ** cell.step - 1;
   return {

@@ -1,14 +1,14 @@
-/** What the search commands are asked: around which place, how far, how many, in which order, with what. */
+/** The parsed request of the geo search commands. */
 import type { Argv } from "../../resp/argv.ts";
 import type { Position } from "./cells.ts";
 import { circle, type SearchShape } from "./search-shape.ts";
 
-/** Where a command has its centre, and whether it stores. */
+/** The command variant, which determines the positional arguments. */
 export type SearchKind = "search" | "searchstore" | "radius" | "radiusbymember";
 
 export interface SearchForm {
   readonly kind: SearchKind;
-  /** GEORADIUS has an option for it, its _RO form has not. */
+  /** False for GEOSEARCH and the _RO commands. */
   readonly mayStore: boolean;
 }
 
@@ -17,12 +17,12 @@ export interface SearchSize {
   readonly width: number;
   /** null for a circle. */
   readonly height: number | null;
-  /** Meters in the unit of all lengths. */
+  /** Meters per unit of `width` and `height`. */
   readonly unitMeters: number;
 }
 
 export interface SearchRequest {
-  /** What names the centre. It may be named and not known, when there is no key to look into. */
+  /** How the centre was given. `center` may still be null if the key does not exist. */
   centerIs: "nothing" | "member" | "place";
   center: Position | null;
   size: SearchSize | null;
@@ -30,11 +30,11 @@ export interface SearchRequest {
   withHash: boolean;
   withPosition: boolean;
   order: "none" | "nearest" | "farthest";
-  /** 0 = all. */
+  /** 0 means no limit. */
   count: number;
-  /** The first that are found are enough, not the nearest. */
+  /** ANY: return the first matches instead of the nearest. */
   takesAny: boolean;
-  /** The argument that names the key to store in, 0 = none. */
+  /** The index of the destination key's argument, or 0. */
   target: number;
   storesDistance: boolean;
 }
@@ -55,7 +55,7 @@ export function emptyRequest(): SearchRequest {
   };
 }
 
-/** What is wrong with a request as a whole, or null. */
+/** Returns the error for an invalid combination of options, or null. */
 export function refuseRequest(
   request: SearchRequest,
   kind: SearchKind,
@@ -89,7 +89,7 @@ export function shapeOf(center: Position, { width, height, unitMeters }: SearchS
   };
 }
 
-/** Whether an option with `more` arguments stands there. */
+/** Whether argument `index` is `word`, followed by at least `more` arguments. */
 export function isOption(argv: Argv, index: number, word: string, more: number): boolean {
   return argv.isWord(index, word) && index + more < argv.count;
 }

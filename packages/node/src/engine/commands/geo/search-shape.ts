@@ -1,4 +1,4 @@
-/** The circle or box that a search looks into. */
+/** The circle or box of a geo search. */
 import type { Position } from "./cells.ts";
 import {
   distanceMeters,
@@ -10,15 +10,15 @@ import {
 
 export interface SearchShape {
   readonly center: Position;
-  /** Half of it for a box: from the centre to a side. */
+  /** The radius of a circle, or half the width of a box. */
   readonly widthMeters: number;
   readonly heightMeters: number;
-  /** From the centre to what is farthest. */
+  /** The distance from the centre to the farthest point of the shape. */
   readonly reachMeters: number;
   readonly isBox: boolean;
 }
 
-/** How wrong the cheap distance may be. */
+/** The relative and absolute error bounds of `roughDistanceMeters`. */
 const ROUGH_PART = 1e-6;
 const ROUGH_METERS = 0.1;
 
@@ -32,7 +32,7 @@ export function circle(center: Position, radiusMeters: number): SearchShape {
   };
 }
 
-/** The distance of a place from the centre; NaN when it lies outside. */
+/** Returns the distance from the centre, or NaN for a position outside the shape. */
 export function distanceWithin(shape: SearchShape, place: Position): number {
   const { center, isBox, widthMeters, heightMeters } = shape;
   if (isBox) {
@@ -48,7 +48,7 @@ export function distanceWithin(shape: SearchShape, place: Position): number {
   return distance > widthMeters ? NaN : distance;
 }
 
-/** Degrees between which the shape lies. On the side of the pole it is wider. */
+/** Returns the bounding box in degrees. Its width is measured at the edge nearer to the pole, where it is greatest. */
 export function extentOf({ center, widthMeters, heightMeters }: SearchShape): {
   readonly west: number;
   readonly east: number;

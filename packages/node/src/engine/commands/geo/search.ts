@@ -11,7 +11,7 @@ import { replyPosition } from "./position-reply.ts";
 import { SearchArguments } from "./search-arguments.ts";
 import { shapeOf, type SearchForm, type SearchRequest } from "./search-request.ts";
 
-/** GEOSEARCH, GEORADIUS and their relatives. What is found can be stored only by a `write`. */
+/** Runs GEOSEARCH, GEORADIUS and their variants. Storing the result requires `write`. */
 export function searchPlaces(
   context: KeyContext,
   form: SearchForm,

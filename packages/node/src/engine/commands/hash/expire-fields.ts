@@ -1,4 +1,4 @@
-/** What HEXPIRE, HPEXPIRE, HEXPIREAT and HPEXPIREAT do. */
+/** The shared implementation of HEXPIRE, HPEXPIRE, HEXPIREAT and HPEXPIREAT. */
 import type { Argv } from "../../resp/argv.ts";
 import { ArgumentRange } from "../arguments/argument-range.ts";
 import type { WriteContext } from "../command.ts";
@@ -13,7 +13,7 @@ import { openHashToWrite } from "./open-hash.ts";
 /** The latest deadline of a field, in Unix ms: as in Redis, in the year 4199. */
 export const DEADLINE_MS_MAX: number = 2 ** 46 - 1;
 
-/** Answers for each field. */
+/** The reply codes for each field. */
 const NOT_ALLOWED = 0;
 const CHANGED = 1;
 const REMOVED = 2;
@@ -23,7 +23,7 @@ type Condition = (typeof CONDITIONS)[number];
 
 const field = new ArgumentRange();
 
-/** Lets fields expire at the time of argument 2; a time that has passed removes them. */
+/** Sets the fields' expiry from argument 2. A time in the past deletes them. */
 export function expireFields(context: WriteContext, form: ExpiryForm, commandName: string): void {
   if (!openHashToWrite(context)) return;
   const { argv, keyspace, nowMs, reply } = context;
@@ -58,7 +58,7 @@ export function expireFields(context: WriteContext, form: ExpiryForm, commandNam
   else if (changed > 0) context.changed(1, KeyEvent.Hash, "hexpire");
 }
 
-/** In Unix ms; or an error text, an empty one for a time beyond the latest. */
+/** Returns Unix ms or an error text, which is empty for a time beyond `DEADLINE_MS_MAX`. */
 function readDeadline(argv: Argv, { unit, origin }: ExpiryForm, nowMs: number): number | string {
   const value = parseInteger(argv.buffer, argv.starts[2], argv.ends[2]);
   if (value === null) return NOT_AN_INTEGER;
@@ -67,7 +67,7 @@ function readDeadline(argv: Argv, { unit, origin }: ExpiryForm, nowMs: number): 
   return timeMs > DEADLINE_MS_MAX ? "" : timeMs;
 }
 
-/** `oldMs` is 0 for a field that does not expire, which is later than any other. */
+/** `oldMs` is 0 for a field without expiry, which counts as infinitely late. */
 function allows(condition: Condition | undefined, oldMs: number, newMs: number): boolean {
   const expires = oldMs !== 0;
   if (condition === "NX") return !expires;

@@ -223,9 +223,7 @@ export const hpexpiretime: ReadCommand = read("hpexpiretime", "hash", {
   run: (context) => replyFieldExpiry(context, { unit: "milliseconds", origin: "epoch" }),
 });
 
-// What HTTL, HPTTL, HEXPIRETIME and HPEXPIRETIME answer.
-
-/** When fields expire. Seconds are rounded up, unlike those of keys. */
+/** Replies with the fields' expiry. Seconds are rounded up, unlike for keys. */
 function replyFieldExpiry(context: KeyContext, { unit, origin }: ExpiryForm): void {
   if (!openHashToRead(context)) return;
   const { keyspace, nowMs } = context;

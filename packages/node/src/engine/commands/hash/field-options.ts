@@ -1,10 +1,10 @@
-/** What HGETEX and HSETEX are told: fields, when they expire, and on which condition. In any order, as Redis 8 reads it. */
+/** Parses the fields, expiry and condition of HGETEX and HSETEX. As in Redis 8, they may come in any order. */
 import type { Argv } from "../../resp/argv.ts";
 import { invalidExpireTime, NOT_AN_INTEGER } from "../error-texts.ts";
 import { parseInteger } from "../arguments/integer.ts";
 import { DEADLINE_MS_MAX } from "./expire-fields.ts";
 
-/** From now or from the epoch, in units of so many milliseconds. */
+/** For each option: whether the time is relative, and its unit in ms. */
 const TIMES = { EX: [true, 1000], PX: [true, 1], EXAT: [false, 1000], PXAT: [false, 1] } as const;
 type TimeWord = keyof typeof TIMES;
 const TIME_WORDS = Object.keys(TIMES) as readonly TimeWord[];
@@ -12,25 +12,25 @@ const CONDITIONS = ["FNX", "FXX"] as const;
 
 export interface FieldSyntax {
   readonly commandName: string;
-  /** Arguments of each field: with a value or without. */
+  /** The number of arguments per field: 2 if it has a value. */
   readonly step: 1 | 2;
-  /** What can be said in the place of a time. */
+  /** The keyword that may replace a time. */
   readonly word: "PERSIST" | "KEEPTTL";
   readonly hasConditions: boolean;
 }
 
 export interface FieldOptions {
-  /** Argument of the first field, and how many there are. */
+  /** The index of the first field's argument. */
   first: number;
   count: number;
-  /** Null: none was named. */
+  /** Null if no time was given. */
   deadlineMs: number | null;
-  /** PERSIST or KEEPTTL. */
+  /** Whether PERSIST or KEEPTTL was given. */
   hasWord: boolean;
   condition: (typeof CONDITIONS)[number] | null;
 }
 
-/** The options, or an error text. */
+/** Returns the options, or an error text. */
 export function readFieldOptions(
   argv: Argv,
   nowMs: number,
@@ -76,7 +76,7 @@ export function readFieldOptions(
   return options.first > 0 ? options : "ERR missing FIELDS argument";
 }
 
-/** An error text, or null. */
+/** Returns an error text, or null. */
 function readFields(argv: Argv, index: number, step: number, options: FieldOptions): string | null {
   if (index + 2 >= argv.count) return "ERR wrong number of arguments";
   const count = parseInteger(argv.buffer, argv.starts[index + 1], argv.ends[index + 1]);

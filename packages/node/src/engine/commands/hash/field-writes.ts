@@ -172,7 +172,7 @@ export const hincrby: WriteCommand = write("hincrby", "hash", {
   },
 });
 
-/** Exactly; null beyond 64 bits. */
+/** Returns the exact sum, or null if it overflows 64 bits. */
 function add(left: number | bigint, right: number | bigint): number | bigint | null {
   if (typeof left === "number" && typeof right === "number") return left + right;
   const sum = BigInt(left) + BigInt(right);
@@ -218,7 +218,7 @@ export const hincrbyfloat: WriteCommand = write("hincrbyfloat", "hash", {
   },
 });
 
-/** Sets the fields from argument 2 on, each to the value behind it. How many are new, or null after an error answer. */
+/** Sets the field-value pairs from argument 2 on. Returns the number of new fields, or null after an error reply. */
 function setFields(context: WriteContext, commandName: string): number | null {
   const { argv, keyspace, reply } = context;
   if (argv.count % 2 === 1) {

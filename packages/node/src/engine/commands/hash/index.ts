@@ -1,4 +1,4 @@
-/** The hash family. */
+/** The hash commands. */
 import type { CommandSpec } from "../command.ts";
 import { hdel, hgetdel, hincrby, hincrbyfloat, hmset, hset, hsetnx } from "./field-writes.ts";
 import { hexists, hget, hmget, hstrlen } from "./field-reads.ts";

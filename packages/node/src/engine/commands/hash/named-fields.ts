@@ -1,15 +1,15 @@
-/** FIELDS numfields field [field ...], and an answer for each of them. */
+/** Parses `FIELDS numfields field [field ...]`, and replies for each field. */
 import type { KeyContext } from "../command.ts";
 import { parseInteger } from "../arguments/integer.ts";
 
 const NO_FIELD = -2;
-/** Answered for a field that does not expire. */
+/** The reply for a field without expiry. */
 export const NO_EXPIRY = -1;
 const WRONG_COUNT = "ERR Number of fields must be a positive integer";
 
 /**
- * Answers with what `run` returns for each field, with -2 for those that are not there. `run` gets the number of the argument;
- * the hash is open and stands on the field. Wrong arguments are answered with an error, `wrongCount` for a number below 1.
+ * Replies with the result of `run` for each field, or -2 for a missing one. `run` receives the argument's index, with
+ * the open hash positioned on that field. `wrongCount` is the error for a count below 1.
  */
 export function forEachNamedField(
   context: KeyContext,
@@ -29,7 +29,7 @@ export function forEachNamedField(
   }
 }
 
-/** The argument with the first field; all behind it are fields, too. Null after an error answer. */
+/** Returns the index of the first field, or null after an error reply. All later arguments are fields too. */
 export function readNamedFields(
   { argv, reply }: KeyContext,
   first = 2,

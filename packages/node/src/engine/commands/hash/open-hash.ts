@@ -1,4 +1,4 @@
-/** How hash commands get at the hash they are about. */
+/** Key lookup for the hash commands. */
 import { ValueType } from "@ferrite/storage";
 import { ArgumentRange } from "../arguments/argument-range.ts";
 import type { KeyContext, WriteContext } from "../command.ts";
@@ -8,7 +8,7 @@ import { tellRemoval } from "../removal-events.ts";
 
 const key = new ArgumentRange();
 
-/** Opens the hash whose key is argument 1, one without fields when there is none; false after a WRONGTYPE answer. */
+/** Opens the hash at argument 1, or an empty one for a missing key. Returns false after a WRONGTYPE reply. */
 export function openHashToRead(context: KeyContext): boolean {
   const ref = findOfTypeToRead(context, 1, ValueType.Hash);
   if (ref === OTHER_TYPE) return false;
@@ -16,7 +16,7 @@ export function openHashToRead(context: KeyContext): boolean {
   return true;
 }
 
-/** `openHashToRead` for a write: the first field that is put makes the key when there is none. */
+/** `openHashToRead` for writes. If the key is missing, the first `put` creates it. */
 export function openHashToWrite(context: WriteContext): boolean {
   const ref = findOfType(context, 1, ValueType.Hash);
   if (ref === OTHER_TYPE) return false;
@@ -26,7 +26,7 @@ export function openHashToWrite(context: WriteContext): boolean {
   return true;
 }
 
-/** Answers with the value of the field that argument `index` names, or null. */
+/** Replies with the value of the field at argument `index`, or null. */
 export function replyValueOf({ argv, keyspace, reply }: KeyContext, index: number): void {
   const { hashes } = keyspace;
   if (hashes.find(argv.buffer, argv.starts[index], argv.ends[index])) {

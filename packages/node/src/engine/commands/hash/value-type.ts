@@ -59,14 +59,14 @@ function writeHash(
   output.length(hashes.length);
   hashes.begin();
   for (let rank = 0; hashes.next(); rank += 1) {
-    // How much later than the first one, plus 1; 0 for never.
+    // RDB stores the offset from the earliest expiry plus 1, or 0 for no expiry.
     if (isExpiring) output.length(deadlines[rank] === 0 ? 0 : deadlines[rank] - earliestMs + 1);
     output.string(hashes.buffer, hashes.fieldStart, hashes.fieldEnd);
     output.string(hashes.buffer, hashes.valueStart, hashes.valueEnd);
   }
 }
 
-/** By the order of the fields. */
+/** Returns the expiry times in field order. */
 function deadlinesOf(hashes: KeyspaceApi["hashes"]): number[] {
   const names: Buffer[] = [];
   while (hashes.next()) {

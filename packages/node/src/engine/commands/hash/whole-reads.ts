@@ -139,7 +139,7 @@ export const hscan: ReadCommand = read("hscan", "hash", {
   },
 });
 
-/** So many fields with their values may be asked for: half of what 63 bits count. */
+/** The largest count that WITHVALUES accepts, so that twice the count fits in 63 bits. */
 const PAIRS_MAX = INT64_MAX / 2n;
 
 /** HRANDFIELD key [count [WITHVALUES]] */
@@ -185,7 +185,7 @@ export const hrandfield: ReadCommand = read("hrandfield", "hash", {
   },
 });
 
-/** `count` fields, each once; or so many as `-count` says, each as often as it is drawn. */
+/** Replies with `count` distinct fields, or with `-count` fields that may repeat. */
 function replyRandomFields(context: KeyContext, count: number, withValues: boolean): void {
   const { keyspace, reply } = context;
   const { hashes } = keyspace;

@@ -39,7 +39,7 @@ export const pfadd: WriteCommand = write("pfadd", "hyperloglog", {
   },
 });
 
-/** Dense ones keep their length, so only what changes is written. */
+/** A dense value has a fixed length, so its registers are updated in place. */
 function addInPlace(context: WriteContext, ref: number): void {
   const { argv, keyspace, reply } = context;
   let entry = ref;
@@ -78,7 +78,7 @@ function addToDraft(context: WriteContext, ref: number): void {
   }
   if (isChanged) {
     draft!.markStale();
-    // Elements before the one that met the damage are in, as in Redis.
+    // As in Redis, elements added before the corruption was found are kept.
     storeDraft(context, 1, ref);
     context.changed(1, KeyEvent.String, "pfadd");
   }
@@ -86,7 +86,7 @@ function addToDraft(context: WriteContext, ref: number): void {
   else reply.integer(isChanged ? 1 : 0);
 }
 
-/** Six bits have so many values. */
+/** The number of values of a 6-bit register. */
 const REGISTER_VALUES = 64;
 
 /** PFCOUNT key [key ...] */
@@ -172,7 +172,7 @@ export const pfmerge: WriteCommand = write("pfmerge", "hyperloglog", {
     const highest = new Uint8Array(REGISTERS);
     let target = 0;
     let becomesDense = false;
-    // The target is among the sources: it keeps what it had.
+    // The destination is also a source.
     for (let index = 1; index < argv.count; index++) {
       const ref = requireHyperLogLog(context, findStringToRead(context, index));
       if (ref === NOT_A_HYPERLOGLOG) return;

@@ -1,4 +1,4 @@
-/** Registers of 6 bits, one behind the other. `start` is where the first one begins. */
+/** The dense encoding: packed 6-bit registers. `start` is the offset of the first one. */
 import { REGISTERS } from "./layout.ts";
 
 const REGISTER_MASK = 0x3f;
@@ -27,7 +27,7 @@ export function writeRegister(
   }
 }
 
-/** Raises what `highest` has for each register to what is here. Four registers are three bytes. */
+/** Merges the registers into `highest` by maximum. Four registers take three bytes. */
 export function mergeDense(highest: Uint8Array, buffer: Uint8Array, start: number): void {
   let at = start;
   for (let index = 0; index < REGISTERS; index += 4, at += 3) {

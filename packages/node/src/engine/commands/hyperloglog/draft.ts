@@ -1,6 +1,6 @@
 /**
- * A HyperLogLog outside the keyspace, where it can grow while its registers are raised. Which runs a sparse one ends up
- * with depends on the order of its elements; they are split, and joined again, exactly where Redis does it.
+ * A working copy of a HyperLogLog outside the keyspace, where it can grow. The runs of the sparse encoding depend on
+ * insertion order, so they are split and merged exactly as in Redis.
  */
 import { readRegister, writeRegister } from "./dense-registers.ts";
 import {
@@ -30,25 +30,28 @@ export const NOT_RAISED = 0;
 export const DAMAGED = -1;
 export type Outcome = typeof RAISED | typeof NOT_RAISED | typeof DAMAGED;
 
-/** Runs that are looked at, from the one before the change on, for neighbours to be joined. */
+/** How many runs are checked for merging, starting at the one before the change. */
 const JOINED_RUNS_MAX = 5;
 const NONE = -1;
-/** A run split in three: zeros, a value, zeros. */
+/** The largest result of a split: zeros, a value, zeros. */
 const SPLIT_BYTES_MAX = 5;
 
 export class HyperLogLogDraft {
-  /** The value is `bytes[0, length)`; the byte behind it is 0. */
+  /** The value is `bytes[0, length)`, followed by a zero byte. */
   readonly bytes: Buffer = Buffer.alloc(VALID_SPARSE_BYTES_MAX + SPLIT_BYTES_MAX);
   length = 0;
-  /** A sparse one that would get longer becomes dense (hll-sparse-max-bytes). */
+  /** A sparse value that would exceed this length becomes dense (`hll-sparse-max-bytes`). */
   sparseBytesMax = 3000;
 
   readonly #split = new Uint8Array(SPLIT_BYTES_MAX);
-  /** A run that was not changed lately, and its first register: registers raised in order are found from here. */
+  /**
+   * The offset of a run that recent changes have not moved, and its first register. Searches for ascending registers
+   * resume here.
+   */
   #knownRun = HEADER_BYTES;
   #knownFirst = 0;
 
-  /** An empty one, as it is made for a new key. */
+  /** Resets the draft to an empty HyperLogLog. */
   begin(): void {
     this.bytes.fill(0, 0, HEADER_BYTES);
     this.bytes.write("HYLL", "latin1");
@@ -57,7 +60,7 @@ export class HyperLogLogDraft {
     this.#forgetRun();
   }
 
-  /** Takes a copy of `buffer[start, end)`. False when it is longer than any that is whole. */
+  /** Copies `buffer[start, end)`. Returns false if it is longer than any valid value. */
   load(buffer: Uint8Array, start: number, end: number): boolean {
     if (end - start > VALID_SPARSE_BYTES_MAX) return false;
     Buffer.prototype.copy.call(buffer, this.bytes, 0, start, end);
@@ -66,12 +69,12 @@ export class HyperLogLogDraft {
     return true;
   }
 
-  /** Says that the estimate is out of date. */
+  /** Invalidates the cached estimate. */
   markStale(): void {
     this.bytes[STALE_AT] |= STALE;
   }
 
-  /** Makes it dense if it is not. False when it is damaged; nothing has changed then. */
+  /** Converts to the dense encoding. If the value is corrupt, it changes nothing and returns false. */
   makeDense(): boolean {
     const { bytes } = this;
     if (bytes[ENCODING_AT] === DENSE) return true;
@@ -90,7 +93,7 @@ export class HyperLogLogDraft {
     return true;
   }
 
-  /** Makes register `index` say at least `rank`. */
+  /** Raises register `index` to at least `rank`. */
   raise(index: number, rank: number): Outcome {
     if (this.bytes[ENCODING_AT] === DENSE) return this.#raiseDense(index, rank);
     return rank > RUN_VALUE_MAX ? this.#promote(index, rank) : this.#raiseSparse(index, rank);
@@ -128,13 +131,13 @@ export class HyperLogLogDraft {
     }
     if (run >= this.length) return DAMAGED;
     if (before === NONE && run !== HEADER_BYTES) {
-      // It is in the very run that was known, and the one before that is needed to join them.
+      // The register is in the cached run, but merging needs the run before it, so search from the start.
       this.#forgetRun();
       return this.#raiseSparse(index, rank);
     }
     const value = runValue(bytes[run]);
     if (value >= rank) return NOT_RAISED;
-    // One short run of one register is written over; others are split.
+    // A one-byte run of a single register is overwritten; other runs are split.
     if (length === 1 && runBytes(bytes[run]) === 1) writeValues(bytes, run, rank, 1);
     else if (
       !this.#splitRun(run, { before: index - first, behind: first + length - 1 - index, rank })
@@ -146,7 +149,10 @@ export class HyperLogLogDraft {
     return RAISED;
   }
 
-  /** Puts a register of `rank` between what is left of the run at `run`. False when that would get too long. */
+  /**
+   * Splits the run at `run` around one register of value `rank`. Returns false if the value would exceed the sparse
+   * limit.
+   */
   #splitRun(
     run: number,
     {
@@ -173,7 +179,7 @@ export class HyperLogLogDraft {
     return true;
   }
 
-  /** Joins neighbours that say the same, as far as one run can. */
+  /** Merges adjacent runs of equal value, up to the maximum run length. */
   #joinRuns(from: number): void {
     const { bytes } = this;
     let run = from;

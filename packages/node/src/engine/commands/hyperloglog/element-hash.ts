@@ -1,4 +1,4 @@
-/** Which register an element belongs to, and what it says there: MurmurHash64A with the seed of Redis. */
+/** Maps an element to its register and rank, using MurmurHash64A with the seed of Redis. */
 import { MurmurHash64 } from "../algorithms/murmur-hash.ts";
 
 const SEED = 0xadc83b19;
@@ -6,14 +6,14 @@ const SEED = 0xadc83b19;
 const INDEX_BITS = 14;
 const INDEX_MASK = 0x3fff;
 const LOW_BITS = 32;
-/** What a register says when the 50 bits that are left are all 0. */
+/** The rank if the remaining 50 bits are all 0. */
 const RANK_MAX = 51;
 const RANK_BITS = 6;
 const RANK_MASK = 0x3f;
 
 const hash = new MurmurHash64();
 
-/** Register and rank of `buffer[start, end)` in one number; see `registerOf` and `rankOf`. */
+/** Returns the register and rank of `buffer[start, end)` in one number; see `registerOf` and `rankOf`. */
 export function hashElement(buffer: Uint8Array, start: number, end: number): number {
   hash.take(buffer, start, end, SEED);
   const { low, high } = hash;
@@ -28,7 +28,7 @@ export function rankOf(hashed: number): number {
   return hashed & RANK_MASK;
 }
 
-/** The place of the lowest 1 above the bits that name the register, counted from 1. */
+/** Returns the 1-based position of the lowest set bit above the register's index bits. */
 function rank(low: number, high: number): number {
   const rest = low >>> INDEX_BITS;
   if (rest !== 0) return lowestOne(rest) + 1;

@@ -1,14 +1,14 @@
 /**
- * How many different elements the registers have seen, from how many of them have which value: the estimator of Otmar Ertl
- * ("New cardinality estimation algorithms for HyperLogLog sketches", arXiv:1702.01284) in the order in which Redis
- * computes it, so that it comes out the same to the last digit.
+ * Estimates the cardinality from a histogram of register values, with the estimator of Otmar Ertl ("New cardinality
+ * estimation algorithms for HyperLogLog sketches", arXiv:1702.01284). The operations are in the same order as in Redis,
+ * so the result is identical.
  */
 import { REGISTERS } from "./layout.ts";
 
 /** 1 / (2 ln 2) */
 const ALPHA = 0.7213475204444817;
 const RANK_MAX = 51;
-/** What Redis answers when the number does not fit 64 bits: registers that no hash gives, made by hand. */
+/** The reply of Redis if the estimate overflows 64 bits, which only crafted registers can cause. */
 const BEYOND_INT64 = -9_223_372_036_854_775_808n;
 
 export function estimateFrom(histogram: Int32Array): number | bigint {
@@ -20,7 +20,7 @@ export function estimateFrom(histogram: Int32Array): number | bigint {
   return estimate < 2 ** 63 ? BigInt(estimate) : BEYOND_INT64;
 }
 
-/** Stands for the registers that are 0. */
+/** The correction for registers that are 0. */
 function sigma(share: number): number {
   if (share === 1) return Infinity;
   let power = share;
@@ -36,7 +36,7 @@ function sigma(share: number): number {
   return sum;
 }
 
-/** Stands for those that are full. */
+/** The correction for saturated registers. */
 function tau(share: number): number {
   if (share === 0 || share === 1) return 0;
   let root = share;

@@ -1,4 +1,4 @@
-/** The HyperLogLog family: how many different elements were seen, in a string of at most 12 KiB. */
+/** The HyperLogLog commands. */
 import type { CommandSpec } from "../command.ts";
 import { pfadd, pfcount, pfmerge } from "./commands.ts";
 import { pfdebug } from "./pfdebug.ts";

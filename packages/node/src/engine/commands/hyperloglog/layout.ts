@@ -1,12 +1,12 @@
 /**
- * How a HyperLogLog lies in its string, byte for byte as in Redis: 16384 registers of 6 bits, which hold the longest run
- * of zeros (and the one behind it) that the hashes of their elements have had.
+ * The HyperLogLog string format, byte for byte as in Redis. Each of the 16384 6-bit registers holds the longest run of
+ * zero bits in its elements' hashes, plus one.
  *
- *   "HYLL" | encoding | 0 0 0 | estimate, 64 bits, the lowest byte first | registers
+ *   "HYLL" | encoding | 0 0 0 | cached estimate, 64 bits, little-endian | registers
  *
- * The highest bit of the estimate says that the registers have changed since it was made.
+ * The estimate's highest bit is set if the registers have changed since it was computed.
  *
- * encoding 0, dense: 12288 bytes, each register behind the one before, from the lowest bit of a byte on.
+ * encoding 0, dense: 12288 bytes of packed registers, starting at the lowest bit of a byte.
  * encoding 1, sparse: runs of equal registers.
  *
  *   00nnnnnn            n + 1 registers of 0
@@ -18,7 +18,7 @@ export const REGISTERS = 16384;
 
 export const ENCODING_AT = 4;
 export const ESTIMATE_AT = 8;
-/** The byte whose highest bit says that the estimate is out of date. */
+/** The byte whose highest bit marks the cached estimate as stale. */
 export const STALE_AT = 15;
 export const STALE = 0x80;
 export const HEADER_BYTES = 16;
@@ -27,7 +27,7 @@ export const DENSE = 0;
 export const SPARSE = 1;
 export const DENSE_BYTES: number = HEADER_BYTES + (REGISTERS * 6) / 8;
 
-/** No sparse one that says something of each register once is longer. */
+/** The longest valid sparse value: two bytes per register. */
 export const VALID_SPARSE_BYTES_MAX: number = HEADER_BYTES + REGISTERS * 2;
 
 export const CORRUPTED = "INVALIDOBJ Corrupted HLL object detected";

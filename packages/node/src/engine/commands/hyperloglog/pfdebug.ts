@@ -37,7 +37,7 @@ export const pfdebug: WriteCommand = write("pfdebug", "hyperloglog", {
   },
 });
 
-/** The value of `ref`, dense from now on, or null after an answer. */
+/** Converts the value to the dense encoding and returns it, or null after an error reply. */
 function makeDense(context: KeyContext, ref: number): HyperLogLogDraft | null {
   const draft = takeDraft(context, ref);
   if (draft === null || !draft.makeDense()) {
@@ -56,7 +56,7 @@ function replyRegisters({ reply }: KeyContext, draft: HyperLogLogDraft | null): 
   }
 }
 
-/** The runs of a sparse one: `z:` and `Z:` are zeros in one byte and in two, `v:` a value and its registers. */
+/** Lists the sparse runs: `z:` and `Z:` are zero runs of one and two bytes, and `v:` is a value with its run length. */
 function decode(context: KeyContext, ref: number): void {
   const { reply } = context;
   if (isDense(context, ref)) {

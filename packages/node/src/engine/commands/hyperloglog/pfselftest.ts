@@ -17,7 +17,7 @@ export const pfselftest: EdgeCommand = edge("pfselftest", "hyperloglog", {
   needsLevel: BASE_LEVEL,
   flags: ["admin"],
   docFlags: ["syscmd"],
-  /** Redis takes a second for more of the same, in which it serves nobody. */
+  /** The full test of Redis blocks the server for about a second. */
   run({ reply }) {
     const failure = testRegisters() ?? testEstimate();
     if (failure === null) reply.ok();
@@ -25,12 +25,12 @@ export const pfselftest: EdgeCommand = edge("pfselftest", "hyperloglog", {
   },
 });
 
-/** Elements of the estimate that is checked: few enough that nobody waits for the answer. */
+/** The number of test elements, small enough not to delay other clients. */
 const ELEMENTS = 10_000;
 /** Four times the standard error of 16384 registers, 1.04 / sqrt(16384). */
 const ERROR_MAX = 0.0325;
 
-/** Each register holds what was written, whatever its neighbours hold. */
+/** Checks that writing a register does not affect its neighbours. */
 function testRegisters(): string | null {
   const registers = new Uint8Array((REGISTERS * 6) / 8);
   const valueOf = (index: number): number => (Math.imul(index + 1, 0x9e3779b1) >>> 16) & 0x3f;
@@ -47,7 +47,7 @@ function testRegisters(): string | null {
   return null;
 }
 
-/** One that began sparse says the same as one that was always dense, and is right within its error. */
+/** Checks that the sparse and dense encodings agree, and that the estimate is within its error bound. */
 function testEstimate(): string | null {
   const sparse = new HyperLogLogDraft();
   const dense = new HyperLogLogDraft();

@@ -1,4 +1,4 @@
-/** The one draft that commands change HyperLogLogs in. It holds nothing between two commands. */
+/** The single draft that all HyperLogLog writes reuse. It carries no state between commands. */
 import type { EntryRef } from "@ferrite/storage";
 import type { KeyContext } from "../command.ts";
 import { resizeValue } from "../string/value.ts";
@@ -6,7 +6,7 @@ import { HyperLogLogDraft } from "./draft.ts";
 
 const shared = new HyperLogLogDraft();
 
-/** A copy of the value of `ref`, or an empty one for 0. Null when it is too long to be whole. */
+/** Loads the value of `ref`, or an empty HyperLogLog for 0. Returns null if the value is too long to be valid. */
 export function takeDraft({ keyspace }: KeyContext, ref: EntryRef): HyperLogLogDraft | null {
   shared.sparseBytesMax = keyspace.limits.hllSparseBytesMax;
   if (ref === 0) {
@@ -18,7 +18,7 @@ export function takeDraft({ keyspace }: KeyContext, ref: EntryRef): HyperLogLogD
   return shared.load(keyspace.valueBuffer(ref), start, end) ? shared : null;
 }
 
-/** Makes the draft the value of `ref`, or for 0 of a new key, which is argument `index`. An expiry stays. */
+/** Stores the draft in `ref`, keeping its expiry. If `ref` is 0, creates the key at argument `index`. */
 export function storeDraft(context: KeyContext, index: number, ref: EntryRef): void {
   const entry = resizeValue(context, index, ref, shared.length);
   const { keyspace } = context;

@@ -1,4 +1,4 @@
-/** Reads the runs of a sparse HyperLogLog. What a client stored may be damaged: every reader says whether it was whole. */
+/** The runs of the sparse encoding. Clients can store arbitrary bytes, so readers must detect corruption. */
 import { REGISTERS } from "./layout.ts";
 
 const LONG_ZEROS = 0x40;
@@ -8,29 +8,29 @@ export const RUN_VALUE_MAX = 32;
 export const RUN_VALUES_MAX = 4;
 const SHORT_ZEROS_MAX = 64;
 
-/** The value of the registers that the run beginning with `byte` is about. */
+/** Returns the register value of the run that starts with `byte`. */
 export function runValue(byte: number): number {
   return byte < VALUES ? 0 : ((byte >>> 2) & 0x1f) + 1;
 }
 
-/** The bytes of such a run. */
+/** Returns the encoded size of the run that starts with `byte`. */
 export function runBytes(byte: number): number {
   return (byte & 0xc0) === LONG_ZEROS ? 2 : 1;
 }
 
-/** How many registers it is about; `next` is the byte behind the first. */
+/** Returns the number of registers in a run, given its first two bytes. */
 export function runLength(byte: number, next: number): number {
   if (byte >= VALUES) return (byte & 0x03) + 1;
   return byte < LONG_ZEROS ? byte + 1 : (((byte & 0x3f) << 8) | next) + 1;
 }
 
-/** Writes a run of up to 4 registers of a value from 1 to 32; returns where the next one goes. */
+/** Writes a run of up to 4 registers with a value from 1 to 32, and returns the next offset. */
 export function writeValues(buffer: Uint8Array, at: number, value: number, length: number): number {
   buffer[at] = VALUES | ((value - 1) << 2) | (length - 1);
   return at + 1;
 }
 
-/** Writes a run of zeros, in as few bytes as it takes; none for none. */
+/** Writes a run of zeros in the shortest form, and returns the next offset. */
 export function writeZeros(buffer: Uint8Array, at: number, length: number): number {
   if (length === 0) return at;
   if (length <= SHORT_ZEROS_MAX) {
@@ -43,8 +43,8 @@ export function writeZeros(buffer: Uint8Array, at: number, length: number): numb
 }
 
 /**
- * Calls `visit` with the value, the first register and the length of each run in `buffer[start, end)`. False when they are
- * about more or fewer registers than there are; runs beyond the last register are not visited.
+ * Calls `visit` for each run in `buffer[start, end)`. Returns false unless the runs cover exactly `REGISTERS`
+ * registers. Runs past the last register are not visited.
  */
 export function visitRuns(
   buffer: Uint8Array,

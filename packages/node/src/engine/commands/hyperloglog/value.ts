@@ -1,4 +1,4 @@
-/** What the HyperLogLog commands share: recognising one in a string, and reading it whole. */
+/** Validates and reads HyperLogLog values in the keyspace. */
 import type { EntryRef } from "@ferrite/storage";
 import type { KeyContext } from "../command.ts";
 import { NOT_A_STRING } from "../string/value.ts";
@@ -15,10 +15,10 @@ import {
 } from "./layout.ts";
 import { visitRuns } from "./sparse-runs.ts";
 
-/** The string is none; the client was told. */
+/** Returned after a WRONGTYPE reply. */
 export const NOT_A_HYPERLOGLOG: EntryRef = NOT_A_STRING;
 
-/** `ref`, as one of the string look-ups returned it, or NOT_A_HYPERLOGLOG after an answer. */
+/** Passes on the result of a string lookup, or returns `NOT_A_HYPERLOGLOG` after an error reply. */
 export function requireHyperLogLog(context: KeyContext, ref: EntryRef): EntryRef {
   if (ref === 0 || ref === NOT_A_STRING || isHyperLogLog(context, ref)) return ref;
   context.reply.error("WRONGTYPE Key is not a valid HyperLogLog string value.");
@@ -43,7 +43,7 @@ export function isDense({ keyspace }: KeyContext, ref: EntryRef): boolean {
   return keyspace.valueBuffer(ref)[keyspace.valueStart(ref) + ENCODING_AT] === DENSE;
 }
 
-/** The estimate that the value holds, or null when the registers have changed since. */
+/** Returns the cached estimate, or null if it is stale. */
 export function keptEstimate({ keyspace }: KeyContext, ref: EntryRef): number | bigint | null {
   const buffer = keyspace.valueBuffer(ref);
   const start = keyspace.valueStart(ref);
@@ -57,7 +57,7 @@ export function keptEstimate({ keyspace }: KeyContext, ref: EntryRef): number | 
   return new DataView(buffer.buffer, byteOffset + start + ESTIMATE_AT, 8).getBigInt64(0, true);
 }
 
-/** Adds the registers of `ref` to `histogram`, by value. False when it is damaged. */
+/** Adds the register values of `ref` to `histogram`. Returns false if the value is corrupt. */
 export function countRegisters(
   { keyspace }: KeyContext,
   ref: EntryRef,
@@ -75,7 +75,7 @@ export function countRegisters(
   });
 }
 
-/** Raises what `highest` has for each register to what `ref` has. False when it is damaged. */
+/** Merges the registers of `ref` into `highest` by maximum. Returns false if the value is corrupt. */
 export function mergeRegisters(
   { keyspace }: KeyContext,
   ref: EntryRef,

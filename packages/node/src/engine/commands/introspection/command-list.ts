@@ -59,7 +59,7 @@ function runList(context: EdgeContext, table: TableView): void {
   for (const name of names) reply.bulkText(name);
 }
 
-/** The filter, or an error text. */
+/** Returns the filter, or an error text. */
 function parseFilter({ argv }: EdgeContext): Filter | string {
   if (argv.count !== FILTERED_COUNT || !argv.isWord(2, "FILTERBY")) return SYNTAX_ERROR;
   if (argv.isWord(3, "MODULE")) return () => false;

@@ -1,4 +1,4 @@
-/** COMMAND: the table, described to clients. */
+/** COMMAND and its subcommands, which describe the command table to clients. */
 import { BASE_LEVEL } from "../../feature-level.ts";
 import type {
   CommandFacts,
@@ -125,7 +125,7 @@ function commandDocs(table: TableView): EdgeCommand {
   });
 }
 
-/** Names nobody has are left out. */
+/** Unknown names are omitted. */
 function runDocs({ argv, reply }: EdgeContext, table: TableView): void {
   let commands = table.commands;
   if (argv.count > 2) {

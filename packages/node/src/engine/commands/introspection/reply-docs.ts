@@ -3,7 +3,7 @@ import type { Reply } from "../../resp/reply.ts";
 import type { CommandArgument, CommandSpec } from "../command.ts";
 import { replyWords } from "./reply-info.ts";
 
-/** A name and what writes the value after it. */
+/** A field's name, and a function that writes its value. */
 type Field = readonly [string, () => void];
 
 export function replyDocs(reply: Reply, command: CommandSpec): void {

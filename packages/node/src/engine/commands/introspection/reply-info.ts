@@ -4,7 +4,6 @@ import type { CommandSpec, KeySpec } from "../command.ts";
 
 const FIELDS = 10;
 
-/** All of them, as COMMAND answers. */
 export function replyAllInfo(reply: Reply, commands: readonly CommandSpec[]): void {
   reply.array(commands.length);
   for (const command of commands) replyInfo(reply, command);
@@ -37,7 +36,7 @@ export function replyWords(reply: Reply, words: readonly string[]): void {
   for (const word of words) reply.simple(word);
 }
 
-/** Redis says "no sub-commands" with an empty set and lists those there are in an array. */
+/** Redis writes an empty set if there are no subcommands, and otherwise an array. */
 function replySubcommands(reply: Reply, command: CommandSpec): void {
   if (command.kind !== "container") {
     reply.set(0);
@@ -103,16 +102,16 @@ function findKeysFields({ findKeys }: KeySpec): Fields {
 
 /** First key, last key and step: how COMMAND described keys before there were key specifications. */
 interface LegacyKeys {
-  /** 0 when the keys can not be told this way. */
+  /** 0 if the keys cannot be described in this form. */
   readonly first: number;
-  /** Negative counts from the end. */
+  /** A negative index counts from the end. */
   readonly last: number;
   readonly step: number;
 }
 
 const NONE: LegacyKeys = { first: 0, last: 0, step: 0 };
 
-/** One range that covers the specifications that are ranges at a fixed place, as far as they join up. */
+/** Merges adjacent fixed-position ranges of the key specifications into one. */
 function legacyKeys(command: CommandSpec): LegacyKeys {
   const ranges = command.keySpecs.map(toRange).filter((range) => range !== null);
   if (command.keySpecs.length === 1) return ranges[0] ?? NONE;
@@ -133,7 +132,7 @@ function toRange({ beginSearch, findKeys }: KeySpec): LegacyKeys | null {
   return { first, last, step: findKeys.keyStep };
 }
 
-/** Counted from the end is later than any fixed place. */
+/** An index counted from the end is later than any fixed index. */
 function laterOf(a: number, b: number): number {
   if (a < 0 || b < 0) return Math.min(a, b);
   return Math.max(a, b);

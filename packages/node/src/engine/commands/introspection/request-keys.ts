@@ -1,4 +1,4 @@
-/** What COMMAND GETKEYS and COMMAND GETKEYSANDFLAGS do. */
+/** The shared implementation of COMMAND GETKEYS and COMMAND GETKEYSANDFLAGS. */
 import type { EdgeContext } from "../command.ts";
 import { Argv } from "../../resp/argv.ts";
 import { acceptsCount } from "../registry/refusal.ts";
@@ -6,7 +6,7 @@ import { extractKeys, hasKeys } from "../registry/key-extraction.ts";
 import { replyWords } from "./reply-info.ts";
 import type { TableView } from "./table-view.ts";
 
-/** The request to look into begins at this argument. */
+/** The quoted request begins at this argument. */
 const REQUEST_START = 2;
 
 export function replyRequestKeys(

@@ -1,12 +1,12 @@
-/** What the COMMAND family needs of the table it is itself part of. */
+/** The part of the command table that COMMAND uses. */
 import type { Argv } from "../../resp/argv.ts";
 import type { CommandSpec } from "../command.ts";
 
 export interface TableView {
-  /** Sorted by name, containers without their sub-commands. */
+  /** The top-level commands, sorted by name. */
   readonly commands: readonly CommandSpec[];
-  /** By full name in any case. */
+  /** Looks a command up by its full name, ignoring case. */
   byName(name: string): CommandSpec | null;
-  /** The command a request means, its number of arguments unchecked. */
+  /** Returns a request's command without checking its arity. */
   resolve(argv: Argv): CommandSpec | null;
 }

@@ -15,7 +15,7 @@ const INDEX: CommandArgument = arg("index", "integer");
 const START: CommandArgument = arg("start", "integer");
 const STOP: CommandArgument = arg("stop", "integer");
 
-/** The index of an element: one that is out of range means the nearest end. */
+/** Resolves an element's index, clamped to the array. */
 function nearestIndex(index: number, length: number): number {
   return Math.max(Math.min(clampIndex(index, length), length - 1), 0);
 }

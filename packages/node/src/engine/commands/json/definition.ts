@@ -68,7 +68,7 @@ export function jsonWrite(
   };
 }
 
-/** The arguments between the key at `index` and `end` are worked into a document of `keptBytes`. */
+/** Adds the cost of applying the arguments after the key at `index`, up to `end`, to a document of `keptBytes`. */
 export function addEditCost(
   estimate: Estimate,
   index: number,

@@ -1,4 +1,7 @@
-/** Commands that do the same to each match of one JSON type. With JSONPath they reply with a list, in which other types are null. */
+/**
+ * Helpers for commands that apply one operation to every match of a JSON type. With JSONPath, the reply is a list with
+ * null for matches of other types.
+ */
 import type { Editor } from "../../json/edits.ts";
 import { selectValues, type JsonPath, type JsonValue } from "../../json/index.ts";
 import type { Match } from "../../json/select.ts";

@@ -113,13 +113,13 @@ const mget = jsonRead(
   },
 );
 
-/** For `key [path]`. */
+/** Returns the path of a command with the syntax `key [path]`. */
 function onlyPath(request: JsonRequest, keyIndex = 1): JsonPath {
   request.expectEnd(keyIndex + 2);
   return request.path(keyIndex + 1);
 }
 
-/** Null for a missing key. */
+/** Returns null for a missing key. */
 function describeEach(
   request: JsonRequest,
   path: JsonPath,

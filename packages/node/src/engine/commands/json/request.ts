@@ -1,4 +1,7 @@
-/** What all JSON commands share: metered access to their arguments and documents, and changes that take effect together. */
+/**
+ * The request objects of the JSON commands. They meter access to arguments and documents, and apply a request's changes
+ * atomically.
+ */
 import { ValueType } from "@ferrite/storage";
 import { Editor } from "../../json/edits.ts";
 import { JsonError, parseJson, parsePath, printJson } from "../../json/index.ts";
@@ -52,7 +55,7 @@ export class JsonRequest<Context extends KeyContext = KeyContext> {
     if (option !== undefined) throw new Refusal(`ERR the ${option} option is not supported`);
   }
 
-  /** The legacy root if there is no such argument. */
+  /** Parses the path at argument `index`. A missing argument means the legacy root. */
   path(index: number): JsonPath {
     if (index >= this.argv.count) return ROOT;
     // One byte beyond the limit is enough for the parser to refuse it.

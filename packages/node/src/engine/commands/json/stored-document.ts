@@ -3,7 +3,7 @@ import { ValueType, type ByteRange, type EntryRef, type KeyspaceApi } from "@fer
 import { STEP_NS, type Charge } from "../../json/limits.ts";
 import type { BudgetView } from "../views/budget-view.ts";
 
-/** Valid until the keyspace changes. */
+/** The returned view is valid until the keyspace changes. */
 export function storedText(keyspace: KeyspaceApi, ref: EntryRef): Buffer {
   const start = keyspace.valueStart(ref);
   return keyspace.valueBuffer(ref).subarray(start, start + keyspace.valueLength(ref));

@@ -1,9 +1,9 @@
-/** LATENCY GRAPH: the delays of one event as columns of characters, with how long ago each was written below it. */
+/** The text output of LATENCY GRAPH and LATENCY DOCTOR. The graph has one column per sample, labelled with its age. */
 import type { LatencyEvent, LatencySample } from "../views/watching-view.ts";
 
 const COLUMNS_MAX = 80;
 const ROWS = 4;
-/** Of a column's topmost character; below it there are bars. */
+/** The characters for the top of a column, by height. The rows below it show bars. */
 const STEPS = "_o#";
 const MINUTE = 60;
 const HOUR = 60 * MINUTE;
@@ -48,7 +48,7 @@ function drawing(
   return [...rows, " ".repeat(samples.length), ...below];
 }
 
-/** `height`: above the bottom of a row. */
+/** `height` is relative to the bottom of the row. */
 function characterAt(height: number): string {
   if (height < 0) return " ";
   return STEPS[height] ?? "|";
@@ -61,9 +61,7 @@ function age(seconds: number): string {
   return `${Math.floor(seconds / DAY)}d`;
 }
 
-// LATENCY DOCTOR: what was noted, and what to look at because of it.
-
-/** What helps against the delays of an event. */
+/** LATENCY DOCTOR's advice for each event. */
 const ADVICE: Readonly<Record<string, string>> = {
   command:
     "SLOWLOG GET lists the slow commands. Replace commands that read entire collections (KEYS, " +

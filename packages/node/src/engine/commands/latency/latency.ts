@@ -85,7 +85,7 @@ const latencyHistogram: EdgeCommand = edge("latency|histogram", "server", {
   },
 });
 
-/** In the order they are asked for. A container stands for its sub-commands. */
+/** Returns the statistics in request order. A container's name selects all its subcommands. */
 function asked(
   argv: EdgeContext["argv"],
   known: readonly CommandStatistic[],

@@ -89,7 +89,7 @@ export const linsert: WriteCommand = write("linsert", "list", {
   },
 });
 
-/** Of the first element equal to argument 3, or -1. */
+/** Returns the rank of the first element that equals argument 3, or -1. */
 function rankOfPivot({ argv, keyspace }: WriteContext, ref: EntryRef): number {
   let found = -1;
   const pivot = { buffer: argv.buffer, start: argv.starts[3], end: argv.ends[3] };

@@ -1,4 +1,4 @@
-/** The list family. */
+/** The list commands. */
 import type { CommandSpec } from "../command.ts";
 import { blmove, brpoplpush, lmove, rpoplpush } from "./move-commands.ts";
 import { blmpop, blpop, brpop, lmpop, lpop, rpop } from "./pop-commands.ts";

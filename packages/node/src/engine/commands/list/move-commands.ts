@@ -12,7 +12,10 @@ import { moveElement } from "./move-element.ts";
 import { sideOf } from "./ranks.ts";
 import { waitsForElements } from "./waits-for-elements.ts";
 
-/** Moves an element of the list in argument 1 to the one in argument 2, or waits for it until argument `timeoutAt`. */
+/**
+ * Moves an element from the list at argument 1 to the one at argument 2, or blocks. Argument `timeoutAt` is the
+ * timeout.
+ */
 function moveOrWait(context: WriteContext, from: ListSide, to: ListSide, timeoutAt: number): void {
   const { argv, line, reply } = context;
   const timeout = secondsArgument(argv, timeoutAt);
@@ -98,7 +101,7 @@ export const blmove: WriteCommand = write("blmove", "list", {
   },
   waits: waitsForElements(
     () => TIMEOUT_AT,
-    // The sides were read when the client began to wait.
+    // The sides were validated when the client blocked.
     (context) => moveElement(context, sideOf(context.argv, 3)!, sideOf(context.argv, 4)!),
   ),
 });

@@ -1,4 +1,4 @@
-/** What LMOVE and RPOPLPUSH do. */
+/** The shared implementation of LMOVE and RPOPLPUSH. */
 import { ValueType, type EntryRef, type ListSide } from "@ferrite/storage";
 import type { WriteContext } from "../command.ts";
 import { KeyEvent } from "../key-event.ts";
@@ -8,7 +8,7 @@ import { popEvent, pushEvent } from "./ranks.ts";
 
 const NO_BYTES = Buffer.alloc(0);
 
-/** Takes an element from an end of the list in argument 1 and puts it at an end of the one in argument 2. */
+/** Pops an element from the list at argument 1, and pushes it to the list at argument 2. */
 export function moveElement(context: WriteContext, from: ListSide, to: ListSide): void {
   const { keyspace, reply } = context;
   const { lists } = keyspace;
@@ -22,7 +22,7 @@ export function moveElement(context: WriteContext, from: ListSide, to: ListSide)
   if (destination === OTHER_TYPE) return;
   const length = lists.length(source);
   lists.read(source, from === "start" ? 0 : length - 1, 1, reply);
-  // A list that is turned round stays, with its expiry, also when it has one element.
+  // Rotating a list of one element must keep the key and its expiry.
   const staysAsItIs = source === destination && (from === to || length === 1);
   if (!staysAsItIs) move(context, source, from, to);
   context.changed(2, KeyEvent.List, pushEvent(to));

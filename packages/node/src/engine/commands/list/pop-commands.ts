@@ -34,7 +34,7 @@ interface MultiPopOptions {
   readonly count: number;
 }
 
-/** What stands from argument `index`, the number of keys, on; or an error text. */
+/** Parses the options from `numkeys` at argument `index` on, or returns an error text. */
 function multiPopOptions(argv: Argv, index: number): MultiPopOptions | string {
   const keyCount = integerArgument(argv, index);
   if (!(keyCount > 0)) return "ERR numkeys should be greater than 0";
@@ -77,7 +77,7 @@ function popElements(context: WriteContext, side: ListSide): void {
   tellRemoval(context, 1, KeyEvent.List, popEvent(side), taken === length);
 }
 
-/** What BLPOP and BRPOP do: key [key ...] timeout */
+/** BLPOP and BRPOP: `key [key ...] timeout` */
 function popPairOrWait(context: WriteContext, side: ListSide): void {
   const { argv, reply } = context;
   const timeout = secondsArgument(argv, argv.count - 1);
@@ -97,7 +97,7 @@ function waitsForPair(side: ListSide): WaitingWrite {
   );
 }
 
-/** Answers with the key and one element. */
+/** Pops one element, and replies with the key and the element. */
 function popPair(context: WriteContext, index: number, ref: EntryRef, side: ListSide): void {
   const { argv, keyspace, reply } = context;
   const isLast = keyspace.lists.length(ref) === 1;
@@ -258,7 +258,7 @@ export const blmpop: WriteCommand = write("blmpop", "list", {
   },
   waits: waitsForElements(
     () => 1,
-    // They were right when the client began to wait.
+    // The options were validated when the client blocked.
     (context, index, ref) =>
       popSeveral(context, index, ref, multiPopOptions(context.argv, 2) as MultiPopOptions),
     (argv) => (multiPopOptions(argv, 2) as MultiPopOptions).side,

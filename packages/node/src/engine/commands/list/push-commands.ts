@@ -8,7 +8,7 @@ import { KeyEvent } from "../key-event.ts";
 import { findOfType, OTHER_TYPE } from "../lookup.ts";
 import { pushEvent } from "./ranks.ts";
 
-/** Adds the elements from argument 2 on, one after the other, at an end. Unless `mayMake`, only to a list that is there. */
+/** Pushes the elements from argument 2 on, in order. A missing list is created only with `mayMake`. */
 function pushElements(context: WriteContext, side: ListSide, mayMake: boolean): void {
   const { argv, keyspace, nowMs, reply } = context;
   const { lists } = keyspace;

@@ -1,19 +1,22 @@
-/** Positions in lists, as clients give them: whole numbers, negative ones counted from the end. */
+/** Parses list indexes and sides. A negative index counts from the end. */
 import type { Argv } from "../../resp/argv.ts";
 import { parseInteger } from "../arguments/integer.ts";
 import type { ListSide } from "@ferrite/storage";
 
-/** The 64-bit integer in argument `index`, or NaN. Those beyond 2^53 are beyond any list, and stay so as doubles. */
+/**
+ * Returns the 64-bit integer at argument `index`, or NaN. Rounding above 2^53 is harmless, because no list is that
+ * long.
+ */
 export function integerArgument(argv: Argv, index: number): number {
   return Number(parseInteger(argv.buffer, argv.starts[index], argv.ends[index]) ?? NaN);
 }
 
-/** Where this position is in a list of that length; below 0 or not below the length: nowhere. */
+/** Converts an index to a rank, which may be out of range. */
 export function rankOf(position: number, length: number): number {
   return position < 0 ? length + position : position;
 }
 
-/** The first rank from `start` to `stop`, both included, and how many there are. */
+/** Returns the first rank and the length of the inclusive range from `start` to `stop`. */
 export function spanOf(
   start: number,
   stop: number,
@@ -24,9 +27,7 @@ export function spanOf(
   return { first, count: Math.max(last - first + 1, 0) };
 }
 
-// LEFT and RIGHT, and what Redis calls it when something happens there.
-
-/** The end of a list that argument `index` names, or null. */
+/** Parses LEFT or RIGHT, or returns null. */
 export function sideOf(argv: Argv, index: number): ListSide | null {
   if (argv.isWord(index, "LEFT")) return "start";
   return argv.isWord(index, "RIGHT") ? "end" : null;

@@ -147,13 +147,13 @@ const RANK_IS_ZERO =
 interface LposOptions {
   /** 1 is the first match, -1 the last one. */
   readonly rank: number;
-  /** null: one, and not as an array. 0: all. */
+  /** 0 means all matches. Null means one match, which is not wrapped in an array. */
   readonly count: number | null;
-  /** Elements compared at most; 0: all. */
+  /** MAXLEN: the most elements to compare, or 0 for no limit. */
   readonly compared: number;
 }
 
-/** The options, or an error text. */
+/** Returns the options, or an error text. */
 function parseOptions(argv: Argv): LposOptions | string {
   let rank = 1;
   let count: number | null = null;
@@ -164,7 +164,7 @@ function parseOptions(argv: Argv): LposOptions | string {
     if (argv.isWord(index, "RANK")) {
       if (Number.isNaN(value)) return NOT_AN_INTEGER;
       if (value === 0) return RANK_IS_ZERO;
-      // Redis negates it, which comes out as the same again, and no match has to be passed by.
+      // In Redis, negating this rank overflows, so no match is skipped.
       rank = argv.latin1(index + 1) === String(INT64_MIN) ? -1 : value;
     } else if (argv.isWord(index, "COUNT")) {
       if (!(value >= 0)) return "ERR COUNT can't be negative";

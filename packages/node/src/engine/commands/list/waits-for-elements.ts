@@ -5,8 +5,8 @@ import { secondsArgument } from "../timeout.ts";
 import { collectionAt, type Pop } from "../waiting-pops.ts";
 
 /**
- * How a command waits for elements of lists; `timeoutAt` is the argument that says how long. `takenFrom`: from which end it takes what
- * it answers with; absent: that is in another list.
+ * Builds the blocking hooks of a list command. `timeoutAt` locates the timeout argument. `takenFrom` returns the end at
+ * which undelivered elements are put back; it is absent for commands that move them to another list.
  */
 export function waitsForElements(
   timeoutAt: (argv: Argv) => number,

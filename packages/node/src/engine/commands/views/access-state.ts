@@ -1,16 +1,16 @@
-/** The users as part of the replicated state: what the edge reads of them and how it changes them. */
+/** The replicated user table and audit anchors, as the server reads and changes them. */
 import type { NewCommandsPolicy, UsersChange, UserTable } from "@ferrite/acl";
 import type { Index } from "@ferrite/raft";
 
-/** A change of users on its way to the log. Passwords in it are hashed; names, rules and lines are byte strings. */
+/** A change of users, to be proposed to the log. Passwords are already hashed. Names, rules and lines are byte strings. */
 export type UsersProposal =
   | { readonly kind: "set"; readonly name: string; readonly rules: readonly string[] }
   | { readonly kind: "delete"; readonly names: readonly string[] }
-  /** ACL LOAD: the lines become all users there are. */
+  /** ACL LOAD: the lines replace all users. */
   | { readonly kind: "replace"; readonly lines: readonly string[] }
-  /** Like replace, but only in a cluster whose users nobody has changed yet. */
+  /** Like "replace", but only if the cluster's users have never been changed. */
   | { readonly kind: "seed"; readonly lines: readonly string[] }
-  /** acl-new-commands: which commands are known, and what becomes of others (S10). */
+  /** `acl-new-commands`: the known commands, and the policy for all others. */
   | {
       readonly kind: "policy";
       readonly policy: NewCommandsPolicy;
@@ -21,7 +21,7 @@ interface CommittedUsers {
   readonly ok: true;
   readonly index: Index;
   readonly count: number;
-  /** What this one has changed, whatever others have done before and since; null: nothing. */
+  /** The effect of this proposal alone, or null if it changed nothing. */
   readonly change: UsersChange | null;
 }
 
@@ -36,11 +36,11 @@ export function committedOutcome(outcome: UsersOutcome): UsersOutcome {
 }
 
 export interface AccessState {
-  /** As of what this node has applied. Another object once a snapshot was installed: ask again for every use. */
+  /** The table as applied on this node. Installing a snapshot replaces the object, so do not cache it. */
   users(): UserTable;
   /**
-   * Null, or the error of every credential: this node starts, or has had no contact with a majority for too long. Cheap
-   * enough to be asked for every command; not to be kept.
+   * Returns the error for all credentials while this node is starting or has been out of contact with a quorum for too
+   * long; otherwise null. It is cheap enough to call for every command, and must not be cached.
    */
   credentialsRefusal(): string | null;
   /**
@@ -49,9 +49,10 @@ export interface AccessState {
    */
   credentialsDelay?(): Promise<void> | null;
   /**
-   * Proposes a change. `done` is called once: when every member in contact with the leader has applied it, or with the
-   * error (CLUSTERDOWN: not applied; UNKNOWNOUTCOME: it may have been; or the words of the rule that is wrong).
-   * `actorId` is the id of the user that asks; its right to is checked again when the change is applied. Null: the node itself.
+   * Proposes a change and calls `done` once: when every member in contact with the leader has applied it, or with an
+   * error. CLUSTERDOWN means not applied, UNKNOWNOUTCOME means possibly applied, and other errors name the invalid
+   * rule.
+   * `actorId` is the requesting user, whose permission is checked again in apply, or null for the node itself.
    */
   propose(
     proposal: UsersProposal,
@@ -59,23 +60,22 @@ export interface AccessState {
     done: (outcome: UsersOutcome) => void,
   ): void;
   /**
-   * Told right after a change was applied here, before anything behind it runs; after a snapshot was installed with null.
-   * Also while the log is applied anew after a start, with changes of long ago.
-   * Returns the function that ends it.
+   * Calls `listener` right after a change is applied on this node, before any later command runs. That includes old
+   * changes during log replay. After a snapshot is installed, `change` is null. Returns a function that unsubscribes.
    */
   onUsersChanged(listener: (change: UsersChange | null, index: Index) => void): () => void;
 }
 
-/** The heads of the nodes' audit chains, witnessed by the cluster. */
+/** The heads of the nodes' audit hash chains, as recorded in the replicated state. */
 export interface AuditAnchors {
   /**
-   * Proposes this node's newest head; done says whether it is in the log and was taken. A sequence never goes back: one below
-   * the latest anchor of this node is not.
+   * Proposes this node's newest head. `done` reports whether it was committed and accepted. A sequence below this
+   * node's latest anchor is rejected.
    */
   propose(
     anchor: { readonly sequence: number; readonly head: string },
     done: (applied: boolean) => void,
   ): void;
-  /** By node id: the newest anchor that this node has applied. */
+  /** The newest applied anchor of each node, by node ID. */
   latest(): ReadonlyMap<string, { readonly sequence: number; readonly head: string }>;
 }

@@ -1,5 +1,5 @@
 /**
- * What commands see of access control: the users as this node has applied them, the ways to change them, and the log of
+ * Access control as commands see it: the users as applied on this node, the operations that change them, and the log of
  * denials. Names, rules and lines are byte strings (latin1), as in @ferrite/acl.
  */
 import type {
@@ -13,21 +13,21 @@ import type {
 import type { UsersOutcome, UsersProposal } from "./access-state.ts";
 import type { ClientView } from "./client-view.ts";
 
-/** Why a request was denied, in ACL LOG's words. */
+/** The `reason` field of ACL LOG. */
 export type AclLogReason = "command" | "database" | "key" | "channel" | "auth" | "tls-cert";
 
-/** One line of ACL LOG: equal denials of one minute are one line with a count, as in Redis. */
+/** One entry of ACL LOG. As in Redis, equal denials within a minute share an entry with a count. */
 export interface AclLogEntry {
   readonly id: number;
   readonly count: number;
   readonly reason: AclLogReason;
   readonly context: "toplevel" | "multi" | "lua" | "module";
-  /** The command, key or channel; "auth" for a failed authentication. Byte string, capped. */
+  /** The command, key or channel, or "auth" for a failed authentication. A byte string of limited length. */
   readonly object: string;
   readonly username: string;
   readonly createdAtMs: number;
   readonly updatedAtMs: number;
-  /** As CLIENT LIST shows the client at that time. */
+  /** The client's CLIENT LIST line at the time of the denial. */
   readonly clientInfo: string;
 }
 
@@ -51,28 +51,28 @@ export interface AclLogView {
 export interface AclFileView {
   /** Writes all users, atomically. Resolves to an error text or null; never rejects. */
   save(): Promise<string | null>;
-  /** The lines of the file with all passwords hashed, or an error text that names the lines that are wrong. Never rejects. */
+  /** Resolves to the file's lines with all passwords hashed, or to an error that names the invalid lines. Never rejects. */
   read(): Promise<
     | { readonly ok: true; readonly lines: readonly string[] }
     | { readonly ok: false; readonly errorText: string }
   >;
 }
 
-/** For INFO: pairs in the order they are printed. */
+/** INFO fields in the order in which they are printed. */
 export type AccessFacts = readonly (readonly [name: string, value: string | number])[];
 
-/** What AUTH and HELLO bring. The password's bytes are wiped once they are used. */
+/** The credentials from AUTH or HELLO. The password's bytes are wiped after use. */
 export interface Login {
-  /** Byte string. */
+  /** A byte string. */
   readonly user: string;
   readonly password: Buffer;
   /** The command as the client wrote it, for ACL LOG. */
   readonly command: string;
-  /** AUTH with a password alone. */
+  /** AUTH was called without a user name. */
   readonly isNameless?: boolean;
 }
 
-/** nobody: there is no such user to act as. unavailable: this node can not know now, or can not say. */
+/** "nobody" means that there is no such user. "unavailable" means that this node cannot decide at the moment. */
 export interface UserRefusal {
   readonly kind: "nobody" | "denied" | "unavailable" | "tooFast";
   readonly errorText: string;
@@ -80,24 +80,24 @@ export interface UserRefusal {
 
 export interface AccessView {
   users(): UserTable;
-  /** What INFO says of users, logins, denials and the audit trail on this node. */
+  /** This node's INFO fields about users, logins, denials and the audit log. */
   facts(): AccessFacts;
   /**
-   * Logs `client` in, or says why not: an error text. At once when the answer is known, else later: hashing takes
-   * milliseconds. Never rejected. Counted, in ACL LOG and in the trail either way.
+   * Logs `client` in, and returns an error text or null. Returns a promise, which never rejects, if the outcome has to
+   * wait, as for password hashing. The attempt is counted, and recorded in ACL LOG and the audit log.
    */
   logIn(login: Login, client: ClientView): string | null | Promise<string | null>;
   /**
-   * Why `user` may not run this command now, whatever its arguments, or null: for who acts as a user without a connection of
-   * Redis' protocol. Also names of commands that are only foreseen. Counted like a request.
+   * Returns why `user` may not run this command, regardless of arguments, or null. It serves callers without a RESP
+   * connection, also accepts names of unimplemented commands, and counts as a request.
    */
   refusalOf(user: string, command: string): UserRefusal | null;
   readonly catalogue: CommandCatalogue;
   readonly log: AclLogView;
   readonly file: AclFileView;
   /**
-   * Turns rules as a client sent them into rules that may be replicated: passwords hashed (in the hashing worker), relative times made
-   * absolute. Resolves to an error text instead when a rule is wrong or the worker is busy; never rejects.
+   * Prepares a client's rules for replication: hashes passwords in the worker and makes relative times absolute.
+   * Resolves to an error text if a rule is invalid or the worker is busy. Never rejects.
    */
   prepareRules(
     rules: readonly string[],
@@ -106,42 +106,40 @@ export interface AccessView {
     | { readonly ok: true; readonly rules: readonly string[] }
     | { readonly ok: false; readonly errorText: string }
   >;
-  /** See AccessState.propose. The trail gets the change with `client` as its actor. */
+  /** See `AccessState.propose`. The audit log records `client` as the actor. */
   propose(
     proposal: UsersProposal,
     client: ClientView | null,
     done: (outcome: UsersOutcome) => void,
   ): void;
-  /** Tells the trail of a setting that was to change; values of secret ones are left out. */
+  /** Records an attempted change of a setting in the audit log. The values of secret settings are omitted. */
   recordSetting(
     client: ClientView,
     change: {
       readonly name: string;
       readonly before: string;
       readonly after: string;
-      /** Why it was refused. */
+      /** The reason, if the change was rejected. */
       readonly refusal?: string;
     },
   ): void;
   /**
-   * CONFIG SET requirepass: the default user's password in the replicated state; empty means that it needs none.
+   * CONFIG SET requirepass: sets the default user's password in the replicated state. An empty password disables it.
    * Resolves to an error text or null, and never rejects.
    */
   setRequirepass(password: string, client: ClientView): Promise<string | null>;
   /**
-   * CONFIG SET acl-new-commands: the commands of this version are known from now on, in the whole cluster; what a later
-   * version adds is granted by categories, or by name only. Resolves to an error text or null, and never rejects.
+   * CONFIG SET acl-new-commands: records this version's commands as known, cluster-wide. The policy decides whether
+   * commands of later versions are granted by category, or only by name. Resolves to an error text or null, and never
+   * rejects.
    */
   setNewCommandsPolicy(
     policy: NewCommandsPolicy,
     client: ClientView | null,
   ): Promise<string | null>;
-  /**
-   * What `user` would be told if it sent this request (ACL DRYRUN and EXPLAIN): the verdict of the check that real
-   * requests go through, with the key or channel that was denied.
-   */
+  /** For ACL DRYRUN: runs the same check as for a real request, and returns the verdict with the denied key or channel. */
   judge(user: User, words: readonly Buffer[], database?: number): AccessJudgement;
-  /** The same with every rule's part in it (ACL EXPLAIN). */
+  /** For ACL EXPLAIN: like the check above, but also returns the rules that decided. */
   explain(user: User, words: readonly Buffer[], database?: number): AccessExplained;
 }
 
@@ -155,5 +153,5 @@ export type AccessExplained =
 
 export type AccessJudgement =
   | { readonly kind: "judged"; readonly verdict: Verdict; readonly denied: string | null }
-  /** No such command, or a wrong number of arguments: Redis' words. */
+  /** The command is unknown or has the wrong number of arguments. */
   | { readonly kind: "notACommand"; readonly errorText: string };

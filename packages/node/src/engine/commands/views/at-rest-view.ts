@@ -8,39 +8,39 @@ export interface FileCount {
 
 export interface AtRestStatus {
   readonly enabled: boolean;
-  /** Where the key-encryption key is; null when nothing is encrypted. */
+  /** The source of the key-encryption key; null if encryption is off. */
   readonly source: "file" | "environment" | "vault" | null;
-  /** Names the key-encryption key that wraps the keyring; never the key. */
+  /** Identifies the key-encryption key that wraps the keyring, without revealing it. */
   readonly keyEncryptionKeyId: string | null;
-  /** Newest first: files are made with that one. */
+  /** Newest first. New files use the first key. */
   readonly nodeKeyIds: readonly number[];
-  /** Files are still being rewritten, or wait for it. */
+  /** Whether files are being re-encrypted or waiting for it. */
   readonly isRewriting: boolean;
-  /** Encrypted with the newest node key. */
+  /** Files encrypted with the newest node key. */
   readonly encrypted: FileCount;
-  /** Encrypted with an older one. */
+  /** Files encrypted with an older node key. */
   readonly outdated: FileCount;
-  /** Not encrypted. */
+  /** Unencrypted files. */
   readonly plain: FileCount;
-  /** Why rewriting does not get on; null when it does, or is done. */
+  /** Why re-encryption makes no progress; otherwise null. */
   readonly failure: string | null;
-  /** Why the key-encryption key can not be used now: the node would not start again. Null when it can. */
+  /** Why the key-encryption key is unusable, which would prevent a restart; otherwise null. */
   readonly keyFailure: string | null;
-  /** Wraps of the keyring since the start, and those that failed. */
+  /** The number of keyring rewraps since startup. */
   readonly rewraps: number;
   readonly rewrapFailures: number;
 }
 
 export interface AtRestView {
-  /** As last looked at; files are counted while they are rewritten, and by `look`. */
+  /** The cached status. File counts are refreshed during re-encryption, and by `look`. */
   status(): AtRestStatus;
-  /** Counts the files now. */
+  /** Recounts the files. */
   look(): Promise<AtRestStatus>;
-  /** Wraps the keyring with the key-encryption key that is current now. An error text, or null when it is done. */
+  /** Wraps the keyring with the current key-encryption key. Resolves to an error text, or null when done. */
   rewrap(client: ClientView | null): Promise<string | null>;
   /**
-   * Makes a new node key, which new files are made with from now on; older files are rewritten in the background. An error
-   * text, or null when it has begun.
+   * Creates a node key for new files, and re-encrypts older files in the background. Resolves to an error text, or null
+   * once that has started.
    */
   rotate(client: ClientView | null): Promise<string | null>;
 }

@@ -1,8 +1,7 @@
-/** What FERRITE.AUDIT reads of the trail. Lines are the records as they stand in the file, with their line end. */
+/** The audit log as FERRITE.AUDIT reads it. A line is a record as stored in the file, including its line ending. */
 import type { ClientView } from "./client-view.ts";
 import type { ChainHead } from "./chain-head.ts";
 
-/** What was found, or why nothing could be. */
 export type AuditPage =
   | { readonly ok: true; readonly lines: readonly Buffer[] }
   | { readonly ok: false; readonly errorText: string };
@@ -14,43 +13,43 @@ export interface SinkStatus {
   readonly dropped: number;
   readonly queuedRecords: number;
   readonly queuedBytes: number;
-  /** Why it does not work now, or null. */
+  /** The sink's current error, or null. */
   readonly failure: string | null;
 }
 
 export interface AuditStatus {
   readonly enabled: boolean;
-  /** Newest record; sequence 0 before the first. */
+  /** The newest record. Its sequence is 0 before the first record. */
   readonly head: ChainHead;
-  /** Id of the chain; empty when the trail is off. */
+  /** The ID of the hash chain; empty if auditing is off. */
   readonly chain: string;
-  /** What of this node's trail the cluster has witnessed, as far as this node has applied the log. */
+  /** This node's latest anchor in the applied state. */
   readonly anchored: ChainHead | null;
-  /** By node id, all nodes. */
+  /** The latest anchor of every node. */
   readonly anchors: readonly (readonly [nodeId: string, anchor: ChainHead])[];
-  /** Records since the start. */
+  /** The number of records since startup. */
   readonly records: number;
   /** Events that were not recorded because the queue was full. */
   readonly dropped: number;
-  /** Events that were counted instead of recorded one by one (S52). */
+  /** Repeated events that were counted instead of recorded individually. */
   readonly repeated: number;
   /** The files first, then the sinks. */
   readonly sinks: readonly SinkStatus[];
-  /** Why commands that have to be in the trail are refused now, or null. */
+  /** Why commands that require auditing are currently rejected, or null. */
   readonly refusal: string | null;
 }
 
 export interface AuditLogView {
-  /** Somebody reads: recorded once for each connection and user, not for each page. */
+  /** Records that a client reads the log: once per connection and user, not per page. */
   readBy(reader: ClientView): void;
   status(): AuditStatus;
-  /** The newest records, newest first. `done` is called once, maybe at once. */
+  /** Reads the newest records, newest first. `done` is called once, possibly synchronously. */
   newest(count: number, done: (page: AuditPage) => void): void;
-  /** The oldest records above `after`, oldest first. */
+  /** Reads the records after sequence `after`, oldest first. */
   since(after: number, count: number, done: (page: AuditPage) => void): void;
   /**
-   * Like `since`, but waits until there is one, or until the time is over (then none). Returns what gives up; `done` is
-   * not called after that.
+   * Like `since`, but waits for a record, and gives an empty page on timeout. Returns a function that cancels the wait,
+   * after which `done` is not called.
    */
   follow(
     query: { readonly after: number; readonly count: number; readonly timeoutMs: number },
@@ -58,10 +57,10 @@ export interface AuditLogView {
   ): () => void;
 }
 
-/** What commands see of the audit trail of this node. */
+/** This node's audit log, as commands see it. */
 export interface AuditView {
-  /** Null, or why commands that have to be in the trail are refused now (audit-on-failure block). */
+  /** Why commands that require auditing are currently rejected (`audit-on-failure block`), or null. */
   refusal(): string | null;
-  /** What FERRITE.AUDIT reads; absent where nothing can be read back. */
+  /** Absent if the log cannot be read back. */
   readonly log?: AuditLogView;
 }

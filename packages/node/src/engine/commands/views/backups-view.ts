@@ -1,23 +1,29 @@
-/** Backups that are being taken from this node: snapshots that stay until they were read, and the log that follows. */
+/** Backups in progress on this node: retained snapshots, and readers that follow the log. */
 import type { Index, SnapshotMeta } from "@ferrite/raft";
 import type { ClientView } from "./client-view.ts";
 
-/** Who has begun. Others may read on, so what it holds stays when it has gone, until its place is needed. */
+/**
+ * The client that began a backup. Another connection may continue reading, so the backup outlives this client until its
+ * slot is needed.
+ */
 export interface BackupReader {
   hasGone(): boolean;
 }
 
 export interface BackupsView {
   /**
-   * Holds a snapshot with everything that was answered before, under a name that only who asked for it knows; without
-   * `isFresh` with what this node has, also where nobody leads. `done` is called once: with what is held, or with an error.
+   * Retains a snapshot under a secret `name`. With `isFresh`, it contains every acknowledged write; otherwise it is
+   * this node's local state, which needs no leader. `done` is called once, with the snapshot or an error text.
    */
   begin(
     name: string,
     how: { readonly isFresh: boolean; readonly reader: BackupReader },
     done: (backup: SnapshotMeta | string) => void,
   ): void;
-  /** Bytes of it; fewer than asked only at its end. An error when it is not held any more, or can not be read. */
+  /**
+   * Reads a byte range, which is shorter only at the end. Gives an error text if the snapshot was released or is
+   * unreadable.
+   */
   read(
     name: string,
     range: { readonly offsetBytes: number; readonly lengthBytes: number },
@@ -25,20 +31,20 @@ export interface BackupsView {
   ): void;
   /** Records that the client has stored this backup. Returns an error if it is not held, otherwise null. */
   markStored(name: string, nowMs: number): string | null;
-  /** It has been read. */
+  /** Releases the backup. */
   end(name: string): void;
-  /** From now on `log` answers to this name. An error, or null. */
+  /** Registers `name` for `log`. Returns an error text or null. */
   follow(name: string, reader: BackupReader): string | null;
   /**
-   * What was applied behind an index, as bytes (`decodeEntries`); none when that was all. Null: it is not in memory any more, and a
-   * new backup is needed. A text is an error.
+   * Returns the applied entries after an index, encoded for `decodeEntries`, and empty if there are none. Null means
+   * that they are no longer in memory, so a new backup is needed. A string is an error.
    */
   log(name: string, after: Index): Uint8Array | string | null;
 }
 
 export interface RdbDownload {
   readonly client: Pick<ClientView, "push" | "outputBufferBytes" | "close">;
-  /** 40 random characters, which announce the file and end it. */
+  /** 40 random characters that delimit the file at both ends. */
   readonly mark: string;
   /** False once the client has left or lost its permission. */
   readonly isWanted: () => boolean;

@@ -6,12 +6,12 @@ import type { EntryRef, KeyspaceApi, ValueType } from "@ferrite/storage";
 import type { Argv } from "../../resp/argv.ts";
 
 export interface ValueSize {
-  /** 0 for a value that is one run of bytes. */
+  /** 0 for a plain byte string. */
   readonly elements: number;
   readonly bytes: number;
 }
 
-/** Keys are named by the index of their argument. Looking at one leaves no trace and counts as no hit or miss. */
+/** Keys are identified by their argument index. Inspecting one records no access, hit or miss. */
 export interface Estimate {
   readonly argv: Argv;
   readonly keyspace: KeyspaceApi;
@@ -25,19 +25,19 @@ export interface Estimate {
   temporary(bytes: number): void;
   /** What the data grows by, beyond the arguments themselves. */
   store(bytes: number): void;
-  /** A value that grows or moves may exist twice for a moment. There must be room for it, but it is not charged. */
+  /** A value that grows or moves may briefly exist twice. That memory must be available, but is not charged. */
   mayCopy(bytes: number): void;
   /** Work for at most `most` elements. `count` is called for the real number only where the difference can matter. */
   workFor(most: number, nsEach: number, count: () => number): void;
   /** The entry, or 0 if the key is missing or has another type than the given one. */
   find(index: number, type?: ValueType): EntryRef;
-  /** The number of elements of a key. */
+  /** Returns the number of elements of a key. */
   length(index: number): number;
-  /** The bytes in the entry of a key, without the pages of a large collection. */
+  /** Returns the size of a key's entry, without the pages of a large collection. */
   valueBytes(index: number): number;
-  /** It visits every page of the key, so it is for commands that read all of it. */
+  /** Visits every page of the key, so only commands that read the whole value should use it. */
   size(index: number): ValueSize;
-  /** The key will have about this size, which later commands of a transaction are estimated with. */
+  /** Declares the key's approximate size afterwards, for the estimates of later commands in a transaction. */
   expect(index: number, size: ValueSize): void;
 }
 

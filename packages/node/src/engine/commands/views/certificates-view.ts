@@ -1,6 +1,6 @@
 import type { CredentialHealth } from "../../../platform/tls/live-credentials.ts";
 
-/** The same of all uses that a node has. */
+/** The health of all certificates that this node uses. */
 export interface CertificatesView {
   health(): readonly CredentialHealth[];
 }

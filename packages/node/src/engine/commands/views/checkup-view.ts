@@ -1,34 +1,33 @@
-/** What a node says of itself and of the machine it runs on, for people who look for what is wrong. */
+/** The diagnostic checks of a node and its host, for FERRITE.DOCTOR. */
 
 /**
- * good     looked at, nothing is wrong
- * warning  will hurt, or does so a little
- * error    hurts
- * manual   only a person can look at it
- * unknown  could not be looked at
+ * - `good`: the check found no problem.
+ * - `warning`: a minor or future problem.
+ * - `error`: a problem that affects the node now.
+ * - `manual`: an operator has to check it.
+ * - `unknown`: the check could not run.
  */
 export type CheckState = "good" | "warning" | "error" | "manual" | "unknown";
 
-/** One thing that was looked at. Texts are for people and hold no secrets. */
+/** The result of one check. The texts are for operators and contain no secrets. */
 export interface CheckResult {
-  /** What was looked at: a short name that stays the same, such as `disk-latency`. */
+  /** The check's short, stable name, such as `disk-latency`. */
   readonly check: string;
   readonly state: CheckState;
-  /** What was seen; of `unknown` why nothing could be, of `manual` what to look at. */
+  /** The finding. For `unknown`, why the check could not run; for `manual`, what to check. */
   readonly symptom: string;
-  /** Why that is so, or what comes of it; null when there is nothing to explain. */
+  /** The cause or consequence, or null. */
   readonly cause: string | null;
-  /** What to type; null when there is nothing to do. */
+  /** A command that the operator can run about it, or null. */
   readonly command: string | null;
 }
 
-/** health: does it work? security: is it closed to those who have no business here? */
 export type CheckupScope = "health" | "security";
 
 export interface CheckupView {
-  /** Takes some seconds where a disk or a name server is slow. Never rejects. */
+  /** May take seconds if a disk or DNS server is slow. Never rejects. */
   look(scope: CheckupScope): Promise<readonly CheckResult[]>;
 }
 
-/** Of a server that stands on no node of its own. */
+/** For a server that runs without a node. */
 export const CHECKUP_OFF: CheckupView = { look: () => Promise.resolve([]) };

@@ -1,9 +1,9 @@
-/** What a client listens to. Names are byte strings (latin1). */
+/** A client's pub/sub subscriptions. Names are byte strings (latin1). */
 
-/** As SUBSCRIBE, PSUBSCRIBE and SSUBSCRIBE make them. */
+/** The kinds that SUBSCRIBE, PSUBSCRIBE and SSUBSCRIBE create. */
 export type SubscriptionKind = "channel" | "pattern" | "shard";
 
-/** What one client has subscribed to, by kind, in the order in which it did. */
+/** The names of each kind, in subscription order. */
 export type ClientSubscriptions = Readonly<
   Record<SubscriptionKind, Iterable<string> & { readonly size: number }>
 >;

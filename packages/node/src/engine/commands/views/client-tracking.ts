@@ -1,22 +1,22 @@
-/** How a client is told of keys that it may have in a cache of its own (CLIENT TRACKING). */
+/** A client's invalidation settings for client-side caching (CLIENT TRACKING). */
 export interface TrackingMode {
-  /** Told of every key with one of the prefixes, read or not. */
+  /** BCAST: the client receives invalidations for every key with one of its prefixes, read or not. */
   readonly isBroadcast: boolean;
-  /** Only reads behind CLIENT CACHING YES count. */
+  /** OPTIN: only reads after CLIENT CACHING YES are tracked. */
   readonly isOptIn: boolean;
-  /** All but those behind CLIENT CACHING NO do. */
+  /** OPTOUT: all reads are tracked, except after CLIENT CACHING NO. */
   readonly isOptOut: boolean;
-  /** Not told of what it changes itself. */
+  /** NOLOOP: the client receives no invalidations for its own writes. */
   readonly isNoLoop: boolean;
-  /** Id of the client that is told in its place; 0: itself. */
+  /** The ID of the client that receives the invalidations instead, or 0. */
   readonly redirectsTo: number;
 }
 
 export interface ClientTracking extends TrackingMode {
-  /** Sorted; none without `isBroadcast`. */
+  /** Sorted, and empty without `isBroadcast`. */
   readonly prefixes: readonly string[];
-  /** CLIENT CACHING was said; holds for the next command. */
+  /** Set by CLIENT CACHING, for the next command only. */
   isCachingGiven: boolean;
-  /** The client that it redirects to is gone. */
+  /** The redirect's target has disconnected. */
   isRedirectBroken: boolean;
 }

@@ -9,12 +9,10 @@ import type { TransactionView } from "./transaction-view.ts";
 /** Whether a client connected from this machine, and how. */
 export type ClientOrigin = "loopback" | "unix" | "remote";
 
-/**
- * Ends the waiting of a client as its timeout would, or with an error, unless it is answered first; `done` hears whether it was ended.
- */
+/** Unblocks a client as a timeout would, or with an error. `done` receives false if the client was served first. */
 export type Unblock = (how: "timeout" | "error", done: (hasEnded: boolean) => void) => void;
 
-/** Of a blocked client over which CLIENT UNBLOCK has no power. */
+/** For a blocked client that CLIENT UNBLOCK cannot release. */
 export const staysBlocked: Unblock = (_how, done) => done(false);
 
 /** A Sentinel port has its own channels. The methods are those of PubSubView. */
@@ -31,78 +29,80 @@ export interface ClientView {
   readonly localAddress: string;
   readonly connectedAtMs: number;
   readonly origin: ClientOrigin;
-  /** Null: it came without TLS. */
+  /** Null for a plaintext connection. */
   readonly tls: ClientTls | null;
-  /** The Sentinel port that it is connected to; null on a data port. */
+  /** The Sentinel port that the client is connected to; null on a data port. */
   readonly sentinel: SentinelPort | null;
   name: string;
   libraryName: string;
   libraryVersion: string;
-  /** As whom the client acts (byte string), or null before AUTH. */
+  /** The authenticated user's name as a byte string, or null before AUTH. */
   readonly user: string | null;
   protocol: 2 | 3;
   readonly consistency: Consistency;
-  /** How old a bounded read may be. */
+  /** The staleness bound of `bounded` reads. */
   readonly readBoundMs: number;
   /** With null, the connection follows the node's default again. */
   chooseConsistency(choice: ConsistencyChoice | null): void;
-  /** Whose keys its commands are about (SELECT). */
+  /** The database chosen with SELECT. */
   database: number;
   noEvict: boolean;
   noTouch: boolean;
-  /** See Reply. */
+  /** See `Reply.redisVersion`. */
   readonly redisVersion: number;
   /** These three count from the start of the connection. */
   readonly receivedBytes: number;
   readonly sentBytes: number;
   readonly commandCount: number;
-  /** It is shown what the clients of this node ask for (MONITOR). */
+  /** Whether the client has run MONITOR. */
   isMonitor: boolean;
   /**
-   * CLIENT REPLY. "skipNext" drops the reply of the next command and is "on" again after it: the connection takes care
-   * that the command which set it is not the one skipped.
+   * Set by CLIENT REPLY. "skipNext" drops the next command's reply and then reverts to "on". The connection ensures
+   * that the command that set the mode does not count as that command.
    */
   replyMode: "on" | "off" | "skipNext";
-  /** When the client last sent or took bytes. */
+  /** When the client last sent or received bytes. */
   readonly lastInteractionAtMs: number;
   /** The last command's name as CLIENT LIST prints it ("client|list"), "NULL" before the first. */
   readonly lastCommandName: string;
-  /** Log position of the last write of this connection that was applied, 0 before the first: what WAIT waits for. */
+  /** The log index of this connection's last applied write, or 0. WAIT waits for this index. */
   readonly lastWriteIndex: number;
-  /** What it has begun with MULTI, and the keys it watches. */
+  /** The client's MULTI queue and watched keys. */
   readonly transaction: TransactionView;
-  /** The command that it waits in changes users: it hears the answer also when the change ends its connection. */
+  /** The pending command changes users. The client receives its reply even if the change closes its connection. */
   changesUsers: boolean;
-  /** Waits for what may never come (WAIT, BLPOP), or for the end of a pause. */
+  /** Whether the client waits in a blocking command (WAIT, BLPOP), or for the end of CLIENT PAUSE. */
   readonly isBlocked: boolean;
-  /** CLIENT UNBLOCK: `done(false)` when it does not wait, or for something that has no timeout. */
+  /** For CLIENT UNBLOCK. Calls `done(false)` if the client is not blocked, or its wait has no timeout. */
   readonly unblock: Unblock;
-  /** Bytes received and not run yet. */
+  /** The bytes of requests that were received but have not run yet. */
   queryBufferBytes(): number;
-  /** Bytes of replies the client has not taken yet. */
+  /** The bytes of replies that are still waiting to be sent. */
   outputBufferBytes(): number;
   /**
-   * Sends what the client has not asked for (MONITOR's lines): `message` is whole RESP of its protocol and does not change
-   * any more, so that many clients can share it. It comes between two answers, never within one, whether replies are on or
-   * off, and counts among those that wait (client-output-buffer-limit). `isFirst`: it is on its way before anybody is answered
-   * from now on.
+   * Sends an unsolicited message, such as a MONITOR line. `message` must be complete RESP in the client's protocol, and
+   * immutable so that clients can share it. It is sent between replies, even if replies are off, and counts towards
+   * `client-output-buffer-limit`. With `isFirst`, it is sent before any later reply to any client.
    */
   push(message: Uint8Array, isFirst?: boolean): void;
   /**
-   * The same of a message to all who listen, which is `memory[start, end)`. It is on its way when all that has come by now was
-   * taken in, together with what the client hears until then: in one piece where one message stands behind the other.
+   * Like `push`, for the published message `memory[start, end)`. It is sent once the input received so far has been
+   * processed, together with the client's other messages. Messages that are adjacent in memory are sent as one chunk.
    */
   hear(memory: Buffer, start: number, end: number): void;
-  /** What it has subscribed to; null: nothing. Set by who keeps the subscriptions. */
+  /** Null without subscriptions. The pub/sub code sets it. */
   subscriptions: ClientSubscriptions | null;
-  /** CLIENT TRACKING; null: off. Set by who tracks. */
+  /** Null while CLIENT TRACKING is off. The tracking code sets it. */
   tracking: ClientTracking | null;
-  /** The most that it has ever been the receiver of, for itself or by REDIRECT. Set by who tracks. */
+  /**
+   * The broadest kind of invalidation that the client has ever been the target of, directly or by REDIRECT. The
+   * tracking code sets it.
+   */
   toldOf: "nothing" | "keys" | "prefixes";
-  /** Ends the connection, after what is already written when `afterReply`. */
+  /** Closes the connection. With `afterReply`, pending replies are sent first. */
   close(afterReply: boolean): void;
-  /** The client has proved to be `user` (security/authorization/login.ts). */
+  /** Marks the client as authenticated as `user` (security/authorization/login.ts). */
   logIn(user: User, users: UserTable): void;
-  /** As a new connection (RESET): whom its certificate names, or nobody. */
+  /** For RESET: reverts to the identity of a new connection, which is the certificate's user, if any. */
   logOut(users: UserTable): void;
 }

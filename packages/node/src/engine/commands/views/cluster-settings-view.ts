@@ -1,4 +1,4 @@
-/** The settings that the cluster has agreed on, as of what this node has applied, and how they are changed. */
+/** Reads the cluster-wide settings as applied on this node, and proposes changes. */
 import type { AgreedSettings } from "../agreed-settings.ts";
 import type { DefaultConsistency } from "../arguments/consistency-levels.ts";
 
@@ -9,8 +9,8 @@ export interface ClusterSettingsView {
   /** The read consistency of nodes that do not set their own. */
   readonly defaultConsistency: DefaultConsistency;
   /**
-   * Writes them to the log, all or none. `done` is called once: with null when this node has applied them, else with the error.
-   * `actorId` is the id of the user that asks.
+   * Proposes the changes atomically. `done` is called once: with null when this node has applied them, or with an error
+   * text. `actorId` is the requesting user.
    */
   propose(
     changes: readonly AgreedChange[],

@@ -1,17 +1,16 @@
-/** What the edge may know of the disk of this node. */
+/** The health of this node's disk, for commands and metrics. */
 import type { LogPosition } from "@ferrite/raft";
 
-/** What the edge may know about the disk's answers. */
 export interface DiskAnswers {
-  /** How long the oldest unfinished write has been waiting, once that is a stall; else null. */
+  /** How long the oldest unfinished write has waited, if that counts as a stall; otherwise null. */
   readonly stalledMs: number | null;
-  /** Stalls since the start, one that goes on included. */
+  /** The number of stalls since startup, including a current one. */
   readonly stalls: number;
 }
 
 export interface DiskFacts extends DiskAnswers {
-  /** Places of damage that were found at the start, or are not made good yet (R42, R58). */
+  /** The number of corrupt regions that were found at startup, or are not repaired yet. */
   readonly damages: number;
-  /** Where the log ended before it was damaged; null when it is that far (again). */
+  /** Where the log ended before the corruption; null once it reaches that position again. */
   readonly missingUpTo: LogPosition | null;
 }

@@ -21,14 +21,14 @@ export interface SearchReader {
 export interface SearchHit {
   /** A byte string. The key exists, has the index's type and may be read by the user. */
   readonly key: string;
-  /** By the `distanceName` of each vector query that the document matches. */
+  /** The distance for each vector query that the document matches, by `distanceName`. */
   readonly distances: ReadonlyMap<string, number>;
-  /** What it was sorted by; null comes last. */
+  /** The sort value. Null sorts last. */
   readonly value: number | string | null;
 }
 
 export interface SearchResult {
-  /** All matches, also those outside the requested page. */
+  /** The number of matches, including those outside the requested page. */
   readonly total: number;
   readonly hits: readonly SearchHit[];
 }
@@ -39,7 +39,7 @@ export interface IndexFacts {
   readonly failureCount: number;
   /** `key` is null if there was no failure or the user may not read that key. */
   readonly lastFailure: { readonly key: string | null; readonly reason: string } | null;
-  /** From 0 to 1, which means that the index is built. */
+  /** The build progress, from 0 to 1. */
   readonly builtShare: number;
   readonly usedBytes: number;
 }

@@ -1,29 +1,30 @@
-/** What finds near elements of large vector sets without looking at each: every node derives it from its state. */
+/** The nearest-neighbour index for large vector sets, which each node derives from its own state. */
 import type { VectorSets } from "@ferrite/storage";
 
-/** What VSIM looks for. Nothing in it may change afterwards. */
+/** A VSIM query. It must not be modified after it is handed over. */
 export interface ElementQuestion {
   readonly key: Buffer;
   readonly vector: Float32Array;
-  /** How many elements are wanted. */
+  /** The number of results wanted. */
   readonly count: number;
-  /** How many are to be looked at on the way, at least (EF). */
+  /** EF: the minimum number of candidates to explore. */
   readonly explored: number;
-  /** Only a look at every element will do. */
+  /** The query requires an exhaustive scan. */
   readonly isExact: boolean;
-  /** To be called before the others, whenever something may have changed. */
+  /** Must be called before `matches` and `distance` whenever the keyspace may have changed. */
   renew(): void;
-  /** Whether the element is wanted on which the set stands, however far it is. */
+  /** Whether the set's current element passes the filter, regardless of its distance. */
   matches(): boolean;
-  /** How far that one is. */
+  /** Returns the distance of the set's current element. */
   distance(): number;
 }
 
 export interface ElementSearchView {
   /**
-   * Ids of elements of the open set; those that are wanted are among them, likely all. "all": the command looks at every element itself, as
-   * that takes no time, or it has to answer now. "later": it answers nothing now, and runs once more when there are candidates.
-   * `scanCost`: of looking at every element.
+   * Returns the IDs of candidates in the open set, which very likely include all true results. `scanCost` is the cost
+   * of an exhaustive scan.
+   * "all" means that the command must scan by itself, because that is cheap or the reply cannot wait. "later" means
+   * that it must not reply, and runs again when the candidates are ready.
    */
   candidates(
     sets: VectorSets,

@@ -1,12 +1,15 @@
-/** How a command ends the node (SHUTDOWN). */
+/** Lets SHUTDOWN stop the node. */
 export interface EndingView {
-  /** It serves on for `shutdown-delay-ms`, unless `isNow`. `cancelled` is called when nothing comes of it. */
+  /**
+   * The node keeps serving for `shutdown-delay-ms`, unless `isNow`. `cancelled` is called if the shutdown does not
+   * happen.
+   */
   begin(how: { readonly isNow: boolean }, cancelled: () => void): void;
-  /** False when there is nothing to cancel any more, or yet. */
+  /** Returns false if no shutdown is pending, or it is too late to cancel. */
   cancel(): boolean;
 }
 
-/** Of a server that stands on no node of its own. */
+/** For a server that runs without a node. */
 export const NEVER_ENDING: EndingView = {
   begin: (_how, cancelled) => cancelled(),
   cancel: () => false,

@@ -1,7 +1,7 @@
-/** What members tell each other besides the log, as this node has heard it. Hints: nothing that is agreed on depends on them. */
+/** The gossip that this node has received. It is only a hint, and no replicated state depends on it. */
 import type { NodeId, Role } from "@ferrite/raft";
 
-/** host:port of each listener, as others reach it; null: there is none. */
+/** The advertised `host:port` of each listener, or null if it is disabled. */
 export interface ListenerAddresses {
   readonly client: string;
   readonly clientTls: string | null;
@@ -16,26 +16,26 @@ export interface MemberLoad {
   readonly usedBytes: number;
 }
 
-/** What a member says of itself. */
+/** The facts that a member publishes about itself. */
 export interface MemberFacts {
   readonly name: string;
   readonly version: string;
-  /** The highest that it supports. */
+  /** The highest feature level that the member supports. */
   readonly featureLevel: number;
   readonly role: Role;
   readonly appliedIndex: number;
   readonly load: MemberLoad;
-  /** Until the first of its certificates ends; null without any. */
+  /** Days until the member's first certificate expires; null if it has none. */
   readonly certificateDaysLeft: number | null;
-  /** Null: they did not fit into a message. */
+  /** Null if the addresses did not fit into a message. */
   readonly addresses: ListenerAddresses | null;
 }
 
 /**
- * unknown    it takes no part in gossip, or was not heard yet
- * alive      it speaks
- * silent     it spoke, and does not any more
- * left       it said that it stops
+ * - `unknown`: the member does not gossip, or no message has arrived yet.
+ * - `alive`: its messages arrive.
+ * - `silent`: its messages have stopped.
+ * - `left`: it announced that it is stopping.
  */
 export type GossipState = "unknown" | "alive" | "silent" | "left";
 
@@ -44,25 +44,25 @@ export interface GossipRow {
   readonly name: string;
   readonly isSelf: boolean;
   readonly state: GossipState;
-  /** Names of members that say that it does not answer them. */
+  /** The names of the members that report this one as unresponsive. */
   readonly suspectedBy: readonly string[];
-  /** Since its last message; null when there was none, and for this node. */
+  /** The age of the member's last message; null if there was none, and for this node. */
   readonly heardAgoMs: number | null;
-  /** Grows at every start of it; null when it was not heard yet. */
+  /** Increases whenever the member starts; null before its first message. */
   readonly incarnation: number | null;
-  /** host:port where it gossips; null: it does not, or has not said so. */
+  /** The member's gossip `host:port`; null if it has none or has not announced it. */
   readonly gossipAddress: string | null;
   readonly facts: MemberFacts | null;
 }
 
 export interface GossipView {
-  /** host:port where this node gossips; null: it does not, or not yet. */
+  /** This node's gossip `host:port`; null if gossip is off or not started yet. */
   readonly address: string | null;
-  /** Why gossip is not what it should be, for people; null when it is, or is off. */
+  /** Describes a gossip problem for operators; null if gossip works or is off. */
   readonly problem: string | null;
-  /** Members that hear this node directly. */
+  /** The number of members that receive this node's messages directly. */
   readonly neighbours: number;
-  /** One for each member, this node too. */
+  /** Returns one row per member, including this node. */
   rows(): readonly GossipRow[];
 }
 

@@ -1,40 +1,41 @@
-/** What operators may ask about who leads; commands see this and no more. */
+/** The leadership operations that commands offer to operators. */
 import type { NodeId } from "@ferrite/raft";
 
 /**
- * transfer: leadership to `target`, or to the voter that is furthest (null); writes are held meanwhile, not failed.
- * stepDown: the leader gives up its office at once. cancel: a transfer that is under way is given up.
+ * - `transfer`: moves leadership to `target`, or for null to the most up-to-date voter. Writes wait meanwhile.
+ * - `stepDown`: the leader steps down at once.
+ * - `cancel`: aborts a transfer in progress.
  */
 export type LeadershipWish =
   | { readonly kind: "transfer"; readonly target: NodeId | null }
   | { readonly kind: "stepDown" }
   | { readonly kind: "cancel" };
 
-/** What the leader says to it. */
+/** The leader's response to a request. */
 export type LeadershipAnswer =
   | "accepted"
-  /** The node that was asked does not lead. */
+  /** The node that received the request is not the leader. */
   | "notLeader"
-  /** No other voter, or not this one, can take over now. */
+  /** The target, or any other voter, cannot take over now. */
   | "nobody"
-  /** Leadership is being handed over already. */
+  /** A transfer is already in progress. */
   | "underWay"
   /** There is nothing to cancel. */
   | "nothing";
 
-/** timeout: nobody answered in time; stays: it was accepted, and the leader is still the same. */
+/** "timeout": no leader responded in time. "stays": the request was accepted, but the leader has not changed. */
 export type LeadershipOutcome = LeadershipAnswer | "timeout" | "stays";
 
 export interface LeadershipControl {
   /**
-   * Asks whoever leads. `done` is called once: with the leader's refusal; or when it has accepted; or, until "moved", when
-   * another node leads ("accepted") or the time is up. A transfer is tried again and again until its time is up.
+   * Sends a request to the leader, and calls `done` once with its rejection or acceptance. With `until: "moved"`,
+   * "accepted" is reported only when another node leads. A transfer is retried until the timeout.
    */
   ask(
     wish: LeadershipWish,
     options: { readonly until: "accepted" | "moved"; readonly timeoutMs: number },
     done: (outcome: LeadershipOutcome) => void,
   ): void;
-  /** Is this node handing leadership over? */
+  /** Whether this node is transferring leadership. */
   isHandingOver(): boolean;
 }

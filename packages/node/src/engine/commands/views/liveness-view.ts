@@ -1,33 +1,35 @@
-/** Which members answer, as this node finds by pinging them. A hint: nothing that is agreed on depends on it. */
+/**
+ * The failure detector's view of the members, from this node's pings. It is only a hint, and no replicated state
+ * depends on it.
+ */
 import type { NodeId } from "@ferrite/raft";
 
 /**
- * unknown    it takes no pings, or was never heard
- * alive      it answers
- * suspected  it does not answer this node (Redis' `fail?`)
- * failed     others do not reach it either (Redis' `fail`)
+ * - `unknown`: the member accepts no pings, or has never responded.
+ * - `alive`: it responds.
+ * - `suspected`: it does not respond to this node (`fail?` in Redis).
+ * - `failed`: other nodes cannot reach it either (`fail` in Redis).
  */
 export type MemberHealth = "unknown" | "alive" | "suspected" | "failed";
 
-/** It should answer, and does not. */
 export function isMissing(health: MemberHealth): boolean {
   return health === "suspected" || health === "failed";
 }
 
 export interface MemberLiveness {
   readonly health: MemberHealth;
-  /** Unix ms of the first ping that has had no answer; null when none is outstanding. */
+  /** The time of the oldest unanswered ping in Unix ms, or null. */
   readonly pingSentMs: number | null;
-  /** Unix ms of the last answer; null when there was none. */
+  /** The time of the last response in Unix ms, or null. */
   readonly pongReceivedMs: number | null;
-  /** How long its last answers took on average; null when there were none. */
+  /** The average of recent response times, or null before the first. */
   readonly responseMs: number | null;
-  /** -log10 of the share of its answers that took longer than the one that is outstanding; 0 when none is. */
+  /** -log10 of the fraction of responses that took longer than the outstanding one has so far; 0 if none is outstanding. */
   readonly phi: number;
 }
 
 export interface LivenessView {
-  /** host:port where this node is pinged (UDP); null when it is not. */
+  /** The UDP `host:port` on which this node accepts pings, or null. */
   readonly address: string | null;
   of(member: NodeId): MemberLiveness;
 }

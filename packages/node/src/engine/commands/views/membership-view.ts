@@ -10,40 +10,44 @@ import type { MemberWrite } from "../../membership/member-writes.ts";
 export interface MemberStatus extends MemberRecord {
   readonly role: MemberRole;
   readonly isLeader: boolean;
-  /** Whether this node has a link to it (itself: yes). */
+  /** Whether this node has a link to the member. Always true for the node itself. */
   readonly isConnected: boolean;
   /** Known at the leader only. */
   readonly matchIndex: number | null;
 }
 
-/** What became of a write of the membership. `changeId`: of the change that it began or ended, 0 for other writes. */
+/**
+ * The outcome of a membership write. `changeId` identifies the change that it began or ended, and is 0 for other
+ * writes.
+ */
 export type MemberOutcome =
   | { readonly ok: true; readonly changeId: number }
   | { readonly ok: false; readonly errorText: string };
 
-/** What commands, metrics and the command line see, as of what this node has applied. */
+/** The membership as applied on this node. */
 export interface MembershipView {
   all(): readonly MemberStatus[];
   /** The change under way, or the last one. */
   change(): MemberChange | null;
-  /** Level that the cluster has reached. */
+  /** The cluster's feature level. */
   featureLevel(): number;
-  /** What the leader holds against members. */
+  /** The alarms that the leader has raised about members. */
   alarms(): readonly MemberAlarm[];
-  /** Last index of the leader's log; null elsewhere: how far a member that catches up has to go. */
+  /** The leader's last log index, which a new member has to reach; null on other nodes. */
   goalIndex(): number | null;
 }
 
 /** Changes the membership. */
 export interface MembershipControl extends MembershipView {
   /**
-   * Writes to the log; `done` is called once, when this node has applied it or with the error (CLUSTERDOWN: not applied;
-   * UNKNOWNOUTCOME: it may have been; REFUSED: why not). `actorId` is the id of the user that asks; null: the node itself.
+   * Proposes a write and calls `done` once: when this node has applied it, or with an error. CLUSTERDOWN means not
+   * applied, UNKNOWNOUTCOME means possibly applied, and REFUSED gives a reason. `actorId` is the requesting user, or
+   * null for the node itself.
    */
   propose(write: MemberWrite, actorId: number | null, done: (outcome: MemberOutcome) => void): void;
   /**
-   * Calls `done` once: when the change has come as far as `until`, or at the deadline, with what it is like then. Null when
-   * this node does not know it any more. The returned function gives up.
+   * Calls `done` once with the change's state, when it reaches `until` or at the timeout. The state is null if this
+   * node no longer knows the change. Returns a function that cancels the wait.
    */
   follow(
     request: {

@@ -1,29 +1,29 @@
-/** Who listens to what, and how messages get there: on this node and on all others. Names are byte strings (latin1). */
+/** Subscriptions and message delivery, on this node and across the cluster. Names are byte strings (latin1). */
 import type { SubscriptionKind } from "./client-subscriptions.ts";
 import type { ClientView } from "./client-view.ts";
 
 export interface Publication {
-  /** Of SPUBLISH: only those hear it who have subscribed to this very channel by SSUBSCRIBE. */
+  /** Set by SPUBLISH: only SSUBSCRIBE subscribers of exactly this channel receive the message. */
   readonly isShard: boolean;
   readonly channel: Uint8Array;
   readonly message: Uint8Array;
 }
 
 export interface PubSubView {
-  /** Subscribes the client, if it has not. */
+  /** Does nothing if the client is already subscribed. */
   subscribe(client: ClientView, kind: SubscriptionKind, name: string): void;
-  /** Ends the subscription, if there is one. */
+  /** Does nothing if the client is not subscribed. */
   unsubscribe(client: ClientView, kind: SubscriptionKind, name: string): void;
-  /** Ends all there are (RESET; a client that is gone). */
+  /** Removes all of a client's subscriptions, on RESET or disconnect. */
   forget(client: ClientView): void;
-  /** Gives it to the clients of this node. Returns how often it was given. */
+  /** Delivers to this node's subscribers, and returns the number of deliveries. */
   deliver(publication: Publication): number;
-  /** How often it would be given to the clients of this node. */
+  /** Returns the number of deliveries that `deliver` would make. */
   receivers(publication: Pick<Publication, "isShard" | "channel">): number;
   /**
-   * Gives it to the clients of all other nodes in contact. `done` is told how often it was given there, maybe at once. Nobody gets
-   * it at a node that has not applied the log up to `afterIndex`: who reads then finds what the publisher had written. Null: up
-   * to the entry that is being applied, or was last.
+   * Delivers to the subscribers of all other reachable nodes, and calls `done`, possibly synchronously, with the number
+   * of deliveries. A node delivers only after it has applied `afterIndex`, so a subscriber that then reads sees the
+   * publisher's writes. Null means the entry that is being applied, or the last applied one.
    */
   relay(
     publication: Publication,
@@ -31,30 +31,30 @@ export interface PubSubView {
     done: (receivers: number) => void,
   ): void;
   /**
-   * Calls `done` once, maybe at once: when all nodes in contact have applied the log up to `index` (null: as for `relay`), or after
-   * `timeoutMs`, or about a second.
+   * Calls `done` once, possibly synchronously, when all reachable nodes have applied `index` (null as in `relay`). It
+   * gives up after `timeoutMs`, or about a second.
    */
   whenOthersApplied(index: number | null, timeoutMs: number, done: () => void): void;
-  /** Bytes of channel and message together that others can be told of. */
+  /** The largest combined size of channel and message that can be relayed. */
   readonly publicationBytesMax: number;
-  /** What there are subscriptions to on this node, each once; those that `pattern` matches. */
+  /** Returns the distinct subscribed names on this node that match `pattern`. */
   names(kind: SubscriptionKind, pattern: string | null): readonly string[];
-  /** The same on all nodes in contact. */
+  /** Like `names`, across all reachable nodes. */
   allNames(
     kind: SubscriptionKind,
     pattern: string | null,
     done: (names: readonly string[]) => void,
   ): void;
-  /** How many clients of this node have subscribed to each of these. */
+  /** Returns the number of subscribers on this node for each name. */
   counts(kind: SubscriptionKind, names: readonly string[]): readonly number[];
-  /** The same of all nodes in contact. */
+  /** Like `counts`, across all reachable nodes. */
   allCounts(
     kind: SubscriptionKind,
     names: readonly string[],
     done: (counts: readonly number[]) => void,
   ): void;
-  /** The client is closed because it did not take what it was sent. */
+  /** Records that a subscriber is disconnected because it did not read its messages. */
   dropped(client: ClientView): void;
-  /** How many names of a kind this node has subscriptions to. */
+  /** Returns the number of distinct subscribed names of a kind on this node. */
   size(kind: SubscriptionKind): number;
 }

@@ -1,4 +1,4 @@
-/** What the edge (commands, HTTP, metrics) may know of the replica. */
+/** The replica, as commands, HTTP routes and metrics see it. */
 import type { Index, NodeId, Role, Term } from "@ferrite/raft";
 import type { KeyspaceApi } from "@ferrite/storage";
 import type { ScriptsView } from "./scripts-view.ts";
@@ -19,18 +19,18 @@ export interface MemberView {
   readonly id: NodeId;
   readonly name: string;
   readonly peerAddress: string;
-  /** host:port where clients reach it, as the member announced it. */
+  /** The `host:port` that the member advertises to clients. */
   readonly clientAddress: string;
   readonly learner: boolean;
   readonly isSelf: boolean;
   readonly isLeader: boolean;
-  /** Is the link to it up (always true for the node itself). */
+  /** Whether the link to the member is up. Always true for the node itself. */
   readonly connected: boolean;
-  /** Leader only: how far it is known to have the log; null elsewhere. */
+  /** The member's Raft match index on the leader; null on other nodes. */
   readonly matchIndex: Index | null;
 }
 
-/** For how many copies of the log up to `index` to wait, and how long; 0: without end. */
+/** A request to wait until `wanted` nodes have the log up to `index`. A `timeoutMs` of 0 means no timeout. */
 export interface CopiesRequest {
   readonly index: Index;
   readonly wanted: number;
@@ -42,7 +42,7 @@ export interface LeaseFacts {
   readonly holders: readonly string[];
   /** Members that get no lease at the moment, because they kept delaying commits. */
   readonly suspended: readonly string[];
-  /** Since this node started. */
+  /** Counted since this node started. */
   readonly suspensionCount: number;
 }
 
@@ -56,68 +56,69 @@ export interface ReplicaView {
   commitIndex(): Index;
   appliedIndex(): Index;
   lastIndex(): Index;
-  /** First index that is not only in a snapshot. */
+  /** The first index that has not been compacted. */
   firstIndex(): Index;
   snapshotIndex(): Index;
   logBytes(): number;
   members(): readonly MemberView[];
-  /** What members tell each other besides the log. */
   readonly gossip: GossipView;
-  /** Which members answer this node's pings. */
   readonly liveness: LivenessView;
   /** Members, their changes and the feature level of the cluster. */
   readonly membership: MembershipControl;
-  /** What the cluster has agreed on. */
+  /** The cluster-wide settings. */
   readonly settings: ClusterSettingsView;
-  /** Where the snapshot of this node stands, for INFO persistence. */
+  /** For INFO persistence. */
   snapshotInProgress(): boolean;
   readonly saves: SavesView;
-  /** Whether this node, when it leads, removes keys whose time is up also when nobody asks for them (DEBUG). */
+  /** Whether this node, as the leader, removes expired keys in the background (DEBUG SET-ACTIVE-EXPIRE). */
   expiresActively: boolean;
-  /** Bytes of snapshots that other nodes got from this one, since its start. */
+  /** The snapshot bytes sent to other nodes since startup. */
   snapshotBytesSent(): number;
-  /** Of entries that were read from the disk for followers. */
+  /** The bytes of log entries read from disk for followers. */
   logBytesRead(): number;
   /** The keyspace, for reading only. */
   readonly keyspace: KeyspaceApi;
-  /** The same. */
+  /** The scripts, for reading only. */
   readonly scripts: ScriptsView;
-  /** How many changes of keys this node has applied: a moment, for who watches keys. */
+  /** The number of key changes applied on this node, which WATCH uses as a logical time. */
   keyChanges(): number;
   /** The memory of this node's search indexes. It counts towards `maxmemory`. */
   searchIndexBytes(): number;
-  /** The users, to be asked and changed. */
   readonly access: AccessState;
   readonly anchors: AuditAnchors;
-  /** Who leads, and wishes about it. */
   readonly leadership: LeadershipControl;
   /** This node's view of the leader's clock, in Unix ms. */
   logicalNowMs(): number;
-  /** That less this node's wall clock. */
+  /** `logicalNowMs` minus this node's wall clock. */
   clockOffsetMs(): number;
   leases(): LeaseFacts;
-  /** Ms since this node last heard a leader; 0 on the leader itself, Infinity if it never did. */
+  /** The time since the last message from a leader: 0 on the leader, and Infinity if there was none. */
   leaderSilenceMs(): number;
-  /** What acl-max-staleness-ms bounds: this node knows the users up to so many ms ago; Infinity: not since its start. */
+  /**
+   * The staleness of this node's user table, which `acl-max-staleness-ms` limits. Infinity if it was not confirmed
+   * since startup.
+   */
   aclStalenessMs(): number;
-  /** After a start, or when its keys have made room for a snapshot: it may lack what clients have seen of it before. */
+  /**
+   * True after a start, or after the keys were dropped for a snapshot: the node may lack data that it has served
+   * before.
+   */
   isCatchingUp(): boolean;
   /** Comparisons of the members' states. */
   readonly checks: StateChecksView;
-  /** Snapshots that are held for who takes a backup. */
   readonly backups: BackupsView;
   readonly sendRdb: SendRdb;
-  /** Whether the log's disk answers, and whether it was damaged. */
+  /** Reports stalls and corruption of the log's disk. */
   disk(): DiskFacts;
   /** Null when the node can take writes now; otherwise the error a write would get. */
   writeRefusal(): string | null;
   /**
-   * How many other nodes have everything up to `index`: answered at once when it is `wanted` or more, else when it is
-   * or at the deadline (0 = none). The returned function gives up.
+   * Calls `done` with the number of other nodes that have the log up to `index`, as soon as it reaches `wanted` or at
+   * the timeout. Returns a function that cancels the wait.
    */
   waitForCopies(request: CopiesRequest, done: (count: number) => void): () => void;
-  /** The same at once, as far as this node knows. */
+  /** Returns the count of `waitForCopies` as currently known, without waiting. */
   countCopies(index: Index): number;
-  /** As `waitForCopies` for the disk of this node: 1 once it has everything up to `index`, else 0 at the deadline. */
+  /** Like `waitForCopies`, for this node's disk: 1 once it has the log up to `index`, or 0 at the timeout. */
   waitForDisk(request: CopiesRequest, done: (count: number) => void): () => void;
 }

@@ -1,21 +1,21 @@
-/** The snapshots of a node, as SAVE, LASTSAVE and INFO persistence speak of them. */
+/** This node's snapshots, for SAVE, LASTSAVE and INFO persistence. */
 export interface SaveFacts {
-  /** Written since the start. */
+  /** The number of snapshots written since startup. */
   readonly written: number;
-  /** Whether the last one came to nothing. */
+  /** Whether the last snapshot failed. */
   readonly hasFailed: boolean;
-  /** Since when everything written before is known to be in one; null: not since the start. */
+  /** The time since all writes were last known to be in a snapshot; null if that has not happened since startup. */
   readonly savedAgoMs: number | null;
-  /** How long the last one took; null: there was none. */
+  /** The duration of the last snapshot, or null. */
   readonly lastTookMs: number | null;
-  /** How long the one that is being written takes by now; null: there is none. */
+  /** The elapsed time of the snapshot in progress, or null. */
   readonly takesMs: number | null;
 }
 
 export interface SavesView {
-  /** Somebody waits for one. */
+  /** Whether a requested snapshot is pending. */
   readonly isSaving: boolean;
-  /** `done` is called when all that is applied now is in a snapshot on the disk: with null, or with why it is not. */
+  /** Calls `done` with null once everything applied so far is in a snapshot on disk, or with an error text. */
   save(done: (errorText: string | null) => void): void;
   facts(): SaveFacts;
 }

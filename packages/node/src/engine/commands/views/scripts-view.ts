@@ -1,7 +1,4 @@
-/**
- * The scripts and functions that the cluster has, as commands see them. They are part of the replicated state (state/scripts/). Texts and
- * names are byte strings.
- */
+/** The cluster's scripts and functions, which are part of the replicated state. Texts and names are byte strings. */
 import type { User, Verdict } from "@ferrite/acl";
 import type { KeyspaceApi } from "@ferrite/storage";
 import type { Argv } from "../../resp/argv.ts";
@@ -9,7 +6,7 @@ import type { Reply } from "../../resp/reply.ts";
 import type { Publication } from "./pubsub-view.ts";
 import type { BudgetView } from "./budget-view.ts";
 
-/** The context of the command that runs a script, as far as the script's own commands get it too. */
+/** The part of the calling command's context that the script's own commands inherit. */
 export interface ScriptCaller {
   readonly argv: Argv;
   readonly reply: Reply;
@@ -18,24 +15,24 @@ export interface ScriptCaller {
   random(): number;
   readonly leavesNoTrace?: boolean;
   readonly lookups?: { hits: number; misses: number } | undefined;
-  /** See KeyContext; absent where nothing can be written, and so no member has to come to the same. */
+  /** See `KeyContext`. Absent if the script cannot write, so that other members need not reproduce its result. */
   readonly featureLevel?: number;
   /** See WriteContext. A script that runs outside the log has the version of its reply. */
   readonly redisVersion?: number;
   readonly budget?: BudgetView | undefined;
 }
 
-/** What a script says to others than its client. Bytes are valid during a call only. */
+/** Receives a script's events and side output, apart from its reply. Bytes are valid only during a call. */
 export interface ScriptOutlet {
-  /** It begins; `argv` are the arguments of its caller, valid until it has ended, with so many keys. */
+  /** The script starts. `argv` holds the calling command's arguments, and is valid until the script ends. */
   began(argv: Argv, keyCount: number): void;
-  /** It has run a command of its own, which may have answered an error, and is in this database now. */
+  /** The script ran a command, which may have failed. `database` is selected afterwards. */
   called(argv: Argv, errorText: string | null, database: number): void;
-  /** It has given a command that was not run. */
+  /** The script issued a command that was rejected before it ran. */
   refused(argv: Argv, errorText: string): void;
-  /** Before `refused`, where the rules of its user are the reason. */
+  /** Precedes `refused` if the user's ACL rules are the reason. */
   denied(argv: Argv, user: User, verdict: Verdict, errorText: string): void;
-  /** `passesErrorOn`: what it has answered is the error of one of its commands. */
+  /** `passesErrorOn` means that the script's reply is the error of one of its commands. */
   ended(passesErrorOn: boolean): void;
   /** `redis.log` */
   logged(level: ScriptLogLevel, text: string): void;
@@ -43,15 +40,15 @@ export interface ScriptOutlet {
   published(publication: Publication): void;
 }
 
-/** Who listens, as far as all nodes know the same. */
+/** Subscriber counts that are equal on all nodes. */
 export interface AudienceView {
-  /** 0 for a channel that is no argument of the script's caller. */
+  /** Returns 0 for a channel that is not among the script's arguments. */
   receivers(publication: Pick<Publication, "isShard" | "channel">): number;
 }
 
 export type ScriptLogLevel = "debug" | "verbose" | "notice" | "warning";
 
-/** Who asks for a script, and where it speaks. */
+/** The user that requests a script, and the outlet for its events. */
 export interface ScriptAsker {
   readonly userId: number;
   readonly scripts: ScriptsView;
@@ -59,16 +56,16 @@ export interface ScriptAsker {
 }
 
 export interface Script {
-  /** What it says of itself (script-flags.ts); null when it says nothing, as scripts did before Redis 7. */
+  /** The flags that the script declares (script-flags.ts), or null if it declares none, as before Redis 7. */
   readonly flags: number | null;
-  /** Runs it with the arguments of its caller from the fourth on, and answers. */
+  /** Runs the script with the caller's arguments from the fourth on, and writes the reply. */
   run(caller: ScriptCaller, call: ScriptCall): void;
 }
 
 export interface ScriptCall {
-  /** So many of the arguments are keys, the others follow. */
+  /** The number of leading arguments that are keys. */
   readonly keyCount: number;
-  /** The command that calls it is one that never writes (EVAL_RO). */
+  /** The calling command never writes, such as EVAL_RO. */
   readonly isReadOnly: boolean;
   /** See WriteContext. */
   readonly userId: number;
@@ -80,22 +77,22 @@ export interface ScriptCall {
 export interface CachedScript extends Script {
   /** A byte string. */
   readonly text: string;
-  /** SHA-1 of its text, in lower case. */
+  /** The SHA-1 of the text, in lower case. */
   readonly hash: string;
 }
 
 export interface ScriptCacheView {
   readonly count: number;
-  /** Of their texts. */
+  /** The total size of the cached texts. */
   readonly bytes: number;
   byHash(hash: string): CachedScript | undefined;
   byText(text: string): CachedScript | undefined;
   /**
-   * The script of this text, which is in the cache from now on, or why there is none. One that was only evaluated makes room for others
-   * when there are many; one that was loaded stays.
+   * Returns the script for this text and caches it, or returns an error text. Evaluated scripts can be evicted; loaded
+   * ones stay.
    */
   take(text: string, reason: "evaluated" | "loaded", budget?: BudgetView): CachedScript | string;
-  /** It was called by its hash, at a place in the log: others make room first. */
+  /** Records a call by hash in the log, so that other scripts are evicted first. */
   used(script: CachedScript): void;
   clear(): void;
 }
@@ -112,17 +109,17 @@ export interface Library {
   readonly functions: readonly ScriptFunction[];
 }
 
-/** Of FUNCTION RESTORE. */
+/** The policy of FUNCTION RESTORE. */
 export type RestorePolicy = "append" | "replace" | "flush";
 
 export interface LibrariesView {
-  /** In the order in which they came. */
+  /** In load order. */
   readonly all: readonly Library[];
-  /** In any case of letters. */
+  /** Ignores case. */
   functionNamed(name: string): ScriptFunction | undefined;
-  /** The library, or why it was not taken. */
+  /** Returns the library, or an error text. */
   load(code: string, mayReplace: boolean, budget?: BudgetView): Library | string;
-  /** All of them or none, and why. */
+  /** Restores all libraries or none. Returns an error text or null. */
   restore(codes: readonly string[], policy: RestorePolicy, budget?: BudgetView): string | null;
   delete(name: string): boolean;
   clear(): void;

@@ -1,4 +1,4 @@
-/** What connection and server commands may see and do. The server implements it; commands never see its classes. */
+/** The server, as connection and server commands see it. Commands never import the classes that implement it. */
 import type { AccessView } from "./access-view.ts";
 import type { AtRestView } from "./at-rest-view.ts";
 import type { AuditView } from "./audit-log-view.ts";
@@ -20,12 +20,12 @@ import type {
 } from "./watching-view.ts";
 import type { Sha1 } from "./sha1.ts";
 
-/** A running number of everything INFO counts. */
+/** The cumulative counters of INFO. */
 export interface ServerCounters {
   connectionsReceived: number;
   commandsProcessed: number;
   rejectedConnections: number;
-  /** Times that something was read from a client, and that replies were handed to a socket. */
+  /** The number of socket reads and writes for clients. */
   reads: number;
   writes: number;
   netInputBytes: number;
@@ -42,13 +42,13 @@ export interface ServerCounters {
 export interface CommandStatistic {
   readonly name: string;
   readonly calls: number;
-  /** Those of the shortest commands are estimated from one timed call in 64. */
+  /** For the fastest commands, this is estimated by timing one call in 64. */
   readonly microseconds: number;
-  /** Of the calls that were timed; null without any, or with latency-tracking off. */
+  /** The distribution of the timed calls; null if there were none, or `latency-tracking` is off. */
   readonly latency: LatencyDistribution | null;
-  /** Refused before running: arity, NOAUTH, unable to take writes. */
+  /** Calls rejected before they ran, for example for arity, NOAUTH or unavailable writes. */
   readonly rejectedCalls: number;
-  /** Answered with an error by the command itself. */
+  /** Calls that ran and replied with an error. */
   readonly failedCalls: number;
 }
 
@@ -57,7 +57,7 @@ export interface ServerStatistics {
   readonly instantaneousInputKilobytesPerSecond: number;
   readonly instantaneousOutputKilobytesPerSecond: number;
   commands(): readonly CommandStatistic[];
-  /** Error replies by their code word ("ERR", "NOAUTH"), sorted by it. */
+  /** Error reply counts, sorted by error code such as "ERR" or "NOAUTH". */
   errors(): readonly (readonly [string, number])[];
   /** CONFIG RESETSTAT. */
   reset(): void;
@@ -66,18 +66,18 @@ export interface ServerStatistics {
 /** TLS on the RESP port. */
 export interface TlsView {
   readonly connectedClients: number;
-  /** Done since the start or CONFIG RESETSTAT, as the next ones. */
+  /** This counter and the following ones count since startup or CONFIG RESETSTAT. */
   readonly handshakes: number;
   readonly handshakeFailures: number;
-  /** Every reason there is with its count. */
+  /** Returns every possible reason with its count. */
   failuresByReason(): readonly (readonly [reason: string, count: number])[];
   /** Requests refused because they came without TLS (require-tls). */
   readonly plaintextRefusals: number;
-  /** Connections closed because their certificate was revoked, expired or is not trusted any more. */
+  /** Connections closed because their certificate was revoked, expired or lost its trust. */
   readonly certificatesClosed: number;
 }
 
-/** What only the operating system knows; read at the rim, so that commands stay pure. */
+/** Facts from the operating system. They are injected, so that commands do no I/O. */
 export interface ProcessFacts {
   readonly processId: number;
   readonly operatingSystem: string;
@@ -88,7 +88,7 @@ export interface ProcessFacts {
   residentBytes(): number;
   /** Heap and external memory in use. */
   usedBytes(): number;
-  /** The most `usedBytes` has ever said. */
+  /** The highest value that `usedBytes` has returned. */
   peakUsedBytes(): number;
   cpuUserSeconds(): number;
   cpuSystemSeconds(): number;
@@ -106,39 +106,39 @@ export interface ServerView {
   readonly process: ProcessFacts;
   readonly access: AccessView;
   readonly audit: AuditView;
-  /** Of this node; none without TLS. */
+  /** This node's certificates; empty without TLS. */
   readonly certificates: CertificatesView;
   readonly atRest: AtRestView;
   /** FERRITE.DOCTOR */
   readonly checkup: CheckupView;
   readonly pubsub: PubSubView;
   readonly tracking: TrackingView;
-  /** The port of the RESP listener, also when it was chosen by the system; that for TLS when there is no other. */
+  /** The actual port of the RESP listener, or the TLS port if there is no plaintext one. */
   readonly tcpPort: number;
   /** Ferrite's own version. */
   readonly ferriteVersion: string;
-  /** What INFO and HELLO say. */
+  /** The version that INFO and HELLO announce. */
   readonly redisVersion: string;
-  /** What a new connection starts with and RESET returns to. */
+  /** The consistency level of a new connection, and after RESET. */
   readonly defaultConsistency: Consistency;
   readonly defaultReadBoundMs: number;
   clients(): Iterable<ClientView>;
   clientById(id: number): ClientView | undefined;
   readonly clientCount: number;
-  /** Of those, clients beyond maxclients on places that are kept for administrators. */
+  /** The number of clients beyond `maxclients`, in the slots reserved for administrators. */
   readonly reservedClientCount: number;
-  /** Why this node should get no clients now, as an error for them, or null: what /readyz says. */
+  /** Returns the error for clients if the node is not ready, as `/readyz` reports it; otherwise null. */
   readinessRefusal(): string | null;
   /** CONFIG GET and SET; see config/. */
   readonly settings: SettingsView;
   readonly replica: ReplicaView;
   readonly shards: ShardsView;
   readonly ending: EndingView;
-  /** Says in the node's log why MODULE LOAD failed: the error, which clients know word by word, refers to it. */
+  /** Logs why MODULE LOAD failed. Its error text is fixed for compatibility, and refers to the log. */
   explainModules(): void;
-  /** Stops the whole process for so long (DEBUG SLEEP). */
+  /** Blocks the whole process (DEBUG SLEEP). */
   standStill(milliseconds: number): void;
-  /** From the system's generator, for what must not be guessed. */
+  /** Returns cryptographically secure random bytes. */
   randomBytes(count: number): Buffer;
   readonly sha1: Sha1;
   nowMs(): number;

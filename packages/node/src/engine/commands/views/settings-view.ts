@@ -1,20 +1,23 @@
 /** CONFIG GET and SET; see config/. */
 export interface SettingsView {
-  /** Pairs whose name matches one of the glob patterns, secrets redacted as Redis shows them. */
+  /** Returns the settings whose names match a glob pattern, with secrets redacted. */
   match(patterns: readonly string[]): readonly (readonly [string, string])[];
-  /** All or nothing; an error text as Redis words it, or null. */
+  /** Sets all or nothing. Returns an error text worded as in Redis, or null. */
   set(pairs: readonly (readonly [string, string])[]): string | null;
-  /** What `set` would answer, without changing anything. */
+  /** Returns the result of `set` without changing anything. */
   check(pairs: readonly (readonly [string, string])[]): string | null;
-  /** Null, or what is to be waited for before `set`: files are looked at. Its error text, or null. */
+  /**
+   * If the change needs files checked first, returns a promise of an error text or null, which must be awaited before
+   * `set`.
+   */
   prepare(pairs: readonly (readonly [string, string])[]): Promise<string | null> | null;
-  /** `text` as `get` would show it after it was set; as it is when it can not be. */
+  /** Returns `text` as `get` would show it after `set`, or unchanged if it is invalid. */
   printed(name: string, text: string): string;
   get(name: string): string | undefined;
-  /** Whether the value of a setting is to be shown to nobody; also that of a name which is none. */
+  /** Whether a setting's value must be redacted. Also true for unknown names. */
   isSecret(name: string): boolean;
-  /** The file that the settings were read from; empty: none. */
+  /** The path of the configuration file, or empty. */
   readonly file: string;
-  /** CONFIG REWRITE: an error text, or null when the file says what the node is set to. */
+  /** CONFIG REWRITE. Resolves to an error text, or to null once the file matches the current settings. */
   rewrite(): Promise<string | null>;
 }

@@ -9,7 +9,7 @@ export interface ShardActor {
   readonly aclRevision: number;
 }
 
-/** One of `SHARED_COMMANDS`, by its own name. */
+/** A call of one of `SHARED_COMMANDS`, under its canonical name. */
 export interface SharedCommand {
   readonly name: string;
   readonly arguments: readonly Uint8Array[];
@@ -47,7 +47,7 @@ export interface ShardCall {
   readonly timeoutMs: number;
 }
 
-/** A member of a joined shard, whose name its certificate has proved. */
+/** A member of a joined shard, authenticated by its certificate. */
 export interface ShardCaller {
   readonly shardId: number;
   readonly name: string;
@@ -82,7 +82,7 @@ export interface ShardNode {
   readonly id: string;
   readonly name: string;
   readonly clientAddress: string;
-  /** Null if it has no TLS port, or if `clientAddress` is that port. */
+  /** Null if the node has no TLS port, or if `clientAddress` is that port. */
   readonly tlsAddress: string | null;
   readonly httpAddress: string | null;
   readonly isUp: boolean;
@@ -91,20 +91,20 @@ export interface ShardNode {
 
 export interface ShardStatus {
   readonly term: number;
-  /** Whether it is known to have had a leader a moment ago. */
+  /** Whether the shard is known to have had a leader recently. */
   readonly isInContact: boolean;
   /** Clients are sent to the first: the leader, or without one a member that is up. Empty if no group has joined as this shard. */
   readonly nodes: readonly ShardNode[];
 }
 
-/** Where a client reaches a node. */
+/** Returns the address at which a client reaches a node. */
 export function addressFor(node: ShardNode, isTls: boolean): string {
   return (isTls ? node.tlsAddress : null) ?? node.clientAddress;
 }
 
 export interface ShardsView {
   readonly isSharded: boolean;
-  /** As of what this node has applied. It is another object after a received snapshot, so ask again for every use. */
+  /** The ownership as applied on this node. Installing a snapshot replaces the object, so do not cache it. */
   readonly slots: SlotOwnership;
   readonly calls: ShardCalls;
   statusOf(shardId: number): ShardStatus;
@@ -122,13 +122,16 @@ export interface ShardsView {
   runShared(command: SharedCommand, actor: ShardActor, done: (reply: SharedReply) => void): void;
   /** For a paused slot: calls `done(null)` when its move is decided, or with an error when that takes too long. */
   afterPause(slot: number, done: (errorText: string | null) => void): void;
-  /** On a further shard, why the latest request to the first one has failed; otherwise null. */
+  /** On any shard but the first, why the latest request to the first shard failed; otherwise null. */
   readonly problem: string | null;
   /** On the first shard, the shards that are not known to have its users, definitions and settings; otherwise empty. */
   readonly shardsBehind: readonly number[];
   /** On the leader of a move's source, why the move keeps failing and is retried; otherwise null. */
   readonly moveProblem: string | null;
-  /** Tells of changes of `slots.record` after each round of apply, also during a replay. Returns the function that unsubscribes. */
+  /**
+   * Reports changes of `slots.record` after each round of apply, also during replay. Returns a function that
+   * unsubscribes.
+   */
   onChanged(listener: () => void): () => void;
 }
 

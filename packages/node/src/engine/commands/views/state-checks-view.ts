@@ -1,35 +1,36 @@
-/** Comparisons of the members' states (R32), as commands and metrics see them. */
+/** Comparisons of the members' state hashes, as commands and metrics see them. */
 import type { NodeId } from "@ferrite/raft";
 
-/** A member's hash; "busy": it could not make one. */
+/** A member's state hash, or "busy" if it could not compute one. */
 export type StateReport = string;
 
-/** unknown: the member has not answered, was busy, or no majority says what is right. */
+/** "unknown" means that the member did not respond or was busy, or that no hash has a majority. */
 export type MemberState = "equal" | "different" | "unknown";
 
 /**
- * equal: all members have the state of the majority. different: some have not. incomplete: those that have answered
- * agree, others have not answered. undecided: the answers differ and none has a majority.
+ * - `equal`: all members have the majority's state.
+ * - `different`: some members differ from it.
+ * - `incomplete`: all reports agree, but some are missing.
+ * - `undecided`: the reports differ, and none has a majority.
  */
 export type StateOutcome = "equal" | "different" | "incomplete" | "undecided";
 
 export interface StateVerdict {
   readonly checkId: string;
-  /** Log position whose state was compared. */
+  /** The log index at which the state was compared. */
   readonly index: number;
   readonly outcome: StateOutcome;
   readonly members: readonly {
     readonly id: NodeId;
     readonly state: MemberState;
-    /** Its hash, "busy", or null when it has not answered. */
+    /** Null if the member has not responded. */
     readonly report: StateReport | null;
   }[];
 }
 
-/** What commands and metrics see. */
 export interface StateChecksView {
-  /** The newest check's, as far as it has come; null before the first. */
+  /** The verdict of the latest check, which may be in progress; null before the first. */
   readonly verdict: StateVerdict | null;
-  /** Begins one; `done` is told the verdict when all have answered or the time is up, or why there is none. */
+  /** Starts a check. `done` receives the verdict when all members have reported or at the timeout, or an error text. */
   check(done: (verdict: StateVerdict | string) => void): void;
 }

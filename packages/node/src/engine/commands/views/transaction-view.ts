@@ -1,14 +1,14 @@
-/** What a client has queued behind MULTI, and the keys that it watches. */
+/** A client's MULTI queue and watched keys. */
 export interface TransactionView {
-  /** -1: none was begun. */
+  /** -1 outside a transaction. */
   readonly queuedCommands: number;
   readonly queuedBytes: number;
   readonly watchedKeyCount: number;
   /** Whether a watched key has changed, so that the next transaction will not run. */
   readonly isOvertaken: boolean;
-  /** Watches a key of a database, whose bytes are copied. The error when that is too much, or null. */
+  /** Watches a key, whose bytes are copied. Returns an error text if that exceeds a limit, or null. */
   watch(key: Uint8Array, database: number): string | null;
   unwatch(): void;
-  /** Forgets what was queued and watched (RESET). */
+  /** Discards the queue and the watched keys (RESET). */
   discard(): void;
 }

@@ -1,12 +1,12 @@
-/** What a node remembers of commands that took long and of other delays, and how it holds its clients up. */
+/** The slow log, the latency monitor and CLIENT PAUSE, as commands see them. */
 
-/** A command that took as long as `slowlog-log-slower-than` says, or longer. */
+/** A command that took at least `slowlog-log-slower-than`. */
 export interface SlowCommand {
   readonly id: number;
-  /** Unix time when it had run. */
+  /** The Unix time at which the command finished. */
   readonly atSeconds: number;
   readonly microseconds: number;
-  /** Cut as Redis cuts them, and without secrets. */
+  /** The arguments, truncated as in Redis and with secrets redacted. */
   readonly words: readonly Buffer[];
   readonly address: string;
   readonly clientName: string;
@@ -14,9 +14,9 @@ export interface SlowCommand {
 
 export interface SlowLogView {
   readonly length: number;
-  /** How many there were since the start. */
+  /** The number of slow commands since startup. */
   readonly total: number;
-  /** The last `count` of them, newest first. */
+  /** Returns the last `count` entries, newest first. */
   newest(count: number): readonly SlowCommand[];
   reset(): void;
 }
@@ -26,31 +26,34 @@ export interface LatencySample {
   readonly milliseconds: number;
 }
 
-/** What sometimes takes longer than `latency-monitor-threshold`. */
+/** A kind of delay that has exceeded `latency-monitor-threshold`. */
 export interface LatencyEvent {
   readonly name: string;
-  /** The worst of each second in which there was one, oldest first. */
+  /** The worst delay of each second that had one, oldest first. */
   readonly samples: readonly LatencySample[];
   readonly worstMilliseconds: number;
 }
 
 export interface LatencyView {
   events(): readonly LatencyEvent[];
-  /** Forgets what is known of an event, or of all. How many were forgotten. */
+  /** Resets one event, or all. Returns the number of events that were reset. */
   reset(name?: string): number;
 }
 
-/** How long calls of one command took. */
+/** The latency distribution of one command. */
 export interface LatencyDistribution {
   /** In microseconds. */
   percentile(percent: number): number;
-  /** Upper ends in microseconds with the share of calls that took no longer, where that grows. */
+  /**
+   * Returns the cumulative distribution: bucket upper bounds with the fraction of calls up to each. Empty buckets are
+   * omitted.
+   */
   shares(): readonly (readonly [microseconds: number, share: number])[];
 }
 
-/** Clients of this node whose requests wait. */
+/** CLIENT PAUSE for the clients of this node. */
 export interface ClientPauseView {
-  /** Holds up all commands, or those that write. A pause that is stricter or longer stays as it is. */
+  /** Pauses all commands, or only writes. It never relaxes or shortens a pause in progress. */
   begin(held: "all" | "writes", milliseconds: number): void;
   end(): void;
 }

@@ -8,7 +8,7 @@ import { replyHelp } from "../../registry/help.ts";
 import type { AtRestStatus, AtRestView, FileCount } from "../../views/at-rest-view.ts";
 import { replyFacts, type Fact } from "../facts-reply.ts";
 
-/** OK when it is done, else why not: all is as it was then. */
+/** Replies OK when the change is done. After an error, the keys are unchanged. */
 function changeKeys(
   context: LaterContext,
   change: (atRest: AtRestView) => Promise<string | null>,
@@ -25,7 +25,7 @@ function changeKeys(
   });
 }
 
-/** FERRITE.ATREST STATUS: which keys are in use, and how many files are encrypted with which; never a key. */
+/** FERRITE.ATREST STATUS: reports key IDs and file counts, never key material. */
 const atRestStatus: EdgeCommand = edge("ferrite.atrest|status", "ferrite", {
   answersLater: true,
   summary: "Returns information about encryption at rest on this node",
@@ -70,7 +70,7 @@ function countFacts(name: string, { files, bytes }: FileCount): readonly Fact[] 
   ];
 }
 
-/** FERRITE.ATREST ROTATE: a new node key. OK once it is durable; STATUS tells when the older one is gone (S40). */
+/** FERRITE.ATREST ROTATE: replies once the new node key is durable. STATUS shows when the old key is no longer in use. */
 const atRestRotate: EdgeCommand = edge("ferrite.atrest|rotate", "ferrite", {
   answersLater: true,
   summary: "Generates a new node key and re-encrypts files in the background",
@@ -83,7 +83,7 @@ const atRestRotate: EdgeCommand = edge("ferrite.atrest|rotate", "ferrite", {
   run: (context) => changeKeys(context, (atRest) => atRest.rotate(context.client)),
 });
 
-/** FERRITE.ATREST REWRAP: rewraps the keyring with the first key of the file or the newest version in Vault (S40). */
+/** FERRITE.ATREST REWRAP: rewraps the keyring with the first key of the file or the newest version in Vault. */
 const atRestRewrap: EdgeCommand = edge("ferrite.atrest|rewrap", "ferrite", {
   answersLater: true,
   summary: "Rewraps this node's keys with the current key-encryption key",
@@ -117,7 +117,7 @@ const atRestHelp: EdgeCommand = edge("ferrite.atrest|help", "ferrite", {
   run: (context) => replyHelp(context, "FERRITE.ATREST", LINES),
 });
 
-/** FERRITE.ATREST: encryption at rest on the node that is asked. */
+/** FERRITE.ATREST */
 export const ferriteAtRest: ContainerCommand = container("ferrite.atrest", "ferrite", {
   summary: "A container for commands about encryption at rest on this node",
   complexity: "Depends on the subcommand",

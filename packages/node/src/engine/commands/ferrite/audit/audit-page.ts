@@ -1,14 +1,14 @@
-/** What the sub-commands of FERRITE.AUDIT that return records have in common. */
+/** Helpers for the FERRITE.AUDIT subcommands that return records. */
 import type { AuditLogView, AuditPage } from "../../views/audit-log-view.ts";
 import type { LaterContext } from "../../command.ts";
 import type { Unblock } from "../../views/client-view.ts";
 import { NOT_AN_INTEGER } from "../../error-texts.ts";
 import { parseSmallInteger } from "../../arguments/integer.ts";
 
-/** Reads from files may take time: the connection waits for its answer and no other does. */
+/** Starts a read and returns a function that cancels it. A slow file read blocks only the requesting connection. */
 type Ask = (log: AuditLogView, done: (page: AuditPage) => void) => () => void;
 
-/** Asks the trail and answers with its records, each the line of JSON that stands in the file. */
+/** Reads the audit log and replies with its records, each as the JSON line that the file contains. */
 export function replyPage(context: LaterContext, ask: Ask, unblock?: Unblock): void {
   const { client, reply, server } = context;
   const { log } = server.audit;
@@ -30,7 +30,7 @@ function writePage({ reply }: LaterContext, page: AuditPage): void {
   for (const line of page.lines) reply.bulkRange(line, 0, line.length - 1);
 }
 
-/** The argument as a number from 0 (or `min`) to `max`, or null after the error was written. */
+/** Returns argument `index` as an integer within `range`, or null after an error reply. */
 export function readCount(
   { argv, reply }: LaterContext,
   index: number,
@@ -42,13 +42,12 @@ export function readCount(
   return null;
 }
 
-/** Sequences are counted as long as doubles are exact. */
 export const SEQUENCE_RANGE: { readonly min: number; readonly max: number } = {
   min: 0,
   max: Number.MAX_SAFE_INTEGER,
 };
 
-/** More than one answer holds (security/audit/limits.ts) is no error: it holds less. */
+/** A count above the limit of one reply (security/audit/limits.ts) is not an error; the reply is just shorter. */
 export const COUNT_RANGE: { readonly min: number; readonly max: number } = {
   min: 1,
   max: Number.MAX_SAFE_INTEGER,

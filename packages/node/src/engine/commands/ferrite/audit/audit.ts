@@ -10,7 +10,7 @@ import { staysBlocked } from "../../views/client-view.ts";
 import { replyFacts, type Fact } from "../facts-reply.ts";
 import { COUNT_DEFAULT, COUNT_RANGE, readCount, replyPage, SEQUENCE_RANGE } from "./audit-page.ts";
 
-/** FERRITE.AUDIT STATUS: the head of the chain, what the cluster has witnessed, and how files and receivers are. */
+/** FERRITE.AUDIT STATUS */
 const auditStatus: EdgeCommand = edge("ferrite.audit|status", "ferrite", {
   summary: "Returns the status of this node's audit log and the anchors of all nodes",
   complexity: "O(N) where N is the number of nodes",
@@ -64,7 +64,7 @@ function replySink(reply: Reply, sink: SinkStatus): void {
   replyFacts(reply, facts);
 }
 
-/** FERRITE.AUDIT RECENT count: the newest records, newest first (F89). */
+/** FERRITE.AUDIT RECENT count: newest first. */
 const auditRecent: EdgeCommand = edge("ferrite.audit|recent", "ferrite", {
   answersLater: true,
   summary: "Returns the most recent audit records",
@@ -90,7 +90,7 @@ const auditRecent: EdgeCommand = edge("ferrite.audit|recent", "ferrite", {
   },
 });
 
-/** FERRITE.AUDIT SINCE sequence [COUNT count]: what was recorded after that record, oldest first. */
+/** FERRITE.AUDIT SINCE sequence [COUNT count]: oldest first. */
 const auditSince: EdgeCommand = edge("ferrite.audit|since", "ferrite", {
   answersLater: true,
   summary: "Returns the audit records after a sequence number",
@@ -176,7 +176,7 @@ const auditHelp: EdgeCommand = edge("ferrite.audit|help", "ferrite", {
   run: (context) => replyHelp(context, "FERRITE.AUDIT", LINES),
 });
 
-/** FERRITE.AUDIT: the audit trail of the node that is asked. */
+/** FERRITE.AUDIT */
 export const ferriteAudit: ContainerCommand = container("ferrite.audit", "ferrite", {
   summary: "A container for commands that read the audit log of this node",
   complexity: "Depends on the subcommand",

@@ -14,7 +14,7 @@ import { replyFacts } from "../facts-reply.ts";
 
 const NAME_BYTES = 16;
 
-/** Nobody else can guess it, and read what was held for another. */
+/** The name is unguessable, so that no other client can read the backup. */
 function newBackupName(server: ServerView): string {
   return server.randomBytes(NAME_BYTES).toString("hex");
 }
@@ -23,14 +23,15 @@ function newBackupName(server: ServerView): string {
 const NO_ARCHIVE_OF_SHARDS =
   "ERR log archiving (--archive) is not supported in a sharded cluster; take periodic backups instead";
 
-/** The client that asks. It is known by its id, so that its connection is not kept for it. */
+/** Refers to the requesting client by ID, so that the backup does not keep its connection object alive. */
 function readerOf({ server, client: { id } }: EdgeContext): BackupReader {
   return { hasGone: () => server.clientById(id) === undefined };
 }
 
 /**
- * FERRITE.BACKUP BEGIN [STALE]: holds a snapshot with all writes that were answered before, whichever node answered them;
- * with STALE one of what this node has. Answered when it is durable. Its parts are read with FERRITE.BACKUP READ.
+ * FERRITE.BACKUP BEGIN [STALE]
+ * Retains a snapshot with every write that any node has acknowledged, or with STALE one of this node's local state.
+ * Replies once the snapshot is durable.
  */
 const backupBegin: EdgeCommand = edge("ferrite.backup|begin", "ferrite", {
   answersLater: true,
@@ -74,10 +75,10 @@ function writeHeld(
   replyFacts(reply, Object.entries(facts));
 }
 
-/** Of one answer. */
+/** The limit for one READ reply. */
 const BACKUP_PART_BYTES_MAX: number = 4 * 1024 * 1024;
 
-/** FERRITE.BACKUP READ backup offset length: bytes of what BEGIN holds; fewer only at its end. */
+/** FERRITE.BACKUP READ backup offset length: returns fewer bytes only at the end of the snapshot. */
 const backupRead: EdgeCommand = edge("ferrite.backup|read", "ferrite", {
   answersLater: true,
   summary: "Returns a byte range of a retained snapshot",
@@ -106,7 +107,7 @@ const backupRead: EdgeCommand = edge("ferrite.backup|read", "ferrite", {
   },
 });
 
-/** FERRITE.BACKUP END backup: the snapshot may go, or nobody follows the log any more. Without it that takes ten minutes. */
+/** FERRITE.BACKUP END backup: without it, an unused backup is released after ten minutes. */
 const backupEnd: EdgeCommand = edge("ferrite.backup|end", "ferrite", {
   summary: "Releases a backup snapshot or stops following the log",
   complexity: "O(1)",
@@ -122,8 +123,8 @@ const backupEnd: EdgeCommand = edge("ferrite.backup|end", "ferrite", {
 });
 
 /**
- * FERRITE.BACKUP LOG backup index: the entries that this node has applied behind that index. Null when it has forgotten them:
- * what follows needs another backup to stand on.
+ * FERRITE.BACKUP LOG backup index: returns the applied entries after `index`. Null means that they were compacted, so
+ * the archive needs a new base backup.
  */
 const backupLog: EdgeCommand = edge("ferrite.backup|log", "ferrite", {
   answersLater: true,
@@ -146,14 +147,14 @@ const backupLog: EdgeCommand = edge("ferrite.backup|log", "ferrite", {
     if (entries === null) return reply.nullBulk();
     if (typeof entries === "string") return reply.error(entries);
     const isCutOff = replica.leaderId() === null && replica.writeRefusal() !== null;
-    // To say that there is nothing new would keep who asks here, while the others go on.
+    // An empty reply would keep the client on this partitioned node while the cluster moves on.
     return entries.length === 0 && isCutOff ? reply.error(CUT_OFF) : reply.bulk(entries);
   },
 });
 
 const CUT_OFF = "CLUSTERDOWN this node knows no leader; its log may be out of date";
 
-/** FERRITE.BACKUP FOLLOW: the name by which FERRITE.BACKUP LOG answers from now on. This one is in the trail, and each part not. */
+/** FERRITE.BACKUP FOLLOW: returns the name for FERRITE.BACKUP LOG. This call is audited, and the LOG calls are not. */
 const backupFollow: EdgeCommand = edge("ferrite.backup|follow", "ferrite", {
   summary: "Starts following the Raft log",
   complexity: "O(1)",
@@ -222,7 +223,7 @@ const backupHelp: EdgeCommand = edge("ferrite.backup|help", "ferrite", {
   run: (context) => replyHelp(context, "FERRITE.BACKUP", LINES),
 });
 
-/** FERRITE.BACKUP: all data of this node at one position of the log, read in parts (`ferrite backup`). */
+/** FERRITE.BACKUP: the server side of `ferrite backup`. */
 export const ferriteBackup: ContainerCommand = container("ferrite.backup", "ferrite", {
   summary: "A container for backup commands",
   complexity: "Depends on the subcommand",

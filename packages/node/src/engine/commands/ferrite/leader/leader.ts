@@ -29,10 +29,10 @@ function replyOutcome(reply: Reply, outcome: LeadershipOutcome): void {
   else reply.error(ERRORS[outcome]);
 }
 
-/** For how long the leader tries, and the client waits. */
+/** How long the leader keeps trying, and the client waits. */
 const TIMEOUT_MS = 10_000;
 
-/** FERRITE.LEADER TRANSFER [name]: answered when another node leads. Writes are held meanwhile, not failed (R51). */
+/** FERRITE.LEADER TRANSFER [name]: replies when another node is the leader. Meanwhile, writes wait instead of failing. */
 const leaderTransfer: EdgeCommand = edge("ferrite.leader|transfer", "ferrite", {
   answersLater: true,
   summary: "Transfers leadership to a member, or to the most up-to-date voter",
@@ -87,7 +87,10 @@ const leaderStepdown: EdgeCommand = edge("ferrite.leader|stepdown", "ferrite", {
   },
 });
 
-/** FERRITE.LEADER CANCEL: the leader takes writes again. Who has been told to take over already may still do so. */
+/**
+ * FERRITE.LEADER CANCEL: the leader accepts writes again. A target that has already received TimeoutNow may still take
+ * over.
+ */
 const leaderCancel: EdgeCommand = edge("ferrite.leader|cancel", "ferrite", {
   answersLater: true,
   summary: "Cancels a leadership transfer",
@@ -142,7 +145,7 @@ const FACTS: CommandFacts = {
   arguments: [],
 };
 
-/** FERRITE.LEADER: who leads, and wishes about it. */
+/** FERRITE.LEADER */
 export const ferriteLeader: ContainerCommand = {
   ...FACTS,
   kind: "container",
@@ -150,7 +153,7 @@ export const ferriteLeader: ContainerCommand = {
   bare: { ...FACTS, kind: "edge", run: runLeader },
 };
 
-/** As this node knows it; names are null while no leader is known. */
+/** Reports this node's view. The name, ID and address are null while it knows no leader. */
 function runLeader({ reply, server: { replica } }: EdgeContext): void {
   const leader = replica.members().find((member) => member.isLeader) ?? null;
   replyFacts(reply, [

@@ -1,4 +1,4 @@
-/** What the sub-commands of FERRITE.MEMBER that change something have in common. */
+/** Helpers for the FERRITE.MEMBER subcommands that change the membership. */
 import type { OperatorMemberWrite } from "../../../membership/member-writes.ts";
 import type { LaterContext } from "../../command.ts";
 import { staysBlocked } from "../../views/client-view.ts";
@@ -7,7 +7,7 @@ import { NOT_AN_INTEGER, SYNTAX_ERROR } from "../../error-texts.ts";
 import { parseSmallInteger } from "../../arguments/integer.ts";
 import { replyChange } from "./member-reply.ts";
 
-/** How long the leader is given to take or refuse a change; afterwards it is told as it is then. */
+/** How long to wait for the leader to accept or reject a change. After that, the reply shows its current phase. */
 const ACCEPT_WITHIN_MS = 10_000;
 const WAIT_MAX_MS = 86_400_000;
 
@@ -15,19 +15,19 @@ const NAME: RegExp = /^[\x21-\x7e]{1,253}$/;
 export const NOT_A_NAME = "ERR the name must be 1 to 253 printable characters";
 export const USER_GONE = "NOPERM your user was deleted; nothing was changed";
 
-/** Words behind the member's name: each option at most once, with as many words as it has. */
+/** The options after the member's name. Each may appear once. */
 export interface MemberOptions {
-  /** Upper case; whether a value follows it. */
+  /** Maps each option, in upper case, to whether it takes a value. */
   readonly known: Readonly<Record<string, "flag" | "value">>;
   readonly startAt: number;
 }
 
-/** As names of nodes are in certificates. */
+/** Whether the text is valid as a node's name in a certificate. */
 export function isName(text: string): boolean {
   return NAME.test(text);
 }
 
-/** The member's name; null after an error was replied. */
+/** Returns the member's name, or null after an error reply. */
 export function readName({ argv, reply }: LaterContext, at: number): string | null {
   const name = argv.latin1(at);
   if (isName(name)) return name;
@@ -35,7 +35,7 @@ export function readName({ argv, reply }: LaterContext, at: number): string | nu
   return null;
 }
 
-/** Null after an error was replied. Values of options by their name; flags have an empty one. */
+/** Returns the option values by name, with "" for flags, or null after an error reply. */
 export function readOptions(
   { argv, reply }: LaterContext,
   { known, startAt }: MemberOptions,
@@ -54,7 +54,7 @@ export function readOptions(
   return found;
 }
 
-/** Milliseconds of the WAIT option, 0 without one; null after an error was replied. */
+/** Returns the WAIT option in ms, 0 if it is absent, or null after an error reply. */
 export function readWait(
   { reply }: LaterContext,
   options: ReadonlyMap<string, string>,
@@ -67,8 +67,8 @@ export function readWait(
 }
 
 /**
- * Asks for a change and replies with it: once it is accepted, or with `waitMs` once it is over or the time is up; a refusal
- * is an error. What the change is like then is in its phase.
+ * Requests a change and replies with its state once it is accepted, or with `waitMs` once it has finished or timed out.
+ * A rejected change is an error.
  */
 export function askChange(context: LaterContext, write: OperatorMemberWrite, waitMs: number): void {
   const { membership } = context.server.replica;
@@ -85,7 +85,7 @@ export function askChange(context: LaterContext, write: OperatorMemberWrite, wai
   });
 }
 
-/** REMOVE, PROMOTE and DEMOTE: a name, and how long to wait. */
+/** Runs REMOVE, PROMOTE or DEMOTE: `name [WAIT ms]`. */
 export function askAboutMember(context: LaterContext, kind: "remove" | "promote" | "demote"): void {
   const name = readName(context, 2);
   if (name === null) return;
@@ -100,7 +100,10 @@ export function askAboutMember(context: LaterContext, kind: "remove" | "promote"
   );
 }
 
-/** Writes and hands over to `then` when it is applied here; an error is replied. `blocks`: `then` waits as long as the client likes. */
+/**
+ * Proposes a write and calls `then` once this node has applied it, or replies with the error. `blocks` means that
+ * `then` waits for a time that the client chose.
+ */
 export function propose(
   context: LaterContext,
   { write, blocks }: { readonly write: OperatorMemberWrite; readonly blocks: boolean },

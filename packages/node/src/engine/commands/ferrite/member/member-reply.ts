@@ -1,10 +1,9 @@
-/** Members and their changes as replies: maps, which are flat arrays under RESP2. */
+/** Writes members and membership changes as map replies. */
 import type { MemberChange } from "../../../membership/member-record.ts";
 import type { MemberStatus } from "../../views/membership-view.ts";
 import type { Reply } from "../../../resp/reply.ts";
 import { replyFacts } from "../facts-reply.ts";
 
-/** One member. */
 export function replyMember(reply: Reply, member: MemberStatus): void {
   replyFacts(reply, [
     ["name", member.name],
@@ -22,7 +21,7 @@ export function replyMember(reply: Reply, member: MemberStatus): void {
   ]);
 }
 
-/** The change under way or the last one; null when there was none. Times are Unix ms. */
+/** Writes the current or last change, or null if there was none. Times are in Unix ms. */
 export function replyChange(reply: Reply, change: MemberChange | null): void {
   if (change === null) return reply.nullBulk();
   return replyFacts(reply, [

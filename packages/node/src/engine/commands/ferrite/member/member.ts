@@ -18,7 +18,7 @@ import {
 } from "./member-ask.ts";
 import { replyChange, replyMember } from "./member-reply.ts";
 
-/** FERRITE.MEMBER LIST: the members as this node has applied them, the change under way or the last one, and alarms. */
+/** FERRITE.MEMBER LIST: reports this node's applied state. */
 const memberList: EdgeCommand = edge("ferrite.member|list", "ferrite", {
   summary: "Lists the cluster members and the membership change in progress",
   complexity: "O(N) where N is the number of members",
@@ -93,13 +93,13 @@ const memberAdd: EdgeCommand = edge("ferrite.member|add", "ferrite", {
   },
 });
 
-/** host:port or [v6]:port, as members announce it. */
+/** Accepts `host:port` or `[v6]:port`. */
 function isAddress(text: string): boolean {
   const match = /^(?:\[[0-9a-fA-F:.]+\]|[^\s:[\]]+):(\d{1,5})$/.exec(text);
   return match !== null && text.length <= ADDRESS_LENGTH_MAX && Number(match[1]) <= 65535;
 }
 
-/** FERRITE.MEMBER REMOVE name [WAIT ms]: it is a member no more, and stops. Refused when the rest would have no quorum. */
+/** FERRITE.MEMBER REMOVE name [WAIT ms]: the removed node stops. Rejected if the remaining members would have no quorum. */
 const memberRemove: EdgeCommand = edge("ferrite.member|remove", "ferrite", {
   answersLater: true,
   summary: "Removes a member from the cluster",
@@ -112,7 +112,10 @@ const memberRemove: EdgeCommand = edge("ferrite.member|remove", "ferrite", {
   run: (context) => askAboutMember(context, "remove"),
 });
 
-/** FERRITE.MEMBER REPLACE name [BY newcomer] [WAIT ms]: one joint change swaps the old disk for the one that has caught up (O07). */
+/**
+ * FERRITE.MEMBER REPLACE name [BY newcomer] [WAIT ms]: once the new node has caught up, one joint configuration change
+ * swaps the two.
+ */
 const memberReplace: EdgeCommand = edge("ferrite.member|replace", "ferrite", {
   answersLater: true,
   summary: "Replaces a member with a new disk under the same name, or with another node",
@@ -143,7 +146,7 @@ const memberReplace: EdgeCommand = edge("ferrite.member|replace", "ferrite", {
   },
 });
 
-/** FERRITE.MEMBER PROMOTE name [WAIT ms]: its vote counts from then on. Refused when it has not caught up. */
+/** FERRITE.MEMBER PROMOTE name [WAIT ms]: rejected if the learner has not caught up. */
 const memberPromote: EdgeCommand = edge("ferrite.member|promote", "ferrite", {
   answersLater: true,
   summary: "Promotes a learner to a voter",
@@ -156,7 +159,7 @@ const memberPromote: EdgeCommand = edge("ferrite.member|promote", "ferrite", {
   run: (context) => askAboutMember(context, "promote"),
 });
 
-/** FERRITE.MEMBER DEMOTE name [WAIT ms]: it goes on as a learner, which has the data and no vote. */
+/** FERRITE.MEMBER DEMOTE name [WAIT ms] */
 const memberDemote: EdgeCommand = edge("ferrite.member|demote", "ferrite", {
   answersLater: true,
   summary: "Demotes a voter to a learner",
@@ -171,7 +174,10 @@ const memberDemote: EdgeCommand = edge("ferrite.member|demote", "ferrite", {
 
 const PRIORITY_MAX = 100;
 
-/** FERRITE.MEMBER PRIORITY name 0-100: higher leads rather. Holds until the member's own configuration says something new. */
+/**
+ * FERRITE.MEMBER PRIORITY name 0-100: a higher priority is preferred as leader. The value holds until the member's
+ * configured priority changes.
+ */
 const memberPriority: EdgeCommand = edge("ferrite.member|priority", "ferrite", {
   answersLater: true,
   summary: "Sets the leader priority of a member",
@@ -192,7 +198,7 @@ const memberPriority: EdgeCommand = edge("ferrite.member|priority", "ferrite", {
   },
 });
 
-/** FERRITE.MEMBER CANCEL: as long as the change has not come to voters. A node that has joined with it goes again. */
+/** FERRITE.MEMBER CANCEL: possible until the change affects the voters. A node that joined for the change is removed. */
 const memberCancel: EdgeCommand = edge("ferrite.member|cancel", "ferrite", {
   answersLater: true,
   summary: "Cancels the membership change in progress",
@@ -235,7 +241,7 @@ const memberHelp: EdgeCommand = edge("ferrite.member|help", "ferrite", {
   run: (context) => replyHelp(context, "FERRITE.MEMBER", LINES),
 });
 
-/** FERRITE.MEMBER: who belongs to the cluster, and how that is changed. */
+/** FERRITE.MEMBER */
 export const ferriteMember: ContainerCommand = container("ferrite.member", "ferrite", {
   summary: "A container for commands about the members of the cluster",
   complexity: "Depends on the subcommand",

@@ -105,7 +105,7 @@ function runAdd(context: LaterContext): void {
   proposeShardChange(context, { kind: "add", id, names: [...names] });
 }
 
-/** Null after an error was replied. */
+/** Returns null after an error reply. */
 function readId({ argv, reply }: LaterContext, at = 2): number | null {
   const text = argv.latin1(at);
   if (/^\d{1,3}$/.test(text) && Number(text) < SHARDS_MAX) return Number(text);

@@ -8,7 +8,7 @@ import { replyHelp } from "../../registry/help.ts";
 import type { MemberView, StateVerdict } from "../../views/replica-view.ts";
 import { replyFacts } from "../facts-reply.ts";
 
-/** The comparison, with every member's part in it. `report` is its hash, "busy", or null when it did not answer. */
+/** Writes the result of a state check. A member's `report` is its hash, "busy", or null if it did not respond. */
 function replyVerdict(reply: Reply, verdict: StateVerdict, members: readonly MemberView[]): void {
   reply.map(3);
   reply.bulkText("outcome");
@@ -28,7 +28,10 @@ function replyVerdict(reply: Reply, verdict: StateVerdict, members: readonly Mem
   }
 }
 
-/** FERRITE.STATE CHECK: all members hash their state at one log position; answered when they have, or after a minute. */
+/**
+ * FERRITE.STATE CHECK: all members hash their state at one log index. Replies when all have reported, or after a
+ * minute.
+ */
 const stateCheck: EdgeCommand = edge("ferrite.state|check", "ferrite", {
   answersLater: true,
   summary: "Compares the data of all members at the same log index",
@@ -82,7 +85,7 @@ const FACTS: CommandFacts = {
   arguments: [],
 };
 
-/** FERRITE.STATE: whether all members have the same data (R32). */
+/** FERRITE.STATE */
 export const ferriteState: ContainerCommand = {
   ...FACTS,
   kind: "container",
@@ -90,7 +93,7 @@ export const ferriteState: ContainerCommand = {
   bare: { ...FACTS, kind: "edge", run: runState },
 };
 
-/** Null before the first one. */
+/** Replies with null before the first check. */
 function runState({ reply, server: { replica } }: EdgeContext): void {
   const { verdict } = replica.checks;
   if (verdict === null) reply.nullBulk();
