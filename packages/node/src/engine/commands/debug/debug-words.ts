@@ -102,7 +102,7 @@ function runObject({ argv, client, reply, server: { replica } }: LaterContext): 
   return reply.simple(facts.join(" "));
 }
 
-/** A node loads its data only at startup, so RELOAD just proves that a snapshot can be written. */
+/** Unlike in Redis, RELOAD loads nothing. It only proves that a snapshot can be written. */
 function runReload(context: LaterContext): void {
   const { argv, reply, server } = context;
   const options = ["MERGE", "NOFLUSH", "NOSAVE"];
