@@ -12,7 +12,7 @@ export interface BenchReport {
   readonly skipped: readonly { readonly id: string; readonly reason: string }[];
 }
 
-/** A machine that does nothing else is below this. */
+/** The highest load average of an otherwise idle machine. */
 const QUIET_LOAD_MAX = 0.5;
 
 const HEADER = ["work", "against", "ours", "theirs", "ratio", "range", "floor", "goal", ""];
@@ -38,7 +38,7 @@ export function renderTable(report: BenchReport): string {
   return [render(HEADER), rule, ...lines.map(render)].join("\n");
 }
 
-/** The lines above the table: on what and with what it was measured. */
+/** The lines above the table: hardware, settings and versions. */
 export function renderConditions(report: BenchReport): string {
   const { machine, settings } = report;
   const versions = Object.entries(report.versions).map(

@@ -1,4 +1,4 @@
-/** What a run has shown, for people and for programs. */
+/** The report of a run, as JSON data and as tables. */
 import type { Verdict } from "./checks/verdict.ts";
 import { gapsOf, joined, statisticsOf, type Acknowledgements, type GapStatistics } from "./gaps.ts";
 import type { MadeFault } from "./nemesis.ts";
@@ -26,7 +26,7 @@ export interface ChaosReport {
   readonly network: string;
   readonly clients: number;
   readonly durationMs: number;
-  /** Kinds that could not be made here, and why. */
+  /** The kinds of faults that this machine does not support, with the reasons. */
   readonly missing: Readonly<Record<string, string>>;
   readonly operations: readonly OperationRow[];
   readonly faults: readonly FaultRow[];
@@ -35,7 +35,7 @@ export interface ChaosReport {
   readonly violations: number;
 }
 
-/** Faults that were made alone by kind; those that were not have a row of their own, whatever their kinds. */
+/** One row per kind of fault that ran alone, and one for all overlapping faults. */
 export function faultRows(
   rounds: readonly (readonly MadeFault[])[],
   nodes: number,
@@ -62,7 +62,7 @@ function rowOf(
   };
 }
 
-/** How long clients waited (docs/reference/benchmarks.md has a run), what they did, and what the checkers say of it. */
+/** Renders the unavailability windows, the operation counts and the verdicts. docs/reference/benchmarks.md shows a run. */
 export function renderReport(report: ChaosReport): string {
   const seconds = Math.round(report.durationMs / 1000);
   const made = report.made.length;
@@ -120,7 +120,7 @@ function table(head: readonly string[], rows: readonly (readonly string[])[]): s
   return [line(head), rule, ...rows.map(line)];
 }
 
-/** Numbers stand to the right. */
+/** Numeric columns are right-aligned. */
 function ruleOf(width: number, isText: boolean): string {
   return isText ? "-".repeat(width) : `${"-".repeat(width - 1)}:`;
 }

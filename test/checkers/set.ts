@@ -1,4 +1,4 @@
-/** A set: elements are added, once each, and all are read now and then. */
+/** Checks a set to which each element is added once, and which is read as a whole. */
 import { isBefore, type Operation } from "./history.ts";
 
 export type SetInput =
@@ -6,7 +6,7 @@ export type SetInput =
   | { readonly kind: "read" };
 
 export interface SetOutput {
-  /** Of a read. */
+  /** The result of a read. */
   readonly elements: readonly string[];
 }
 
@@ -20,12 +20,14 @@ export interface SetAnomaly {
 type SetOperation = Operation<SetInput, SetOutput>;
 
 /**
- *   lost       acknowledged, and in no read that began behind that
- *   stale      acknowledged, missing in a read that began behind that, and there in a later one
- *   vanished   seen, and missing in a read that began behind the one that saw it, and in all behind that
- *   phantom    read and never added; failed: read although adding it failed for sure; duplicate: twice in one read
+ * All operations must be on one set, and reads must be linearizable. The anomalies of an element are:
  *
- * All operations are on one set. Reads have to be linearizable ones.
+ *   lost       acknowledged, missing from a later read, and never read
+ *   stale      acknowledged or read, missing from a later read, and present again afterwards
+ *   vanished   read, but then missing from the last reads
+ *   phantom    read, but not added before the read ended
+ *   failed     read, although its add failed
+ *   duplicate  present twice in one read
  */
 export function checkSet(operations: readonly SetOperation[]): SetAnomaly[] {
   const anomalies: SetAnomaly[] = [];
@@ -65,7 +67,7 @@ function fateOf(
   add: SetOperation,
   reads: readonly { readonly read: SetOperation; readonly elements: ReadonlySet<string> }[],
 ): SetAnomalyKind | null {
-  /** From when on it has to be there: it was acknowledged, or somebody has seen it. */
+  /** The element must be present from its acknowledgement or its first read on. */
   let knownMs = add.outcome === "ok" ? add.endMs : Infinity;
   const acknowledgedMs = knownMs;
   for (const { read, elements } of reads) {

@@ -1,10 +1,10 @@
 import { embeddingAt, type Embeddings } from "./made-embeddings.ts";
 
-/** For each query the place of the embedding that is most similar, by looking at all. All have length 1. */
+/** The index of the most similar embedding for each query, by a full scan. All vectors have unit length. */
 export function trueNearest(stored: Embeddings, queries: Embeddings): readonly number[] {
   const nearest = Array.from({ length: queries.count }, () => 0);
   const most = new Float64Array(queries.count).fill(-Infinity);
-  // The queries stay in the processor's cache, and each of the others is fetched once.
+  // In this loop order the queries stay in the CPU cache, and each stored vector is fetched once.
   for (let place = 0; place < stored.count; place++) {
     const embedding = embeddingAt(stored, place);
     for (let query = 0; query < queries.count; query++) {
@@ -17,7 +17,7 @@ export function trueNearest(stored: Embeddings, queries: Embeddings): readonly n
   return nearest;
 }
 
-/** Four sums at a time, as the processor waits for each addition. */
+/** Four independent sums hide the latency of each addition. */
 function similarity(one: Float32Array, numbers: Float32Array, start: number): number {
   const { length } = one;
   let a = 0;

@@ -16,7 +16,7 @@ export interface RowBudget {
   readonly nodes: readonly NodeBudget[];
 }
 
-/** A table in Markdown, and below it the functions that take most. */
+/** A Markdown table, followed by the most expensive functions. */
 export function renderBudget(
   { title, operationsPerSecond, nodes }: RowBudget,
   functions: number,

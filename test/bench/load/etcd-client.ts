@@ -3,13 +3,13 @@ import { connect, type ClientHttp2Session } from "node:http2";
 import { BenchError } from "../errors.ts";
 import { decodeFields, encodeByteFields } from "./protobuf.ts";
 
-/** A gRPC message has a byte for compression and four for its length in front. */
+/** A gRPC message starts with a compression flag and a four-byte length. */
 const GRPC_HEADER_BYTES = 5;
 const CONNECT_TIMEOUT_MS = 5000;
 
 /**
- * etcd's own protocol (gRPC over HTTP/2) with nothing around it. Its JSON gateway would be slower
- * by far and the comparison unfair.
+ * A minimal client for etcd's native protocol (gRPC over HTTP/2). Its JSON gateway is much slower, which would make the
+ * comparison unfair.
  */
 export class EtcdClient {
   readonly #session: ClientHttp2Session;
@@ -18,7 +18,7 @@ export class EtcdClient {
     this.#session = session;
   }
 
-  /** Throws BenchError if nothing answers on 127.0.0.1 at this port. */
+  /** Throws BenchError if it cannot connect to this port on 127.0.0.1. */
   static connect(port: number): Promise<EtcdClient> {
     return new Promise((resolve, reject) => {
       const session = connect(`http://127.0.0.1:${port}`);
@@ -43,7 +43,7 @@ export class EtcdClient {
     await this.#call("/etcdserverpb.KV/Put", message);
   }
 
-  /** Who answers and who leads. */
+  /** The IDs of the connected member and of the leader. */
   async status(): Promise<{ memberId: bigint; leaderId: bigint }> {
     const reply = await this.#call("/etcdserverpb.Maintenance/Status", Buffer.alloc(0));
     const fields = decodeFields(reply.subarray(GRPC_HEADER_BYTES));

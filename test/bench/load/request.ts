@@ -1,26 +1,25 @@
 import type { LoadJob } from "./job.ts";
 
-/** What stands in a word for the number of a key. */
+/** The placeholder for a key's number. */
 const NUMBER = "{n}";
 const NUMBER_DIGITS = 12;
 
 /**
- * The bytes of one unit: `pipeline` commands, and WAIT where the job wants it.
+ * The bytes of one unit: `pipeline` commands, and a WAIT if the job has one.
  *
  *     *3 $3 SET $16 key:000000012345 $64 xxxx...   (pipeline times)
  *     *3 $4 WAIT $1 1 $5 10000                      (setWait, commandWait)
  *
- * In a transaction MULTI and EXEC stand around the commands.
+ * A transaction wraps the commands in MULTI and EXEC.
  *
- * Only the twelve digits of each key change from unit to unit; they are written in place. That is
- * safe because a connection sends its next unit after the last reply to this one, when the bytes
- * have long left the process.
+ * Only the twelve digits of each key change between units, and they are overwritten in place. That is safe because a
+ * connection sends its next unit only after the last reply to the previous one.
  */
 export class RequestUnit {
   readonly bytes: Buffer;
   readonly replyCount: number;
   readonly operations: number;
-  /** By command, where in `bytes` the digits are. */
+  /** The offsets of the digits in `bytes`, for each command. */
   readonly #digitOffsets: readonly (readonly number[])[];
 
   constructor(job: LoadJob) {
@@ -61,14 +60,14 @@ function wordsOf({ kind, command, valueBytes }: LoadJob): readonly string[] {
     : ["SET", `key:${NUMBER}`, "x".repeat(valueBytes)];
 }
 
-/** With `{n}` still in it, but with the lengths of what comes in its place. */
+/** Encodes a command with `{n}` left in place, but with the lengths that apply after its substitution. */
 export function encode(words: readonly string[]): string {
   const length = (word: string): number =>
     word.replaceAll(NUMBER, "0".repeat(NUMBER_DIGITS)).length;
   return `*${words.length}\r\n${words.map((word) => `$${length(word)}\r\n${word}\r\n`).join("")}`;
 }
 
-/** Where the digits begin once they are in. */
+/** The offsets of the digits after substitution. */
 function offsetsOf(template: string): number[] {
   const offsets: number[] = [];
   const longer = NUMBER_DIGITS - NUMBER.length;

@@ -34,7 +34,7 @@ const usualStarters: Starters = {
   etcd: startEtcd,
 };
 
-/** Programs that a peer needs and Debian has packages for. */
+/** The external programs that each peer needs. */
 const programs: Readonly<Record<PeerName, readonly string[]>> = {
   ferrite: [],
   singleFerrite: [],
@@ -46,7 +46,7 @@ const programs: Readonly<Record<PeerName, readonly string[]>> = {
   etcd: ["etcd"],
 };
 
-/** Starts peers when a row first asks for them, and ends all of them. */
+/** Starts each peer when a row first needs it, and stops them all at the end. */
 export class PeerSet {
   readonly #folder: string;
   readonly #starters: Starters;
@@ -55,7 +55,7 @@ export class PeerSet {
   #startCount = 0;
   #closed = false;
 
-  /** Data of the peers is kept below `folder`, which decides on which disk they are measured. */
+  /** The peers keep their data below `folder`, which determines the disk that is measured. */
   constructor(folder: string, starters: Partial<Starters> = {}) {
     this.#folder = folder;
     this.#starters = { ...usualStarters, ...starters };
@@ -66,7 +66,7 @@ export class PeerSet {
     return programs[name].filter((program) => versionOf(program) === null);
   }
 
-  /** Throws BenchError if the peer has ended, does not come up, or the set is closed. */
+  /** Throws BenchError if the peer has exited or does not start, or if the set is closed. */
   async get(name: PeerName): Promise<Peer> {
     if (this.#closed) {
       throw new BenchError("stopped");
@@ -90,7 +90,7 @@ export class PeerSet {
     return folder;
   }
 
-  /** Stops all but the named ones, so that idle servers take nothing from those measured. */
+  /** Stops all other peers, so that idle servers do not disturb the measurement. */
   async stopAllBut(names: readonly PeerName[]): Promise<void> {
     const ending = [...this.#running].filter(([name]) => !names.includes(name));
     for (const [name] of ending) {
@@ -99,13 +99,13 @@ export class PeerSet {
     await Promise.all(ending.map(([, peer]) => peer.stop()));
   }
 
-  /** Stops all; from here on a row that asks for a peer fails, which ends the run. */
+  /** Stops all peers. A row that asks for one afterwards fails, which ends the run. */
   async close(): Promise<void> {
     this.#closed = true;
     await this.stopAllBut([]);
   }
 
-  /** Name and version of all that ran. */
+  /** The name and version of every peer that has run. */
   versions(): Readonly<Record<string, string>> {
     return Object.fromEntries(this.#versions);
   }

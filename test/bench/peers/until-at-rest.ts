@@ -1,12 +1,12 @@
-/** Servers put in order what has come, and answer slower meanwhile. */
+/** Waits until servers have finished background work, such as indexing, which slows their replies. */
 import { setTimeout as delay } from "node:timers/promises";
 import { waitUntil } from "./peer.ts";
 
-/** Who takes less of a processor has nothing left to put in order. */
+/** Below this fraction of a core, the servers count as idle. */
 const REST_SHARE = 0.1;
 const REST_TIMEOUT_MS = 300_000;
 
-/** @param processorMs what they have taken so far, all together */
+/** @param processorMs the servers' total CPU time so far */
 export async function untilAtRest(processorMs: () => Promise<number>): Promise<void> {
   await waitUntil("rest of the servers", REST_TIMEOUT_MS, async () => {
     const before = await processorMs();

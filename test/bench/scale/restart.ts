@@ -1,4 +1,7 @@
-/** From the start of a process that was killed to its first answer with a key: one node of Ferrite, one redis-server with AOF. */
+/**
+ * The time from restarting a killed server until it serves all its keys, for one Ferrite node and one Redis with an
+ * AOF.
+ */
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { ferriteProgram } from "../../e2e/harness/ferrite-program.ts";
@@ -45,14 +48,14 @@ export async function measureRestarts(
 export async function fillAndKill(server: Restarted, keyCount: number): Promise<void> {
   await timeRestart(server, 0, async () => {
     await fill(server.port, { keyCount, valueBytes: fullSettings.valueBytes });
-    // A child of redis-server would outlive it.
+    // A rewrite's child process would outlive a killed redis-server.
     await waitUntil("the end of a rewrite", START_TIMEOUT_MS, async () => {
       return (await infoField(server.port, "persistence", "aof_rewrite_in_progress")) !== "1";
     });
   });
 }
 
-/** Resolves to the time that it took to have so many keys. It is killed at the end. */
+/** Starts the server, returns the time until it has `keyCount` keys, and kills it. */
 export async function timeRestart(
   { name, port, start }: Restarted,
   keyCount: number,

@@ -1,4 +1,4 @@
-/** What a load costs the processes of a peer. */
+/** The CPU time and memory that a load costs a peer's processes. */
 import { readFileSync } from "node:fs";
 import { threadTimes } from "../budget/thread-times.ts";
 import type { LoadJob, LoadResult } from "../load/job.ts";
@@ -7,9 +7,9 @@ import { infoField, type Peer } from "../peers/peer.ts";
 
 export interface Cost {
   readonly load: LoadResult;
-  /** Processor time of all its processes for one request. */
+  /** The CPU time per request, summed over all its processes. */
   readonly requestUs: number;
-  /** The most that the process which was asked had in memory meanwhile. */
+  /** The peak resident memory of the process that received the load. */
   readonly residentBytes: number;
 }
 

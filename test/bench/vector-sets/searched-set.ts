@@ -1,4 +1,4 @@
-/** A vector set at a server, filled and searched over one connection. Elements are named by their places. */
+/** Fills and searches a vector set over one connection. Elements are named by their index. */
 import { encodeRequest } from "../../../packages/node/src/engine/resp/multibulk.ts";
 import { RawClient } from "../../../packages/node/test/server/redis/support/raw-client.ts";
 import { embeddingAt, type Embeddings } from "../answers/made-embeddings.ts";
@@ -27,9 +27,9 @@ export async function processorMsAt(port: number): Promise<number> {
 export interface Searches {
   readonly medianMs: number;
   readonly p99Ms: number;
-  /** Of the server, with its threads. */
+  /** The server's CPU time per query, including all threads. */
   readonly processorMs: number;
-  /** The share of the true nearest that were found. */
+  /** The fraction of the true nearest neighbours that were found. */
   readonly recall: number;
 }
 
@@ -46,7 +46,7 @@ export class SearchedSet {
     return new SearchedSet(await RawClient.connect(port), port);
   }
 
-  /** Adds what is not there yet. Returns how many that were a second. */
+  /** Adds the missing elements, and returns the number added per second. */
   async load(
     embeddings: Embeddings,
     optionsOf: (place: number) => Words = () => [],
@@ -67,7 +67,7 @@ export class SearchedSet {
     return ((embeddings.count - present) * 1000) / (performance.now() - startedMs);
   }
 
-  /** `nearest`: of each query, the places of those that should be found. */
+  /** `nearest` has the indexes of the expected elements for each query. */
   async search(
     queries: Embeddings,
     nearest: readonly ReadonlySet<number>[],

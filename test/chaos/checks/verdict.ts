@@ -1,11 +1,11 @@
-/** What one checker has found. */
+/** The result of one checker. */
 export interface Verdict {
   readonly checker: string;
-  /** How many things it looked at: a checker that saw nothing has shown nothing. */
+  /** The number of items checked. A checker that examined nothing has proved nothing. */
   readonly examined: number;
-  /** Things that were not decided, because that would have taken too long. */
+  /** The number of items for which the search reached its bound. */
   readonly undecided: number;
-  /** As sentences; none is good. */
+  /** One sentence per violation. */
   readonly violations: readonly string[];
 }
 

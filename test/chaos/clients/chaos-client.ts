@@ -1,6 +1,6 @@
 /**
- * One client: one connection at a time to one node, one request at a time, in a history. It goes on whatever happens, with
- * a new connection when it lost the last one; what it had asked for then has an unknown outcome.
+ * A client of one node that sends one request at a time and records it in the history. When its connection is lost, the
+ * pending request gets an unknown outcome and the client reconnects.
  */
 import { pause } from "../../e2e/harness/cluster.ts";
 import {
@@ -15,7 +15,7 @@ import type { History } from "./history.ts";
 import { isWrite, type Consistency, type Operation, type OperationOutcome } from "./operation.ts";
 import type { Request, Role } from "./workloads.ts";
 
-/** Longer than a node takes to say that it does not know (proposal-timeout-ms of a run). */
+/** Longer than a run's `proposal-timeout-ms`, after which the node itself reports an unknown outcome. */
 const REPLY_TIMEOUT_MS = 20_000;
 const RECONNECT_MIN_MS = 20;
 const RECONNECT_MAX_MS = 200;
@@ -33,7 +33,7 @@ export interface ClientPlan {
   readonly number: number;
   readonly node: number;
   readonly role: Role;
-  /** Between a reply and the next request, drawn up to twice as much. */
+  /** The mean pause between a reply and the next request. It is drawn uniformly up to twice this value. */
   readonly thinkMs: number;
 }
 
@@ -41,18 +41,18 @@ export interface ClientWorld {
   connect(node: number): Promise<RespClient>;
   readonly history: History;
   readonly random: Prng;
-  /** A number for each connection of any client. */
+  /** Returns a number that is unique across all clients. */
   nextConnection(): number;
   readonly nodes: number;
-  /** What a client that selects no level is promised. */
+  /** The guarantee for a client that selects no level. */
   readonly defaultConsistency: Consistency;
 }
 
 export class ChaosClient {
   readonly plan: ClientPlan;
-  /** When writes were acknowledged, in milliseconds of the history. */
+  /** The times of acknowledged writes, on the history's clock. */
   readonly acknowledgedMs: number[] = [];
-  /** What a client should never be told, as sentences. */
+  /** Descriptions of replies that must never occur. */
   readonly violations: string[] = [];
   readonly #world: ClientWorld;
   readonly #random: Prng;
@@ -62,7 +62,7 @@ export class ChaosClient {
   /** Whether a read has succeeded on the current connection. */
   #hasRead = false;
 
-  /** Begins at once. */
+  /** Starts the client. */
   constructor(plan: ClientPlan, world: ClientWorld) {
     this.plan = plan;
     this.#world = world;
@@ -70,7 +70,7 @@ export class ChaosClient {
     this.#ended = this.#run();
   }
 
-  /** Lets the last request come to its end. */
+  /** Waits for the pending request to finish. */
   async stop(): Promise<void> {
     this.#stopping = true;
     await this.#ended;
@@ -89,7 +89,7 @@ export class ChaosClient {
     const isSession = this.plan.role.consistency === "session";
     this.#hasRead = false;
     try {
-      // A node that has just started refuses this until it knows its users.
+      // A node that has just started rejects this until it has loaded its users.
       if (isSession && (await inTime(client.call("FERRITE.CONSISTENCY", "session"))) !== "OK")
         return await pause(this.#reconnectMs());
       while (client.isOpen && !this.#stopping) {
@@ -119,7 +119,7 @@ export class ChaosClient {
     });
     const reply = await inTime(client.call(...request.words));
     this.#note(operation, reply);
-    // Nobody waits for an answer any more: what comes later must not be taken for the next one's.
+    // Close after a timeout, so that a late reply is not mistaken for that of the next request.
     if (reply instanceof ConnectionLost) client.close();
     else if (operation.outcome === "ok") await this.#wait(client, request);
   }
@@ -127,7 +127,7 @@ export class ChaosClient {
   #note(operation: Operation, reply: RespValue | ConnectionLost): void {
     const { history } = this.#world;
     const told = this.#outcome(operation, reply);
-    // A read that told nothing has no effect that anybody could see.
+    // A read without a reply has no effect, so it counts as failed.
     const outcome = told === "unknown" && !isWrite(operation) ? "fail" : told;
     const result = typeof reply === "string" || typeof reply === "number" ? reply : null;
     history.returned(operation, outcome, result);
@@ -145,7 +145,7 @@ export class ChaosClient {
     }
   }
 
-  /** WAIT says how many others have the write; it can not be more than there are. */
+  /** Sends the request's WAIT, and checks that it counts no more replicas than exist. */
   async #wait(client: RespClient, { waitFor, key }: Request): Promise<void> {
     if (waitFor === undefined) return;
     const reply = await inTime(client.call("WAIT", String(waitFor), String(WAIT_TIMEOUT_MS)));
@@ -161,7 +161,7 @@ export class ChaosClient {
   }
 }
 
-/** A reply that does not come in time is lost, as if the connection were. */
+/** Treats a timeout as a lost connection. */
 async function inTime(answer: Promise<RespValue>): Promise<RespValue | ConnectionLost> {
   let timer: NodeJS.Timeout | undefined;
   const late = new Promise<ConnectionLost>((resolve) => {

@@ -1,40 +1,43 @@
-/** What a fault is to the nemesis: something that may be possible here, is aimed, begins and ends. */
+/**
+ * The interface between faults and the nemesis. A kind of fault picks its targets, and the resulting fault begins and
+ * ends.
+ */
 import type { Prng } from "../../sim/world/prng.ts";
 import type { Machines } from "../machines.ts";
 
-/** What a fault aims by. */
+/** The state from which a fault picks its targets. */
 export interface Aim {
   readonly machines: Machines;
   readonly random: Prng;
-  /** Nodes that no other fault is doing something to. */
+  /** The nodes that no other active fault has hit. */
   readonly free: readonly number[];
-  /** Who leads, if that can be told. */
+  /** The leader, if one is known. */
   readonly leader: number | null;
 }
 
 export interface AimedFault {
-  /** For people: what happens to whom. */
+  /** A description for the report. */
   readonly about: string;
-  /** Nodes whose clients can expect nothing while it lasts. */
+  /** The nodes whose clients cannot expect service during the fault. */
   readonly hit: readonly number[];
-  /** Whether a majority that hears each other is left. */
+  /** Whether a connected quorum remains. */
   readonly keepsMajority: boolean;
   readonly durationMs: number;
   begin(): Promise<void>;
-  /** Takes back what was begun; the nodes need not be well yet. */
+  /** Undoes the fault. The nodes need not be ready yet when it resolves. */
   end(): Promise<void>;
 }
 
 export interface FaultKind {
   readonly name: string;
   /**
-   * Takes a copy of the data or a vote from the cluster until it ends. Two of these at once can be more than the cluster is made to
-   * bear: of three members one that is gone and one whose disk is lost leave no majority for ever.
+   * The fault removes a copy of the data or a vote until it ends. Two such faults must not overlap: with three members,
+   * one removed and one wiped lose the quorum permanently.
    */
   readonly takesCopies?: true;
-  /** Why it can not be made here, or null. */
+  /** The reason why this machine does not support the fault, or null. */
   missing(machines: Machines): string | null;
-  /** Null when there is nobody to aim at now. */
+  /** Returns null if there is no suitable target now. */
   aim(aim: Aim): AimedFault | null;
 }
 
@@ -42,12 +45,12 @@ export function always(): null {
   return null;
 }
 
-/** In milliseconds, both ends drawn whole. */
+/** Draws a whole number of milliseconds. Both bounds are inclusive. */
 export function drawMs(random: Prng, low: number, high: number): number {
   return random.between(low, high + 1);
 }
 
-/** So many different ones of these, in no order. */
+/** Draws up to `count` distinct items in random order. */
 export function sample<Item>(random: Prng, items: readonly Item[], count: number): Item[] {
   const left = [...items];
   return Array.from({ length: Math.min(count, left.length) }, () => {
@@ -55,7 +58,7 @@ export function sample<Item>(random: Prng, items: readonly Item[], count: number
   });
 }
 
-/** Fewer than half of so many. */
+/** The size of the largest minority. */
 export function minorityOf(nodes: number): number {
   return Math.ceil(nodes / 2) - 1;
 }
