@@ -1,6 +1,6 @@
 /**
- * A real cluster for a test: processes of the built `ferrite start`, mutual TLS between them, real disks. Everything on
- * loopback with ports of its own; `close` ends what was started and removes what was written.
+ * A real cluster for a test: `ferrite start` processes on loopback, with mutual TLS and real disks. `close` kills the
+ * processes and removes their files.
  */
 import { spawn, type ChildProcess } from "node:child_process";
 import { createWriteStream, existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
@@ -15,12 +15,12 @@ import { RespClient, RespError, type RespValue } from "./resp-client.ts";
 
 /** The program, as `npm start` runs it. */
 export const FERRITE: string = await ferriteProgram();
-/** A test run that is killed leaves no node behind: a node outlives those who read its log. */
+/** Makes a node exit when the test process dies. Otherwise it would outlive a killed test run. */
 const ENDS_WITH_PARENT = [
   "--import",
   "data:text/javascript,process.on('disconnect',()=>process.kill(process.pid,'SIGKILL'))",
 ];
-/** Also on a machine that has ten times as much to do. */
+/** Long enough for a heavily overloaded machine. */
 const READY_TIMEOUT_MS = 120_000;
 const SHOWN_LOG_LINES = 6;
 const POLL_MS = { min: 20, max: 250 };
@@ -30,7 +30,7 @@ const POLL_SHARE = 0.1;
 export interface TestNode {
   readonly index: number;
   readonly name: string;
-  /** Where it listens, for everything. */
+  /** The address that all of its ports bind to. */
   readonly host: string;
   readonly port: number;
   readonly peerPort: number;
@@ -42,23 +42,23 @@ export interface TestNode {
 export interface TestClusterOptions {
   /** Default 3. */
   readonly nodes?: number;
-  /** So many of them form the cluster and are started by `start`; the others may join it. Default: all. */
+  /** Number of founding members, which `start` starts. The other nodes may join later. Default: all. */
   readonly founders?: number;
   /** Settings for every node, by their configuration names. */
   readonly settings?: Readonly<Record<string, string>>;
   /** Environment of every node, besides PATH. */
   readonly environment?: Readonly<Record<string, string>>;
-  /** Environment of one node, besides that of all. */
+  /** Additional environment of one node. */
   readonly environmentOf?: (name: string) => Readonly<Record<string, string>>;
   /** Address that a node listens on; default 127.0.0.1. */
   readonly hostOf?: (index: number) => string;
-  /** The program of a node, asked at each of its starts; default: the one that was built here. */
+  /** The program of a node, read at each start. Default: this checkout's build. */
   readonly programOf?: (index: number) => string;
   /** Names of settings that the program of a node does not know. */
   readonly settingsUnknownTo?: (index: number) => readonly string[];
-  /** Words that stand before the program of a node: something that runs it and becomes it (`exec`). */
+  /** A wrapper command that must `exec` the node's program. */
   readonly launcherOf?: (index: number) => readonly string[];
-  /** Gives the address at which the other nodes reach one (a proxy before its peer port); default: the port itself. */
+  /** The address at which peers reach a node, such as a proxy. Default: its peer port. */
   readonly peerAddress?: (node: TestNode) => Promise<string>;
   /** Where a node keeps its data; default: a directory of its own below the cluster's. */
   readonly dataDir?: (name: string) => string | null;
@@ -68,7 +68,7 @@ export interface TestClusterOptions {
 
 type PeerFiles = Pick<PeerCertificateFiles, "certFile" | "keyFile" | "caFile">;
 
-/** Processes of all clusters of this test run: none outlives it, however it ends. */
+/** All node processes of this test run, which are killed on exit. */
 const running = new Set<ChildProcess>();
 process.once("exit", () => {
   for (const child of running) child.kill("SIGKILL");
@@ -79,7 +79,7 @@ export class TestCluster {
   readonly directory: string;
   readonly #options: TestClusterOptions;
   readonly #children: (ChildProcess | null)[];
-  /** Of the process that each node was started as last: fulfilled with its exit code when its log has all that it said. */
+  /** For each node's latest process, its exit code. It resolves once the log file is complete. */
   readonly #ends: Promise<number | null>[] = [];
   readonly #certificates: ReadonlyMap<string, PeerFiles>;
   readonly #peerAddresses: ReadonlyMap<string, string>;
@@ -143,12 +143,12 @@ export class TestCluster {
     this.#children = parts.nodes.map(() => null);
   }
 
-  /** Starts one node's process without waiting. `more` beats the cluster's settings. */
+  /** Starts a node without waiting for it. `more` overrides the cluster's settings. */
   spawn(index: number, more: Readonly<Record<string, string>> = {}): ChildProcess {
     return this.spawnWith(index, this.flags(index, more), this.directory);
   }
 
-  /** Starts a node's process in a working directory with exactly these words behind `ferrite start`. */
+  /** Starts `ferrite start` with exactly these arguments, in the given working directory. */
   spawnWith(index: number, words: readonly string[], workingDirectory: string): ChildProcess {
     const node = this.nodes[index];
     const launcher = this.#options.launcherOf?.(index) ?? [];
@@ -183,7 +183,7 @@ export class TestCluster {
     return child;
   }
 
-  /** What stands behind `ferrite start` for one node. `more` beats the cluster's settings. */
+  /** The arguments of `ferrite start` for one node. `more` overrides the cluster's settings. */
   flags(index: number, more: Readonly<Record<string, string>> = {}): string[] {
     const settings = {
       ...this.#settingsOf(this.nodes[index]),
@@ -202,7 +202,7 @@ export class TestCluster {
     return founders.map(({ name }) => `${name}=${this.#peerAddresses.get(name)}`).join(",");
   }
 
-  /** Waits until the node says that it is ready; rejects with its log when it does not, or ended. */
+  /** Waits until `/readyz` succeeds. Rejects with the end of the log on a timeout or an exit. */
   async ready(index: number): Promise<void> {
     const node = this.nodes[index];
     const startedMs = Date.now();
@@ -221,7 +221,10 @@ export class TestCluster {
     );
   }
 
-  /** Until a node answers clients, ready or not. That a connection is taken says less: a start tries its ports for a moment. */
+  /**
+   * Waits until a node replies to commands, ready or not. A connect is not enough, because startup briefly test-binds
+   * the ports.
+   */
   async answers(index: number): Promise<void> {
     await until(`${this.nodes[index].name} answers`, () =>
       this.call(index, "ECHO", "there").then(
@@ -231,7 +234,7 @@ export class TestCluster {
     );
   }
 
-  /** Until a node has ended and its log is whole. */
+  /** Stays true until the node has exited and its log file is complete. */
   isRunning(index: number): boolean {
     return this.#children[index] !== null;
   }
@@ -241,7 +244,7 @@ export class TestCluster {
     return this.#children[index]!.pid!;
   }
 
-  /** Sends a signal and waits for the process to end. Its exit code, or null when the signal ended it. */
+  /** Sends a signal and waits for the exit. Returns the exit code, or null if the signal killed the process. */
   async end(index: number, signal: NodeJS.Signals): Promise<number | null> {
     const child = this.#children[index];
     if (child === null || child === undefined) return null;
@@ -249,7 +252,7 @@ export class TestCluster {
     return await this.ended(index);
   }
 
-  /** Waits for the end of a node that ends by itself, or has; what it said is in its log then. */
+  /** Waits until the node has exited and its log file is complete. */
   ended(index: number): Promise<number | null> {
     return this.#ends[index] ?? Promise.resolve(null);
   }
@@ -269,7 +272,7 @@ export class TestCluster {
     }
   }
 
-  /** Index of the node that leads, as it says itself; waits for one. */
+  /** Waits for a node that reports itself as leader, and returns its index. */
   async leader(): Promise<number> {
     const startedMs = Date.now();
     while (Date.now() < startedMs + READY_TIMEOUT_MS) {
@@ -283,7 +286,10 @@ export class TestCluster {
     throw new Error("no node leads");
   }
 
-  /** Until every node knows all commands. Those of a new cluster are ready without when a founder is a second late. */
+  /**
+   * Waits until all founders have the newest feature level. A new cluster can be ready without it if a founder starts
+   * late.
+   */
   async newestLevel(): Promise<void> {
     for (const { index, name } of this.nodes.slice(0, this.#options.founders)) {
       await until(`${name} is at the newest feature level`, async () => {
@@ -292,7 +298,7 @@ export class TestCluster {
     }
   }
 
-  /** Until every node has applied what was answered before. Not even a change of users waits for one that stands still. */
+  /** Waits until every node has applied all acknowledged writes. Even an ACL change does not wait for a stalled node. */
   async caughtUp(): Promise<void> {
     for (const { index, name } of this.nodes) {
       await until(`${name} has caught up`, async () => {
@@ -309,7 +315,7 @@ export class TestCluster {
     }
   }
 
-  /** The facts of FERRITE.STATUS, without the members. */
+  /** The scalar fields of FERRITE.STATUS. */
   async status(index: number): Promise<ReadonlyMap<string, string | number | null>> {
     const reply = await this.call(index, "FERRITE.STATUS");
     if (!Array.isArray(reply)) throw new Error(`FERRITE.STATUS: ${JSON.stringify(reply)}`);
@@ -336,7 +342,7 @@ export class TestCluster {
     );
   }
 
-  /** Waits until its log has a text: another thread writes it, so that it may come behind what it speaks of. */
+  /** Waits until the log contains a text. Another thread writes the log, so a line can appear after its event. */
   async says(index: number, text: string): Promise<void> {
     await until(`the log says "${text}"`, () => this.log(index).includes(text));
   }
@@ -346,20 +352,20 @@ export class TestCluster {
     return existsSync(logFile) ? readFileSync(logFile, "utf8") : "";
   }
 
-  /** For messages, of which only the first lines may be shown. */
+  /** Only the last lines, because error messages may be truncated. */
   #endOfLog(index: number): string {
     return this.log(index).trimEnd().split("\n").slice(-SHOWN_LOG_LINES).join("\n");
   }
 
-  /** Ends every process; what they have written stays. */
+  /** Kills all processes and keeps their files. */
   async endAll(): Promise<void> {
     await Promise.all(this.nodes.map((node) => this.end(node.index, "SIGKILL")));
   }
 
-  /** Ends every process and removes the directory. */
+  /** Kills all processes and removes the directory. */
   async close(): Promise<void> {
     await this.endAll();
-    // A node goes on behind it, and under faults a lost connection is nothing special.
+    // Check the logs, because a node survives a command that throws and fault tests tolerate a lost connection.
     const defect = this.nodes
       .flatMap((_, index) => this.log(index).split("\n"))
       .find((line) => line.includes("a command threw"));
@@ -381,9 +387,9 @@ export class TestCluster {
       "http-bind": node.host,
       "http-port": String(node.httpPort),
       "log-format": "json",
-      // The nodes share a disk with each other and with other suites: that it is slow for a moment is nobody's fault.
+      // The nodes share a disk with each other and with other suites, so brief stalls are normal.
       "disk-stall-timeout-ms": "10000",
-      // Logging in is not what most tests are about.
+      // Keeps logins fast.
       "password-hash-iterations": "1000",
     };
     if (peers.length === 0 && this.#options.shard === undefined) return common;
@@ -395,13 +401,13 @@ export class TestCluster {
       "peer-tls-cert-file": files.certFile,
       "peer-tls-key-file": files.keyFile,
       "peer-tls-ca-cert-file": files.caFile,
-      // Its library takes a second of a core to load, in every node; tests of gossip ask for a port.
+      // The gossip library costs each node a second of CPU time to load. Gossip tests set a port.
       "gossip-port": "no",
     };
   }
 }
 
-/** Waits until the condition holds, looked at again and again; rejects with `what` when it takes too long. */
+/** Polls until the condition holds. Rejects with `what` on a timeout. */
 export async function until(
   what: string,
   condition: () => boolean | Promise<boolean>,
@@ -415,13 +421,13 @@ export async function until(
   }
 }
 
-/** Polls less often the longer a wait lasts. Otherwise, on a busy machine, polling takes the CPU from what it waits for. */
+/** Polls less often as a wait gets longer, so that polling does not starve the nodes on a busy machine. */
 function backOff(startedMs: number): Promise<void> {
   const shareMs = (Date.now() - startedMs) * POLL_SHARE;
   return pause(Math.min(POLL_MS.max, Math.max(POLL_MS.min, shareMs)));
 }
 
-/** A line about what a test has measured. */
+/** Prints a measurement of a test. */
 export function report(line: string): void {
   process.stdout.write(`    ${line}\n`);
 }

@@ -1,7 +1,7 @@
 import { root } from "../../../scripts/setup/prepare.mjs";
 import { isProgramNew, makeProgram, programPath } from "../../../scripts/setup/program.mjs";
 
-/** The program of this checkout, put together anew when a source has changed: no test runs the one of before. */
+/** Returns this checkout's program, and rebuilds it first if a source has changed. */
 export async function ferriteProgram(): Promise<string> {
   if (!isProgramNew(root)) await makeProgram(root);
   return programPath(root);

@@ -1,8 +1,8 @@
-/** What stands on a disk while a node is at work there. */
+/** Reads a directory tree that a running node may be changing. */
 import { readdirSync, readFileSync } from "node:fs";
 import { join, relative } from "node:path";
 
-/** Path (from `directory`) and bytes of every file below it. Those that vanish meanwhile are left out. */
+/** Maps each file's relative path to its bytes. Files that disappear meanwhile are skipped. */
 export function filesBelow(directory: string): Map<string, Buffer> {
   const files = new Map<string, Buffer>();
   for (const entry of readdirSync(directory, { recursive: true, withFileTypes: true })) {

@@ -1,19 +1,21 @@
 /**
- * Ports for servers that have to know each other's before they start, and that come back to them when they are started
- * again. The system must not give them to somebody else meanwhile: so they lie below the range from which it takes
- * ports for outgoing connections and for "any free port".
+ * Ports for servers that must know each other's ports in advance and keep them across restarts. They lie below the
+ * ephemeral range, so that the system does not assign them meanwhile.
  */
 import { createServer } from "node:net";
 
-/** Linux takes 32,768 and above by default. Embedded clusters take theirs from 20,000 on, and know nothing of `takePort`. */
+/** Linux's ephemeral range starts at 32,768. Embedded clusters use ports from 20,000 and do not call `takePort`. */
 const FIRST = 11_000;
 const LAST = 20_000;
 const ATTEMPTS_MAX = 1_000;
 
-/** Never handed out twice by one process: a server that is down for a while keeps its port. */
+/** A process never returns a port twice, so that a stopped server keeps its port. */
 const handedOut = new Set<number>();
 
-/** Ports on 127.0.0.1 that nobody listens on, and that no other test run is given while this process lives. Throws when there are none. */
+/**
+ * Returns unused ports on 127.0.0.1, reserved against other test runs until this process exits. Throws if it finds too
+ * few.
+ */
 export async function freePorts(count: number): Promise<number[]> {
   const ports: number[] = [];
   for (let attempt = 0; ports.length < count; attempt++) {
@@ -25,12 +27,12 @@ export async function freePorts(count: number): Promise<number[]> {
   return ports;
 }
 
-/** One to try `takePort` with. */
+/** A candidate for `takePort`. */
 export function randomPort(): number {
   return FIRST + Math.floor(Math.random() * (LAST - FIRST));
 }
 
-/** False when somebody listens there, or has been given it. */
+/** Reserves a port. Returns false if it is in use or already reserved. */
 export async function takePort(port: number): Promise<boolean> {
   if (handedOut.has(port) || !(await isFreePort(port)) || !(await isReserved(port))) return false;
   handedOut.add(port);
@@ -38,8 +40,8 @@ export async function takePort(port: number): Promise<boolean> {
 }
 
 /**
- * Suites run beside each other, and a port of a server that is down for a while looks free. So each has a socket that goes by its
- * name and not by a file: Linux keeps those for each network, as it does with ports, and lets them go with the process.
+ * Reserves a port across parallel suites with an abstract Unix socket, since a stopped server's port looks free. Linux
+ * scopes these sockets to the network namespace and releases them when the process exits.
  */
 function isReserved(port: number): Promise<boolean> {
   if (process.platform !== "linux") return Promise.resolve(true);
@@ -51,7 +53,6 @@ function isReserved(port: number): Promise<boolean> {
   });
 }
 
-/** Nobody listens on this port of 127.0.0.1 now. */
 function isFreePort(port: number): Promise<boolean> {
   return new Promise((resolve) => {
     const server = createServer();

@@ -1,4 +1,4 @@
-/** A file system that can be frozen, as a device that stops answering leaves it: writes to it do not come back. For root only. */
+/** A file system that can be frozen, so that writes block as on an unresponsive device. It needs root. */
 import { spawnSync } from "node:child_process";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -20,7 +20,7 @@ export class FreezableDisk {
     return disk !== null;
   }
 
-  /** Null when this user, or this machine, may not mount an image. */
+  /** Returns null if mounting an image is not permitted. */
   static mount(): FreezableDisk | null {
     const home = mkdtempSync(join(tmpdir(), "ferrite-freezable-disk-"));
     const image = join(home, "image");
@@ -43,7 +43,7 @@ export class FreezableDisk {
     if (!succeeds("fsfreeze", "--freeze", this.directory)) throw new Error("it does not freeze");
   }
 
-  /** Also when it is not frozen. */
+  /** Safe to call when not frozen. */
   thaw(): void {
     spawnSync("fsfreeze", ["--unfreeze", this.directory]);
   }

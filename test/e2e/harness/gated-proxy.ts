@@ -1,4 +1,4 @@
-/** Stands before a port and can lose everything that is sent to it, as a network that fails in one direction does. */
+/** A TCP proxy that can silently drop traffic in one direction or both. */
 import { connect, createServer, type AddressInfo, type Server, type Socket } from "node:net";
 
 export class GatedProxy {
@@ -31,12 +31,12 @@ export class GatedProxy {
     return this.#losing !== "nothing";
   }
 
-  /** From now on nothing reaches the port; what comes from it still passes, unless both directions are lost. */
+  /** Drops all traffic to the target port, or with "both" also the traffic from it. */
   lose(direction: "inbound" | "both" = "inbound"): void {
     this.#losing = direction;
   }
 
-  /** New connections pass again. Those that lost something are of no use any more. */
+  /** Stops dropping, and closes the existing connections because they may have lost bytes. */
   pass(): void {
     this.#losing = "nothing";
     for (const socket of this.#sockets) socket.destroy();
@@ -49,7 +49,7 @@ export class GatedProxy {
 
   #follow(socket: Socket, other: Socket): void {
     this.#sockets.add(socket);
-    // Either side's end is the other's; why a connection broke is seen by the nodes.
+    // Pass a close on to the other side. The nodes report the error themselves.
     socket.on("error", () => other.destroy());
     socket.on("close", () => {
       this.#sockets.delete(socket);

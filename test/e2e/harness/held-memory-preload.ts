@@ -1,4 +1,7 @@
-/** Loaded into a node (`NODE_OPTIONS=--expose-gc --import`): at SIGUSR2 it writes how many bytes of buffers survive a collection. */
+/**
+ * Preloaded into a node (`NODE_OPTIONS=--expose-gc --import`). On SIGUSR2 it writes the size of the buffers that
+ * survive garbage collection.
+ */
 import { renameSync, writeFileSync } from "node:fs";
 import { isMainThread } from "node:worker_threads";
 
@@ -6,7 +9,7 @@ const file = process.env["TEST_HELD_MEMORY"];
 
 if (isMainThread && file !== undefined) {
   process.on("SIGUSR2", () => {
-    // Another thread frees what the first one has found; the second waits for that.
+    // Buffers are freed in the background, and the second collection waits for that.
     gc!();
     gc!();
     writeFileSync(`${file}.new`, String(process.memoryUsage().arrayBuffers));

@@ -1,10 +1,9 @@
 /**
- * Loaded into a node (`NODE_OPTIONS=--import`, see hung-disk.ts), and by itself into its threads: nothing that is to reach
- * the disk does so while a flag file says that the disk hangs or is slow. What a disk that hangs looks like from above: the
- * call does not come back, the thread that made it stands still, and everything else goes on.
+ * Preloaded into a node and its threads (see hung-disk.ts). It blocks or delays every sync while a flag file exists. As
+ * with a real hung disk, only the caller stalls and everything else continues.
  */
 import { existsSync, readFileSync, statSync } from "node:fs";
-// The one object that CommonJS and, after syncBuiltinESMExports, also `import { fdatasyncSync }` see.
+// Patch the CommonJS module objects. After `syncBuiltinESMExports`, ES imports see the patches too.
 import fileSystem from "node:fs";
 import { open } from "node:fs/promises";
 import { syncBuiltinESMExports } from "node:module";
@@ -17,7 +16,7 @@ const slowFile = process.env["TEST_DISK_SLOW_WHILE"] ?? "";
 const LOOK_AGAIN_MS = 5;
 const cell = new Int32Array(new SharedArrayBuffer(4));
 
-/** How long a call takes that begins now, as the file says; 0 without it. */
+/** The delay from the flag file, or 0 without one. */
 function slownessMs(): number {
   if (!existsSync(slowFile)) return 0;
   const text = readFileSync(slowFile, "utf8");
@@ -25,7 +24,7 @@ function slownessMs(): number {
 }
 
 function standStill(): void {
-  // Nobody ever writes to this pipe.
+  // Blocks in the kernel, because the pipe has no writer.
   if (statSync(hangFile, { throwIfNoEntry: false })?.isFIFO() === true) readFileSync(hangFile);
   while (existsSync(hangFile)) Atomics.wait(cell, 0, 0, LOOK_AGAIN_MS);
   const delayMs = slownessMs();
@@ -65,7 +64,7 @@ for (const name of ["sync", "datasync"] as const) {
   };
 }
 
-// Threads that are given their own `execArgv` do not load what the process was told to.
+// Threads with their own `execArgv` do not inherit the preload.
 const { Worker } = threads;
 threads.Worker = class extends Worker {
   constructor(file: string | URL, options: WorkerOptions = {}) {

@@ -1,16 +1,16 @@
-/** The disk of one node, as a test would have it: it hangs or is slow from now on, until it is mended. */
+/** Makes one node's disk syncs hang or slow down until `mend` is called. */
 import { spawnSync } from "node:child_process";
 import { rmSync, writeFileSync } from "node:fs";
 
 const PRELOAD = new URL("hung-disk-preload.ts", import.meta.url).href;
 
 export class HungDisk {
-  /** For the node's process: nothing that it syncs is held up until `hang` or `slow`. */
+  /** Environment for the node's process. Syncs are unaffected until `hang` or `slow`. */
   readonly environment: Readonly<Record<string, string>>;
   readonly #hangFile: string;
   readonly #slowFile: string;
 
-  /** `stem`: where the flag files lie, which nothing else may be named like; not on the node's own disk. */
+  /** `stem` is a unique path prefix for the flag files, outside the node's data directory. */
   constructor(stem: string) {
     this.#hangFile = `${stem}.hangs`;
     this.#slowFile = `${stem}.slow`;
@@ -21,23 +21,23 @@ export class HungDisk {
     };
   }
 
-  /** From now on no sync comes back. Those that are under way do. */
+  /** Blocks all further syncs. Syncs in progress complete. */
   hang(): void {
     writeFileSync(this.#hangFile, "");
   }
 
-  /** The same, and the thread stands still in the kernel: Node.js can not end it. */
+  /** Like `hang`, but the thread blocks in the kernel, where Node.js cannot terminate it. */
   hangInKernel(): void {
     const { status, stderr } = spawnSync("mkfifo", [this.#hangFile]);
     if (status !== 0) throw new Error(`mkfifo ${this.#hangFile}: ${stderr.toString()}`);
   }
 
-  /** From now on each sync takes so much longer. */
+  /** Delays each further sync. */
   slow(delayMs: number): void {
     writeFileSync(this.#slowFile, String(delayMs));
   }
 
-  /** What hung comes back, and nothing is slow any more. */
+  /** Releases the blocked syncs and removes the delay. */
   mend(): void {
     rmSync(this.#hangFile, { force: true });
     rmSync(this.#slowFile, { force: true });

@@ -1,6 +1,6 @@
 /**
- * The links between the nodes of a cluster, each direction of dialing behind a proxy of its own, so that one node can be
- * cut off from the others. Use: `prepare` the cluster, `PeerLinks.of` it, spawn each node with `settings(index)`.
+ * Puts a proxy on each dialing direction between a cluster's nodes, so that a test can partition them. Call
+ * `TestCluster.prepare`, then `PeerLinks.of`, and spawn each node with `settings(index)`.
  */
 import type { TestCluster } from "./cluster.ts";
 import { GatedProxy } from "./gated-proxy.ts";
@@ -32,30 +32,29 @@ export class PeerLinks {
     this.#links = links;
   }
 
-  /** What the node has to be told so that it dials the others through the proxies. */
+  /** Settings that make the node dial its peers through the proxies. */
   settings(index: number): Readonly<Record<string, string>> {
     const peers = this.#links
       .filter(({ from }) => from === index)
       .map(({ to, proxy }) => `${this.#cluster.nodes[to].name}=127.0.0.1:${proxy.port}`);
-    // What a node says of itself is tried too when the configured way is shut, so that has to lead through a proxy as well.
+    // Peers fall back to a node's announced address, so that must be a proxy too.
     const own = this.#links.find(({ to }) => to === index)?.proxy;
     const announced = own === undefined ? {} : { "peer-announce": `127.0.0.1:${own.port}` };
     return { peers: peers.join(","), ...announced };
   }
 
-  /** From now on nothing passes between this node and the others; their connections stay open, as if a cable were cut. */
+  /** Partitions a node. Its connections stay open, as with a cut cable. */
   isolate(index: number): void {
     for (const { from, to, proxy } of this.#links) {
       if (from === index || to === index) proxy.lose("both");
     }
   }
 
-  /** The same between nodes 0 and 1 alone. Any other two would find a way round by what they announce. */
+  /** Partitions nodes 0 and 1 from each other. Any other pair could reconnect through their announced addresses. */
   separateFirstTwo(): void {
     for (const { from, to, proxy } of this.#links) if (from < 2 && to < 2) proxy.lose("both");
   }
 
-  /** Everybody reaches everybody again. */
   heal(): void {
     for (const { proxy } of this.#links) if (proxy.isLosing) proxy.pass();
   }

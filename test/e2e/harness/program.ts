@@ -1,4 +1,4 @@
-/** Runs a program to its end and keeps what it said. */
+/** Runs a program to completion and captures its output. */
 import { spawn } from "node:child_process";
 import { accessSync, constants } from "node:fs";
 import { delimiter, join } from "node:path";
@@ -7,7 +7,7 @@ import { CHILD_ENVIRONMENT } from "../../child-environment.ts";
 const TIMEOUT_DEFAULT_MS = 180_000;
 
 export interface ProgramResult {
-  /** Null when a signal ended it. */
+  /** Null if a signal killed it. */
   readonly exitCode: number | null;
   readonly output: string;
   readonly errorOutput: string;
@@ -21,7 +21,7 @@ export interface ProgramOptions {
   readonly timeoutMs?: number;
 }
 
-/** A program that takes longer than its time is ended, with exit code null. */
+/** On a timeout the program is killed, and the exit code is null. */
 export function runProgram(
   program: string,
   words: readonly string[],
@@ -40,13 +40,13 @@ export function runProgram(
     child.stderr.on("data", (bytes: Buffer) => (errorOutput += bytes.toString()));
     child.once("error", reject);
     child.once("close", (exitCode) => resolve({ exitCode, output, errorOutput }));
-    // A program that ends without reading its input is judged by its exit code.
+    // Ignore EPIPE from a program that exits without reading its input.
     child.stdin.on("error", () => undefined);
     child.stdin.end(options.input ?? "");
   });
 }
 
-/** Where a program is in PATH, or null. */
+/** Returns the program's path from PATH, or null. */
 export function findProgram(name: string): string | null {
   for (const directory of (process.env["PATH"] ?? "").split(delimiter)) {
     try {

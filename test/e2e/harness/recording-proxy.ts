@@ -1,4 +1,4 @@
-/** Stands before a port and keeps every byte that passes, in both directions. */
+/** A TCP proxy that records all bytes in both directions. */
 import { connect, createServer, type AddressInfo, type Server, type Socket } from "node:net";
 
 export class RecordingProxy {
@@ -25,7 +25,7 @@ export class RecordingProxy {
     });
   }
 
-  /** All that has passed, connection after connection as it came. */
+  /** The bytes of all connections, in order of arrival. */
   get recorded(): Buffer {
     return Buffer.concat(this.#recorded);
   }
@@ -41,7 +41,7 @@ export class RecordingProxy {
       this.#recorded.push(bytes);
       to.write(bytes);
     });
-    // Either side's end is the other's; why a connection broke is seen by the nodes.
+    // Pass a close on to the other side. The nodes report the error themselves.
     from.on("error", () => to.destroy());
     from.on("close", () => {
       this.#sockets.delete(from);

@@ -53,7 +53,7 @@ export class ShardedCluster {
     return this.shards.flatMap(({ nodes }) => nodes);
   }
 
-  /** Makes the ports, directories and certificates of the next shard. Nothing admits it yet. */
+  /** Prepares the ports, directories and certificates of the next shard, without inviting it. */
   async prepareShard(more: TestClusterOptions = {}): Promise<TestCluster> {
     const id = this.shards.length;
     const own = id === 0 ? {} : { "shard-id": String(id), "first-shard": this.shards[0].peers() };
@@ -68,7 +68,7 @@ export class ShardedCluster {
     return shard;
   }
 
-  /** Starts the founders of a shard that are not running, and waits until they are ready: a further shard has joined then. */
+  /** Starts a shard's stopped founders and waits until they are ready. An additional shard is ready once it has joined. */
   async startShard(id: number): Promise<void> {
     const shard = this.shards[id];
     const founders = shard.nodes.slice(0, this.#options.founders);
@@ -92,8 +92,9 @@ export class ShardedCluster {
   }
 
   /**
-   * Until no move is planned, and every running node has the same map and has deleted the keys that it gave away. Rejects if the
-   * plan failed. With `declaredCount`, also until the slots were divided for that value of the `shards` setting.
+   * Waits until no move is planned, and every running node has the same map and has deleted the keys that it gave away.
+   * Rejects if the plan failed. With `declaredCount`, it also waits for the slots to be divided for that value of the
+   * `shards` setting.
    */
   async settled(declaredCount = 0): Promise<void> {
     await until("the slots are divided", async () => {

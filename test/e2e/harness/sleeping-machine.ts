@@ -1,17 +1,17 @@
 /**
- * The machine of one node, as the node sees it, can be suspended: its wall clock and its time since boot are ahead in the next
- * moment, and its monotonic clock is not. Wall clock by libfaketime, time since boot by a file in place of /proc/uptime.
+ * Simulates a machine suspension for one node: the wall clock and the time since boot jump, but the monotonic clock
+ * does not. It uses libfaketime, and a file mounted over /proc/uptime.
  */
 import { spawnSync } from "node:child_process";
 import { writeFileSync } from "node:fs";
 import { uptime } from "node:os";
 import { ShiftedClock } from "../../chaos/shifted-clock.ts";
 
-/** In a mount namespace of its own, which ends with the process. */
+/** Runs in a private mount namespace, which ends with the process. */
 const COVER_UPTIME = 'mount --bind "$0" /proc/uptime && exec "$@"';
 
 export class SleepingMachine {
-  /** Words before the node's program. */
+  /** The wrapper command for the node's program. */
   readonly launcher: readonly string[];
   readonly environment: Readonly<Record<string, string>>;
   readonly #wallClock: ShiftedClock;
@@ -19,7 +19,7 @@ export class SleepingMachine {
   readonly #startedAtSeconds = uptime();
   #aheadSeconds = 0;
 
-  /** Null when this user may not mount, or libfaketime is not installed. `stem`: where its two files lie. */
+  /** Returns null without mount permission or libfaketime. `stem` is the path prefix of its two files. */
   static create(stem: string): SleepingMachine | null {
     const library = ShiftedClock.library();
     const mayMount = spawnSync("unshare", ["--mount", "true"]).status === 0;
@@ -34,13 +34,13 @@ export class SleepingMachine {
     this.#writeUptime(0);
   }
 
-  /** The node finds itself so much later, within a second from now. */
+  /** Advances both clocks. The node notices within a second. */
   suspend(seconds: number): void {
     this.#writeUptime(seconds);
     this.setWallClock(seconds);
   }
 
-  /** Somebody sets the clock, and nothing else happens. */
+  /** Steps only the wall clock. */
   setWallClock(aheadSeconds: number): void {
     this.#aheadSeconds += aheadSeconds;
     this.#wallClock.set(this.#aheadSeconds);

@@ -1,4 +1,4 @@
-/** A file system of a few MiB, to fill up: only root can mount one. */
+/** A small tmpfs that a test can fill. It needs root. */
 import { spawnSync } from "node:child_process";
 import { mkdtempSync, rmSync, statfsSync, unlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -7,7 +7,6 @@ import { join } from "node:path";
 export class SmallDisk {
   readonly directory: string;
 
-  /** Whether this user may mount one here. */
   static isPossible(): boolean {
     if (process.platform !== "linux") return false;
     const disk = SmallDisk.mount(64 * 1024);
@@ -15,7 +14,7 @@ export class SmallDisk {
     return disk !== null;
   }
 
-  /** Null when this user, or this machine, may not mount. */
+  /** Returns null if mounting is not permitted. */
   static mount(sizeBytes: number): SmallDisk | null {
     const directory = mkdtempSync(join(tmpdir(), "ferrite-small-disk-"));
     const words = ["-t", "tmpfs", "-o", `size=${sizeBytes},mode=0700`, "tmpfs", directory];
@@ -33,7 +32,7 @@ export class SmallDisk {
     return bavail * bsize;
   }
 
-  /** Takes all the room there is with a file beside the data; again, when the data has given some back. */
+  /** Fills the free space with a ballast file. Call it again after the node has freed space. */
   fill(): void {
     const free = this.freeBytes;
     if (free > 0) writeFileSync(this.#ballast(), Buffer.alloc(free), { flag: "a" });

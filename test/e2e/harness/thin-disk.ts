@@ -1,6 +1,6 @@
 /**
- * A real file system (ext4) that promises more room than there is behind it, as thin volumes, NFS and file systems that
- * allocate late do: a write is taken, and the sync after it says that there was no room. Only root can mount one.
+ * An ext4 file system that is larger than its backing store, like a thin volume or NFS. A write succeeds, and the
+ * following sync fails for lack of space. It needs root.
  */
 import { spawnSync } from "node:child_process";
 import { mkdirSync, truncateSync, unlinkSync, writeFileSync } from "node:fs";
@@ -8,18 +8,17 @@ import { join } from "node:path";
 import { SmallDisk } from "./small-disk.ts";
 
 const MEBIBYTE = 1024 ** 2;
-/** More than a test makes. */
+/** More files than any test creates. */
 const FILES = 64;
-/** What it promises. */
+/** The nominal size. */
 const SIZE_BYTES = 64 * MEBIBYTE;
 
 export class ThinDisk {
-  /** Where it is mounted. */
   readonly directory: string;
   readonly #below: SmallDisk;
   readonly #image: string;
 
-  /** With so much room behind it. Null when this user, or this machine, may not mount one. */
+  /** `roomBytes` is the size of the backing store. Returns null if mounting is not permitted. */
   static mount(roomBytes: number): ThinDisk | null {
     const below = SmallDisk.mount(roomBytes);
     if (below === null) return null;
@@ -38,7 +37,7 @@ export class ThinDisk {
     this.#image = join(below.directory, "image");
   }
 
-  /** Takes the room behind it. */
+  /** Fills the backing store. */
   fill(): void {
     this.#below.fill();
   }
@@ -47,7 +46,7 @@ export class ThinDisk {
     this.#below.relieve();
   }
 
-  /** Does something to its blocks while nobody has any of them in memory. */
+  /** Lets `work` modify the image while it is unmounted, so that no block is cached. */
   change(work: (image: string) => void): void {
     run("umount", this.directory);
     work(this.#image);
@@ -63,13 +62,13 @@ export class ThinDisk {
     mkdirSync(this.directory);
     writeFileSync(this.#image, "");
     truncateSync(this.#image, SIZE_BYTES);
-    // Without a journal: its own lack of room would end the file system, not the file.
+    // No journal, because a failed journal write would abort the whole file system.
     const features = "^has_journal,metadata_csum";
     const words = ["-q", "-m", "0", "-b", "4096", "-O", features, this.#image];
     return spawnSync("mkfs.ext4", words).status === 0;
   }
 
-  /** Gives the file system's own tables their room: what is to run short is that of files. */
+  /** Allocates the file system's metadata in advance, so that only file data runs out of space. */
   #warmUp(): void {
     const names = Array.from({ length: FILES }, (_, at) => join(this.directory, `warm-${at}`));
     for (const name of names) writeFileSync(name, "x");

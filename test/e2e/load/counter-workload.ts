@@ -1,4 +1,4 @@
-/** INCR on a key of its own: a lost or doubled write shows in the very next reply. */
+/** Increments a private key. A lost or duplicated write shows in the next reply. */
 import { RespError, type RespClient } from "../harness/resp-client.ts";
 import { outcomeOf, settled, type Outcome } from "./outcome.ts";
 import { OutcomeCounts, type Workload } from "./workload.ts";
@@ -7,9 +7,9 @@ export class CounterWorkload implements Workload {
   readonly #key: string;
   readonly #counts = new OutcomeCounts();
   readonly #violations: string[] = [];
-  /** The newest value that a reply has told. */
+  /** The value in the latest reply. */
   #known = 0;
-  /** Writes since then that may have been applied. */
+  /** Writes with an unknown outcome since that reply. */
   #unknownSince = 0;
 
   constructor(key: string) {

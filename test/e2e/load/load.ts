@@ -32,7 +32,7 @@ export class Load {
     ]);
   }
 
-  /** Connects and begins; again after `stop`, with the same workloads. */
+  /** Connects the clients and starts writing. After `stop`, it resumes the same workloads. */
   async start(): Promise<void> {
     for (const [position, node] of this.#nodes.entries()) {
       for (const workload of this.#workloads[position]) {
@@ -51,11 +51,11 @@ export class Load {
     for (const client of this.#clients) client.mark();
   }
 
-  /** Until every connection has had so many writes acknowledged since the last `mark`. */
+  /** Waits until every connection has `count` acknowledged writes since the last `mark`. */
   async acknowledged(count: number): Promise<void> {
     await until(`${count} acknowledged writes on every connection`, () => {
       const ended = this.#clients.filter((client) => client.hasEnded);
-      // `stop` tells why.
+      // `stop` reports the cause.
       if (ended.length > 0) throw new Error(`${ended.length} connections ended under load`);
       return this.#clients.every((client) => client.acknowledged >= count);
     });
@@ -70,12 +70,12 @@ export class Load {
     return this.#workloads.flat().reduce((sum, workload) => sum + workload.count(outcome), 0);
   }
 
-  /** Every promise broken, as one node sees it now. */
+  /** Checks all workloads against one node's data. */
   async violations(node: number): Promise<string[]> {
     const client = await this.cluster.client(node);
     try {
       await client.call("FERRITE.CONSISTENCY", "linearizable");
-      // A node that has just started answers LOADING, and an error must not be taken for a lost write.
+      // Wait out LOADING, so that an error is not mistaken for a lost write.
       await until(`node ${node} answers reads`, async () => {
         return !((await client.call("GET", `${this.#name}:probe`)) instanceof RespError);
       });

@@ -1,16 +1,12 @@
-/** What a client was told about one write. */
+/** The outcome of one write, as its client sees it. */
 import { ConnectionLost, RespError, type RespValue } from "../harness/resp-client.ts";
 
-/**
- * - acknowledged: it was applied, exactly once;
- * - refused: it was not applied and never will be;
- * - unknown: it was applied once or not at all.
- */
+/** An acknowledged write was applied exactly once, a refused one never is, and an unknown one at most once. */
 export type Outcome = "acknowledged" | "refused" | "unknown";
 
 const REFUSALS = ["CLUSTERDOWN ", "NOSPACE ", "LOADING "];
 
-/** Sorts a reply. Throws for an error that is neither a refusal nor "unknown": no test provokes one under load. */
+/** Classifies a reply. Throws for any other error, which no test expects under load. */
 export function outcomeOf(reply: RespValue | ConnectionLost): Outcome {
   if (reply instanceof ConnectionLost) return "unknown";
   if (!(reply instanceof RespError)) return "acknowledged";
@@ -19,7 +15,7 @@ export function outcomeOf(reply: RespValue | ConnectionLost): Outcome {
   throw new Error(`unexpected error under load: ${reply.text}`);
 }
 
-/** The reply, or the loss of the connection as a value: both are outcomes. */
+/** Turns a lost connection from a rejection into a value, since it is an outcome too. */
 export function settled(answer: Promise<RespValue>): Promise<RespValue | ConnectionLost> {
   return answer.catch((error: unknown) => {
     if (error instanceof ConnectionLost) return error;

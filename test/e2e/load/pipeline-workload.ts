@@ -9,7 +9,7 @@ const KEYS_PER_READ = 500;
 export class PipelineWorkload implements Workload {
   readonly #prefix: string;
   readonly #counts = new OutcomeCounts();
-  /** By number of the key; the value is the number. */
+  /** Indexed by the key's number, which is also its value. */
   readonly #outcomes: Outcome[] = [];
 
   constructor(prefix: string) {

@@ -14,9 +14,9 @@ export interface Round {
   readonly client: number;
   /** Counts this client's rounds, from 1. */
   readonly count: number;
-  /** No other client uses it. */
+  /** A key that is unique to this client. */
   readonly key: string;
-  /** No other round uses it. */
+  /** A value that is unique to this round. */
   readonly value: string;
 }
 

@@ -1,4 +1,4 @@
-/** APPEND of tokens that are never repeated: shows every lost, doubled or overtaken write by itself. */
+/** Appends unique tokens, which reveal every lost, duplicated or reordered write. */
 import { RespError, type RespClient } from "../harness/resp-client.ts";
 import { outcomeOf, settled, type Outcome } from "./outcome.ts";
 import { OutcomeCounts, type Workload } from "./workload.ts";
@@ -6,7 +6,7 @@ import { OutcomeCounts, type Workload } from "./workload.ts";
 export class TokenWorkload implements Workload {
   readonly #key: string;
   readonly #counts = new OutcomeCounts();
-  /** By token: tokens are 0, 1, 2 ... */
+  /** Indexed by token. Tokens count from 0. */
   readonly #outcomes: Outcome[] = [];
 
   constructor(key: string) {

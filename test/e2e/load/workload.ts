@@ -1,17 +1,16 @@
-/** Something that clients write without pause, and that can tell afterwards whether the cluster kept what it had promised. */
+/** A continuous write workload that can verify the cluster's data afterwards. */
 import type { RespClient } from "../harness/resp-client.ts";
 import type { Outcome } from "./outcome.ts";
 
 export interface Workload {
   /** Writes once (or one pipeline) and waits for the outcome of each write. */
   step(client: RespClient): Promise<readonly Outcome[]>;
-  /** Every promise that what the cluster holds now breaks, as sentences; none is good. */
+  /** Checks the cluster's current data and returns one message per violation. */
   violations(client: RespClient): Promise<string[]>;
-  /** Of the writes so far: how many had this outcome. */
+  /** Number of writes so far with this outcome. */
   count(outcome: Outcome): number;
 }
 
-/** Counts outcomes. */
 export class OutcomeCounts {
   readonly #counts: Record<Outcome, number> = { acknowledged: 0, refused: 0, unknown: 0 };
 

@@ -12,7 +12,7 @@ export function writeOwn(files: TlsFiles, pair: CertificatePair): void {
   writeFileSync(files.keyFile, pair.privateKeyPem);
 }
 
-/** One bundle of all of these. */
+/** Writes these CA certificates as one bundle. */
 export function writeAuthorities(
   files: TlsFiles,
   ...authorities: readonly CertificatePair[]
@@ -21,7 +21,7 @@ export function writeAuthorities(
   writeFileSync(files.caFile, authorities.map((each) => each.certificatePem).join(""));
 }
 
-/** The same files with a list, which revokes nobody yet. */
+/** Adds an empty certificate revocation list to the files. */
 export async function withList(
   directory: string,
   files: TlsFiles,

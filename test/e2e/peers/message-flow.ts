@@ -1,8 +1,8 @@
-/** Numbered messages from each node to each other one, all the time: whatever is lost or overtakes is found. */
+/** Continuously sends numbered messages between all nodes, to detect loss and reordering. */
 import type { Happenings, TestNode } from "./peer-fixture.ts";
 
 const INTERVAL_MS = 2;
-/** Large ones in between, which are sent in pieces, so that links are not always empty when something happens to them. */
+/** Occasional large messages are fragmented, so that links often have data in flight when a fault occurs. */
 const LARGE_EVERY = 20;
 const LARGE_BYTES = 300_000;
 
@@ -25,12 +25,12 @@ export class MessageFlow {
     }, INTERVAL_MS);
   }
 
-  /** Rounds that were sent until now. */
+  /** Number of rounds sent so far. */
   get sent(): number {
     return this.#sent;
   }
 
-  /** Ends it, and waits until everything has arrived. Gives what arrived wrong: an empty list when all is well. */
+  /** Stops sending, waits for all messages, and returns the problems found. */
   async finish(): Promise<readonly string[]> {
     if (this.#timer !== null) clearInterval(this.#timer);
     const expected = this.#sent * (this.#nodes.length - 1);

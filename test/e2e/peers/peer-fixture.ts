@@ -1,4 +1,4 @@
-/** Nodes' peer networks on loopback, with certificates of an authority made for the test. */
+/** Peer networks on loopback, with certificates from a test CA. */
 import { randomUUID } from "node:crypto";
 import { mkdirSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -38,7 +38,7 @@ export interface Received {
   readonly senderTimeMs: number;
 }
 
-/** Waits for conditions over things that happen: every event looks again. */
+/** Waits for conditions, which are rechecked after every event. */
 export class Happenings {
   readonly #waiters = new Set<() => void>();
 
@@ -48,7 +48,6 @@ export class Happenings {
     }
   }
 
-  /** Fulfilled as soon as `condition` holds, looked at after every event. */
   until(condition: () => boolean): Promise<void> {
     return new Promise((resolve) => {
       const look = (): void => {
@@ -63,7 +62,7 @@ export class Happenings {
   }
 }
 
-/** One node: its network and everything it told. */
+/** One node's peer network, with a record of its events and log lines. */
 export class TestNode {
   readonly network: PeerNetwork;
   readonly identity: NodeIdentity;
@@ -128,7 +127,7 @@ export class TestNode {
     return outcome;
   }
 
-  /** Fulfilled when a refusal for this reason was told. */
+  /** Waits for a refusal with this reason. */
   async refused(reason: PeerRefusal["reason"]): Promise<PeerRefusal> {
     let found: PeerRefusal | undefined;
     await this.#happenings.until(() => {
@@ -162,7 +161,7 @@ export class TestNode {
   }
 }
 
-/** What a test may change of a node. */
+/** Overrides for a node's options. */
 export type NodeChanges = Partial<Omit<PeerNetworkOptions, "limits">> & {
   readonly limits?: Partial<PeerLimits>;
 };
@@ -172,7 +171,7 @@ function withoutWatching(ports: CertificatePorts): CertificatePorts {
   return { ...ports, files: { ...ports.files, watch } };
 }
 
-/** A place for one test's nodes and files. */
+/** Owns one test's nodes and files. */
 export class PeerRoom {
   readonly directory: string = mkdtempSync(join(tmpdir(), "ferrite-peers-"));
   readonly happenings = new Happenings();
@@ -185,7 +184,7 @@ export class PeerRoom {
     return this.#authority;
   }
 
-  /** Writes a pair and its authority; gives the file names. */
+  /** Writes a key pair and its CA certificate, and returns the paths. */
   async files(stem: string, pair: CertificatePair, authority?: CertificatePair): Promise<TlsFiles> {
     const directory = join(this.directory, stem);
     mkdirSync(directory, { recursive: true });
@@ -207,7 +206,7 @@ export class PeerRoom {
     return this.files(name, await issueNodeCertificate(authority, { name }));
   }
 
-  /** Makes a node; changes replace the options' defaults. Files that are not good are refused here. */
+  /** Creates a node. Invalid certificate files are rejected here. */
   async node(
     name: string,
     tls: TlsFiles | null,
@@ -262,7 +261,7 @@ export class PeerRoom {
         reloadIntervalMs: 0,
         warningDays: [],
       },
-      // Files are looked at when the test says so.
+      // Files are reloaded only when the test asks.
       {
         ports: withoutWatching(systemCertificatePorts(logger)),
         onEvent: ignore,
@@ -272,7 +271,7 @@ export class PeerRoom {
     return credentials;
   }
 
-  /** Nodes with these names that have formed a cluster and are connected, each to each. */
+  /** Forms a fully connected cluster of nodes with these names. */
   async cluster(
     names: readonly string[],
     changes: NodeChanges = {},
@@ -300,7 +299,7 @@ export class PeerRoom {
   }
 }
 
-/** An address for each, with a port that stays theirs. */
+/** Returns an address with a reserved port for each name. */
 export async function freeAddresses(names: readonly string[]): Promise<Record<string, string>> {
   const ports = await freePorts(names.length);
   return Object.fromEntries(names.map((name, i) => [name, `127.0.0.1:${ports[i]}`]));

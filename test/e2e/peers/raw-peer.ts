@@ -1,4 +1,4 @@
-/** A peer that says whatever a test wants, over a proper TLS link: for everything a proper node would not say. */
+/** A peer that sends arbitrary frames over a valid TLS link, to test input that a real node would never send. */
 import { readFileSync } from "node:fs";
 import { connect } from "node:tls";
 import type { TLSSocket } from "node:tls";

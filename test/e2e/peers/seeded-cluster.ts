@@ -1,6 +1,6 @@
 /**
- * Whole nodes that are told where others may be, and not who. Each has a loopback address of its own, and all the same port, as
- * pods do; a small DNS server on loopback says what the test wants.
+ * Full nodes that discover each other from seed addresses. Like pods, each has its own loopback address and the same
+ * port. A DNS server on loopback serves the test's records.
  */
 import { rmSync } from "node:fs";
 import { join } from "node:path";
@@ -13,12 +13,11 @@ import { PeerRoom } from "./peer-fixture.ts";
 
 export const PATIENCE = { timeout: 60_000, interval: 20 };
 
-/** A node that is being started, or runs. */
+/** A starting or running node. */
 export interface SeededNode {
   readonly name: string;
-  /** Fulfilled when it serves, which may never be. */
+  /** Resolves when the node serves, which may never happen. */
   readonly running: Promise<NodeHandle>;
-  /** What it has logged so far. */
   log(): string;
   stop(): Promise<void>;
 }
@@ -43,12 +42,12 @@ export class SeededCluster {
     return this.#room.directory;
   }
 
-  /** Where the node with this number is, unless it is told otherwise. */
+  /** The node's default address. */
   addressOf(index: number): string {
     return `127.0.0.${index + 11}`;
   }
 
-  /** Starts `ferrite-INDEX`, one of three that are to form the cluster unless `settings` say otherwise. */
+  /** Starts `ferrite-INDEX`, by default as one of three expected members. */
   async start(
     index: number,
     settings: Readonly<Record<string, string>>,
@@ -80,12 +79,12 @@ export class SeededCluster {
     return node;
   }
 
-  /** The node comes back without anything that it had. */
+  /** Deletes the node's data directory. */
   loseDisk(index: number): void {
     rmSync(join(this.directory, `data-${index}`), { recursive: true });
   }
 
-  /** All of them serve, belong to one cluster, count so many voters and are ready. */
+  /** Expects that all nodes are ready, belong to one cluster and see `voters` voters. */
   async expectOne(
     nodes: readonly SeededNode[],
     voters: number = nodes.length,
@@ -114,7 +113,7 @@ export class SeededCluster {
       stop: async () => {
         this.#nodes.delete(node);
         starting.giveUp.abort();
-        // Who waits for it learns that it did not start.
+        // A failed start is reported through `running`, so ignore it here.
         const handle = await starting.running.catch(() => null);
         await handle?.stop();
       },

@@ -1,15 +1,15 @@
-/** Stands between a dialer and a listener: keeps what passes, and can hold it back, slow it down or cut it off. */
+/** A TCP proxy that records the dialer's bytes, and can pause, throttle or reset connections. */
 import { connect, createServer } from "node:net";
 import type { AddressInfo, Server, Socket } from "node:net";
 
 export interface TcpProxyOptions {
-  /** So much of what the dialer sends is passed on; without it as much as the line takes, and all is kept. */
+  /** Bandwidth limit for the dialer. Without it, the proxy is unthrottled and records the bytes. */
   readonly bytesPerMs?: number;
 }
 
 export class TcpProxy {
   readonly address: string;
-  /** Everything the dialer sent, unless the proxy is slow. */
+  /** The dialer's bytes. Empty if the proxy is throttled. */
   readonly captured: Buffer[] = [];
   readonly #server: Server;
   readonly #sockets: Set<Socket>;
@@ -59,7 +59,7 @@ export class TcpProxy {
     return proxy;
   }
 
-  /** Takes nothing more from the dialers: their bytes pile up. */
+  /** Stops reading, so that the dialers' send buffers fill. */
   hold(): void {
     this.#held = true;
     for (const socket of this.#sockets) {
@@ -74,7 +74,7 @@ export class TcpProxy {
     }
   }
 
-  /** Breaks every connection that passes through, as a reset network would. */
+  /** Resets every connection. */
   cut(): void {
     for (const socket of this.#sockets) {
       socket.resetAndDestroy();
@@ -87,7 +87,7 @@ export class TcpProxy {
   }
 }
 
-/** Reads no faster than it passes on, so that what is too much stays with the dialer. */
+/** Throttles reading, so that the backlog builds up at the dialer. */
 function passSlowly(inbound: Socket, outbound: Socket, bytesPerMs: number): void {
   inbound.on("data", (chunk) => {
     outbound.write(chunk);
