@@ -1,9 +1,9 @@
 /**
- * Conversations about users, line by line as a person would type them, between servers and several clients: every error
- * of every sub-command, logging in and out, ACL LOG, and what a change does to those who are connected.
+ * Scripted ACL sessions of several clients. They cover every subcommand's errors, authentication, ACL LOG and the
+ * effect of changes on open connections.
  *
  *   admin> ACL SETUSER alice on >secret       admin is logged in as the default user
- *   a> AUTH alice secret                      any other name is a connection that is opened when it first speaks
+ *   a> AUTH alice secret                      any other name is a connection that is opened on first use
  */
 export interface Conversation {
   readonly name: string;
@@ -204,7 +204,7 @@ export const CONVERSATIONS: readonly Conversation[] = [
       admin> ACL DELUSER alice bob`,
   },
   {
-    // What becomes of the connection that sets it differs on purpose: README.md.
+    // The effect on the connection that sets the password differs on purpose (see README.md).
     name: "a password for the default user, before which nothing runs (F2, F4, F5, F12)",
     text: `
       admin> CONFIG SET requirepass sesame

@@ -1,13 +1,13 @@
 /**
- * Where access control may answer otherwise than redis-server does, each with its reason (README.md says more). What is
- * masked is masked in both replies; the rest is compared byte for byte.
+ * The permitted differences from redis-server in ACL replies, each with its reason (see README.md). Masks apply to both
+ * replies, and the rest is compared byte for byte.
  */
 import type { ReplyNode } from "../../packages/node/test/engine/commands/reply-tree.ts";
 import { printReply, readReply } from "../../packages/node/test/engine/commands/reply-tree.ts";
 import { CLIENT_FIELDS, explainClusterDifference } from "./cluster-explained.ts";
 
 interface Mask {
-  /** The request it is for, as words in capitals with a blank between. */
+  /** Matches the request, in upper case and joined by spaces. */
   readonly request: RegExp;
   readonly hide: (reply: ReplyNode) => ReplyNode;
   readonly reason: string;
@@ -31,7 +31,7 @@ const MASKS: readonly Mask[] = [
   },
 ];
 
-/** Why this difference is none, or null when it is one. `words` is the request. */
+/** Returns the reason why the difference is permitted, or null. `words` is the request. */
 export function explainAclDifference(
   words: readonly string[],
   redis: Buffer,
@@ -48,7 +48,7 @@ export function explainAclDifference(
   return explainClusterDifference(words, redis, ferrite);
 }
 
-/** The words that Redis repeats, when they begin as a password or its hash does; Ferrite's stand for it. */
+/** Masks a rule that Redis echoes if it starts like a password or hash, and Ferrite's redacted form of it. */
 function hideSecretModifier(text: string): string {
   return text.replace(
     /modifier '(?:[<>#!][^]*|\([^]*[( ][<>#!][^]*|\(\(redacted\)\))': /,
@@ -56,7 +56,7 @@ function hideSecretModifier(text: string): string {
   );
 }
 
-/** Elements of the field "passwords" (how many there are is compared) and command rules (ACL LIST compares their meaning). */
+/** Masks the passwords but not their number, and the command rules, which `compareUsers` compares by meaning. */
 function hideFields(reply: ReplyNode): ReplyNode {
   if (reply.kind !== "aggregate" || reply.items === null) return reply;
   const items = reply.items.map((item, at) => {
@@ -72,7 +72,7 @@ function hideFields(reply: ReplyNode): ReplyNode {
   return { ...reply, items };
 }
 
-/** Of an entry of ACL LOG: its age, and of its client what is of one server or moment, or from Redis 7.2. */
+/** Masks an ACL LOG entry's age, and client fields that depend on the server or the time, or come from Redis 7.2. */
 function hideClients(reply: ReplyNode): ReplyNode {
   return mapTexts(reply, (text, type) => {
     if (type !== ":" && /^\d+(\.\d+(e-\d+)?)?$/.test(text)) return "AGE";
@@ -80,7 +80,7 @@ function hideClients(reply: ReplyNode): ReplyNode {
   });
 }
 
-/** Every text, with the type of the reply that it is. */
+/** Maps every text in a reply. `map` also receives its RESP type. */
 function mapTexts(node: ReplyNode, map: (text: string, type: string) => string): ReplyNode {
   if (node.kind === "aggregate") {
     return node.items === null

@@ -1,12 +1,9 @@
-/** Requests of users whose rights are compared: over keys, connection, server and ACL itself. */
+/** Random key, connection, server and ACL requests, for comparing users' permissions. */
 import { EdgeGenerator } from "./cluster-edge-generator.ts";
 import { CommandGenerator } from "./command-generator.ts";
 import type { Prng } from "./prng.ts";
 
-/**
- * What would change who the connection acts as, or tells of other connections: the former is compared by conversations
- * of its own (acl-streams.test.ts), the latter differs with every run.
- */
+/** Excludes commands that change the connection's user (see acl-streams.test.ts) or whose replies vary between runs. */
 const NOT_ASKED =
   /^(auth|reset|hello|client (list|kill|reply)|config (set|resetstat)|wait|quit)\b/i;
 
@@ -31,7 +28,7 @@ export function makeAclRequest(random: Prng): string[] {
   }
 }
 
-/** Which of two expiries is later would depend on when each server reads its clock. */
+/** The result of GT and LT would depend on when each server reads its clock. */
 function isOfTheClock(word: string): boolean {
   return /^[gl]t$/i.test(word);
 }

@@ -1,10 +1,10 @@
 /**
- * Makes up rules of ACL SETUSER: mostly sensible, often at an edge, sometimes nonsense. Strings are latin1. The rules
- * name only what the vocabulary has, so that two servers can be given the same.
+ * Generates ACL SETUSER rules: mostly valid, often edge cases, sometimes invalid. Strings are latin1. Rules use only
+ * the given vocabulary, so that both servers can receive them.
  */
 import type { Prng } from "./prng.ts";
 
-/** What rules may speak of. Lower case. */
+/** The names that rules may use, in lower case. */
 export interface AclVocabulary {
   /** Commands without sub-commands. */
   readonly commands: readonly string[];
@@ -16,7 +16,7 @@ export interface AclVocabulary {
   readonly categories: readonly string[];
 }
 
-/** They meet the keys of `CommandGenerator`. */
+/** These patterns match keys of `CommandGenerator`. */
 const PATTERNS = [
   "*",
   "a",
@@ -47,7 +47,7 @@ const PATTERNS = [
   "(a)",
   "a)",
 ];
-/** Neither patterns nor names may hold them. */
+/** Texts that are invalid in patterns and names. */
 const SPOILED_PATTERNS = ["a b", "a\tb", "a\x00b", " ", "a\r\nb", "\x0b"];
 const PASSWORDS = ["secret", "", "p w", "\xff\xfe", "'\"", "secret2"];
 /** SHA-256 of "secret" and of "secret2". */
@@ -70,7 +70,7 @@ const USER_RULES: readonly Maker[] = [
   () => "RESET",
 ];
 
-/** What a selector takes as well. Those that allow something come more often. */
+/** Rules that are also valid in a selector. Granting rules are more frequent. */
 const PERMISSION_RULES: readonly Maker[] = [
   (random, words) => `+${random.pick(words.commands)}`,
   (random, words) => `+${random.pick(words.commands)}`,
@@ -92,8 +92,8 @@ const PERMISSION_RULES: readonly Maker[] = [
 ];
 
 /**
- * Not among them, as Redis takes them: `%RW` without `~`, a key word, command or category with a zero byte behind it, and
- * a selector with an open quote.
+ * Omits malformed rules that Redis accepts: `%RW` without `~`, a name followed by a zero byte, and a selector with an
+ * open quote.
  */
 const WRONG_RULES: readonly Maker[] = [
   (random) => random.pick(["", " ", "x", "\x00", "+", "-", "@all", "+@", "-@", "~\x00", "(", ")"]),
@@ -117,7 +117,7 @@ const WRONG_RULES: readonly Maker[] = [
   (random) => random.pick(["(nopass)", "(reset)", "(() +get)"]),
 ];
 
-/** Not inside another selector, where Redis would meet a quote that is not followed by a blank. */
+/** Never nested in another selector, where Redis would find a quote without a following space. */
 const QUOTED_SELECTORS = ['(~a "+get")', "(~a '+get')", '("~\\x61" +get)', '(~a"b")'];
 
 const PASSWORD_RULES: readonly Maker[] = [
@@ -127,13 +127,13 @@ const PASSWORD_RULES: readonly Maker[] = [
   (random) => `!${random.pick(HASHES)}`,
 ];
 
-/** One word behind ACL SETUSER name; a selector that is opened may be closed by a later word. */
+/** Returns one argument of ACL SETUSER. It may open a selector that a later argument closes. */
 export function makeRule(random: Prng, words: AclVocabulary): string {
   const rule = makePlainRule(random, words);
   return random.oneIn(8) ? changeCase(rule, random) : rule;
 }
 
-/** A rule about passwords: separate, because hashing is slow on purpose. */
+/** Password rules are separate, because hashing is deliberately slow. */
 export function makePasswordRule(random: Prng): string {
   return random.pick(PASSWORD_RULES)(random, NO_WORDS);
 }
@@ -155,7 +155,7 @@ function makeSelector(random: Prng, words: AclVocabulary): string {
   return `(${rules.join(random.oneIn(10) ? "  " : " ")})`;
 }
 
-/** Commands, categories and key words are known in any case; patterns are not the same in another. */
+/** Commands, categories and keywords are case-insensitive, but patterns are not. */
 function changeCase(rule: string, random: Prng): string {
   return random.oneIn(2) ? rule.toUpperCase() : (rule[0] ?? "") + rule.slice(1).toUpperCase();
 }

@@ -1,6 +1,6 @@
 /**
- * One story about users, told to two servers: rules are set one call after the other, the users are listed and
- * described, asked about (ACL DRYRUN), then logged in and let loose. What the servers say differently is returned.
+ * Runs one ACL scenario on two servers and returns the differences. It sets rules, lists and describes the users, calls
+ * ACL DRYRUN, and then sends requests as each user.
  */
 import { escapeBytes } from "../../packages/node/test/engine/commands/transcript.ts";
 import { explainAclDifference } from "./acl-explained.ts";
@@ -30,11 +30,11 @@ export interface ScenarioResult {
   /** How often each explanation was needed. */
   readonly explained: ReadonlyMap<string, number>;
   readonly compared: number;
-  /** Replies that were refusals: a run in which nothing is denied, or all is, would show little. */
+  /** Number of permission errors. A run that denies nothing or everything tests little. */
   readonly denied: number;
 }
 
-/** Both servers know no user but the default one, before and after. */
+/** Both servers have only the default user before and after a run. */
 export class ScenarioRunner {
   readonly #targets: readonly [theirs: Target, ours: Target];
   #differences: string[] = [];
@@ -125,7 +125,7 @@ export class ScenarioRunner {
   }
 }
 
-/** Keys, users, rules. */
+/** The requests that create the keys, users and rules. */
 function changesOf({ changes }: Scenario): (readonly string[])[] {
   return [
     ["FLUSHALL"],
@@ -135,13 +135,13 @@ function changesOf({ changes }: Scenario): (readonly string[])[] {
   ];
 }
 
-/** What the administrator asks before anybody logs in. */
+/** The administrator's requests before the users log in. */
 function questionsOf(scenario: Scenario): (readonly string[])[] {
   return [
     ["ACL", "USERS"],
     ...usersOf(scenario).map((user) => ["ACL", "GETUSER", user]),
     ...scenario.dryRuns.map(({ user, words }) => ["ACL", "DRYRUN", user, ...words]),
-    // So that they can log in; a password would take its time.
+    // Enable logins without a password, because hashing is slow.
     ...LOGIN_USERS.map((user) => ["ACL", "SETUSER", user, "on", "nopass"]),
   ];
 }

@@ -1,9 +1,8 @@
 /**
- * What both servers say of all users (ACL LIST and ACL GETUSER), compared by meaning. redis-server 7.0 does not keep the
- * command rules as they were given: it makes up new ones that allow the same commands, in the order of a hash that differs
- * from start to start. Ferrite keeps them. So Ferrite's command rules are given to redis-server as those of another user:
- * it has to print them as it prints those of its own. All else is compared as it is, and each line of ACL LIST has to say
- * what ACL GETUSER says.
+ * Compares ACL LIST and ACL GETUSER of both servers by meaning. Ferrite keeps command rules as given, while
+ * redis-server 7.0 derives equivalent ones in a hash order that varies between starts. So Ferrite's rules are set on a
+ * probe user in redis-server, which must print them like its own. Everything else is compared as is, and each ACL LIST
+ * line must agree with ACL GETUSER.
  */
 import { readReply } from "../../packages/node/test/engine/commands/reply-tree.ts";
 import type { ReplyNode } from "../../packages/node/test/engine/commands/reply-tree.ts";
@@ -11,7 +10,7 @@ import { textsOf } from "./acl-vocabulary.ts";
 import { encodeWords } from "./requests.ts";
 import type { Session } from "./target.ts";
 
-/** Not used by any story. */
+/** A user name that no scenario uses. */
 const PROBE = "probe";
 
 interface Selector {
@@ -28,7 +27,7 @@ interface Described extends Selector {
   readonly line: string;
 }
 
-/** What differs, in words; nothing when all users are the same. */
+/** Returns the differences between the two servers' users. */
 export async function compareUsers(
   theirs: Session,
   ours: Session,
@@ -80,11 +79,11 @@ async function describeAll(session: Session): Promise<Map<string, Described>> {
 function withoutPasswords(line: string, prefix: string): string {
   if (!line.startsWith(prefix)) return line;
   const rules = line.slice(prefix.length).replaceAll(/(?<= |^)#\S+/g, "#");
-  // Ferrite quotes what would close a selector too early.
+  // Ferrite quotes a pattern that would otherwise close a selector.
   return prefix + plainPattern(rules.replaceAll(/"([^" ]*\))"/g, "$1"));
 }
 
-/** The same with the command rules that redis-server makes of them. */
+/** Returns the user with its command rules as redis-server normalizes them. */
 async function asRedisPrints(theirs: Session, user: Described): Promise<Described> {
   const selectors: Selector[] = [];
   for (const selector of user.selectors) {
@@ -93,7 +92,7 @@ async function asRedisPrints(theirs: Session, user: Described): Promise<Describe
   return { ...user, commands: await readBack(theirs, user.commands), selectors };
 }
 
-/** What redis-server makes of these command rules, or why it does not take them. */
+/** Returns redis-server's normalized form of these command rules, or its error. */
 async function readBack(theirs: Session, commands: string): Promise<string> {
   const [taken, reply] = await theirs.exchange([
     encodeWords(["ACL", "SETUSER", PROBE, ...commands.split(" ")]),
@@ -104,7 +103,7 @@ async function readBack(theirs: Session, commands: string): Promise<string> {
   return selectorOf(fieldsOf(readReply(reply)!.node)).commands;
 }
 
-/** The line of ACL LIST that says what ACL GETUSER says. */
+/** Builds the expected ACL LIST line from ACL GETUSER. */
 function compose(name: string, user: Described): string {
   const passwords = Array.from({ length: user.passwordCount }, () => "#");
   const selectors = user.selectors.map((selector) => `(${composeSelector(selector)})`);
@@ -128,7 +127,7 @@ function selectorOf(fields: ReadonlyMap<string, ReplyNode>): Selector {
   };
 }
 
-/** Redis prints `%RW~*` as `~*`, which it does not read back as the same. */
+/** Redis prints `%RW~*` as `~*`, although it parses the two differently. */
 function plainPattern(text: string): string {
   return text.replaceAll(/(?<=^|[ (])%RW~\*(?=$|[ )])/g, "~*");
 }

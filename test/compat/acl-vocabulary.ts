@@ -1,4 +1,4 @@
-/** What ACL rules of both servers may speak of: the commands that both have, and the categories of either. */
+/** The commands and categories that ACL rules can use on both servers. */
 import type { ReplyNode } from "../../packages/node/test/engine/commands/reply-tree.ts";
 import { readReply } from "../../packages/node/test/engine/commands/reply-tree.ts";
 import type { AclVocabulary } from "./acl-rule-generator.ts";

@@ -1,12 +1,12 @@
-/** Requests of the bitmap family, on strings that are short enough to meet each other's ends. */
+/** Random bitmap requests. The strings are short, so that offsets often reach their ends. */
 import type { Maker, RequestWords } from "./request-words.ts";
 
 const WIDTHS = [1, 3, 7, 8, 9, 16, 31, 32, 33, 47, 48, 49, 53, 54, 62, 63, 64];
 const BAD_TYPES = ["u64", "i65", "u0", "i0", "u-1", "8", "u", "i08", "", "U8", "s8", "u8 "];
-/** The last one comes out as 0 when it is multiplied by 8 in 64 bits. */
+/** The last offset overflows to 0 when multiplied by 8 in 64 bits. */
 const BAD_OFFSETS = ["-1", "4294967296", "", "x", "1.5", "#", "#-1", "##1", "#2305843009213693952"];
 
-/** Never so far behind the end that a string becomes large. */
+/** Offsets are small, so that no string becomes large. */
 function bitOffset(g: RequestWords): string {
   return g.oneIn(12) ? g.pick(BAD_OFFSETS) : String(g.below(300));
 }
@@ -42,14 +42,14 @@ function fieldOperations(g: RequestWords): string[] {
   return Array.from({ length: g.below(6) }, () => fieldOperation(g)).flat();
 }
 
-/** A span and its unit, or less of it. */
+/** A start, end and unit, or a prefix of them. */
 function span(g: RequestWords): string[] {
   const unit = g.word(["BIT", "BIT", "BYTE", "NONSENSE"]);
   const position = (): string => (g.oneIn(10) ? g.integer() : String(g.below(400) - 200));
   return [position(), position(), unit].slice(0, g.below(4));
 }
 
-/** Long enough to be looked at by words, and mostly of one kind of bit. */
+/** A mostly uniform string that is long enough for the word-at-a-time code. */
 function longText(g: RequestWords): string {
   const filler = g.pick(["\x00", "\xff"]);
   const text = filler.repeat(g.below(900));

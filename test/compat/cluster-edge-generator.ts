@@ -1,4 +1,4 @@
-/** Makes up requests over the connection and server families: right, nearly right and wrong. */
+/** Generates valid, nearly valid and invalid connection and server requests. */
 import type { Prng } from "./prng.ts";
 
 type Maker = (random: Prng) => string[];
@@ -10,7 +10,7 @@ const WORDS = ["ON", "off", "YES", "no", "TYPE", "ID", "normal", "SYNC", "ASYNC"
 const TYPES = ["normal", "master", "replica", "slave", "pubsub", "NORMAL", "nonsense"];
 const SETTINGS = ["maxmemory", "save", "timeout", "MAXCLIENTS", "nosuch", "", "databases"];
 
-/** What is asked for must not depend on who else is connected, nor end or mute the connection. */
+/** No request may depend on other connections, or close or mute its own. */
 const MAKERS: readonly Maker[] = [
   (random) => ["PING", ...some(random, 2)],
   (random) => ["ECHO", ...some(random, 2)],

@@ -1,19 +1,19 @@
 /**
- * Where a running node may differ from redis-server beyond what `explained.ts` says of single commands: what names the
- * process, the connection or the cluster. Such parts are masked in both replies; the rest is compared byte for byte.
+ * The permitted differences of a running node from redis-server, beyond those of `explained.ts`: facts about the
+ * process, connection or cluster. Masks apply to both replies, and the rest is compared byte for byte.
  */
 import { printReply, readReply } from "../../packages/node/test/engine/commands/reply-tree.ts";
 import type { ReplyNode } from "../../packages/node/test/engine/commands/reply-tree.ts";
 import { explainDifference } from "./explained.ts";
 
 interface Mask {
-  /** The request it is for, as words in capitals with a blank between. */
+  /** Matches the request, in upper case and joined by spaces. */
   readonly request: RegExp;
   readonly hide: (text: string) => string;
   readonly reason: string;
 }
 
-/** Fields of CLIENT INFO and LIST that tell of sockets and buffers of one server or were asked at another moment. */
+/** Fields of CLIENT INFO and CLIENT LIST that depend on the server or the time. */
 export const CLIENT_FIELDS: RegExp =
   /\b(id|addr|laddr|fd|age|idle|qbuf|qbuf-free|argv-mem|rbs|rbp|obl|oll|omem|tot-mem|events)=\S*/g;
 
@@ -82,10 +82,10 @@ const MASKS: readonly Mask[] = [
   },
 ];
 
-/** Commands whose reply is compared as a set where Redis' order comes from a hash. */
+/** These replies are compared as sets, because Redis returns them in hash order. */
 const UNORDERED = /^(COMMAND LIST|CONFIG GET)\b/;
 
-/** Why this difference is none, or null when it is one. `words` is the request. */
+/** Returns the reason why the difference is permitted, or null. `words` is the request. */
 export function explainClusterDifference(
   words: readonly string[],
   redis: Buffer,

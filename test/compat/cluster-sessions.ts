@@ -1,4 +1,4 @@
-/** Ways to put the same requests to a running cluster. */
+/** Sessions that send the same requests to a running cluster in different ways. */
 import { readReply } from "../../packages/node/test/engine/commands/reply-tree.ts";
 import { encodeWords } from "./requests.ts";
 import type { Session, Target } from "./target.ts";
@@ -11,8 +11,8 @@ export function wordsOf(request: Buffer): string[] {
 }
 
 /**
- * A connection to every node. Each few requests go to the next node, so what one node has answered must be seen by the
- * other at once: reads are linearizable.
+ * A session that moves to the next node every few requests. Reads are linearizable, so each node must see all earlier
+ * writes.
  */
 export async function openRotating(
   nodes: readonly Target[],
@@ -40,7 +40,7 @@ export async function openRotating(
   };
 }
 
-/** The same session with every request written as a line, as a person would type it. */
+/** Wraps a session so that it sends inline requests. */
 export function typed(session: Session): Session {
   return {
     ...session,
@@ -50,7 +50,7 @@ export function typed(session: Session): Session {
   };
 }
 
-/** Every word in quotes, every byte that is not plain ASCII as \xHH. */
+/** Encodes an inline request, with every word quoted and special bytes escaped as \xHH. */
 export function toLine(words: readonly string[]): Buffer {
   const quoted = words.map((word) => {
     const inside = word.replace(/[^\x20-\x21\x23-\x5b\x5d-\x7e]/g, (character) => {

@@ -1,6 +1,6 @@
 /**
- * Conversations that are more than one reply per request: typed lines, broken protocol, muted replies, connections that
- * end. What comes back until the end is compared as one text.
+ * Raw byte streams that do not get one reply per request: inline commands, protocol errors, muted replies and closed
+ * connections. The whole response is compared as one text.
  */
 import { connect } from "node:net";
 
@@ -10,20 +10,17 @@ export interface Stream {
   readonly sent: string;
 }
 
-/**
- * Follows everything that is sent; its answer shows that nothing more comes. A command that nobody knows is refused
- * before anything else is looked at, so it is answered also while a password is asked for.
- */
+/** An end marker that follows every stream. It is an unknown command, which gets its error even before authentication. */
 const END = "compat:the-end";
 const END_REQUEST = `*1\r\n$${END.length}\r\n${END}\r\n`;
 const END_REPLY = `-ERR unknown command '${END}', with args beginning with: \r\n`;
 const TIMEOUT_MS = 100_000;
-/** Stands at the end of what came back when the server closed. */
+/** Appended to the response if the server closed the connection. */
 const CLOSED = "<closed>";
 
 /**
- * Sends the bytes and resolves to all that came back, up to the answer to the last request or until the server closed,
- * which is then said at the end. `pieceBytes` is how many bytes go into one write.
+ * Sends the bytes and returns the response, up to the end marker's reply or the close. `pieceBytes` is the size of each
+ * write.
  */
 export function converse(port: number, sent: string, pieceBytes = Infinity): Promise<string> {
   const bytes = Buffer.from(sent + END_REQUEST, "latin1");
@@ -43,7 +40,7 @@ export function converse(port: number, sent: string, pieceBytes = Infinity): Pro
       received += chunk.toString("latin1");
       if (received.endsWith(END_REPLY)) finish("");
     });
-    // A reset is a way to close: redis-server resets when it has not read all.
+    // A reset counts as a close, because redis-server resets when it has unread input.
     socket.on("error", () => undefined);
     socket.on("close", () => finish(CLOSED));
     socket.on("connect", () => sendInPieces(0));
@@ -56,8 +53,8 @@ export function converse(port: number, sent: string, pieceBytes = Infinity): Pro
 }
 
 /**
- * Whether what `theirs` says may be the beginning of `ours`, lost on its way: redis-server closes with bytes unread, and
- * the reset that follows takes away replies that the client has not read.
+ * Whether `theirs` may be a truncated `ours`. When redis-server closes with unread input, the reset discards replies
+ * that the client has not read.
  */
 export function isCutByReset(theirs: string, ours: string): boolean {
   if (!theirs.endsWith(CLOSED)) return false;
@@ -189,7 +186,7 @@ export const ENDING_STREAMS: readonly Stream[] = [
   },
 ];
 
-/** On a server with the password "sesame": what a connection may do before it has given it. */
+/** Streams of unauthenticated clients, for a server with the password "sesame". */
 export const PASSWORD_STREAMS: readonly Stream[] = [
   {
     name: "commands of every kind",

@@ -3,7 +3,7 @@ import { spawn } from "node:child_process";
 
 const TIMEOUT_MS = 100_000;
 
-/** Runs it until its output matches, ends it, and resolves to the output. Rejects when that takes too long. */
+/** Runs a program until its output matches, kills it and returns the output. Rejects on a timeout. */
 export function runForAWhile(
   program: string,
   options: { readonly words: readonly string[]; readonly until: RegExp },

@@ -1,4 +1,4 @@
-/** Makes up requests, by what a run is about. */
+/** Generates random requests for a profile. */
 import { BITMAP_REQUESTS } from "./bitmap-requests.ts";
 import { FIELD_EXPIRY_REQUESTS } from "./field-expiry-requests.ts";
 import { GEO_REQUESTS } from "./geo-requests.ts";
@@ -13,12 +13,18 @@ import { RequestWords, type Maker } from "./request-words.ts";
 import { STREAM_REQUESTS, REDIS_8_STREAM_REQUESTS } from "./stream-requests.ts";
 import { TYPE_REQUESTS } from "./type-requests.ts";
 
-/** What a run is about. */
+/** Selects the command families of a run. */
 export type Profile = keyof typeof PROFILES;
 
-/** With a count far below 0 some of these answer without end; without one SPOP leaves different sets. */
+/**
+ * These commands keep their argument count. A very negative count gives an endless reply, and SPOP without one leaves
+ * different sets.
+ */
 const DRAWING = /RANDFIELD|RANDMEMBER|POP/i;
-/** After a number that is too large redis-server refuses the next ones, too, until something else has failed. */
+/**
+ * This profile gets no stray arguments. After an out-of-range number, redis-server rejects later numbers too, until
+ * another error occurs.
+ */
 const SORTED: Profile = "sort";
 
 export class CommandGenerator extends RequestWords {
@@ -34,11 +40,10 @@ export class CommandGenerator extends RequestWords {
     this.#mayStray = profile !== SORTED;
   }
 
-  /** One request. */
   next(): string[] {
     const make = this.#random.pick(this.#makers);
     const words = make(this);
-    // Now and then with an argument too many or too few.
+    // Occasionally add or remove an argument.
     if (this.#mayStray && !DRAWING.test(words[0])) {
       if (this.#random.oneIn(60)) words.push(this.text());
       if (this.#random.oneIn(60) && words.length > 1) words.pop();

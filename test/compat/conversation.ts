@@ -1,6 +1,6 @@
 /**
- * Several clients of one server that talk in turn. After each request all of them send a PING of their own: what came before its
- * answer is what the request has led to, for that client. So two servers can be compared although nobody knows how many messages come.
+ * Several clients of one server that take turns. After each request, every client sends a PING, and whatever precedes
+ * its reply counts as the request's effect. This allows a comparison without knowing how many messages to expect.
  */
 import { RawClient } from "../../packages/node/test/server/redis/support/raw-client.ts";
 
@@ -20,7 +20,7 @@ export class Conversation {
     this.#ids = ids;
   }
 
-  /** `protocols`: of each client; `portOf`: where it connects. */
+  /** `protocols` and `portOf` give each client's RESP version and port. */
   static async open(
     protocols: Readonly<Record<string, 2 | 3>>,
     portOf: (name: string) => number,
@@ -36,7 +36,7 @@ export class Conversation {
     return new Conversation(clients, ids);
   }
 
-  /** What each client has received because of this line. */
+  /** Sends a request and returns what each client received as a result. */
   async say({
     client: speaker,
     words,
@@ -51,12 +51,12 @@ export class Conversation {
     ]);
   }
 
-  /** What a client receives until it has been answered after the line. */
+  /** Collects a client's replies up to the reply to its PING. */
   async #hear(name: string, words: readonly string[], sent: string): Promise<readonly string[]> {
     const client = this.#clients.get(name)!;
     const replies: string[] = [];
     if (sent !== "") client.write(sent);
-    // Twice: Redis tells some things only when it has nothing left to answer.
+    // PING twice, because Redis sends some pushes only after all pending replies.
     for (const turn of [`turn-${this.#turns++}`, `turn-${this.#turns++}`]) {
       client.write(encode(["PING", turn]));
       for (let reply = await client.reply(); !reply.includes(turn); reply = await client.reply()) {
@@ -70,10 +70,10 @@ export class Conversation {
     for (const client of this.#clients.values()) client.destroy();
   }
 
-  /** Without what names a client or a node. */
+  /** Masks client ids and node roles. */
   #plain(words: readonly string[], reply: string): string {
     if (words[0] === "HELLO") return reply.replace(/id\r\n:\d+[^]*?modules/, "ID ROLE modules");
-    // Redis writes this null in the protocol of the client that reads, and not in that of the one that is told.
+    // Redis encodes this null in the protocol of the tracking client, not that of the redirect target.
     const plain = reply.replace(/(invalidate\r\n)_\r\n$/, "$1$-1\r\n");
     const isId = words[1] === "GETREDIR" || /redirect|tracking-redir-broken/.test(reply);
     if (!isId) return plain;
@@ -88,7 +88,7 @@ function encode(words: readonly string[]): string {
   return `*${words.length}\r\n${words.map((word) => `$${word.length}\r\n${word}\r\n`).join("")}`;
 }
 
-/** Redis gives a message by patterns, and the end of several subscriptions, in the order of a hash table. */
+/** Redis sends pattern messages and multiple unsubscribe replies in hash order. */
 const UNORDERED = /^[*>]\d\r\n\$\d+\r\n(pmessage|p?unsubscribe|sunsubscribe)\r\n/;
 
 function inOneOrder(replies: readonly string[]): readonly string[] {
@@ -97,7 +97,7 @@ function inOneOrder(replies: readonly string[]): readonly string[] {
   return replies.map((reply) => (UNORDERED.test(reply) ? sorted.shift()! : reply));
 }
 
-/** How many are left follows from the order. */
+/** Masks the remaining subscription count, which depends on that order. */
 function withoutCount(reply: string): string {
   return reply.includes("unsubscribe") ? reply.replace(/:\d+\r\n$/, ":N\r\n") : reply;
 }

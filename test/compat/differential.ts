@@ -8,7 +8,7 @@ import { encodeWords } from "./requests.ts";
 import type { Session } from "./target.ts";
 
 export interface Comparison {
-  /** Unexplained differences, each with what led to it. */
+  /** Unexplained differences, each with the preceding requests. */
   readonly differences: readonly string[];
   /** How often each explanation was needed. */
   readonly explained: ReadonlyMap<string, number>;
@@ -18,13 +18,13 @@ export interface Comparison {
 /** How many requests before a difference are shown. */
 const CONTEXT_REQUESTS = 12;
 
-/** One run of requests, known by its seed. */
+/** A sequence of requests and the seed that generated it. */
 export interface Sequence {
   readonly seed: number;
   readonly requests: readonly (readonly string[])[];
 }
 
-/** Why a difference is none, or null when it is one. */
+/** Returns the reason why a difference is permitted, or null. */
 export type Explain = (
   words: readonly string[],
   theirs: Buffer,
@@ -32,7 +32,7 @@ export type Explain = (
   earlier: readonly (readonly string[])[],
 ) => string | null;
 
-/** Runs sequences of made-up requests, one per seed, on both; keys are cleared before each. */
+/** Runs one generated sequence per seed on both servers. Keys are cleared before each. */
 export async function compareSessions(
   theirs: Session,
   ours: Session,
@@ -80,7 +80,7 @@ export async function compareSequences(
         continue;
       }
       differences.push(describe({ seed, sequence, index, theirReply, ourReply }));
-      // What follows in this sequence differs because of this.
+      // Later differences in this sequence would be consequences of this one.
       break;
     }
   }

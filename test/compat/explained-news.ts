@@ -1,9 +1,9 @@
-/** Where Ferrite tells something else of keys than redis-server, each with its reason. Everything else is a defect. */
+/** The permitted differences from redis-server in keyspace events and invalidations. Any other is a defect. */
 import type { KeyEvents } from "./key-news.ts";
 
 const EXPIRED = /^expired /;
 
-/** Why this difference is none, or null when it is one. `words` is the request. */
+/** Returns the reason why the difference is permitted, or null. `words` is the request. */
 export function explainNews(
   words: readonly string[],
   theirs: KeyEvents,

@@ -9,16 +9,19 @@ import type { ReplyNode } from "../../packages/node/test/engine/commands/reply-t
 import { printReply, readReply } from "../../packages/node/test/engine/commands/reply-tree.ts";
 import { isSameButTimes } from "./stream-times.ts";
 
-/** The last moment Ferrite stores exactly, in Unix ms; Redis takes 63 bits. */
+/** The latest expiry that Ferrite stores exactly, in Unix ms. Redis accepts 63 bits. */
 const LAST_MOMENT_MS = Number.MAX_SAFE_INTEGER;
 const LAST_MOMENT_REASON = "expiries are stored up to the year 287396";
-/** How much later the one may be asked than the other. */
+/** Maximum time between the two servers' runs of a request. */
 const CLOCK_TOLERANCE_MS = 5000;
 const IDLE_TOLERANCE_SECONDS = CLOCK_TOLERANCE_MS / 1000;
 export const CORRECTED_LAG = "Redis 7.0 miscounts the lag of a group after entries were removed";
 const LAST_CURSOR = "$1\r\n0\r\n";
 
-/** Why this difference is none, or null when it is one. `words` is the request, `earlier` those before it. */
+/**
+ * Returns the reason why the difference is permitted, or null. `words` is the request, and `earlier` are the preceding
+ * ones.
+ */
 export function explainDifference(
   words: readonly string[],
   redis: Buffer,
@@ -125,7 +128,7 @@ function withoutLag(node: ReplyNode): ReplyNode {
   return { ...node, items: kept.map(withoutLag) };
 }
 
-/** Redis has stopped within a set that Ferrite keeps packed, and so gives at once. */
+/** Redis returned part of a set that Ferrite stores packed and returns in full. */
 function explainStep(theirs: ReplyNode, ours: ReplyNode): string | null {
   if (theirs.kind !== "aggregate" || ours.kind !== "aggregate") return null;
   const [[theirCursor, part], [ourCursor, all]] = [theirs.items ?? [], ours.items ?? []];
@@ -137,7 +140,7 @@ function explainStep(theirs: ReplyNode, ours: ReplyNode): string | null {
     : null;
 }
 
-/** Whether the last request that has this word in it gave the key a moment of expiry in the past. */
+/** Whether the last request that named this key set an expiry in the past. */
 function wasSetToExpired(key: string, earlier: readonly (readonly string[])[]): boolean {
   const last = earlier.findLast((words) => words.includes(key, 1));
   if (last === undefined || !/^set$/i.test(last[0]) || last[1] !== key) return false;
@@ -150,7 +153,7 @@ function isNull(node: ReplyNode): boolean {
   return /^(\$-1|_)\r\n$/.test(printReply(node));
 }
 
-/** Distances that were stored: sums of sines, of which the C library rounds one in a thousand otherwise. */
+/** Stored geo distances use sines, which the C library rounds differently in one case in a thousand. */
 function explainDistances(theirs: ReplyNode, ours: ReplyNode): string | null {
   const isSame = coarseText(theirs) === coarseText(ours);
   return isSame ? "a distance may have another last digit" : null;
@@ -162,13 +165,16 @@ function coarseText(node: ReplyNode): string {
   return isFraction ? Number(node.text).toPrecision(13) : JSON.stringify(node.text);
 }
 
-/** Of an array; what is none has one, unless it is an error or missing. */
+/** The length of an array reply. A bulk string counts as 1, and an error or nil as NaN. */
 function itemCount(node: ReplyNode): number {
   if (node.kind === "aggregate") return node.items?.length ?? 0;
   return node.kind === "bulk" && node.text !== null ? 1 : NaN;
 }
 
-/** Place by place, as a member may be called "-0", too. `isTurned`: also where the zero of Ferrite is the one with a sign. */
+/**
+ * Compares element by element, because a member may also be named "-0". `isTurned` also allows Ferrite's zero to be the
+ * negative one.
+ */
 function isSameButZeros(theirs: ReplyNode, ours: ReplyNode, isTurned: boolean): boolean {
   if (theirs.kind === "aggregate" && ours.kind === "aggregate") {
     if (theirs.type !== ours.type || theirs.items?.length !== ours.items?.length) return false;
@@ -181,7 +187,7 @@ function isSameButZeros(theirs: ReplyNode, ours: ReplyNode, isTurned: boolean): 
   return isTurned && withoutSignOfZero(ferrite).equals(redis);
 }
 
-/** A negative weight makes 0 of the -0 that Redis has stored, and -0 of the 0 that Ferrite has. */
+/** A negative weight turns Redis's stored -0 into 0, and Ferrite's 0 into -0. */
 function turnsSigns(words: readonly string[]): boolean {
   const weights = words.findIndex((word) => /^weights$/i.test(word));
   const isCombining = /^z(union|inter)$/i.test(words[0]) && weights > 0;
@@ -195,11 +201,11 @@ function withoutSignOfZero(redis: Buffer): Buffer {
   return Buffer.from(unsigned, "latin1");
 }
 
-/** Where a HyperLogLog holds its estimate. */
+/** Offsets of the cached estimate in a HyperLogLog. */
 const ESTIMATE_START = 8;
 const ESTIMATE_END = 16;
 
-/** Two values that are the same but for an estimate which PFCOUNT has left in the one of Redis. */
+/** Permits values that differ only in the estimate that PFCOUNT cached in Redis. */
 function explainHyperLogLog(theirs: ReplyNode, ours: ReplyNode): string | null {
   if (theirs.kind !== "bulk" || ours.kind !== "bulk") return null;
   if (!ours.text?.startsWith("HYLL")) return null;
@@ -210,7 +216,7 @@ function explainHyperLogLog(theirs: ReplyNode, ours: ReplyNode): string | null {
     : null;
 }
 
-/** GT and LT between two expiries that are both brought down to the last moment. */
+/** GT and LT may compare two expiries that Ferrite has both clamped to `LAST_MOMENT_MS`. */
 function explainCondition(words: readonly string[]): string | null {
   const isSeconds = !words[0].toUpperCase().startsWith("P");
   const timeMs = Number(words[2]) * (isSeconds ? 1000 : 1);
@@ -218,7 +224,7 @@ function explainCondition(words: readonly string[]): string | null {
   return isConditional && timeMs > LAST_MOMENT_MS ? LAST_MOMENT_REASON : null;
 }
 
-/** `<ms>-*` when the last entry has the highest number there is: Redis words the refusal by what an earlier call left behind. */
+/** For `<ms>-*` after the highest sequence number, Redis's error text depends on state left by an earlier call. */
 function explainLastOfTime(theirs: ReplyNode, ours: ReplyNode): string | null {
   const isTooLarge = printReply(theirs) === "-ERR Elements are too large to be stored\r\n";
   const isTooLow = printReply(ours).startsWith("-ERR The ID specified in XADD is equal or smaller");
@@ -234,7 +240,7 @@ function sortedText(node: ReplyNode): string {
   return `${node.type}[${node.items.map(sortedText).toSorted().join("")}]`;
 }
 
-/** Sets are not sorted by what is the same for all; and texts that are equal, or missing, leave the order open. */
+/** The order is unspecified for a set with a constant BY pattern, and for equal or missing sort keys. */
 function explainSort(words: readonly string[], theirs: ReplyNode, ours: ReplyNode): string | null {
   const by = words.findIndex((word) => /^by$/i.test(word));
   if (by < 0 || theirs.kind !== "aggregate" || ours.kind !== "aggregate") return null;
@@ -245,7 +251,7 @@ function explainSort(words: readonly string[], theirs: ReplyNode, ours: ReplyNod
   return isText && sameElements(theirs, ours) ? "equal texts have no order" : null;
 }
 
-/** One element that both may have drawn, or all of them in any order. */
+/** Permits any single random element, or all elements in any order. */
 function explainRandom(
   words: readonly string[],
   theirs: ReplyNode,
@@ -279,7 +285,7 @@ function explainObject(subcommand: string, theirs: ReplyNode, ours: ReplyNode): 
   return null;
 }
 
-/** Of several fields. */
+/** Compares the expiry times of several hash fields. */
 function explainTimes(theirs: ReplyNode, ours: ReplyNode, unitMs: number): string | null {
   if (theirs.kind !== "aggregate" || ours.kind !== "aggregate") return null;
   const [expected, actual] = [theirs.items ?? [], ours.items ?? []];
@@ -293,12 +299,12 @@ function explainTimes(theirs: ReplyNode, ours: ReplyNode, unitMs: number): strin
 }
 
 function explainTime(theirs: ReplyNode, ours: ReplyNode, unitMs: number): string | null {
-  // Answers that are no times: there is no key, or it does not expire.
+  // Negative replies mean a missing key or no expiry, and must match exactly.
   if (numberOf(theirs) < 0 || numberOf(ours) < 0) return null;
   const difference = Math.abs(numberOf(theirs) - numberOf(ours)) * unitMs;
   if (difference <= CLOCK_TOLERANCE_MS) return "the two were asked at different moments";
   const lastMoment = LAST_MOMENT_MS / unitMs;
-  // Time to live is counted from now, which lies before the last moment by about a hundred and seventieth of it.
+  // A TTL counts from now, so a clamped one is slightly below the limit.
   const isClamped = numberOf(ours) > lastMoment * 0.99 && numberOf(theirs) > numberOf(ours);
   return isClamped ? LAST_MOMENT_REASON : null;
 }

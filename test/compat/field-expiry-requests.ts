@@ -1,4 +1,4 @@
-/** Requests about fields that expire, which Redis has from 7.4 on, among those that read and change them. */
+/** Random requests for hash field expiry (Redis 7.4), mixed with other hash requests. */
 import type { Maker, RequestWords } from "./request-words.ts";
 
 const FIELDS = ["a", "b", "c", "d", "count"];

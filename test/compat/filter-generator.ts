@@ -1,4 +1,4 @@
-/** Made-up expressions of VSIM's FILTER, about fields that the recorded attributes have: right ones, and such with a fault. */
+/** Generates valid and invalid FILTER expressions for VSIM, over the fields of the recorded attributes. */
 import type { Prng } from "./prng.ts";
 
 const FIELDS = "year title genres rating ok none deep missing a-b _c 5".split(" ");
@@ -56,7 +56,7 @@ export class FilterGenerator {
     return `[${items.join(random.pick([",", ", ", " ,"]))}${random.oneIn(9) ? "," : ""}]`;
   }
 
-  /** Takes something out, or puts something in. */
+  /** Deletes a character or inserts a stray token. */
   #spoil(text: string): string {
     const at = this.#random.below(text.length + 1);
     const end = this.#random.oneIn(2) ? at + 1 : at;

@@ -1,4 +1,4 @@
-/** Requests about places: some all over the world, some close together, and many at the same spot. */
+/** Random geo requests. Some members are far apart, some are close, and many share a position. */
 import type { Maker, RequestWords } from "./request-words.ts";
 
 const KEYS = ["g", "g", "h", "text", "none"];

@@ -1,8 +1,8 @@
-/** Requests about hashes: few fields, so that they meet, and now and then one that makes a table of a small hash. */
+/** Random hash requests. There are few fields, so that requests collide, and some force the hash table encoding. */
 import type { Maker, RequestWords } from "./request-words.ts";
 
 const FIELDS = ["a", "b", "c", "count", "", "\x00\xff", "f".repeat(64), "1"];
-/** One byte more than a packed hash takes. */
+/** One byte over the limit of a packed hash. */
 const LONG = "long".repeat(16) + "!";
 
 const field = (g: RequestWords): string => (g.oneIn(40) ? LONG : g.word(FIELDS));

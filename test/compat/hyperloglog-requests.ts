@@ -1,4 +1,4 @@
-/** Requests of the HyperLogLog family: from a few elements to so many that they are kept densely, and damaged ones. */
+/** Random HyperLogLog requests, on sparse, dense and corrupt values. */
 import type { Maker, RequestWords } from "./request-words.ts";
 
 const NEW = "HYLL\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x80";
@@ -10,7 +10,7 @@ function elements(g: RequestWords): string[] {
   return Array.from({ length: count }, (_, at) => (g.oneIn(9) ? g.text() : `e:${first + at}`));
 }
 
-/** Runs as a client could have made them up, sometimes about fewer or more registers than there are. */
+/** A crafted sparse encoding, which sometimes covers too few or too many registers. */
 function madeUpRuns(g: RequestWords): string {
   const runs: string[] = [];
   let left = 16384;
@@ -29,7 +29,7 @@ function madeUpRuns(g: RequestWords): string {
   return runs.join("");
 }
 
-/** A dense one with registers of few values, which no hash gives. */
+/** A crafted dense encoding, with register values that hashing would not produce. */
 function madeUpDense(g: RequestWords): string {
   const byte = String.fromCharCode(g.pick([0, 0xff, 0xf3, 0x41, g.below(256)]));
   return `HYLL\x00${NEW.slice(5)}${byte.repeat(g.oneIn(5) ? 12287 : 12288)}`;
@@ -48,7 +48,7 @@ export const HYPERLOGLOG_REQUESTS: readonly Maker[] = [
   (g) => ["SET", g.key(), NEW + madeUpRuns(g)],
   (g) => ["SET", g.key(), g.oneIn(3) ? madeUpDense(g) : g.text()],
   (g) => ["PFDEBUG", g.word(["ENCODING", "DECODE", "TODENSE", "NONSENSE"]), g.key()],
-  // 16384 lines: not often.
+  // GETREG is rare, because its reply has 16384 elements.
   (g) => ["PFDEBUG", g.oneIn(10) ? "GETREG" : "DECODE", g.key()],
   (g) => ["OBJECT", "ENCODING", g.key()],
   (g) => ["EXPIRE", g.key(), g.moment("seconds", "now")],

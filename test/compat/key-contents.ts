@@ -1,9 +1,9 @@
-/** All keys that a server holds, with their expiry: to be compared as a whole. */
+/** Reads all keys of a server with their expiries, for a comparison. */
 import { contentsOf, payloadContent, restorableValue } from "@ferrite/node/rdb";
 import { NodeSession } from "../../packages/cli/src/connection/node-session.ts";
 import type { RespValue } from "../../packages/cli/src/connection/resp-value.ts";
 
-/** Keys that end sooner may be there on one side and gone on the other. */
+/** A key that expires sooner may exist on only one side. */
 const REMAINING_MS_MIN = 10_000;
 
 /** Reads strings as latin1, a character for each byte. */
@@ -12,7 +12,7 @@ export function openSession(port: number): NodeSession {
   return new NodeSession({ host: "127.0.0.1", port }, options);
 }
 
-/** By name: what is in it, and until when. What expires soon is left out. */
+/** Maps each key to its contents and expiry. Keys that expire soon are omitted. */
 export async function readKeys(
   session: NodeSession,
   nowMs: number,

@@ -1,22 +1,22 @@
-/** What a request has done to keys, as somebody hears of it who asked for that. */
+/** The keyspace events and invalidations that a request causes. */
 import type { KeyHearer } from "../../packages/node/src/engine/state-machine/key-changes.ts";
 
 /** A letter of `notify-keyspace-events` for each class, by its bit in `KeyEvent`. */
 const CLASS_LETTERS = "g$lshztdxen";
 
 export interface KeyEvents {
-  /** "lpush a", "del a", "del a @1" for one in another database than 0: in the order in which they came. */
+  /** Events in order, such as "lpush a", or "del a @1" outside database 0. */
   readonly events: readonly string[];
-  /** Keys whose values are others now, sorted; "all keys" when all are gone. */
+  /** The changed keys, sorted, or "all keys" after a flush. */
   readonly changed: readonly string[];
 }
 
 export const ALL_KEYS = "all keys";
 
-/** Notes what our commands say. Keys are latin1. */
+/** Records the key changes that Ferrite's commands report. Keys are latin1. */
 export class HeardNews implements KeyHearer {
   readonly listens = true;
-  /** Classes of events that are wanted, by their letters. */
+  /** The letters of the event classes to record. */
   classes: string = CLASS_LETTERS;
   #events: string[] = [];
   #changed = new Set<string>();
@@ -46,7 +46,7 @@ export class HeardNews implements KeyHearer {
     this.allChanged();
   }
 
-  /** What has come since the last call. */
+  /** Returns and clears the recorded changes. */
   take(): KeyEvents {
     const news = { events: this.#events, changed: [...this.#changed].toSorted() };
     this.#events = [];

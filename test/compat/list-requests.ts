@@ -16,7 +16,7 @@ const ELEMENTS = [
   "",
   "\x00\xff",
 ];
-/** What many elements of one list begin with is kept once. */
+/** Many elements share a prefix, which a list stores only once. */
 const JOBS = 40;
 /** Longer than a page, and than a packed list. */
 const LONG = [600, 2500];
@@ -31,7 +31,7 @@ function elements(g: RequestWords, most: number): string[] {
   return g.several(most, () => element(g));
 }
 
-/** Mostly one that a list has. */
+/** An index that is usually in range. */
 function position(g: RequestWords): string {
   return g.oneIn(12) ? g.integer() : String(g.below(40) - 15);
 }

@@ -1,4 +1,4 @@
-/** Made-up scripts: programs that end, with arguments of all kinds, and texts that are almost programs. */
+/** Generates terminating Lua programs with values of all types, and nearly valid source texts. */
 import type { Prng } from "./prng.ts";
 
 const NUMBERS =
@@ -61,7 +61,7 @@ export class ScriptGenerator {
     this.#prng = prng;
   }
 
-  /** Each statement by itself is caught, so that the rest is still reached. */
+  /** Each statement runs in its own pcall, so that an error does not skip the rest. */
   program(): string {
     const declared = VARIABLES.map((name) => `local ${name} = ${this.#expression(2)}`);
     const caught = declared.map((line) => {
@@ -75,7 +75,7 @@ export class ScriptGenerator {
     return ["local r = {}", ...caught, ...statements, "return r, a, b, c, d"].join("\n");
   }
 
-  /** Words of Lua in any order, or a program with a few of them changed. */
+  /** Returns random Lua tokens, or a program with a few tokens changed. */
   almostProgram(): string {
     const words = this.#prng.oneIn(3) ? [] : this.program().split(/(\s+|\b)/);
     const changes = words.length === 0 ? 2 + this.#prng.below(8) : 1 + this.#prng.below(3);
@@ -146,7 +146,7 @@ export class ScriptGenerator {
     return `'${parts.join("")}'`;
   }
 
-  /** No tables or functions as keys: their order is that of addresses. */
+  /** Keys are never tables or functions, because their iteration order depends on addresses. */
   #table(depth: number): string {
     const items = Array.from({ length: this.#prng.below(6) }, () => {
       const value = this.#expression(depth);

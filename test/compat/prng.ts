@@ -1,4 +1,4 @@
-/** Pseudo-random numbers from a seed: a failing run is run again by its number. */
+/** A seeded random generator, so that a failing run can be repeated. */
 export class Prng {
   #state: number;
 

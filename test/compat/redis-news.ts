@@ -1,6 +1,6 @@
 /**
- * What redis-server tells of its keys: events by `notify-keyspace-events`, and those that have changed by what it sends clients which
- * cache them. Each request goes alone and with a mark before it, so that it is known what belongs to which.
+ * Collects redis-server's keyspace notifications and client tracking invalidations. Each request is sent alone after a
+ * marker message, so that its events can be attributed to it.
  */
 import { connect, type Socket } from "node:net";
 import {
@@ -47,7 +47,7 @@ export class RedisNews {
     return news;
   }
 
-  /** What each of the requests leads to. All keys are removed first. `classes`: letters of `notify-keyspace-events`. */
+  /** Clears all keys and returns each request's events. `classes` are letters of `notify-keyspace-events`. */
   async follow(requests: readonly Buffer[], classes: string): Promise<KeyEvents[]> {
     await this.#asker.clear();
     const setting = encodeWords(["CONFIG", "SET", "notify-keyspace-events", `E${classes}`]);
@@ -62,7 +62,7 @@ export class RedisNews {
     await this.#asker.close();
   }
 
-  /** Sends a mark, and returns what has come before it. */
+  /** Publishes a marker and returns everything received before it. */
   async #takeUpTo(mark: string): Promise<ReplyNode[]> {
     const end = Buffer.from(`$${MARKS.length}\r\n${MARKS}\r\n$1\r\n${mark}\r\n`);
     const isComplete = new Promise<void>((resolve) => {
@@ -71,7 +71,7 @@ export class RedisNews {
         if (last.subarray(-end.length).equals(end)) resolve();
       };
     });
-    // Somebody who does not listen yet hears nothing of it.
+    // Retry until the subscription is active.
     let listeners = 0;
     while (listeners === 0) {
       const [reply] = await this.#asker.exchange([markOf(mark)]);

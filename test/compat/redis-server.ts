@@ -1,4 +1,4 @@
-/** A real redis-server for the length of a test: in a directory of its own, gone at the end. */
+/** A real redis-server for one test, in a temporary directory. */
 import { spawn, spawnSync } from "node:child_process";
 import { copyFile, mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
@@ -6,13 +6,13 @@ import { join } from "node:path";
 import { SocketTarget } from "./socket-target.ts";
 import { connect } from "node:net";
 
-/** What the compatibility tests were written against. */
+/** The version that the compatibility tests were written against. */
 export const REDIS_VERSION = "7.0.15";
 /** REDIS_SERVER names another binary of that version. */
 const BINARY = process.env["REDIS_SERVER"] ?? "redis-server";
-/** Of version 8, for what came later than all else is compared with: REDIS_8_SERVER names it, or REDIS_SERVER is one. */
+/** Redis 8, for newer features. Set REDIS_8_SERVER, unless REDIS_SERVER is that version. */
 const NEWER_BINARY = process.env["REDIS_8_SERVER"] ?? BINARY;
-/** Of 7.4, for fields that expire. */
+/** Redis 7.4, for hash field expiry. */
 const BINARY_7_4 = process.env["REDIS_7_4_SERVER"] ?? BINARY;
 const READY_TIMEOUT_MS = 100_000;
 const READY_POLL_MS = 20;
@@ -23,7 +23,7 @@ export function installedVersion(binary: string = BINARY): string {
   return /v=([\d.]+)/.exec(stdout ?? "")?.[1] ?? "";
 }
 
-/** The redis-server of just this version, among those that are named or installed; null: there is none. */
+/** Returns the configured or installed binary of exactly this version, or null. */
 export function binaryOf(version: string): string | null {
   return (
     [BINARY, BINARY_7_4, NEWER_BINARY].find((binary) => installedVersion(binary) === version) ??
@@ -31,7 +31,7 @@ export function binaryOf(version: string): string | null {
   );
 }
 
-/** Why `suite` can not run here, which is printed, or null. Debian has no such server: without micromamba nobody installs one. */
+/** Prints and returns the reason to skip `suite`, or returns null. Debian has no Redis 8, so it needs micromamba. */
 export function missingRedis8(suite: string): string | null {
   if (/^([89]|\d\d)\./.test(installedVersion(NEWER_BINARY))) return null;
   const reason = `skipped: ${suite}: REDIS_8_SERVER names no redis-server of version 8`;
@@ -43,7 +43,7 @@ export function startRedis8(port = 0, rdbFile: string | null = null): Promise<Re
   return startRedis(port, rdbFile, 16, [], NEWER_BINARY);
 }
 
-/** Why the tests can not run here, or null. With CI=true that is a failure, else they are skipped. */
+/** Returns the reason why the tests cannot run, or null. They are then skipped, or fail with CI=true. */
 export function missingRedis(): string | null {
   const { stdout } = spawnSync(BINARY, ["--version"], { encoding: "utf8" });
   if (typeof stdout !== "string") return `skipped: redis-server ${REDIS_VERSION} is not installed`;
@@ -51,7 +51,7 @@ export function missingRedis(): string | null {
   return `skipped: redis-server is not ${REDIS_VERSION} but ${stdout.trim()}`;
 }
 
-/** It listens a moment after its socket is there, and refuses requests while it loads a file. */
+/** The socket file appears before the server listens, and the server refuses requests while it loads. */
 function answersPing(path: string): Promise<boolean> {
   return new Promise((resolve) => {
     const socket = connect({ path }, () => socket.write("PING\r\n"));
@@ -68,8 +68,8 @@ export interface RedisServer {
 }
 
 /**
- * Starts it, with as many databases as it has by default: on a Unix socket, and on a TCP port of loopback if one is given. It begins with what the RDB file
- * has, if there is one, and writes nothing to the disk.
+ * Starts the server on a Unix socket, and on a loopback TCP port if one is given. It loads `rdbFile` if given, and
+ * never saves.
  */
 export async function startRedis(
   port = 0,

@@ -1,7 +1,7 @@
-/** The words that made-up requests consist of: mostly sensible, often at an edge, sometimes nonsense. */
+/** The arguments of generated requests: mostly valid, often edge cases, sometimes invalid. */
 import type { Prng } from "./prng.ts";
 
-/** Few keys, so that commands meet. */
+/** There are few keys, so that commands collide. */
 const KEYS = ["a", "b", "c", "key:1", "key:2", "", "\x00\xff", "K"];
 
 const INTEGERS = [
@@ -172,7 +172,7 @@ export class RequestWords {
     return "1";
   }
 
-  /** An integer that can not make a string of more than a few thousand bytes, or makes one that is refused. */
+  /** An offset that either keeps the string small or is refused. */
   offset(): string {
     if (this.#random.oneIn(12)) return this.#random.pick(["536870912", "9223372036854775807"]);
     if (this.#random.oneIn(10)) return this.#random.pick(NOT_INTEGERS);
@@ -189,7 +189,7 @@ export class RequestWords {
     return this.#random.pick(PATTERNS);
   }
 
-  /** A float of any size a long double has, with up to 40 digits. */
+  /** A float from the whole range of a long double, with up to 40 integer digits. */
   anyFloat(): string {
     const magnitude = this.#random.pick([1, 5, 20, 40, 400, 5000]);
     const exponent = this.#random.below(2 * magnitude) - magnitude;
@@ -203,7 +203,7 @@ export class RequestWords {
     return `${sign}${digits}.${fraction}e${exponent}`;
   }
 
-  /** Bytes of few kinds, so that texts and patterns have much in common. */
+  /** A string over a small alphabet, so that texts and patterns often match. */
   similar(alphabet: string, lengthMax: number): string {
     return this.#from(alphabet, this.#random.below(lengthMax + 1));
   }
@@ -224,7 +224,7 @@ export class RequestWords {
     return this.#random.pick(items);
   }
 
-  /** One to `most` of what `make` makes. */
+  /** Calls `make` between 1 and `most` times. */
   several<T>(most: number, make: () => T): T[] {
     return Array.from({ length: 1 + this.#random.below(most) }, make);
   }
@@ -234,7 +234,7 @@ export class RequestWords {
     return this.#random.oneIn(4) ? word.toLowerCase() : word;
   }
 
-  /** Some of the words, each followed by what `argument` says, in any order, sometimes with a wrong one. */
+  /** Random options with their arguments, in any order and sometimes invalid. */
   options(words: readonly string[], most: number): string[] {
     const chosen: string[] = [];
     for (let count = this.#random.below(most + 1); count > 0; count--) {
@@ -247,7 +247,7 @@ export class RequestWords {
     return chosen;
   }
 
-  /** Far in the future or long ago: never so near that a slow machine would see it pass. */
+  /** A time far in the future or past, so that it cannot pass during a slow run. */
   moment(unit: "seconds" | "milliseconds", origin: "now" | "epoch"): string {
     if (this.#random.oneIn(5)) return this.#random.pick([...NOT_INTEGERS, "0", "-1", "-1000000"]);
     if (this.#random.oneIn(8)) {
@@ -268,8 +268,8 @@ export class RequestWords {
   }
 
   /**
-   * Seconds from now, in no order, no two closer than ten: which of two expiries is later must not depend on when the
-   * servers read their clocks.
+   * A TTL in seconds. Any two differ by at least ten, so that their order does not depend on when the servers read
+   * their clocks.
    */
   #nextSpan(): number {
     this.#spans++;
@@ -309,5 +309,5 @@ export class RequestWords {
   }
 }
 
-/** Makes up one request. Each family of commands has a list of them in a file of its own. */
+/** Generates one request. Each command family lists its generators in its own file. */
 export type Maker = (words: RequestWords) => string[];

@@ -1,4 +1,4 @@
-/** Requests about sets: few members, of which many are integers, and now and then one that no packed set takes. */
+/** Random set requests. There are few members, many are integers, and some are too long for a packed set. */
 import type { Maker, RequestWords } from "./request-words.ts";
 
 const MEMBERS = ["a", "b", "c", "", "\x00\xff", "007", "m".repeat(64)];

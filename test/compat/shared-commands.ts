@@ -1,7 +1,7 @@
-/** What both servers have. */
+/** The commands that both servers have. */
 import { createCommandTable } from "@ferrite/node/simulation";
 
-/** The version of Redis that a command came with, when redis-server 7.0 can not know it. */
+/** Matches the `since` version of a command that redis-server 7.0 lacks. */
 export const LATER_THAN_REDIS_7_0: RegExp = /^(7\.[1-9]|[89]\.)/;
 
 /** Full names, containers and their sub-commands. Ferrite's own commands and those of modules are unknown to Redis. */

@@ -1,4 +1,4 @@
-/** Requests about SORT: collections of few elements, and the keys that these elements name. */
+/** Random SORT requests, with small collections and the keys that their elements refer to. */
 import type { Maker, RequestWords } from "./request-words.ts";
 
 const ELEMENTS = ["1", "2", "3", "10", "-1.5", "0x10", "1e2", " 7", "inf"];
@@ -8,14 +8,14 @@ const PATTERNS = ["w_*", "w_*", "h_*->f", "h_*->none", "nosort", "#", "*", "w_*-
 const element = (g: RequestWords): string => g.pick(g.oneIn(6) ? WORDS : ELEMENTS);
 const elements = (g: RequestWords): string[] => g.several(5, () => element(g));
 
-/** `explained.ts` knows sets by this name. */
+/** `explained.ts` recognizes the set by its key name. */
 const source = (g: RequestWords): string =>
   g.pick(["list", "list", "set", "set", "sorted", "sorted", "out", "none", "w_1"]);
 
 function options(g: RequestWords): string[] {
   const by = g.oneIn(2) ? [g.word(["BY"]), g.pick(PATTERNS)] : [];
   const alphabetic = g.oneIn(2) ? [g.word(["ALPHA"])] : [];
-  // Texts that are equal, or missing, leave the order open.
+  // Equal or missing sort keys leave the order unspecified.
   const isOpen = by.length > 0 && alphabetic.length > 0;
   const isPart = !isOpen && g.oneIn(3);
   const limit = isPart ? [g.word(["LIMIT"]), String(g.below(8) - 2), String(g.below(8) - 2)] : [];
@@ -27,7 +27,7 @@ function options(g: RequestWords): string[] {
 const wrong = (g: RequestWords): string[] =>
   g.oneIn(30) ? [g.pick(["UP", "LIMIT", "GET", "STORE", "BY"])] : [];
 
-/** Kept lists have to be the same from then on. */
+/** STORE uses only options with a defined order, so that the stored lists stay equal. */
 function storing(g: RequestWords): string[] {
   const by = g.oneIn(2) ? ["BY", g.pick(["w_*", "h_*->f", "nosort"])] : ["ALPHA"];
   const get = g.oneIn(2) ? ["GET", g.pick(PATTERNS)] : [];

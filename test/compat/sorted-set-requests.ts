@@ -1,13 +1,13 @@
-/** Made-up requests about sorted sets. */
+/** Random sorted set requests. */
 import type { Maker, RequestWords } from "./request-words.ts";
 
-/** Any scores and members; sometimes more than fit a packed set. */
+/** These keys hold any scores and members, and sometimes outgrow the packed encoding. */
 const KEYS = ["z", "y", "x"];
-/** All members have the score 0, as ranges by name want it. */
+/** All members of this key have the score 0, as lexicographic ranges require. */
 const NAMES = "names";
-/** Always packed: there Redis' ranges by name mean something for different scores, too. */
+/** This key stays packed, where Redis's lexicographic ranges are deterministic even with different scores. */
 const SMALL = "small";
-/** Not sorted sets: one is a string, one never there. */
+/** A string and a missing key. */
 const OTHERS = ["text", "none"];
 
 const MEMBERS = ["a", "b", "c", "d", "e", "aa", "ab", "B", "", "\x00", "\xff\xfe", "1", "10", "-5"];
@@ -148,7 +148,7 @@ function key(g: RequestWords): string {
   return g.oneIn(15) ? g.word(OTHERS) : g.word([...KEYS, ...KEYS, SMALL, NAMES]);
 }
 
-/** For requests that give any scores to any members. */
+/** A key that may receive any scores and members. */
 function changed(g: RequestWords): string {
   return g.oneIn(15) ? "text" : g.word(KEYS);
 }
@@ -170,12 +170,12 @@ function scored(g: RequestWords, most: number): string[] {
   return Array.from({ length: 1 + g.below(most) }, () => [score(g), member(g)]).flat();
 }
 
-/** Enough for a tree. */
+/** Enough members for the tree encoding. */
 function many(step: number): string[] {
   return Array.from({ length: 140 }, (_, at) => [String(at * step), `m${at}`]).flat();
 }
 
-/** Some keys, and how many they are. */
+/** A key count followed by the keys. */
 function combined(g: RequestWords): string[] {
   const keys = g.several(4, () => (g.oneIn(4) ? "set" : key(g)));
   return [g.oneIn(30) ? g.word(["0", "x", "-1", "9"]) : String(keys.length), ...keys];

@@ -1,10 +1,10 @@
 /**
- * Requests about streams: few ids, so that they meet, and values of which some fill a node of Redis' tree. Nobody waits
- * (BLOCK), and no id comes from a clock.
+ * Random stream requests. There are few ids, so that requests collide, and some values fill a node of Redis's radix
+ * tree. No request blocks, and no id depends on a clock.
  */
 import type { Maker, RequestWords } from "./request-words.ts";
 
-/** One stream more often than others, so that it becomes long. */
+/** One key is more frequent, so that its stream grows long. */
 const KEYS = ["s", "s", "s", "s", "t", "\x00\xff"];
 const GROUPS = ["g", "g", "g", "h", ""];
 const CONSUMERS = ["c1", "c1", "c2", "c3", "\xff"];
@@ -50,14 +50,14 @@ const ids = (g: RequestWords): string[] => g.several(5, () => id(g));
 const newId = (g: RequestWords): string => (g.oneIn(15) ? id(g) : `${g.word(TIMES)}-*`);
 const start = (g: RequestWords): string => (g.oneIn(2) ? "-" : id(g));
 const end = (g: RequestWords): string => (g.oneIn(2) ? "+" : id(g));
-/** Values that begin alike are kept otherwise. */
+/** Values with a common prefix use a different encoding. */
 const stemmed = (g: RequestWords): string => g.word(["job", "job:", "jobs"]) + g.integer();
 const value = (g: RequestWords): string => (g.oneIn(3) ? LONG : g.oneIn(2) ? stemmed(g) : g.text());
 const content = (g: RequestWords): string[] =>
   g.oneIn(4) ? g.several(3, () => [g.word(FIELDS), value(g)]).flat() : ["a", value(g)];
 const count = (g: RequestWords): string[] => (g.oneIn(2) ? ["COUNT", smallCount(g)] : []);
 const smallCount = (g: RequestWords): string => (g.oneIn(15) ? g.integer() : number(g, 12));
-/** Either all are idle for long enough, or only those of which XCLAIM has said so. */
+/** The minimum idle time matches either all entries or only those whose idle time XCLAIM has set. */
 const idle = (g: RequestWords): string => g.word(["0", "0", "0", "500000", "500000", "-1", "x"]);
 
 function trim(g: RequestWords): string[] {
@@ -129,7 +129,7 @@ function countedIds(g: RequestWords): string[] {
   return ["IDS", g.oneIn(20) ? g.integer() : String(named.length), ...named];
 }
 
-/** With the commands and options of Redis 8 whose results do not depend on a clock. */
+/** Adds the commands and options of Redis 8 whose results do not depend on a clock. */
 export const REDIS_8_STREAM_REQUESTS: readonly Maker[] = [
   ...STREAM_REQUESTS,
   ...Array.from<Maker>({ length: 8 }).fill((g) => ["XADD", "s", "20-*", ...content(g)]),

@@ -1,11 +1,11 @@
-/** What streams tell of times: two servers that are asked one after the other do not tell the same. */
+/** Compares stream replies whose times differ because the two servers ran the request at different moments. */
 import type { ReplyNode } from "../../packages/node/test/engine/commands/reply-tree.ts";
 import { printReply } from "../../packages/node/test/engine/commands/reply-tree.ts";
 
-/** What stands before a time. */
+/** Names of fields whose value is a time. */
 const TIMES = new Set(["idle", "seen-time", "inactive", "active-time"]);
 
-/** Whether two answers differ in times alone, and by no more than this. */
+/** Whether two replies differ only in times, by at most `toleranceMs`. */
 export function isSameButTimes(theirs: ReplyNode, ours: ReplyNode, toleranceMs: number): boolean {
   if (theirs.kind !== "aggregate" || ours.kind !== "aggregate") {
     return printReply(theirs) === printReply(ours);
@@ -22,7 +22,10 @@ export function isSameButTimes(theirs: ReplyNode, ours: ReplyNode, toleranceMs: 
   );
 }
 
-/** Behind its name; or in a pending entry: id, maybe consumer, time, deliveries. */
+/**
+ * A time follows its field name, or is the second-last item of a pending entry (id, optional consumer, time,
+ * deliveries).
+ */
 function isTime(items: readonly ReplyNode[], place: number): boolean {
   const before = items[place - 1];
   if (before?.kind === "bulk" && TIMES.has(before.text ?? "")) return true;

@@ -1,4 +1,4 @@
-/** What clients say about transactions, a line each: who, and the request. `pause` lets 3.5 s pass. */
+/** Scripted transaction sessions. Each line has a client name and a request, and `pause` waits 3.5 s. */
 export const CONVERSATIONS: Readonly<Record<string, string>> = {
   "what can not be queued aborts all of it": `
     a> MULTI
@@ -120,7 +120,8 @@ export const CONVERSATIONS: Readonly<Record<string, string>> = {
     a> EXEC
     b> SELECT 0
     a> FLUSHALL`,
-  // EXISTS waits until the node has the last exchange: one that is still on its way at EXEC counts as a change of every key.
+  // EXISTS waits until the node has applied the last SWAPDB. One that is still in flight at EXEC counts as a change of
+  // every key.
   "who watches a key is told when databases are exchanged, unless it is in neither": `
     a> SET k 0
     a> WATCH k

@@ -1,4 +1,4 @@
-/** Makes up what clients say who share a few keys and use transactions, rightly and wrongly. */
+/** Generates requests of clients that share a few keys and use transactions, correctly and incorrectly. */
 import type { Prng } from "./prng.ts";
 
 const KEYS = ["a", "b", "c", "d"];

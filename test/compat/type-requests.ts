@@ -1,4 +1,4 @@
-/** Requests that put values of several types under the same few keys, for commands that are about another one. */
+/** Requests that store several types under the same few keys, to provoke type errors in other commands. */
 import type { Maker } from "./request-words.ts";
 
 export const TYPE_REQUESTS: readonly Maker[] = [
@@ -9,7 +9,7 @@ export const TYPE_REQUESTS: readonly Maker[] = [
   ...Array.from({ length: 3 }, (): Maker => (g) => ["ZADD", g.key(), "1", g.text()]),
   (g) => ["PFADD", g.key(), g.text()],
   (g) => ["PFMERGE", g.key(), ...g.keys()],
-  // Of several: Redis keeps the estimate of one inside the value, where commands on strings would find it.
+  // Always pass several keys. With one, Redis caches the estimate in the value, where string commands would see it.
   (g) => ["PFCOUNT", g.key(), ...g.keys()],
   (g) => ["PFDEBUG", "ENCODING", g.key()],
   (g) => ["MEMORY", "USAGE", g.key(), ...g.options(["SAMPLES"], 1)],

@@ -1,4 +1,4 @@
-/** Made-up requests about vector sets: few elements, so that they meet, in sets of each form. */
+/** Random vector set requests for every storage form. There are few elements, so that requests collide. */
 import type { Prng } from "./prng.ts";
 
 interface Form {
@@ -8,7 +8,7 @@ interface Form {
   readonly reduce?: string;
 }
 
-/** Lengths around those at which Redis computes several numbers at a time. */
+/** The dimensions lie around the thresholds of Redis's SIMD code. */
 export const FORMS: readonly Form[] = [
   { key: "bytes", dimensions: 3, options: [] },
   { key: "long", dimensions: 131, options: ["Q8", "M", "8"] },

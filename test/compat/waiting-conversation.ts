@@ -1,6 +1,6 @@
 /**
- * Conversations of several clients of whom some wait, one step after the other: each is over when everybody has been answered who is
- * answered by it. So the same is told of a redis-server and of a cluster, however long either takes.
+ * Runs steps of several clients with blocking commands. A step ends when every client that it unblocks has its reply,
+ * so redis-server and a cluster give the same result regardless of timing.
  */
 import { encodeWords } from "./requests.ts";
 import type { SocketTarget } from "./socket-target.ts";
@@ -9,21 +9,21 @@ import type { Session } from "./target.ts";
 export interface Step {
   readonly client: number;
   readonly words: readonly string[];
-  /** The next step does not wait for its answer. */
+  /** The request may block, so the next step does not wait for its reply. */
   readonly waits?: true;
 }
 
-/** What is answered in a step: by client, in the order of their numbers. */
+/** The replies of one step, sorted by client number. */
 export type Answers = ReadonlyMap<number, string>;
 
 const POLL_MS = 2;
 const PATIENCE_MS = 100_000;
-/** On a connection of its own; nobody waits for this key. */
+/** A write on a separate connection, to a key that no client blocks on. */
 const BARRIER: readonly string[] = ["SET", "barrier", "x"];
 
 export class Conversation {
   readonly #clients: Session[];
-  /** One beside the clients, at each server. */
+  /** One extra connection per server. */
   readonly #observers: Session[];
   readonly #serverOf: (client: number) => number;
   readonly #waiting: Set<number> = new Set();
@@ -39,7 +39,7 @@ export class Conversation {
     this.#serverOf = serverOf;
   }
 
-  /** Clients go round the servers. */
+  /** Clients are assigned to the servers round-robin. */
   static async open(servers: readonly SocketTarget[], clients: number): Promise<Conversation> {
     const serverOf = (client: number): number => client % servers.length;
     const sessions = Array.from({ length: clients }, (_, client) =>
@@ -51,10 +51,13 @@ export class Conversation {
     return conversation;
   }
 
-  /** Says who was answered what. `awaited`: who has to be, where that is known from the other side. */
+  /**
+   * Runs a step and returns its replies. `awaited` lists the clients that must get one, if the other server has shown
+   * that.
+   */
   async play(step: Step, awaited: readonly number[] | null): Promise<Answers> {
     const { client, words } = step;
-    // What was written before has come to the node where this client is.
+    // Make sure that this client's node has applied all earlier writes.
     await this.#observe(client, BARRIER);
     const answer = this.#clients[client].exchange([encodeWords(words)]).then(([reply]) => {
       this.#waiting.delete(client);
@@ -62,7 +65,7 @@ export class Conversation {
     });
     if (step.waits === undefined) await answer;
     else {
-      // A connection that fails never counts as answered, which the test then waits for in vain.
+      // A failed connection never gets a reply, so the test times out.
       answer.catch(() => undefined);
       this.#waiting.add(client);
       await this.#until("a client that waits", async () => {

@@ -1,4 +1,4 @@
-/** Made-up steps of clients who push, pop, change and wait for a few keys. */
+/** Generates steps in which clients push to, pop from, change and block on a few keys. */
 import type { Prng } from "./prng.ts";
 import type { Step } from "./waiting-conversation.ts";
 
@@ -7,7 +7,7 @@ const DATABASES: readonly string[] = ["0", "0", "1"];
 const READ_GROUP: readonly string[] = ["XREADGROUP", "GROUP", "g", "worker", "BLOCK", "0"];
 const SIDES: readonly string[] = ["LEFT", "RIGHT"];
 
-/** Brings something to two databases. */
+/** Writes to two databases. */
 const SCRIPT =
   "redis.pcall('RPUSH', KEYS[1], ARGV[3]) redis.call('SELECT', ARGV[1]) redis.pcall('ZADD', ARGV[2], 1, ARGV[3])";
 
@@ -21,14 +21,14 @@ export class WaitingSteps {
     this.#clients = clients;
   }
 
-  /** Of a client that does not wait; null when all do. */
+  /** Returns a step for a client that is not blocked, or null if all are. */
   next(waiting: ReadonlySet<number>): Step | null {
     const free = Array.from({ length: this.#clients }, (_, client) => client).filter(
       (client) => !waiting.has(client),
     );
     if (free.length === 0) return null;
     const client = this.#prng.pick(free);
-    // Somebody has to be left who brings what the others wait for.
+    // One client must stay unblocked to serve the others.
     if (free.length > 1 && this.#prng.oneIn(2)) return { client, words: this.#wait(), waits: true };
     return { client, words: this.#change() };
   }

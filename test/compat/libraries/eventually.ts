@@ -1,4 +1,4 @@
-/** Waits for what other programs bring about. */
+/** Polls for a condition that another program brings about. */
 const POLL_MS = 25;
 
 export async function eventually(

@@ -1,23 +1,23 @@
 /**
- * Where the libraries connect: to a cluster of three, each program to a node of its own. LIBRARY_PORT names a redis-server
- * instead, which shows that a test is right in itself; nothing dies there.
+ * The three-node cluster for the library tests, in which each program uses its own node. LIBRARY_PORT selects a
+ * redis-server instead, to validate the tests themselves, and then no leader is killed.
  */
 import { afterAll, beforeAll } from "vitest";
 import { TestCluster } from "../../e2e/harness/cluster.ts";
 
 export interface Servers {
-  /** Of one of the three nodes, counted on. */
+  /** The port of a node. The index wraps around. */
   port(node: number): number;
-  /** Ends the leader without warning, and starts it again after a while. */
+  /** Kills the leader and restarts it after a while. */
   loseLeader(): Promise<void>;
 }
 
 const redisPort = Number(process.env["LIBRARY_PORT"] ?? 0);
 const NODES = 3;
-/** So long the others are two. */
+/** How long the killed leader stays down. */
 const AWAY_MS = 1500;
 
-/** For all tests of the file. */
+/** Starts the servers once for the test file. */
 export function useServers(): Servers {
   let cluster: TestCluster | null = null;
   beforeAll(async () => {
