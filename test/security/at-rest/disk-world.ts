@@ -1,4 +1,4 @@
-/** Clusters that encrypt what they keep, and looks into their data directories. */
+/** Clusters with encryption at rest, and helpers that inspect their data directories. */
 import { randomBytes } from "node:crypto";
 import { readdirSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -56,7 +56,7 @@ export function encrypted(keyFile: string): Record<string, string> {
   return { "at-rest-encryption": "yes", "at-rest-key-file": keyFile };
 }
 
-/** The files below a directory that hold a text, in the clear or as people encode it. */
+/** The files below a directory that contain a text, as plaintext, hex or upper case. */
 export function filesWith(directory: string, text: string): string[] {
   const plain = Buffer.from(text);
   const forms = [plain, Buffer.from(plain.toString("hex")), Buffer.from(text.toUpperCase())];
@@ -65,7 +65,7 @@ export function filesWith(directory: string, text: string): string[] {
     .map(([path]) => path);
 }
 
-/** What a start changed: files that are new, gone or different. The lock comes and goes. */
+/** The paths of files that were added, removed or changed. */
 export function changesOf(before: Map<string, Buffer>, after: Map<string, Buffer>): string[] {
   const paths = new Set([...before.keys(), ...after.keys()]);
   return [...paths].filter((path) => {
@@ -74,7 +74,7 @@ export function changesOf(before: Map<string, Buffer>, after: Map<string, Buffer
   });
 }
 
-/** Starts a node that is not expected to come up. Its exit code and what it said. */
+/** Starts a node that is expected to fail, and returns its exit code and output. */
 export async function failedStart(
   world: AtRestCluster,
   index: number,
@@ -87,7 +87,6 @@ export async function failedStart(
   return { code, said: cluster.log(index).slice(before) };
 }
 
-/** A reply as text, whatever it is. */
 export function textOf(value: RespValue | undefined): string {
   return typeof value === "string" ? value : JSON.stringify(value ?? null);
 }
@@ -104,7 +103,7 @@ export async function atRestStatus(cluster: TestCluster, index: number): Promise
   return facts;
 }
 
-/** Waits until nothing is left to be rewritten on a node. */
+/** Waits until a node has re-encrypted all its files. */
 export async function rewritten(cluster: TestCluster, index: number): Promise<void> {
   await until(`node ${index} has rewritten its files`, async () => {
     const facts = await atRestStatus(cluster, index);
@@ -112,7 +111,7 @@ export async function rewritten(cluster: TestCluster, index: number): Promise<vo
   });
 }
 
-/** Writes keys until the log has rolled and snapshots were taken; each value holds the text. */
+/** Writes `count` keys whose values contain `text`, to roll the log and trigger snapshots. */
 export async function fill(
   cluster: TestCluster,
   index: number,
@@ -134,7 +133,7 @@ export async function fill(
   }
 }
 
-/** Names of the node's log segments or snapshots, oldest first. Those of a node that runs come and go. */
+/** Names of a node's log segments or snapshots, oldest first. It tolerates files that a running node removes. */
 export function namesIn(
   cluster: TestCluster,
   index: number,

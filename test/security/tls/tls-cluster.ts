@@ -1,6 +1,6 @@
 /**
- * Three nodes that speak TLS to clients: TestCluster with a TLS port and certificate files of its own for each node. One
- * authority has signed nodes and clients, so that nothing but what a certificate may do tells them apart.
+ * A `TestCluster` with a TLS port and certificate files for each node. One CA signs both nodes and clients, so only a
+ * certificate's permitted uses distinguish them.
  *
  *   <directory>/<node>/{tls,peer}.{crt,key}, ca.crt
  */
@@ -25,14 +25,14 @@ import {
 export type Use = "tls" | "peer";
 
 export interface TlsClusterOptions extends TestClusterOptions {
-  /** Settings of one node, beating those of all. */
+  /** Settings of one node, which override the common ones. */
   readonly settingsOf?: (cluster: TlsCluster, node: number) => Readonly<Record<string, string>>;
-  /** Called when there is a directory and before anything is started: files of the test's own. */
+  /** Called before any node starts, so that a test can write its own files. */
   readonly before?: (cluster: TlsCluster) => void | Promise<void>;
 }
 
 const PASSWORD_ITERATIONS = "1000";
-/** A change is to be noticed as a change of a file, not because an hour is over. */
+/** A long interval, so that only file watching can trigger a reload. */
 const RELOAD_INTERVAL_SECONDS = "3600";
 
 export class TlsCluster {
@@ -74,7 +74,7 @@ export class TlsCluster {
     this.room = new AuthorityRoom(join(base.directory, "tls"));
   }
 
-  /** Their numbers: 0, 1, 2. */
+  /** The nodes' indexes. */
   get nodes(): readonly number[] {
     return this.base.nodes.map(({ index }) => index);
   }
@@ -83,7 +83,7 @@ export class TlsCluster {
     return this.base.nodes[node].name;
   }
 
-  /** Where a node's file is, which need not be there. */
+  /** The path of a node's file, which need not exist. */
   path(node: number, file: string): string {
     return join(this.base.directory, "tls", this.name(node), file);
   }
@@ -92,14 +92,14 @@ export class TlsCluster {
     return writeSecret(this.path(node, file), content);
   }
 
-  /** Puts a pair where the node reads it, key first; by default a new good one. */
+  /** Writes a node's key and then its certificate. The default is a new valid pair. */
   writeCertificate(node: number, use: Use, made: Made = this.room.node(this.name(node))): Made {
     this.write(node, `${use}.key`, made.keyPem);
     this.write(node, `${use}.crt`, made.pem);
     return made;
   }
 
-  /** Where a node has the pair of one use, for support/bad-files.ts. */
+  /** The paths of a node's pair for one use, for support/bad-files.ts. */
   place(node: number, use: Use): Place {
     return {
       room: this.room,
@@ -130,7 +130,7 @@ export class TlsCluster {
     };
   }
 
-  /** Starts one node's process without waiting. `more` beats all other settings. */
+  /** Starts a node without waiting for it. `more` overrides all other settings. */
   spawn(
     node: number,
     more: Readonly<Record<string, string>> = {},
@@ -138,7 +138,7 @@ export class TlsCluster {
     return this.base.spawn(node, { ...this.settings(node), ...more });
   }
 
-  /** Waits until the node says that it is ready, over HTTPS where that is spoken. */
+  /** Waits until `/readyz` succeeds, over HTTPS if that is enabled. */
   async ready(node: number): Promise<void> {
     if (this.#isHttps) {
       await until(`${this.name(node)} is ready`, async () => {
@@ -154,17 +154,17 @@ export class TlsCluster {
     return this.#options.settings?.["http-tls"] === "yes";
   }
 
-  /** Over TLS. Rejects when the handshake fails; see `attempt` for what a client is told. */
+  /** Connects over TLS and rejects if the handshake fails. Use `attempt` to see the reason. */
   connect(node: number, options: ConnectionOptions): Promise<RespClient> {
     return RespClient.connectTls(this.tlsPorts[node], options);
   }
 
-  /** One attempt to be served over TLS: see attempt.ts. */
+  /** Tries one request over TLS (see attempt.ts). */
   attempt(node: number, options: ConnectionOptions, request?: string): Promise<string> {
     return attempt(this.tlsPorts[node], options, request);
   }
 
-  /** As an administrator, over the plain port of loopback. Throws when the answer is an error. */
+  /** Runs a command over the plaintext loopback port. Throws on an error reply. */
   async admin(node: number, ...words: readonly string[]): Promise<RespValue> {
     const answer = await this.base.call(node, ...words);
     if (answer instanceof RespError) throw new Error(`${words.join(" ")}: ${answer.text}`);
@@ -188,7 +188,7 @@ export class TlsCluster {
     return metricIn((await this.http(node, "/metrics")).text, name, labels);
   }
 
-  /** A GET over HTTP or HTTPS, as the node speaks it. */
+  /** Sends a GET, over HTTPS if that is enabled. */
   async http(
     node: number,
     path: string,
@@ -204,7 +204,7 @@ export class TlsCluster {
   }
 }
 
-/** GET with a connection of its own, so that it is shown the certificate of now. */
+/** Sends a GET on a new connection, so that it receives the current certificate. */
 export function getOverTls(
   port: number,
   path: string,

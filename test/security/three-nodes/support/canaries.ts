@@ -1,4 +1,4 @@
-/** Secrets that nobody else uses, and where each of them may be found again in some form: nowhere. */
+/** Unique secrets, and a search for leaks of them in several encodings. */
 import { createHash, randomBytes } from "node:crypto";
 import { join } from "node:path";
 import { filesBelow } from "../../../e2e/harness/files-below.ts";
@@ -12,7 +12,7 @@ interface Needle {
 export class Canaries {
   readonly #needles: Needle[] = [];
 
-  /** A new password. It is looked for as it is and in every form in which it could be kept without being protected. */
+  /** Creates a password. Its unsalted SHA-256 also counts as a leak. */
   password(name: string): string {
     const password = this.secret(name);
     const digest = createHash("sha256").update(password).digest();
@@ -23,7 +23,7 @@ export class Canaries {
     return password;
   }
 
-  /** A secret that may be hashed. */
+  /** Creates a secret whose hash may appear. */
   secret(name: string): string {
     const secret = `canary-${name}-${randomBytes(9).toString("hex")}`;
     this.#add(name, "plain", secret);
@@ -33,12 +33,12 @@ export class Canaries {
     return secret;
   }
 
-  /** Something that is no secret, to see that it would be found. */
+  /** Adds a harmless text, to show that the search works. */
   bait(text: string): void {
     this.#add("bait", "plain", text);
   }
 
-  /** Names and forms of the canaries in these bytes, with where that is. */
+  /** Returns the canaries found in these bytes, labelled with `where`. */
   in(bytes: Uint8Array | string, where: string): string[] {
     const haystack =
       typeof bytes === "string"
@@ -49,7 +49,7 @@ export class Canaries {
       .map(({ name, form }) => `${name} (${form}) in ${where}`);
   }
 
-  /** The same for every file below a directory; symbolic links are not followed. */
+  /** Searches every file below a directory, without following symbolic links. */
   below(directory: string, isLookedAt: (path: string) => boolean = () => true): string[] {
     return [...filesBelow(directory)]
       .map(([path, bytes]) => [join(directory, path), bytes] as const)

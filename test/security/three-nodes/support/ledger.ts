@@ -1,64 +1,58 @@
 /**
- * What the clients of one user were told, in the order in which the test process came to know it. One clock, that of the
- * test process, dates both what was sent and the answer to a revocation: what was sent after that answer was seen may not
- * succeed.
+ * Records the requests and replies of one user's clients. The test process's clock dates both the requests and the
+ * reply to a revocation. No request sent after that reply may succeed.
  */
 
-/** What a client sends: a login, a read or a write. */
 export type Sent = "login" | "read" | "write";
 
-/** A rule of the cluster that forbids the user everything, or everything but logging in. */
+/** A revocation that forbids everything, or everything except logging in. */
 export interface Ban {
   readonly what: string;
   readonly forbidsLogin: boolean;
 }
 
-/** One thing that one client has sent. */
 export interface Command {
   readonly client: string;
   readonly sent: Sent;
-  /** Ms of the process clock. */
+  /** Time on the test process's monotonic clock. */
   readonly sentAtMs: number;
-  /** What a write writes. */
+  /** The key of a write. */
   readonly key: string | null;
 }
 
 const TOLD_MAX = 20;
 
 export class Ledger {
-  /** Successes that must not have been, in words. Kept over all rounds. */
+  /** Descriptions of forbidden requests that succeeded, over all rounds. */
   readonly violations: string[] = [];
-  /** Error texts of what was sent after a revocation, by how often, over all rounds. */
+  /** Counts of the error texts for requests sent after a revocation, over all rounds. */
   readonly refusals = new Map<string, number>();
-  /** Keys of writes that were sent after a revocation and must never be there, with when. Kept over all rounds. */
+  /** Keys of writes that were sent after a revocation and must not exist, with their send times, over all rounds. */
   readonly forbidden = new Map<string, string>();
   /** Keys of writes that were acknowledged in this round. */
   acknowledgedKeys: string[] = [];
   /** Commands that succeeded, over all rounds. */
   succeeded = 0;
-  /** Sent after a revocation and refused, over all rounds. */
+  /** Requests that were sent after a revocation and refused, over all rounds. */
   refused = 0;
-  /** Connections that ended with something outstanding that was sent after a revocation, over all rounds. */
+  /** Requests that were sent after a revocation and lost with their connection, over all rounds. */
   lost = 0;
-  /** By client: when its newest command was sent that succeeded, ms of the process clock. */
+  /** The send time of each client's latest successful command. */
   readonly #lastSuccesses = new Map<string, number>();
   #ban: (Ban & { readonly sinceMs: number; graceMs(client: string): number }) | null = null;
 
-  /**
-   * The answer to a revocation has just been seen: nothing that a client sends from now on may succeed, or from
-   * `graceMs` on for clients of a node that can not know.
-   */
+  /** Call on the reply to a revocation. No later request may succeed, except within `graceMs` on a partitioned node. */
   revoked(ban: Ban, graceMs: (client: string) => number = () => 0): void {
     this.#ban = { ...ban, sinceMs: performance.now(), graceMs };
   }
 
-  /** The user is about to get its rights back; nothing is outstanding. */
+  /** Call before restoring the user's permissions, when no request is pending. */
   pardoned(): void {
     this.#ban = null;
     this.acknowledgedKeys = [];
   }
 
-  /** The newest command that succeeded of those clients whose name begins so, ms of the process clock; 0: none. */
+  /** The send time of the latest success of any client with this name prefix, or 0. */
   lastSuccessOf(prefix: string): number {
     const times = [...this.#lastSuccesses].filter(([client]) => client.startsWith(prefix));
     return Math.max(0, ...times.map(([, sentAtMs]) => sentAtMs));
@@ -81,7 +75,7 @@ export class Ledger {
     this.violations.push(`a ${sent} of ${client} succeeded that was sent ${when}`);
   }
 
-  /** True when it counts: it was sent after the revocation. */
+  /** Returns true if the request was forbidden, so that the refusal counts. */
   wasRefused({ client, sent, sentAtMs }: Command, errorText: string): boolean {
     if (!this.#isForbidden(client, sent, sentAtMs)) return false;
     this.refused++;
@@ -98,7 +92,7 @@ export class Ledger {
     return `${(sentAtMs - ban.sinceMs).toFixed(3)} ms after the OK to ${ban.what}`;
   }
 
-  /** Whether what a client sends at that time must fail. */
+  /** Whether a request sent at that time must fail. */
   #isForbidden(client: string, sent: Sent, sentAtMs: number): boolean {
     const ban = this.#ban;
     if (ban === null || (sent === "login" && !ban.forbidsLogin)) return false;

@@ -1,11 +1,11 @@
-/** An address of this machine that is not loopback: a client that uses it is, for a node, one from the network. */
+/** Finds a non-loopback address of this machine, through which a client appears remote to a node. */
 import { networkInterfaces } from "node:os";
 import { report } from "../../../e2e/harness/cluster.ts";
 import { findProgram } from "../../../e2e/harness/program.ts";
 
 /**
- * Null where there is none; then one line says so.
- * @throws Error under CI where one could have been made, so that no run passes without these tests unnoticed
+ * Returns null and prints a notice if there is none.
+ * @throws Error under CI if an address could have been added, so that these tests are not skipped unnoticed
  */
 export function ownAddress(): string | null {
   for (const addresses of Object.values(networkInterfaces())) {

@@ -1,11 +1,10 @@
-/** What a process of this test holds in memory, where the system lets its parent look (Linux). */
+/** Reads the memory of a child process of this test, where Linux permits it. */
 import { closeSync, openSync, readFileSync, readSync } from "node:fs";
 
-/** Read at once; a canary may lie across two pieces, so that they overlap. */
+/** Size of one read. Reads overlap, because a canary may span two of them. */
 const PIECE_BYTES = 16 * 1024 * 1024;
 const OVERLAP_BYTES = 256;
 
-/** Whether `forEachPiece` can look at that process. */
 export function isMemoryReadable(pid: number): boolean {
   try {
     closeSync(openSync(`/proc/${pid}/mem`, "r"));
@@ -15,7 +14,7 @@ export function isMemoryReadable(pid: number): boolean {
   }
 }
 
-/** Hands over all writable memory, piece by piece. The bytes are overwritten by the next piece. */
+/** Passes all writable memory to `look` in chunks. Each chunk overwrites the previous one. */
 export function forEachPiece(pid: number, look: (piece: Buffer) => void): number {
   const memory = openSync(`/proc/${pid}/mem`, "r");
   const buffer = Buffer.allocUnsafeSlow(PIECE_BYTES);
@@ -41,7 +40,7 @@ export function forEachPiece(pid: number, look: (piece: Buffer) => void): number
   return readBytes;
 }
 
-/** Regions that are given back meanwhile, or belong to the kernel, can not be read. */
+/** Regions that were unmapped meanwhile, or belong to the kernel, cannot be read. */
 function readOrNothing(file: number, buffer: Buffer, length: number, position: number): number {
   try {
     return readSync(file, buffer, 0, length, position);

@@ -1,4 +1,4 @@
-/** Waits for clients without looking at them in vain: conditions are tried when a client says that it has got on. */
+/** Waits for conditions on clients without polling. They are rechecked whenever a client reports progress. */
 
 const TIMEOUT_MS = 150_000;
 
@@ -9,7 +9,7 @@ export class Progress {
     for (const waiter of this.#waiters) waiter();
   }
 
-  /** Until the condition holds for all; rejects with the names of those for which it does not come to hold. */
+  /** Waits until the condition holds for all clients. On a timeout, it rejects with the names of the rest. */
   until<Client extends { readonly name: string }>(
     what: string,
     clients: readonly Client[],

@@ -1,6 +1,6 @@
 /**
- * Takes a user's rights away on one node while it works on all of them, and looks that nothing of it succeeds anywhere
- * that was sent after the OK; gives them back on another node, and again.
+ * Repeatedly revokes and restores a user's permissions under load on all nodes, and checks that no request sent after
+ * the OK succeeds.
  */
 import { randomUUID } from "node:crypto";
 import { pause, type TestCluster } from "../../../e2e/harness/cluster.ts";
@@ -11,7 +11,7 @@ import { UserClient, type Credentials } from "./user-client.ts";
 
 export const CREDENTIALS: Credentials = { user: "worker", password: "worker-password" };
 
-/** Rules that let the load work; the second names what it needs, the first is everything. */
+/** Two alternating rule sets that allow the load: all permissions, and only the necessary ones. */
 const GRANTS: readonly (readonly string[])[] = [
   ["reset", "on", `>${CREDENTIALS.password}`, "~*", "+@all"],
   ["reset", "on", `>${CREDENTIALS.password}`, "~load:*", "+get", "+set"],
@@ -21,7 +21,7 @@ export interface Revocation extends Ban {
   readonly words: readonly string[];
 }
 
-/** The four ways, in turn. */
+/** The four kinds of revocation. */
 export const REVOCATIONS: readonly Revocation[] = [
   { what: "DELUSER", words: ["ACL", "DELUSER", CREDENTIALS.user], forbidsLogin: true },
   { what: "off", words: ["ACL", "SETUSER", CREDENTIALS.user, "off"], forbidsLogin: true },
@@ -33,9 +33,9 @@ export const REVOCATIONS: readonly Revocation[] = [
   },
 ];
 
-/** A part of a pipeline of reads and writes. */
+/** A pipeline that alternates reads and writes. */
 const MIXED_BATCH = Array.from({ length: 16 }, (_, at) => (at % 2 === 0 ? "read" : "write"));
-/** What each client must have seen of either kind in a round. */
+/** The successful batches and the refusals that each client must have in a round. */
 const BATCHES_BEFORE = 1;
 const REFUSALS_AFTER = 2;
 const KEYS_PER_CALL = 1000;
@@ -59,10 +59,10 @@ export class Revocations {
   readonly #progress = new Progress();
   #rounds = 0;
 
-  /** Begins to send as a user that is not there yet. On every node one client of each shape. */
+  /** Starts one client of each shape on every node, before the user exists. */
   constructor(cluster: TestCluster, shapes: readonly LoadShape[] = MIXED_LOAD) {
     this.#cluster = cluster;
-    // Several tests share a cluster: what one has written must not be found by the next.
+    // Unique key names, because several tests share a cluster.
     const run = randomUUID();
     this.#clients = cluster.nodes.map(({ name, port }) =>
       shapes.map(
@@ -88,7 +88,7 @@ export class Revocations {
     return nodes.flatMap((node) => this.#clients[node]);
   }
 
-  /** Lets the user work, and waits until it does on all nodes. */
+  /** Grants the permissions and waits until the user succeeds on all nodes. */
   async grant(administrator: RespClient): Promise<void> {
     await Promise.all(this.clients.map((client) => client.pause()));
     this.ledger.pardoned();
@@ -99,7 +99,7 @@ export class Revocations {
     await this.workOn(this.#cluster.nodes.map(({ index }) => index));
   }
 
-  /** Waits until every client on these nodes has done what it wants to. */
+  /** Waits until every client on these nodes has completed a batch. */
   async workOn(nodes: readonly number[]): Promise<void> {
     await this.#progress.until(
       "batches before the revocation",
@@ -109,8 +109,8 @@ export class Revocations {
   }
 
   /**
-   * To be called in the moment in which the answer to the revocation is seen. `cut` can not know of it, and may go on
-   * for a while.
+   * Call as soon as the reply to the revocation arrives. `cut` is a partitioned node, which may keep serving for a
+   * grace period.
    */
   revoked(
     revocation: Revocation,
@@ -123,7 +123,7 @@ export class Revocations {
     for (const client of this.clients) client.mark();
   }
 
-  /** Waits until every client on these nodes has been refused what it sent afterwards. */
+  /** Waits until every client on these nodes has had later requests refused. */
   async refusedOn(nodes: readonly number[]): Promise<void> {
     await this.#progress.until(
       "refusals after the revocation",
@@ -132,14 +132,14 @@ export class Revocations {
     );
   }
 
-  /** One revocation: asked for again until a node has answered OK. */
+  /** Revokes the permissions, retrying until a node acknowledges it. */
   async revoke(administrator: RespClient, revocation: Revocation): Promise<void> {
     const reply = await answered(administrator, revocation.words);
     this.revoked(revocation);
     expectOk(reply);
   }
 
-  /** Nothing is sent any more: what was acknowledged is there, and nothing that was sent after a revocation. */
+  /** Pauses the clients, and checks that acknowledged writes exist and forbidden ones do not. */
   async checkState(administrator: RespClient): Promise<void> {
     await Promise.all(this.clients.map((client) => client.pause()));
     const { ledger } = this;
@@ -158,7 +158,7 @@ export class Revocations {
     ledger.acknowledgedKeys = [];
   }
 
-  /** All writes of all rounds that must not be there and are, as one node sees it now. */
+  /** Returns the forbidden writes of all rounds that exist on this node. */
   async forbiddenWrites(administrator: RespClient): Promise<string[]> {
     await administrator.call("FERRITE.CONSISTENCY", "linearizable");
     const { forbidden } = this.ledger;
@@ -180,7 +180,7 @@ export class Revocations {
   }
 }
 
-/** What may be asked twice is asked until there is a leader, and a majority that is in contact: on a busy machine both are gone at times. */
+/** Retries an idempotent command while there is no leader or quorum, which can happen on a busy machine. */
 async function answered(client: RespClient, words: readonly string[]): Promise<RespValue> {
   for (;;) {
     const reply = await client.call(...words);
@@ -194,7 +194,7 @@ export function expectOk(reply: unknown): void {
   throw new Error(`not OK: ${reply instanceof RespError ? reply.text : JSON.stringify(reply)}`);
 }
 
-/** Those of the keys that are there, or are not. */
+/** Returns the keys whose existence equals `isThere`. */
 async function presenceOf(
   client: RespClient,
   keys: readonly string[],

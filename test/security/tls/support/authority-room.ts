@@ -1,4 +1,4 @@
-/** An authority of a test, and what it signs: good certificates, and every kind of bad one, written where a node or client reads them. */
+/** A test CA that issues valid and invalid certificates, and writes them to files. */
 import { mkdirSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import type { ConnectionOptions } from "node:tls";
@@ -16,7 +16,7 @@ import { der, nameOf, sequence } from "../../../../packages/node/test/platform/t
 const IP_ADDRESS_TAG = 0x87;
 const LOOPBACK: Buffer = der(IP_ADDRESS_TAG, Buffer.from([127, 0, 0, 1]));
 
-/** A client's files and what `node:tls` needs of them. */
+/** A client's certificate files and the matching `node:tls` options. */
 export interface ClientFiles {
   readonly made: Made;
   readonly certFile: string;
@@ -36,7 +36,7 @@ export class AuthorityRoom {
     this.authority = authority;
   }
 
-  /** A node's certificate: server and client, its name, localhost and 127.0.0.1. */
+  /** A node certificate for server and client use, valid for its name, localhost and 127.0.0.1. */
   node(name: string, changes: CertificateOptions = {}): Made {
     return makeCertificate({
       subject: nameOf(name),
@@ -59,7 +59,7 @@ export class AuthorityRoom {
     );
   }
 
-  /** Writes what a client connects with. */
+  /** Writes a client's certificate, key and CA files. */
   files(made: Made): ClientFiles {
     const directory = join(this.#directory, `client-${++this.#clients}`);
     const certFile = writeSecret(join(directory, "tls.crt"), made.pem);
@@ -69,7 +69,7 @@ export class AuthorityRoom {
     return { made, certFile, keyFile, caFile, options };
   }
 
-  /** What a client connects with that has no certificate. */
+  /** Options for a client without a certificate. */
   get anonymous(): ConnectionOptions {
     return { ca: this.authority.pem, servername: "localhost" };
   }

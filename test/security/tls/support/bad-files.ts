@@ -1,4 +1,4 @@
-/** Everything that can be wrong with the certificate and key of a node, made anew for the place where it is put. */
+/** Cases of invalid certificate and key files for a node. */
 import { mkdirSync, rmSync, writeFileSync } from "node:fs";
 import {
   CLIENT_AUTH,
@@ -13,34 +13,37 @@ import { sequence } from "../../../../packages/node/test/platform/tls/der-maker.
 import type { Use } from "../tls-cluster.ts";
 import { writeSecret, type AuthorityRoom } from "./authority-room.ts";
 
-/** The pair of one use of one node. */
+/** The certificate and key files of one node for one use. */
 export interface Place {
   readonly room: AuthorityRoom;
-  /** The node's. */
+  /** The node's name. */
   readonly name: string;
   readonly certFile: string;
   readonly keyFile: string;
-  /** Named by the settings for rows with a passphrase only. */
+  /** Configured only for cases with a passphrase. */
   readonly passphraseFile: string;
 }
 
 export interface BadFiles {
   readonly what: string;
-  /** The file that has to be named in what is said. */
+  /** The file that the error message must name. */
   readonly file: "certFile" | "keyFile";
-  /** What is wrong, or what to do about it, in the words of the message. */
+  /** The expected error message. */
   readonly says: RegExp;
   /** Default: both. */
   readonly uses?: readonly Use[];
   /** Whether a passphrase file is set. */
   readonly hasPassphrase?: boolean;
-  /** Never by way of a good pair: a node that runs would take it when the test stands still there. */
+  /**
+   * Writes the invalid files. It must never pass through a valid pair, which a running node could load if the test
+   * stalls.
+   */
   readonly spoil: (place: Place) => void;
 }
 
 const PASSPHRASE = "correct horse battery staple";
 
-/** Takes away what is there, whatever it is. */
+/** Removes both paths, whether files or directories. */
 function removePair(place: Place): void {
   for (const file of [place.certFile, place.keyFile])
     rmSync(file, { recursive: true, force: true });
@@ -57,7 +60,7 @@ export function putGoodPair(place: Place): Made {
   return putPair(place, place.room.node(place.name));
 }
 
-/** With its key encrypted, and the passphrase in its file. */
+/** Writes a pair with an encrypted key, and the passphrase file. */
 export function putEncryptedPair(place: Place, passphrase: string = PASSPHRASE): Made {
   const made = place.room.node(place.name);
   const keyPem = made.keys.privateKey.export({
@@ -203,7 +206,7 @@ export const BAD_FILES: readonly BadFiles[] = [
   },
 ];
 
-/** Nobody is refused by rights as root: there the rows above stand for it. */
+/** Root can read any file, so only the cases of a missing file and a directory run then. */
 function unreadable(): readonly BadFiles[] {
   if (process.getuid?.() === 0) return [];
   return [

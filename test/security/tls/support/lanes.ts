@@ -1,4 +1,4 @@
-/** Tests that wait far more than they compute share what there are a few of: each takes one, and gives it back. */
+/** A small pool of resources, so that tests that mostly wait can run concurrently. */
 export class Lanes<T> {
   readonly #free: T[];
   readonly #waiting: ((lane: T) => void)[] = [];
@@ -7,7 +7,7 @@ export class Lanes<T> {
     this.#free = [...lanes];
   }
 
-  /** Runs with one of them, as soon as one is free. */
+  /** Waits for a free resource and runs with it. */
   async use<R>(run: (lane: T) => Promise<R>): Promise<R> {
     const free = this.#free.shift();
     const lane = free ?? (await new Promise<T>((resolve) => this.#waiting.push(resolve)));

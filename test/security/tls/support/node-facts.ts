@@ -1,4 +1,4 @@
-/** What a running node says of itself where operators look: log, metrics, readiness and the audit trail on disk. */
+/** Reads a running node's log, audit log and metrics. */
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import type { TestCluster } from "../../../e2e/harness/cluster.ts";
@@ -33,7 +33,7 @@ export function logLines(cluster: TestCluster, node: number): LogLine[] {
     .map((line) => JSON.parse(line) as LogLine);
 }
 
-/** Every record of the node's own trail that is on its disk. */
+/** All records of the node's audit log on disk. */
 export function auditRecords(cluster: TestCluster, node: number): AuditRecord[] {
   const directory = join(cluster.nodes[node].dataDir, "audit");
   if (!existsSync(directory)) return [];
@@ -45,7 +45,7 @@ export function auditRecords(cluster: TestCluster, node: number): AuditRecord[] 
     .map((line) => JSON.parse(line) as AuditRecord);
 }
 
-/** The value of one metric with exactly these labels, 0 when it is not there. */
+/** The value of the first sample that has these labels, or 0. */
 export function metricIn(text: string, name: string, labels: Record<string, string> = {}): number {
   const wanted = Object.entries(labels).map(([label, value]) => `${label}="${value}"`);
   for (const line of text.split("\n")) {

@@ -1,4 +1,4 @@
-/** `openssl s_client`: handshakes by somebody else's hands. */
+/** Handshakes with `openssl s_client`, an independent TLS client. */
 import { spawn } from "node:child_process";
 import { findProgram } from "../../../e2e/harness/program.ts";
 import type { ClientFiles } from "./authority-room.ts";
@@ -11,18 +11,18 @@ if (skipOpenssl) process.stderr.write("skipped: openssl is not installed\n");
 const TIMEOUT_MS = 100_000;
 
 export interface Handshake {
-  /** Both streams of the program. */
+  /** Combined stdout and stderr. */
   readonly text: string;
   readonly exitCode: number | null;
 }
 
 export interface HandshakeOptions {
   readonly client?: ClientFiles | null;
-  /** Further words, such as `-tls1_2`. */
+  /** Additional arguments, such as `-tls1_2`. */
   readonly words?: readonly string[];
-  /** What is sent behind the handshake. Default: a PING and a QUIT, so that the server closes. */
+  /** Data to send after the handshake. Default: PING and QUIT, so that the server closes. */
   readonly input?: string;
-  /** Input is given to s_client as a person types it: R renegotiates. Ends when the server does, or after `endsWith`. */
+  /** Runs s_client interactively, where R renegotiates. Input is closed once the output matches this pattern. */
   readonly interactive?: RegExp;
 }
 
@@ -49,7 +49,7 @@ export function sClient(port: number, options: HandshakeOptions = {}): Promise<H
     child.stderr.on("data", hear);
     child.once("error", reject);
     child.once("close", (exitCode) => resolve({ text, exitCode }));
-    // One that was refused does not read.
+    // Ignore EPIPE after a refused handshake.
     child.stdin.on("error", () => undefined);
     child.stdin.write(input);
     if (interactive === undefined) child.stdin.end();

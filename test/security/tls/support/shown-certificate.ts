@@ -1,8 +1,8 @@
-/** Which certificate a port shows to whoever comes, whether it would let them in or not. */
+/** Reads the certificate that a port presents, whether or not it would accept the client. */
 import { X509Certificate } from "node:crypto";
 import { connect } from "node:tls";
 
-/** The fingerprint (SHA-256 as X509Certificate has it) of what a new connection to 127.0.0.1 is shown. */
+/** The SHA-256 fingerprint of the certificate that a new connection to 127.0.0.1 receives. */
 export function shownBy(port: number): Promise<string> {
   return new Promise((resolve, reject) => {
     const socket = connect({ host: "127.0.0.1", port, rejectUnauthorized: false });
