@@ -1,4 +1,4 @@
-/** What the fuzz tests of access control share: users over the whole command table, and what can be asked of one. */
+/** Shared helpers of the ACL fuzz tests: a vocabulary of all commands, and probes of a user's permissions. */
 import { KeyAccess } from "@ferrite/acl";
 import type { AccessRequest, CommandCatalogue, PasswordWork, User } from "@ferrite/acl";
 import { formatStoredPassword, hashDigestSync, verifyDigestSync } from "@ferrite/acl";
@@ -20,33 +20,33 @@ function isPlain(command: { readonly subcommands: readonly unknown[] }): boolean
   return command.subcommands.length === 0;
 }
 
-/** Stands for what nobody may ever see: in rules, behind the sign that makes it a password. */
+/** A password that must never appear in any output. */
 export const SECRET = "hunter2-canary";
-/** A form in which passwords are stored; of no password that anybody knows. */
+/** A stored password hash that matches no known password. */
 export const STORED: string = formatStoredPassword({
   iterations: 10,
   salt: Buffer.alloc(16, 7),
   hash: Buffer.alloc(32, 9),
 });
 
-/** A rule of its own, or one of several that came as one. */
+/** Matches a password rule, alone or among several rules in one argument. */
 const IN_PLACE = new RegExp(`^[<>]|[\\s"'][<>]${SECRET}`);
-/** A pattern or a first argument may hold quotes and signs: in one without blanks nothing is a rule of its own. */
+/** Matches a pattern or first-argument rule without whitespace. Its quotes and signs do not start another rule. */
 const ONE_PATTERN = /^(?:~|&|%[rw]{1,2}~|\+[\w.-]+\|)[^\0\t-\r ]*$/i;
 
-/** Whether the secret stands in these rules only as a password: anywhere else it is none, and may be repeated. */
+/** Whether the secret occurs in these rules only as a password. Elsewhere it is no secret and may be echoed. */
 export function isSecretInPlace(rules: readonly string[]): boolean {
   return rules.every((rule) => !rule.includes(SECRET) || standsAsPassword(rule));
 }
 
 function standsAsPassword(rule: string): boolean {
   if (!rule.startsWith("(")) return IN_PLACE.test(rule) && !ONE_PATTERN.test(rule);
-  // In a selector a quote may begin anywhere in a word and is no part of it.
+  // In a selector, a quote may start anywhere in a word and is not part of it.
   const words = rule.slice(1).replaceAll(/["']/g, "").split(/\s+/);
   return words.every((word) => !word.includes(SECRET) || IN_PLACE.test(word));
 }
 
-/** Hashes at one iteration: what is tested does not depend on what they cost. */
+/** Hashes with one iteration, since the tests do not depend on the cost. */
 export const CHEAP_PASSWORDS: PasswordWork = {
   hash: (digest) =>
     Promise.resolve(hashDigestSync(digest, { salt: Buffer.alloc(16, 3), iterations: 1 })),
@@ -54,7 +54,7 @@ export const CHEAP_PASSWORDS: PasswordWork = {
   nowMs: () => NOW_MS,
 };
 
-/** Between the times that rules may name. */
+/** A time between the expiry times that rules may name. */
 export const NOW_MS = 1_800_000_000_000;
 
 const ASKED_KEYS = ["a", "key:1", "\xff\x00", ""];
@@ -64,7 +64,7 @@ const ASKED = Array.from({ length: CATALOGUE.size }, (_, id) =>
   ),
 ).flat();
 
-/** The verdicts on every command, with some keys, channels and first arguments: two users that agree here mean the same. */
+/** The user's decisions for every command and some keys and channels. Users with equal decisions count as equivalent. */
 export function decisionsOf(user: User): string {
   const verdicts: number[] = ASKED.map((asked) => user.check(asked));
   const channels = ["a", "*", "key:1"].map((channel) => Buffer.from(channel));
@@ -77,7 +77,7 @@ export function decisionsOf(user: User): string {
   return verdicts.join("");
 }
 
-/** One argument, which is the key, too. */
+/** A request with one argument, which is also its key. */
 function request(commandId: number, key: string, access: KeyAccess): AccessRequest {
   const buffer = Buffer.from(key, "latin1");
   return {

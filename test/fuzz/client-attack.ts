@@ -1,11 +1,11 @@
-/** Sends broken requests to a server and looks at one that behaves all the while. */
+/** Sends malformed requests to a server while checking that a well-behaved client is still served. */
 import { RawClient } from "../e2e/harness/raw-client.ts";
 import { RespClient } from "../e2e/harness/resp-client.ts";
 
 /** How long a broken request may keep a well-behaved client waiting. */
 const ANSWER_TIMEOUT_MS = 60_000;
 
-/** A well-behaved client: it counts, and knows what the answer has to be. */
+/** A well-behaved client that increments a counter and verifies each reply. */
 export class Witness {
   readonly #client: RespClient;
   #count = 0;
@@ -18,7 +18,7 @@ export class Witness {
     this.#client = client;
   }
 
-  /** Throws when an answer is wrong, late, or the connection is gone. */
+  /** Throws if a reply is wrong or late, or the connection is lost. */
   async check(): Promise<void> {
     this.#count++;
     const key = "witness:counter";
@@ -43,11 +43,11 @@ export class Witness {
 }
 
 export interface Attack {
-  /** Of each connection, what is written, piece by piece. */
+  /** The chunks to write on each connection. */
   readonly connections: readonly (readonly Buffer[])[];
 }
 
-/** All connections at once, pieces of all in turn. Resolves when the witness was answered after them. */
+/** Interleaves the chunks of all connections, and then checks the witness. */
 export async function attack(
   port: number,
   witness: Witness,
@@ -60,7 +60,7 @@ export async function attack(
       const piece = connections[at][turn];
       if (piece !== undefined) client.push(piece);
     }
-    // So that pieces arrive as pieces.
+    // Yield, so that the chunks are not coalesced.
     if (turn % 50 === 0) await new Promise((resolve) => setImmediate(resolve));
   }
   await witness.check();

@@ -1,4 +1,4 @@
-/** What holds for every read and write, whatever it means. No other server is asked: many commands have none to be compared with. */
+/** Properties that every read and write command must have. They need no reference server, which many commands lack. */
 import { KeyAccess } from "@ferrite/acl";
 import {
   AccessRequestFiller,
@@ -23,10 +23,10 @@ export interface LawfulRequest {
 }
 
 export class CommandLaws {
-  /** Names of the commands that have answered something else than an error. */
+  /** Names of the commands that have succeeded at least once. */
   readonly succeeded: Set<string> = new Set();
   readonly node: Evaluator = new Evaluator({ nowMs: () => this.#nowMs });
-  /** Has a snapshot of the other, and applies the writes behind that. */
+  /** Restores a snapshot of `node` and applies the later writes. */
   readonly #follower = new Evaluator({ nowMs: () => this.#nowMs });
   readonly #heard = new HeardNews();
   readonly #filler = new AccessRequestFiller(commandCatalogue(this.node.table));
@@ -37,7 +37,7 @@ export class CommandLaws {
     this.node.changes.hearer = this.#heard;
   }
 
-  /** The laws that these break, from no keys on. A snapshot is being written during the second ones. */
+  /** Runs both lists from an empty keyspace and returns the violated properties. A snapshot is open during `second`. */
   brokenBy(first: readonly LawfulRequest[], second: readonly LawfulRequest[]): string[] {
     const { node } = this;
     const follower = this.#follower;
@@ -95,7 +95,7 @@ export class CommandLaws {
     if (hash !== null && keyspace.stateHash() !== hash) this.#breaks(request, "is no read");
     if (told.includes(ALL_KEYS)) return reply;
     for (const key of KEYS.filter((_, at) => before[at] !== after[at])) {
-      // A hash goes with its last field, at the next write that looks at it.
+      // Even a failing write may delete a hash whose last field has expired.
       if (isError && !events.includes(`hexpired ${key}`))
         this.#breaks(request, "changes and fails");
       if (!told.includes(key)) this.#breaks(request, "changes and tells nobody");
@@ -114,7 +114,7 @@ export class CommandLaws {
     });
   }
 
-  /** Those of the last request for which access rules are asked whether they may be written. */
+  /** The keys of the last request that the ACL checks for write access. */
   #writtenKeys(command: RunnableCommand): string[] {
     const asked = newAccessRequest();
     const { argv, askedPrefixes } = this.node;

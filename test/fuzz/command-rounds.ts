@@ -1,4 +1,4 @@
-/** Some dozens of requests about values of one type, with a few of any other in between. */
+/** Generates rounds of requests for one data type, with a few for other types mixed in. */
 import type { RunnableCommand } from "../../packages/node/src/engine/commands/command.ts";
 import type { CommandTable } from "../../packages/node/src/engine/commands/registry/table.ts";
 import type { Prng } from "../compat/prng.ts";
@@ -8,7 +8,7 @@ import { describedRequest } from "./described-requests.ts";
 const START_MS = 1_800_000_000_000;
 const REQUESTS = 40;
 
-/** What the key `@` holds at first, by `familyOf`. */
+/** Commands that create the initial value of the key `@`, by `familyOf`. */
 const VALUES: Readonly<Record<string, readonly string[]>> = {
   string: ["set @ 1"],
   bitmap: ["set @ x"],
@@ -34,7 +34,10 @@ function familyOf({ name, group }: RunnableCommand): string {
   return group === "probabilistic" ? name.split(".")[0] : group;
 }
 
-/** All reads and writes but scripts, which may fail half-way, and PFDEBUG, which lays a value out anew without a word, as in Redis. */
+/**
+ * All reads and writes except scripts, which may fail halfway, and PFDEBUG, which re-encodes a value without an event,
+ * as in Redis.
+ */
 export function keyCommands(table: CommandTable): RunnableCommand[] {
   return table.commands
     .flatMap((spec) => (spec.kind === "container" ? [...spec.subcommands] : [spec]))

@@ -1,4 +1,7 @@
-/** Requests made from what a command says of its arguments (COMMAND DOCS): a new command is tried without a word about it here. */
+/**
+ * Generates requests from a command's argument documentation (COMMAND DOCS), so that new commands are covered
+ * automatically.
+ */
 import type {
   CommandArgument,
   RunnableCommand,
@@ -10,7 +13,7 @@ export const KEYS: readonly string[] = ["a", "b", "c"];
 const INTEGERS = ["0", "1", "1", "1", "2", "2", "2", "3", "10", "100", "-1"];
 const DOUBLES = ["0", "1", "0.5", "0.01", "0.99", "-2.5", "40"];
 const TEXTS = ["x", "x", "y", "z", "1", "2"];
-/** By the name of the argument, for texts that have a form. */
+/** Values for arguments that have a special syntax, by argument name. */
 const FORMS: readonly (readonly [name: RegExp, texts: readonly string[]])[] = [
   [/^(id|.*[-_]id|threshold)$/i, ["0", "1-1", "2-1", "5", ">", "$"]],
   [/^(start|end|stop|min|max)$/, ["-", "+", "0", "-1", "(1", "[x"]],

@@ -1,10 +1,10 @@
-/** A directory of files, as bytes: taken, damaged, put on disk, compared. */
+/** Reads, corrupts, writes and compares directories of files. */
 import { mkdirSync, readFileSync, readdirSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import type { Prng } from "../compat/prng.ts";
 import { damageFile } from "./mutate.ts";
 
-/** By path below the directory, sorted. */
+/** File contents by relative path, sorted. */
 export type Files = ReadonlyMap<string, Buffer>;
 
 export function readFiles(directory: string): Files {
@@ -13,7 +13,7 @@ export function readFiles(directory: string): Files {
   return new Map(files.map((path) => [path, readFileSync(join(directory, path))]));
 }
 
-/** Makes the directory anew with exactly these files. */
+/** Recreates the directory with exactly these files. */
 export function writeFiles(directory: string, files: Files): void {
   rmSync(directory, { recursive: true, force: true });
   mkdirSync(directory, { recursive: true });
@@ -56,7 +56,7 @@ const removeOne: FilesMutator = (files, random) => {
   return { what: `removed ${name}`, files: new Map([...files].filter(([one]) => one !== name)) };
 };
 
-/** Under a name that is none of ours, or that would be the next of ours. */
+/** Copies a file to a foreign name, or to a plausible later name. */
 const copyAside: FilesMutator = (files, random) => {
   const from = random.pick([...files.keys()]);
   const next = from.replace(/\d+/, (digits) =>
@@ -77,7 +77,7 @@ const MUTATORS = [
   copyAside,
 ];
 
-/** One to three kinds of damage. */
+/** Applies one to three corruptions. */
 export function damageFiles(files: Files, random: Prng): Damage {
   let damage: Damage = { what: "", files };
   for (let count = random.pick([1, 1, 1, 2, 3]); count > 0 && damage.files.size > 0; count--) {
@@ -93,8 +93,8 @@ export function areSame(one: Files, other: Files): boolean {
 }
 
 /**
- * Whether a byte that was set became zero: only then may the damage look like a write that a crash cut off. A file that
- * is gone or shorter does not look like that.
+ * Whether a nonzero byte became zero. Only then can corruption resemble a torn write, which a missing or shorter file
+ * never does.
  */
 export function hasLostBytes(before: Files, after: Files): boolean {
   for (const [name, bytes] of before) {

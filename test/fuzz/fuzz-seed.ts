@@ -1,6 +1,6 @@
 /**
- * One seed for a whole run: printed, and given again by FUZZ_SEED to repeat what it found. With CI set it is the same each time, so that
- * a commit is judged the same.
+ * The seed of a fuzz run. It is printed, and FUZZ_SEED repeats a run. With CI set it is fixed, so that a commit always
+ * gets the same result.
  */
 import { Prng } from "../compat/prng.ts";
 
@@ -18,17 +18,17 @@ export function rounds(count: number): number {
   return Math.ceil(count * factor);
 }
 
-/** Says the seed, so that a failure can be repeated. */
+/** Prints the seed, so that a failure can be repeated. */
 export function announceSeed(what: string): void {
   process.stdout.write(`    ${what}: FUZZ_SEED=${fuzzSeed}\n`);
 }
 
-/** A generator of its own for each round: any round can be repeated alone. */
+/** Each round has its own generator, so that it can be repeated alone. */
 export function roundRandom(round: number): Prng {
   return new Prng((fuzzSeed + Math.imul(round, 0x9e37_79b1)) >>> 0);
 }
 
-/** For messages: what repeats the round. */
+/** Identifies a round and its seed in messages. */
 export function roundName(round: number): string {
   return `round ${round} of FUZZ_SEED=${fuzzSeed}`;
 }

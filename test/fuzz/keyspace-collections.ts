@@ -1,9 +1,9 @@
-/** A keyspace with collections of all types and layouts, and a reader of all that they hold. */
+/** Fills a keyspace with collections of all types and encodings, and reads them back. */
 import { type Keyspace, StreamId, ValueType, type VectorForm } from "@ferrite/storage";
 import type { Prng } from "../compat/prng.ts";
 
 export const NOW_MS = 1_800_000_000_000;
-/** More than any packed collection has. */
+/** More elements than a packed collection holds. */
 const MANY = 150;
 const SIZES: readonly (readonly [name: string, count: number])[] = [
   ["few", 3],
@@ -35,7 +35,7 @@ export function addCollections(keyspace: Keyspace, random: Prng): void {
   }
   addStream(keyspace, random);
   addVectorSet(keyspace, random);
-  // Its pages wait for being taken apart.
+  // A deleted list whose pages are still waiting to be freed.
   addList(keyspace, random, "gone", MANY);
   const gone = range("list gone");
   keyspace.remove(gone.buffer, gone.start, gone.end, NOW_MS);
@@ -104,7 +104,7 @@ function addVectorSet({ vectorSets }: Keyspace, random: Prng): void {
   }
 }
 
-/** Reads all that collections hold: counts have to be right, and no read may fail. */
+/** Reads every element of every collection, and throws if a count is wrong. */
 export function readCollections(keyspace: Keyspace): void {
   keyspace.forEach(0, (ref) => {
     const type = keyspace.type(ref);

@@ -1,9 +1,9 @@
-/** Ways in which bytes go wrong. */
+/** Random mutations of byte buffers. */
 import type { Prng } from "../compat/prng.ts";
 
 type Mutator = (bytes: Buffer, random: Prng) => Buffer;
 
-/** A place in the bytes, the beginning and the end more often than the rest. */
+/** A random offset, biased towards the start and the end. */
 function place(bytes: Buffer, random: Prng): number {
   if (bytes.length === 0) return 0;
   if (random.oneIn(6)) return random.below(Math.min(bytes.length, 64));
@@ -17,7 +17,7 @@ function range(bytes: Buffer, random: Prng): [start: number, end: number] {
   return [start, Math.min(bytes.length, start + 1 + random.below(longest))];
 }
 
-/** Splices keep the rest, so that all behind them moves. */
+/** Replaces a range and shifts the bytes after it. */
 function spliced(bytes: Buffer, at: number, removed: number, inserted: Buffer): Buffer {
   return Buffer.concat([bytes.subarray(0, at), inserted, bytes.subarray(at + removed)]);
 }
@@ -60,7 +60,7 @@ function overwriteRange(bytes: Buffer, random: Prng): Buffer {
   return copy;
 }
 
-/** What was written in one place appears in another as well: a write that went astray. */
+/** Copies a range to another offset, like a misdirected write. */
 function copyRange(bytes: Buffer, random: Prng): Buffer {
   const copy = Buffer.from(bytes);
   const [start, end] = range(bytes, random);
@@ -91,7 +91,7 @@ const duplicate: Mutator = (bytes, random) => {
   return spliced(bytes, end, 0, bytes.subarray(start, end));
 };
 
-/** What a disk does to a file. */
+/** Corruptions of a file. */
 const DISK_MUTATORS: readonly Mutator[] = [
   flipBits,
   flipBits,
@@ -106,7 +106,7 @@ const DISK_MUTATORS: readonly Mutator[] = [
   remove,
 ];
 
-/** What happens to a stream of bytes. */
+/** Corruptions of a byte stream. */
 const STREAM_MUTATORS: readonly Mutator[] = [
   flipBits,
   setByte,
@@ -122,7 +122,7 @@ export function damageFile(bytes: Buffer, random: Prng): Buffer {
   return random.pick(DISK_MUTATORS)(bytes, random);
 }
 
-/** One to four changes; with `tokens`, pieces of the language among them. */
+/** Applies one to four mutations, which may splice in the given `tokens`. */
 export function mutateStream(bytes: Buffer, random: Prng, tokens: readonly string[] = []): Buffer {
   let mutated = bytes;
   for (let count = 1 + random.below(4); count > 0; count--) {
@@ -136,7 +136,7 @@ export function mutateStream(bytes: Buffer, random: Prng, tokens: readonly strin
   return mutated;
 }
 
-/** Cut into pieces at random. */
+/** Splits the bytes into random chunks. */
 export function piecesOf(bytes: Buffer, random: Prng): Buffer[] {
   const pieces: Buffer[] = [];
   const longest = random.pick([1, 7, 100, 2000, bytes.length + 1]);

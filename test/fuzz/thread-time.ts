@@ -1,4 +1,4 @@
-/** Processor time of this thread: it stands still while others have the machine, so a limit for it holds on a busy one, too. */
+/** CPU time of this thread. Unlike wall-clock time, it gives limits that also hold on a busy machine. */
 export function threadMs(): number {
   const { user, system } = process.threadCpuUsage();
   return (user + system) / 1000;

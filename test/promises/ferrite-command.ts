@@ -1,11 +1,8 @@
-/** Makes `ferrite` a command, as it is for people who installed it. */
+/** Provides `ferrite` as a shell command, as an installation would. */
 import { mkdirSync, writeFileSync } from "node:fs";
 import { delimiter, dirname, join } from "node:path";
 
-/**
- * Puts `ferrite` into `folder`, run by the Node.js that runs this. Returns the PATH that finds it, and the same Node.js as
- * `node`, before all others.
- */
+/** Writes a `ferrite` wrapper into `folder`. Returns a PATH that finds it and the current Node.js first. */
 export function pathWithFerrite(folder: string, program: string): string {
   mkdirSync(folder, { recursive: true });
   const script = `#!/bin/sh\nexec '${process.execPath}' '${program}' "$@"\n`;

@@ -1,7 +1,4 @@
-/**
- * Ferrite as people run it: a program, a folder with their files in it, and a command line. Which version the program is
- * of does not matter here.
- */
+/** Launches any version of Ferrite as a user would: a program, a working directory and a command line. */
 import { spawn, type ChildProcess } from "node:child_process";
 import { closeSync, openSync, readFileSync } from "node:fs";
 import { join } from "node:path";
@@ -10,7 +7,7 @@ import { freePortBase } from "../bench/peers/free-ports.ts";
 import { until } from "../e2e/harness/cluster.ts";
 import { clientOffsets, clusterOffsets, HTTP_OFFSET } from "../e2e/harness/dev-ports.ts";
 
-/** Also on a machine that has much else to do. */
+/** Long enough for a busy machine. */
 const READY_TIMEOUT_MS = 150_000;
 const STOP_TIMEOUT_MS = 100_000;
 
@@ -20,14 +17,14 @@ export interface Ports {
   readonly http: readonly number[];
 }
 
-/** Ports for a cluster of so many nodes, all free now. A lone node is given them as `ferrite dev` would. */
+/** Free ports in the layout of `ferrite dev`, even for a single node. */
 export async function freeClusterPorts(nodeCount: number): Promise<Ports> {
   const base = await freePortBase(clusterOffsets(nodeCount));
   const clients = clientOffsets(nodeCount).map((step) => base + step);
   return { base, clients, http: clients.map((port) => port + HTTP_OFFSET) };
 }
 
-/** `ferrite dev` for a machine that may have much else to do, where half a second of silence means nothing. */
+/** Arguments of `ferrite dev`, with a long election timeout for a busy machine. */
 export function devWords({ base }: Ports): readonly string[] {
   return ["dev", "--base-port", `${base}`, "--set", "election-timeout-ms=3000"];
 }
@@ -37,13 +34,13 @@ export interface LaunchOptions {
   readonly program: string;
   /** The Node.js binary; by default, that of the test. */
   readonly node?: string;
-  /** Where it is started; what it prints goes into `output.txt` there. */
+  /** The working directory. Output goes to `output.txt` in it. */
   readonly folder: string;
   readonly words: readonly string[];
   readonly httpPorts: readonly number[];
 }
 
-/** None outlives the process that started it. */
+/** All launched processes, which are killed on exit. */
 const running = new Set<ChildProcess>();
 process.once("exit", () => {
   for (const child of running) child.kill("SIGKILL");
@@ -53,7 +50,7 @@ export class LaunchedFerrite {
   readonly #child: ChildProcess;
   readonly #outputFile: string;
 
-  /** Resolves when every node says that it is ready; rejects with what the program printed when they are not. */
+  /** Resolves when every node is ready. Otherwise it rejects with the program's output. */
   static async start(options: LaunchOptions): Promise<LaunchedFerrite> {
     const ferrite = new LaunchedFerrite(options);
     try {
@@ -78,7 +75,7 @@ export class LaunchedFerrite {
     this.#child.once("exit", () => running.delete(this.#child));
   }
 
-  /** Sends the signal and waits for the end. */
+  /** Sends the signal and waits for the exit. */
   async end(signal: NodeJS.Signals): Promise<void> {
     this.#child.kill(signal);
     await until("ferrite has ended", () => this.#hasEnded, STOP_TIMEOUT_MS);

@@ -1,10 +1,10 @@
-/** Holds what a command did to what the page says behind it. */
+/** Checks a command's result against its trailing comment in the manual. */
 import type { Answer } from "./machine.ts";
 
 /**
- * What is wrong, or null. A comment that begins with `OK`, a number or a quoted text shows the answer itself; one that
- * begins with `denied`, an error of Redis or the `{"error":...}` of HTTP says that the command is refused. Any other explains,
- * and the command has to end well.
+ * Returns the mismatch, or null. A comment that starts with `OK`, a number or a quoted text gives the expected output.
+ * One that starts with `denied`, a Redis error code or `{"error":...}` expects a refusal. With any other comment, the
+ * command must succeed.
  */
 export function brokenWord(comment: string, answer: Answer): string | null {
   const output = answer.output.trimEnd();
@@ -25,7 +25,7 @@ export function brokenWord(comment: string, answer: Answer): string | null {
   if (httpError !== undefined) {
     return output === httpError ? null : `did not answer ${httpError}: ${output}`;
   }
-  // redis-cli and curl end well whatever they were answered.
+  // redis-cli and curl exit with 0 even for an error reply.
   if (REDIS_ERROR.test(output) || output.startsWith('{"error":')) return `was refused: ${output}`;
   if (shown !== undefined && output !== shown) return `answered "${output}" and not "${shown}"`;
   return null;

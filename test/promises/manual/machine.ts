@@ -1,4 +1,4 @@
-/** A shell on a machine of its own, where commands can be typed as they stand in a manual: see machine.sh. */
+/** A shell in isolated Linux namespaces, in which the manual's commands run verbatim (see machine.sh). */
 import { spawn, spawnSync, type ChildProcess } from "node:child_process";
 import { mkdtempSync, rmdirSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -13,10 +13,10 @@ export interface Answer {
 
 const SCRIPT = join(import.meta.dirname, "machine.sh");
 
-/** Everything ends with the first process. */
+/** All processes in the namespaces die with the first one. */
 const NAMESPACES = "--mount --propagation private --net --pid --fork --kill-child".split(" ");
 
-/** Whether this system lets this user have one: Linux does, and root. */
+/** Whether the namespaces can be created, which needs Linux and root. */
 export function canHaveMachine(): boolean {
   return spawnSync("unshare", [...NAMESPACES, "true"]).status === 0;
 }
@@ -28,7 +28,7 @@ export class Machine {
   readonly #lines: Interface;
   #errors = "";
 
-  /** `environment` is all that its shell has. */
+  /** `environment` is the shell's entire environment. */
   constructor(checkout: string, environment: Readonly<Record<string, string>>) {
     this.#folder = mkdtempSync(join(tmpdir(), "ferrite-machine-"));
     const words = [...NAMESPACES, "bash", SCRIPT, this.#folder, checkout];
@@ -38,7 +38,7 @@ export class Machine {
     this.#answers = this.#lines[Symbol.asyncIterator]();
   }
 
-  /** Types a command and waits for its end. One that takes longer than its time ends the whole machine. */
+  /** Runs a command to completion. A timeout kills the whole shell. */
   async run(command: string, timeoutMs: number): Promise<Answer> {
     this.#child.stdin!.write(`${Buffer.from(`${command}\n`).toString("base64")}\n`);
     const timer = setTimeout(() => this.#child.kill("SIGKILL"), timeoutMs);

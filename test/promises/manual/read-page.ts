@@ -1,38 +1,38 @@
-/** Does what a page of the manual shows, from top to bottom, as a reader would who types every line. */
+/** Runs every command on a page of the manual, from top to bottom. */
 import { brokenWord } from "./broken-word.ts";
 import type { Answer, Machine } from "./machine.ts";
 import { shownCommands, type ShownCommand } from "./shown-commands.ts";
 
-/** What the text around a command says, and its reader knows. */
+/** Context for one command that the page gives only in prose. */
 export interface Scene {
-  /** The command can not be run here, for this reason. */
+  /** The reason why the command cannot run here. */
   readonly notRun?: string;
-  /** Typed before it. */
+  /** A command to run before it. */
   readonly before?: string;
-  /** Typed after it, to check what the text promises. */
+  /** A command to run after it, which checks the page's claim. */
   readonly after?: string;
-  /** It goes on until it is stopped; it has begun when it has printed this. */
+  /** For a command that runs until stopped, the output that shows it has started. */
   readonly printsWhenBegun?: string;
-  /** What is typed when it asks. It has a terminal then. */
+  /** Input for the command's prompt. The command then gets a terminal. */
   readonly answers?: string;
-  /** It ends with an exit status other than 0, as the page says. */
+  /** The command is expected to exit with a nonzero status. */
   readonly isRefused?: boolean;
 }
 
 export interface Reader {
-  /** None of its commands can be run here, for this reason. */
+  /** The reason why none of the page's commands can run here. */
   readonly notRun?: string;
-  /** Typed first: what the page takes for granted. */
+  /** A setup script for the page's prerequisites. */
   readonly has?: string;
-  /** Programs that this machine lacks, and why: what begins with one of them runs only if it has a scene. */
+  /** Unavailable programs, each with the reason. A command that starts with one runs only if it has a scene. */
   readonly lacks?: Readonly<Record<string, string>>;
-  /** By the command, as typed. */
+  /** Scenes by command text. */
   readonly scenes?: Readonly<Record<string, Scene>>;
 }
 
 const COMMAND_TIMEOUT_MS = 300_000;
 
-/** What is wrong with the page, a sentence each; empty when every command does what the page says. */
+/** Returns one message for each command that does not behave as the page says. */
 export async function readPage(machine: Machine, page: string, reader: Reader): Promise<string[]> {
   if (reader.notRun !== undefined) return [];
   const problems: string[] = [];
@@ -76,10 +76,10 @@ function refusalMissing({ exitCode, output }: Answer): string | null {
   return exitCode === 0 ? `was not refused: ${output}` : null;
 }
 
-/** The command for a shell that has no person before it. */
+/** Wraps a command so that it runs unattended. */
 function asTyped(text: string, { answers, printsWhenBegun }: Scene): string {
   if (answers !== undefined) {
-    // A terminal has a width, and the key that ends a line there is a carriage return.
+    // The terminal needs a width, and its lines end with a carriage return.
     const typed = `printf '%s\\r' ${quoted(answers)}`;
     return `${typed} | script -qec ${quoted(`stty columns 80; ${text}`)} /dev/null`;
   }

@@ -1,18 +1,18 @@
-/** Who reads which page: what they have when they come to it, and what the text around a command tells them. */
+/** For each page of the manual, its prerequisites and the context that its commands need. */
 import type { Reader, Scene } from "./read-page.ts";
 
 const DEV_IS_UP = "Ctrl-C stops";
 const NODE_IS_UP = "Ready to accept connections";
 
 /**
- * Three nodes as `ferrite dev` starts them, and the first one's data where a service would have them. The addresses of other
- * hosts lead to the first node too.
+ * Starts `ferrite dev` with the first node's data at a service's usual path. Other hosts' addresses also reach the
+ * first node.
  */
 const CLUSTER = `
 begin '${DEV_IS_UP}' "ferrite dev --set bind=0.0.0.0 --set protected-mode=no --set audit-anchor-interval-ms=1000"
 ln -s "$HOME/.ferrite/node1" /var/lib/ferrite`;
 
-/** A node with a certificate, started as docs/operating/membership.md says: it asks again until it is invited. */
+/** `join NAME PORT` starts a node as docs/operating/membership.md describes. It retries until it is invited. */
 const JOIN = `
 join() {
   ferrite certs node "$1" --ca-dir .ferrite/certs --out "$1-certs" && cat > "$1.conf" <<CONF &&
@@ -51,7 +51,10 @@ const NO_DOCKER = "there is no container engine on this machine";
 const NO_KUBERNETES = "there is no cluster behind this machine; deploy/kubernetes/try has one";
 const PASSPHRASE = "made-up-test-passphrase";
 
-/** A person types more slowly than a write reaches the third node: a linearizable read there waits for it. */
+/**
+ * Waits with a linearizable read until a node has caught up, as it would have by the time a person types the next
+ * command.
+ */
 function caughtUp(port: number): Scene {
   return { before: `printf 'ferrite.consistency linearizable\\ndbsize\\n' | redis-cli -p ${port}` };
 }
@@ -127,7 +130,7 @@ export const READERS: Readonly<Record<string, Reader>> = {
       "ferrite certs gen node1 node2 node3 --discard-ca-key": { before: "rm -r certs" },
       "redis-cli --tls -p 6380 --cacert ca.pem --cert client-app/cert.pem --key client-app/key.pem":
         {
-          // The node of the page, with what the first command made.
+          // Start the page's node with the first command's certificates.
           before: `rm -r certs
             ferrite certs gen node1=10.0.0.1 node2=10.0.0.2 node3=10.0.0.3 --client app --client ops --out ./certs
             cp -r certs /etc/ferrite/certs
@@ -161,7 +164,7 @@ done`]: {
     },
   },
   "docs/getting-started/migrating-from-redis.md": {
-    // One node is enough. The old server has its port on an address of its own.
+    // One node is enough. The old server listens on a separate address.
     has: `begin '${NODE_IS_UP}' "ferrite start --data-dir $HOME/.ferrite/node1"
       ln -s "$HOME/.ferrite/node1" /var/lib/ferrite
       echo '10.0.0.5 old-server new-server' >> /etc/hosts
@@ -202,7 +205,7 @@ POLICY`]: NO_VAULT,
       mkdir -p /etc/ferrite && cp .ferrite/node2.conf /etc/ferrite/ferrite.conf
       redis-cli acl setuser shop on nopass '~shop:*' +@read +@write`,
     scenes: {
-      // Its cluster is open to everybody.
+      // The test cluster needs no authentication, which the check reports.
       "ferrite doctor --security": { isRefused: true },
       "ferrite start --config .ferrite/node3.conf": {
         // The page is about a node that does not run.
@@ -232,7 +235,7 @@ POLICY`]: NO_VAULT,
     scenes: {
       "npm install ./ferrite-server-0.3.0.tgz": NO_REGISTRY,
       "npx ferrite dev": {
-        // What installing leaves for npx.
+        // Create the link that an installation leaves for npx.
         before: `mkdir -p node_modules/.bin && ln -s "$(command -v ferrite)" node_modules/.bin`,
         printsWhenBegun: DEV_IS_UP,
       },
@@ -264,7 +267,7 @@ done`]: { notRun: NO_KUBERNETES },
     has: `${CLUSTER}${JOIN}`,
     scenes: {
       "ferrite member add node4": { before: "join node4 6679" },
-      // Their names are not those of pods.
+      // It is refused because the members are not named like pods.
       "ferrite member shrink 3": { isRefused: true },
       "ferrite member replace node2 --by node5": { before: "join node5 6779" },
       "ferrite member cancel": { before: "ferrite member add node6 --no-wait" },
@@ -363,7 +366,7 @@ done`]: { notRun: NO_KUBERNETES },
   "docs/operating/security.md": {
     has: CLUSTER,
     scenes: {
-      // Another chapter, whose reader has not switched the default user off.
+      // This section assumes that the default user is still enabled.
       "redis-cli client list": {
         before: "ferrite user set --user admin --login-password-file admin.secret default on",
       },

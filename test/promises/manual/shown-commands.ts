@@ -1,12 +1,12 @@
-/** The commands that a page of the manual shows, in the order in which a reader meets them. */
+/** Extracts the shell commands of a manual page, in order. */
 import { spawnSync } from "node:child_process";
 
 export interface ShownCommand {
-  /** Of the page, counted from one. */
+  /** Line number in the page, from 1. */
   readonly line: number;
-  /** As typed, without the comment behind it. May have several lines. */
+  /** The command without its trailing comment. It may span several lines. */
   readonly text: string;
-  /** What is said behind it, or "". */
+  /** The trailing comment, or "". */
   readonly comment: string;
 }
 
@@ -27,7 +27,7 @@ function commandsOf(lines: readonly string[], firstLine: number): ShownCommand[]
     if (open.length === 0 && /^\s*(#.*)?$/.test(line)) continue;
     open.push(line);
     if (at + 1 < lines.length && !isWhole(open.join("\n"))) continue;
-    // Behind the last line of a command there may be a word on it; what stands between the lines is the shell's.
+    // Only the last line's comment belongs to the command. Earlier comments are left to the shell.
     const { text, comment } = splitComment(line);
     const above = open.slice(0, -1);
     commands.push({
@@ -40,14 +40,14 @@ function commandsOf(lines: readonly string[], firstLine: number): ShownCommand[]
   return commands;
 }
 
-/** The shell itself knows whether something is still open: a quote, a loop, a here-document. */
+/** Asks bash whether a quote, loop or here-document is still open. */
 function isWhole(text: string): boolean {
   if (/(^|[^\\])\\$/.test(text)) return false;
   const { status, stderr } = spawnSync("bash", ["-n"], { input: text, encoding: "utf8" });
   return status === 0 && stderr === "";
 }
 
-/** Parts a line at the first ` #` that is not in quotes. */
+/** Splits a line at the first unquoted ` #`. */
 function splitComment(line: string): { readonly text: string; readonly comment: string } {
   let quote = "";
   for (let at = 0; at < line.length; at++) {

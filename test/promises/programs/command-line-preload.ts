@@ -1,6 +1,6 @@
 /**
- * Loaded into `ferrite` before it starts: instead of doing what it is told, it prints its commands, arguments and options
- * as JSON. Help texts leave out what few people need.
+ * Preloaded into `ferrite`, which then prints its commands, arguments and options as JSON instead of running. The help
+ * text would omit hidden options.
  */
 import { createRequire } from "node:module";
 import { pathToFileURL } from "node:url";
@@ -52,7 +52,7 @@ function describe(command: CommandTree, above: string): PrintedCommand[] {
   return [own, ...command.commands.flatMap((child) => describe(child, `${name} `))];
 }
 
-/** Every way to write it, and every value where there are only some. */
+/** Lists every spelling of an option, with each allowed value if it has choices. */
 function describeOption(option: CommandTree["options"][number]): string[] {
   const flags = [option.short, option.long].filter((flag) => flag !== undefined);
   if (!option.required) return flags;

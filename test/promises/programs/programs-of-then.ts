@@ -1,4 +1,4 @@
-/** Programs that were written for a released version, run with the Ferrite of a checkout. */
+/** Runs programs that were written for a released version against a checkout. */
 import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -11,12 +11,12 @@ import { freeClusterPorts, type Ports } from "../launch.ts";
 /** An operator's script starts `ferrite` twenty times. */
 const TIMEOUT_MS = 200_000;
 
-/** What was printed by each, by the name of its file. */
+/** Each program's output lines, by file name. */
 export type Printed = Readonly<Record<string, readonly string[]>>;
 
 /**
- * Runs every program in `folder` in a folder of its own. They are told, by variables, the ports of three nodes that run
- * (PORT_1 ...), and ports for a node of their own (OWN_PORT, OWN_HTTP_PORT). Throws at the first that does not end well.
+ * Runs each program of `folder` in a temporary directory, and throws at the first failure. The environment gives the
+ * ports of three running nodes (PORT_1 ...) and free ports for another (OWN_PORT, OWN_HTTP_PORT).
  */
 export async function runProgramsOfThen(
   folder: string,
@@ -56,7 +56,7 @@ export async function runProgramsOfThen(
   return printed;
 }
 
-/** Programs send what `ferrite` prints into text files, and with it why it failed. */
+/** Programs redirect the output of `ferrite` to text files, so the newest one explains a failure. */
 function lastWritten(directory: string): string {
   const writtenAtMs = (file: string): number => statSync(join(directory, file)).mtimeMs;
   const files = readdirSync(directory).filter((file) => file.endsWith(".txt"));
@@ -64,7 +64,7 @@ function lastWritten(directory: string): string {
   return last === undefined ? "" : `${last}: ${readFileSync(join(directory, last), "utf8")}`;
 }
 
-/** What is printed can depend on who leads: `WAIT 1` is answered 1 by a follower, and 2 by a leader that knows of both copies. */
+/** Fixes the leader, because output can depend on it: `WAIT 1` returns 1 on a follower and may return 2 on the leader. */
 async function lead(name: string, port: number): Promise<void> {
   const client = await RespClient.connect(port);
   try {

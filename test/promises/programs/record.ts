@@ -1,9 +1,9 @@
 /**
- * Records what a released version offers to programs, and what the programs beside it print:
+ * Records a released version's public interface and the output of its sample programs.
  *
  *     node --conditions=@ferrite/source test/promises/programs/record.ts FOLDER [CHECKOUT]
  *
- * FOLDER is named after the commit and holds programs and settings files of its time; CHECKOUT is a compiled one of that
+ * FOLDER is named after the commit and holds its programs and settings files. CHECKOUT is a compiled checkout of that
  * commit (default: this one).
  */
 import { writeFileSync } from "node:fs";

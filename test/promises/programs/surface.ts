@@ -1,15 +1,15 @@
 /**
- * What a program can see of Ferrite, as data: names, and a few facts about each. Taken in the same way of a version that
- * was released and of today's.
+ * Ferrite's public interface as data: names, and a few facts about each. It is collected in the same way from a
+ * released version and from the current one.
  */
 export type Facts = Readonly<Record<string, string | readonly string[]>>;
 
-/** By kind of thing ("command", "metric", ...), then by name. */
+/** Facts by category ("command", "metric", ...) and then by name. */
 export type Surface = Readonly<Record<string, Readonly<Record<string, Facts>>>>;
 
 /**
- * What programs of then would miss today, a sentence each. A list may have grown, and there may be new things; every other
- * fact has to be what it was.
+ * Returns one message per incompatible change. New names and longer lists are allowed, and all other facts must be
+ * unchanged.
  */
 export function lossesSince(then: Surface, today: Surface): string[] {
   const losses: string[] = [];

@@ -1,4 +1,4 @@
-/** The commands of `ferrite` with their options, and the fields of what it prints for programs. */
+/** Collects the commands and options of `ferrite`, and the fields of its JSON output. */
 import { join } from "node:path";
 import { runProgram } from "../../e2e/harness/program.ts";
 import type { Ports } from "../launch.ts";
@@ -6,7 +6,7 @@ import type { PrintedCommand } from "./command-line-preload.ts";
 import type { Facts, Surface } from "./surface.ts";
 
 const PRELOAD = join(import.meta.dirname, "command-line-preload.ts");
-/** `ferrite dev` speaks with its nodes by it; both are always of one version. */
+/** An internal option between `ferrite dev` and its nodes, which always have the same version. */
 const BETWEEN_OWN_PROCESSES = "--supervised";
 
 const REPORTS: readonly (readonly string[])[] = [
@@ -18,7 +18,7 @@ const REPORTS: readonly (readonly string[])[] = [
   ["audit", "verify", ".ferrite/node1/audit", "--json"],
 ];
 
-/** `folder` is that of the running development cluster. */
+/** `folder` is the working directory of the running `ferrite dev`. */
 export async function surveyCommandLine(
   program: string,
   cluster: { readonly ports: Ports; readonly folder: string },
@@ -52,7 +52,7 @@ async function run(words: readonly string[], directory?: string): Promise<string
   throw new Error(`${words.join(" ")}: exit code ${exitCode}\n${errorOutput}`);
 }
 
-/** `members[].name` and its like. */
+/** Returns field paths such as `members[].name`. */
 function fieldsOf(value: unknown, path: string): string[] {
   if (Array.isArray(value)) return value.flatMap((each) => fieldsOf(each, `${path}[]`));
   if (typeof value !== "object" || value === null) return [path];

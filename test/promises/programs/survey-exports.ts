@@ -1,13 +1,13 @@
-/** What the packages export: values as they are when imported, types by their declarations. */
+/** Collects the packages' exports: values by importing them, and types from their declarations. */
 import { readdirSync, readFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { dirname, join } from "node:path";
 import type { Facts, Surface } from "./surface.ts";
 
-/** For the tests of this repository, which change with it. */
+/** Internal entry points for this repository's tests. */
 const FOR_OWN_TESTS = ["./simulation", "./testing"];
 
-/** Node.js' own way in: the tests' would read and rewrite every compiled file first, for minutes on a busy machine. */
+/** Uses Node.js's own loader. The test runner's would transform every compiled file, which can take minutes. */
 const load = createRequire(import.meta.url);
 
 interface Manifest {
@@ -35,7 +35,7 @@ export function surveyExports(root: string): Surface {
   return { package: found };
 }
 
-/** Names that a declaration file exports, also by way of others. */
+/** The names that a declaration file exports, including re-exports. */
 function declaredIn(file: string): string[] {
   const text = readFileSync(file, "utf8");
   const own = [

@@ -1,4 +1,4 @@
-/** What can be asked over HTTP, by the node's own description: fields of requests and answers, and how it may refuse. */
+/** Collects the HTTP API from the node's OpenAPI document: request fields, response fields and statuses. */
 import type { Facts, Surface } from "./surface.ts";
 
 interface Schema {
@@ -20,7 +20,7 @@ interface Description {
   readonly paths: Readonly<Record<string, Readonly<Record<string, Operation>>>>;
 }
 
-/** The first versions have no description. */
+/** The earliest versions have no OpenAPI document. */
 export async function surveyHttp(port: number): Promise<Surface> {
   const answer = await fetch(`http://127.0.0.1:${port}/openapi.json`);
   if (answer.status === 404) return {};
@@ -40,7 +40,7 @@ function factsOf({ parameters = [], requestBody = {}, responses }: Operation): F
   return {
     parameters: parameters.map(({ name }) => name),
     fields: Object.keys(asked?.properties ?? {}),
-    // A program of then would not give one more.
+    // A string, not a list, because an additional required field would break old programs.
     "required fields": (asked?.required ?? []).toSorted().join(" "),
     statuses: Object.keys(responses),
     types: Object.keys(answered),

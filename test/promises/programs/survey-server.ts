@@ -1,10 +1,10 @@
-/** What a running node shows to clients: commands, fields of its reports, HTTP routes and metrics. */
+/** Collects a running node's commands, report fields, HTTP routes and metrics. */
 import { until } from "../../e2e/harness/cluster.ts";
 import { RespClient, type RespValue } from "../../e2e/harness/resp-client.ts";
 import type { Ports } from "../launch.ts";
 import type { Facts, Surface } from "./surface.ts";
 
-/** A server can not be asked for its routes. */
+/** Listed here because a server does not report these routes. */
 const ROUTES = ["/health", "/livez", "/readyz", "/readyz?verbose", "/metrics"];
 
 const REPORTS = [
@@ -13,12 +13,12 @@ const REPORTS = [
   ["FERRITE.ATREST", "STATUS"],
   ["FERRITE.AUDIT", "STATUS"],
 ];
-/** Fields of INFO about single commands, errors, replicas and databases. */
+/** INFO fields that exist only for particular commands, errors, replicas and databases. */
 const COMES_AND_GOES = /^(cmdstat|latency_percentiles|errorstat)_|^(slave|db)\d+$/;
 
-/** Has samples a little later than a node is ready. */
+/** This metric gets its first samples shortly after a node is ready. */
 const FIRST_PINGS = "ferrite_probe_response_seconds";
-/** It has no sample before the first one, which the scrapes bring about. */
+/** This metric has no sample before the first garbage collection, which the scrapes provoke. */
 const COLLECTIONS = "ferrite_nodejs_gc_duration_seconds";
 
 type Things = Record<string, Facts>;
@@ -44,7 +44,7 @@ export async function surveyServer({ clients, http }: Ports): Promise<Surface> {
   }
 }
 
-/** A leader and a follower tell of different things: all nodes are asked. */
+/** Asks all nodes, because leaders and followers report different fields. */
 async function surveyReport(
   nodes: readonly RespClient[],
   report: readonly string[],
@@ -74,7 +74,7 @@ function addCommands(
   }
 }
 
-/** The words that each command knows besides its own name: NX, KEEPTTL. */
+/** The keyword tokens of each command, such as NX and KEEPTTL. */
 function tokensOfCommands(docs: ReadonlyMap<string, RespValue>): Map<string, readonly string[]> {
   const found = new Map<string, readonly string[]>();
   for (const [name, doc] of docs) {
@@ -121,7 +121,7 @@ async function surveyMetrics(ports: readonly number[]): Promise<Things> {
   return Object.fromEntries(
     [...names].map((name) => {
       const found = nodes.flatMap((metrics) => metrics.get(name) ?? []);
-      // Labels are seen in samples only; those that not every node has came of something that happened.
+      // Labels appear only in samples. Keep those that all nodes have, because the others depend on events.
       const labels = [...found[0].labels].filter((label) =>
         nodes.every((metrics) => metrics.get(name)?.labels.has(label) === true),
       );
@@ -142,7 +142,7 @@ async function metricsOf(port: number): Promise<Map<string, Metric>> {
   for (const line of (await answer.text()).split("\n")) {
     const [, name = "", type = ""] = /^# TYPE (\w+) (\w+)/.exec(line) ?? [];
     if (name !== "") metrics.set(name, (newest = { type, labels: new Set() }));
-    // Samples stand below the type of their metric.
+    // Samples follow their metric's TYPE line.
     const [, labels = ""] = /^\w+\{(.*)\}/.exec(line) ?? [];
     for (const [, label = ""] of labels.matchAll(/(\w+)="/g)) newest?.labels.add(label);
   }
@@ -157,7 +157,7 @@ function list(value: RespValue | undefined): readonly RespValue[] {
   return Array.isArray(value) ? (value as readonly RespValue[]) : [];
 }
 
-/** A map as RESP2 has it: names and values in turn. */
+/** Converts a RESP2 array of alternating names and values to a map. */
 function pairs(value: RespValue | undefined): ReadonlyMap<string, RespValue> {
   const values = list(value);
   const map = new Map<string, RespValue>();

@@ -1,4 +1,4 @@
-/** What settings files mean, and the same settings given as variables and as flags. */
+/** Collects how settings files are parsed, and whether the same settings as variables and flags give the same result. */
 import { readdirSync, readFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { join } from "node:path";
@@ -14,7 +14,7 @@ const OTHER_VARIABLES = {
 };
 const FROM_REDIS = "from-redis.conf";
 
-/** As Node.js does it: the tests' own way in would rewrite every compiled file first. */
+/** Uses Node.js's own loader. The test runner's would transform every compiled file. */
 const load = createRequire(import.meta.url);
 
 /** `folder` holds the files; `root` is the compiled checkout that reads them. */
@@ -49,7 +49,7 @@ export function surveySettings(root: string, folder: string): Surface {
     found[path] = ofFile;
     found[`${path} by other ways`] = {
       flags: compared({ flags }),
-      // Settings of Redis that never change here are no variables.
+      // Redis directives that Ferrite ignores have no environment variables.
       ...(path === FROM_REDIS ? {} : { variables: compared({ environment }) }),
     };
   }

@@ -1,4 +1,4 @@
-/** Takes the surface of a checkout that is compiled, and runs the programs of a released version with it. */
+/** Collects the public interface of a compiled checkout, and runs a released version's programs against it. */
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -22,7 +22,7 @@ export async function surveyCheckout(root: string, release: string): Promise<Sur
   return { surface, printed: await runOnNewCluster(release, compiledProgram(root)) };
 }
 
-/** All of the surface that is the same whichever release it is compared with. */
+/** The part of the interface that does not depend on the release being compared. */
 export function surveyOffers(root: string): Promise<Surface> {
   const program = compiledProgram(root);
   return withCluster(program, [], async (ports, folder) => ({
@@ -34,8 +34,8 @@ export function surveyOffers(root: string): Promise<Surface> {
 }
 
 /**
- * The programs of `release`, with `program` as their `ferrite` and their cluster. They read through one node what they have just written
- * through another, with a new connection for each command: by default no version has promised what that prints.
+ * Runs the programs of `release` with `program` as their CLI and cluster. They read their writes through other nodes on
+ * new connections, which old versions do not guarantee by default, so reads are made linearizable.
  */
 export function runOnNewCluster(release: string, program: string): Promise<Printed> {
   // On a busy machine, a first login at the default cost can take longer than `ferrite status` waits.
@@ -50,7 +50,7 @@ export function runOnNewCluster(release: string, program: string): Promise<Print
   );
 }
 
-/** File by file, as the package has it. */
+/** The unbundled program, as the package ships it. */
 function compiledProgram(root: string): string {
   return join(root, "packages/cli/dist/bin.js");
 }

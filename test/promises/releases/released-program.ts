@@ -1,7 +1,4 @@
-/**
- * The program of a released version, built from this repository's history: once for all checkouts of a machine, as its
- * source never changes.
- */
+/** Builds a released version from this repository's history. The build is cached for all checkouts on the machine. */
 import { execFileSync } from "node:child_process";
 import { existsSync, mkdirSync, mkdtempSync, renameSync, rmSync, symlinkSync } from "node:fs";
 import { homedir } from "node:os";
@@ -9,7 +6,7 @@ import { join } from "node:path";
 
 const ROOT = join(import.meta.dirname, "../../..");
 const TOOLCHAIN = "toolchain/node_modules";
-/** Packages come from the registry, or from what the package manager has kept of them. */
+/** The build installs dependencies from the registry or the package manager's cache. */
 const BUILD_TIMEOUT_MS = 240_000;
 const ARCHIVE_BYTES_MAX = 256 * 1024 ** 2;
 
@@ -38,7 +35,7 @@ export function releasedProgram(commit: string): string {
       env: { ...process.env, INIT_CWD: building },
     });
     rmSync(join(building, TOOLCHAIN), { recursive: true, force: true });
-    // Another run may have been quicker; a folder that is not there whole does not have this name.
+    // The rename publishes only complete builds. Another run may have finished first.
     if (!existsSync(folder)) renameSync(building, folder);
   } finally {
     rmSync(building, { recursive: true, force: true });
@@ -48,7 +45,7 @@ export function releasedProgram(commit: string): string {
   return program;
 }
 
-/** The first versions were compiled file by file, later ones into a program of few files. */
+/** Early versions were compiled file by file, and later ones are bundled. */
 function builtProgram(folder: string): string | null {
   const places = ["packages/cli/dist/bin.js", "packages/cli/dist/program/bin.js"];
   return places.map((place) => join(folder, place)).find((file) => existsSync(file)) ?? null;

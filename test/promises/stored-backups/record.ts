@@ -1,10 +1,10 @@
 /**
- * Records backups in the format of the program that writes them:
+ * Records backups in a given version's format.
  *
  *     node --conditions=@ferrite/source test/promises/stored-backups/record.ts FOLDER [PROGRAM]
  *
- * FOLDER is named after the commit; PROGRAM is the compiled `packages/cli/dist/bin.js` of a checkout of it (default: of
- * this one).
+ * FOLDER is named after the commit. PROGRAM is that commit's compiled `packages/cli/dist/bin.js` (default: this
+ * checkout's).
  */
 import { execFileSync, spawn } from "node:child_process";
 import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs";
@@ -20,7 +20,7 @@ import { readContents, SETTINGS_OF_CLUSTER } from "../stored-data/contents.ts";
 import { liveOn, liveUntilSnapshot } from "../stored-data/life.ts";
 import { RESTORED_NAME, TEST_KEY } from "./test-key.ts";
 
-/** A part is written every second, when there is anything new. */
+/** Parts are written every second if there is new data, so the archive is complete after this long without one. */
 const STEADY_MS = 4000;
 
 const [name = "", given = FERRITE] = process.argv.slice(2);
@@ -70,7 +70,7 @@ async function backUp(file: string, variables: Readonly<Record<string, string>>)
   if (exitCode !== 0) throw new Error(errorOutput);
 }
 
-/** The directory that a restore makes, on which no node has been yet. */
+/** Records a restored data directory that no node has opened yet. */
 async function restore(): Promise<void> {
   const { exitCode, errorOutput } = await runProgram(process.execPath, [
     program,
@@ -90,7 +90,7 @@ function countParts(place: string): number {
   return readdirSync(place).filter((file) => file.endsWith(".part")).length;
 }
 
-/** A backup, and the log of what came behind it. */
+/** Records a backup and the archived log that follows it. */
 async function archive(): Promise<void> {
   const place = join(target, "archive/");
   const child = spawn(process.execPath, [program, "backup", place, "--archive", "1s", ...to], {
@@ -105,7 +105,7 @@ async function archive(): Promise<void> {
     await until("there is a backup", has(".backup"));
     for (let count = 0; count < 20; count++) await client.incr("counted");
     await liveOn(client, { port: ports.http[0] });
-    // One may be written in the middle of what was done: the last has all.
+    // Wait until no more parts appear, so that the last one has all writes.
     let parts = -1;
     while (parts !== countParts(place)) {
       parts = countParts(place);

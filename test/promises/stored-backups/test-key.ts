@@ -1,5 +1,5 @@
-/** Made up, and good for nothing but these backups. */
+/** A test key that is used only for these backups. */
 export const TEST_KEY = "made-up-test-key-of-backups";
 
-/** Of the node that was made of a backup. */
+/** Name of the node that is restored from a backup. */
 export const RESTORED_NAME = "restored";

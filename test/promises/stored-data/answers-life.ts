@@ -1,4 +1,4 @@
-/** What the semantic cache has kept, and what it says when it is asked for it. Ids are drawn, so both are written down. */
+/** Semantic cache entries and queries for the stored data. Ids are random, so each query is recorded with its response. */
 
 type Fields = Readonly<Record<string, unknown>>;
 
@@ -7,13 +7,13 @@ export interface AskedQuestion {
   readonly answer: Fields;
 }
 
-/** Of a node; the token is for one that asks everybody who they are. */
+/** A node's HTTP port, and a token if it requires authentication. */
 export interface HttpAccess {
   readonly port: number;
   readonly token?: string;
 }
 
-/** Seconds; longer than anybody will run the test. */
+/** A TTL in seconds that outlasts any run of this test. */
 const LONG_S = 2_000_000_000;
 const SHOP = { model_id: "gpt-4", cache_scope: "shop: 1" };
 const TALK = { ...SHOP, conversation_id: "talk" };
@@ -55,7 +55,7 @@ export async function keepAnswers(http: HttpAccess): Promise<void> {
   for (const answer of [...ANSWERS, DELETED]) await post(http, "/insert", answer);
 }
 
-/** Behind a snapshot that has them. */
+/** Changes the entries after the snapshot. */
 export async function changeAnswers(http: HttpAccess): Promise<void> {
   await post(http, "/insert", BEHIND);
   await post(http, "/admin/invalidate", { ...DELETED, threshold: 0.99 });

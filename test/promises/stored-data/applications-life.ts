@@ -1,4 +1,4 @@
-/** What came with transactions, scripts and probabilistic structures. */
+/** Sample data for transactions, scripts and probabilistic structures. */
 import type { Redis } from "ioredis";
 
 type Command = readonly [name: string, ...words: string[]];
@@ -11,7 +11,7 @@ redis.register_function('sell', sell)
 redis.register_function{function_name='stock', callback=function(keys) return redis.call('GET', keys[1]) end, flags={'no-writes'}}
 `;
 const SCRIPT = "return redis.call('INCRBY', KEYS[1], ARGV[1])";
-/** SHA-1 of SCRIPT, and of a script that nobody has loaded. */
+/** SHA-1 of SCRIPT, and a hash that no script has. */
 export const SCRIPT_HASHES = [
   "8cd00688c05c46bde4a2e60658ef20a2e5c0b248",
   "0000000000000000000000000000000000000000",
@@ -19,7 +19,7 @@ export const SCRIPT_HASHES = [
 
 const WORDS = Array.from({ length: 40 }, (_, at) => `word ${at}`);
 
-/** Enough for each to have grown beyond its first size. */
+/** Enough items for each structure to outgrow its initial size. */
 const SKETCHES: readonly Command[] = [
   ["BF.RESERVE", "bloom", "0.01", "20", "EXPANSION", "2"],
   ["BF.MADD", "bloom", ...WORDS],
@@ -56,7 +56,7 @@ export async function writeApplications(client: Redis): Promise<void> {
   await transact(client, ["moved", "to the other side"]);
 }
 
-/** Behind a snapshot that has them. */
+/** Changes the data after the snapshot. */
 export async function changeApplications(client: Redis): Promise<void> {
   for (const [name, ...words] of CHANGES) await client.call(name, ...words);
   await transact(client, ["moved", "and back"]);

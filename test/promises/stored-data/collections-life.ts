@@ -1,8 +1,8 @@
-/** What came with collections: each type small and large, strings that were changed in place, and settings that a cluster agrees on. */
+/** Sample data for collections: each type in both encodings, strings changed in place, and cluster-wide settings. */
 import type { Redis } from "ioredis";
 import { FAR_MS, SOON_MS } from "./moments.ts";
 
-/** With these some dozen elements make a large collection. */
+/** With these settings, a few dozen elements need the large encoding. */
 export const AGREED_SETTINGS: Readonly<Record<string, string>> = {
   "hash-max-listpack-entries": "16",
   "hash-max-listpack-value": "40",
@@ -19,7 +19,7 @@ const ELEMENTS = Array.from(
   { length: 60 },
   (_, at) => `element ${at} of a collection that is large`,
 );
-/** No member of a small set is as long. */
+/** Too long for a packed set. */
 const LONG = "long ".repeat(20);
 const BYTES = "\0\r\n\u007f";
 
@@ -75,7 +75,7 @@ const STORED: readonly Command[] = [
   ["ZUNIONSTORE", "zset:stored", "2", "zset:large", "set:many"],
 ];
 
-/** Changes of both forms of each type. What SPOP removes is the same whenever the log is read. */
+/** Changes to both encodings of each type. SPOP removes the same members in every replay. */
 const CHANGES: readonly Command[] = [
   ["CONFIG", "SET", "hash-max-listpack-value", "48"],
   ["APPEND", "changed", "!"],
@@ -112,7 +112,7 @@ export async function writeCollections(client: Redis): Promise<void> {
   for (const [name, ...words] of all) await client.call(name, ...words);
 }
 
-/** Behind a snapshot that has them. */
+/** Changes the data after the snapshot. */
 export async function changeCollections(client: Redis): Promise<void> {
   for (const [name, ...words] of CHANGES) await client.call(name, ...words);
 }

@@ -1,4 +1,4 @@
-/** What clients see of the data, the users and the settings of a node, in a form that can be written down and compared. */
+/** A node's data, users and settings as clients see them, in a form that can be recorded and compared. */
 import type { Redis } from "ioredis";
 import type { AskedQuestion } from "./answers-life.ts";
 import { SCRIPT_HASHES } from "./applications-life.ts";
@@ -9,19 +9,19 @@ import { plain, readValue, type StoredField, type StoredValue } from "./stored-v
 export interface StoredKey {
   readonly type: string;
   readonly value: StoredValue;
-  /** Unix time in ms; -1 without an end. */
+  /** Unix time in ms, or -1 without an expiry. */
   readonly expiresAtMs: number;
   /** OBJECT ENCODING, where it does not follow from the value of a string. */
   readonly encoding?: string;
 }
 
 export interface StoredContents {
-  /** By name, byte for byte as Latin-1; those of other databases than 0 behind their number (`database 1: name`). */
+  /** Keys by name, as Latin-1. Outside database 0, the name has a prefix such as `database 1: `. */
   readonly keys: Readonly<Record<string, StoredKey>>;
   /** Lines of ACL LIST. */
   readonly users: readonly string[];
   readonly settings: Readonly<Record<string, string>>;
-  /** Lua that is kept. The first versions had none. */
+  /** Stored functions and scripts. The earliest versions had none. */
   readonly code?: StoredCode;
 }
 
@@ -33,29 +33,29 @@ export interface StoredCode {
 }
 
 export interface RecordedContents extends StoredContents {
-  /** What the semantic cache said then. */
+  /** The recorded semantic cache queries and responses. */
   readonly answers?: readonly AskedQuestion[];
 }
 
 const NO_CODE: StoredCode = { libraries: [], scripts: SCRIPT_HASHES.map(() => 0) };
 
-/** In the replicated state, so that backups have them too. */
+/** These settings are replicated, so backups contain them too. */
 export const SETTINGS_OF_CLUSTER: readonly string[] = [
   "acl-new-commands",
   ...Object.keys(AGREED_SETTINGS),
 ];
 const SETTINGS: readonly string[] = [...Object.keys(CHANGED_SETTINGS), ...SETTINGS_OF_CLUSTER];
-/** Redis calls a longer string "raw" however it came to be. */
+/** Redis reports any longer string as "raw", however it was written. */
 const EMBEDDED_BYTES_MAX = 44;
 
-/** `settings`: the names of those that are wanted; older versions had fewer. */
+/** `settings` selects the settings to read, because older versions had fewer. */
 export async function readContents(
   client: Redis,
   settings: readonly string[] = SETTINGS,
 ): Promise<StoredContents> {
   const keys: [string, StoredKey][] = [];
   const facts = await client.info("keyspace");
-  // The last one is that in which the client goes on.
+  // Read database 0 last, so that it stays selected.
   for (const database of [...databasesIn(facts).filter((number) => number !== 0), 0]) {
     await client.select(database);
     const place = database === 0 ? "" : `database ${database}: `;
@@ -73,7 +73,7 @@ export async function readContents(
   };
 }
 
-/** Those that have keys. */
+/** The databases that have keys. */
 function databasesIn(facts: string): readonly number[] {
   return Array.from(facts.matchAll(/^db(\d+):/gm), ([, database]) => Number(database));
 }
@@ -81,7 +81,7 @@ function databasesIn(facts: string): readonly number[] {
 async function readKeys(client: Redis): Promise<readonly (readonly [string, StoredKey])[]> {
   const names = (await client.callBuffer("KEYS", "*")) as Buffer[];
   const sorted = names.toSorted((a, b) => a.compare(b));
-  // At once: each of them may have to be confirmed by the leader.
+  // Read concurrently, because each read may need the leader's confirmation.
   const read = await Promise.all(sorted.map((name) => readKey(client, name)));
   return read.flatMap((key, at): [string, StoredKey][] => {
     return key === null ? [] : [[sorted[at].toString("latin1"), key]];
@@ -95,13 +95,13 @@ async function readCode(client: Redis): Promise<StoredCode> {
   return { libraries: plain(libraries), scripts: plain(scripts) };
 }
 
-/** Data from before there was code can say that nobody may run what came later (acl-new-commands). */
+/** Data from before scripting may deny all newer commands (acl-new-commands). */
 function noneWhereDenied(error: Error): null {
   if (error.message.startsWith("NOPERM")) return null;
   throw error;
 }
 
-/** Null when it has expired meanwhile. */
+/** Returns null if the key has expired meanwhile. */
 async function readKey(client: Redis, name: Buffer): Promise<StoredKey | null> {
   const [type, encoding, expiresAtMs] = await Promise.all([
     client.type(name),
@@ -115,7 +115,7 @@ async function readKey(client: Redis, name: Buffer): Promise<StoredKey | null> {
   return { type, value, expiresAtMs, ...(follows ? {} : { encoding }) };
 }
 
-/** The same contents at a later time. */
+/** Returns the contents without the keys, fields and users that have expired by `nowMs`. */
 export function contentsAt(contents: StoredContents, nowMs: number): StoredContents {
   const isThere = (expiresAtMs: number): boolean => expiresAtMs === -1 || expiresAtMs > nowMs;
   const keyThen = ([name, key]: [string, StoredKey]): [string, StoredKey][] => {

@@ -1,4 +1,4 @@
-/** What came with databases other than 0: keys of the same names as there, of which some go from one to another. */
+/** Sample data for databases other than 0, with repeated key names and keys that move between databases. */
 import type { Redis } from "ioredis";
 import { FAR_MS } from "./moments.ts";
 
@@ -16,7 +16,7 @@ export async function writeDatabases(client: Redis): Promise<void> {
   await client.select(0);
 }
 
-/** Behind a snapshot that has them. */
+/** Changes the data after the snapshot. */
 export async function changeDatabases(client: Redis): Promise<void> {
   await client.select(1);
   await client.incr("number");

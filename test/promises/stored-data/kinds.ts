@@ -1,27 +1,27 @@
-/** The data directories that are kept of each format, and how their owners start Ferrite on them. */
+/** The kinds of data directory that are recorded for each format, and how Ferrite is started on them. */
 import { devWords, type Ports } from "../launch.ts";
 import type { HttpAccess } from "./answers-life.ts";
 
 export interface Kind {
-  /** Also the name of the files that hold it. */
+  /** Also the base name of the recorded files. */
   readonly name: string;
   readonly nodeCount: number;
-  /** What lies in the folder before the first start. */
+  /** Files to create before the first start. */
   readonly files: Readonly<Record<string, string>>;
-  /** What stands behind `ferrite`. */
+  /** The arguments of `ferrite`. */
   readonly words: (ports: Ports) => readonly string[];
-  /** Of each node, in the order of its ports; relative to the folder. */
+  /** Each node's data directory, relative to the folder and in port order. */
   readonly dataDirectories: readonly string[];
-  /** How the nodes that wrote it ended. */
+  /** The signal that stops the recording nodes. */
   readonly end: NodeJS.Signals;
 }
 
-/** Made up, and good for nothing but these directories. */
+/** Test credentials that are used only for these directories. */
 const TEST_PASSWORD_OF_DEFAULT = "made-up-test-password-of-default";
 const TEST_TOKEN = "made-up-test-token-of-a-program-1234";
 const TEST_KEY = `made-up-test-key:${Buffer.from("32 bytes that anybody may know..").toString("base64")}\n`;
 
-/** Other than the defaults. The smallest segments and the earliest snapshots there are keep the directories small. */
+/** Non-default settings. Minimal segments and early snapshots keep the directories small. */
 export const CHANGED_SETTINGS: Readonly<Record<string, string>> = {
   "log-segment-bytes": "1mb",
   "snapshot-log-bytes": "64kb",
@@ -40,13 +40,11 @@ function nodeConf(more: Readonly<Record<string, string>>): string {
   return ["# A node with some settings of its own.\n", ...lines].join("");
 }
 
-/** How the default user logs in. */
 export function passwordOfDefault(kind: Kind): { readonly password?: string } {
   const isSet = kind.files["node.conf"]?.includes(TEST_PASSWORD_OF_DEFAULT);
   return isSet ? { password: TEST_PASSWORD_OF_DEFAULT } : {};
 }
 
-/** How a program asks a node of it over HTTP. */
 export function httpAccess(kind: Kind, port: number): HttpAccess {
   return kind.files["http-tokens"] === undefined ? { port } : { port, token: TEST_TOKEN };
 }

@@ -1,6 +1,6 @@
 /**
- * What happens to a data directory before it is stored: everything that a format has to tell, once in a snapshot and once
- * in the log behind it. A later format's new kinds of data are added here before its directories are recorded.
+ * The writes that fill a data directory before it is recorded. They cover every kind of data, both in a snapshot and in
+ * the log after it. Add a new format's data here before recording its directories.
  */
 import type { Redis } from "ioredis";
 import { until } from "../../e2e/harness/cluster.ts";
@@ -18,7 +18,7 @@ import {
   writeNewerStreams,
 } from "./redis-8-life.ts";
 
-/** Made up; each opens nothing but the directories of this test. */
+/** Test passwords that are used only for these directories. */
 export const TEST_PASSWORDS: Readonly<Record<string, string>> = {
   shop: "made-up-test-password-of-shop",
   report: "made-up-test-password-of-report",
@@ -26,7 +26,7 @@ export const TEST_PASSWORDS: Readonly<Record<string, string>> = {
 
 const ALL_BYTES = Buffer.from(Array.from({ length: 256 }, (_, byte) => byte));
 
-/** Everything until the newest snapshot. */
+/** The writes before the snapshot. */
 export async function liveUntilSnapshot(client: Redis, http: HttpAccess): Promise<void> {
   await writeKeys(client);
   await writeCollections(client);
@@ -41,9 +41,9 @@ export async function liveUntilSnapshot(client: Redis, http: HttpAccess): Promis
   await writeUntilSnapshot(client);
 }
 
-/** Of the node that the client is connected to: each takes its own. */
+/** Writes until the client's node has a snapshot. Each node takes its own. */
 async function writeUntilSnapshot(client: Redis): Promise<void> {
-  // Overwritten again and again: a long log, and little to keep.
+  // Overwriting one key grows the log but not the data.
   let count = 0;
   await until("a snapshot is taken", async () => {
     await client.set("busy", `${count++} `.repeat(500));
@@ -78,7 +78,7 @@ async function makeUsers(client: Redis): Promise<void> {
   for (const rule of rules) await client.call("ACL", "SETUSER", ...rule);
 }
 
-/** Changes what the snapshot holds, so that neither it nor the log alone tells the truth. */
+/** Changes the snapshot's data, so that recovery needs both the snapshot and the log. */
 export async function liveOn(client: Redis, http: HttpAccess): Promise<void> {
   await writeUntilSnapshot(client);
   await saveDuringFlush(client);

@@ -1,7 +1,7 @@
 import { execFileSync } from "node:child_process";
 import { writeFileSync } from "node:fs";
 
-/** The same bytes from the same files, whoever packs them and when. It needs GNU tar. */
+/** Creates a reproducible archive. It needs GNU tar. */
 export function pack(folder: string, archive: string, leftOut: readonly string[] = []): void {
   const owner = ["--owner=0", "--group=0", "--numeric-owner", "--mtime=@0", "--sort=name"];
   const without = leftOut.map((pattern) => `--exclude=./${pattern}`);

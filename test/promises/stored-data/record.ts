@@ -1,10 +1,10 @@
 /**
- * Records the data directories of a format with the program that writes it:
+ * Records data directories in a given version's format. It needs GNU tar.
  *
  *     node --conditions=@ferrite/source test/promises/stored-data/record.ts FOLDER [PROGRAM]
  *
- * FOLDER is named after the commit; PROGRAM is the compiled `packages/cli/dist/bin.js` of a checkout of it (default: of
- * this one). Needs GNU tar.
+ * FOLDER is named after the commit. PROGRAM is that commit's compiled `packages/cli/dist/bin.js` (default: this
+ * checkout's).
  */
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -18,7 +18,7 @@ import { freeClusterPorts, LaunchedFerrite } from "../launch.ts";
 import { liveOn, liveUntilSnapshot } from "./life.ts";
 import { pack } from "./pack.ts";
 
-/** Rewritten at each start, or of use to nobody, and full of paths of the machine that recorded. */
+/** These files are regenerated or unused, and contain paths of the recording machine. */
 const LEFT_OUT = ["output.txt", ".ferrite/node?.log", ".ferrite/node?.conf"];
 
 const [name = "", program = FERRITE] = process.argv.slice(2);

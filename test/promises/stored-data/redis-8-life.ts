@@ -1,4 +1,7 @@
-/** What came with release 0.2.0: idempotent IDs, active times of consumers, version marks in the log, flushed keys in a snapshot, and JSON. */
+/**
+ * Sample data for release 0.2.0: idempotent IDs, consumers' active times, version marks in the log, flushed keys in a
+ * snapshot, and JSON.
+ */
 import type { Redis } from "ioredis";
 
 async function runAsRedis8(client: Redis, lines: readonly string[]): Promise<void> {

@@ -1,13 +1,13 @@
-/** What clients read of a key, whatever its type, in a form that can be written down and compared. */
+/** Reads a value of any type in a form that can be recorded and compared. */
 import type { Redis } from "ioredis";
 
-/** Byte strings stand as Latin-1. */
+/** Byte strings are represented as Latin-1. */
 export type StoredValue = string | number | null | readonly StoredValue[];
 
 /** A field, its value, and when it expires: Unix time in ms, -1 for never. */
 export type StoredField = readonly [field: string, value: string, expiresAtMs: number];
 
-/** Facts of a stream that say how it lies in memory. */
+/** XINFO fields that describe the memory layout. */
 const LAYOUT_FACTS = new Set<StoredValue>(["radix-tree-keys", "radix-tree-nodes"]);
 
 type Ask = (command: string, ...words: readonly (string | Buffer)[]) => Promise<StoredValue>;
@@ -51,7 +51,7 @@ export async function readValue(
   }
 }
 
-/** Each element with its vector, as it is kept, and its attribute. */
+/** Each element with its raw vector and its attribute. */
 async function readVectors(ask: Ask, name: Buffer): Promise<readonly StoredValue[]> {
   const elements = (await ask("VRANGE", name, "-", "+")) as readonly string[];
   return Promise.all(
@@ -92,7 +92,7 @@ async function readChunks(ask: Ask, command: string, name: Buffer): Promise<Stor
   return chunks;
 }
 
-/** Names and values in turn. */
+/** `facts` alternates names and values. */
 function withoutLayout(facts: StoredValue): StoredValue {
   const words = facts as readonly StoredValue[];
   return words.filter((_, at) => !LAYOUT_FACTS.has(words[at - (at % 2)]));

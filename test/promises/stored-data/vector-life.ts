@@ -1,11 +1,11 @@
-/** What came with vector sets: vectors in each of the forms in which they are kept. */
+/** Sample data for vector sets, in every storage form. */
 import type { Redis } from "ioredis";
 
 type Command = readonly [name: string, ...words: string[]];
 
 const NUMBERS = Array.from({ length: 40 }, (_, at) => at);
 
-/** A direction of its own for each element. */
+/** A vector that varies with the element number. */
 function vectorOf(element: number): string[] {
   return [
     "VALUES",
@@ -37,7 +37,7 @@ export async function writeVectors(client: Redis): Promise<void> {
   for (const [name, ...words] of SETS) await client.call(name, ...words);
 }
 
-/** Behind a snapshot that has them. */
+/** Changes the data after the snapshot. */
 export async function changeVectors(client: Redis): Promise<void> {
   for (const [name, ...words] of CHANGES) await client.call(name, ...words);
 }

@@ -1,4 +1,4 @@
-/** What the recorded sharded cluster holds, and how its two nodes are started. */
+/** The contents of the recorded sharded cluster, and how its two nodes are started. */
 import { join } from "node:path";
 import { FERRITE } from "../../e2e/harness/cluster.ts";
 import { ShardedCluster } from "../../e2e/harness/sharded-cluster.ts";
