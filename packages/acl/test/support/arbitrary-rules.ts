@@ -1,4 +1,4 @@
-/** Random rules, most of them right, over the small catalogue. */
+/** Random, mostly valid ACL rules over the test catalogue. */
 import * as fc from "fast-check";
 import type { CommandCatalogue } from "../../src/catalogue.ts";
 import { commandNames } from "./catalogue.ts";
@@ -36,7 +36,7 @@ function selectorWords(catalogue: CommandCatalogue): fc.Arbitrary<string> {
   );
 }
 
-/** One rule of a list, stored passwords and our own rules among them. */
+/** One rule of any kind, including stored passwords and Ferrite's own rules. */
 export function rules(catalogue: CommandCatalogue): fc.Arbitrary<string> {
   const words = selectorWords(catalogue);
   return fc.oneof(

@@ -1,4 +1,7 @@
-/** A small command table with everything rules can speak of: sub-commands, no_auth, and commands in several categories. */
+/**
+ * A small command table with everything that rules can refer to: subcommands, no_auth, and commands in several
+ * categories.
+ */
 import type { CommandCatalogue, CommandEntry } from "../../src/catalogue.ts";
 
 const CATEGORIES = [

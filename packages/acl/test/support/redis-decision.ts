@@ -1,6 +1,6 @@
 /**
- * The decision as Redis 7.0 makes it, straight from the rules as they were written: no normal form, no bitmap, no
- * compiled pattern. What the engine is held against.
+ * A reference implementation of Redis 7.0's permission check. It interprets the rules as written, without
+ * normalization, bitmaps or compiled patterns.
  */
 import { Verdict } from "../../src/access-request.ts";
 import type { CommandCatalogue, CommandEntry } from "../../src/catalogue.ts";
@@ -14,7 +14,7 @@ interface PlainSelector {
   allKeys: boolean;
   readonly channels: Set<string>;
   allChannels: boolean;
-  /** Named in a rule with "-" behind which no rule grants it. */
+  /** Commands that a "-" rule names and no later rule grants. */
   readonly deniedByName: Set<string>;
 }
 
@@ -30,7 +30,7 @@ function newSelector(): PlainSelector {
   };
 }
 
-/** Rules as they were accepted: words of the root, selectors as lists of words. */
+/** A root rule, or a selector as a list of rules. */
 export type AcceptedRule = string | readonly string[];
 
 export function redisDecision(
@@ -127,7 +127,7 @@ function applyCommandWord(
   }
 }
 
-/** A command with its sub-commands, whose first arguments are forgotten. */
+/** Grants or denies a command with its subcommands, and clears its first-argument rules. */
 function change(selector: PlainSelector, entry: CommandEntry, isAllowed: boolean): void {
   selector.firstArguments.delete(entry.name);
   for (const each of [entry, ...entry.subcommands]) grant(selector, each, isAllowed);

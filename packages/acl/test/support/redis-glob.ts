@@ -1,6 +1,6 @@
 /**
- * Redis' glob semantics, written as plainly as possible: elements by recursion, so exponential and only for short texts.
- * What the compiled matcher is held against.
+ * A reference implementation of Redis's glob matching, for testing the compiled matcher. It takes exponential time, so
+ * use only short texts.
  */
 export function redisGlob(pattern: string, text: string): boolean {
   return text === "" ? pattern === "" : rest(pattern, text);

@@ -1,4 +1,4 @@
-/** Requests for the check, written shortly. */
+/** A short notation for access requests. */
 import { KeyAccess } from "../../src/access-request.ts";
 import type { AccessRequest } from "../../src/access-request.ts";
 import type { CommandCatalogue } from "../../src/catalogue.ts";
@@ -6,7 +6,7 @@ import type { CommandCatalogue } from "../../src/catalogue.ts";
 export interface RequestWords {
   readonly command: string;
   readonly firstArgument?: string;
-  /** Byte strings; what is done to each is in `access`, Read where it says nothing. */
+  /** Byte strings. `access` gives each key's access, which defaults to Read. */
   readonly keys?: readonly string[];
   readonly access?: readonly KeyAccess[];
   readonly channels?: readonly string[];

@@ -1,8 +1,8 @@
-/** Stored forms that are cheap to make: what is tested does not depend on what they cost. */
+/** Cheap password hashes, since the tests do not depend on the cost. */
 import { formatStoredPassword, hashDigestSync, verifyDigestSync } from "../../src/password.ts";
 import type { PasswordWork } from "../../src/prepare-rules.ts";
 
-/** A form that no password is known for; different for each number. */
+/** A stored hash that matches no known password and differs for each number. */
 export function storedForm(number: number): string {
   const salt = Buffer.alloc(16, number);
   return formatStoredPassword({ iterations: 10, salt, hash: Buffer.alloc(32, number >> 8) });

@@ -1,4 +1,4 @@
-/** Trails as nodes write them, made here from the documented format alone, and nodes that answer from them. */
+/** Audit logs built from the documented format alone, and fake nodes that serve them. */
 import { createHash } from "node:crypto";
 import { createServer, type Server, type Socket } from "node:net";
 import { onTestFinished } from "vitest";
@@ -11,7 +11,7 @@ export interface FakeRecord {
   readonly reason?: string;
 }
 
-/** Lines without their ends. */
+/** Returns the log's lines without newlines. */
 export function trailLines(node: string, records: readonly FakeRecord[], chain = "c"): string[] {
   let prev = "0".repeat(64);
   return records.map((record, at) => {
@@ -49,14 +49,14 @@ export function hashOf(line: string): string {
 const bulk = (text: string): string => `$${Buffer.byteLength(text)}\r\n${text}\r\n`;
 const array = (items: readonly string[]): string => `*${items.length}\r\n${items.join("")}`;
 
-/** Nodes of one cluster, each with a trail of its own. */
+/** The nodes of one cluster, each with its own audit log. */
 export class FakeNodes {
   readonly lines = new Map<string, string[]>();
   readonly #servers = new Map<string, Server>();
   readonly #ports = new Map<string, number>();
   readonly #followers = new Map<string, (() => void)[]>();
   readonly #sockets = new Set<Socket>();
-  /** Requests by their words. */
+  /** The requests received so far. */
   readonly asked: string[] = [];
   password: string | null = null;
 
@@ -74,20 +74,20 @@ export class FakeNodes {
     return this.#ports.get(name) ?? 0;
   }
 
-  /** Replaces a trail by a longer one; who follows hears of it. */
+  /** Replaces a node's log with a longer one and wakes the clients that follow it. */
   extend(name: string, records: readonly FakeRecord[]): void {
     this.lines.set(name, trailLines(name, records));
     for (const wake of this.#followers.get(name)?.splice(0) ?? []) wake();
   }
 
-  /** The node comes back with these lines; connections to all nodes end. */
+  /** Restarts a node with these lines, and closes the connections to all nodes. */
   restart(name: string, lines: string[]): void {
     this.lines.set(name, lines);
     this.#followers.clear();
     for (const socket of this.#sockets) socket.destroy();
   }
 
-  /** A new member, or one that is at another port from now on. */
+  /** Adds a member, or moves it to a new port. */
   async place(name: string, records: readonly FakeRecord[]): Promise<void> {
     this.#servers.get(name)?.close();
     await this.#listen(name);
@@ -180,7 +180,7 @@ export class FakeNodes {
   }
 }
 
-/** Whole requests only: tests send small ones. */
+/** Parses complete requests only, since tests send small ones. */
 function requests(text: string): string[][] {
   return text
     .split(/(?=\*\d+\r\n\$)/)

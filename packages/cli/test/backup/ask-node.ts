@@ -1,7 +1,7 @@
 import { NodeSession } from "../../src/connection/node-session.ts";
 import type { RespValue, Word } from "../../src/connection/resp-value.ts";
 
-/** Answers of a node on this machine, strings as latin1. */
+/** Sends requests to a local node and returns the replies, with strings as latin1. */
 export async function askNode(
   port: string,
   ...requests: (readonly Word[])[]

@@ -50,7 +50,7 @@ export async function startS3(variables: Variables = KEYS): Promise<S3Fixture> {
   return { s3, world, home, open: async () => (await s3Place(world, LOCATION)).store };
 }
 
-/** The length of the pieces does not divide that of a part. */
+/** The chunk length deliberately does not divide the part size. */
 export async function* piecesOf(bytes: Buffer): AsyncGenerator<Buffer> {
   const length = 1_000_003;
   for (let at = 0; at < bytes.length; at += length) {

@@ -116,7 +116,7 @@ export class S3StandIn {
     return true;
   }
 
-  /** A page at a time, as a bucket with thousands does. */
+  /** Paginates, as a large bucket would. */
   #list(query: URLSearchParams): string {
     const keys = [...this.objects.keys()].filter((key) =>
       key.startsWith(query.get("prefix") ?? ""),

@@ -1,15 +1,15 @@
-/** Runs `ferrite certs` as a person would. */
+/** Runs `ferrite certs` in this process. */
 import { run } from "../../src/program.ts";
 import { FakeWorld } from "../fixtures/fake-world.ts";
 
-/** What it printed. @throws Error with what it complained about when the exit status is not 0 */
+/** Returns the printed lines. @throws Error with the error output if the exit status is not 0 */
 export async function certs(...args: readonly string[]): Promise<string[]> {
   const world = new FakeWorld();
   await certsIn(world, ...args);
   return world.printed;
 }
 
-/** The same with a person at a terminal, or other things that are different. */
+/** Like `certs`, with a given world, such as one with a terminal. */
 export async function certsIn(world: FakeWorld, ...args: readonly string[]): Promise<void> {
   const code = await run(["certs", ...args], world);
   if (code !== 0) throw new Error(world.errors);

@@ -1,4 +1,4 @@
-/** OpenSSL as somebody else's opinion of our certificates. Where it is missing its tests are skipped, but never in CI. */
+/** OpenSSL as an independent check of our certificates. If it is missing, its tests are skipped, except in CI. */
 import { spawnSync } from "node:child_process";
 
 export const hasOpenssl: boolean = spawnSync("openssl", ["version"]).status === 0;
@@ -8,7 +8,7 @@ if (!hasOpenssl && process.env["CI"] === "true") {
 
 export interface OpensslAnswer {
   readonly status: number | null;
-  /** Standard output and error together: which of them says what differs between versions. */
+  /** Combined stdout and stderr, because versions differ in which they use. */
   readonly text: string;
 }
 

@@ -1,4 +1,4 @@
-/** `ferrite dev` as a process, with nodes that only pretend; ended with the test. */
+/** Runs `ferrite dev` as a process with fake nodes, for one test. */
 import { spawn, type ChildProcess } from "node:child_process";
 import { existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -21,10 +21,10 @@ export interface Dev {
   readonly exited: Promise<number | null>;
 }
 
-/** From a base port that is taken to the one that `ferrite dev` offers for it. */
+/** The distance to the base port that `ferrite dev` suggests when the given one is taken. */
 const OFFER_STEP = 1000;
 
-/** A base port whose whole cluster is free and is given to no other test, and so is the one that would be offered in its place. */
+/** Reserves the ports of a cluster, and those of the cluster that would be suggested instead. */
 export function freeBasePort(): Promise<number> {
   const offsets = clusterOffsets(3);
   return freePortBase([...offsets, ...offsets.map((offset) => offset + OFFER_STEP)]);
@@ -106,7 +106,7 @@ export async function gone(pid: number): Promise<void> {
 export function isAlive(pid: number): boolean {
   try {
     process.kill(pid, 0);
-    // A process that has ended and was not waited for yet is a zombie, which is as good as gone.
+    // A zombie counts as ended.
     return !/^State:\s+Z/m.test(readFileSync(`/proc/${pid}/status`, "utf8"));
   } catch {
     return false;

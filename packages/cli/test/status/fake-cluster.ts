@@ -1,9 +1,9 @@
-/** A cluster that only says what a test wants it to say. */
+/** A fake cluster whose status replies a test controls. */
 import { createServer, type Server } from "node:net";
 import { onTestFinished } from "vitest";
 import { RespError, type RespValue } from "../../src/connection/resp-value.ts";
 
-/** `ferrite status` waits two seconds by itself, which a busy machine may stand still for. */
+/** The default timeout of `ferrite status`, two seconds, is too short for a busy machine. */
 export const PATIENTLY: readonly string[] = ["--timeout", "60000"];
 
 export function encode(value: RespValue): string {
@@ -21,13 +21,13 @@ interface FakeState {
   cluster: string;
   password: string | null;
   writeRefusal: string | null;
-  /** As FERRITE.STATUS has them; null: a version that does not say. */
+  /** In the format of FERRITE.STATUS, or null for a version without the field. */
   certificates: RespValue;
   atRest: string | null;
   gossipProblem: string | null;
-  /** What all say of it by gossip. */
+  /** The gossip fields that all nodes report for this member. */
   heard: Readonly<Record<string, RespValue>>;
-  /** Names of members that do not answer this one. */
+  /** Names of members that this node suspects. */
   missing: readonly string[];
 }
 
@@ -91,7 +91,7 @@ export class FakeCluster {
         const reply = encode(
           allowed ? this.status(name) : new RespError("NOAUTH Authentication required."),
         );
-        // In two pieces, as a network may cut it.
+        // Split the reply, as a network may.
         socket.write(reply.slice(0, 7));
         socket.write(reply.slice(7));
       });

@@ -31,7 +31,7 @@ export class OneNode {
     this.#node = node;
   }
 
-  /** `settings` sees the directory of the node, which is removed with it. */
+  /** `settingsFor` receives the node's temporary directory. */
   static async start(
     settingsFor: (directory: string) => Promise<Record<string, string>> = () => Promise.resolve({}),
   ): Promise<OneNode> {
@@ -69,13 +69,13 @@ export class OneNode {
     return this.#node.addresses.tls[0]?.split(":").at(-1) ?? "";
   }
 
-  /** `ferrite user <words>`; the options for the connection come right behind the sub-command. */
+  /** Runs `ferrite user <words>`, with the connection options after the subcommand. */
   async user(words: readonly string[], person: Person = {}): Promise<Answer> {
     const [subcommand = "", ...rest] = words;
     return this.run(["user", subcommand, "--port", this.port, ...rest], person);
   }
 
-  /** Any command line. */
+  /** Runs any command line. */
   async run(args: readonly string[], person: Person = {}): Promise<Answer> {
     const world = new FakeWorld();
     world.typed = person.typed ?? null;

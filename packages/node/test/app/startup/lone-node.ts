@@ -1,4 +1,4 @@
-/** A whole node in the process of the test, which is its own cluster. */
+/** A complete single-node cluster in the test's process. */
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -7,7 +7,7 @@ import { parseConfig } from "../../../src/config/index.ts";
 import { startNode } from "../../../src/app/startup/start-node.ts";
 import { RawClient } from "../../server/redis/support/raw-client.ts";
 
-/** All of it ends with the test. */
+/** The node and its clients are closed when the test ends. */
 export async function clientsOfLoneNode(
   count: number,
   settings: Readonly<Record<string, string>> = {},

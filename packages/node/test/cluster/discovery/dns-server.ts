@@ -1,4 +1,4 @@
-/** A small DNS server on loopback: answers A, AAAA and SRV questions from what a test put there, and counts them. */
+/** A small DNS server on loopback. It serves a test's A, AAAA and SRV records, and records the queries. */
 import { createSocket, type Socket } from "node:dgram";
 import { isIPv6 } from "node:net";
 
@@ -6,7 +6,7 @@ const A = 1;
 const AAAA = 28;
 const SRV = 33;
 const NAME_ERROR = 3;
-/** The question's name, which begins behind the header. */
+/** A compression pointer to the name in the question section. */
 const POINTER_TO_QUESTION = 0xc00c;
 
 export interface ServiceRecord {
@@ -18,9 +18,9 @@ export interface ServiceRecord {
 export class DnsServer {
   readonly addresses = new Map<string, readonly string[]>();
   readonly services = new Map<string, readonly ServiceRecord[]>();
-  /** Names that are asked for in vain: nothing comes back. */
+  /** Queries for these names get no response. */
   readonly silent = new Set<string>();
-  /** Questions so far, "SRV name" each. */
+  /** The queries so far, such as "SRV name". */
   readonly asked: string[] = [];
   readonly #socket: Socket;
 
@@ -56,7 +56,7 @@ export class DnsServer {
     const isKnown = this.addresses.has(name) || this.services.has(name);
     const header = Buffer.alloc(12);
     query.copy(header, 0, 0, 2);
-    // An answer, with recursion where it is asked for.
+    // Flags: response, recursion desired and available.
     header.writeUInt16BE(0x8180 | (isKnown ? 0 : NAME_ERROR), 2);
     header.writeUInt16BE(1, 4);
     header.writeUInt16BE(records.length, 6);
@@ -103,12 +103,12 @@ function readName(query: Buffer, start: number): { readonly name: string; readon
 
 function writeName(name: string): Buffer {
   const labels = name.split(".").map((label) => Buffer.from(` ${label}`, "latin1"));
-  // The first byte of each says how long it is.
+  // Each label starts with its length.
   for (const label of labels) label[0] = label.length - 1;
   return Buffer.concat([...labels, Buffer.alloc(1)]);
 }
 
-/** Of `::1` and its like, written with at most one gap. */
+/** The bytes of an IPv6 address such as `::1`. */
 function bytesOf(address: string): number[] {
   const [before, after] = address
     .split("::")

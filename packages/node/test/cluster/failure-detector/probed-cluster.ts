@@ -1,4 +1,4 @@
-/** Probers of many nodes under virtual time, with datagrams that take a while, get lost, or are cut off. */
+/** The probers of many nodes on virtual time, with datagrams that are delayed, lost or blocked. */
 import type { MemberHealth } from "../../../src/engine/commands/views/liveness-view.ts";
 import type { ProbeMessage } from "../../../src/cluster/failure-detector/message.ts";
 import {
@@ -10,7 +10,7 @@ import {
 export interface ProbedNode {
   readonly id: string;
   readonly prober: Prober;
-  /** Bytes that each other node has sent it on its link; null: there is none. */
+  /** Bytes received from each peer on its link, or null without a link. */
   readonly link: Map<string, number | null>;
   leader: FollowedLeader | null;
   isStopped: boolean;
@@ -26,11 +26,11 @@ interface Event {
 
 export const OPTIONS: ProberOptions = { linkQuietMs: 150, leaderSilenceMsMin: 167 };
 
-/** Silence that is usual of a leader. */
+/** The normal length of a leader's silence. */
 export const QUIET_MS = 75;
 
 const HEARTBEAT_MS = 50;
-/** So often a node is awake at least (Ticker). */
+/** The longest that an idle node sleeps (see Ticker). */
 const AWAKE_MS = 100;
 
 export class ProbedCluster {
@@ -38,9 +38,9 @@ export class ProbedCluster {
   nowMs = 0;
   latencyMs = 0.3;
   lossRate = 0;
-  /** "from to" whose datagrams do not arrive. */
+  /** The blocked directions, as "from to". */
   readonly cut: Set<string> = new Set();
-  /** The next one first. */
+  /** Sorted by time. */
   readonly #events: Event[] = [];
   #random: () => number;
 
@@ -59,7 +59,7 @@ export class ProbedCluster {
     }
   }
 
-  /** Lets time pass. */
+  /** Advances virtual time. */
   run(forMs: number): void {
     const endMs = this.nowMs + forMs;
     while ((this.#events.at(0)?.atMs ?? Infinity) <= endMs) {
@@ -70,7 +70,7 @@ export class ProbedCluster {
     this.nowMs = endMs;
   }
 
-  /** The process stands still; its links stay. */
+  /** Pauses the process. Its links stay open. */
   stop(node: ProbedNode): void {
     node.isStopped = true;
   }
@@ -79,13 +79,13 @@ export class ProbedCluster {
     node.isStopped = false;
   }
 
-  /** The process is gone, and its links with it. */
+  /** Kills the process, which closes its links. */
   kill(node: ProbedNode): void {
     node.isStopped = true;
     for (const other of this.nodes) if (other !== node) other.link.set(node.id, null);
   }
 
-  /** Every node hears the leader on its link, and follows it. */
+  /** Makes every node receive data from this leader and follow it. */
   lead(leader: ProbedNode): void {
     for (const node of this.nodes) {
       node.leader = node === leader ? null : { id: leader.id, silenceMs: 0, quietMs: QUIET_MS };
@@ -93,7 +93,7 @@ export class ProbedCluster {
     }
   }
 
-  /** The links between a leader and the others speak all the time, as long as both ends run. */
+  /** Keeps heartbeats flowing between the leader and the others while both ends run. */
   beat(leader: ProbedNode): void {
     for (const node of this.nodes) {
       if (node === leader || node.isStopped || leader.isStopped) continue;
@@ -136,7 +136,7 @@ export class ProbedCluster {
   }
 
   #tick(node: ProbedNode): void {
-    // One that stands still goes on where it was, late.
+    // A paused node runs its tick as soon as it resumes.
     const wantedMs = node.isStopped ? 1 : node.prober.tick(this.nowMs);
     const isPrompt = node.isStopped || node.prober.isWaiting;
     this.#at(isPrompt ? wantedMs : AWAKE_MS, () => this.#tick(node));
@@ -150,7 +150,7 @@ export class ProbedCluster {
     }
   }
 
-  /** What comes to one that stands still waits for it. */
+  /** Datagrams for a paused node are queued. */
   #deliver(receiver: ProbedNode, from: string, message: ProbeMessage): void {
     if (receiver.isStopped) this.#at(1, () => this.#deliver(receiver, from, message));
     else receiver.prober.receive(from, message, this.nowMs);

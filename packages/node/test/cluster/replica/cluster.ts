@@ -31,7 +31,7 @@ interface Event {
   readonly run: () => void;
 }
 
-/** What became of something that ends later. */
+/** The result of an asynchronous operation. */
 export interface Pending<T> {
   outcome: T | null;
   endedAtMs: number;
@@ -42,20 +42,20 @@ export class TestNode {
   readonly disk: MemoryDisk = new MemoryDisk();
   readonly #cluster: TestCluster;
   replica!: Replica;
-  /** Where its links tell what comes. */
+  /** Receives the transport's events. */
   links!: TransportEvents;
-  /** Runs whenever the replica is told that time has passed. */
+  /** Runs before each tick of the replica. */
   onTick: () => void = () => undefined;
   isSendingBehind: () => boolean = () => false;
   isUp = false;
-  /** What was told about its disk: it has stopped answering (true), or answers again. */
+  /** The disk stall events: true for a stall, false for a recovery. */
   readonly stalls: boolean[] = [];
   readonly failedGiveBacks: string[] = [];
-  /** Counts starts: what belongs to an earlier one does nothing any more. */
+  /** Incremented at each start and kill. Events of an earlier process are dropped. */
   life = 0;
   /** The feature level that its version supports. */
   supportedLevel = FEATURE_LEVEL_MAX;
-  /** By how much its wall clock is ahead. */
+  /** Offset of the node's wall clock. */
   clockOffsetMs = 0;
 
   constructor(cluster: TestCluster, id: string) {
@@ -170,12 +170,12 @@ export class TestNode {
     return pending;
   }
 
-  /** Writes a command under a user, as the edge would once it has allowed it. */
+  /** Submits a write as a user, as the server would after its permission check. */
   write(userId: number, ...words: readonly string[]): Pending<string> {
     return this.#write(userId, 0, words);
   }
 
-  /** The same of the default user, in a database. */
+  /** Submits a write as the default user in a database. */
   writeIn(database: number, ...words: readonly string[]): Pending<string> {
     return this.#write(0, database, words);
   }
@@ -204,16 +204,16 @@ export class TestCluster {
   readonly nodes: TestNode[];
   readonly limits: ReplicaLimits;
   readonly genesis;
-  /** What may never happen and did. */
+  /** Unexpected errors, which fail the test. */
   readonly failures: string[] = [];
   nowMs = 0;
-  /** Payloads that are not delivered. */
+  /** Selects payloads to drop. */
   drops: (from: string, to: string, payload: PeerPayload) => boolean = () => false;
-  /** Whether the version of a node lends snapshots and takes lent ones. */
+  /** Whether a node's version supports snapshots served by followers. */
   lends: (id: string) => boolean = () => true;
   /** Latency on top of the usual one. */
   extraLatencyMs: (from: string, to: string) => number = () => 0;
-  /** What a payload becomes on its way. */
+  /** Transforms a payload in flight. */
   rewrite: (to: string, payload: PeerPayload) => PeerPayload = (_to, payload) => payload;
   #events: Event[] = [];
   #eventNumber = 0;
@@ -235,14 +235,14 @@ export class TestCluster {
     for (const node of this.nodes) node.start();
   }
 
-  /** A node of another version, or with another disk. It is started by the test. */
+  /** Adds a node without starting it. */
   addNode(id: string): TestNode {
     const node = new TestNode(this, id);
     this.nodes.push(node);
     return node;
   }
 
-  /** What a node hears of another's feature level. */
+  /** The peer's feature level as a node sees it, or null without a link. */
   levelOf(from: string, to: string): number | null {
     const node = this.nodes.find(({ id }) => id === to);
     return node?.isUp === true && !this.#isCut(from, to) ? node.supportedLevel : null;
@@ -273,7 +273,7 @@ export class TestCluster {
     this.#events.splice(at, 0, event);
   }
 
-  /** The same; the returned function calls it off. */
+  /** Like `after`, and returns a function that cancels the timer. */
   timer(delayMs: number, run: () => void): () => void {
     let isOff = false;
     this.after(delayMs, () => isOff || run());
@@ -300,7 +300,7 @@ export class TestCluster {
     this.runUntil("the end", () => over, forMs + 1);
   }
 
-  /** The one leader that a majority follows; waits for it, and for all that are up to honour credentials. */
+  /** Waits for a leader that can reach a majority, and returns it. */
   leader(): TestNode {
     const up = (): TestNode[] => this.nodes.filter((node) => node.isUp);
     const leads = (node: TestNode): boolean =>
@@ -309,7 +309,7 @@ export class TestCluster {
     return up().find(leads)!;
   }
 
-  /** All that are up honour credentials and have applied the same. */
+  /** Waits until all running nodes accept credentials and have the same applied index. */
   settle(): void {
     const up = (): TestNode[] => this.nodes.filter((node) => node.isUp);
     this.leader();
@@ -321,7 +321,7 @@ export class TestCluster {
     );
   }
 
-  /** The same, and all know the commands of that feature level. */
+  /** Like `settle`, and also waits for the feature level. */
   settleAtLevel(level: number): void {
     this.settle();
     this.runUntil(`feature level ${level}`, () =>
@@ -334,7 +334,7 @@ export class TestCluster {
     return this.nodes.filter((node) => node !== leader && node.isUp);
   }
 
-  /** Who can speak with the node, itself included. */
+  /** The nodes that can reach this node in both directions, including itself. */
   reachable(node: TestNode): TestNode[] {
     return this.nodes.filter(
       (other) =>
@@ -386,7 +386,7 @@ export class TestCluster {
     const sender = this.nodes.find(({ id }) => id === from)!;
     if (receiver?.isUp !== true || this.#isCut(from, to)) return false;
     if (this.drops(from, to, payload)) return true;
-    // The bytes of a forward are the receiver's to write into.
+    // Copy a forwarded batch, because the receiver may modify it.
     const copy =
       payload.kind === "forward"
         ? { ...payload, batch: Buffer.from(payload.batch) }

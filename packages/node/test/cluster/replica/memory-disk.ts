@@ -1,4 +1,4 @@
-/** What a node's disk would hold, in memory; it survives the node. */
+/** An in-memory disk that survives a node's restarts. */
 import type { Entry, HardState, SnapshotMeta } from "@ferrite/raft";
 import type {
   LogCursor,
@@ -10,30 +10,30 @@ import type {
 } from "@ferrite/storage";
 
 export class MemoryDisk {
-  /** What was handed to a disk that hangs, and what it has not answered; null while it works. */
+  /** The pending operations of a hung disk, or null while it works. */
   #held: (() => void)[] | null = null;
   hardState: HardState | null = null;
   entries: Entry[] = [];
-  /** What is committed while this is false never gets durable. */
+  /** While this is false, committing a snapshot never completes. */
   keepsSnapshots = true;
   readsSnapshots = true;
-  /** While this is false cursors find nothing: who is behind the cache gets a snapshot. */
+  /** While this is false, cursors find nothing, so a follower behind the cache gets a snapshot. */
   findsEntries = false;
   snapshot: { readonly meta: SnapshotMeta; readonly bytes: Buffer } | null = null;
 
-  /** From now on nothing is written, and nothing that was written is told. */
+  /** Holds back all further writes and completions. */
   hang(): void {
     this.#held ??= [];
   }
 
-  /** The disk does all that it was asked for meanwhile. */
+  /** Ends the hang and runs the pending operations. */
   answerAgain(): void {
     const held = this.#held ?? [];
     this.#held = null;
     for (const run of held) run();
   }
 
-  /** `whenDone` runs what the disk has finished. */
+  /** `whenDone` schedules completions. */
   log(whenDone: (run: () => void) => void): LogWriter {
     const later = (run: () => void): void => whenDone(() => this.#unlessHung(run));
     return {
@@ -60,7 +60,7 @@ export class MemoryDisk {
     };
   }
 
-  /** An entry at a time. */
+  /** Reads one entry at a time. */
   cursor(from: number, termAt: TermLookup, later: (run: () => void) => void): LogCursor {
     const cursor: { nextIndex: number } & Pick<LogCursor, "read"> = {
       nextIndex: from,

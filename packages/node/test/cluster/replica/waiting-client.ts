@@ -1,4 +1,4 @@
-/** Clients of simulated nodes that wait for keys. */
+/** Clients that send blocking commands to simulated nodes. */
 import type { BlockedWriteRequest } from "../../../src/cluster/replica/write-path.ts";
 import { RespReply } from "../../../src/engine/resp/encoder.ts";
 import { encodeRequest } from "../../../src/engine/resp/multibulk.ts";
@@ -7,13 +7,13 @@ import type { TestCluster, TestNode } from "./cluster.ts";
 const DEFAULT_USER_ID = 0;
 
 export interface WaitingClient {
-  /** What it was answered, or null. */
+  /** The reply, or null while blocked. */
   answer: string | null;
   answeredAtMs: number;
   readonly request: BlockedWriteRequest;
 }
 
-/** A request on a connection of its own; `timeoutMs` is what the edge reads in it. */
+/** Sends a blocking request on a new connection. `timeoutMs` is the timeout that the server would parse from it. */
 export function waitAt(
   cluster: TestCluster,
   node: TestNode,
@@ -46,7 +46,7 @@ export function waitAt(
   return Object.assign(state, { request });
 }
 
-/** How a client is told of one element of a list. */
+/** The reply for one popped list element. */
 export function pair(key: string, element: string): string {
   return `*2\r\n$${key.length}\r\n${key}\r\n$${element.length}\r\n${element}\r\n`;
 }

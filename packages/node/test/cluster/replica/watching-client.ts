@@ -1,4 +1,4 @@
-/** A client of one node that watches keys and runs transactions, by the parts that the server has for it. */
+/** A client that watches keys and runs transactions on one node, using the server's own classes. */
 import type { Replica } from "../../../src/cluster/replica/replica.ts";
 import { encodeRequest } from "../../../src/engine/resp/multibulk.ts";
 import { RespReply } from "../../../src/engine/resp/encoder.ts";
@@ -10,7 +10,7 @@ import type { Pending, TestNode } from "./cluster.ts";
 const LIMITS = { transactionBytesMax: 1024 * 1024, watchedKeysMax: 1000 };
 const DEFAULT_USER_ID = 0;
 
-/** As a server has them: one for all of its clients. */
+/** As in a server, all clients of a node share one `WatchedKeys`. */
 const servers = new WeakMap<Replica, WatchedKeys>();
 
 function watchedKeysOf({ replica }: TestNode): WatchedKeys {
@@ -41,7 +41,7 @@ export class WatchingClient {
     for (const key of keys) this.#transaction.watch(Buffer.from(key), 0);
   }
 
-  /** Each command is a line. The answer is nil at once where the node knows already that a key has changed. */
+  /** Each command is a line. The reply is nil at once if the node already knows that a watched key has changed. */
   execute(...commands: readonly string[]): Pending<string> {
     const transaction = this.#transaction;
     const pending: Pending<string> = { outcome: null, endedAtMs: 0 };

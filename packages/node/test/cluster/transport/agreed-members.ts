@@ -1,9 +1,9 @@
 /**
- * What the log of a cluster says about its members, as a list of configurations that a majority has agreed to: the part of
- * Raft that forming and joining rest on, and nothing more of it. A node knows a prefix of the list.
+ * A minimal model of Raft membership for bootstrap tests: the list of committed configurations. Each node knows a
+ * prefix of it.
  */
 
-/** A disk under its name. */
+/** A node id with its name. */
 export interface Seat {
   readonly id: string;
   readonly name: string;
@@ -29,20 +29,20 @@ export class AgreedMembers {
     return this.#configurations[this.version];
   }
 
-  /** Of two disks of one name the newer one, as a node that knows so much of the log says it. */
+  /** The members as of a version. If two ids share a name, the newer one counts. */
   membersAt(version: number): readonly Seat[] {
     const { voters, learners } = this.#configurations[version];
     const joining = new Set(learners.map(({ name }) => name));
     return [...voters.filter(({ name }) => !joining.has(name)), ...learners];
   }
 
-  /** Would these disks be enough to agree on anything? */
+  /** Whether these ids form a quorum. */
   isMajority(ids: ReadonlySet<string>, configuration: Configuration = this.latest): boolean {
     const { voters } = configuration;
     return voters.filter(({ id }) => ids.has(id)).length * 2 > voters.length;
   }
 
-  /** A new disk becomes a learner. False when those who can talk are too few. */
+  /** Adds a learner. Returns false without a reachable quorum. */
   admit(newcomer: Seat, reachable: ReadonlySet<string>): boolean {
     if (!this.isMajority(reachable)) return false;
     const { voters, learners } = this.latest;
@@ -51,7 +51,7 @@ export class AgreedMembers {
     return true;
   }
 
-  /** A learner becomes a voter, in the place of the older disk of its name (O07): both majorities agree. */
+  /** Promotes a learner, replacing the older id of its name (O07). It needs a quorum of both configurations. */
   promote(learner: Seat, reachable: ReadonlySet<string>): boolean {
     const { voters, learners } = this.latest;
     if (!learners.some(({ id }) => id === learner.id)) return false;

@@ -1,4 +1,4 @@
-/** Any payload that can travel, for properties. */
+/** Arbitrary peer payloads for property tests. */
 import * as fc from "fast-check";
 import type { Message } from "@ferrite/raft";
 import type { LinkPayload } from "../../../src/cluster/transport/codec/payload-codec.ts";
@@ -11,7 +11,7 @@ const count = fc.oneof(fc.nat(), fc.maxSafeNat());
 const positive = fc.integer({ min: 1, max: Number.MAX_SAFE_INTEGER });
 const index = fc.oneof(fc.nat(), fc.nat({ max: 2 ** 50 }));
 const bytes = fc.uint8Array({ maxLength: 300 }).map((array) => Buffer.from(array));
-/** Sometimes large enough to be referred to instead of copied. */
+/** Sometimes large enough to be referenced instead of copied. */
 const data = fc.oneof(
   { weight: 9, arbitrary: bytes },
   {
@@ -154,7 +154,7 @@ export const anyMessage: fc.Arbitrary<Message> = fc.oneof(
   ),
 );
 
-/** About snapshots that followers lend. */
+/** Payloads for snapshots that followers serve. */
 const anyLoan: fc.Arbitrary<PeerPayload> = fc.oneof(
   fc.record({
     kind: fc.constant("snapshotAsk" as const),

@@ -1,8 +1,7 @@
 /**
- * Nodes that form a cluster, or join it, in a world where links break and go one way only, processes die and disks are
- * replaced, one step at a time, all from one seed. It drives the real BootstrapState as formation.ts does: hellos in order
- * per link, a slow disk, and everything in memory forgotten with the process. What the members of a formed cluster agree on
- * is modelled by agreed-members.ts.
+ * A seeded simulation of forming and joining a cluster, with broken and one-way links, crashes and replaced disks. It
+ * drives the real BootstrapState as formation.ts does: hellos are ordered per link, disk writes are slow, and a crash
+ * loses all memory. agreed-members.ts models the committed membership.
  */
 import { numberedNames } from "../../../src/config/founders.ts";
 import { BootstrapState } from "../../../src/cluster/transport/bootstrap/bootstrap.ts";
@@ -13,7 +12,7 @@ import { AgreedMembers } from "./agreed-members.ts";
 
 const FOUNDERS = ["a", "b", "c"];
 const LATE_JOINERS = ["d", "e"];
-/** For each thing that happens. */
+/** Probability of a seed lookup in each step. */
 const LOOK_CHANCE = 0.05;
 /** The first three are to form a cluster of three. */
 const NUMBERED = ["n-0", "n-1", "n-2", "n-3", "n-4", "n-5"];
@@ -23,22 +22,22 @@ const HEALING_ROUNDS = 40;
 interface Node {
   readonly name: string;
   id: string;
-  /** What is on the disk. */
+  /** The durable genesis. */
   genesis: Genesis | null;
-  /** Being written; lost when the process dies. */
+  /** The genesis being written, which a crash loses. */
   writing: Genesis | null;
   /** Null while the process is down. */
   state: BootstrapState | null;
-  /** Counts lives: a link belongs to one life at each end. */
+  /** Counts starts. A link belongs to one process at each end. */
   life: number;
-  /** How much of its cluster's log it has. */
+  /** The latest configuration version that the node has. */
   version: number;
-  /** Whose address it has, where that is not known to all. */
+  /** Names of the nodes that it has discovered. */
   found: Set<string>;
   expected: readonly string[];
 }
 
-/** One direction of a link: hellos on their way, in order. */
+/** One direction of a link, with its hellos in flight. */
 interface Link {
   readonly from: Node;
   readonly to: Node;
@@ -48,13 +47,13 @@ interface Link {
 }
 
 export interface WorldOptions {
-  /** Any disk may be lost at any time, and three nodes are all there are. Else a majority of disks always stays. */
+  /** If true, there are only three nodes and any disk may be lost. Otherwise a majority of disks always survives. */
   readonly wild: boolean;
-  /** A core that is wrong: forms from whatever was last heard, without promises. */
+  /** A planted defect: nodes form a cluster from the last hellos, without promises. */
   readonly ignorePromises?: boolean;
   /**
-   * Nodes only know whom a look at the seeds has given them, a random half each time. Who forms the cluster follows from their
-   * names; or, in a core that is wrong, from who was found first.
+   * Nodes discover each other from the seeds, a random half per lookup. "byName" derives the founders from the names.
+   * "byCount" is a planted defect that takes the nodes found first.
    */
   readonly founders?: "byName" | "byCount";
 }
@@ -64,11 +63,11 @@ export class BootstrapWorld {
   readonly #options: WorldOptions;
   readonly #nodes: readonly Node[];
   readonly #clusters = new Map<string, AgreedMembers>();
-  /** What somebody has promised to form, by cluster id. */
+  /** The promised geneses, by cluster id. */
   readonly #promised = new Map<string, Genesis>();
-  /** Whom a process heard last under each name. */
+  /** For each process, the member that it last heard under each name. */
   readonly #lastHeard = new Map<BootstrapState, Map<string, Member>>();
-  /** `from>to`: nothing gets through in that direction. */
+  /** The blocked directions, as `from>to`. */
   readonly #cuts = new Set<string>();
   #links: Link[] = [];
   #diskNumber = 0;
@@ -100,7 +99,7 @@ export class BootstrapWorld {
     }));
   }
 
-  /** One thing happens. */
+  /** Runs one random event. */
   disturb(): void {
     const node = this.#pick(this.#nodes);
     const other = this.#pick(this.#nodes);
@@ -119,7 +118,7 @@ export class BootstrapWorld {
     else if (this.#links.length > 0) this.#deliver(this.#pick(this.#links));
   }
 
-  /** Everything works from now on, until nothing more happens. */
+  /** Ends all faults and runs until the nodes settle. */
   heal(): void {
     this.#cuts.clear();
     for (const node of this.#nodes) {
@@ -142,7 +141,7 @@ export class BootstrapWorld {
         this.#finishWriting(node);
         this.#catchUp(node);
         this.#promote(node);
-        // Who asks says so again (joinAskIntervalMs).
+        // A joining node repeats its request (joinAskIntervalMs).
         this.#announce(node);
       }
     }
@@ -155,7 +154,7 @@ export class BootstrapWorld {
     }
   }
 
-  /** One cluster, and everybody is in it whom those that are left can let in. */
+  /** Expects one cluster, with every node as a voter if a quorum has survived. */
   expectConverged(): void {
     const [clusterId] = this.#clusterIds();
     const agreed = this.#clusters.get(clusterId ?? "");
@@ -188,10 +187,10 @@ export class BootstrapWorld {
     }
   }
 
-  /** The node asks where others may be, gets one half of them or another, and dials those. */
+  /** Looks up the seeds, gets a random half of the nodes and dials them. */
   #look(node: Node): void {
     if (this.#options.founders === undefined || node.state === null) return;
-    // As DNS does that takes turns and has room for so many.
+    // Like round-robin DNS with a limited response size.
     const first = Math.floor(this.#random() * this.#nodes.length);
     const answer = [...this.#nodes, ...this.#nodes].slice(first, first + FOUNDERS.length);
     node.found = new Set(answer.map(({ name }) => name));
@@ -199,7 +198,7 @@ export class BootstrapWorld {
     for (const other of answer) this.#connect(node, other);
   }
 
-  /** What a core must not do. */
+  /** The planted defect of "byCount". */
   #expectFound(node: Node): void {
     if (!node.found.has(node.name) || node.genesis !== null || node.writing !== null) return;
     if ((node.state?.promise ?? null) !== null) return;
@@ -215,7 +214,7 @@ export class BootstrapWorld {
       if (link.to === node) {
         this.#break(link);
       }
-      // What a dead process sent may still arrive: those links are left to be delivered or broken.
+      // Messages from a dead process may still arrive, so its outbound links stay.
     }
   }
 
@@ -230,8 +229,8 @@ export class BootstrapWorld {
   }
 
   /**
-   * Could every cluster that another node has, or may form or adopt at any moment, still agree without this disk? Hellos of the
-   * dead may be on their way: who hears them forms or adopts, and would find two of three disks gone.
+   * Whether every existing or possible cluster keeps its quorum without this disk. That includes clusters that nodes
+   * may still form or adopt from hellos in flight.
    */
   #mayLose(node: Node): boolean {
     if (this.#options.wild) return true;
@@ -277,7 +276,7 @@ export class BootstrapWorld {
     this.#links = this.#links.filter((each) => each !== link);
   }
 
-  /** The oldest hello of the link arrives. True when there was one. */
+  /** Delivers the link's oldest hello, and returns whether there was one. */
   #deliver(link: Link): boolean {
     if (!this.#reaches(link.from, link.to)) return false;
     const report = link.queue.shift();
@@ -303,20 +302,20 @@ export class BootstrapWorld {
     return true;
   }
 
-  /** Two that are not formed and mean different clusters refuse each other (hello-check.ts). */
+  /** Two unformed nodes that expect different clusters refuse each other (hello-check.ts). */
   #expectsOthers(to: Node, report: BootstrapReport): boolean {
     if (report.genesis !== null) return false;
     const theirs = this.#nodes.find(({ name }) => name === report.member.name)?.expected ?? [];
     return theirs.join() !== to.expected.join() || !theirs.includes(report.member.name);
   }
 
-  /** A member hears a node: it brings those that have no place to where it can be agreed on. */
+  /** A member receives a hello, and proposes to admit the sender if it is not a member. */
   #hearAsking(member: Node, { member: asker, genesis }: BootstrapReport): void {
     const clusterId = member.genesis?.clusterId ?? "";
     const agreed = this.#clusters.get(clusterId);
     if (agreed === undefined || (genesis !== null && genesis.clusterId !== clusterId)) return;
     if (agreed.membersAt(agreed.version).some(({ id }) => id === asker.id)) return;
-    // The newest disk of a name is the one that asks: an old hello of one that is gone is not answered.
+    // Ignore an old hello from a disk that has been replaced.
     if (!this.#nodes.some(({ id }) => id === asker.id)) return;
     this.counts.asked++;
     if (!agreed.admit(asker, this.#reachableFrom(member, clusterId))) return;
@@ -325,7 +324,7 @@ export class BootstrapWorld {
     this.#announce(member);
   }
 
-  /** Disks of the cluster that can talk with this node in both directions. */
+  /** Ids of the cluster's nodes that can reach this node in both directions. */
   #reachableFrom(node: Node, clusterId: string): ReadonlySet<string> {
     const talking = this.#nodes.filter(
       (each) =>
@@ -337,7 +336,7 @@ export class BootstrapWorld {
     return new Set(talking.map(({ id }) => id));
   }
 
-  /** The log reaches a node that the cluster counts, or that learns. */
+  /** Replicates the log to a node that can reach a quorum. */
   #catchUp(node: Node): void {
     const clusterId = node.genesis?.clusterId ?? "";
     const agreed = this.#clusters.get(clusterId);
@@ -380,7 +379,7 @@ export class BootstrapWorld {
     }
   }
 
-  /** The cluster of whoever was heard last, fresh or not: what is promised, and what a careless core would form. */
+  /** The genesis made from the last hellos, even stale ones. A node promises this, and the planted defect forms it. */
   #whatWasHeard(node: Node): Genesis {
     const heard = this.#lastHeard.get(node.state as BootstrapState) ?? new Map<string, Member>();
     return genesisOf(TOKEN, [memberOf(node), ...heard.values()]);
@@ -441,7 +440,7 @@ function isCurrent(link: Link): boolean {
   return link.fromLife === link.from.life && link.toLife === link.to.life;
 }
 
-/** A small generator of numbers in [0, 1) that is the same for the same seed (mulberry32). */
+/** A seeded generator of numbers in [0, 1) (mulberry32). */
 function randomFrom(seed: number): () => number {
   let state = seed >>> 0;
   return () => {

@@ -10,7 +10,7 @@ export class FakeSocket implements OutboundSocket {
   writableLength = 0;
   /** Everything that was written, in order. */
   readonly written: Buffer[] = [];
-  /** How often `cork` was undone or a write was made outside of it: what a real socket hands to the system. */
+  /** Number of uncorks and uncorked writes, each of which is one system call on a real socket. */
   batches = 0;
   readonly #pending: PendingWrite[] = [];
   #isCorked = false;
@@ -32,7 +32,7 @@ export class FakeSocket implements OutboundSocket {
     return true;
   }
 
-  /** The oldest write leaves. False when there is none. */
+  /** Completes the oldest write. Returns false if there is none. */
   finishOne(): boolean {
     const write = this.#pending.shift();
     if (write === undefined) return false;

@@ -1,4 +1,4 @@
-/** Settings as a person gives them, for a machine that is made up. */
+/** Builds configuration sources for a fictional host. */
 import { ConfigError } from "../../../src/config/config-error.ts";
 import type { HostFacts, NodeConfig } from "../../../src/config/node-config.ts";
 import { parseConfig } from "../../../src/config/parse-config.ts";
@@ -28,7 +28,7 @@ export function warningsOf(sources: ConfigSources, host: HostFacts = HOST): stri
   return parseConfig(sources, host).warnings.join("\n");
 }
 
-/** All problems, a line each; throws when there are none. */
+/** Returns all configuration errors, one per line. Throws if there are none. */
 export function refusalOf(sources: ConfigSources, host: HostFacts = HOST): string {
   try {
     parseConfig(sources, host);

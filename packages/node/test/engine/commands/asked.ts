@@ -1,4 +1,4 @@
-/** Requests as one types them, answered by a table of commands over a keyspace of its own. */
+/** Runs requests against a private keyspace and returns the replies as plain values. */
 import { encodeRequest } from "../../../src/engine/resp/multibulk.ts";
 import { Evaluator, type EvaluatorOptions } from "./evaluator.ts";
 import { readReply, type ReplyNode } from "./reply-tree.ts";
@@ -13,7 +13,7 @@ export class Asked {
     this.evaluator = new Evaluator({ nowMs: () => 1_800_000_000_000, ...options });
   }
 
-  /** Words are parted by blanks. */
+  /** Splits the line at spaces. */
   ask(line: string): Answer {
     return this.send(line.split(" "));
   }
@@ -26,7 +26,7 @@ export class Asked {
   }
 }
 
-/** Errors keep their minus; doubles of RESP3 are texts with a comma. */
+/** Errors keep their "-" prefix, and RESP3 doubles their ",". */
 export function answerOf(node: ReplyNode): Answer {
   if (node.kind === "bulk") return node.text;
   if (node.kind === "aggregate") return node.items?.map(answerOf) ?? null;

@@ -1,4 +1,4 @@
-/** A table of commands over a keyspace in this process: requests in, the raw bytes of their replies out. */
+/** Runs requests against an in-process keyspace and returns their raw replies. */
 import { Keyspace } from "@ferrite/storage";
 import { createUserTable, type UserTable } from "@ferrite/acl";
 import { defaultAgreedSettings } from "../../../src/engine/commands/agreed-settings.ts";
@@ -34,7 +34,7 @@ export interface EvaluatorOptions {
   readonly random?: () => number;
 }
 
-/** Another keyspace may take the place of the one that there is. */
+/** Reads through a function, because the keyspace can be replaced. */
 function placeOf(keyspace: () => Keyspace): { readonly database: number } {
   return {
     get database() {
@@ -54,23 +54,22 @@ export class Evaluator {
   changeNumber = 0;
   readonly lookups = { hits: 0, misses: 0 };
   readonly users: UserTable = createUserTable(commandCatalogue(this.table));
-  /** Tells its hearer what requests do to keys. */
+  /** Reports key changes to its listener. */
   readonly changes: KeyChanges = new KeyChanges(placeOf(() => this.keyspace));
 
-  /** What finds near elements of large vector sets. */
+  /** The nearest-neighbour index for large vector sets. */
   elements: ElementSearchView | undefined = undefined;
   documents: DocumentSearchView | undefined = undefined;
   reader: SearchReader = { searchableKeys: () => null };
 
   #scripts: Scripts | null = null;
-  /** That of the cluster. */
   featureLevel = FEATURE_LEVEL_MAX;
-  /** Those that scripts go by. */
+  /** The cluster-wide settings. */
   readonly settings = { current: defaultAgreedSettings() };
   ceilingBytes = Infinity;
-  /** What the last request was charged. */
+  /** The budget of the last request. */
   budget!: Budget;
-  /** Who gives the commands of scripts. */
+  /** The user that runs the commands of scripts. */
   userId = 0;
   readonly argv: Argv = new Argv();
   readonly #decoder = new Decoder();
@@ -87,7 +86,7 @@ export class Evaluator {
     this.searchIndexes.clear();
   }
 
-  /** Runs the one request that `request` is, and returns its reply as it would go to the client. */
+  /** Runs one encoded request and returns its raw reply. */
   run(request: Buffer, protocol: 2 | 3 = 2): Buffer {
     const argv = this.argv;
     const reply = this.reply;

@@ -1,6 +1,6 @@
 /**
- * COMMAND INFO and DOCS without the texts that are Ferrite's own: summary, complexity, notes, and what a version changed.
- * That there is such a text, the versions and everything else stay comparable with redis-server.
+ * Masks the prose in COMMAND INFO and COMMAND DOCS: summary, complexity, notes and history texts. Their presence and
+ * everything else can still be compared with redis-server.
  */
 import type { ReplyNode } from "./reply-tree.ts";
 import { printReply, readReply } from "./reply-tree.ts";

@@ -1,4 +1,4 @@
-/** A raw reply taken apart, so that parts of it can be sorted or compared by value. */
+/** Parses a raw reply into a tree, so that its parts can be sorted or compared. */
 
 export type ReplyNode =
   /** `+`, `-`, `:`, `,`, `#`, `_`: a line. */
@@ -62,7 +62,7 @@ export function printReply(node: ReplyNode): string {
   return `${node.type}${count}\r\n${node.items.map(printReply).join("")}`;
 }
 
-/** The reply with the elements of its innermost arrays and sets in order: for replies whose order means nothing. */
+/** Sorts the innermost arrays and sets of a reply whose order is unspecified. */
 export function sortReply(raw: Buffer): Buffer {
   const reply = readReply(raw);
   if (reply === null || reply.end !== raw.length) throw new Error("the bytes are not one reply");

@@ -39,7 +39,7 @@ export interface Transcript {
   readonly cases: readonly TranscriptCase[];
 }
 
-/** The reply as it is recorded: in order where order means nothing, without texts that are each server's own. */
+/** Normalizes a reply for recording: it sorts unordered replies and masks documentation texts. */
 export function comparableReply({ command, isSorted }: Exchange, reply: Buffer): Buffer {
   const isError = reply[0] === 0x2d;
   if (isError) return reply;

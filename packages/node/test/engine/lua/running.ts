@@ -9,12 +9,12 @@ import {
 export const runtime: LuaRuntime = new LuaRuntime();
 runtime.protect();
 
-/** All results of a script. */
+/** Runs a script and returns all its results. */
 export function run(source: string, on: LuaRuntime = runtime): readonly LuaValue[] {
   return on.call(chunkFunction(compile(source, "@user_script")));
 }
 
-/** The error that it ends with. */
+/** Runs a script and returns the error that it raises. */
 export function errorOf(source: string, on: LuaRuntime = runtime): LuaError {
   try {
     run(source, on);

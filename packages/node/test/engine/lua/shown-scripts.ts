@@ -1,4 +1,4 @@
-/** Scripts with all that they return, or raise, as one text: made by a script of its own, so that redis-server can do it, too. */
+/** Renders a script's results or error as text. The renderer is written in Lua, so that redis-server can run it too. */
 import { readFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import {
@@ -9,7 +9,7 @@ import {
   LuaTable,
 } from "../../../src/engine/lua/index.ts";
 
-/** Given the script as its one argument. Tables are shown in the order of `pairs`. */
+/** Takes the script as its only argument. Tables are rendered in `pairs` order. */
 export const SHOWING = `
 local function show(value, depth)
   local kind = type(value)
@@ -55,7 +55,7 @@ export class ShownScripts {
   }
 }
 
-/** 0/0 has a sign in C, which says nothing. Addresses differ. */
+/** Masks the sign of NaN, which is meaningless, and addresses. */
 export function comparable(text: string): string {
   return text
     .replaceAll(/-nan\b/g, "nan")
@@ -64,13 +64,13 @@ export function comparable(text: string): string {
 
 export interface RecordedScript {
   readonly script: string;
-  /** What redis-server 7.0 shows of it. */
+  /** The rendering from redis-server 7.0. */
   readonly answer: string;
 }
 
 export const RECORDING: string = fileURLToPath(new URL("recorded-scripts.txt", import.meta.url));
 
-/** Two lines for each: the script, and the answer as JSON has texts. */
+/** Each record has two lines: the script, and the result as a JSON string. */
 export function readRecording(): readonly RecordedScript[] {
   const lines = readFileSync(RECORDING, "latin1").trimEnd().split("\n");
   return lines.flatMap((script, index) =>

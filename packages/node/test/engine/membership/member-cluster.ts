@@ -1,4 +1,4 @@
-/** A cluster on virtual time whose nodes carry their membership services, so that nodes come and go as they would. */
+/** A cluster on virtual time whose nodes run their membership services, so that they join and leave as in production. */
 import { FEATURE_LEVEL_MAX } from "../../../src/engine/feature-level.ts";
 import type {
   JoinRequest,
@@ -17,7 +17,7 @@ import { TestCluster, type Pending, type TestNode } from "../../cluster/replica/
 const SERVICE_TICK_MS = 100;
 const KNOCK_MS = 500;
 
-/** What a node is told by its service, and says to it. */
+/** A node with its membership service, and a record of that service's calls. */
 export class MemberNode {
   readonly node: TestNode;
   readonly name: string;
@@ -53,7 +53,7 @@ export class MemberNode {
     this.#hear(request);
   }
 
-  /** As production does it: a removed node stops. */
+  /** Starts the service. As in production, a removed node stops. */
   attach(): void {
     const { node } = this;
     const { life, replica } = node;
@@ -119,7 +119,7 @@ export class MemberCluster {
     for (const node of this.nodes) node.attach();
   }
 
-  /** A node with an empty disk: it knocks at all others until it is a member. */
+  /** Starts a node with an empty disk, which sends join requests until it is a member. */
   newDisk(name: string): MemberNode {
     const id = `99999999-0000-4000-8000-${String(++this.#disks).padStart(12, "0")}`;
     const node = new MemberNode(this, this.timers.addNode(id), name);
@@ -159,7 +159,7 @@ export class MemberCluster {
     return up().find(leads)!;
   }
 
-  /** The cluster has formed and reached its feature level. */
+  /** Waits until the cluster has reached the newest feature level. */
   settle(): this {
     this.timers.runUntil("the feature level", () =>
       this.nodes.every(({ isUp, table }) => !isUp || table.level === FEATURE_LEVEL_MAX),
@@ -182,7 +182,7 @@ export class MemberCluster {
     return pending.outcome!;
   }
 
-  /** What becomes of a change, at last. */
+  /** Requests a change and waits for its final state. */
   outcome(asked: Partial<AskedChange> & Pick<AskedChange, "kind" | "name">): MemberChange {
     const outcome = this.answer(change(asked));
     if (!outcome.ok) throw new Error(outcome.errorText);
@@ -209,7 +209,7 @@ export class MemberCluster {
     return configuration.learners.map((id) => this.nodes.find((node) => node.id === id)!.name);
   }
 
-  /** All that are up and members have applied the same, and have one state. */
+  /** Waits until all running members have the same applied index, and checks that their states match. */
   agree(): void {
     const members = (): MemberNode[] =>
       this.nodes.filter((node) => node.isUp && node.table.get(node.id) !== undefined);

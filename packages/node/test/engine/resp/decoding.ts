@@ -1,4 +1,4 @@
-/** Feeds bytes to a decoder the way sockets do, and notes what comes out. */
+/** Feeds bytes to a decoder as a socket would, and records the results. */
 import { Argv } from "../../../src/engine/resp/argv.ts";
 import { Decoder, NEED_MORE, PROTOCOL_ERROR } from "../../../src/engine/resp/decoder.ts";
 
@@ -7,17 +7,15 @@ export interface Outcome {
   readonly requests: readonly (readonly string[])[];
   /** The protocol error that ended the stream, or null. */
   readonly error: string | null;
-  /** Bytes behind the last complete request. */
+  /** Number of bytes after the last complete request. */
   readonly rest: number;
 }
 
-/** Everything at once. */
 export function decodeWhole(text: string | Buffer, decoder: Decoder = new Decoder()): Outcome {
   const bytes = typeof text === "string" ? Buffer.from(text, "latin1") : text;
   return decodePieces([bytes], decoder);
 }
 
-/** One byte at a time. */
 export function decodeByteByByte(text: string, decoder: Decoder = new Decoder()): Outcome {
   const bytes = Buffer.from(text, "latin1");
   return decodePieces(
@@ -27,8 +25,8 @@ export function decodeByteByByte(text: string, decoder: Decoder = new Decoder())
 }
 
 /**
- * In the pieces given. The unfinished request moves to a new buffer, at another offset, before every call: whatever
- * the decoder keeps must survive that.
+ * Before every call, the incomplete request moves to another offset in a new buffer, which the decoder's state must
+ * survive.
  */
 export function decodePieces(pieces: readonly Buffer[], decoder: Decoder): Outcome {
   const argv = new Argv();
@@ -49,7 +47,7 @@ export function decodePieces(pieces: readonly Buffer[], decoder: Decoder): Outco
         requests.push(Array.from({ length: argv.count }, (_, index) => argv.latin1(index)));
       }
       from = end;
-      // What one connection left in the shared arguments must not matter to the next.
+      // The decoder must not depend on what another connection left in the shared arguments.
       argv.reset(buffer);
     }
     pending = buffer.subarray(from);

@@ -1,4 +1,4 @@
-/** What a `VectorSpace` is held to: all vectors as they came, looked at one by one. */
+/** The reference for `VectorSpace`: an exhaustive search over unquantized vectors. */
 import type { Neighbour } from "../../../src/engine/vectors/vector-space.ts";
 
 export class ExactSpace {

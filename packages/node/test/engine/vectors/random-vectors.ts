@@ -1,4 +1,4 @@
-/** Vectors in crowds, as questions about the same things are; the same for the same seed. */
+/** Seeded random vectors in clusters, like embeddings of related questions. */
 
 export class RandomVectors {
   readonly #dimensions: number;
@@ -11,7 +11,7 @@ export class RandomVectors {
     this.#crowds = Array.from({ length: crowdCount }, () => this.#spread());
   }
 
-  /** `apart`: how far it is from the middle of its crowd, as a part of that vector. */
+  /** `apart` is the distance from the cluster's centre, relative to the centre's length. */
   next(apart: number = 0.6): Float32Array {
     const crowd = this.#crowds[Math.floor(this.#number() * this.#crowds.length)];
     const own = this.#spread();

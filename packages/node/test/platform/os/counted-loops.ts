@@ -1,17 +1,17 @@
-/** Event loops whose clocks count how often they are looked at: a slice ends at the same step, however busy the machine is. */
+/** Event loops whose clocks count reads, so that a time slice ends at the same step on any machine. */
 import {
   eventLoop,
   type EventLoop,
   type PlannedCall,
 } from "../../../src/platform/os/event-loop.ts";
 
-/** Each look at the clock takes `lookMs`; turns and timers are the system's. */
+/** Each clock read takes `lookMs`. Immediates and timers are real. */
 export function countedLoop(lookMs = 1 / 256): EventLoop {
   let looks = 0;
   return { ...eventLoop, nowMs: () => ++looks * lookMs };
 }
 
-/** Each look at the clock takes a millisecond, and what is planned waits for `pass`. */
+/** Each clock read takes a millisecond, and timers fire only in `pass`. */
 export class SlowLoop implements EventLoop {
   time = 0;
   turns = 0;
@@ -37,7 +37,7 @@ export class SlowLoop implements EventLoop {
     return { refresh: () => undefined, close };
   }
 
-  /** Lets time pass, and runs what was planned until then. */
+  /** Advances time and runs the timers that are due. */
   pass(milliseconds: number): void {
     this.time += milliseconds;
     const due = this.planned.filter(({ atMs }) => atMs <= this.time);

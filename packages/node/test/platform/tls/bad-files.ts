@@ -1,4 +1,4 @@
-/** Everything that can be wrong with the files of a node: what spoils them, and what has to be said about it. */
+/** Cases of invalid certificate files, each with its expected error. */
 import { chmodSync, mkdirSync, rmSync } from "node:fs";
 import type { CertificateErrorCode } from "../../../src/platform/tls/errors.ts";
 import { FILE_BYTES_MAX } from "../../../src/platform/tls/limits.ts";
@@ -20,10 +20,10 @@ import { NODE_NAME, type CredentialWorld } from "./credential-world.ts";
 export interface BadFiles {
   readonly what: string;
   readonly code: CertificateErrorCode;
-  /** What the sentence has in it, besides setting and path. */
+  /** The expected message, besides the setting and path. */
   readonly says: RegExp;
   readonly spoil: (world: CredentialWorld) => void;
-  /** Other settings than usual, with the files that are good at first. */
+  /** Non-default file settings, whose files are valid before `spoil`. */
   readonly files?: (world: CredentialWorld) => TlsFiles;
 }
 
@@ -268,7 +268,7 @@ export const BAD_FILES: readonly BadFiles[] = [
   },
 ];
 
-/** Nobody is refused by rights as root. */
+/** This case does not work as root, which can read any file. */
 export const UNREADABLE: BadFiles = {
   what: "a key that may not be read",
   code: "unreadable",

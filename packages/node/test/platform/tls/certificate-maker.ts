@@ -1,4 +1,4 @@
-/** Makes keys, certificates and revocation lists for tests, with everything settable, also what no authority would sign. */
+/** Builds keys, certificates and revocation lists for tests, including ones that no CA would sign. */
 import { generateKeyPairSync, sign, type KeyObject } from "node:crypto";
 import {
   bits,
@@ -57,18 +57,18 @@ export interface Made {
 
 export interface CertificateOptions {
   readonly subject?: Buffer;
-  /** Absent: signed by itself. */
+  /** If absent, the certificate is self-signed. */
   readonly issuer?: Made;
   readonly keys?: Keys;
   readonly serial?: bigint;
   readonly fromMs?: number;
   readonly untilMs?: number;
-  /** Absent: the extension is. */
+  /** If absent, the extension is omitted. */
   readonly usages?: readonly string[];
   readonly dnsNames?: readonly string[];
   /** The whole content of the extension, instead of `dnsNames`. */
   readonly alternativeNames?: Buffer;
-  /** Absent: no authority. */
+  /** If absent, the certificate is not a CA. */
   readonly authority?: { readonly pathLength?: number; readonly keyUsage?: number };
   readonly extensions?: readonly Buffer[];
   readonly algorithm?: Algorithm;
@@ -105,12 +105,12 @@ export function makeCertificate(options: CertificateOptions = {}): Made {
   };
 }
 
-/** An authority, signed by itself unless `issuer` is given. */
+/** A CA certificate, self-signed unless `issuer` is given. */
 export function makeAuthority(name: string, options: CertificateOptions = {}): Made {
   return makeCertificate({ subject: nameOf(name), authority: {}, ...options });
 }
 
-/** As `ferrite certs node` makes them. */
+/** A node certificate like those of `ferrite certs node`. */
 export function makeNode(name: string, issuer: Made, options: CertificateOptions = {}): Made {
   const usages = [SERVER_AUTH, CLIENT_AUTH];
   return makeCertificate({ subject: nameOf(name), issuer, usages, dnsNames: [name], ...options });
@@ -145,21 +145,21 @@ export function extension(id: string, value: Buffer, isCritical = false): Buffer
 
 export interface ListOptions {
   readonly revoked?: readonly (bigint | { readonly serial: bigint; readonly extensions: Buffer })[];
-  /** All of them as they are encoded, instead of `revoked`. */
+  /** Encoded entries, instead of `revoked`. */
   readonly entries?: Buffer;
   readonly thisUpdateMs?: number;
-  /** Null: the list names none. */
+  /** Null omits the field. */
   readonly nextUpdateMs?: number | null;
   readonly number?: number | bigint;
   readonly extensions?: readonly Buffer[];
-  /** The authority's name otherwise than its certificate has it. */
+  /** Overrides the issuer's name. */
   readonly issuerName?: Buffer;
-  /** Signs instead of the authority. */
+  /** Overrides the signing keys. */
   readonly keys?: Keys;
   readonly algorithm?: Algorithm;
 }
 
-/** A revocation list of an authority, as PEM. */
+/** A CA's revocation list, as PEM. */
 export function makeList(authority: Made, options: ListOptions = {}): string {
   return pem("X509 CRL", makeListDer(authority, options));
 }
@@ -184,7 +184,7 @@ export function makeListDer(authority: Made, options: ListOptions = {}): Buffer 
     integer(1),
     algorithm.identifier,
     options.issuerName ?? authority.subject,
-    // Not in the future of a test's clock, which has stood since the test began.
+    // Backdated, because a test's clock stands at the test's start.
     time(options.thisUpdateMs ?? nowMs - DAY_MS / 24),
     ...(nextUpdateMs === null ? [] : [time(nextUpdateMs ?? nowMs + 7 * DAY_MS)]),
     ...(entries.length === 0 ? [] : [sequence(entries)]),
@@ -193,10 +193,10 @@ export function makeListDer(authority: Made, options: ListOptions = {}): Buffer 
   return sequence(body, algorithm.identifier, bits(signed(algorithm, body, signer)));
 }
 
-/** The first number of `manyEntries`; the others follow it. */
+/** The first serial number of `manyEntries`. The rest are consecutive. */
 export const FIRST_OF_MANY: bigint = 1n << 120n;
 
-/** Entries of a large list in moments: one is made, the others differ in the last bytes of their number. */
+/** Builds many entries quickly, by copying one and patching its serial number. */
 export function manyEntries(count: number, extensions: Buffer | null): Buffer {
   const parts = extensions === null ? [] : [sequence(extensions)];
   const entry = sequence(integer(FIRST_OF_MANY), time(Date.now() - DAY_MS), ...parts);

@@ -1,4 +1,4 @@
-/** Files of certificates in a folder of their own, time that passes when a test says so, and what was told meanwhile. */
+/** Certificate files in a temporary folder, with a manual clock and a record of events. */
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -20,8 +20,8 @@ import { makeAuthority, makeNode, type Made } from "./certificate-maker.ts";
 export const NODE_NAME = "n1";
 
 /**
- * Stands at the moment that it was made, while the machine's goes on: what is to have ended by this clock is dated by this
- * clock.
+ * Stays at its creation time until advanced. A certificate that should have expired must be dated by this clock, not
+ * the real one.
  */
 export class TestClock {
   #nowMs = Date.now();
@@ -41,7 +41,7 @@ export class TestClock {
     };
   }
 
-  /** Resolves when somebody waits for exactly so long. */
+  /** Resolves when a timer with exactly this delay is set. */
   untilWaiting(delayMs: number): Promise<void> {
     if (this.#timers.some((timer) => timer.delayMs === delayMs)) return Promise.resolve();
     return new Promise((resolve) => this.#awaited.push({ delayMs, resolve }));
@@ -81,7 +81,7 @@ export class CredentialWorld {
     caDirectory: null,
     crlFile: null,
   };
-  /** What the watch reports as changed. */
+  /** Simulates a file change notification. */
   noticeChange: () => void = () => undefined;
   #opened: ManagedCredentials | null = null;
 

@@ -1,4 +1,4 @@
-/** Writes DER, also such as no tool would: what is to be refused has to be made first. */
+/** Encodes DER, including malformed input that no tool would write. */
 
 /** One element of any tag around any content. */
 export function der(tag: number, ...content: readonly Buffer[]): Buffer {

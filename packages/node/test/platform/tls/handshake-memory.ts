@@ -1,8 +1,6 @@
 /**
- * How much memory handshakes leave behind. Two processes, so that only the side that looks at certificates is measured:
- * a server with an authority, and clients whose certificates come with an intermediate one.
- *
- * Started as a program it is one of the two.
+ * Measures the memory that handshakes leak in a server. The clients, whose chains include an intermediate CA, run in a
+ * separate process. This file is also the program of both processes.
  */
 import { fork, type ChildProcess } from "node:child_process";
 import { once } from "node:events";
@@ -15,10 +13,10 @@ import { extension, makeAuthority, makeNode } from "./certificate-maker.ts";
 import { octets } from "./der-maker.ts";
 
 export interface HandshakeLoad {
-  /** Handshakes before the first look, in which memory grows to what a server needs. */
+  /** Handshakes before the first measurement, in which memory reaches its steady state. */
   readonly warmUp: number;
   readonly count: number;
-  /** Of the intermediate certificate, about: what is kept of a large one is seen sooner. At most 100 KiB are sent. */
+  /** Approximate size of the intermediate certificate, at most 100 KiB. A larger one makes a leak show sooner. */
   readonly certificateBytes: number;
 }
 
@@ -29,7 +27,7 @@ interface Target {
 }
 
 const AT_ONCE = 8;
-/** Certificates that wait for the garbage collector would make the process larger, which it then remains. */
+/** Collect often, because uncollected certificates would permanently grow the process. */
 const COLLECTED_EVERY = 50;
 
 /** Resident bytes that `count` handshakes have added to the server. */
@@ -87,13 +85,13 @@ function serve({ warmUp, count, certificateBytes }: HandshakeLoad): void {
   });
 }
 
-/** Without what waits for the garbage collector. */
+/** Measured after a garbage collection. */
 function residentBytes(): number {
   globalThis.gc?.();
   return process.memoryUsage().rss;
 }
 
-/** One connection after the other, until the process is ended. */
+/** Connects repeatedly until the process is killed. */
 function dial({ port, cert, key }: Target): void {
   const secureContext = createSecureContext({ cert, key });
   const next = (): void => {
@@ -109,6 +107,6 @@ if (process.argv[1] === fileURLToPath(import.meta.url)) {
   const [, , side, options = ""] = process.argv;
   if (side === "server") serve(JSON.parse(options) as HandshakeLoad);
   else dial(JSON.parse(options) as Target);
-  // Whoever started it is gone.
+  // Exit with the parent.
   process.on("disconnect", () => process.exit());
 }

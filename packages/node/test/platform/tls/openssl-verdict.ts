@@ -1,4 +1,4 @@
-/** What `openssl verify -crl_check` says about a certificate and its revocation list: somebody else's reading of the RFC. */
+/** Runs `openssl verify -crl_check`, as an independent check of revocation lists. */
 import { spawnSync } from "node:child_process";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -17,7 +17,7 @@ export function opensslListNumber(list: string): bigint {
   return BigInt(stdout.trim().replace("crlNumber=", ""));
 }
 
-/** `refused`: the list can not be used, so nobody gets in. */
+/** `refused` means that the list is unusable, so every certificate is rejected. */
 export type ListVerdict = "good" | "revoked" | "refused";
 
 export function opensslVerdict(authority: Made, leaf: Made, list: string): ListVerdict {

@@ -1,4 +1,4 @@
-/** Documents that real commands change and search, with the indexes beside them, as on a node. */
+/** Documents and their indexes, changed and searched by real commands as on a node. */
 import { encodeRequest } from "../../../src/engine/resp/multibulk.ts";
 import { silentLogger } from "../../../src/platform/logging/server-logger.ts";
 import type { EventLoop } from "../../../src/platform/os/event-loop.ts";
@@ -42,7 +42,7 @@ export class SearchedDocuments extends Asked {
     evaluator.documents = this.indexes;
   }
 
-  /** FT.SEARCH as a client that may wait. `send` is a client that may not, as in a transaction. */
+  /** Runs FT.SEARCH as a client that may wait. `send` runs it without waiting, as in a transaction. */
   async search(...words: Words): Promise<Answer> {
     let reply: Buffer = Buffer.alloc(0);
     const run = (): void => {

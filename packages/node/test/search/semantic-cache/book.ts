@@ -1,4 +1,4 @@
-/** An index of answers over a keyspace that real commands change, as on a node that applies writes. */
+/** A semantic cache index over a keyspace that real commands change, as on a node. */
 import type { Worker } from "node:worker_threads";
 import { Keyspace, type KeyspaceApi } from "@ferrite/storage";
 import { AnswerIndex } from "../../../src/search/semantic-cache/answer-index.ts";
@@ -13,7 +13,7 @@ import { countedLoop } from "../../platform/os/counted-loops.ts";
 
 export interface BookOptions {
   readonly limits?: Partial<AnswerLimits>;
-  /** The real thread when absent. */
+  /** Defaults to the real worker thread. */
   readonly startWorker?: () => Worker;
   readonly loop?: EventLoop;
 }
@@ -32,7 +32,7 @@ export class Book {
       state: this,
       news: this.news,
       logger: { ...silentLogger, warn: note, error: note },
-      // Those of tests are few; the thread is to have them, unless a test says otherwise.
+      // Send even small namespaces to the worker, unless a test overrides this.
       limits: { nearNumbersMax: 0, ...limits },
       loop: countedLoop(),
       ...others,
@@ -58,14 +58,14 @@ export class Book {
     );
   }
 
-  /** Stores an answer; returns its key. */
+  /** Stores a cache entry and returns its key. */
   write(place: AnswerPlace, id: string, embedding: readonly number[], question = "?"): string {
     const key = answerKey(place, id);
     this.run("SET", key, answerBytes(embedding, question));
     return key;
   }
 
-  /** A snapshot takes the place of the state, with these keys, each followed by its value. */
+  /** Replaces the state as a snapshot would. `keys` alternates keys and values. */
   replaceState(keys: readonly (string | Buffer)[]): void {
     const { evaluator, nowMs } = this;
     evaluator.keyspace = new Keyspace({ hashSeed: 7 });
@@ -81,7 +81,7 @@ export class Book {
     if (this.news.listens) this.news.stateReplaced();
   }
 
-  /** What the leader does to keys whose time is up. */
+  /** Removes expired keys, as the leader would. */
   removeExpired(): void {
     const { keyspace } = this.evaluator;
     const keys: Buffer[] = [];

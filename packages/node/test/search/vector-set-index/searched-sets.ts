@@ -1,4 +1,4 @@
-/** Vector sets that real commands change and search, with an index beside them, as on a node. */
+/** Vector sets and their index, changed and searched by real commands as on a node. */
 import { Keyspace, type KeyspaceApi } from "@ferrite/storage";
 import {
   ElementIndex,
@@ -15,7 +15,7 @@ import { LocalVectors } from "../worker/local-vectors.ts";
 
 export class SearchedSets {
   readonly evaluator: Evaluator = new Evaluator({ nowMs: () => 1 });
-  /** In the place of the thread that runs. */
+  /** Stands in for the current worker thread. */
   vectors: LocalVectors = new LocalVectors();
   readonly news: KeyEvents = new KeyEvents();
   readonly index: ElementIndex;
@@ -44,7 +44,7 @@ export class SearchedSets {
     return this.evaluator.run(encodeRequest(words)).toString("latin1");
   }
 
-  /** As a client that may wait. */
+  /** Runs a search as a client that may wait. */
   async search(...words: readonly string[]): Promise<string> {
     let reply = "";
     const run = (): void => {
@@ -59,7 +59,7 @@ export class SearchedSets {
     }
   }
 
-  /** A snapshot takes the place of the state, without any key. */
+  /** Replaces the state as an empty snapshot would. */
   replaceState(): void {
     this.evaluator.keyspace = new Keyspace({ hashSeed: 7 });
     this.news.stateReplaced();

@@ -1,4 +1,4 @@
-/** Does the work of the thread with the vectors in this one, a turn of the event loop later. */
+/** Runs the vector worker's code in this thread, one event loop iteration later. */
 import { EventEmitter } from "node:events";
 import type { Worker } from "node:worker_threads";
 import type { VectorRequest } from "../../../src/search/worker/vector-messages.ts";
@@ -6,15 +6,15 @@ import { VectorSpaces } from "../../../src/search/worker/vector-spaces.ts";
 
 export class LocalVectors extends EventEmitter {
   readonly spaces: VectorSpaces = new VectorSpaces();
-  /** Requests wait for as long as it is on. */
+  /** While set, requests are queued. */
   isHeld = false;
-  /** How many have come. */
+  /** Number of requests received. */
   requests = 0;
-  /** Of those, searches. */
+  /** Number of search requests received. */
   searches = 0;
   #held: VectorRequest[] = [];
 
-  /** Requests have come that are held. */
+  /** Whether any request is queued. */
   get isAsked(): boolean {
     return this.#held.length > 0;
   }

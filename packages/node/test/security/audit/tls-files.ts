@@ -1,4 +1,4 @@
-/** A certificate for one host name, signed by itself: the authority and the server in one. */
+/** A self-signed certificate for one host name, which serves as both CA and server certificate. */
 import { execFileSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 
@@ -8,7 +8,7 @@ export interface TlsFiles {
   readonly caFile: string;
 }
 
-/** Made by openssl, which every machine with git and TLS has. */
+/** Needs openssl. */
 export function makeTlsFiles(directory: string, hostName: string): TlsFiles {
   const keyFile = `${directory}/key.pem`;
   const certFile = `${directory}/cert.pem`;

@@ -1,4 +1,4 @@
-/** A trail in a directory of its own, with a clock that only the test moves. */
+/** An audit log in a temporary directory, with a manual clock. */
 import { mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -72,7 +72,7 @@ export class ManualAuditClock implements AuditClock {
     return () => this.#timers.delete(timer);
   }
 
-  /** Runs what is due, in order, with what that starts. */
+  /** Runs the due timers in order, including those that they set. */
   advance(ms: number): void {
     const end = this.ms + ms;
     for (;;) {
@@ -88,15 +88,15 @@ export class ManualAuditClock implements AuditClock {
   }
 }
 
-/** A disk that fails as it is told; otherwise the real one. */
+/** The real file system with injectable faults. */
 export class FaultyFileSystem extends DiskAuditFileSystem {
-  /** The error of writes, or null. Half of the bytes get through before it. */
+  /** The error code for writes, or null. A failing write stores half of its bytes. */
   writeError: string | null = null;
   syncError: string | null = null;
   syncs = 0;
   /** Syncs wait for it. */
   syncGate: Promise<void> = Promise.resolve();
-  /** Resolved when a write has failed. */
+  /** Called after a write has failed. */
   onFailure: () => void = () => undefined;
   /** Writes wait for it. */
   gate: Promise<void> = Promise.resolve();
@@ -126,7 +126,7 @@ export interface TrailWorld {
   readonly trail: AuditService;
   readonly clock: ManualAuditClock;
   readonly dataDirectory: string;
-  /** What was logged as a warning or an error. */
+  /** The logged warnings and errors. */
   readonly complaints: string[];
 }
 
@@ -143,7 +143,7 @@ export function temporaryDirectory(): string {
   return directory;
 }
 
-/** Not started yet. Closed after the test. */
+/** Creates the audit log without starting it. */
 export function createWorld(options: TrailWorldOptions = {}): TrailWorld {
   const clock = options.clock ?? new ManualAuditClock();
   const dataDirectory = options.dataDirectory ?? temporaryDirectory();
@@ -169,7 +169,7 @@ export async function startWorld(options: TrailWorldOptions = {}): Promise<Trail
   return world;
 }
 
-/** A record as JSON reads it. */
+/** A parsed record. */
 export type ReadRecord = Record<string, unknown> & {
   readonly seq: number;
   readonly action: string;
@@ -214,7 +214,7 @@ export async function page(
   return readRecords(Buffer.concat(answer.lines));
 }
 
-/** A success that says which one it is. */
+/** A success event, identified by `reason`. */
 export function note(reason: string): AuditEvent {
   return {
     category: "node",
@@ -238,7 +238,7 @@ export function refusedLogin(address: string, user = "mallory"): AuditEvent {
   };
 }
 
-/** Lets asynchronous work on files go on until `isDone`. */
+/** Yields to file I/O until `isDone`. */
 export async function until(isDone: () => boolean, what = "what was waited for"): Promise<void> {
   const deadline = performance.now() + 120_000;
   while (!isDone()) {
@@ -247,7 +247,7 @@ export async function until(isDone: () => boolean, what = "what was waited for")
   }
 }
 
-/** Until everything that was recorded is in the files. */
+/** Waits until all records are written to the files. */
 export async function written(trail: AuditService): Promise<void> {
   await until(() => trail.status().sinks[0]?.queuedRecords === 0, "writing");
 }

@@ -30,7 +30,7 @@ export function newUsers(): UserTable {
 export class CheapPasswords implements PasswordWork {
   hashes = 0;
   verifications = 0;
-  /** Set to make the hashing thread be lost. */
+  /** Set to simulate a crash of the hashing thread. */
   failure: Error | null = null;
 
   nowMs(): number {
@@ -76,14 +76,14 @@ export function aclFile(
   });
 }
 
-/** A cluster of one that agrees at once, unless it is told otherwise. */
+/** A fake cluster state that commits proposals at once, unless an error is queued. */
 export class FakeState implements AccessState {
   table = newUsers();
   readonly proposals: UsersProposal[] = [];
   /** Errors of the next proposals, in their order. */
   readonly errors: string[] = [];
   refusal: string | null = null;
-  /** Runs before a proposal is applied: what other nodes did meanwhile. */
+  /** Runs before a proposal is applied, to simulate other nodes' concurrent changes. */
   meanwhile: (table: UserTable) => void = () => undefined;
 
   users(): UserTable {

@@ -1,4 +1,4 @@
-/** A directory of one test's own. */
+/** A temporary directory for one test. */
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

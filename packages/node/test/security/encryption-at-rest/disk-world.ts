@@ -1,4 +1,4 @@
-/** A disk of made-up files under the real service: what rewriting does to them shows in the list. */
+/** The real encryption service on a fake disk, whose file list shows the effect of re-encryption. */
 import { randomBytes } from "node:crypto";
 import { NodeFileSystem, type AtRestKeys } from "@ferrite/storage";
 import { onTestFinished, vi } from "vitest";
@@ -28,7 +28,7 @@ export class FakeDisk implements DiskFiles {
   isBusy = false;
   failure: Error | null = null;
 
-  /** A file under a node key; null: not encrypted. */
+  /** Adds a file with this node key, or a plaintext file for null. */
   add(path: string, nodeKeyId: number | null): void {
     const nodeKeyIds = nodeKeyId === null ? [] : [nodeKeyId];
     this.files.push({ path, sizeBytes: 100, encrypted: nodeKeyId !== null, nodeKeyIds });
@@ -77,7 +77,7 @@ export class ServiceWorld {
   service!: AtRestService;
   keyring!: OpenKeyring;
 
-  /** A node that was just given its first keyring. Time is the test's. */
+  /** Creates a node with its first keyring, on fake timers. */
   static async create(acceptsPlainFiles = false): Promise<ServiceWorld> {
     vi.useFakeTimers();
     onTestFinished(() => void vi.useRealTimers());
@@ -92,7 +92,7 @@ export class ServiceWorld {
     return world;
   }
 
-  /** As after a crash: the keyring is read from its file, the disk is what it was. */
+  /** Restarts as after a crash: the keyring is reloaded and the disk is unchanged. */
   async restart(): Promise<void> {
     this.service.close();
     const fileSystem = new NodeFileSystem();
@@ -109,7 +109,7 @@ export class ServiceWorld {
     });
   }
 
-  /** What stands in the file. */
+  /** Reads the keyring from its file. */
   async stored(): Promise<Keyring> {
     const fileSystem = new NodeFileSystem();
     const file = readKeyringFile(fileSystem, this.path);

@@ -1,6 +1,6 @@
 /**
- * As much of Vault as a client of the transit engine sees: encrypt, decrypt, rewrap and rotate with versions of a key,
- * associated data, tokens and namespaces, sealed, slow, redirecting. Errors have Vault's own status and words.
+ * A fake of Vault's transit engine, with key versions, associated data, tokens and namespaces. It can be sealed, slow
+ * or redirecting. Errors use Vault's statuses and texts.
  */
 import { createCipheriv, createDecipheriv, randomBytes } from "node:crypto";
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
@@ -11,9 +11,9 @@ export interface FakeVaultOptions {
   readonly key?: string;
   readonly token?: string;
   readonly namespace?: string;
-  /** With a certificate it speaks TLS. */
+  /** Enables TLS. */
   readonly tls?: { readonly cert: Buffer; readonly key: Buffer };
-  /** Default: one that is free. */
+  /** Defaults to a free port. */
   readonly port?: number;
 }
 
@@ -28,13 +28,13 @@ export class FakeVault {
   readonly key: string;
   token: string;
   isSealed = false;
-  /** Every answer has this status instead. */
+  /** If set, every request fails with this status. */
   failsWith: { readonly status: number; readonly errors: readonly string[] } | null = null;
   latencyMs = 0;
   redirectsTo: string | null = null;
-  /** Ciphertexts of earlier versions do not open any more. */
+  /** Ciphertexts of earlier key versions are rejected. */
   minDecryptionVersion = 1;
-  /** Which of the two its policy allows. */
+  /** Whether the token's policy allows decryption. */
   mayDecrypt = true;
   requests = 0;
   readonly #namespace: string;
@@ -105,7 +105,7 @@ export class FakeVault {
     if (match === null || match[1] !== this.mount) {
       return refuse(404, `no handler for route "${request.url?.slice(4)}". route entry not found.`);
     }
-    // Without the right to create one, encrypting with a key that is not there is not allowed.
+    // Encrypting with a missing key would create it, which the policy forbids.
     if (match[3] !== this.key) {
       return match[2] === "encrypt"
         ? refuse(403, "1 error occurred:\n\t* permission denied\n\n")
@@ -124,7 +124,7 @@ export class FakeVault {
       }
       return this.#encrypted(plaintext, associated);
     }
-    // As in Vault: rewrap takes no associated data, and so does not open what was bound to some.
+    // As in Vault, rewrap takes no associated data, so it fails for a ciphertext that has some.
     const opened = this.#decrypted(
       body["ciphertext"] ?? "",
       operation === "rewrap" ? Buffer.alloc(0) : associated,

@@ -1,6 +1,6 @@
 import { AtRestError } from "../../../src/security/encryption-at-rest/errors.ts";
 
-/** What a promise was refused with; an error when it was not. */
+/** Returns the `AtRestError` that a promise rejects with. Throws if it resolves. */
 export async function refusalOf(promise: Promise<unknown>): Promise<AtRestError> {
   try {
     await promise;

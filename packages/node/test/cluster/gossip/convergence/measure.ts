@@ -1,19 +1,19 @@
-/** How long news takes in a cluster of some size, and what talking costs each member. */
+/** Measures how long gossip takes to converge in a cluster, and the traffic per member. */
 import { factsOf, SimulatedCluster } from "../support/simulated-cluster.ts";
 
 export interface Convergence {
   readonly size: number;
-  /** From nobody knowing anybody to all knowing all; the median of the seeds. */
+  /** Median time from the start until every member knows all others. */
   readonly formedMs: number;
-  /** From one member saying something new to all having it, when it had been quiet; the median. */
+  /** Median time for one update to reach all members of an idle cluster. */
   readonly spreadMs: number;
-  /** What comes in at one member when nothing happens. */
+  /** Inbound traffic of one idle member. */
   readonly messagesPerSecond: number;
   readonly bytesPerSecond: number;
 }
 
 const TIMEOUT_MS = 120_000;
-/** Until the intervals have grown, and over how long the traffic is averaged. */
+/** The wait for the intervals to reach their maximum, and the period over which traffic is averaged. */
 const SETTLE_MS = 600_000;
 const QUIET_MS = 600_000;
 

@@ -1,4 +1,4 @@
-/** A member that keeps to no rule: it writes whatever bytes it likes where gossipsub reads. */
+/** A misbehaving member that writes arbitrary bytes to a gossipsub stream. */
 import { noise } from "@chainsafe/libp2p-noise";
 import { yamux } from "@chainsafe/libp2p-yamux";
 import { generateKeyPair } from "@libp2p/crypto/keys";
@@ -40,7 +40,7 @@ export class HostileMember {
     return await this.#node.dial(multiaddr(`/ip4/127.0.0.1/tcp/${port}/p2p/${peer}`));
   }
 
-  /** Frames one after the other, each with its length before it, until the other side hangs up. */
+  /** Writes length-prefixed frames until they run out or the peer closes the connection. */
   async write(connection: Connection, frames: Iterable<Uint8Array>): Promise<void> {
     const stream = await connection.newStream(PROTOCOL);
     const written = stream.sink(
@@ -53,7 +53,7 @@ export class HostileMember {
         if (detail === connection) resolve();
       });
     });
-    // A write that waits for the reader does not end with the connection, or ends with an error.
+    // When the connection closes, a blocked write either hangs or fails.
     await Promise.race([written.catch(() => closed), closed]);
   }
 
@@ -62,7 +62,7 @@ export class HostileMember {
   }
 }
 
-/** Seven bits a byte, the lowest first. */
+/** Encodes the length as a varint. */
 function lengthOf(frame: Uint8Array): Uint8Array {
   const bytes: number[] = [];
   let rest = frame.length;

@@ -1,7 +1,7 @@
 /**
- * The twin of the real network, in memory and under virtual time. It does what gossipsub does with what gossipsub is told
- * (libp2p/guarded-gossipsub.ts), message by message: own messages to all neighbours, others' along a mesh, a heartbeat a second that mends the
- * mesh and tells some of the others which messages there are. So its counts stand for those of real nodes; a test compares.
+ * An in-memory model of the gossip network on virtual time. It follows gossipsub as libp2p/guarded-gossipsub.ts
+ * configures it: own messages go to all neighbours, others are forwarded along a mesh, and a heartbeat each second
+ * repairs the mesh and sends IHAVE. A test checks that its traffic matches that of real nodes.
  */
 import { TokenBucket } from "../../../../src/platform/os/token-bucket.ts";
 import {
@@ -26,7 +26,7 @@ import type { VirtualClock } from "./virtual-clock.ts";
 
 const { D = 0, Dlo = 0, Dhi = 0, Dlazy = 0 } = GOSSIPSUB_OPTIONS;
 const HEARTBEAT_MS = 1000;
-/** gossipsub's own: heartbeats for which messages are told of, and kept. */
+/** gossipsub's defaults: the number of heartbeats for which messages are advertised and cached. */
 const TOLD_HEARTBEATS = 3;
 const KEPT_HEARTBEATS = 5;
 const GOSSIP_FACTOR = 0.25;
@@ -45,7 +45,7 @@ const ENTRY_BYTES = 4;
 interface Wire {
   readonly message: GossipMessage;
   readonly id: string;
-  /** False: the signature is not the author's. */
+  /** False if the signature is forged. */
   readonly isSigned: boolean;
 }
 
@@ -61,11 +61,11 @@ type Packet =
 export interface HubOptions {
   readonly clock: VirtualClock;
   random(): number;
-  /** One way, on average. Default 1 ms. */
+  /** Mean one-way latency. Default 1 ms. */
   readonly latencyMs?: number;
 }
 
-/** Where the nodes of one simulation find each other. */
+/** Connects the nodes of one simulation. */
 export class MemoryHub {
   readonly clock: VirtualClock;
   readonly random: () => number;
@@ -151,21 +151,21 @@ export class MemoryNetwork implements GossipNetwork {
     this.send({ author: this.key, topic, payload });
   }
 
-  /** As `publish`, for a message that may be a forged one. */
+  /** Like `publish`, but the author may be forged. */
   send(message: GossipMessage): void {
     const wire = { message, id: this.#hub.newId(), isSigned: message.author === this.key };
     this.#keep(wire);
     for (const key of this.#links.keys()) this.#send(key, { kind: "messages", wires: [wire] });
   }
 
-  /** The connection breaks; whoever dialed it dials again. */
+  /** Breaks the connection. The dialer reconnects. */
   cut(key: string): void {
     this.#forget(key);
     const other = this.#hub.node(key);
     if (other !== undefined) other.#forget(this.key);
   }
 
-  /** The streams break and the connection does not: the neighbour hears nothing any more. */
+  /** Breaks the streams but not the connection, so the neighbour receives nothing more. */
   deafen(key: string): void {
     const link = this.#links.get(key);
     if (link === undefined) return;
@@ -335,7 +335,7 @@ export class MemoryNetwork implements GossipNetwork {
     this.#hub.clock.after(HEARTBEAT_MS, () => this.#beat());
   }
 
-  /** Which messages there are, to some that do not get all of them from here. */
+  /** Sends IHAVE to some peers outside the mesh. */
   #tellOthers(topic: GossipTopic, others: readonly string[]): void {
     const ids = this.#toldIds(topic);
     if (ids.length === 0) return;

@@ -1,4 +1,4 @@
-/** What every network for gossip does: the one over libp2p, and its twin in memory. */
+/** Conformance tests for both gossip networks: libp2p and the in-memory model. */
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { AUTHOR_MESSAGES } from "../../../../src/cluster/gossip/limits.ts";
 import type {
@@ -8,24 +8,24 @@ import type {
   NetworkEvents,
 } from "../../../../src/cluster/gossip/network.ts";
 
-/** Opens networks, and lets their time pass. */
+/** Opens networks and advances their time. */
 export interface NetworkWorld {
   open(
     events: NetworkEvents,
   ): Promise<{ readonly network: GossipNetwork; readonly address: string }>;
-  /** Waits until the condition holds, at most some seconds; gives whether it does. */
+  /** Waits a few seconds at most for the condition, and returns whether it holds. */
   until(condition: () => boolean): Promise<boolean>;
-  /** Long enough for a message to come, if one does. */
+  /** Waits long enough for any message in flight to arrive. */
   pass(): Promise<void>;
   close(): Promise<void>;
 }
 
-/** A node that writes down what it hears. */
+/** A node that records what it receives. */
 export class Listener implements NetworkEvents {
   readonly texts: string[] = [];
   readonly authors: string[] = [];
   readonly neighbours: string[] = [];
-  /** What it takes, and passes on. */
+  /** Selects the messages to accept and forward. */
   takes: (message: GossipMessage) => boolean = () => true;
   network!: GossipNetwork;
   address = "";
@@ -44,7 +44,7 @@ export class Listener implements NetworkEvents {
     this.network.publish(topic, Buffer.from(text));
   }
 
-  /** All of them may speak; those at `neighbours` are connected with, dialed where the number says so. */
+  /** Admits `speakers` and connects to `neighbours`. The node with the lower key dials. */
   follow(speakers: readonly Listener[], neighbours: readonly Listener[] = speakers): void {
     this.network.follow({
       speakers: new Set(speakers.map(({ network }) => network.key)),
@@ -55,7 +55,7 @@ export class Listener implements NetworkEvents {
   }
 }
 
-/** Everybody with everybody. */
+/** Connects all listeners to each other. */
 export function acquaint(...listeners: readonly Listener[]): void {
   for (const each of listeners) each.follow(listeners.filter((other) => other !== each));
 }
@@ -138,7 +138,7 @@ export function describeNetwork(name: string, newWorld: () => NetworkWorld): voi
     it("(S37) lets nobody in who is no speaker, and tells it nothing", async () => {
       const [first, second, stranger] = await listeners(3);
       acquaint(first, second);
-      // It knows them, and they do not know it.
+      // The outsider knows the members, but they do not know it.
       stranger.network.follow({
         speakers: new Set([first, second].map(({ network }) => network.key)),
         neighbours: [first, second].map(({ network, address }) => {
@@ -171,7 +171,7 @@ export function describeNetwork(name: string, newWorld: () => NetworkWorld): voi
     it("hangs up on a member that sends too much, and goes on with the others", async () => {
       const [first, second, flooder] = await connected(3);
       first.takes = () => false;
-      // Who passes on everything is taken for a flooder, too.
+      // A node that forwarded everything would count as flooding too.
       second.takes = () => second.texts.length <= AUTHOR_MESSAGES.burst;
       const flood = 700;
       for (let at = 0; at < flood; at++) flooder.say(`${at}`);

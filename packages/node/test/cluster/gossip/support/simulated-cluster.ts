@@ -1,4 +1,4 @@
-/** So many members in one process, under virtual time, each with its own agent on the twin of the network. */
+/** Gossip agents of many members in one process, on the in-memory network and virtual time. */
 import { GossipAgent } from "../../../../src/cluster/gossip/gossip-agent.ts";
 import type { MemberFacts } from "../../../../src/engine/commands/views/gossip-view.ts";
 import type { IntroducedMember } from "../../../../src/engine/membership/membership-ports.ts";
@@ -27,14 +27,14 @@ export class SimulatedCluster {
     this.introduce(this.members);
   }
 
-  /** Everybody is told that these are the members. */
+  /** Gives each member the list of the others. */
   introduce(members: readonly SimulatedMember[]): void {
     for (const { id, agent } of members) {
       agent.follow(introduced(members.filter((member) => member.id !== id)));
     }
   }
 
-  /** Does everybody know the facts of everybody else as they are now? */
+  /** Whether every member has the current facts of all others. */
   isAgreed(among: readonly SimulatedMember[] = this.members): boolean {
     return among.every(({ id, agent }) => {
       const heard = new Map(agent.heard().map((each) => [each.id, each.facts?.appliedIndex]));
@@ -79,7 +79,7 @@ export function introduced(members: readonly SimulatedMember[]): readonly Introd
   });
 }
 
-/** Of a usual node. */
+/** The facts of a typical node. */
 export function factsOf(name: string, appliedIndex = 1_000_000): MemberFacts {
   return {
     name,

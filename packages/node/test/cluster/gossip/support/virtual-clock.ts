@@ -6,11 +6,11 @@ interface Task {
   readonly run: () => void;
 }
 
-/** Time that passes when it is told to. What is due at the same moment runs in the order it was asked for. */
+/** Virtual time. Tasks that are due together run in the order in which they were scheduled. */
 export class VirtualClock implements GossipClock {
   #nowMs = 0;
   #orders = 0;
-  /** A binary heap: hundreds of thousands of messages are on their way in a simulation. */
+  /** A binary heap, because a simulation has hundreds of thousands of messages in flight. */
   readonly #heap: Task[] = [];
   readonly #cancelled = new Set<Task>();
 
@@ -24,7 +24,7 @@ export class VirtualClock implements GossipClock {
     return () => this.#cancelled.add(task);
   }
 
-  /** Until the condition holds, at most so long. Gives whether it did. */
+  /** Runs until the condition holds or the timeout passes, and returns the condition. */
   runUntil(condition: () => boolean, timeoutMs: number): boolean {
     const endMs = this.#nowMs + timeoutMs;
     while (!condition()) {

@@ -1,4 +1,4 @@
-/** A node that was configured so, running or not. */
+/** Builds stopped and running nodes for the doctor's checks. */
 import { createUserTable, type UserTable } from "@ferrite/acl";
 import type { CheckedNode, LiveNode } from "../../../../src/diagnostics/doctor/checked-node.ts";
 import { AT_REST_OFF } from "../../../../src/security/encryption-at-rest/at-rest-off.ts";
@@ -40,7 +40,7 @@ export function running(
   return { ...stopped(settings), live: all };
 }
 
-/** The default user of a new cluster, and these. */
+/** A user table with the default user and these users. */
 export function usersWith(rules: Readonly<Record<string, string>>): UserTable {
   const table = createUserTable(commandCatalogue(createCommandTable()));
   for (const [name, text] of Object.entries(rules)) {

@@ -1,4 +1,4 @@
-/** The ACL commands over a real user table, with everything around it made up: requests in, raw replies out. */
+/** Runs the ACL commands on a real user table, with everything else faked, and returns raw replies. */
 import {
   createUserTable,
   explainAccess,
@@ -37,18 +37,18 @@ export class AclWorld {
   readonly users: UserTable = createUserTable(this.catalogue);
   readonly log = new AclLog(() => 128);
   readonly client = { id: 7, user: "default" } as unknown as { user: string | null };
-  /** In the order they came. */
+  /** The proposals so far, in order. */
   readonly proposals: { proposal: UsersProposal; client: ClientView | null }[] = [];
   nowMs = 1_000_000;
-  /** What propose answers instead of applying. */
+  /** If set, `propose` fails with this error. */
   proposalError: string | null = null;
   saveError: string | null = null;
   saves = 0;
   file: FileRead = { ok: true, lines: [] };
   judgement: AccessJudgement = { kind: "judged", verdict: Verdict.Allowed, denied: null };
-  /** What was judged last. */
+  /** The arguments of the last `judge` call. */
   judged: { user: User; words: readonly string[] } | null = null;
-  /** Whether a deferred answer waits for `resume`. */
+  /** Whether a deferred reply is waiting for `resume`. */
   isWaiting = false;
   #leave: (() => void) | null = null;
   /** The key or channel that `explain` names as denied. */
@@ -57,7 +57,7 @@ export class AclWorld {
   readonly #filler = new AccessRequestFiller(this.catalogue);
   readonly #request = newAccessRequest();
 
-  /** The reply, once it is there. Words are latin1. */
+  /** Runs a request and waits for its reply. Words are latin1. */
   async ask(words: readonly string[], protocol: 2 | 3 = 2): Promise<string> {
     this.begin(words, protocol);
     for (let turn = 0; this.isWaiting && turn < 20; turn++) await Promise.resolve();
@@ -65,7 +65,7 @@ export class AclWorld {
     return this.taken();
   }
 
-  /** Runs a request; its arguments are overwritten as soon as it has returned, as those of a connection are. */
+  /** Starts a request, and then overwrites its arguments as a connection would. */
   begin(words: readonly string[], protocol: 2 | 3 = 2): void {
     const argv = toArgv(words);
     this.#reply.protocol = protocol;
@@ -80,7 +80,7 @@ export class AclWorld {
     return this.#reply.takePending().toString("latin1");
   }
 
-  /** The client leaves while its command waits. */
+  /** Disconnects the client while its command waits. */
   leave(): void {
     this.#leave?.();
     this.isWaiting = false;
@@ -162,7 +162,7 @@ function applied(
   return users.seed(proposal.lines, nowMs);
 }
 
-/** Passwords in a stored form; the password `busy` is refused as the hashing worker refuses when it is busy. */
+/** Hashes the passwords in the rules. The password `busy` fails like an overloaded hashing worker. */
 function prepared(rules: readonly string[]): Awaited<ReturnType<AccessView["prepareRules"]>> {
   if (rules.includes(">busy")) return { ok: false, errorText: "ERR too busy" };
   return {
@@ -171,7 +171,7 @@ function prepared(rules: readonly string[]): Awaited<ReturnType<AccessView["prep
   };
 }
 
-/** Cheap, and of the same form as the real one. */
+/** A cheap hash in the real stored format. */
 export function storedForm(password: string): string {
   const hash = fastDigest(Buffer.from(password, "latin1"));
   return formatStoredPassword({ salt: Buffer.alloc(8, 1), iterations: 1, hash });
@@ -185,7 +185,7 @@ function toArgv(words: readonly string[]): Argv {
   return argv;
 }
 
-/** With users that ACL SETUSER made: a name and its rules each. */
+/** Creates a world with these users, each given as a name and its rules. */
 export async function worldWith(...requests: readonly (readonly string[])[]): Promise<AclWorld> {
   const world = new AclWorld();
   for (const request of requests) {

@@ -1,4 +1,4 @@
-/** Replies as bytes, for tests that say what is expected. */
+/** Builders for expected raw replies. */
 export const bulk = (text: string): string => `$${text.length}\r\n${text}\r\n`;
 export const array = (...items: readonly string[]): string =>
   `*${items.length}\r\n${items.join("")}`;

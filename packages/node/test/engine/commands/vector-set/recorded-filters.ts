@@ -1,11 +1,11 @@
-/** What a redis-server of version 8 found with expressions of VSIM's FILTER among these attributes, and what our filter finds. */
+/** Redis 8's recorded results for VSIM FILTER expressions over these attributes, and our filter's results. */
 import { readFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { compileFilter } from "../../../../src/engine/commands/vector-set/filter.ts";
 
 export const RECORDING: string = fileURLToPath(new URL("recorded-filters.txt", import.meta.url));
 
-/** As latin1. Also what is no JSON, or hardly. */
+/** As latin1. Some are invalid JSON. */
 export const ATTRIBUTES: readonly string[] = [
   '{"year":1984,"title":"The Matrix","genres":["action","sci-fi"],"rating":8.7,"ok":true,"none":null}',
   '{ "year" : 1999 , "title" : "a\\"b\\\\c\\nd\\te\\u0041", "genres" : [ ] , "rating" : -0.5e+1 , "ok" : false }',
@@ -47,14 +47,14 @@ export function answerOf(expression: string): string {
   const filter = compileFilter(Buffer.from(expression, "latin1"));
   if (typeof filter === "string") return asSent(filter);
   const matching = ATTRIBUTES.flatMap((attribute, index) => {
-    // In a page there are other bytes around it.
+    // Surround the attribute with other bytes, as in a storage page.
     const page = Buffer.from(`1"]}${attribute}1"]}`, "latin1");
     return filter.matches(page, 4, page.length - 4) ? [index] : [];
   });
   return matching.join(" ");
 }
 
-/** No reply has line ends in its error. */
+/** Replaces newlines, as an error reply does. */
 export function asSent(error: string): string {
   return error.replaceAll(/[\r\n]/g, " ").trimEnd();
 }

@@ -36,7 +36,7 @@ export interface Finding {
 
 const NOW_MS = 1_800_000_000_000;
 const MIB = 1024 * 1024;
-/** Smaller amounts cannot be told from the work of the compiler and the collector. */
+/** Smaller amounts are indistinguishable from JIT compilation and garbage collection. */
 const NOISE = { ns: 1e6, bytes: 4 * MIB };
 /** A ratio above this is measured again, and the lowest counts. */
 const SUSPICIOUS_RATIO = 1.5;

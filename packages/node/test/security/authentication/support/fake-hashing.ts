@@ -1,4 +1,4 @@
-/** Hashing that waits until a test says "go", and notes what it cost. */
+/** A hashing service that a test can pause, and that records each job's cost. */
 import { runHashingJob } from "../../../../src/security/authentication/hashing/hashing-job.ts";
 import type { HashingJob } from "../../../../src/security/authentication/hashing/hashing-job.ts";
 import type {
@@ -16,13 +16,13 @@ interface Waiting {
 export class FakeHashing implements Hashing {
   /** Jobs are done at once unless this is set. */
   isHeld = false;
-  /** Answers this instead of working. */
+  /** If set, every job returns this outcome. */
   outcome: HashingOutcome | null = null;
   readonly orders: HashingOrder[] = [];
   readonly jobs: HashingJob[] = [];
-  /** Digests as they came, to see that they are wiped. */
+  /** The digests received, to check that they are wiped. */
   readonly digests: Uint8Array[] = [];
-  /** Iterations of each finished job that did not find its password: what a client can measure. */
+  /** Iterations of each failed verification, which a client can observe as latency. */
   readonly refusalCosts: number[] = [];
   #waiting: Waiting[] = [];
 
@@ -40,14 +40,14 @@ export class FakeHashing implements Hashing {
     return this.#waiting.length;
   }
 
-  /** Does all that waits. */
+  /** Runs all queued jobs. */
   release(): void {
     for (const { job, order, resolve } of this.#waiting.splice(0)) {
       resolve(order.isAnswered?.() === true ? { kind: "answered" } : this.#work(job));
     }
   }
 
-  /** Does what has waited longest. */
+  /** Runs the oldest queued job. */
   releaseOne(): void {
     const rest = this.#waiting.splice(1);
     this.release();

@@ -1,4 +1,4 @@
-/** Users as plain data, for tests of what asks for them. Only what authentication looks at is there. */
+/** A fake user table with only the fields that authentication reads. */
 import type { User, UserTable } from "@ferrite/acl";
 
 export interface FakeUser {

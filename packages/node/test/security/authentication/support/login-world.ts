@@ -1,4 +1,4 @@
-/** An authenticator with everything around it in a test's hands: users, hashing, time. */
+/** An authenticator with fake users, hashing and time. */
 import { Authenticator } from "../../../../src/security/authentication/authenticator.ts";
 import type {
   LoginAttempt,
@@ -15,7 +15,7 @@ import { FakeUsers } from "./fake-users.ts";
 import type { FakeUser } from "./fake-users.ts";
 import { VirtualTime } from "./virtual-time.ts";
 
-/** Iterations of a hash by the policy: as few as can be, they are only counted. */
+/** The policy's iteration count. It is small because tests only count iterations. */
 export const POLICY = 64;
 
 export class LoginWorld {
@@ -24,7 +24,7 @@ export class LoginWorld {
   readonly time: VirtualTime = new VirtualTime();
   readonly throttle: AuthThrottle = new AuthThrottle(THROTTLE_SETTINGS_DEFAULT);
   readonly rehashes: RehashProposal[] = [];
-  /** When something comes of what is proposed. */
+  /** Resolves when a proposed rehash is committed. */
   agreed: Promise<void> = Promise.resolve();
   /** Messages logged as errors. */
   readonly errors: string[] = [];
@@ -55,7 +55,7 @@ export class LoginWorld {
     });
   }
 
-  /** Begins a login from 10.0.0.9 unless told otherwise. */
+  /** Starts a login, by default from 10.0.0.9. */
   begin(
     name: string,
     password: string,
@@ -66,7 +66,7 @@ export class LoginWorld {
     return this.authenticator.authenticate({ ...attempt, ...from });
   }
 
-  /** The outcome in one word: the reason of a refusal, or the kind of any other. */
+  /** Returns the reason of a refusal, or else the kind of result. */
   async login(name: string, password: string, from: Partial<LoginAttempt> = {}): Promise<string> {
     const result = await this.begin(name, password, from);
     return result.kind === "refused" ? result.reason : result.kind;

@@ -1,4 +1,4 @@
-/** Stored forms made at once, with as few iterations as a test wants. */
+/** Builds stored password hashes synchronously, with any iteration count. */
 import { pbkdf2Sync } from "node:crypto";
 import { fastDigest, formatStoredPassword } from "@ferrite/acl";
 

@@ -1,4 +1,4 @@
-/** A clock that stands still until a test moves it. */
+/** A manual clock. */
 export class VirtualTime {
   nowMs = 1_000_000;
   #sleepers: { readonly dueMs: number; readonly wake: () => void }[] = [];
@@ -14,7 +14,7 @@ export class VirtualTime {
     return this.#sleepers.map(({ dueMs }) => dueMs - this.nowMs).sort((a, b) => a - b);
   }
 
-  /** Moves on and lets everything happen that follows. */
+  /** Advances time, wakes the due sleepers and lets their promises settle. */
   async advance(ms: number): Promise<void> {
     this.nowMs += ms;
     const due = this.#sleepers.filter((sleeper) => sleeper.dueMs <= this.nowMs);
@@ -24,7 +24,7 @@ export class VirtualTime {
   }
 }
 
-/** After all that promises do without waiting for anything outside. */
+/** Resolves after all pending microtasks. */
 export function settled(): Promise<void> {
   return new Promise((resolve) => setImmediate(resolve));
 }
