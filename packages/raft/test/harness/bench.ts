@@ -1,6 +1,6 @@
 /**
- * One core on a bench: messages are put in by hand and everything that comes out is collected. Writes are durable at
- * once unless a test holds them back.
+ * A test bench for one Raft core. A test injects messages, and the bench collects all output. Writes are durable at
+ * once unless `holdWrites` is set.
  */
 import { RaftCore } from "../../src/index.ts";
 import type {
@@ -22,7 +22,7 @@ import type {
 } from "../../src/index.ts";
 import { ELECTION_TICKS, optionsOf, type CoreSetup } from "./options.ts";
 
-/** The message type that `Kind` belongs to (requests and answers of votes and pre-votes share theirs). */
+/** The message type that `Kind` belongs to. Votes and pre-votes share their types. */
 type Of<Kind extends Message["kind"], Each = Message> = Each extends Message
   ? Kind extends Each["kind"]
     ? Each
@@ -32,7 +32,7 @@ type Of<Kind extends Message["kind"], Each = Message> = Each extends Message
 export class Bench {
   readonly id: string;
   readonly core: RaftCore;
-  /** Held back: nothing is durable until `persist` is called. */
+  /** If set, nothing is durable until `persist` is called. */
   holdWrites = false;
   sent: Message[] = [];
   written: Entry[] = [];
@@ -77,13 +77,13 @@ export class Bench {
     return this;
   }
 
-  /** What was held back is durable now. */
+  /** Completes all held writes. */
   persist(): this {
     this.#completeWrites();
     return this.drain();
   }
 
-  /** Of that, the first write only: a disk that does one after the other. */
+  /** Completes the held writes up to the first hard state. */
   persistOldest(): this {
     this.#completeWrites(this.#held.findIndex(({ hardState }) => hardState !== null) + 1);
     return this.drain();
@@ -114,7 +114,7 @@ export class Bench {
     return this.drain();
   }
 
-  /** Everything of one kind that was sent since the last look, which it forgets. */
+  /** Removes and returns the sent messages of one kind. */
   take<Kind extends Message["kind"]>(kind: Kind): Of<Kind>[] {
     const matching = this.sent.filter((message): message is Of<Kind> => message.kind === kind);
     this.sent = this.sent.filter((message) => message.kind !== kind);

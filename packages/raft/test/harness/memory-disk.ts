@@ -1,7 +1,4 @@
-/**
- * What a node keeps over a crash. Writes become durable one by one, in order, when the test says so; a crash loses
- * the ones that are still on their way.
- */
+/** A node's durable state. Writes complete in order when the test says so, and a crash can lose the pending ones. */
 import type {
   Configuration,
   Entry,
@@ -23,7 +20,7 @@ export class MemoryDisk {
   snapshot: SnapshotMeta;
   snapshotBytes = "";
   entries: Entry[] = [];
-  /** Where the log ended before it was damaged, for as long as the core has not got that far again. */
+  /** The end of the log before corruption, until the core has reached it again. */
   floor: LogPosition | null = null;
   #pending: DiskWrite[] = [];
 
@@ -39,7 +36,7 @@ export class MemoryDisk {
     this.#pending.push(write);
   }
 
-  /** The oldest write is durable now. */
+  /** Completes the oldest write. */
   completeOne(): void {
     const write = this.#pending.shift();
     if (write === undefined) {
@@ -55,7 +52,7 @@ export class MemoryDisk {
     }
   }
 
-  /** A received snapshot takes the place of the log, behind everything that is on its way. */
+  /** Completes the pending writes, then replaces the log with a received snapshot. */
   reset(snapshot: SnapshotMeta, bytes: string): void {
     this.completeAll();
     this.snapshot = snapshot;
@@ -63,14 +60,14 @@ export class MemoryDisk {
     this.entries = [];
   }
 
-  /** A snapshot of the own state; the log up to it may go. */
+  /** Saves a local snapshot and drops the log up to it. */
   saveSnapshot(snapshot: SnapshotMeta, bytes: string): void {
     this.snapshot = snapshot;
     this.snapshotBytes = bytes;
     this.entries = this.entries.filter((entry) => entry.index > snapshot.index);
   }
 
-  /** The process is gone: some of the writes on their way made it, the rest did not. */
+  /** Crashes the process. Only the first `survivingWrites` pending writes survive. */
   crash(survivingWrites: number): void {
     for (const write of this.#pending.slice(0, survivingWrites)) {
       this.#apply(write);
@@ -78,7 +75,7 @@ export class MemoryDisk {
     this.#pending = [];
   }
 
-  /** Everything from `index` on can not be read any more; and, when it is the snapshot itself, nothing can. */
+  /** Makes the log unreadable from `index` on. If the snapshot covers that index, everything is lost. */
   damageFrom(index: Index, bootstrap: Configuration): void {
     const end = this.entries.at(-1) ?? this.snapshot;
     const known = this.floor;

@@ -1,4 +1,4 @@
-/** Options for cores under test: small windows, so that limits are met early. */
+/** Options for cores under test. Windows are small, so that tests reach the limits early. */
 import type {
   Configuration,
   Entry,

@@ -1,4 +1,4 @@
-/** Chance for tests, replayed by its seed (an independent generator, so that tests do not lean on the core's). */
+/** A seeded generator for tests, independent of the core's own. */
 export class TestPrng {
   #state: number;
 
@@ -6,7 +6,7 @@ export class TestPrng {
     this.#state = (Math.imul(seed + 1, 0x9e3779b1) ^ 0x5bd1e995) >>> 0 || 1;
   }
 
-  /** A whole number in [0, bound). */
+  /** An integer in [0, bound). */
   below(bound: number): number {
     let x = this.#state;
     x ^= x << 13;

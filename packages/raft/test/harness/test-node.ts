@@ -1,6 +1,6 @@
 /**
- * A driver around one core: memory disk, a state machine that remembers what it applied, and a mirror of the log made
- * from the Readys alone. Carries out every Ready as ready.ts demands, except where a canary breaks the contract.
+ * A driver for one core, with an in-memory disk, a hashing state machine and a log mirror built only from the Readys.
+ * It handles each Ready as ready.ts requires, unless a canary breaks that contract.
  */
 import { RaftCore } from "../../src/index.ts";
 import type {
@@ -15,7 +15,7 @@ import type {
 import { MemoryDisk } from "./memory-disk.ts";
 import { bytesOf, textOf } from "./options.ts";
 
-/** With `readsStoredEntries`: who lacks more gets a snapshot. */
+/** With `readsStoredEntries`, a follower that lacks more entries gets a snapshot. */
 const STORED_ENTRIES_MAX = 20;
 
 /** Ways to break the driver's contract on purpose: each must be caught by the invariants. */
@@ -54,11 +54,11 @@ export class TestNode {
   up = true;
   state = "";
   appliedIndex: number;
-  /** The log as the Readys told it, behind `mirrorStart`. */
+  /** The log after `mirrorStart`, as reported by the Readys. */
   mirror: Entry[] = [];
   mirrorStart: number;
   #restarts = 0;
-  /** Ticks that the core has not been told of yet. */
+  /** Ticks that have not been passed to the core yet. */
   restedTicks = 0;
   #incoming = "";
   /** The snapshot to install once the writes before it are durable. */
@@ -84,7 +84,7 @@ export class TestNode {
     this.up = false;
   }
 
-  /** The end of the log, from `index` on, turns out to be unreadable when it is started again. */
+  /** Makes the log unreadable from `index` on at the next start. */
   damageFrom(index: number): void {
     this.disk.damageFrom(index, this.#options.restored.snapshot.configuration);
   }
@@ -120,7 +120,7 @@ export class TestNode {
     this.pump();
   }
 
-  /** A tick has passed. True when the core need not know before something else comes. */
+  /** Defers one tick and returns true, unless the core is due. */
   rests(): boolean {
     if (!this.up || this.core.ticksUntilDue() <= this.restedTicks + 1) {
       return false;
@@ -129,7 +129,7 @@ export class TestNode {
     return true;
   }
 
-  /** Does something with the core, which is told before how long it has rested. */
+  /** Passes the deferred ticks to the core, runs the action and handles its results. */
   act(action: () => void): void {
     this.#wake();
     action();
@@ -146,7 +146,7 @@ export class TestNode {
     }
   }
 
-  /** Carries out everything the core wants. */
+  /** Handles all pending Readys. */
   pump(): void {
     while (this.up && this.core.hasReady()) {
       this.#carryOut(this.core.ready());
@@ -159,7 +159,7 @@ export class TestNode {
     this.pump();
   }
 
-  /** Takes a snapshot of what is applied and forgets the log up to `index`. */
+  /** Takes a snapshot of the applied state and compacts the log up to `index`. */
   compact(index: number): void {
     const meta: SnapshotMeta = {
       index: this.appliedIndex,
@@ -314,7 +314,7 @@ export class TestNode {
     }
   }
 
-  /** After the writes that came before it, as the log is put behind it. */
+  /** Waits for the earlier writes, because installing resets the log. */
   #installWhole(): void {
     const meta = this.#incomingWhole;
     if (meta === null || this.disk.pendingWrites > 0 || !this.up) {

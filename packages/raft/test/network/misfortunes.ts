@@ -1,10 +1,10 @@
-/** What a random network draws for single nodes: who is a member next, and what of a disk can not be read any more. */
+/** Random membership changes, priorities and disk corruption for the random network. */
 import type { Configuration } from "../../src/index.ts";
 import { simpleConfiguration } from "../harness/options.ts";
 import type { TestPrng } from "../harness/prng.ts";
 import type { TestNode } from "../harness/test-node.ts";
 
-/** Any members; null when there would be no voter. */
+/** A random configuration, or null if it would have no voter. */
 export function drawMembers(prng: TestPrng, nodes: readonly TestNode[]): Configuration | null {
   const ids = nodes.map((node) => node.id);
   const voters = ids.filter(() => prng.chance(60));
@@ -12,7 +12,7 @@ export function drawMembers(prng: TestPrng, nodes: readonly TestNode[]): Configu
   return voters.length === 0 ? null : simpleConfiguration(voters, learners);
 }
 
-/** Some nodes lead rather, or not at all; each node may go by others. */
+/** Random election priorities. Each node may get a different set. */
 export function drawPriorities(
   prng: TestPrng,
   nodes: readonly TestNode[],
@@ -21,8 +21,8 @@ export function drawPriorities(
 }
 
 /**
- * While it is down, what a node has written turns out to be unreadable from some point on; never on so many nodes at the
- * same time that the rest could not elect anybody. True when it happened.
+ * May corrupt a stopped node's log from a random index, and returns whether it did. Only a minority is ever corrupt at
+ * once.
  */
 export function damageMaybe(prng: TestPrng, nodes: readonly TestNode[], node: TestNode): boolean {
   const tolerated = Math.floor((nodes.length - 1) / 2);

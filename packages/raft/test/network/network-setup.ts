@@ -1,4 +1,4 @@
-/** What a run of the random network is asked for, and what it tells in the end. */
+/** The options and result of a random network run. */
 import type { Canary } from "../harness/test-node.ts";
 
 export interface NetworkSetup {
@@ -7,14 +7,14 @@ export interface NetworkSetup {
   readonly steps: number;
   readonly canary?: Canary;
   readonly membershipChanges?: boolean;
-  /** Logs get damaged behind some point while their node is down; never of more nodes than may fail. */
+  /** Corrupts the logs of stopped nodes, never of more than a minority. */
   readonly damage?: boolean;
   /**
-   * Somebody always reads by lease, and whoever has one must know of all that is committed. The nodes' clocks then run
-   * as a lease may rely on: one of them a tenth slower than the others.
+   * Leaders always request leases, and lease freshness is checked. One node's clock runs a tenth slower, the most that
+   * leases tolerate.
    */
   readonly leases?: boolean;
-  /** Every run is a storm of elections, instead of every fourth. */
+  /** Makes this run an election storm, which otherwise happens in one run of four. */
   readonly storm?: boolean;
 }
 

@@ -1,4 +1,4 @@
-/** What the invariants are told, after every single step of a random network. */
+/** The events that invariants receive at every step of a random network. */
 import type { Entry, SnapshotMeta } from "../../src/index.ts";
 import type { TestNode } from "../harness/test-node.ts";
 
@@ -7,7 +7,7 @@ export interface Invariant {
   appended?(node: TestNode, entries: readonly Entry[]): void;
   applied?(node: TestNode, entry: Entry): void;
   installed?(node: TestNode, meta: SnapshotMeta, state: string): void;
-  /** A node did something; its role, term and commit index may be new. */
+  /** Called after a node's step, which may have changed its role, term and commit index. */
   stepped?(node: TestNode): void;
 }
 

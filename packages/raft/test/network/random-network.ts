@@ -1,6 +1,6 @@
 /**
- * Cores on a bad network: messages are lost, repeated, late and out of order, links are cut one way, nodes crash with
- * writes on their way, leaders are handed over, logs are compacted and members change. Everything follows from a seed.
+ * A seeded simulation of Raft cores. Messages are lost, duplicated, delayed and reordered, and links are cut one way.
+ * Nodes crash with pending writes, transfer leadership, compact their logs and change the membership.
  */
 import {
   encodeConfiguration,
@@ -28,7 +28,7 @@ import type { Invariant } from "./observer.ts";
 import { CALM, drawWeather, type Weather } from "./weather.ts";
 
 const NAMES = ["a", "b", "c", "d", "e"];
-/** More than this on its way and the network drops the oldest: like real queues. */
+/** Beyond this many messages in flight, the network drops the oldest. */
 const IN_FLIGHT_MAX = 200;
 
 export class RandomNetwork implements NodeEvents {
@@ -69,7 +69,7 @@ export class RandomNetwork implements NodeEvents {
     ];
     const names = NAMES.slice(0, setup.nodes);
     const voters = this.#membershipChanges ? names.slice(0, 3) : names;
-    // Small appends part what would otherwise arrive together: an old entry without the new leader's own behind it.
+    // Small appends can deliver an old entry without the new leader's no-op after it.
     const limits = {
       appendBytesMax: this.#prng.chance(50) ? 1 : 64,
       inflightMessagesMax: 1 + this.#prng.below(4),
@@ -91,7 +91,7 @@ export class RandomNetwork implements NodeEvents {
     );
   }
 
-  // What the nodes tell.
+  // The `NodeEvents` callbacks.
 
   send(message: Message): void {
     this.#inFlight.push(message);
@@ -122,14 +122,14 @@ export class RandomNetwork implements NodeEvents {
   }
 
   readFailed(): void {
-    // The asker would ask again; the random walk does so anyway.
+    // A client would retry, and the random steps issue more reads anyway.
   }
 
   get leasesSeen(): number {
     return this.#leaseFreshness?.seen ?? 0;
   }
 
-  // The bad times.
+  // Runs random steps with faults.
 
   runFaults(steps: number): void {
     for (let step = 0; step < steps; step += 1) {
@@ -170,7 +170,7 @@ export class RandomNetwork implements NodeEvents {
     }
   }
 
-  /** Time passes for all. With leases it does a little slower for the first. */
+  /** Ticks all nodes. With leases, the first node skips every tenth tick. */
   #tickAll(): void {
     this.#ticks += 1;
     for (const node of this.nodes) {
@@ -216,7 +216,7 @@ export class RandomNetwork implements NodeEvents {
     }
   }
 
-  /** All links to one node break, as when its process ends; sometimes only one does. */
+  /** Reports one node as unreachable, usually to all others and sometimes to only one. */
   #breakLinks(): void {
     const broken = this.#prng.pick(this.nodes).id;
     const all = this.#prng.chance(70);
@@ -226,14 +226,14 @@ export class RandomNetwork implements NodeEvents {
         this.#act(node, () => node.core.peerUnreachable(broken));
       }
     }
-    // Sometimes nothing gets through for as long as it takes all of them to campaign at once.
+    // Sometimes deliver nothing for long enough that all nodes campaign at once.
     const silentTicks = this.#prng.chance(50) ? 0 : 4;
     for (let tick = 0; tick < silentTicks; tick += 1) {
       this.#tickAll();
     }
   }
 
-  /** The moments at which losing a leader tells most: when it was elected, and at the first commit of its term. */
+  /** May partition a leader at the most revealing moments: its election and its term's first commit. */
   #watchNewLeader(node: TestNode, before: { ledBefore: boolean; committedBefore: number }): void {
     const leads = node.core.role() === "leader";
     if (!leads) {
@@ -253,7 +253,7 @@ export class RandomNetwork implements NodeEvents {
     }
   }
 
-  /** Cuts a leader off, and nobody else; the others see their links to it break. */
+  /** Partitions only this leader. The others see their links to it break. */
   #cutOff(leader: TestNode): void {
     this.#inFlight = this.#inFlight.filter((message) => message.from !== leader.id);
     this.#cutLinks.clear();
@@ -267,8 +267,8 @@ export class RandomNetwork implements NodeEvents {
   }
 
   /**
-   * What a lease is there to survive: its holder is cut off, the others lose patience (their links to it break, some are
-   * started again), and everything among them goes as fast as it can, for about as long as a promise lasts.
+   * The worst case for a lease: the holder is partitioned, the others see their links break or restart, and they elect
+   * and write as fast as possible for about the length of a promise.
    */
   #attackLease(): void {
     const holder = this.nodes.find((node) => node.up && node.core.leaseTicksLeft() > 0);
@@ -300,7 +300,7 @@ export class RandomNetwork implements NodeEvents {
     return this.#prng.chance(50) ? id : undefined;
   }
 
-  /** Something happens at a node that is up; then everything it wants is carried out and checked. */
+  /** Runs an action at a running node, handles its results and checks the invariants. */
   #act(node: TestNode, action: () => void): void {
     if (!node.up) {
       return;
@@ -322,7 +322,7 @@ export class RandomNetwork implements NodeEvents {
     if (this.#inFlight.length === 0) {
       return;
     }
-    // Mostly the oldest, sometimes any: late and out of order.
+    // Usually deliver the oldest message, and sometimes a random one.
     const late = this.#prng.chance(this.#weather.reorderPercent);
     const place = late ? this.#prng.below(this.#inFlight.length) : 0;
     const [message] = this.#inFlight.splice(place, 1);
@@ -372,7 +372,6 @@ export class RandomNetwork implements NodeEvents {
     }
   }
 
-  /** While it is down, what a node has written turns out to be unreadable from some point on. */
   #maybeDamage(node: TestNode): void {
     if (this.#damage && damageMaybe(this.#prng, this.nodes, node)) {
       this.logsDamaged += 1;
@@ -385,7 +384,7 @@ export class RandomNetwork implements NodeEvents {
     this.#act(node, () => undefined);
   }
 
-  /** Cuts some links, one way each, or mends all. */
+  /** Restores all links if any is cut, and otherwise cuts random directions. */
   #cutOrMend(): void {
     if (this.#cutLinks.size > 0) {
       this.#cutLinks.clear();
@@ -422,7 +421,7 @@ export class RandomNetwork implements NodeEvents {
     );
   }
 
-  // The good times: after all is mended, everything must come together.
+  // Ends all faults, after which the nodes must converge.
 
   heal(): void {
     this.#weather = CALM;
@@ -431,12 +430,12 @@ export class RandomNetwork implements NodeEvents {
       if (!node.up) {
         this.#restart(node);
       }
-      // Or leadership could move in the middle of what is looked at afterwards.
+      // Clear the priorities, or leadership could move during the final checks.
       this.#act(node, () => node.core.setPriorities(new Map()));
     }
   }
 
-  /** Ticks everyone and delivers everything in order, `ticks` times. */
+  /** Ticks all nodes and delivers all messages in order, `ticks` times. */
   runCalm(ticks: number): void {
     for (let tick = 0; tick < ticks; tick += 1) {
       for (const node of this.nodes) {

@@ -1,7 +1,7 @@
-/** What a random network does to its nodes, and how often. */
+/** The fault rates of a random network. */
 import type { TestPrng } from "../harness/prng.ts";
 
-/** How bad it is in one run, drawn from its seed: what hides in a storm may show in a breeze, and the other way round. */
+/** Drawn from each run's seed, because some bugs show only at high fault rates and others only at low ones. */
 export interface Weather {
   readonly lossPercent: number;
   readonly repeatPercent: number;
@@ -10,11 +10,11 @@ export interface Weather {
   readonly cutPermille: number;
   readonly mendPermille: number;
   readonly rarePermille: number;
-  /** Chance that a crashed process is back at once. */
+  /** Probability that a crashed process restarts at once. */
   readonly quickRestartPercent: number;
-  /** Chance that a node dies right after its vote has left: where forgetting it would hurt. */
+  /** Probability that a node crashes right after sending its vote. */
   readonly crashAfterVotePercent: number;
-  /** Chance that a new leader is cut off before its first entry has reached anybody (as in figure 8). */
+  /** Probability that a new leader is partitioned before it replicates its first entry (as in figure 8). */
   readonly loseNewLeaderPercent: number;
 }
 
@@ -33,7 +33,7 @@ export const CALM: Weather = {
 
 export function drawWeather(prng: TestPrng, storm: boolean): Weather {
   if (storm || prng.chance(25)) {
-    // A storm of elections: leaders are given up all the time, and voters come back in the middle of it.
+    // An election storm: leaders change constantly, and voters restart during elections.
     return {
       lossPercent: prng.below(5),
       repeatPercent: prng.below(50),

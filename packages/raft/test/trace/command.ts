@@ -6,7 +6,7 @@ export interface CommandLine {
   readonly options: ReadonlyMap<string, string>;
 }
 
-/** What a command does to the world. Each has a file of its own in commands/, with an example in its comment. */
+/** A trace command. Each has a file in commands/, with an example in its comment. */
 export type Command = (world: TraceWorld, line: CommandLine) => void;
 
 export function parseCommandLine(text: string): CommandLine & { readonly name: string } {
@@ -21,7 +21,7 @@ export function parseCommandLine(text: string): CommandLine & { readonly name: s
   };
 }
 
-/** The word at `place`; a trace that lacks it is wrong. */
+/** Returns a required argument, and throws if it is missing. */
 export function wordAt(line: CommandLine, place: number): string {
   const word = line.words[place];
   if (word === undefined) {

@@ -12,7 +12,7 @@ import { commands } from "./commands/index.ts";
 import { parseCommandLine } from "./command.ts";
 import { TraceWorld } from "./world.ts";
 
-/** Plays the commands of a trace, and gives back the file as it should be. */
+/** Runs a trace's commands and returns the file with their actual output. */
 export function replay(text: string): string {
   const world = new TraceWorld();
   const blocks = text.split(/\n\n+/).filter((block) => block.trim() !== "");

@@ -1,11 +1,11 @@
-/** The small cluster a trace plays on: nothing happens but what its commands say, and everything is written down. */
+/** The cluster on which a trace runs. Only commands drive it, and it records every effect. */
 import type { Message, Ready } from "../../src/index.ts";
 import type { NodeEvents, TestNode } from "../harness/test-node.ts";
 import { describeMessage, describeReady } from "./describe.ts";
 
 export class TraceWorld implements NodeEvents {
   readonly nodes = new Map<string, TestNode>();
-  /** Messages that left and did not arrive yet, oldest first. */
+  /** Messages in flight, oldest first. */
   inFlight: Message[] = [];
   readonly cutLinks = new Set<string>();
   /** Nodes whose disk writes wait for the command `persist`. */
@@ -30,7 +30,7 @@ export class TraceWorld implements NodeEvents {
     return node;
   }
 
-  /** Does something at a node, and carries out what it then wants. */
+  /** Runs an action at a node and handles the resulting Readys. */
   act(id: string, action: (node: TestNode) => void): void {
     const node = this.node(id);
     action(node);
@@ -44,7 +44,7 @@ export class TraceWorld implements NodeEvents {
     }
   }
 
-  /** Delivers the oldest message, or loses it where the link is cut or nobody is there. */
+  /** Delivers the oldest message, or drops it if the link is cut or the receiver is down. */
   deliverOne(): void {
     const message = this.inFlight.shift();
     if (message === undefined) {
@@ -57,7 +57,7 @@ export class TraceWorld implements NodeEvents {
     }
   }
 
-  // What the nodes tell.
+  // The `NodeEvents` callbacks.
 
   send(message: Message): void {
     this.inFlight.push(message);
@@ -68,7 +68,7 @@ export class TraceWorld implements NodeEvents {
   }
 
   appended(): void {
-    // Written down by readyTaken, as is everything below that a Ready names.
+    // `readyTaken` already records this, as it does the other empty callbacks below.
   }
 
   applied(): void {}

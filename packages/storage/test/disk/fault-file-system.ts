@@ -1,6 +1,6 @@
 /**
- * Files in memory on a disk that can lose what was not synced (sector by sector, or all behind some byte of the last
- * writes), run full, fail a sync, and stop in the middle of things.
+ * An in-memory file system that can lose unsynced data (by sector or after any byte), fill up, fail syncs and stop at
+ * any step.
  */
 import type { FileHandle, FileSystem } from "../../src/disk/files/file-system.ts";
 import type { SeededRandom } from "./seeded-random.ts";
@@ -32,13 +32,12 @@ export class FaultFileSystem implements FileSystem {
   #names: Map<string, FileNode> = new Map();
   #durableNames: Map<string, FileNode> = new Map();
   #epoch = 0;
-  /** Room on the disk. */
   capacityBytes: number = Infinity;
   /** Every sync fails with EIO while set. */
   failSyncs = false;
-  /** Steps (writes, syncs, changes of names) until the machine stops; null = it runs. */
+  /** Steps (writes, syncs, directory changes) until the machine stops, or null for no limit. */
   stepsLeft: number | null = null;
-  /** How many steps were made. */
+  /** Number of steps so far. */
   steps = 0;
   fileSyncs = 0;
 
@@ -106,7 +105,7 @@ export class FaultFileSystem implements FileSystem {
     }
   }
 
-  /** Power is lost: what was not synced survives in part. Handles of before are dead. */
+  /** Power failure: unsynced data survives only in part, and open handles become invalid. */
   crash(random: SeededRandom): void {
     this.#epoch += 1;
     this.stepsLeft = null;
@@ -126,7 +125,7 @@ export class FaultFileSystem implements FileSystem {
     this.#durableNames = new Map(survivors);
   }
 
-  /** The bytes of a file, for damaging them: changes are as if they had always been on the disk. */
+  /** The live bytes of a file, which a test can modify to corrupt it. */
   contents(path: string): Uint8Array {
     const node = this.#names.get(path);
     if (node === undefined) {
@@ -135,7 +134,7 @@ export class FaultFileSystem implements FileSystem {
     return node.bytes;
   }
 
-  /** Puts a file on the disk as it is. */
+  /** Creates a durable file. */
   put(path: string, bytes: Uint8Array): void {
     const node = { bytes: bytes.slice(), durable: bytes.slice(), unsynced: [] };
     this.#names.set(path, node);
@@ -147,7 +146,7 @@ export class FaultFileSystem implements FileSystem {
     this.#durableNames.delete(path);
   }
 
-  /** A copy of everything, as if it all were synced. */
+  /** A copy in which all current data is durable. */
   copy(): FaultFileSystem {
     const copy = new FaultFileSystem();
     for (const [path, node] of this.#names) {
@@ -230,7 +229,7 @@ export class FaultFileSystem implements FileSystem {
     };
   }
 
-  /** How long the file can get, at most `sizeBytes`. */
+  /** The size that the file can reach, up to `sizeBytes`. */
   #roomFor(node: FileNode, sizeBytes: number): number {
     const free = this.capacityBytes - this.usedBytes();
     return Math.min(sizeBytes, node.bytes.length + Math.max(0, free));
@@ -256,7 +255,7 @@ function crashFile(node: FileNode, random: SeededRandom): void {
   node.unsynced = [];
 }
 
-/** Each sector that was written is old or new. */
+/** Each unsynced sector is either old or new. */
 function keepSectors(node: FileNode, survivor: Uint8Array, random: SeededRandom): void {
   const dirty: Set<number> = new Set();
   for (const { position, bytes } of node.unsynced) {
@@ -274,7 +273,7 @@ function keepSectors(node: FileNode, survivor: Uint8Array, random: SeededRandom)
   }
 }
 
-/** Writes arrived in order, up to some byte. */
+/** The unsynced writes survive in order, up to a random byte. */
 function keepPrefix(node: FileNode, survivor: Uint8Array, random: SeededRandom): void {
   const total = node.unsynced.reduce((sum, write) => sum + write.bytes.length, 0);
   let left = random.between(0, total);

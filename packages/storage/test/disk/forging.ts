@@ -1,11 +1,11 @@
-/** What somebody with access to the disk can do: change bytes and make the checksums, which need no key, right again. */
+/** Helpers for tampering with files: they recompute the checksums, which need no key. */
 import { crc32 } from "node:zlib";
 import { keySlotsEnd, keySlotsAt } from "../../src/disk/encryption/file-envelope.ts";
 import { recordExtentBytes } from "../../src/disk/formats/record-format.ts";
 
 const headerBytes = 64;
 
-/** Positions of the records of a segment, its seal too. */
+/** Offsets of a segment's records, including its seal. */
 export function recordsOf(segment: Uint8Array): number[] {
   const view = viewOf(segment);
   const positions: number[] = [];
@@ -17,7 +17,7 @@ export function recordsOf(segment: Uint8Array): number[] {
   return positions;
 }
 
-/** Makes both checksums of the record at `at` right. */
+/** Recomputes both checksums of the record at `at`. */
 export function restampRecord(segment: Uint8Array, at: number): void {
   const view = viewOf(segment);
   const bodyEnd = at + headerBytes + view.getUint32(at + 28, true);
@@ -26,13 +26,13 @@ export function restampRecord(segment: Uint8Array, at: number): void {
   view.setUint32(at + 56, crc32(segment.subarray(at, at + 56), salt), true);
 }
 
-/** Makes the checksum of an encrypted segment's header right. */
+/** Recomputes the checksum of an encrypted segment's header. */
 export function restampSegment(segment: Uint8Array): void {
   const before = crc32(segment.subarray(0, keySlotsAt));
   viewOf(segment).setUint32(504, crc32(segment.subarray(keySlotsEnd, 504), before), true);
 }
 
-/** Makes the checksum of a key slot right. */
+/** Recomputes the checksum of a key slot. */
 export function restampSlot(file: Uint8Array, at: number): void {
   viewOf(file).setUint32(at + 68, crc32(file.subarray(at, at + 68)), true);
 }

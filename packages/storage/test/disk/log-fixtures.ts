@@ -1,4 +1,4 @@
-/** Short ways to make logs and entries in tests. */
+/** Builders for logs and entries in tests. */
 import type { Entry, HardState } from "@ferrite/raft";
 import type { AtRestKeys } from "../../src/disk/encryption/at-rest-keys.ts";
 import { StorageError } from "../../src/disk/errors.ts";
@@ -13,20 +13,20 @@ export const directory = "/data/log";
 
 export const atRestKeys: AtRestKeys = keysOf(1);
 
-/** Keys of which `id` is the current one; `older` are those before it. */
+/** A key set with `id` as the current key and all lower ids as older keys. */
 export function keysOf(id: number, changes: Partial<AtRestKeys> = {}): AtRestKeys {
   const key = (each: number) => ({ id: each, bytes: new Uint8Array(32).fill(0x10 + each) });
   const older = Array.from({ length: id - 1 }, (_, i) => key(i + 1));
   return { nodeId, current: key(id), older, acceptsPlainFiles: false, ...changes };
 }
 
-/** Both ways a disk is used; what must be true of one must be true of the other. */
+/** Plain and encrypted disks, which must behave the same. */
 export const modes: readonly { readonly mode: string; readonly encryption: AtRestKeys | null }[] = [
   { mode: "plain", encryption: null },
   { mode: "encrypted", encryption: atRestKeys },
 ];
 
-/** Keys for a disk that was opened with `encryption`: all its files are read with them. */
+/** The next key set for a disk that was opened with `encryption`. It can read all existing files. */
 export function keysBehind(encryption: AtRestKeys | null): AtRestKeys {
   return keysOf(encryption === null ? 1 : 2, { acceptsPlainFiles: encryption === null });
 }
@@ -55,7 +55,7 @@ export function open(
   return SegmentedLog.open(fileSystem, optionsWith(options));
 }
 
-/** `count` entries from `index` on, whose data say what they are. */
+/** `count` entries from `index` on, whose data names their index and term. */
 export function entries(index: number, count: number, term = 1, sizeBytes = 40): Entry[] {
   return Array.from({ length: count }, (_, i) => ({
     index: index + i,
@@ -69,7 +69,7 @@ export function hardState(term: number, commit = 0): HardState {
   return { term, vote: nodeId, commit };
 }
 
-/** Comparable form of entries: what matters of them. */
+/** Converts entries to a comparable form. */
 export function plain(list: readonly Entry[]): unknown[] {
   return list.map(({ index, term, kind, data }) => ({
     index,

@@ -1,7 +1,4 @@
-/**
- * A log as it should be: a list of entries and a hard state. `possible` are the states that recovery may find after a
- * crash now: the durable one, and those that writes on their way would lead to, in order.
- */
+/** A reference model of the log: a list of entries and a hard state. */
 import type { Entry, HardState } from "@ferrite/raft";
 import type { LogWrite } from "../../src/disk/ports.ts";
 
@@ -50,7 +47,7 @@ export function reset(
   };
 }
 
-/** Whether a log in that state has nothing to add to a snapshot at `after`. */
+/** Whether the log ends before the snapshot at `after` or conflicts with it, so that recovery discards it. */
 export function isVoidBehind(
   state: ModelState,
   after: { readonly index: number; readonly term: number },
@@ -59,7 +56,7 @@ export function isVoidBehind(
   return lastIndexOf(state) < after.index || (known !== null && known !== after.term);
 }
 
-/** What opening with a snapshot at `after` has to give. */
+/** The expected result of opening the log with a snapshot at `after`. */
 export function recoveredFrom(
   state: ModelState,
   after: { readonly index: number; readonly term: number },

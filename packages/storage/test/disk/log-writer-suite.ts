@@ -1,4 +1,4 @@
-/** What every `LogWriter` must do, whatever thread it writes on. */
+/** Conformance tests for every `LogWriter`. */
 import { describe, expect, it } from "vitest";
 import type { AtRestKeys } from "../../src/disk/encryption/at-rest-keys.ts";
 import type {
@@ -20,11 +20,11 @@ export interface WriterHome {
     events: LogWriterEvents,
     after?: { readonly index: number; readonly term: number },
   ): Promise<WriterUnderTest>;
-  /** What a restart would find now, without the writer's help. */
+  /** Recovers the log as a restart would, bypassing the writer. */
   recoverNow(encryption?: AtRestKeys): RecoveredLog;
-  /** What the log is opened with. */
+  /** The keys that the log is opened with. */
   readonly encryption: AtRestKeys | null;
-  /** Keys that may be given to it later: those it has, or ones that accept its plain files. */
+  /** Keys for a later `useKeys`, which can read all existing files. */
   readonly keys: AtRestKeys;
   /** All bytes of the log's files. */
   bytes(): Buffer;
@@ -34,7 +34,7 @@ export interface WriterHome {
 
 export const segmentBytes = 65_536;
 
-/** Events that must not happen in a test. */
+/** Event handlers that fail the test. */
 export const noEvents: LogWriterEvents = {
   onFailure: (error) => {
     throw error;
@@ -195,7 +195,7 @@ export function logWriterSuite(name: string, makeHome: () => WriterHome): void {
         const before = home.segmentCount();
         expect(before).toBeGreaterThan(5);
         writer.compact(290);
-        // Compaction overtakes; a write behind it is done only after the next round.
+        // Compaction is asynchronous, and is certain to be complete only after a second write.
         await submitted(writer, 302, 1);
         await submitted(writer, 303, 1);
         expect(home.segmentCount()).toBeLessThan(before - 3);

@@ -1,4 +1,4 @@
-/** A disk with a history that is known, to be damaged and repaired. */
+/** A disk with a known history, for corruption and repair tests. */
 import { EntryKind, type Entry, type HardState, type LogPosition } from "@ferrite/raft";
 import type { AtRestKeys } from "../../src/disk/encryption/at-rest-keys.ts";
 import { carryOutRepair, isDamage, openRepair } from "../../src/disk/repair/disk-repair.ts";
@@ -31,7 +31,7 @@ export function placesWith(
   };
 }
 
-/** What the log really holds, as a model. */
+/** A model of the log's true contents. */
 export interface History {
   readonly entries: Entry[];
   hardState: HardState | null;
@@ -45,7 +45,7 @@ export interface OpenedDisk {
   readonly after: LogPosition;
 }
 
-/** Snapshots, then the log behind the newest one, as a node opens them. Throws `StorageError`. */
+/** Opens the snapshots and then the log, as a node does. Throws `StorageError`. */
 export function openDisk(disk: FaultFileSystem, places: RepairPlaces): OpenedDisk {
   const store = FileSystemSnapshotStore.open(disk, {
     ...places.snapshots,
@@ -62,7 +62,7 @@ export interface Start {
   readonly plan: RepairPlan | null;
 }
 
-/** A start as a node makes it: what an earlier repair has left is finished, damage is repaired. */
+/** Starts as a node does: it finishes any earlier repair and repairs new corruption. */
 export function startRepairing(disk: FaultFileSystem, places: RepairPlaces): Start {
   openRepair(disk, places);
   let plan: RepairPlan | null = null;
@@ -101,8 +101,8 @@ export function writeSnapshot(disk: FaultFileSystem, places: RepairPlaces, at: L
 const nodes = ["node-a", "node-b", "node-c"];
 
 /**
- * Terms that rise, votes, entries, cuts of what is not committed, restarts, snapshots and compaction. Everything in it was
- * synced: a node has answered for all of it.
+ * Writes a random history of terms, votes, entries, truncations, restarts, snapshots and compactions. Everything is
+ * synced, so all of it counts as acknowledged.
  */
 export function liveThrough(
   disk: FaultFileSystem,
@@ -140,7 +140,7 @@ export function liveThrough(
         log.compact(at.index);
       }
     } else {
-      // A leader of this term overwrites what an earlier one has left, never what is committed or of its own term.
+      // A leader overwrites only uncommitted entries of earlier terms.
       const ownFrom = history.entries.findIndex((entry) => entry.term === term);
       const cutFrom = ownFrom === -1 ? commit + 1 : lastIndex() + 1;
       const first = random.between(Math.min(cutFrom, lastIndex() + 1), lastIndex() + 1);

@@ -1,4 +1,4 @@
-/** What every `SnapshotStore` must do, on whatever disk. */
+/** Conformance tests for every `SnapshotStore`. */
 import { describe, expect, it } from "vitest";
 import type { SnapshotMeta } from "@ferrite/raft";
 import type { SnapshotSink, SnapshotStore } from "../../src/disk/ports.ts";
@@ -192,7 +192,7 @@ export function snapshotStoreSuite(name: string, makeHome: () => StoreHome): voi
         }
         await read(first, metaAt(2), { offsetBytes: 0, lengthBytes: 10 });
         first.prune(1);
-        // One more round of the disk: removals run in the background.
+        // Removals run in the background, so wait for another write.
         await store(first, metaAt(5), bodyOf(5, 100));
         const rest = await read(first, metaAt(2), { offsetBytes: 10, lengthBytes: 90 });
         expect(rest.equals(Buffer.from(bodyOf(2, 100).subarray(10)))).toBe(true);

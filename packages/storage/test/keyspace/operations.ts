@@ -1,4 +1,4 @@
-/** Random operations for property tests, and how they are done to a keyspace and to its twin. */
+/** Random operations for property tests, applied to a keyspace and to its reference model. */
 import * as fc from "fast-check";
 import type { Keyspace } from "../../src/keyspace/keyspace.ts";
 import { findText, range, setText, textRange, type Twin } from "./twin.ts";
@@ -21,7 +21,7 @@ export type Operation =
   | { kind: "clear" }
   | { kind: "clearDatabase" };
 
-/** Lengths around every border: nothing, one unit, size classes, the largest block, own memory. */
+/** Lengths around every boundary: empty, one unit, size classes, the largest block and separate allocations. */
 const lengths = fc.oneof(
   { weight: 6, arbitrary: fc.integer({ min: 0, max: 80 }) },
   { weight: 2, arbitrary: fc.integer({ min: 81, max: 3000 }) },
@@ -134,7 +134,7 @@ export interface Pair {
   nowMs: number;
 }
 
-/** Does `operation` to both and throws when their answers differ. */
+/** Applies `operation` to both and throws if their results differ. */
 export function apply(pair: Pair, operation: Operation): void {
   const { keyspace, twin, nowMs } = pair;
   switch (operation.kind) {
@@ -189,7 +189,7 @@ export function apply(pair: Pair, operation: Operation): void {
   }
 }
 
-/** Finds a key in both and throws unless it lives in both or in neither. */
+/** Looks up a key and throws unless both or neither have it. */
 function find(pair: Pair, key: string): number {
   const ref = findText(pair.keyspace, key, pair.nowMs);
   same(ref !== 0, pair.twin.living(key, pair.nowMs) !== undefined, "find");
@@ -204,7 +204,7 @@ function set(pair: Pair, operation: Operation & { kind: "set" }): void {
   if (value.length % 2 === 0) {
     keyspace.setString(textRange(key), range(value), { expireAtMs, nowMs });
   } else {
-    // As the decoder hands it over: key and value in one buffer, at odd places.
+    // As from the decoder: key and value share one buffer, at unaligned offsets.
     const line = Buffer.concat([Buffer.from("*3"), Buffer.from(key, "latin1"), value]);
     keyspace.setStringFast(line, 2, 2 + key.length, 2 + key.length, line.length, expireAtMs, nowMs);
   }
@@ -269,7 +269,7 @@ function copy(pair: Pair, operation: Operation & { kind: "copy" | "rename" }): v
   }
 }
 
-/** To another database, in the place of what is there. */
+/** Moves a key to another database, replacing any key of that name. */
 function move(pair: Pair, { key, database }: Operation & { kind: "move" }): void {
   const { keyspace, twin, nowMs } = pair;
   const ref = find(pair, key);

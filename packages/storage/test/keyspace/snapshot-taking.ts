@@ -2,10 +2,10 @@
 import type { KeyspaceSnapshot, SnapshotBytes } from "../../src/keyspace/api.ts";
 import { Keyspace } from "../../src/keyspace/keyspace.ts";
 
-/** Collects what a snapshot writes, all steps one behind the other. */
+/** Collects the bytes of all steps of a snapshot. */
 export class CollectedBytes implements SnapshotBytes {
   readonly #pieces: Buffer[] = [];
-  /** As the contract has it: counted from the beginning of a slice. */
+  /** Counted from the start of the current slice, as the interface requires. */
   length = 0;
 
   append(buffer: Uint8Array, start: number, end: number): void {
@@ -40,7 +40,7 @@ export function snapshotOf(keyspace: Keyspace): Buffer {
   return finish(keyspace.beginSnapshot(), new CollectedBytes());
 }
 
-/** Restores from pieces of the given lengths, in turn. */
+/** Restores from chunks whose lengths cycle through `pieceBytes`. */
 export function restored(bytes: Buffer, pieceBytes: readonly number[] = [65_536]): Keyspace {
   const keyspace = new Keyspace({ hashSeed: 7 });
   const restore = keyspace.restore();

@@ -1,7 +1,4 @@
-/**
- * A keyspace made of a Map: slow, simple, and right by looking at it. Property tests do the same to it and to the real
- * one, and compare.
- */
+/** A reference keyspace made of Maps. Property tests apply the same operations to it and to the real one, and compare. */
 import { DATABASES } from "../../src/keyspace/entries/entry-layout.ts";
 import type { Keyspace } from "../../src/keyspace/keyspace.ts";
 
@@ -15,7 +12,7 @@ export class Twin {
   database = 0;
   readonly databases: Map<string, TwinEntry>[] = Array.from({ length: DATABASES }, () => new Map());
 
-  /** Of the database: keys as latin1, those that have expired included, as long as nothing removed them. */
+  /** The current database by latin1 key, including expired keys that are not removed yet. */
   get entries(): Map<string, TwinEntry> {
     return this.databases[this.database];
   }
@@ -42,7 +39,7 @@ export class Twin {
     this.databases[second] = before[first];
   }
 
-  /** A copy that later changes do not reach. */
+  /** A deep copy. */
   clone(): Twin {
     const twin = new Twin();
     twin.database = this.database;
@@ -63,7 +60,7 @@ export function isExpired(entry: TwinEntry, nowMs: number): boolean {
   return entry.expireAtMs !== 0 && nowMs > entry.expireAtMs;
 }
 
-/** What the database of `keyspace` holds, those that have expired included. */
+/** The contents of the keyspace's current database, including expired keys. */
 export function contentsOf(keyspace: Keyspace): Map<string, TwinEntry> {
   const contents = new Map<string, TwinEntry>();
   keyspace.forEach(0, (ref) => {

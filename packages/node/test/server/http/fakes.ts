@@ -31,7 +31,7 @@ export class FakeNode {
   startupProblem: string | null = null;
   certificateWarnings: readonly string[] = [];
   certificates: readonly CredentialHealth[] = [];
-  /** What the log worker does with a ping. */
+  /** The log worker's response to a ping. */
   ping: (onAnswer: () => void) => void = (onAnswer) => onAnswer();
 
   readonly counters = {
@@ -198,7 +198,7 @@ export class FakeNode {
     certificateWarnings: () => this.certificateWarnings,
   });
 
-  /** For so long that writes do not wait for the next one any more. */
+  /** Simulates having no leader for so long that writes are refused. */
   loseLeader(): void {
     this.leader = null;
     this.writeRefusal = "CLUSTERDOWN no leader for 10000 ms; the write was not applied";

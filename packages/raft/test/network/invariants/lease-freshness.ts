@@ -1,4 +1,4 @@
-/** Lease reads (thesis, section 6.4.1): who has a lease knows of everything that is committed anywhere. */
+/** Lease reads (thesis, section 6.4.1): a lease holder knows of every entry that any node has committed. */
 import { InvariantBroken } from "../observer.ts";
 import type { Invariant } from "../observer.ts";
 import type { TestNode } from "../../harness/test-node.ts";
@@ -13,7 +13,7 @@ export class LeaseFreshness implements Invariant {
     this.#committedAnywhere = Math.max(this.#committedAnywhere, node.core.commitIndex());
     this.#holders.add(node);
     for (const holder of this.#holders) {
-      // A driver looks at its clock before it believes a lease.
+      // A real driver accounts for elapsed time before it trusts a lease.
       if (holder.up && holder.core.leaseTicksLeft() > holder.restedTicks) {
         this.#check(holder);
       }

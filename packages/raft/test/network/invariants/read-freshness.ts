@@ -1,4 +1,4 @@
-/** Linearizable reads (section 8): a read sees everything that was committed anywhere when it was asked for. */
+/** Linearizable reads (section 8): a read sees every entry that any node had committed when it was requested. */
 import { InvariantBroken } from "../observer.ts";
 import type { Invariant } from "../observer.ts";
 import type { TestNode } from "../../harness/test-node.ts";

@@ -1,4 +1,4 @@
-/** A refusal is definite (R06): a proposal that was not accepted is in nobody's log, ever. */
+/** A refusal is definite (R06): a refused proposal never appears in any log. */
 import type { Entry } from "../../../src/index.ts";
 import { InvariantBroken } from "../observer.ts";
 import type { Invariant } from "../observer.ts";

@@ -1,4 +1,4 @@
-/** Time passes at one node until it campaigns. `campaign a`. */
+/** Ticks one node until it campaigns. `campaign a`. */
 import { ELECTION_TICKS } from "../../harness/options.ts";
 import { wordAt, type Command } from "../command.ts";
 

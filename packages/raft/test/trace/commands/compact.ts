@@ -1,4 +1,4 @@
-/** A node takes a snapshot and forgets its log up to an index. `compact a 5`. */
+/** Takes a snapshot and compacts the log up to an index. `compact a 5`. */
 import { wordAt, type Command } from "../command.ts";
 
 export const compact: Command = (world, line) => {

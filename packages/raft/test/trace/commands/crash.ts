@@ -1,4 +1,4 @@
-/** A process ends; writes that wait are lost. `crash a`. */
+/** Crashes a node, which loses its pending writes. `crash a`. */
 import { wordAt, type Command } from "../command.ts";
 
 export const crash: Command = (world, line) => {

@@ -1,4 +1,4 @@
-/** Messages arrive, oldest first. `deliver` all that are on their way now, `deliver 2` so many, `deliver a>b` one link's. */
+/** Delivers messages, oldest first: `deliver` all in flight, `deliver 2` that many, `deliver a>b` those of one link. */
 import type { Command } from "../command.ts";
 
 export const deliver: Command = (world, line) => {

@@ -1,4 +1,4 @@
-/** Messages are lost. `lose` all that are on their way, `lose a>b` those of one link, `lose a>b 1` only the oldest. */
+/** Drops messages: `lose` all in flight, `lose a>b` those of one link, `lose a>b 1` only its oldest. */
 import { describeMessage } from "../describe.ts";
 import type { Command } from "../command.ts";
 

@@ -1,5 +1,5 @@
 /**
- * Makes nodes, also anew. `nodes a b c`, `nodes a b c learners=d`, `nodes a log=1,1,2 term=3 commit=1 voters=a,b,c`,
+ * Creates or replaces nodes. `nodes a b c`, `nodes a b c learners=d`, `nodes a log=1,1,2 term=3 commit=1 voters=a,b,c`,
  * `seed=5`, `appendBytes=1` (one entry per append).
  */
 import { entriesOf, optionsOf } from "../../harness/options.ts";

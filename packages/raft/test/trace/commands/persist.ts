@@ -1,4 +1,4 @@
-/** The waiting disk writes of a node are done, and later ones no longer wait. `persist a`. */
+/** Completes a node's held disk writes and stops holding them. `persist a`. */
 import { wordAt, type Command } from "../command.ts";
 
 export const persist: Command = (world, line) => {

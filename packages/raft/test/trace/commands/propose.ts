@@ -1,4 +1,4 @@
-/** Proposes values. `propose a x`, `propose a x y z` (together, before the core is asked what to do). */
+/** Proposes values. `propose a x`, `propose a x y z` (all in one Ready). */
 import { bytesOf } from "../../harness/options.ts";
 import { wordAt, type Command } from "../command.ts";
 

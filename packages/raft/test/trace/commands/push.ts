@@ -1,4 +1,4 @@
-/** The leader tells its commit index to those who were not told. `push a`, `push a b`. */
+/** The leader sends its commit index to followers that lack it. `push a`, `push a b`. */
 import { wordAt, type Command } from "../command.ts";
 
 export const push: Command = (world, line) => {

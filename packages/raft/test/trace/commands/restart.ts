@@ -1,4 +1,4 @@
-/** A process comes back with what its disk has. `restart a`. */
+/** Restarts a node from its disk. `restart a`. */
 import { wordAt, type Command } from "../command.ts";
 
 export const restart: Command = (world, line) => {

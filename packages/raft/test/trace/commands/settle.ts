@@ -1,4 +1,4 @@
-/** Messages arrive until none is on its way any more. `settle`; `settle quietly` writes only the outcome. */
+/** Delivers messages until none is in flight. `settle`; `settle quietly` prints only the final status. */
 import type { Command } from "../command.ts";
 import { status } from "./status.ts";
 

@@ -1,4 +1,4 @@
-/** How things stand. `status`, `status a`, `status a progress`. */
+/** Prints the nodes' state. `status`, `status a`, `status a progress`. */
 import { describeConfiguration } from "../describe.ts";
 import type { Command } from "../command.ts";
 

@@ -1,4 +1,4 @@
-/** Time passes at one node. `tick a`, `tick a 5`. */
+/** Ticks one node. `tick a`, `tick a 5`. */
 import { wordAt, type Command } from "../command.ts";
 
 export const tick: Command = (world, line) => {

@@ -1,4 +1,4 @@
-/** The leader is asked to hand over. `transfer a b`, `transfer a`. */
+/** Requests a leadership transfer. `transfer a b`, `transfer a`. */
 import { wordAt, type Command } from "../command.ts";
 
 export const transfer: Command = (world, line) => {

@@ -1,4 +1,4 @@
-/** The routes with real tokens, throttle and users, without a node behind them, for clients from wherever a test says. */
+/** The HTTP API with real tokens, throttle and users, on a fake node. A test chooses the clients' address. */
 import { once } from "node:events";
 import { createServer, type Server } from "node:http";
 import type { AddressInfo } from "node:net";
@@ -42,17 +42,17 @@ export interface AskOptions {
 }
 
 export class ApiRoom {
-  /** Of clients, as the server sees it. */
+  /** The client address that the server sees. */
   address = "127.0.0.1";
-  /** Of the throttle, the rate and the token file. */
+  /** The clock of the throttle, the rate limit and the token file. */
   nowMs = 1000;
-  /** For how long requests were held back. */
+  /** The delays that the throttle imposed. */
   readonly waits: number[] = [];
   readonly settings: { -readonly [Name in keyof TokenSettings]: TokenSettings[Name] };
   readonly audit: CollectingAudit = new CollectingAudit();
   readonly refusals: HttpRefusals = noRefusals();
   readonly warnings: string[] = [];
-  /** What the leader says when a node wants to know whether it has everything. */
+  /** The error that a read confirmation returns, or null. */
   confirmation: string | null = null;
   answers!: ScannedAnswers;
   readonly answerCounts: AnswerCounts = new AnswerCounts();
@@ -139,7 +139,7 @@ export class ApiRoom {
     return (this.#http.address() as AddressInfo).port;
   }
 
-  /** Status and body. */
+  /** Returns the status and the parsed body. */
   async ask(path: string, options: AskOptions = {}): Promise<[number, unknown]> {
     const answer = await this.fetch(path, options);
     const text = await answer.text();

@@ -1,4 +1,4 @@
-/** Asks as a program for ferrocache does: what counts is the status and the text of the answer, byte for byte. */
+/** A client of the ferrocache-compatible API. It returns the status and raw body, for byte-exact comparison. */
 import type { ApiRoom, AskOptions } from "../api/api-room.ts";
 
 export type Fields = Readonly<Record<string, unknown>>;
@@ -12,12 +12,12 @@ export class AnswersRoom {
     this.#token = token;
   }
 
-  /** The same for another token. */
+  /** Returns a client with another token. */
   as(token: string): AnswersRoom {
     return new AnswersRoom(this.room, token);
   }
 
-  /** "200 {...}" */
+  /** Returns the status and body, as in "200 {...}". */
   async send(
     request: string,
     body?: unknown,
@@ -37,7 +37,7 @@ export class AnswersRoom {
     return `${answer.status} ${await answer.text()}`;
   }
 
-  /** The id of an answer that was taken. */
+  /** Inserts an entry and returns its id. */
   async insert(fields: Fields = {}): Promise<string> {
     const answer = await this.send("POST /insert", newAnswer(fields));
     const id = /^200 \{"id":"([\da-f-]{36})","status":"ok"\}$/.exec(answer)?.[1];

@@ -1,4 +1,4 @@
-/** What is asked of answers, by looking at every key each time: slow, and right whatever has happened. */
+/** A reference semantic cache index that scans every key for each query. */
 import { ValueType, type KeyspaceApi } from "@ferrite/storage";
 import {
   placePrefix,
@@ -23,7 +23,7 @@ interface Stored {
 
 export class ScannedAnswers implements AnswersView {
   readonly #state: { readonly keyspace: KeyspaceApi; readonly nowMs: number };
-  /** Keys that are not seen until `ready` is asked for: they were written at another node. */
+  /** Keys that stay invisible until `ready` is called, as if written at another node. */
   hidden: Set<string> = new Set();
   changeCount = 0;
 

@@ -10,7 +10,7 @@ export function batchOf(publications: readonly Publication[]): Buffer {
   return batch.take(1);
 }
 
-/** As if another node had sent them. */
+/** Delivers publications as if another node had sent them. */
 export function receiveBatch(pubsub: PubSub, publications: readonly Publication[]): void {
   const bytes = batchOf(publications);
   pubsub.received("other", { kind: "messages", requestId: ++lastRequestId, bytes });

@@ -1,4 +1,7 @@
-/** Posts of some nodes that hand each other what they send: in order, a turn of the event loop later. Links can break, and nodes stand still. */
+/**
+ * In-memory Pub/Sub transports that deliver in order, one event loop iteration later. Links can break and nodes can
+ * pause.
+ */
 import type { Post } from "../../../../src/server/pubsub/post.ts";
 import type { MessageWord } from "../../../../src/cluster/replica/transport.ts";
 
@@ -6,11 +9,11 @@ export class TestPost implements Post {
   readonly id: string;
   incarnation = 1;
   receiver: Post["receiver"] = null;
-  /** What this node has applied of the log. */
+  /** The node's applied index. */
   applied = 0;
-  /** It has begun to catch up; called to let it. */
+  /** Callbacks of pending `catchUp` calls. */
   readonly catchUps: ((isSure: boolean) => void)[] = [];
-  /** It takes nothing in; what comes waits. */
+  /** While set, incoming messages are queued. */
   isStill = false;
   readonly #others: TestPost[];
   readonly #broken = new Set<TestPost>();
@@ -34,7 +37,7 @@ export class TestPost implements Post {
   send(to: string, word: MessageWord): boolean {
     const receiver = this.#others.find(({ id }) => id === to);
     if (receiver === undefined || this.#broken.has(receiver)) return false;
-    // As decoded from a frame: bytes somewhere in a larger buffer.
+    // Like a decoded frame, the bytes are a view into a larger buffer.
     const bytes = Buffer.concat([Buffer.alloc(3), word.bytes]).subarray(3);
     setImmediate(() => {
       if (!this.#broken.has(receiver))
@@ -63,7 +66,7 @@ export class TestPost implements Post {
     this.catchUps.push(done);
   }
 
-  /** The log is applied here up to there. */
+  /** Advances the applied index and completes pending catch-ups. */
   apply(index: number): void {
     this.applied = index;
     for (const done of this.catchUps.splice(0)) done(true);
@@ -79,7 +82,7 @@ export class TestPost implements Post {
     for (const run of this.#inbox.splice(0)) run();
   }
 
-  /** The link between the two breaks, and what is on it is lost. */
+  /** Breaks the link, which loses the messages in flight. */
   breakWith(other: TestPost): void {
     for (const [one, its] of [
       [this, other],
@@ -95,7 +98,7 @@ export class TestPost implements Post {
   }
 }
 
-/** Posts of so many nodes. */
+/** Creates connected transports for `count` nodes. */
 export function testPosts(count: number): TestPost[] {
   const posts: TestPost[] = [];
   for (let index = 0; index < count; index++) {

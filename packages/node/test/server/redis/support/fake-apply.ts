@@ -1,4 +1,4 @@
-/** Applies what a connection has submitted, as the state machine does it, without a log and without other users. */
+/** Applies submitted records as the state machine would, without a log or permission checks. */
 import type { Keyspace } from "@ferrite/storage";
 import { Computations } from "../../../../src/engine/commands/computations.ts";
 import type { CommandTable } from "../../../../src/engine/commands/registry/table.ts";

@@ -1,4 +1,4 @@
-/** A leader that says what a test wants it to say. */
+/** A fake leadership control whose outcomes a test sets. */
 import type {
   LeadershipControl,
   LeadershipOutcome,
@@ -12,7 +12,7 @@ interface AskedLeadership {
 }
 
 export class FakeLeadership implements LeadershipControl {
-  /** Given at once; null: when a test calls `waiting`. */
+  /** The immediate outcome. If null, the callback is queued in `waiting`. */
   outcome: LeadershipOutcome | null = "accepted";
   asked: AskedLeadership[] = [];
   waiting: ((outcome: LeadershipOutcome) => void)[] = [];

@@ -1,4 +1,4 @@
-/** The membership of a test's node: what it says can be set, what it is asked for is kept. */
+/** A fake membership control. A test sets its state and inspects its calls. */
 import { FEATURE_LEVEL_MAX } from "../../../../src/engine/feature-level.ts";
 import type { MemberAlarm, MemberChange } from "../../../../src/engine/membership/member-record.ts";
 import type {
@@ -14,9 +14,9 @@ export class FakeMembership implements MembershipControl {
   alarmList: MemberAlarm[] = [];
   level = FEATURE_LEVEL_MAX;
   goal: number | null = null;
-  /** What was proposed last, and for whom. */
+  /** The proposals so far, with their users. */
   asked: { readonly write: MemberWrite; readonly actorId: number | null }[] = [];
-  /** How a proposal ends. */
+  /** The outcome of every proposal. */
   outcome: MemberOutcome = { ok: true, changeId: 1 };
   follows: {
     readonly request: Parameters<MembershipControl["follow"]>[0];

@@ -1,6 +1,6 @@
 /**
- * A replica of one: writes wait until `commit` (or run at once when `autoCommit` is on), then run against a real
- * keyspace. What it says of itself can be set by a test.
+ * A fake single-node replica. Writes wait for `commit` unless `autoCommit` is on, and then run against a real keyspace.
+ * A test can set the state that it reports.
  */
 import {
   LIVENESS_OFF,
@@ -49,7 +49,7 @@ export class FakeReplica implements WritePath, ReplicaView {
   readonly nodeName = "node-a";
   readonly clusterId = "ffffffff-0000-4000-8000-000000000001";
   readonly keyspace: Keyspace = new Keyspace({ hashSeed: 1 });
-  /** Where VSIM has elements found. */
+  /** The index that VSIM searches. */
   elements: ElementSearchView | undefined = undefined;
   readonly #apply: FakeApply;
 
@@ -65,7 +65,7 @@ export class FakeReplica implements WritePath, ReplicaView {
   longWrites = 0;
   confirmations: ((errorText: string | null) => void)[] = [];
   timeConfirmations: ((errorText: string | null) => void)[] = [];
-  /** The time of the log; null: it is never behind `nowMs`. */
+  /** The log's time, or null to use `nowMs`. */
   agreedMs: number | null = null;
   waits: { index: number; wanted: number; timeoutMs: number; done: (count: number) => void }[] = [];
   waitsGivenUp = 0;
@@ -109,7 +109,7 @@ export class FakeReplica implements WritePath, ReplicaView {
     this.longWrites++;
   }
 
-  /** What is told of keys as writes are applied. */
+  /** The key changes that applied writes report. */
   get changes(): KeyChanges {
     return this.#apply.changes;
   }
@@ -126,7 +126,7 @@ export class FakeReplica implements WritePath, ReplicaView {
     return this.changes.stamps.count;
   }
 
-  /** Nothing waits here: who finds nothing is told so at once. */
+  /** Never blocks. A command that finds nothing gets its reply at once. */
   submitBlocking(
     ...[{ buffer, start, end }, client]: Parameters<WritePath["submitBlocking"]>
   ): ReturnType<WritePath["submitBlocking"]> {
@@ -156,7 +156,7 @@ export class FakeReplica implements WritePath, ReplicaView {
     this.onRoundDone();
   }
 
-  /** The oldest `count` writes have no known outcome. */
+  /** Fails the oldest `count` writes with this error. */
   fail(errorText: string, count: number = this.pending.length): void {
     for (const write of this.pending.splice(0, count)) write.client.writeFailed(errorText);
     this.onRoundDone();
@@ -264,7 +264,7 @@ export class FakeReplica implements WritePath, ReplicaView {
     return [self, ...this.extraMembers];
   }
   expiresActively = true;
-  /** Waits for `saved`. */
+  /** Callbacks of saves that wait for `saved`. */
   saving: ((errorText: string | null) => void)[] = [];
   readonly saves: ReplicaView["saves"] = this.#newSaves();
 

@@ -1,4 +1,4 @@
-/** A comparison of states that ends as a test wants it. */
+/** A fake state comparison whose result a test sets. */
 import type {
   StateChecksView,
   StateVerdict,
@@ -6,7 +6,7 @@ import type {
 
 export class FakeStateChecks implements StateChecksView {
   verdict: StateVerdict | null = null;
-  /** What a check comes to, at once. */
+  /** The immediate result of a check. */
   outcome: StateVerdict | string = "CLUSTERDOWN no leader";
 
   check(done: (verdict: StateVerdict | string) => void): void {

@@ -1,6 +1,6 @@
 import type { TestServer } from "./test-server.ts";
 
-/** What INFO says, by the names of its fields. */
+/** The fields of INFO, by name. */
 export async function infoOf(
   test: TestServer,
   ...sections: string[]

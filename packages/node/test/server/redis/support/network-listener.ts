@@ -1,4 +1,4 @@
-/** A port whose clients come from elsewhere, as the server sees them. */
+/** A loopback listener whose clients appear remote to the server. */
 import { createServer, type AddressInfo } from "node:net";
 import { onTestFinished } from "vitest";
 import { RawClient } from "./raw-client.ts";

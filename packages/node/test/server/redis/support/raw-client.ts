@@ -1,4 +1,4 @@
-/** A client that sends what it is told, byte for byte, and hands out replies as raw RESP text. */
+/** A client that sends exact bytes and returns replies as raw RESP text. */
 import { connect } from "node:net";
 import type { Socket } from "node:net";
 import { connect as connectTls } from "node:tls";
@@ -64,7 +64,7 @@ export class RawClient {
     this.write(commands.map((command) => request(...command.split(" "))).join(""));
   }
 
-  /** The next `length` bytes as latin1 text; what came when the connection closed first. */
+  /** The next `length` bytes as latin1, or fewer if the connection closes first. */
   async read(length: number): Promise<string> {
     while (this.receivedBytes < length && !this.#closed) await this.#more();
     const end = Math.min(this.#end, this.#start + length);

@@ -1,4 +1,4 @@
-/** Access control over users of its own: a change is applied at once, passwords are hashed cheaply and in place. */
+/** Access control with a local user table. Changes apply at once, and passwords are hashed cheaply in this thread. */
 import { createUserTable } from "@ferrite/acl";
 import type { ApplyOutcome, UsersChange, UserTable } from "@ferrite/acl";
 import { createAccess } from "../../../../src/security/authorization/create-access.ts";
@@ -24,7 +24,7 @@ import { collectingLogger } from "./test-logger.ts";
 
 export const TEST_ITERATIONS = 1000;
 
-/** Users as if they were agreed by a cluster of one. */
+/** The ACL state of a fake single-node cluster. */
 export class LocalAccessState implements AccessState {
   readonly #users: UserTable;
   readonly #listeners = new Set<(change: UsersChange | null, index: number) => void>();
@@ -56,7 +56,7 @@ export class LocalAccessState implements AccessState {
     setImmediate(() => {
       const outcome = this.apply(proposal);
       const { index } = this;
-      // In a cluster the other members have to apply it, too.
+      // Reply later, as a cluster waits for the other members to apply the change.
       setImmediate(() => done(outcome.ok ? { ...outcome, index } : outcome));
     });
   }
@@ -101,7 +101,7 @@ class HashingInPlace implements Hashing {
     return runHashingJob(job);
   };
 
-  /** Nothing is hashed until the function that is returned is called. */
+  /** Pauses hashing until the returned function is called. */
   hold(): () => void {
     let release: () => void;
     this.#released = new Promise((resolve) => (release = resolve));
@@ -112,7 +112,7 @@ class HashingInPlace implements Hashing {
 export interface TestAccess extends Access {
   readonly state: LocalAccessState;
   readonly hashing: HashingInPlace;
-  /** What the trail was told. */
+  /** The recorded audit events. */
   readonly events: AuditEvent[];
   readonly audit: AuditTrail & { refusalText: string | null };
 }

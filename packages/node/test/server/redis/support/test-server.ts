@@ -30,13 +30,13 @@ export interface TestServerOptions {
   readonly limits?: Partial<ConnectionLimits>;
   readonly staticReads?: boolean;
   readonly settings?: Partial<SettingsView>;
-  /** Then RESP over TLS is spoken on a free port, and the clock shows the real time: OpenSSL looks at that one. */
+  /** Enables TLS on a free port. The clock then starts at the real time, which OpenSSL uses. */
   readonly credentials?: LiveCredentials;
-  /** What INFO and FERRITE.STATUS show. */
+  /** The certificates that INFO and FERRITE.STATUS show. */
   readonly certificates?: CertificatesView;
-  /** Makes what finds near elements of large vector sets. */
+  /** Creates the nearest-neighbour index for large vector sets. */
   readonly elementsOf?: (state: FakeReplica) => ElementIndex;
-  /** How messages get to other nodes. */
+  /** The Pub/Sub transport to other nodes. */
   readonly messages?: Post;
   readonly shards?: ShardsView;
 }
@@ -83,7 +83,7 @@ export class TestServer {
     return client;
   }
 
-  /** As CONFIG SET does. */
+  /** Changes settings as CONFIG SET does. */
   change(settings: Partial<NodeConfig>): void {
     const config = { ...this.server.config(), ...settings };
     this.server.applyConfig(config, new Set(Object.keys(settings) as (keyof NodeConfig)[]));
@@ -104,7 +104,7 @@ export class TestServer {
 /** Started now, stopped after the test. */
 export async function startTestServer(options: TestServerOptions = {}): Promise<TestServer> {
   const test = await openTestServer(options);
-  // Files of tests share their modules: an `afterEach` here would hold for the first of them alone.
+  // Test files share their modules, so an `afterEach` here would apply only to the first file.
   onTestFinished(() => test.stop());
   return test;
 }
@@ -171,7 +171,7 @@ export async function openTestServer(options: TestServerOptions = {}): Promise<T
   });
 }
 
-/** As the node does at the first start of a cluster. */
+/** Sets the default user's password, as a node does at a cluster's first start. */
 async function givePassword(access: TestAccess, password: string): Promise<void> {
   const user = access.view.users().get("default");
   const prepared = await access.view.prepareRules(requirepassRules(password), user);

@@ -1,4 +1,4 @@
-/** Certificates for tests of TLS: real ones, of an authority made for the test, in credentials that a test changes. */
+/** Real certificates from a test CA, in credentials that a test can change. */
 import { X509Certificate } from "node:crypto";
 import type { ConnectionOptions } from "node:tls";
 import {
@@ -20,10 +20,10 @@ import type {
 
 export class TestCredentials implements LiveCredentials {
   readonly use = "clients";
-  /** Authorities of clients; empty: nobody is asked. */
+  /** The CAs for client certificates. If empty, clients are not asked for one. */
   authorities: readonly CertificatePair[];
   server: CertificatePair;
-  /** Fingerprints as X509Certificate has them. */
+  /** SHA-256 fingerprints in X509Certificate's format. */
   readonly revoked = new Set<string>();
   readonly #listeners = new Set<(now: LoadedCredentials, change: CredentialChange) => void>();
   #generation = 1;
@@ -49,7 +49,7 @@ export class TestCredentials implements LiveCredentials {
     };
   }
 
-  /** Tells listeners that something has changed, after a test has changed it. */
+  /** Notifies the listeners of a change that the test has made. */
   changed(change: Partial<CredentialChange>): void {
     this.#generation++;
     const all = { identity: false, trust: false, revocations: false, ...change };
@@ -91,7 +91,7 @@ export class TlsRoom {
     this.credentials = credentials;
   }
 
-  /** With authorities for clients unless `asksClients` is false. */
+  /** Requests client certificates unless `asksClients` is false. */
   static async create({ asksClients = true } = {}): Promise<TlsRoom> {
     const authority = await createAuthority();
     const server = await issueNodeCertificate(authority, { name: "node-a" });
@@ -103,7 +103,7 @@ export class TlsRoom {
     return issueNodeCertificate(this.authority, { name: "node-a" });
   }
 
-  /** What a client connects with that has no certificate. */
+  /** Options for a client without a certificate. */
   get anonymous(): ConnectionOptions {
     return { ca: this.authority.certificatePem, servername: "node-a" };
   }
@@ -117,7 +117,7 @@ export class TlsRoom {
   }
 }
 
-/** Of a client's own certificate, as X509Certificate has it. */
+/** The SHA-256 fingerprint of a client's certificate. */
 export function fingerprintOf({ cert }: ConnectionOptions): string {
   return new X509Certificate(cert as string).fingerprint256;
 }
