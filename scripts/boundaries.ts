@@ -1,4 +1,4 @@
-// Checks the import order of the packages. `--root DIR` looks at another tree (the canaries do).
+// Checks the import rules of the packages. `--root DIR` checks another tree, for the tests of this check.
 import { dirname } from "node:path";
 import { fileURLToPath } from "node:url";
 import { parseArgs } from "node:util";

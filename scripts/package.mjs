@@ -1,5 +1,5 @@
 // @ts-check
-// `npm run package`: the package that others install, as dist/ferrite-server-<version>.tgz.
+// `npm run package`: builds the installable package as dist/ferrite-server-<version>.tgz.
 import { join } from "node:path";
 
 import { readManifest } from "./package/manifest.mjs";

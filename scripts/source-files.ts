@@ -1,9 +1,9 @@
 import { readdirSync } from "node:fs";
 import { join, relative, sep } from "node:path";
 
-/** Folders that hold what was made or fetched, not what was written. */
+/** Folders with generated or downloaded files. */
 const SKIPPED = new Set(["node_modules", "dist", ".git", "coverage", "results"]);
-/** At the root only: where the README has a single node keep its data. */
+/** The README's data directory for a single node. It is skipped only at the root. */
 const DATA = "data";
 
 /**

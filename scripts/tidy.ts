@@ -1,4 +1,4 @@
-// Checks the repository rules that no linter knows. `--root DIR` looks at another tree.
+// Checks the repository rules that no linter covers. `--root DIR` checks another tree.
 import { dirname } from "node:path";
 import { fileURLToPath } from "node:url";
 import { parseArgs } from "node:util";

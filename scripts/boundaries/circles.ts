@@ -1,18 +1,15 @@
 import { posix } from "node:path";
 
-/** One file imports another, types included. Paths below the root. */
+/** An import of one file by another, including type imports. Paths are relative to the root. */
 export interface FileImport {
   readonly from: string;
   readonly to: string;
 }
 
-/** What lies in one folder, files and folders, with the imports between them. */
+/** The files and subfolders of one folder, with the imports between them. */
 type Neighbours = Map<string, Map<string, FileImport[]>>;
 
-/**
- * Circles among what lies side by side in a folder, at every depth. Where there is none, each folder can be read from the
- * ground up, and so can the files in it. Of several circles that hang together the shortest is told.
- */
+/** Finds import cycles among the direct children of every folder. Of several connected cycles, the shortest is reported. */
 export function findCircles(imports: readonly FileImport[]): string[] {
   return [...byFolder(imports)].flatMap(([folder, neighbours]) =>
     knots(neighbours).map((knot) => describe(folder, shortestCircle(neighbours, knot), neighbours)),
@@ -36,7 +33,7 @@ function byFolder(imports: readonly FileImport[]): Map<string, Neighbours> {
   return folders;
 }
 
-/** Groups in which each reaches each other (Tarjan's strongly connected components), of two or more. */
+/** The strongly connected components with at least two members (Tarjan's algorithm). */
 function knots(neighbours: Neighbours): string[][] {
   const found: string[][] = [];
   const order = new Map<string, number>();

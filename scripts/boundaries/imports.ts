@@ -7,8 +7,8 @@ export interface ImportStatement {
 }
 
 /**
- * Statements start a line; the words of a comment or a string do not. What lies between the
- * keyword and `from` holds no quote, so that a match can not run into the next statement.
+ * Statements start a line, unlike words in a comment or string. No quote may precede `from`, so that a match cannot run
+ * into the next statement.
  */
 const STATIC =
   /^[ \t]*(?:import|export)\b(\s+type\b(?!\s*from\b))?[^"'`;]*?\bfrom\s*["']([^"']+)["']/gm;

@@ -1,6 +1,5 @@
 /**
- * Who may import whom. The order goes one way, so that the pure parts can be read, tested and
- * simulated alone:
+ * The import rules. Imports go one way, so that the pure parts can be read, tested and simulated alone:
  *
  *     test  ->  everything
  *     cli   ->  node, acl
@@ -22,7 +21,7 @@ export interface PackageRule {
   readonly builtins: Builtins;
 }
 
-/** A folder inside a package that promises more than its package does. */
+/** A folder with stricter rules than its package. */
 export interface FolderRule {
   /** Folder below the root. */
   readonly folder: string;

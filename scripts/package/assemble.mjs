@@ -3,34 +3,34 @@ import { cpSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs"
 import { dirname, join, posix } from "node:path";
 
 /**
- * Puts together what the package holds. From its doors the compiled files of our packages are followed, import by import,
- * and written below `dist/`, with a relative path wherever one of our packages was named:
+ * Assembles the package. It follows imports from the entry points and copies the compiled files to `dist/`, rewriting
+ * imports of our packages to relative paths:
  *
  *     packages/node/dist/index.js   ->   dist/node/index.js
  *     from "@ferrite/storage"       ->   from "../storage/index.js"
  */
 
 const OURS = "@ferrite/";
-/** As the compiler writes them: a statement in one line, or `import("x")` anywhere. */
+/** Matches imports as the compiler emits them: a one-line statement, or `import("x")` anywhere. */
 const IMPORT = /(^(?:import|export) (?:[^"\n]* from )?|\bimport\()"([^"\n]+)"/gm;
-/** Threads are started by the name of their file. */
+/** Worker threads are referenced by file name. */
 const WORKER = /"(\.\/[\w-]+-worker\.js)"/g;
-/** Files that are served as they are lie in a folder that the one who reads them names. */
+/** Static assets are in a folder that the serving module names. */
 const PAGE = /"\.\/(page)\/"/g;
 const SOURCE_MAP = /^\/\/# sourceMappingURL=.*\n?/gm;
 
 /**
- * Writes `dist/` anew.
+ * Recreates `dist/`.
  * @param {string} root folder of the repository, compiled
- * @param {readonly string[]} doors files of the package to begin with, below `dist/`
- * @returns {{ fileCount: number, dependencies: readonly string[] }} `dependencies`: what the files import of others
+ * @param {readonly string[]} doors the entry points, below `dist/`
+ * @returns {{ fileCount: number, dependencies: readonly string[] }} `dependencies`: the imported third-party packages
  */
 export function assemble(root, doors) {
   rmSync(join(root, "dist"), { recursive: true, force: true });
   const found = new Set(doors);
   /** @type {Set<string>} */
   const dependencies = new Set();
-  // A set that grows while it is walked is walked to its end.
+  // Iterating a Set also visits the items that are added meanwhile.
   for (const file of found) {
     const [owner = "", ...path] = file.split("/");
     const compiled = join(root, "packages", owner, "dist", ...path);
@@ -60,7 +60,7 @@ export function assemble(root, doors) {
 }
 
 /**
- * All but what only the compiler reads.
+ * Excludes the compiler's configuration files.
  * @param {string} path
  * @returns {boolean}
  */
@@ -69,9 +69,9 @@ export function isServed(path) {
 }
 
 /**
- * The file of the package that an import means, or null when it is not one of ours.
+ * Resolves an import to a file of the package, or to null if it is external.
  * @param {string} root
- * @param {string} file that imports
+ * @param {string} file the importing file
  * @param {string} specifier
  * @returns {string | null}
  */
@@ -79,7 +79,7 @@ function resolve(root, file, specifier) {
   const isTypes = file.endsWith(".d.ts");
   if (specifier.startsWith(".")) {
     const target = posix.join(posix.dirname(file), specifier);
-    // Declarations name the sources of others: `./settings.ts`.
+    // Declarations import source names, such as `./settings.ts`.
     return isTypes ? target.replace(/(\.d)?\.[jt]s$/, ".d.ts") : target;
   }
   if (!specifier.startsWith(OURS)) return null;

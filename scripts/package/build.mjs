@@ -1,8 +1,7 @@
 // @ts-check
 /**
- * `prepare` and `prepack` of the package: compiles, and fills `dist/`. npm runs it in a clone when somebody installs
- * Ferrite from a git address: on their Node.js, without pnpm, and with nothing installed but what the root's package.json
- * names.
+ * The package's `prepare` and `prepack` script, which compiles and fills `dist/`. For an install from git, npm runs it
+ * on the user's Node.js, without pnpm and with only the root's dependencies.
  */
 import { spawnSync } from "node:child_process";
 import { existsSync, mkdirSync, readdirSync, symlinkSync } from "node:fs";
@@ -14,7 +13,7 @@ import { checkDependencies, doorsOf, readManifest } from "./manifest.mjs";
 
 const root = dirname(dirname(dirname(fileURLToPath(import.meta.url))));
 
-/** What pnpm does in a workspace and npm does not: our packages find each other by name. */
+/** Links our packages by name, as pnpm does in a workspace and npm does not. */
 function linkPackages() {
   if (existsSync(join(root, "packages/cli/node_modules"))) return;
   const links = join(root, "node_modules/@ferrite");

@@ -22,7 +22,7 @@ export function readManifest(folder) {
 }
 
 /**
- * The files by which one comes into the package, below `dist/`.
+ * The package's entry points, below `dist/`.
  * @param {Manifest} manifest
  * @returns {readonly string[]}
  */
@@ -35,12 +35,11 @@ export function doorsOf(manifest) {
 }
 
 /**
- * Whoever installs the package gets what its files import, no more and no less, in the versions that our own packages are
- * tested with.
+ * Checks that the package depends on exactly what it imports, in the versions that our packages are tested with.
  * @param {string} root
  * @param {Manifest} manifest
  * @param {readonly string[]} imported
- * @returns {readonly string[]} what is wrong, a sentence each
+ * @returns {readonly string[]} one message per problem
  */
 export function checkDependencies(root, manifest, imported) {
   const { dependencies: own = {} } = manifest;

@@ -8,7 +8,7 @@ const HEARTBEAT_MS = 15_000;
 /** How much of a failed program's output is shown: the reason is at the end. */
 const OUTPUT_LINES_MAX = 25;
 
-/** A step of the setup failed; `message` is for the person at the terminal. */
+/** A failed setup step. `message` is shown to the user. */
 export class SetupError extends Error {
   /** @param {string} message */
   constructor(message) {

@@ -1,5 +1,5 @@
 // @ts-check
-// Run on the Node.js of the project: the bundler needs a newer one than `npm start` does.
+// Runs on the project's Node.js, because the bundler needs a newer version than `npm start` does.
 import { root } from "./prepare.mjs";
 import { makeProgram } from "./program.mjs";
 

@@ -3,9 +3,8 @@ import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 
 /**
- * Which Node.js may build and run Ferrite, and where the packaged one lies.
- *
- * This file and its neighbours run on Node.js 20 with nothing installed, hence plain JavaScript.
+ * Decides which Node.js versions may build and run Ferrite, and locates the packaged one. The setup scripts are plain
+ * JavaScript, because they run on Node.js 20 with nothing installed.
  */
 
 /**

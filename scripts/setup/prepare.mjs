@@ -14,8 +14,8 @@ import { bringToolchain, RETRY_SETTINGS } from "./toolchain.mjs";
 export const root = dirname(dirname(dirname(fileURLToPath(import.meta.url))));
 
 /**
- * Makes the checkout ready to run: Node.js and pnpm, packages as locked, the program `ferrite`. Every step
- * looks first whether it is needed; a ready checkout costs well under a second and no network.
+ * Installs the toolchain and the locked packages, and builds `ferrite`. Each step is skipped if it is up to date, so a
+ * ready checkout takes well under a second and needs no network.
  * @returns {Promise<Toolchain>}
  */
 export async function prepare() {
@@ -42,7 +42,7 @@ async function installPackages(toolchain) {
   }
   const what = "installing packages from the lockfile";
   progress(what);
-  // Without a terminal pnpm asks nothing only when it believes to be in CI.
+  // CI mode stops pnpm from prompting.
   const env = { ...toolchain.env, ...RETRY_SETTINGS, CI: "true" };
   const args = [toolchain.pnpm, "install", "--frozen-lockfile", "--prefer-offline"];
   await runQuietly(toolchain.node, [...args, "--reporter=append-only", "--loglevel=warn"], {
@@ -78,8 +78,7 @@ function fingerprint() {
 }
 
 /**
- * Compiles the packages, for whoever imports them. The compiler itself finds out what is new; when
- * nothing is, it needs about 0.2 s, so that no second bookkeeping is kept here.
+ * Compiles the packages. The compiler's own up-to-date check takes about 0.2 s, so no stamp file is needed.
  * @param {Toolchain} toolchain
  * @returns {Promise<void>}
  */

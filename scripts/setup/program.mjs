@@ -1,8 +1,7 @@
 // @ts-check
 /**
- * The program `ferrite` of a checkout, in a few files. A node imports some two thousand modules; read one by one they take
- * three quarters of the processor time of a start. The package that others install has them as they are: what it takes of
- * third parties are its ordinary dependencies.
+ * Bundles a checkout's `ferrite` into a few files. Loading its two thousand modules one by one takes three quarters of
+ * a start's CPU time. The published package is not bundled, so that third-party code stays an ordinary dependency.
  */
 import { createHash } from "node:crypto";
 import {
@@ -20,11 +19,11 @@ import { basename, dirname, join } from "node:path";
 const FOLDER = "packages/cli/dist/program";
 const ENTRY = "bin.js";
 const STAMP = "made-from";
-/** What a node serves as it is lies in folders of this name, here in one beside the program. */
+/** Name of the folders with static assets. The bundle has one beside the program. */
 export const PAGE = "page";
-/** The program keeps its compiled form in a folder of this name, if there is one. */
+/** If a folder of this name exists, the program keeps its compile cache there. */
 const COMPILED = "compiled";
-/** Files of earlier programs stay for so long: one that runs may still import them. */
+/** Files of earlier builds are kept this long, because a running program may still import them. */
 const KEPT_MS = 3_600_000;
 /** Fastify loads these only for its own schema compilers and for `inject`. A node uses neither. */
 const UNUSED_BY_FASTIFY = [
@@ -54,7 +53,7 @@ export function programPath(root) {
 }
 
 /**
- * Whether the program was made from the sources as they are.
+ * Whether the bundle is up to date with the sources.
  * @param {string} root
  * @returns {boolean}
  */
@@ -68,7 +67,8 @@ export function isProgramNew(root) {
 }
 
 /**
- * Makes it. Somebody may be starting the one before, or run it: what a file imports is there before the file is, and stays.
+ * Builds the bundle. Another process may be starting or running the previous one, so entry files are written last and
+ * old chunks are kept.
  * @param {string} root
  * @returns {Promise<void>}
  */
@@ -81,7 +81,7 @@ export async function makeProgram(root) {
     cwd: root,
     input: {
       [basename(ENTRY, ".js")]: join(root, "packages/cli/src/bin.ts"),
-      // Threads are started by the name of their file, beside the one that starts them.
+      // Worker threads are referenced by file name, relative to the module that starts them.
       ...Object.fromEntries(workers.map((path) => [basename(path, ".ts"), path])),
     },
     platform: "node",
@@ -115,13 +115,13 @@ export async function makeProgram(root) {
 }
 
 /**
- * All files that were just made are new; what is compiled of them is written again when it is missing.
+ * Removes old files. The current build's files are all recent, and a missing compile cache is regenerated.
  * @param {string} folder
  */
 function removeOld(folder) {
   for (const name of readdirSync(folder, { recursive: true, encoding: "utf8" })) {
     const path = join(folder, name);
-    // A program that starts now writes under a name that is gone a moment later.
+    // A starting program's temporary file may disappear at any moment.
     const facts = statSync(path, { throwIfNoEntry: false });
     if (facts?.isFile() === true && facts.mtimeMs < Date.now() - KEPT_MS)
       rmSync(path, { force: true });

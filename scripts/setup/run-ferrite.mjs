@@ -4,14 +4,14 @@ import { prepare, root } from "./prepare.mjs";
 import { programPath } from "./program.mjs";
 
 /**
- * Brings what is missing and runs `ferrite` on the Node.js that the project is tested with.
+ * Installs anything missing and runs `ferrite` on a supported Node.js.
  * @param {readonly string[]} args
  */
 export async function runFerrite(args) {
   try {
     const toolchain = await prepare();
     process.exitCode = await runInForeground(toolchain.node, [programPath(root), ...args], {
-      // Relative paths in the arguments (`--data-dir D`) mean the folder the person stands in.
+      // Relative paths in the arguments refer to the user's working directory.
       cwd: process.env["INIT_CWD"] ?? process.cwd(),
       env: toolchain.env,
     });

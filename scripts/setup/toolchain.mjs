@@ -12,8 +12,8 @@ import {
 } from "./node-release.mjs";
 
 /**
- * npm and pnpm wait minutes for a registry that is not there; a person wants to hear it in seconds.
- * A slow registry is not hit by this: it bounds the waiting between attempts.
+ * By default, npm and pnpm retry an unreachable registry for minutes. These settings shorten only the waits between
+ * attempts, so a slow registry still works.
  */
 export const RETRY_SETTINGS = {
   npm_config_fetch_retries: "2",
@@ -78,13 +78,13 @@ async function installToolchain(root, ownNodeServes) {
   }
   const npm = findNpm();
   const folder = join(root, "toolchain");
-  // `npm start` exports the folder of its own package; npm must not take it for the one to fill.
+  // `npm start` exports its own package's folder, which npm would otherwise install into.
   const env = { ...process.env, ...RETRY_SETTINGS, npm_config_local_prefix: folder };
   await runQuietly(npm.command, [...npm.args, ...args], { cwd: folder, env, what });
 }
 
 /**
- * npm by its own JavaScript where we can see it: a shell shim would swallow signals.
+ * Prefers npm's JavaScript entry point, because a shell shim would swallow signals.
  * @returns {{ command: string, args: string[] }}
  */
 function findNpm() {

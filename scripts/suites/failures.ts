@@ -1,6 +1,6 @@
 /**
- * A reporter of what failed and why. Vitest's JSON report leaves out how two values differ, errors of a group's hooks, and those outside
- * of any test.
+ * A reporter of failures and their causes. Vitest's JSON report omits diffs, errors in suite hooks and errors outside
+ * any test.
  */
 import { writeFileSync } from "node:fs";
 import { stripVTControlCharacters } from "node:util";
@@ -11,7 +11,7 @@ const DIFFERENCE_LINES_MAX = 16;
 const PLACES_MAX = 3;
 const LINE_CHARACTERS_MAX = 400;
 
-/** A list of texts, beside the JSON report. */
+/** The file of failure messages, beside the JSON report. */
 export function failuresFile(reportFile: string): string {
   return reportFile.replace(/\.json$/, ".failures.json");
 }

@@ -3,14 +3,14 @@ import { dirname, join } from "node:path";
 
 import { failuresFile } from "./failures.ts";
 
-/** How one step came out. */
+/** The result of one step. */
 export interface StepResult {
   readonly name: string;
   readonly passed: number;
   readonly failed: number;
   readonly skipped: number;
   readonly durationMs: number;
-  /** What failed: the test and the first lines of why. Repeated at the very end, where people look. */
+  /** Each failed test with the first lines of its error. They are repeated in the final summary. */
   readonly failures: readonly string[];
 }
 

@@ -43,7 +43,7 @@ export async function runStep(
   return { name: step.name, ...counts, durationMs };
 }
 
-/** From the priority of this process on: only root may raise one. */
+/** Lowers the priority relative to this process, because only root may raise one. */
 function lower(pid: number, niceness: number): void {
   setPriority(pid, Math.min(getPriority() + niceness, constants.priority.PRIORITY_LOW));
 }

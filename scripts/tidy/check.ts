@@ -22,7 +22,7 @@ export function checkTidiness(root: string): TidyReport {
       problems.push(...rule(file).map((sentence) => `${path}: ${sentence} (${name})`));
     }
   }
-  // The list is about the tree that it stands in.
+  // The list applies only to the tree that contains it.
   const listed = paths.includes(LIST) ? Object.keys(longFiles) : [];
   for (const path of listed) {
     if (!paths.includes(path)) {

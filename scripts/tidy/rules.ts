@@ -1,6 +1,6 @@
 /**
- * Repository rules that no linter knows. Each rule looks at one file and returns what it found wrong,
- * one sentence each; line numbers count from one.
+ * Repository rules that no linter covers. Each rule checks one file and returns one message per problem. Line numbers
+ * count from one.
  */
 export interface TidyFile {
   /** Relative to the root, forward slashes. */
@@ -14,7 +14,7 @@ export type TidyRule = (file: TidyFile) => readonly string[];
 export const FILE_LINES_MAX = 500;
 export const BLOB_SIZE_BYTES_MAX = 300_000;
 
-/** Files that may be longer, each with its reason. A file that got short again must leave. */
+/** Files that may exceed the line limit, each with its reason. Remove a file once it is short enough. */
 export const longFiles: Readonly<Record<string, string>> = {
   "packages/node/src/engine/lua/machine/interpreter.ts":
     "one loop carries out all instructions: calls between them would cost more than they do",
@@ -24,15 +24,15 @@ const isCode = (path: string): boolean => /\.(ts|mts|mjs)$/.test(path);
 const isText = (path: string): boolean => /\.(ts|mts|mjs|md|json|yaml|yml|sh)$/.test(path);
 const isTest = (path: string): boolean => /(^|\/)test\//.test(path);
 
-// Spelled with classes of one letter, so that this file does not find itself.
+// The patterns use one-letter classes, so that this file does not match them.
 const unfinished = /\b(?:TO[D]O|FIX[M]E|X[X]X)\b/;
 const machinePath = /(?:^|[\s"'`(=])\/(?:wor[k]|tm[p]|roo[t]|home\/\w+)(?:\/|\b)/;
 
-/** Work that is left lies in the tracker, where somebody looks; not in the code. */
+/** Unfinished work belongs in the issue tracker. */
 const noUnfinishedWork: TidyRule = (file) =>
   isText(file.path) ? matchingLines(file, unfinished, "unfinished work is marked here") : [];
 
-/** A path of one machine works on no other. */
+/** Machine-specific paths break on other machines. */
 const noMachinePaths: TidyRule = (file) =>
   isText(file.path) ? matchingLines(file, machinePath, "names a folder of one machine") : [];
 
@@ -41,7 +41,7 @@ const noLargeBlobs: TidyRule = (file) =>
     ? [`${file.sizeBytes} bytes; a file here has at most ${BLOB_SIZE_BYTES_MAX}`]
     : [];
 
-/** Logs, profiles and dumps tell of one run on one machine, and of its folders. */
+/** Logs, profiles and dumps are specific to one run and one machine. */
 const noRunLeftovers: TidyRule = (file) =>
   /\.(log|cpuprofile|heapprofile|heapsnapshot|pid|rdb|aof)$/.test(file.path)
     ? ["was left behind by a run"]
@@ -69,7 +69,7 @@ const oneTitle: TidyRule = (file) => {
   return found ? [] : [`has ${titles.length} titles; wants one "# Title" in its first line`];
 };
 
-/** Names that say nothing attract everything. */
+/** Generic names such as "utils" attract unrelated code. */
 const noMagnets: TidyRule = (file) =>
   isCode(file.path) && /(^|[/-])(utils?|helpers?)[/.-]|(^|\/)(common|misc)[/.]/.test(file.path)
     ? ["the name does not say what is inside"]
@@ -81,7 +81,7 @@ const noFocusedTests: TidyRule = (file) =>
     ? matchingLines(file, /\b(?:test|it|describe)\.only\(/, "runs alone and hides the others")
     : [];
 
-/** A test outside the folders that the suites look into is never run. */
+/** A test outside the suites' folders would never run. */
 const testsAreFound: TidyRule = (file) => {
   if (!/\.(test|spec)\.[a-z]+$/.test(file.path)) {
     return [];
@@ -91,7 +91,7 @@ const testsAreFound: TidyRule = (file) => {
   return found.test(file.path) ? [] : ["no suite runs a test that lies here"];
 };
 
-/** An upgrade is a commit that somebody reads. */
+/** Exact versions make every upgrade a reviewed commit. */
 const exactVersions: TidyRule = (file) => {
   if (!/(^|\/)package\.json$/.test(file.path)) {
     return [];
