@@ -12,7 +12,9 @@ type Neighbours = Map<string, Map<string, FileImport[]>>;
 /** Finds import cycles among the direct children of every folder. Of several connected cycles, the shortest is reported. */
 export function findCircles(imports: readonly FileImport[]): string[] {
   return [...byFolder(imports)].flatMap(([folder, neighbours]) =>
-    knots(neighbours).map((knot) => describe(folder, shortestCircle(neighbours, knot), neighbours)),
+    components(neighbours).map((component) =>
+      describe(folder, shortestCircle(neighbours, component), neighbours),
+    ),
   );
 }
 
@@ -34,7 +36,7 @@ function byFolder(imports: readonly FileImport[]): Map<string, Neighbours> {
 }
 
 /** The strongly connected components with at least two members (Tarjan's algorithm). */
-function knots(neighbours: Neighbours): string[][] {
+function components(neighbours: Neighbours): string[][] {
   const found: string[][] = [];
   const order = new Map<string, number>();
   const lowest = new Map<string, number>();
@@ -52,8 +54,8 @@ function knots(neighbours: Neighbours): string[][] {
       lowest.set(name, Math.min(lowest.get(name)!, reached));
     }
     if (lowest.get(name) === order.get(name)) {
-      const knot = open.splice(open.indexOf(name));
-      if (knot.length > 1) found.push(knot);
+      const component = open.splice(open.indexOf(name));
+      if (component.length > 1) found.push(component);
     }
     return lowest.get(name)!;
   };
@@ -61,19 +63,19 @@ function knots(neighbours: Neighbours): string[][] {
   return found;
 }
 
-function shortestCircle(neighbours: Neighbours, knot: readonly string[]): string[] {
-  const circles = knot.map((start) => {
+function shortestCircle(neighbours: Neighbours, component: readonly string[]): string[] {
+  const circles = component.map((start) => {
     const ways: string[][] = [[start]];
     const seen = new Set<string>();
     for (const way of ways) {
       for (const next of neighbours.get(way.at(-1)!)?.keys() ?? []) {
         if (next === start) return way;
-        if (!knot.includes(next) || seen.has(next)) continue;
+        if (!component.includes(next) || seen.has(next)) continue;
         seen.add(next);
         ways.push([...way, next]);
       }
     }
-    return knot;
+    return component;
   });
   return [...circles.toSorted((a, b) => a.length - b.length)[0]];
 }

@@ -9,7 +9,7 @@ import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 
 import { assemble } from "./assemble.mjs";
-import { checkDependencies, doorsOf, readManifest } from "./manifest.mjs";
+import { checkDependencies, entryPointsOf, readManifest } from "./manifest.mjs";
 
 const root = dirname(dirname(dirname(fileURLToPath(import.meta.url))));
 
@@ -32,7 +32,7 @@ const compiled = spawnSync(process.execPath, [compiler, "-b", "packages/cli"], {
 });
 if (compiled.status !== 0) process.exit(1);
 const manifest = readManifest(root);
-const { fileCount, dependencies } = assemble(root, doorsOf(manifest));
+const { fileCount, dependencies } = assemble(root, entryPointsOf(manifest));
 const problems = checkDependencies(root, manifest, dependencies);
 for (const problem of problems) console.error(`package.json: ${problem}`);
 if (problems.length > 0) process.exit(1);

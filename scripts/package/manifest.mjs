@@ -26,7 +26,7 @@ export function readManifest(folder) {
  * @param {Manifest} manifest
  * @returns {readonly string[]}
  */
-export function doorsOf(manifest) {
+export function entryPointsOf(manifest) {
   const targets = Object.values(manifest.exports).flatMap((door) =>
     typeof door === "string" ? [door] : Object.values(door),
   );

@@ -2,7 +2,7 @@ import type { Measurement, Round, Row, Side } from "./rows/row.ts";
 import type { PeerSet } from "./peers/peer-set.ts";
 import type { BenchSettings } from "./settings.ts";
 import { median } from "./statistics.ts";
-import { Turns } from "./turns.ts";
+import { PeerSwitch } from "./turns.ts";
 
 export interface RoundResult {
   readonly ours: Measurement;
@@ -44,7 +44,7 @@ export async function measureRow(
   const count = row.once ? 1 : settings.rounds;
   // Rounds with negative numbers warm up the servers and are not counted.
   const first = row.once ? 0 : -settings.uncountedRounds;
-  const turns = new Turns(settings);
+  const turns = new PeerSwitch(settings);
   const measure = async (side: Side, round: Round): Promise<Measurement> => {
     await turns.begin(side.peer);
     return side.measure(round);

@@ -5,7 +5,7 @@ import type { BenchSettings } from "./settings.ts";
  * Pauses when the load switches to another peer. Ferrite collects its garbage some seconds after a load ends, which
  * must not count against the next peer.
  */
-export class Turns {
+export class PeerSwitch {
   readonly #pauseMs: number;
   #lastPeer: string | null = null;
 

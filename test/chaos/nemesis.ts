@@ -33,7 +33,7 @@ export interface NemesisPorts {
   readonly nowMs: () => number;
   readonly onBegin: (fault: MadeFault) => void;
   /** Called when all nodes have recovered from a round of faults. */
-  readonly onWell: (round: readonly MadeFault[]) => void;
+  readonly onRecovered: (round: readonly MadeFault[]) => void;
   readonly abort: AbortSignal;
 }
 
@@ -48,13 +48,13 @@ export class Nemesis {
 
   /** Starts no fault after `untilMs` on the history's clock. Rejects if the nodes do not become ready between faults. */
   async run(untilMs: number): Promise<void> {
-    const { random, abort, onWell, nowMs } = this.#ports;
+    const { random, abort, onRecovered, nowMs } = this.#ports;
     while (nowMs() < untilMs && !abort.aborted) {
       const round = await this.#round(random.chance(OVERLAP_PROBABILITY) ? 2 : 1);
-      await this.#becomesWell();
+      await this.#waitUntilReady();
       for (const fault of round) fault.wellMs = nowMs();
       await this.#sleep(drawMs(random, REST_MIN_MS, REST_MAX_MS));
-      if (round.length > 0) onWell(round);
+      if (round.length > 0) onRecovered(round);
     }
   }
 
@@ -109,7 +109,7 @@ export class Nemesis {
     fault.endedMs = this.#ports.nowMs();
   }
 
-  async #becomesWell(): Promise<void> {
+  async #waitUntilReady(): Promise<void> {
     const { machines } = this.#ports;
     await Promise.all(machines.nodeIndexes.map((node) => machines.cluster.ready(node)));
   }

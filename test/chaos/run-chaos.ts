@@ -78,18 +78,18 @@ export class ChaosRun {
     try {
       await pause(WARM_UP_MS);
       await nemesis.run(this.#options.minutes * 60_000);
-      this.#judge("ready again", nemesis.rounds.flat().length, []);
+      this.#addVerdict("ready again", nemesis.rounds.flat().length, []);
     } catch (error) {
       // A node that does not recover is a violation. The remaining verdicts may explain it.
-      this.#judge("ready again", nemesis.rounds.flat().length, [messageOf(error)]);
+      this.#addVerdict("ready again", nemesis.rounds.flat().length, [messageOf(error)]);
     } finally {
       await population.stop();
     }
     const durationMs = history.nowMs();
     await this.#check(machines, history);
     const replies = history.operations.length;
-    this.#judge("replies", replies, population.violations);
-    this.#judge("processes", nemesis.rounds.flat().length, machines.unexpectedEnds);
+    this.#addVerdict("replies", replies, population.violations);
+    this.#addVerdict("processes", nemesis.rounds.flat().length, machines.unexpectedEnds);
     const clients = population.all.length;
     return this.#report({ history, clients, probes, rounds: nemesis.rounds, durationMs, machines });
   }
@@ -121,13 +121,14 @@ export class ChaosRun {
       kinds,
       nowMs: () => history.nowMs(),
       onBegin: (fault) => this.#printBegin(fault),
-      onWell: (round) => this.#printWell(round, probes),
+      onRecovered: (round) => this.#printRecovered(round, probes),
       abort: this.#ports.abort,
     });
   }
 
   async #check(machines: Machines, history: History): Promise<void> {
-    if (this.#ports.abort.aborted) return this.#judge("run", 0, ["it was ended before its time"]);
+    if (this.#ports.abort.aborted)
+      return this.#addVerdict("run", 0, ["it was ended before its time"]);
     if (this.#verdicts.some(({ violations }) => violations.length > 0)) return;
     const canary = this.#options.canary;
     if (canary !== null) this.#ports.print(`canary: ${await canary(machines, history)}`);
@@ -136,7 +137,7 @@ export class ChaosRun {
     this.#verdicts.push(...checkHistory(history.operations));
   }
 
-  #judge(checker: string, examined: number, violations: readonly string[]): void {
+  #addVerdict(checker: string, examined: number, violations: readonly string[]): void {
     this.#verdicts.push(verdict(checker, examined, violations));
   }
 
@@ -180,7 +181,7 @@ export class ChaosRun {
     this.#ports.print(`${inSeconds(startedMs).padStart(7)} s  ${kind}: ${about}`);
   }
 
-  #printWell(round: readonly MadeFault[], probes: readonly Acknowledgements[]): void {
+  #printRecovered(round: readonly MadeFault[], probes: readonly Acknowledgements[]): void {
     const { startedMs, endedMs, wellMs, ...fault } = joined(round, this.#options.nodes);
     const gaps = statisticsOf(gapsOf({ startedMs, endedMs, wellMs, ...fault }, probes));
     const which = fault.keepsMajority ? "longest write gap" : "first write after";

@@ -9,7 +9,7 @@ import { join } from "node:path";
 const LIBRARY_FOLDERS = ["/usr/lib", "/usr/lib64", "/usr/local/lib"];
 const LIBRARY = join("faketime", "libfaketimeMT.so.1");
 /** How often the library rereads its file. */
-const LOOK_EVERY_SECONDS = 1;
+const REREAD_SECONDS = 1;
 
 export class ShiftedClock {
   readonly environment: Readonly<Record<string, string>>;
@@ -21,7 +21,7 @@ export class ShiftedClock {
     this.environment = {
       LD_PRELOAD: library,
       FAKETIME_TIMESTAMP_FILE: file,
-      FAKETIME_CACHE_DURATION: String(LOOK_EVERY_SECONDS),
+      FAKETIME_CACHE_DURATION: String(REREAD_SECONDS),
       FAKETIME_DONT_FAKE_MONOTONIC: "1",
     };
     this.set(0);

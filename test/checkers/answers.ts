@@ -124,10 +124,10 @@ function noteEndings(operation: AnswerOperation, lives: ReadonlyMap<string, Life
     if (!mayEnd(operation, life)) continue;
     life.endings.push(operation);
     // An entry is gone if the reply lists it as deleted, or if it existed before and matches the request.
-    const isTold = output?.ended.includes(life.answer.text) === true;
+    const isReported = output?.ended.includes(life.answer.text) === true;
     const isAsked = input.kind === "remove" || surelyMatches(input, life.answer);
     const wasThere = life.seen.some((seen) => seen.ms < operation.startMs);
-    if (outcome === "ok" && (isTold || (isAsked && wasThere))) life.ended.push({ node, ms });
+    if (outcome === "ok" && (isReported || (isAsked && wasThere))) life.ended.push({ node, ms });
   }
 }
 
@@ -177,7 +177,9 @@ function problemOfSearch(
   const [found] = operation.output!.found;
   const inPlaces = [...lives.values()].filter(({ answer }) => search.places.includes(answer.place));
   if (found === undefined) {
-    const missed = inPlaces.find(({ answer }) => isWanted(search, answer) && isTold(answer.text));
+    const missed = inPlaces.find(
+      ({ answer }) => isWanted(search, answer) && isReported(answer.text),
+    );
     return missed === undefined ? null : `missed: nothing is found where ${missed.answer.text} is`;
   }
   const life = lives.get(found.text);
@@ -193,7 +195,7 @@ function problemOfSearch(
     ? null
     : `hidden: ${found.text} is found where ${better.answer.text} is`;
 
-  function isTold(text: string): boolean {
+  function isReported(text: string): boolean {
     return isThere(operation, lives.get(text)!, operation.isLinearizable);
   }
 }

@@ -20,10 +20,10 @@ export type Verdict =
   | { readonly kind: "linearizable" }
   /** `operation` is the index of the first operation that could not be linearized, on the deepest path of the search. */
   | { readonly kind: "violation"; readonly operation: number; readonly placed: number }
-  /** The search reached `looksMax`. */
+  /** The search reached `stepsMax`. */
   | { readonly kind: "undecided"; readonly looks: number };
 
-export const LOOKS_MAX_DEFAULT = 1_000_000;
+export const STEPS_MAX_DEFAULT = 1_000_000;
 
 /** A call or a return, in a time-ordered linked list from which the search removes and restores pairs. */
 class Event {
@@ -37,11 +37,11 @@ class Event {
   }
 }
 
-/** `looksMax` bounds the total number of steps that the search tries. */
+/** `stepsMax` bounds the total number of steps that the search tries. */
 export function checkLinearizable<State, Input, Output>(
   operations: readonly Operation<Input, Output>[],
   model: Model<State, Input, Output>,
-  looksMax: number = LOOKS_MAX_DEFAULT,
+  stepsMax: number = STEPS_MAX_DEFAULT,
 ): Verdict {
   const known = operations.flatMap((operation, at) => (operation.outcome === "fail" ? [] : [at]));
   const head = eventsInOrder(operations, known);
@@ -54,7 +54,7 @@ export function checkLinearizable<State, Input, Output>(
   let event = head.next;
   while (event !== null) {
     if (event.match !== null) {
-      if (++looks > looksMax) return { kind: "undecided", looks };
+      if (++looks > stepsMax) return { kind: "undecided", looks };
       const { input, output, outcome } = operations[event.at];
       const next = model.step(state, input, outcome === "ok" ? output : null);
       if (next !== null && isNew(seen, done, event.at, model.describe(next))) {

@@ -137,15 +137,15 @@ class ListAppendCheck {
     const reads = this.#reads.get(key) ?? [];
     let longest: Read = { by: -1, elements: [], foundLength: 0 };
     for (const read of reads) if (read.elements.length > longest.elements.length) longest = read;
-    const toldOf = new Set<string>();
-    this.#checkElements(key, longest, toldOf);
-    let isTold = false;
+    const notifiedOf = new Set<string>();
+    this.#checkElements(key, longest, notifiedOf);
+    let isReported = false;
     for (const read of reads) {
       this.#checkEnd(key, read);
       if (isPrefix(read.elements, longest.elements)) continue;
-      this.#checkElements(key, read, toldOf);
-      if (isTold) continue;
-      isTold = true;
+      this.#checkElements(key, read, notifiedOf);
+      if (isReported) continue;
+      isReported = true;
       this.#report(
         "incompatible order",
         `${key}: [${read.elements.join(" ")}] is no beginning of [${longest.elements.join(" ")}]`,
@@ -155,12 +155,12 @@ class ListAppendCheck {
     return longest.elements;
   }
 
-  #checkElements(key: string, { by, elements }: Read, toldOf: Set<string>): void {
+  #checkElements(key: string, { by, elements }: Read, notifiedOf: Set<string>): void {
     if (new Set(elements).size !== elements.length)
       this.#report("duplicate", `${key}: [${elements.join(" ")}] shows an element twice`, [by]);
     const appends = appendsOf(this.#appends, key);
     for (const element of elements) {
-      if (toldOf.has(element)) continue;
+      if (notifiedOf.has(element)) continue;
       const append = appends.get(element);
       if (append === undefined) {
         this.#report("phantom", `${key}: ${element} was never appended`, [by]);
@@ -168,7 +168,7 @@ class ListAppendCheck {
         const both = [append.by, by];
         this.#report("G1a", `${key}: ${element} was read, and its transaction failed`, both);
       } else continue;
-      toldOf.add(element);
+      notifiedOf.add(element);
     }
   }
 

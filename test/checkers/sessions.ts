@@ -55,7 +55,7 @@ function checkSession(
   positions: ReadonlyMap<string, number>,
 ): SessionAnomaly[] {
   const anomalies: SessionAnomaly[] = [];
-  const tell = (guarantee: SessionGuarantee, sentence: string): void => {
+  const report = (guarantee: SessionGuarantee, sentence: string): void => {
     anomalies.push({ guarantee, sentence: `${place}: ${sentence}` });
   };
   /** The session's successful reads so far. */
@@ -69,10 +69,10 @@ function checkSession(
       const position = positions.get(input.element);
       if (position === undefined) continue;
       if (position < lastAppend)
-        tell("monotonic writes", `${input.element} overtook an earlier one`);
+        report("monotonic writes", `${input.element} overtook an earlier one`);
       const known = outcome === "ok" ? read : answered(reads, startMs);
       if (position < known)
-        tell("writes follow reads", `${input.element} is in what was read before`);
+        report("writes follow reads", `${input.element} is in what was read before`);
       lastAppend = Math.max(lastAppend, position);
       // An append with an unknown outcome may take effect at any time.
       if (outcome === "ok") written = Math.max(written, position + 1);
@@ -81,8 +81,8 @@ function checkSession(
     if (outcome !== "ok" || output === null || !("elements" in output)) continue;
     const { length } = output.elements;
     if (length < written)
-      tell("read your writes", `${length} elements where ${written} were written`);
-    if (length < read) tell("monotonic reads", `${length} elements where ${read} were read`);
+      report("read your writes", `${length} elements where ${written} were written`);
+    if (length < read) report("monotonic reads", `${length} elements where ${read} were read`);
     read = Math.max(read, length);
     reads.push({ length, endMs });
   }

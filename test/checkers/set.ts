@@ -39,25 +39,25 @@ export function checkSet(operations: readonly SetOperation[]): SetAnomaly[] {
     .filter(({ input, outcome }) => input.kind === "read" && outcome === "ok")
     .map((read) => ({ read, elements: new Set(read.output!.elements) }))
     .sort((left, right) => left.read.startMs - right.read.startMs);
-  const told = new Set<string>();
-  const tell = (kind: SetAnomalyKind, element: string): void => {
-    if (told.has(`${kind} ${element}`)) return;
-    told.add(`${kind} ${element}`);
+  const reported = new Set<string>();
+  const report = (kind: SetAnomalyKind, element: string): void => {
+    if (reported.has(`${kind} ${element}`)) return;
+    reported.add(`${kind} ${element}`);
     anomalies.push({ kind, element });
   };
   for (const { read, elements } of reads) {
     if (elements.size !== read.output!.elements.length) {
-      for (const element of twice(read.output!.elements)) tell("duplicate", element);
+      for (const element of twice(read.output!.elements)) report("duplicate", element);
     }
     for (const element of elements) {
       const add = adds.get(element);
-      if (add === undefined || isBefore(read, add)) tell("phantom", element);
-      else if (add.outcome === "fail") tell("failed", element);
+      if (add === undefined || isBefore(read, add)) report("phantom", element);
+      else if (add.outcome === "fail") report("failed", element);
     }
   }
   for (const [element, add] of adds) {
     const fate = fateOf(element, add, reads);
-    if (fate !== null) tell(fate, element);
+    if (fate !== null) report(fate, element);
   }
   return anomalies;
 }

@@ -57,7 +57,7 @@ export class ScenarioRunner {
       await this.#compare(controls, changesOf(scenario));
       await this.#compareUsers(controls);
       await this.#compare(controls, questionsOf(scenario));
-      for (const user of LOGIN_USERS) await this.#letLoose(user, scenario);
+      for (const user of LOGIN_USERS) await this.#runAsUser(user, scenario);
     } finally {
       await this.#compare(controls, [
         ["ACL", "DELUSER", ...usersOf(scenario)],
@@ -74,7 +74,7 @@ export class ScenarioRunner {
   }
 
   /** Logs in as the user and sends its requests, in one pipeline. */
-  async #letLoose(user: string, { protocol, requests }: Scenario): Promise<void> {
+  async #runAsUser(user: string, { protocol, requests }: Scenario): Promise<void> {
     const own = requests.filter((request) => request.user === user).map(({ words }) => words);
     if (own.length === 0) return;
     const sessions = await this.#open(protocol);
@@ -102,11 +102,11 @@ export class ScenarioRunner {
     const encoded = requests.map(encodeWords);
     const [theirs, ours] = await Promise.all(sessions.map((session) => session.exchange(encoded)));
     for (const [at, words] of requests.entries()) {
-      this.#judge(words, theirs[at], ours[at]);
+      this.#compareReply(words, theirs[at], ours[at]);
     }
   }
 
-  #judge(words: readonly string[], theirs: Buffer, ours: Buffer): void {
+  #compareReply(words: readonly string[], theirs: Buffer, ours: Buffer): void {
     this.#compared++;
     if (/NOPERM|no permissions/.test(theirs.toString("latin1"))) this.#denied++;
     if (theirs.equals(ours)) return;

@@ -3,7 +3,7 @@
  * node, through all nodes in turn, pipelined, typed, broken. COMPAT_SEEDS=n runs more.
  */
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { createCommandTable, FORESEEN_COMMANDS } from "@ferrite/node/simulation";
+import { createCommandTable, UNSUPPORTED_COMMANDS } from "@ferrite/node/simulation";
 import { scaled } from "../depth.ts";
 import { readReply } from "../../packages/node/test/engine/commands/reply-tree.ts";
 import { report, TestCluster } from "../e2e/harness/cluster.ts";
@@ -198,7 +198,7 @@ describe.skipIf(missing !== null)("A cluster answers as redis-server does", () =
     const [list] = await theirs.exchange([encodeWords(["COMMAND", "LIST"])]);
     const absent = textsOf(list).filter((name) => table.byName(name) === null);
     // Rules may name all of them.
-    expect(FORESEEN_COMMANDS.map(([name]) => name)).toEqual(absent.toSorted());
+    expect(UNSUPPORTED_COMMANDS.map(([name]) => name)).toEqual(absent.toSorted());
     const requests = absent
       .filter((name) => !name.includes("|"))
       .map((name) => encodeWords([name, "a"]));

@@ -4,7 +4,7 @@ import type { KeyEvents } from "./key-news.ts";
 const EXPIRED = /^expired /;
 
 /** Returns the reason why the difference is permitted, or null. `words` is the request. */
-export function explainNews(
+export function explainKeyEvents(
   words: readonly string[],
   theirs: KeyEvents,
   ours: KeyEvents,

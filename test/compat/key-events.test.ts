@@ -7,10 +7,10 @@ import { scaled } from "../depth.ts";
 import { Evaluator } from "../../packages/node/test/engine/commands/evaluator.ts";
 import { readReply } from "../../packages/node/test/engine/commands/reply-tree.ts";
 import { CommandGenerator, type Profile } from "./command-generator.ts";
-import { explainNews } from "./explained-news.ts";
-import { HeardNews, type KeyEvents } from "./key-news.ts";
+import { explainKeyEvents } from "./explained-news.ts";
+import { RecordedKeyEvents, type KeyEvents } from "./key-news.ts";
 import { Prng } from "./prng.ts";
-import { RedisNews } from "./redis-news.ts";
+import { RedisKeyEvents } from "./redis-news.ts";
 import { installedVersion, missingRedis, startRedis, type RedisServer } from "./redis-server.ts";
 import { encodeWords } from "./requests.ts";
 
@@ -44,13 +44,13 @@ const PROFILES: readonly Profile[] = knowsFieldExpiry
 
 describe.skipIf(!knowsFieldExpiry && missingRedis() !== null)("redis-server and Ferrite", () => {
   let redis: RedisServer;
-  let theirs: RedisNews;
-  const heard = new HeardNews();
+  let theirs: RedisKeyEvents;
+  const heard = new RecordedKeyEvents();
   const ours = new Evaluator({ nowMs: () => Date.now(), random: Math.random });
   beforeAll(async () => {
     redis = await startRedis();
-    theirs = await RedisNews.open(redis.target);
-    ours.changes.hearer = heard;
+    theirs = await RedisKeyEvents.open(redis.target);
+    ours.changes.changeListener = heard;
   });
   afterAll(async () => {
     await theirs.close();
@@ -71,7 +71,7 @@ describe.skipIf(!knowsFieldExpiry && missingRedis() !== null)("redis-server and 
     for (const [index, words] of requests.entries()) {
       ours.run(encodeWords(words));
       const news = heard.take();
-      if (isSame(expected[index], news) || explainNews(words, expected[index], news)) continue;
+      if (isSame(expected[index], news) || explainKeyEvents(words, expected[index], news)) continue;
       return [
         `seed ${seed}, classes ${classes}, request ${index}:`,
         ...requests.slice(Math.max(0, index - 12), index + 1).map(shown),

@@ -1,5 +1,5 @@
 /** The keyspace events and invalidations that a request causes. */
-import type { KeyHearer } from "../../packages/node/src/engine/state-machine/key-changes.ts";
+import type { KeyChangeListener } from "../../packages/node/src/engine/state-machine/key-changes.ts";
 
 /** A letter of `notify-keyspace-events` for each class, by its bit in `KeyEvent`. */
 const CLASS_LETTERS = "g$lshztdxen";
@@ -14,7 +14,7 @@ export interface KeyEvents {
 export const ALL_KEYS = "all keys";
 
 /** Records the key changes that Ferrite's commands report. Keys are latin1. */
-export class HeardNews implements KeyHearer {
+export class RecordedKeyEvents implements KeyChangeListener {
   readonly listens = true;
   /** The letters of the event classes to record. */
   classes: string = CLASS_LETTERS;

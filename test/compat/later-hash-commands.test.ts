@@ -5,9 +5,9 @@
 import { expect, test } from "vitest";
 import { scaled } from "../depth.ts";
 import { Evaluator } from "../../packages/node/test/engine/commands/evaluator.ts";
-import { HeardNews } from "./key-news.ts";
+import { RecordedKeyEvents } from "./key-news.ts";
 import { Prng } from "./prng.ts";
-import { RedisNews } from "./redis-news.ts";
+import { RedisKeyEvents } from "./redis-news.ts";
 import { missingRedis8, startRedis8 } from "./redis-server.ts";
 import { encodeWords } from "./requests.ts";
 import { TableTarget } from "./table-target.ts";
@@ -112,15 +112,15 @@ test.skipIf(missing !== null)(
     const redis = await startRedis8();
     try {
       const ours = new Evaluator({ nowMs: () => Date.now() });
-      const heard = new HeardNews();
+      const heard = new RecordedKeyEvents();
       heard.classes = CLASSES;
-      ours.changes.hearer = heard;
+      ours.changes.changeListener = heard;
       const requests = CHANGES.map((line) => encodeWords(line.split(" ")));
       const actual = requests.map((request) => {
         ours.run(request);
         return heard.take();
       });
-      const theirs = await RedisNews.open(redis.target);
+      const theirs = await RedisKeyEvents.open(redis.target);
       const expected = await theirs.follow(requests, CLASSES);
       await theirs.close();
       expect(actual).toEqual(expected);

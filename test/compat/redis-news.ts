@@ -23,7 +23,7 @@ const SETUP: readonly (readonly string[])[] = [
   ["PSUBSCRIBE", EVENT_CHANNELS],
 ];
 
-export class RedisNews {
+export class RedisKeyEvents {
   readonly #asker: Session;
   readonly #socket: Socket;
   #received: Buffer[] = [];
@@ -38,10 +38,10 @@ export class RedisNews {
     });
   }
 
-  static async open(target: SocketTarget): Promise<RedisNews> {
+  static async open(target: SocketTarget): Promise<RedisKeyEvents> {
     const asker = await target.open(2);
     const socket = connect(target.address);
-    const news = new RedisNews(asker, socket);
+    const news = new RedisKeyEvents(asker, socket);
     socket.write(Buffer.concat(SETUP.map(encodeWords)));
     await news.#takeUpTo("0");
     return news;
@@ -54,7 +54,7 @@ export class RedisNews {
     await this.#asker.exchange([setting]);
     await this.#takeUpTo("0");
     for (const request of requests) await this.#asker.exchange([markOf("1"), request]);
-    return newsBetweenMarks(await this.#takeUpTo("2"));
+    return eventsBetweenMarks(await this.#takeUpTo("2"));
   }
 
   async close(): Promise<void> {
@@ -94,7 +94,7 @@ function markOf(mark: string): Buffer {
   return encodeWords(["PUBLISH", MARKS, mark]);
 }
 
-function newsBetweenMarks(nodes: readonly ReplyNode[]): KeyEvents[] {
+function eventsBetweenMarks(nodes: readonly ReplyNode[]): KeyEvents[] {
   const all: { events: string[]; changed: string[] }[] = [];
   for (const node of nodes) {
     const [kind, first, second, third] = node.kind === "aggregate" ? (node.items ?? []) : [];

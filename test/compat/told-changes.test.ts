@@ -7,7 +7,7 @@ import { expect, test } from "vitest";
 import { scaled } from "../depth.ts";
 import { Evaluator } from "../../packages/node/test/engine/commands/evaluator.ts";
 import { CommandGenerator, type Profile } from "./command-generator.ts";
-import { ALL_KEYS, HeardNews, type KeyEvents } from "./key-news.ts";
+import { ALL_KEYS, RecordedKeyEvents, type KeyEvents } from "./key-news.ts";
 import { Prng } from "./prng.ts";
 import { encodeWords } from "./requests.ts";
 
@@ -100,9 +100,9 @@ function lies(words: readonly string[], news: KeyEvents, before: Values, after: 
 }
 
 test.each(PROFILES)("what has changed is told, and what is told has changed (%s)", (profile) => {
-  const heard = new HeardNews();
+  const heard = new RecordedKeyEvents();
   const evaluator = new Evaluator({ nowMs: () => NOW_MS, random: () => 0.5 });
-  evaluator.changes.hearer = heard;
+  evaluator.changes.changeListener = heard;
   let changes = 0;
   for (let seed = firstSeed; seed < firstSeed + seeds; seed++) {
     const generator = new CommandGenerator(new Prng(seed), profile);

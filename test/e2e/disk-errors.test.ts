@@ -1,7 +1,7 @@
 /** What a real file system says when it can not keep or give back what it was given, and what the storage makes of it. */
 import { closeSync, openSync, readFileSync, utimesSync, writeFileSync, writeSync } from "node:fs";
 import { join } from "node:path";
-import { NodeFileSystem, openLog, openRepair, type RepairPlaces } from "@ferrite/storage";
+import { NodeFileSystem, openLog, openRepair, type RepairPaths } from "@ferrite/storage";
 import { afterEach, describe, expect, it } from "vitest";
 import { report, until } from "./harness/cluster.ts";
 import { ThinDisk } from "./harness/thin-disk.ts";
@@ -24,7 +24,7 @@ function mounted(roomBytes: number): ThinDisk {
   return disk;
 }
 
-function placesOn({ directory }: ThinDisk): RepairPlaces {
+function placesOn({ directory }: ThinDisk): RepairPaths {
   const owner = { clusterId: "c", groupId: 0 };
   return {
     log: { ...owner, directory: join(directory, "log"), voteFile: join(directory, "votes") },

@@ -10,7 +10,7 @@ import { valueDigest } from "../../packages/node/src/engine/commands/debug/conte
 import { Evaluator } from "../../packages/node/test/engine/commands/evaluator.ts";
 import { readReply } from "../../packages/node/test/engine/commands/reply-tree.ts";
 import { CollectedBytes, finish } from "../../packages/storage/test/keyspace/snapshot-taking.ts";
-import { ALL_KEYS, HeardNews } from "../compat/key-news.ts";
+import { ALL_KEYS, RecordedKeyEvents } from "../compat/key-news.ts";
 import { encodeWords } from "../compat/requests.ts";
 import { KEYS } from "./described-requests.ts";
 import { sha1 } from "../../packages/node/src/platform/os/sha1.ts";
@@ -28,13 +28,13 @@ export class CommandLaws {
   readonly node: Evaluator = new Evaluator({ nowMs: () => this.#nowMs });
   /** Restores a snapshot of `node` and applies the later writes. */
   readonly #follower = new Evaluator({ nowMs: () => this.#nowMs });
-  readonly #heard = new HeardNews();
+  readonly #heard = new RecordedKeyEvents();
   readonly #filler = new AccessRequestFiller(commandCatalogue(this.node.table));
   #nowMs = 0;
   #broken: string[] = [];
 
   constructor() {
-    this.node.changes.hearer = this.#heard;
+    this.node.changes.changeListener = this.#heard;
   }
 
   /** Runs both lists from an empty keyspace and returns the violated properties. A snapshot is open during `second`. */
@@ -44,12 +44,12 @@ export class CommandLaws {
     this.#broken = [];
     node.clear();
     node.computations.restore(null);
-    for (const request of first) this.#judge(request);
+    for (const request of first) this.#check(request);
     follower.computations.restore(node.computations.record());
     const indexes = node.searchIndexes.record();
     const hash = node.keyspace.stateHash();
     const snapshot = node.keyspace.beginSnapshot();
-    const replies = second.map((request) => this.#judge(request));
+    const replies = second.map((request) => this.#check(request));
     follower.clear();
     follower.searchIndexes.restore(indexes);
     const restoring = follower.keyspace.restore();
@@ -79,7 +79,7 @@ export class CommandLaws {
     }
   }
 
-  #judge(request: LawfulRequest): Buffer {
+  #check(request: LawfulRequest): Buffer {
     const { command, atMs } = request;
     const { keyspace } = this.node;
     const hash = command.kind === "read" ? keyspace.stateHash() : null;

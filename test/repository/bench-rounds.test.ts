@@ -2,7 +2,7 @@ import { expect, it, vi } from "vitest";
 import { MOMENT_MS, REST_MOMENTS } from "../../packages/node/src/platform/os/idle-gc.ts";
 import { measureRow } from "../bench/measure-row.ts";
 import { PeerSet, type PeerName } from "../bench/peers/peer-set.ts";
-import { handoverRows } from "../bench/rows/handover-rows.ts";
+import { wakeupRows } from "../bench/rows/handover-rows.ts";
 import type { Side } from "../bench/rows/row.ts";
 import { fullSettings } from "../bench/settings.ts";
 
@@ -21,7 +21,7 @@ function side(peer: PeerName): Side {
 }
 
 it("a peer is measured when the other has come to rest, whichever goes first", async () => {
-  const row = { ...handoverRows[0], ours: side("ferrite"), theirs: side("etcd") };
+  const row = { ...wakeupRows[0], ours: side("ferrite"), theirs: side("etcd") };
   const settings = { ...fullSettings, rounds: 2, uncountedRounds: 0, settleMs: 40, warmupMs: 10 };
   await measureRow(row, new PeerSet("unused"), settings, () => undefined);
   expect(steps).toEqual(["ferrite", 30, "etcd", "etcd", 30, "ferrite"]);

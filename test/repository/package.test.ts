@@ -4,7 +4,7 @@ import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { beforeEach, describe, expect, test } from "vitest";
 import { assemble } from "../../scripts/package/assemble.mjs";
-import { checkDependencies, doorsOf, readManifest } from "../../scripts/package/manifest.mjs";
+import { checkDependencies, entryPointsOf, readManifest } from "../../scripts/package/manifest.mjs";
 import { PlantedTree, repository } from "./planted-tree.ts";
 
 let tree: PlantedTree;
@@ -66,8 +66,8 @@ describe("The package", () => {
   });
 
   test("begins at the program and at every door of package.json", () => {
-    expect(doorsOf(readManifest(repository))).toContain("cli/bin.js");
-    expect(doorsOf(readManifest(repository)).length).toBeGreaterThan(2);
+    expect(entryPointsOf(readManifest(repository))).toContain("cli/bin.js");
+    expect(entryPointsOf(readManifest(repository)).length).toBeGreaterThan(2);
   });
 });
 

@@ -12,7 +12,7 @@ import { parseArgs } from "node:util";
 import { ALL_FAULTS_WITHIN_SEEDS, COMMON_FAULTS, RARE_FAULTS } from "./fault-kinds.ts";
 import { keptSeeds } from "./kept-seeds.ts";
 import { shrink } from "./shrink.ts";
-import { newTally, runSideBySide, type Tally } from "./side-by-side.ts";
+import { newTally, runInProcesses, type Tally } from "./side-by-side.ts";
 import { CANARIES } from "./world/canary.ts";
 import type { SimulationOptions, SimulationResult } from "./world/simulation.ts";
 import { simulate } from "./world/world.ts";
@@ -145,7 +145,7 @@ async function runMany(count: number, from: number): Promise<number> {
   const tally =
     jobs <= 1
       ? await runHere(count, from)
-      : await runSideBySide({ program, from, count, jobs, options: [] });
+      : await runInProcesses({ program, from, count, jobs, options: [] });
   if (values.tally) {
     process.send!(tally);
     return 0;

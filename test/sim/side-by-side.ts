@@ -38,7 +38,7 @@ const PIECE_SEEDS_MAX = 250;
  * Runs `count` seeds starting at `from` in `jobs` child processes. Each gets `--seeds`, `--from`, `--tally` and
  * `options`, and inherits the output streams.
  */
-export async function runSideBySide(options: {
+export async function runInProcesses(options: {
   readonly program: string;
   readonly from: number;
   readonly count: number;

@@ -2,7 +2,7 @@
 import { ConfigError } from "@ferrite/node/config";
 import { Command, CommanderError } from "commander";
 import { CertificateError } from "./certs/errors.ts";
-import { isNodeLeftOpen, useLocalCluster } from "./dev/local-cluster.ts";
+import { usesDefaultNode, useLocalCluster } from "./dev/local-cluster.ts";
 import { CliError } from "./errors.ts";
 import { startCommand } from "./start/start-command.ts";
 import { configureOutput } from "./terminal/command-output.ts";
@@ -39,14 +39,14 @@ export async function run(args: readonly string[], world: World): Promise<number
   });
   let isNodeOpen = false;
   program.hook("preAction", async (_program, command) => {
-    isNodeOpen = isNodeLeftOpen(command);
+    isNodeOpen = usesDefaultNode(command);
     if (isNodeOpen) await useLocalCluster(command, world);
   });
   try {
     await program.parseAsync(args, { from: "user" });
     return code;
   } catch (error) {
-    const status = tellFailure(error, world);
+    const status = reportFailure(error, world);
     if (isNodeOpen && wasRefused(error)) world.complain(`ferrite: ${NODE_ADVICE}`);
     return args[0] === "doctor" && status === 1 ? NOT_EXAMINED_EXIT_CODE : status;
   }
@@ -81,7 +81,7 @@ function wasRefused(error: unknown): boolean {
 }
 
 /** Prints a message without a stack for errors that the user can fix. Other errors are bugs and are rethrown. */
-function tellFailure(error: unknown, world: World): number {
+function reportFailure(error: unknown, world: World): number {
   if (error instanceof CommanderError) return error.exitCode;
   if (error instanceof ConfigError) {
     for (const line of error.message.split("\n")) world.complain(`ferrite: ${line}`);

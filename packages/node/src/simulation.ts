@@ -17,34 +17,34 @@ import { EntryPool } from "./engine/state-machine/entry-pool.ts";
 
 export { AclLog } from "./security/authorization/acl-log.ts";
 export { createAccess, type Access } from "./security/authorization/create-access.ts";
-export { AnswerIndex } from "./search/semantic-cache/answer-index.ts";
+export { SemanticCacheIndex } from "./search/semantic-cache/answer-index.ts";
 export {
-  answerKey,
-  readAnswerKey,
-  type AnswerPlace,
+  cacheEntryKey,
+  readCacheEntryKey,
+  type CacheNamespace,
 } from "./search/semantic-cache/answer-place.ts";
-export type { AnswersError } from "./search/semantic-cache/errors.ts";
+export type { SemanticCacheError } from "./search/semantic-cache/errors.ts";
 export { isCurrent } from "./security/encryption-at-rest/disk-files.ts";
 export { TrackedSnapshots } from "./security/encryption-at-rest/tracked-snapshots.ts";
 export { AuditOff } from "./security/audit/audit-off.ts";
 export type { EvictionPolicy } from "./engine/commands/agreed-settings.ts";
 export { commandCatalogue } from "./engine/commands/registry/catalogue.ts";
-export { FORESEEN_COMMANDS } from "./engine/commands/registry/foreseen-commands.ts";
-export { AnswerCounts } from "./server/http/semantic-cache/answer-counts.ts";
+export { UNSUPPORTED_COMMANDS } from "./engine/commands/registry/foreseen-commands.ts";
+export { SemanticCacheCounts } from "./server/http/semantic-cache/answer-counts.ts";
 export {
   readNeighbourhood,
-  readNewAnswer,
+  readNewCacheEntry,
   readQuestion,
 } from "./server/http/semantic-cache/answer-requests.ts";
-export { AnswerService } from "./server/http/semantic-cache/answer-service.ts";
+export { SemanticCacheService } from "./server/http/semantic-cache/answer-service.ts";
 export type {
   SemanticCacheBackend,
-  Asker,
+  CacheCaller,
 } from "./server/http/semantic-cache/semantic-cache-backend.ts";
 export { HttpError } from "./server/http/http-error.ts";
 export { sha1 } from "./platform/os/sha1.ts";
 export { ContinuousClock } from "./platform/os/continuous-clock.ts";
-export type { EventLoop, PlannedCall } from "./platform/os/event-loop.ts";
+export type { EventLoop, LoopTimer } from "./platform/os/event-loop.ts";
 export { APPLICATIONS_LEVEL, DATABASES_LEVEL, FEATURE_LEVEL_MAX } from "./engine/feature-level.ts";
 export {
   underWay,
@@ -76,12 +76,12 @@ export {
   NO_PROGRESS,
   type ApplyProgress,
 } from "./cluster/replica/safe-mode/apply-progress.ts";
-export { comparePlaces, type LogPlace } from "./cluster/replica/safe-mode/log-place.ts";
+export { comparePositions, type CommandPosition } from "./cluster/replica/safe-mode/log-place.ts";
 export { withoutCommand } from "./cluster/replica/safe-mode/logged-command.ts";
 export { SafeMode } from "./cluster/replica/safe-mode/safe-mode.ts";
 export { loadVotes, saveVotes } from "./app/startup/safe-mode/state-files.ts";
 export { BatchReader } from "./engine/state-machine/batch.ts";
-export { replayLeft } from "./cluster/replica/backlog/replay-left.ts";
+export { replayOlderLog } from "./cluster/replica/backlog/replay-left.ts";
 export { restoreSnapshot } from "./cluster/replica/snapshots/snapshot-installer.ts";
 export { StateMachine } from "./engine/state-machine/state-machine.ts";
 export type { ApplyListener } from "./engine/state-machine/apply-listener.ts";

@@ -139,7 +139,7 @@ export class RaftCore implements RaftCoreApi {
       this.#roles.holder.hasWork() ||
       !state.outbox.isEmpty() ||
       state.durability.hasUnwritten(state.log) ||
-      state.hasCommittedToTell() ||
+      state.hasCommittedToDeliver() ||
       state.mustWriteHardState()
     );
   }

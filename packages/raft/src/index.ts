@@ -19,7 +19,7 @@ export { InvariantError, RaftError } from "./errors.ts";
 export type { InvariantCode, RaftErrorCode } from "./errors.ts";
 export { committedEntriesPerReadyMax } from "./state.ts";
 export { snapshotChunksInFlightMax } from "./snapshot-transfer.ts";
-export { restingHeartbeatInterval } from "./leader.ts";
+export { idleHeartbeatInterval } from "./leader.ts";
 export { leaseLengthTicks } from "./lease.ts";
 export { defaultPriority } from "./priorities.ts";
 export { readRoundsInFlightMax } from "./read-only.ts";

@@ -25,20 +25,17 @@ import type { Index, Message, NodeId } from "./types.ts";
 const NO_DATA: Uint8Array = new Uint8Array(0);
 
 /** An idle leader multiplies its heartbeat interval by this factor. */
-const REST_FACTOR = 3;
+const IDLE_FACTOR = 3;
 /** An idle leader still sends at least this many heartbeats per election timeout. */
-const REST_HEARTBEATS_MIN = 4;
+const IDLE_HEARTBEATS_MIN = 4;
 
 /** The heartbeat interval of an idle leader. The arguments and the result share one unit, ticks or milliseconds. */
-export function restingHeartbeatInterval(
-  heartbeatInterval: number,
-  electionTimeout: number,
-): number {
-  const restInterval = Math.min(
-    REST_FACTOR * heartbeatInterval,
-    Math.floor(electionTimeout / REST_HEARTBEATS_MIN),
+export function idleHeartbeatInterval(heartbeatInterval: number, electionTimeout: number): number {
+  const idleInterval = Math.min(
+    IDLE_FACTOR * heartbeatInterval,
+    Math.floor(electionTimeout / IDLE_HEARTBEATS_MIN),
   );
-  return Math.max(heartbeatInterval, restInterval);
+  return Math.max(heartbeatInterval, idleInterval);
 }
 
 export class Leader implements RoleBehaviour {
@@ -288,13 +285,13 @@ export class Leader implements RoleBehaviour {
    */
   #heartbeatIntervalTicks(): number {
     const { heartbeatIntervalTicks, electionTimeoutTicks } = this.#state.options;
-    const restTicks = restingHeartbeatInterval(heartbeatIntervalTicks, electionTimeoutTicks);
-    const isAtRest =
-      restTicks > heartbeatIntervalTicks &&
+    const idleTicks = idleHeartbeatInterval(heartbeatIntervalTicks, electionTimeoutTicks);
+    const isLeaderIdle =
+      idleTicks > heartbeatIntervalTicks &&
       this.#reads.pendingRound() === 0 &&
       this.lease.offer() === undefined &&
-      this.replicator.isAtRest(this.#heartbeatElapsedTicks + restTicks);
-    return isAtRest ? restTicks : heartbeatIntervalTicks;
+      this.replicator.isLeaderIdle(this.#heartbeatElapsedTicks + idleTicks);
+    return isLeaderIdle ? idleTicks : heartbeatIntervalTicks;
   }
 
   #broadcastHeartbeat(): void {

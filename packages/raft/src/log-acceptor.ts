@@ -21,9 +21,9 @@ export function acceptAppend(state: RaftState, request: AppendRequest): boolean 
   }
   appendMissing(state, request);
   const lastSent = request.previousIndex + request.entries.length;
-  const isNews = isNewsOfCommit(state, request);
+  const isChange = isCommitNotice(state, request);
   state.commitTo(Math.min(request.commit, lastSent));
-  if (!isNews) {
+  if (!isChange) {
     acknowledge(state, request, lastSent);
   }
   return true;
@@ -33,7 +33,7 @@ export function acceptAppend(state: RaftState, request: AppendRequest): boolean 
  * Whether the append only commits entries that this leader sent and this node already acknowledged. A response would wake the leader
  * needlessly. If the acknowledgement was lost, the leader's retry no longer advances the commit index, so it gets a response.
  */
-function isNewsOfCommit(state: RaftState, request: AppendRequest): boolean {
+function isCommitNotice(state: RaftState, request: AppendRequest): boolean {
   return (
     request.entries.length === 0 &&
     request.previousTerm === state.term &&

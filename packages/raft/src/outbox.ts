@@ -69,7 +69,7 @@ export class Outbox {
   }
 
   /** Only the last change before a Ready is reported, and only if it differs from the previous report. */
-  officeIs(change: RoleChange): void {
+  roleChanged(change: RoleChange): void {
     const told = this.#lastRoleChange;
     const same =
       told !== null &&

@@ -35,7 +35,7 @@ export class Progress {
   /** The index of the newest snapshot offered to the follower, which would ignore an older one as stale. */
   snapshotIndexOffered: Index = 0;
   /** The highest commit index sent to the follower. */
-  commitTold: Index = 0;
+  commitSent: Index = 0;
   /** Whether to send a new commit index without waiting for the next append. */
   commitPushDue = false;
   /** Whether the next flush must send all entries instead of holding them back (spare-followers.ts). */

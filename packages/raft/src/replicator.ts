@@ -113,10 +113,10 @@ export class Replicator {
   }
 
   /** Whether every follower has the full log and the commit index, and was heard from within `withinTicks`. */
-  isAtRest(withinTicks: number): boolean {
+  isLeaderIdle(withinTicks: number): boolean {
     const { commitIndex, log } = this.#state;
     for (const progress of this.#peers.values()) {
-      const hasAll = progress.matchIndex === log.lastIndex && progress.commitTold >= commitIndex;
+      const hasAll = progress.matchIndex === log.lastIndex && progress.commitSent >= commitIndex;
       const hasAnswered = this.#now - progress.heardAtTick <= withinTicks;
       if (!hasAll || !hasAnswered || progress.state !== "replicate") {
         return false;
@@ -128,7 +128,7 @@ export class Replicator {
   /** Whether any follower in the replicate state has not been sent the current commit index. */
   owesCommit(): boolean {
     for (const progress of this.#peers.values()) {
-      if (progress.state === "replicate" && progress.commitTold < this.#state.commitIndex) {
+      if (progress.state === "replicate" && progress.commitSent < this.#state.commitIndex) {
         return true;
       }
     }
@@ -167,7 +167,7 @@ export class Replicator {
 
   pushOverdueCommit(): void {
     for (const progress of this.#peers.values()) {
-      if (progress.commitTold < this.#commitSeen) {
+      if (progress.commitSent < this.#commitSeen) {
         this.pushCommit(progress.id);
       }
     }
@@ -188,7 +188,7 @@ export class Replicator {
         this.#fillWindow(progress);
       }
       progress.isHurried = false;
-      this.#tellCommit(progress);
+      this.#sendCommit(progress);
     }
   }
 
@@ -380,12 +380,12 @@ export class Replicator {
     }
   }
 
-  #tellCommit(progress: Progress): void {
+  #sendCommit(progress: Progress): void {
     if (!progress.commitPushDue || progress.state !== "replicate") {
       return;
     }
     progress.commitPushDue = false;
-    if (progress.commitTold < this.#state.commitIndex) {
+    if (progress.commitSent < this.#state.commitIndex) {
       this.#send(progress, []);
     }
   }
@@ -424,7 +424,7 @@ export class Replicator {
       entries,
       commit: commitIndex,
     });
-    progress.commitTold = Math.max(progress.commitTold, commitIndex);
+    progress.commitSent = Math.max(progress.commitSent, commitIndex);
     if (progress.state === "probe") {
       progress.probeInFlight = true;
       progress.probeOverdue = false;

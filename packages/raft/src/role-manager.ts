@@ -4,7 +4,7 @@ import { Follower } from "./follower.ts";
 import { invariant } from "./errors.ts";
 import { Leader } from "./leader.ts";
 import { SnapshotReceiver } from "./snapshot-receiver.ts";
-import { answerPreVote, answerVote, isLoyal, refuseOutdated } from "./voting.ts";
+import { answerPreVote, answerVote, isBoundToLeader, refuseOutdated } from "./voting.ts";
 import type { CampaignKind, RoleBehaviour, Transitions } from "./role.ts";
 import type { RaftState } from "./state.ts";
 import type { Message, NodeId, Term } from "./types.ts";
@@ -36,9 +36,9 @@ export class RoleManager implements Transitions {
   becomeFollower(term: Term, leader: NodeId | null): void {
     const state = this.#state;
     const wasFollower = this.#holder === this.#follower;
-    const isNews = term !== state.term || leader !== state.leader || !wasFollower;
+    const isChange = term !== state.term || leader !== state.leader || !wasFollower;
     // Leave the role before the term changes, so that its pending responses carry the old term.
-    if (isNews) {
+    if (isChange) {
       this.#holder.leave();
     }
     if (term > state.term) {
@@ -88,7 +88,7 @@ export class RoleManager implements Transitions {
 
   announce(): void {
     const { outbox, term, leader } = this.#state;
-    outbox.officeIs({ role: this.#holder.role, term, leader });
+    outbox.roleChanged({ role: this.#holder.role, term, leader });
   }
 
   /** Compares terms (paper, section 5.1), and then passes the message to the current role. */
@@ -129,7 +129,10 @@ export class RoleManager implements Transitions {
       // A granted pre-vote carries the proposed term, which must not be entered yet. The role checks whether the grant is current.
       return true;
     }
-    if (message.kind === "voteRequest" && isLoyal(this.#state, this.#holder.role, message)) {
+    if (
+      message.kind === "voteRequest" &&
+      isBoundToLeader(this.#state, this.#holder.role, message)
+    ) {
       return false;
     }
     const fromLeader = isFromLeader(message);

@@ -56,9 +56,9 @@ export class RaftState {
   #vote: NodeId | null;
   #commitIndex: Index;
   /** The last index delivered in `Ready.committed`. It lies between the applied index and the commit index. */
-  #toldIndex: Index;
+  #deliveredIndex: Index;
   #appliedIndex: Index;
-  #hardStateTold: HardState;
+  #reportedHardState: HardState;
   #floor: LogPosition | null;
 
   constructor({ restored, ...options }: RaftOptions) {
@@ -94,9 +94,9 @@ export class RaftState {
       "the log has a term that the hard state does not know of",
     );
     this.#commitIndex = Math.max(Math.min(hardState.commit, this.log.lastIndex), snapshot.index);
-    this.#toldIndex = snapshot.index;
+    this.#deliveredIndex = snapshot.index;
     this.#appliedIndex = snapshot.index;
-    this.#hardStateTold = hardState;
+    this.#reportedHardState = hardState;
   }
 
   get term(): Term {
@@ -195,7 +195,11 @@ export class RaftState {
   }
 
   applied(index: Index): void {
-    invariant(index <= this.#toldIndex, "appliedOutOfRange", "applied what was not told committed");
+    invariant(
+      index <= this.#deliveredIndex,
+      "appliedOutOfRange",
+      "applied what was not told committed",
+    );
     this.#appliedIndex = Math.max(this.#appliedIndex, index);
   }
 
@@ -218,25 +222,27 @@ export class RaftState {
     this.configurations.reset(meta.index, meta.configuration);
     this.durability.reset(meta.index);
     this.#commitIndex = meta.index;
-    this.#toldIndex = meta.index;
+    this.#deliveredIndex = meta.index;
     this.#appliedIndex = meta.index;
     this.#leaveFloorWhenWhole();
   }
 
-  hasCommittedToTell(): boolean {
-    return this.#toldIndex < this.#commitIndex;
+  hasCommittedToDeliver(): boolean {
+    return this.#deliveredIndex < this.#commitIndex;
   }
 
   takeCommitted(): readonly Entry[] {
-    const from = this.#toldIndex + 1;
-    const to = Math.min(this.#commitIndex, this.#toldIndex + committedEntriesPerReadyMax);
-    this.#toldIndex = to;
+    const from = this.#deliveredIndex + 1;
+    const to = Math.min(this.#commitIndex, this.#deliveredIndex + committedEntriesPerReadyMax);
+    this.#deliveredIndex = to;
     return this.log.slice(from, to);
   }
 
   /** Whether the term or vote has changed since it was last handed to the driver. */
   mustWriteHardState(): boolean {
-    return this.#term !== this.#hardStateTold.term || this.#vote !== this.#hardStateTold.vote;
+    return (
+      this.#term !== this.#reportedHardState.term || this.#vote !== this.#reportedHardState.vote
+    );
   }
 
   /**
@@ -245,15 +251,15 @@ export class RaftState {
    */
   takeHardState(withEntries: boolean): HardState | null {
     const commit = Math.max(
-      this.#hardStateTold.commit,
+      this.#reportedHardState.commit,
       Math.min(this.#commitIndex, this.durability.durableIndex),
     );
-    const commitMoved = withEntries && commit > this.#hardStateTold.commit;
+    const commitMoved = withEntries && commit > this.#reportedHardState.commit;
     if (!this.mustWriteHardState() && !commitMoved) {
       return null;
     }
-    this.#hardStateTold = { term: this.#term, vote: this.#vote, commit };
-    return this.#hardStateTold;
+    this.#reportedHardState = { term: this.#term, vote: this.#vote, commit };
+    return this.#reportedHardState;
   }
 
   /** See `RaftCoreApi.ownEntryCommitted`. An entry of an earlier term proves nothing about the log of the floor's leader. */

@@ -12,7 +12,7 @@ function answer(state: RaftState, request: VoteRequest, given: Answer): VoteResp
  * Leader stickiness. A node with a live leader neither votes nor raises its term for a vote request, so that a partitioned node cannot
  * depose a healthy leader (thesis, section 4.2.3). A leadership transfer is exempt, because the leader requested it.
  */
-export function isLoyal(state: RaftState, role: Role, request: VoteRequest): boolean {
+export function isBoundToLeader(state: RaftState, role: Role, request: VoteRequest): boolean {
   if (request.transfer) {
     return false;
   }
@@ -27,7 +27,7 @@ export function isLoyal(state: RaftState, role: Role, request: VoteRequest): boo
 export function answerPreVote(state: RaftState, role: Role, request: VoteRequest): void {
   const granted =
     request.term > state.term &&
-    !isLoyal(state, role, request) &&
+    !isBoundToLeader(state, role, request) &&
     state.isUpToDate(request.lastIndex, request.lastTerm) &&
     !(role === "preCandidate" && precedes(state, request));
   if (granted) {

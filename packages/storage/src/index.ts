@@ -6,7 +6,7 @@ export { atRestInventory } from "./disk/at-rest-inventory.ts";
 export type {
   AtRestFile,
   AtRestInventory,
-  AtRestPlaces,
+  AtRestPaths,
   AtRestTotal,
 } from "./disk/at-rest-inventory.ts";
 export { rewrapFile } from "./disk/rewrap-file.ts";
@@ -40,14 +40,14 @@ export {
   renewNote,
 } from "./disk/repair/disk-repair.ts";
 export type { OpenRepair } from "./disk/repair/disk-repair.ts";
-export { planAnew, planRepair } from "./disk/repair/repair-plan.ts";
-export type { RepairPlaces, RepairPlan } from "./disk/repair/repair-plan.ts";
+export { planEmptyLog, planRepair } from "./disk/repair/repair-plan.ts";
+export type { RepairPaths, RepairPlan } from "./disk/repair/repair-plan.ts";
 export type { KeptLog } from "./disk/repair/repaired-segment.ts";
 export type { Damage } from "./disk/errors.ts";
 export { lockDataDirectory } from "./disk/files/data-directory.ts";
 export type { DataDirectoryLock } from "./disk/files/data-directory.ts";
 export { writeFileDurably } from "./disk/files/durable-file.ts";
-export { keepSpareRoom } from "./disk/files/spare-room.ts";
+export { reserveSpareSpace } from "./disk/files/spare-room.ts";
 export type { LogOptions } from "./disk/log/log-options.ts";
 export { NodeFileSystem } from "./disk/files/node-file-system.ts";
 export { WorkerLogWriter, openLog } from "./disk/writer/worker-log-writer.ts";

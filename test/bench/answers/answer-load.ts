@@ -1,6 +1,6 @@
 /** The semantic cache load: 50 clients insert entries, and one client queries. */
 import { LatencyHistogram } from "../load/latency-histogram.ts";
-import { HttpLine, postRequest } from "./http-line.ts";
+import { HttpConnection, postRequest } from "./http-line.ts";
 import { embeddingAt, type Embeddings } from "./made-embeddings.ts";
 
 const INSERTING_CLIENTS = 50;
@@ -33,7 +33,7 @@ export async function insertAnswers(
     const last = query(embeddingAt(embeddings, from + count - 1));
     // Connect only now, because the node closes idle connections.
     const lines = await Promise.all(
-      Array.from({ length: INSERTING_CLIENTS }, () => HttpLine.open(port)),
+      Array.from({ length: INSERTING_CLIENTS }, () => HttpConnection.open(port)),
     );
     const sinceMs = performance.now();
     await Promise.all(
@@ -57,7 +57,7 @@ export async function askAnswers(
   nearest: readonly number[],
 ): Promise<Hits> {
   const requests = nearest.map((_, place) => query(embeddingAt(queries, place)));
-  const line = await HttpLine.open(port);
+  const line = await HttpConnection.open(port);
   const histogram = new LatencyHistogram();
   for (let count = 0; count < WARM_QUERIES; count++) {
     await line.ask(requests[count % requests.length]);

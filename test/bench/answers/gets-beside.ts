@@ -38,7 +38,7 @@ export async function gets(port: number): Promise<string> {
  * rounds. The node with entries is paused while the other is measured, or its background work would slow down both.
  * The other node holds `plainKeys` extra keys instead, because lookups are slower in a large keyspace.
  */
-export async function getsByTurns(
+export async function compareGets(
   port: number,
   folder: string,
   plainKeys: number,

@@ -6,7 +6,7 @@ const HEAD_END = "\r\n\r\n";
 const LENGTH = /content-length: (\d+)/i;
 const OK = "HTTP/1.1 200 ";
 
-export class HttpLine {
+export class HttpConnection {
   readonly #socket: Socket;
   #bytes: Buffer = Buffer.alloc(0);
   #waiting: PromiseWithResolvers<string> | null = null;
@@ -18,13 +18,13 @@ export class HttpLine {
     socket.on("close", () => this.#fail("the connection was closed"));
   }
 
-  static open(port: number): Promise<HttpLine> {
+  static open(port: number): Promise<HttpConnection> {
     return new Promise((resolve, reject) => {
       const socket = connect({ host: "127.0.0.1", port, noDelay: true });
       socket.once("error", reject);
       socket.once("connect", () => {
         socket.off("error", reject);
-        resolve(new HttpLine(socket));
+        resolve(new HttpConnection(socket));
       });
     });
   }

@@ -13,7 +13,7 @@ import { parseArgs } from "node:util";
 import { threadTimes } from "../budget/thread-times.ts";
 import { startFerrite } from "../peers/ferrite.ts";
 import { infoField } from "../peers/peer.ts";
-import { untilAtRest } from "../peers/until-at-rest.ts";
+import { untilServersIdle } from "../peers/until-at-rest.ts";
 import { askAnswers, insertAnswers, type Hits } from "./answer-load.ts";
 import { answersMetric, httpPortOf } from "./http-port.ts";
 import { makeEmbeddings, type Embeddings } from "./made-embeddings.ts";
@@ -66,7 +66,7 @@ async function measureFerrite(
     const laterPerSecond = await insertAnswers(http, stored, { first: half, end: stored.count });
     const addedPerSecond = 2 / (1 / firstPerSecond + 1 / laterPerSecond);
     const all = await askAnswers(http, queries, nearest.all);
-    await untilAtRest(async () => {
+    await untilServersIdle(async () => {
       const times = processes.flatMap((id) => [...threadTimes(id).values()]);
       return times.reduce((sum, timeUs) => sum + timeUs / 1000, 0);
     });

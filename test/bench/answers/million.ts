@@ -12,15 +12,15 @@ import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { parseArgs } from "node:util";
 import { withHugePages } from "../../../packages/cli/src/start/huge-pages.ts";
-import { answerKey } from "../../../packages/node/src/search/semantic-cache/answer-place.ts";
-import { writeAnswer } from "../../../packages/node/src/search/semantic-cache/answer-record.ts";
+import { cacheEntryKey } from "../../../packages/node/src/search/semantic-cache/answer-place.ts";
+import { writeCacheEntry } from "../../../packages/node/src/search/semantic-cache/answer-record.ts";
 import { RespClient, RespError } from "../../e2e/harness/resp-client.ts";
 import { BenchError } from "../errors.ts";
 import { watchStolenTime } from "../machine.ts";
 import { waitUntil, type Peer } from "../peers/peer.ts";
 import { startSingleFerrite } from "../peers/single-ferrite.ts";
 import { askAnswers, MODEL } from "./answer-load.ts";
-import { fillForGets, gets, getsByTurns } from "./gets-beside.ts";
+import { fillForGets, gets, compareGets } from "./gets-beside.ts";
 import { answersMetric, httpPortOf } from "./http-port.ts";
 import { embeddingAt, makeEmbeddings } from "./made-embeddings.ts";
 
@@ -38,13 +38,13 @@ const entries = Number(values.entries);
 const made = makeEmbeddings(DIMENSIONS, entries);
 
 function keyOf(place: number): string {
-  return answerKey(PLACE, `00000000-0000-7000-8000-${String(place).padStart(12, "0")}`);
+  return cacheEntryKey(PLACE, `00000000-0000-7000-8000-${String(place).padStart(12, "0")}`);
 }
 
 function insertion(place: number): readonly (string | Buffer)[] {
   const texts = { question: `What is said about ${place}?`, answer: `This, about ${place}.` };
   const embedding = embeddingAt(made, place);
-  const record = writeAnswer(
+  const record = writeCacheEntry(
     { ...texts, embedding, partEnds: [], tokens: 0, milliseconds: 0 },
     true,
   );
@@ -109,8 +109,8 @@ try {
   await step(node, "no answers", () => gets(port));
   await step(node, "written", () => forAll(port, insertion).then(() => untilKnown(port, entries)));
   await step(node, "being put in order", () => gets(port));
-  const toEmpty = await getsByTurns(port, mkdtempSync(join(folder, "other-")), 0);
-  const toFull = await getsByTurns(port, mkdtempSync(join(folder, "other-")), entries);
+  const toEmpty = await compareGets(port, mkdtempSync(join(folder, "other-")), 0);
+  const toFull = await compareGets(port, mkdtempSync(join(folder, "other-")), entries);
   await node.stop();
   node = await startSingleFerrite(folder);
   [port] = node.ports;

@@ -57,7 +57,7 @@ interface Follower {
   unsentCount: number;
   /** The index of the last batch from this follower's clients, and the last commit index sent to it. */
   awaited: number;
-  told: number;
+  commitSent: number;
 }
 
 function lead(): void {
@@ -84,9 +84,9 @@ function lead(): void {
       Math.min(durable, Math.max(one.durable, other.durable)),
     );
     for (const follower of followers) {
-      if (follower.told < Math.min(committed, follower.awaited)) {
+      if (follower.commitSent < Math.min(committed, follower.awaited)) {
         follower.link.addCount(Frame.committed, committed);
-        follower.told = committed;
+        follower.commitSent = committed;
       }
       if (follower === (prompt ?? one) || follower.unsentCount >= SPARE_BATCHES) {
         follower.link.flush();
@@ -114,7 +114,7 @@ function lead(): void {
         planRound();
       },
     });
-    const follower: Follower = { link, durable: 0, unsentCount: 0, awaited: 0, told: 0 };
+    const follower: Follower = { link, durable: 0, unsentCount: 0, awaited: 0, commitSent: 0 };
     if (followers.push(follower) === FOLLOWER_COUNT) serve(planRound);
   };
   createServer({ ...credentials, requestCert: true }, takeIn).listen(

@@ -8,13 +8,13 @@ export interface Delay {
   oneWayMs: number;
 }
 
-export class DelayLine {
+export class DelayProxy {
   readonly #server: Server;
   readonly #sockets = new Set<Socket>();
 
   /** `targetPort` need not be listening yet. */
-  static async before(targetPort: number, delay: Delay): Promise<DelayLine> {
-    const line = new DelayLine(targetPort, delay);
+  static async before(targetPort: number, delay: Delay): Promise<DelayProxy> {
+    const line = new DelayProxy(targetPort, delay);
     await once(line.#server.listen(0, "127.0.0.1"), "listening");
     return line;
   }

@@ -2,15 +2,15 @@
 import { TestCluster } from "../../e2e/harness/cluster.ts";
 import type { Peer } from "../peers/peer.ts";
 import { startReplicatedRedis } from "../peers/redis.ts";
-import { DelayLine, type Delay } from "./delay-line.ts";
+import { DelayProxy, type Delay } from "./delay-line.ts";
 
 export type DistantPeer = Pick<Peer, "ports" | "stop">;
 
 export async function startDistantFerrite(delay: Delay): Promise<DistantPeer> {
-  const lines: DelayLine[] = [];
+  const lines: DelayProxy[] = [];
   const cluster = await TestCluster.start({
     peerAddress: async ({ peerPort }) => {
-      const line = await DelayLine.before(peerPort, delay);
+      const line = await DelayProxy.before(peerPort, delay);
       lines.push(line);
       return `127.0.0.1:${line.port}`;
     },
@@ -27,9 +27,9 @@ export async function startDistantFerrite(delay: Delay): Promise<DistantPeer> {
 }
 
 export async function startDistantRedis(folder: string, delay: Delay): Promise<DistantPeer> {
-  const lines: DelayLine[] = [];
+  const lines: DelayProxy[] = [];
   const redis = await startReplicatedRedis(folder, async (masterPort) => {
-    lines.push(await DelayLine.before(masterPort, delay));
+    lines.push(await DelayProxy.before(masterPort, delay));
     return lines[0].port;
   });
   return {

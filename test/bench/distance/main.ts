@@ -14,7 +14,7 @@ import type { LoadJob, LoadResult } from "../load/job.ts";
 import { runLoad } from "../load/run-load.ts";
 import { fullSettings } from "../settings.ts";
 import { median } from "../statistics.ts";
-import { Turns } from "../turns.ts";
+import { PeerSwitch } from "../turns.ts";
 import type { Delay } from "./delay-line.ts";
 import { startDistantFerrite, startDistantRedis, type DistantPeer } from "./distant-peers.ts";
 import { roundTripMs } from "./round-trip.ts";
@@ -39,7 +39,7 @@ const { values } = parseArgs({
   },
 });
 
-const turns = new Turns({ ...fullSettings, warmupMs: WARMUP_MS });
+const turns = new PeerSwitch({ ...fullSettings, warmupMs: WARMUP_MS });
 
 async function write(
   { ports }: DistantPeer,

@@ -2,14 +2,14 @@
 import { once } from "node:events";
 import { connect, createServer, type AddressInfo } from "node:net";
 import { median } from "../statistics.ts";
-import { DelayLine, type Delay } from "./delay-line.ts";
+import { DelayProxy, type Delay } from "./delay-line.ts";
 
 const TRIPS = 31;
 
 export async function roundTripMs(delay: Delay): Promise<number> {
   const echo = createServer({ noDelay: true }, (socket) => socket.pipe(socket));
   await once(echo.listen(0, "127.0.0.1"), "listening");
-  const line = await DelayLine.before((echo.address() as AddressInfo).port, delay);
+  const line = await DelayProxy.before((echo.address() as AddressInfo).port, delay);
   const socket = connect({ host: "127.0.0.1", port: line.port, noDelay: true });
   try {
     const times: number[] = [];

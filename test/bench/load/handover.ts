@@ -7,7 +7,7 @@ import { LatencyHistogram } from "./latency-histogram.ts";
 import { ReplyCounter } from "./reply-counter.ts";
 import { encode } from "./request.ts";
 
-export interface HandoverJob {
+export interface WakeupJob {
   readonly kind: "list" | "stream";
   readonly pairs: number;
   /** The ports of the producer and of the blocked consumer. */
@@ -19,7 +19,7 @@ export interface HandoverJob {
   readonly durationMs: number;
 }
 
-export interface HandoverResult {
+export interface WakeupResult {
   readonly p50Ms: number;
   readonly p99Ms: number;
   readonly perSecond: number;
@@ -30,7 +30,7 @@ const WAITING_MS = 2;
 const GROUP = "workers";
 
 /** Throws LoadError on a broken connection or an error reply. */
-export async function measureHandover(job: HandoverJob): Promise<HandoverResult> {
+export async function measureWakeup(job: WakeupJob): Promise<WakeupResult> {
   const latencies = new LatencyHistogram();
   const startedMs = performance.now() + job.warmupMs;
   const endMs = startedMs + job.durationMs;
@@ -51,7 +51,7 @@ export async function measureHandover(job: HandoverJob): Promise<HandoverResult>
 }
 
 async function runPair(
-  job: HandoverJob,
+  job: WakeupJob,
   key: string,
   endMs: number,
   record: (beganMs: number) => void,

@@ -7,7 +7,7 @@ const REST_SHARE = 0.1;
 const REST_TIMEOUT_MS = 300_000;
 
 /** @param processorMs the servers' total CPU time so far */
-export async function untilAtRest(processorMs: () => Promise<number>): Promise<void> {
+export async function untilServersIdle(processorMs: () => Promise<number>): Promise<void> {
   await waitUntil("rest of the servers", REST_TIMEOUT_MS, async () => {
     const before = await processorMs();
     await delay(1000);

@@ -1,5 +1,5 @@
 /** The latency from a push to the reply of a blocked client. */
-import { measureHandover, type HandoverJob } from "../load/handover.ts";
+import { measureWakeup, type WakeupJob } from "../load/handover.ts";
 import type { PeerName } from "../peers/peer-set.ts";
 import type { Measurement, Round, Row, Side } from "./row.ts";
 
@@ -10,7 +10,7 @@ type Part = "p50Ms" | "p99Ms";
 interface Handover {
   readonly id: string;
   readonly title: string;
-  readonly kind: HandoverJob["kind"];
+  readonly kind: WakeupJob["kind"];
   /** Indexes into the peer's ports; 0 is the leader. */
   readonly from: number;
   readonly to: number;
@@ -28,7 +28,7 @@ function side(
     measure: async (round: Round): Promise<Measurement> => {
       const { ports } = await round.peers.get(peer);
       const { warmupMs, durationMs } = round.settings;
-      const result = await measureHandover({
+      const result = await measureWakeup({
         kind,
         pairs: PAIRS,
         fromPort: ports[from],
@@ -68,7 +68,7 @@ export function blpopRowsOf(peer: PeerName): readonly Row[] {
   return rows({ id: "blpop", title, kind: "list", from: 0, to: 0 }, peer);
 }
 
-export const handoverRows: readonly Row[] = [
+export const wakeupRows: readonly Row[] = [
   ...blpopRowsOf("ferrite"),
   ...rows({ id: "blpop-across", title: "LPUSH to BLPOP at two", kind: "list", from: 1, to: 2 }),
   ...rows({ id: "xreadgroup", title: "XADD to XREADGROUP BLOCK", kind: "stream", from: 0, to: 0 }),

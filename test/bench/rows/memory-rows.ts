@@ -27,7 +27,7 @@ async function memoryUse(port: number): Promise<MemoryUse> {
   };
 }
 
-async function memoryAtRest(port: number, settleMs: number): Promise<MemoryUse> {
+async function settledMemory(port: number, settleMs: number): Promise<MemoryUse> {
   const deadlineMs = Date.now() + SETTLE_MS_MAX;
   let least = await memoryUse(port);
   let steps = 0;
@@ -60,7 +60,7 @@ function memorySide(label: string, name: PeerName, command?: readonly string[]):
       const load = { ...LOAD, ports: [port], valueBytes };
       const warm = { ...load, keyCount: WARM_KEY_COUNT, durationMs: memoryWarmupMs };
       await runLoad({ ...warm, kind: "set" });
-      const before = await memoryAtRest(port, settleMs);
+      const before = await settledMemory(port, settleMs);
       const keys = {
         ...load,
         ...(command === undefined ? {} : { command }),
@@ -68,7 +68,7 @@ function memorySide(label: string, name: PeerName, command?: readonly string[]):
         durationMs: FILL_BOUND_MS,
       };
       const fill = await runLoad({ ...keys, kind: "fill" });
-      const after = await memoryAtRest(port, settleMs);
+      const after = await settledMemory(port, settleMs);
       return {
         value: (after.used - before.used) / memoryKeyCount,
         details: {

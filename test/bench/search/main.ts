@@ -11,7 +11,7 @@ import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { embeddingAt, makeEmbeddings } from "../answers/made-embeddings.ts";
 import { startSingleFerrite } from "../peers/single-ferrite.ts";
-import { untilAtRest } from "../peers/until-at-rest.ts";
+import { untilServersIdle } from "../peers/until-at-rest.ts";
 import { bytesOf, SearchedSet, vsim, type Words } from "../vector-sets/searched-set.ts";
 import { trueNearestTen } from "../vector-sets/true-nearest-ten.ts";
 import { SearchedIndex } from "./searched-index.ts";
@@ -83,7 +83,7 @@ async function measureVectors(port: number, count: number, dimensions: number): 
   await set.load(stored, (at) => ["SETATTR", `{"group":${at % GROUPS}}`]);
   // The first search of a vector set starts its index.
   await set.search({ ...queries, count: 1 }, nearest);
-  await untilAtRest(() => set.processorMs());
+  await untilServersIdle(() => set.processorMs());
 
   const cases = [
     ["VSIM", nearest, vsim],

@@ -2,7 +2,7 @@
 import { encodeRequest } from "../../../packages/node/src/engine/resp/multibulk.ts";
 import { RawClient } from "../../../packages/node/test/server/redis/support/raw-client.ts";
 import { infoField, waitUntil } from "../peers/peer.ts";
-import { untilAtRest } from "../peers/until-at-rest.ts";
+import { untilServersIdle } from "../peers/until-at-rest.ts";
 import { processorMsAt, type Words } from "../vector-sets/searched-set.ts";
 
 const WRITES_AT_ONCE = 500;
@@ -40,7 +40,7 @@ export class SearchedIndex {
   /** Indexes the existing hashes, and prints the time until `query` succeeds and until the node is idle. */
   async build(title: string, schema: string, query: Words): Promise<void> {
     const cpuMs = (): Promise<number> => processorMsAt(this.#port);
-    await untilAtRest(cpuMs);
+    await untilServersIdle(cpuMs);
     const cpuBeforeMs = await cpuMs();
     const startedMs = performance.now();
     const seconds = (): string => ((performance.now() - startedMs) / 1000).toFixed(1);
@@ -50,7 +50,7 @@ export class SearchedIndex {
     if (created !== "+OK\r\n") throw new Error(`FT.CREATE failed: ${created}`);
     await waitUntil("the index", BUILD_TIMEOUT_MS, async () => (await this.#ask(query))[0] === "*");
     const searchable = seconds();
-    await untilAtRest(cpuMs);
+    await untilServersIdle(cpuMs);
     const cpuSeconds = ((await cpuMs()) - cpuBeforeMs) / 1000;
     const bytes = Number(await infoField(this.#port, "memory", "used_memory_search_indexes"));
     console.log(

@@ -17,7 +17,7 @@ import { waitUntil } from "../peers/peer.ts";
 import { respCall } from "../peers/resp-call.ts";
 import { ServerProcess } from "../peers/server-process.ts";
 import { startSingleFerrite } from "../peers/single-ferrite.ts";
-import { untilAtRest } from "../peers/until-at-rest.ts";
+import { untilServersIdle } from "../peers/until-at-rest.ts";
 import { SearchedSet, type Searches } from "./searched-set.ts";
 import { trueNearestTen } from "./true-nearest-ten.ts";
 
@@ -49,7 +49,7 @@ async function measure(name: string, port: number): Promise<void> {
   const set = await SearchedSet.at(port);
   const added = await set.load(stored);
   console.log(row(`${name}, at once`, await set.search(queries, nearest)));
-  await untilAtRest(() => set.processorMs());
+  await untilServersIdle(() => set.processorMs());
   console.log(row(`${name}, at rest`, await set.search(queries, nearest)));
   console.log(`${name}: ${added.toFixed(0)} new elements a second`);
   set.close();

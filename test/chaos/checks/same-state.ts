@@ -8,7 +8,7 @@ import { verdict, type Verdict } from "./verdict.ts";
 const CHECKER = "same state";
 /** The time for all nodes to reach one index and stay there while they are read. */
 const TIMEOUT_MS = 60_000;
-const LOOK_AGAIN_MS = 200;
+const RECHECK_MS = 200;
 
 /** No client may write meanwhile. */
 export async function sameState(machines: Machines): Promise<Verdict> {
@@ -21,15 +21,19 @@ export async function sameState(machines: Machines): Promise<Verdict> {
         machines.nodeIndexes.map((node) => digest(machines.cluster, node)),
       );
       const after = await appliedIndexes(machines);
-      if (after.join() === applied.join()) return judge(machines, applied[0], digests);
+      if (after.join() === applied.join()) return compareDigests(machines, applied[0], digests);
     }
-    await pause(LOOK_AGAIN_MS);
+    await pause(RECHECK_MS);
   } while (performance.now() < deadlineMs);
   const text = `nodes did not come to one position within ${TIMEOUT_MS} ms: ${applied.join(", ")}`;
   return verdict(CHECKER, applied.length, [text]);
 }
 
-function judge(machines: Machines, appliedIndex: number, digests: readonly Digest[]): Verdict {
+function compareDigests(
+  machines: Machines,
+  appliedIndex: number,
+  digests: readonly Digest[],
+): Verdict {
   const reports = digests.map(({ keys, hash }, node) => {
     return { node: machines.name(node), appliedIndex, hash: `${keys} keys ${hash}` };
   });

@@ -1,6 +1,6 @@
 import { ChaosError } from "../errors.ts";
 import { badDisks } from "./bad-disks.ts";
-import { badLines } from "./bad-lines.ts";
+import { badLinks } from "./bad-lines.ts";
 import { clocks } from "./clocks.ts";
 import { crashes } from "./crashes.ts";
 import { damage } from "./damage.ts";
@@ -12,7 +12,7 @@ import { restarts } from "./restarts.ts";
 
 export const ALL_FAULTS: readonly FaultKind[] = [
   ...partitions,
-  ...badLines,
+  ...badLinks,
   ...pauses,
   ...crashes,
   ...restarts,

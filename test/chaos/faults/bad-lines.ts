@@ -16,14 +16,14 @@ const THIN_MAX_BYTES_PER_MS = 500;
 const RESET_MIN_MS = 30;
 const RESET_MAX_MS = 600;
 
-export const badLines: readonly FaultKind[] = [
+export const badLinks: readonly FaultKind[] = [
   {
     name: "line-delay",
     missing: ({ network }) => (network.can.has("delay") ? null : "this network can not delay"),
     aim: (aim) => {
       const delayMs = drawMs(aim.random, DELAY_MIN_MS, DELAY_MAX_MS);
       const jitterMs = drawMs(aim.random, 0, delayMs);
-      return badLine(aim, `${delayMs} to ${delayMs + jitterMs} ms late`, { delayMs, jitterMs });
+      return badLink(aim, `${delayMs} to ${delayMs + jitterMs} ms late`, { delayMs, jitterMs });
     },
   },
   {
@@ -31,7 +31,7 @@ export const badLines: readonly FaultKind[] = [
     missing: ({ network }) => (network.can.has("rate") ? null : "this network can not be slow"),
     aim: (aim) => {
       const bytesPerMs = aim.random.between(THIN_MIN_BYTES_PER_MS, THIN_MAX_BYTES_PER_MS);
-      return badLine(aim, `no faster than ${bytesPerMs} kB/s`, { bytesPerMs });
+      return badLink(aim, `no faster than ${bytesPerMs} kB/s`, { bytesPerMs });
     },
   },
   {
@@ -54,7 +54,7 @@ export const badLines: readonly FaultKind[] = [
 ];
 
 /** Affects all links, or those of one node. */
-function badLine({ machines, random }: Aim, how: string, change: Partial<LinkChange>): AimedFault {
+function badLink({ machines, random }: Aim, how: string, change: Partial<LinkChange>): AimedFault {
   const node = random.chance(0.5) ? null : random.pick(machines.nodeIndexes);
   const whose = node === null ? "everything" : `what ${machines.name(node)} sends and gets`;
   return {

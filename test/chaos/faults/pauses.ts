@@ -14,7 +14,7 @@ export const pauses: readonly FaultKind[] = [
     missing: always,
     aim: ({ machines, free, random }) => {
       if (free.length === 0) return null;
-      return standstill(machines, [random.pick(free)], drawMs(random, 50, BLINK_MAX_MS));
+      return pauseFault(machines, [random.pick(free)], drawMs(random, 50, BLINK_MAX_MS));
     },
   },
   {
@@ -22,7 +22,7 @@ export const pauses: readonly FaultKind[] = [
     missing: always,
     aim: ({ machines, free, leader, random }) => {
       if (leader === null || !free.includes(leader)) return null;
-      return standstill(machines, [leader], drawMs(random, LONG_MIN_MS, LONG_MAX_MS));
+      return pauseFault(machines, [leader], drawMs(random, LONG_MIN_MS, LONG_MAX_MS));
     },
   },
   {
@@ -31,7 +31,7 @@ export const pauses: readonly FaultKind[] = [
     aim: ({ machines, free, random }) => {
       const still = sample(random, free, minorityOf(machines.nodeIndexes.length));
       if (still.length === 0) return null;
-      return standstill(machines, still, drawMs(random, LONG_MIN_MS, LONG_MAX_MS));
+      return pauseFault(machines, still, drawMs(random, LONG_MIN_MS, LONG_MAX_MS));
     },
   },
   {
@@ -41,12 +41,12 @@ export const pauses: readonly FaultKind[] = [
       const count = machines.nodeIndexes.length - minorityOf(machines.nodeIndexes.length);
       if (free.length < count) return null;
       const still = sample(random, free, count);
-      return standstill(machines, still, drawMs(random, LONG_MIN_MS, LONG_MAX_MS));
+      return pauseFault(machines, still, drawMs(random, LONG_MIN_MS, LONG_MAX_MS));
     },
   },
 ];
 
-function standstill(machines: Machines, nodes: readonly number[], durationMs: number): AimedFault {
+function pauseFault(machines: Machines, nodes: readonly number[], durationMs: number): AimedFault {
   return {
     about: `${names(machines, nodes)} ${nodes.length === 1 ? "stands" : "stand"} still`,
     hit: nodes,

@@ -16,7 +16,12 @@ export interface LinkChange extends Partial<LinkCondition> {
   readonly to: number;
 }
 
-export const SOUND: LinkCondition = { isCut: false, delayMs: 0, jitterMs: 0, bytesPerMs: Infinity };
+export const HEALTHY: LinkCondition = {
+  isCut: false,
+  delayMs: 0,
+  jitterMs: 0,
+  bytesPerMs: Infinity,
+};
 
 /** Undoes one fault's changes to links. */
 export type Heal = () => Promise<void>;
@@ -36,7 +41,7 @@ export class LinkConditions {
 
   of(from: number, to: number): LinkCondition {
     const here = [...this.#changes].flat().filter((each) => each.from === from && each.to === to);
-    return here.reduce<LinkCondition>(worse, SOUND);
+    return here.reduce<LinkCondition>(worse, HEALTHY);
   }
 
   /** Whether any link of this node is cut, in either direction. */

@@ -3,7 +3,7 @@
  * retransmissions would be. Closes and resets are held too, so a node can be left with a half-open connection.
  */
 import type { Socket } from "node:net";
-import { SOUND, type LinkCondition } from "./link-conditions.ts";
+import { HEALTHY, type LinkCondition } from "./link-conditions.ts";
 
 /** Above this, reading stops, so that the sender's own buffers fill. */
 const QUEUE_BYTES_MAX = 256 * 1024;
@@ -13,11 +13,11 @@ type Item =
   /** A half-close, a full close or a reset from the sender. */
   | { readonly kind: "end" | "closed" | "reset"; readonly dueMs: number };
 
-export class Passage {
+export class ProxiedStream {
   readonly #source: Socket;
   readonly #destination: Socket;
   readonly #random: () => number;
-  #condition: LinkCondition = SOUND;
+  #condition: LinkCondition = HEALTHY;
   readonly #queue: Item[] = [];
   #queuedBytes = 0;
   #lastDueMs = 0;

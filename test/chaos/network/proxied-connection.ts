@@ -1,7 +1,7 @@
 /** One proxied connection between two nodes, with a separate condition for each direction. */
 import { connect, type Socket } from "node:net";
 import type { LinkCondition } from "./link-conditions.ts";
-import { Passage } from "./passage.ts";
+import { ProxiedStream } from "./passage.ts";
 
 export interface ProxiedEnds {
   readonly from: number;
@@ -17,8 +17,8 @@ export class ProxiedConnection {
   readonly #random: () => number;
   readonly #onClosed: () => void;
   #outbound: Socket | null = null;
-  #there: Passage | null = null;
-  #back: Passage | null = null;
+  #there: ProxiedStream | null = null;
+  #back: ProxiedStream | null = null;
 
   /** `inbound` was accepted and not read yet. `onClosed` is called when both sides are gone. */
   constructor(ends: ProxiedEnds, inbound: Socket, random: () => number, onClosed: () => void) {
@@ -57,7 +57,7 @@ export class ProxiedConnection {
     outbound.on("close", () => {
       if (this.#inbound.destroyed) this.#onClosed();
     });
-    this.#there = new Passage(this.#inbound, outbound, this.#random);
-    this.#back = new Passage(outbound, this.#inbound, this.#random);
+    this.#there = new ProxiedStream(this.#inbound, outbound, this.#random);
+    this.#back = new ProxiedStream(outbound, this.#inbound, this.#random);
   }
 }

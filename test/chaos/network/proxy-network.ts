@@ -10,7 +10,7 @@ import { dialingProcess } from "./dialing-process.ts";
 import { LinkConditions, type Heal, type LinkChange } from "./link-conditions.ts";
 import { ProxiedConnection } from "./proxied-connection.ts";
 
-interface Door {
+interface ProxyListener {
   readonly port: number;
   readonly targetPort: number;
   /** Null while the port is closed and connections are refused. */
@@ -25,7 +25,7 @@ export class ProxyNetwork implements ChaosNetwork {
   readonly clusterOptions: Pick<TestClusterOptions, "peerAddress">;
   readonly #random: () => number;
   readonly #conditions = new LinkConditions();
-  readonly #doors: Map<number, Door> = new Map();
+  readonly #listeners: Map<number, ProxyListener> = new Map();
   readonly #connections: Set<ProxiedConnection> = new Set();
   #cluster: TestCluster | null = null;
 
@@ -41,13 +41,13 @@ export class ProxyNetwork implements ChaosNetwork {
   }
 
   async nodeStarts(index: number): Promise<void> {
-    this.#doors.get(index)!.isRunning = true;
-    await this.#openOrCloseDoors();
+    this.#listeners.get(index)!.isRunning = true;
+    await this.#updateListeners();
   }
 
   async nodeEnded(index: number): Promise<void> {
-    this.#doors.get(index)!.isRunning = false;
-    await this.#openOrCloseDoors();
+    this.#listeners.get(index)!.isRunning = false;
+    await this.#updateListeners();
   }
 
   async impair(changes: readonly LinkChange[]): Promise<Heal> {
@@ -67,14 +67,14 @@ export class ProxyNetwork implements ChaosNetwork {
   }
 
   async close(): Promise<void> {
-    for (const door of this.#doors.values()) shut(door);
+    for (const listener of this.#listeners.values()) shut(listener);
     for (const connection of this.#connections) connection.reset();
     await Promise.resolve();
   }
 
   async #announce(node: TestNode): Promise<string> {
     const [port] = await freePorts(1);
-    this.#doors.set(node.index, {
+    this.#listeners.set(node.index, {
       port,
       targetPort: node.peerPort,
       server: null,
@@ -85,7 +85,7 @@ export class ProxyNetwork implements ChaosNetwork {
 
   async #conditionsChanged(): Promise<void> {
     for (const connection of this.#connections) this.#setConditions(connection);
-    await this.#openOrCloseDoors();
+    await this.#updateListeners();
   }
 
   #setConditions(connection: ProxiedConnection): void {
@@ -94,31 +94,31 @@ export class ProxyNetwork implements ChaosNetwork {
   }
 
   /** A stopped node refuses connections. A node with a cut link stays silent, whether it runs or not. */
-  async #openOrCloseDoors(): Promise<void> {
-    for (const [index, door] of this.#doors) {
-      const isOpen = door.isRunning || this.#conditions.touchesCut(index);
-      if (!isOpen) shut(door);
-      else if (door.server === null) await this.#open(index, door);
+  async #updateListeners(): Promise<void> {
+    for (const [index, listener] of this.#listeners) {
+      const isOpen = listener.isRunning || this.#conditions.touchesCut(index);
+      if (!isOpen) shut(listener);
+      else if (listener.server === null) await this.#open(index, listener);
     }
   }
 
-  async #open(index: number, door: Door): Promise<void> {
+  async #open(index: number, listener: ProxyListener): Promise<void> {
     const server = createServer({ allowHalfOpen: true, pauseOnConnect: true });
-    door.server = server;
-    server.on("connection", (inbound) => this.#accept(index, door, inbound));
+    listener.server = server;
+    server.on("connection", (inbound) => this.#accept(index, listener, inbound));
     await new Promise<void>((resolve, reject) => {
       server.once("error", reject);
-      server.listen(door.port, "127.0.0.1", resolve);
+      server.listen(listener.port, "127.0.0.1", resolve);
     });
   }
 
-  #accept(to: number, door: Door, inbound: Socket): void {
-    const from = this.#dialer(inbound, door.port);
+  #accept(to: number, listener: ProxyListener, inbound: Socket): void {
+    const from = this.#dialer(inbound, listener.port);
     if (from === null) {
       inbound.resetAndDestroy();
       return;
     }
-    const ends = { from, to, targetPort: door.targetPort };
+    const ends = { from, to, targetPort: listener.targetPort };
     const connection = new ProxiedConnection(ends, inbound, this.#random, () => {
       this.#connections.delete(connection);
     });
@@ -136,7 +136,7 @@ export class ProxyNetwork implements ChaosNetwork {
 }
 
 /** Stops listening. Established connections stay open. */
-function shut(door: Door): void {
-  door.server?.close();
-  door.server = null;
+function shut(listener: ProxyListener): void {
+  listener.server?.close();
+  listener.server = null;
 }

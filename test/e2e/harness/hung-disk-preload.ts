@@ -13,7 +13,7 @@ import threads, { type WorkerOptions } from "node:worker_threads";
 
 const hangFile = process.env["TEST_DISK_HANGS_WHILE"] ?? "";
 const slowFile = process.env["TEST_DISK_SLOW_WHILE"] ?? "";
-const LOOK_AGAIN_MS = 5;
+const RECHECK_MS = 5;
 const cell = new Int32Array(new SharedArrayBuffer(4));
 
 /** The delay from the flag file, or 0 without one. */
@@ -23,23 +23,23 @@ function slownessMs(): number {
   return Number(text) || 0;
 }
 
-function standStill(): void {
+function stall(): void {
   // Blocks in the kernel, because the pipe has no writer.
   if (statSync(hangFile, { throwIfNoEntry: false })?.isFIFO() === true) readFileSync(hangFile);
-  while (existsSync(hangFile)) Atomics.wait(cell, 0, 0, LOOK_AGAIN_MS);
+  while (existsSync(hangFile)) Atomics.wait(cell, 0, 0, RECHECK_MS);
   const delayMs = slownessMs();
   if (delayMs > 0) Atomics.wait(cell, 0, 0, delayMs);
 }
 
-async function standStillAside(): Promise<void> {
-  while (existsSync(hangFile)) await pause(LOOK_AGAIN_MS);
+async function stallAsync(): Promise<void> {
+  while (existsSync(hangFile)) await pause(RECHECK_MS);
   await pause(slownessMs());
 }
 
 for (const name of ["fsyncSync", "fdatasyncSync"] as const) {
   const real = fileSystem[name];
   fileSystem[name] = (descriptor) => {
-    standStill();
+    stall();
     real(descriptor);
   };
 }
@@ -48,7 +48,7 @@ type Synced = (error: NodeJS.ErrnoException | null) => void;
 for (const name of ["fsync", "fdatasync"] as const) {
   const real = fileSystem[name];
   const late = (descriptor: number, done: Synced): void => {
-    void standStillAside().then(() => real(descriptor, done));
+    void stallAsync().then(() => real(descriptor, done));
   };
   Object.assign(fileSystem, { [name]: late });
 }
@@ -59,7 +59,7 @@ await opened.close();
 for (const name of ["sync", "datasync"] as const) {
   const real = handle[name];
   handle[name] = async function late(): Promise<void> {
-    await standStillAside();
+    await stallAsync();
     await real.call(this);
   };
 }

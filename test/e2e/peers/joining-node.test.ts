@@ -5,15 +5,15 @@ import { parseConfig, startNode, type NodeConfig, type NodeHandle } from "@ferri
 import { afterEach, beforeEach, expect, it } from "vitest";
 import { freePorts } from "../harness/free-ports.ts";
 import { RespClient, type RespValue } from "../harness/resp-client.ts";
-import { PeerRoom, freeAddresses } from "./peer-fixture.ts";
+import { PeerFixture, freeAddresses } from "./peer-fixture.ts";
 
 const NAMES = ["node-1", "node-2", "node-3"];
 const PATIENCE = { timeout: 60_000, interval: 50 };
 
-let room: PeerRoom;
+let room: PeerFixture;
 const started = new Set<NodeHandle>();
 beforeEach(() => {
-  room = new PeerRoom();
+  room = new PeerFixture();
 });
 afterEach(async () => {
   await Promise.all([...started].map((node) => node.stop()));

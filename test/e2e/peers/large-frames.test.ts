@@ -13,7 +13,7 @@ import {
 } from "../../../packages/node/src/cluster/transport/codec/payload-codec.ts";
 import type { Genesis } from "../../../packages/node/src/engine/membership/member.ts";
 import type { PeerPayload } from "../../../packages/node/src/cluster/replica/transport.ts";
-import { PeerRoom, freeAddresses } from "./peer-fixture.ts";
+import { PeerFixture, freeAddresses } from "./peer-fixture.ts";
 import type { Received, TestNode } from "./peer-fixture.ts";
 import { RawPeer, helloOf } from "./raw-peer.ts";
 import { TcpProxy } from "./tcp-proxy.ts";
@@ -29,10 +29,10 @@ const GENESIS: Genesis = {
   ],
 };
 
-let room: PeerRoom;
+let room: PeerFixture;
 const proxies: TcpProxy[] = [];
 beforeEach(() => {
-  room = new PeerRoom();
+  room = new PeerFixture();
 });
 afterEach(async () => {
   await room.close();

@@ -8,17 +8,17 @@ import type {
 import type { Member } from "../../../packages/node/src/engine/membership/member.ts";
 import type { PeerPayload } from "../../../packages/node/src/cluster/replica/transport.ts";
 import { until } from "../harness/cluster.ts";
-import { PeerRoom, freeAddresses } from "./peer-fixture.ts";
+import { PeerFixture, freeAddresses } from "./peer-fixture.ts";
 import type { NodeChanges, TestNode } from "./peer-fixture.ts";
 import { RawPeer, helloOf } from "./raw-peer.ts";
 
 const NAMES = ["node-1", "node-2", "node-3"];
-const limits = { joinAskIntervalMs: 50, reconnectDelayMaxMs: 100, strangerDelayFactor: 1 };
+const limits = { joinAskIntervalMs: 50, reconnectDelayMaxMs: 100, unknownPeerDelayFactor: 1 };
 const answer = (requestId: number): PeerPayload => ({ kind: "copiesAnswer", requestId, count: 1 });
 
-let room: PeerRoom;
+let room: PeerFixture;
 beforeEach(() => {
-  room = new PeerRoom();
+  room = new PeerFixture();
 });
 afterEach(async () => {
   await room.close();

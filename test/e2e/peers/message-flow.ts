@@ -1,5 +1,5 @@
 /** Continuously sends numbered messages between all nodes, to detect loss and reordering. */
-import type { Happenings, TestNode } from "./peer-fixture.ts";
+import type { EventWaiter, TestNode } from "./peer-fixture.ts";
 
 const INTERVAL_MS = 2;
 /** Occasional large messages are fragmented, so that links often have data in flight when a fault occurs. */
@@ -8,13 +8,13 @@ const LARGE_BYTES = 300_000;
 
 export class MessageFlow {
   readonly #nodes: readonly TestNode[];
-  readonly #happenings: Happenings;
+  readonly #happenings: EventWaiter;
   #timer: NodeJS.Timeout | null = null;
   #sent = 0;
   /** Messages that a node could not send. */
   refused = 0;
 
-  constructor(nodes: readonly TestNode[], happenings: Happenings) {
+  constructor(nodes: readonly TestNode[], happenings: EventWaiter) {
     this.#nodes = nodes;
     this.#happenings = happenings;
   }

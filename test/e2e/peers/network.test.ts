@@ -3,15 +3,15 @@ import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { genesisOf } from "../../../packages/node/src/cluster/transport/bootstrap/genesis.ts";
 import type { Genesis } from "../../../packages/node/src/engine/membership/member.ts";
 import type { PeerPayload } from "../../../packages/node/src/cluster/replica/transport.ts";
-import { PeerRoom, freeAddresses } from "./peer-fixture.ts";
+import { PeerFixture, freeAddresses } from "./peer-fixture.ts";
 import type { NodeChanges, TestNode } from "./peer-fixture.ts";
 import { TcpProxy } from "./tcp-proxy.ts";
 import { eventually } from "../harness/eventually.ts";
 
-let room: PeerRoom;
+let room: PeerFixture;
 const proxies: TcpProxy[] = [];
 beforeEach(() => {
-  room = new PeerRoom();
+  room = new PeerFixture();
 });
 afterEach(async () => {
   await room.close();

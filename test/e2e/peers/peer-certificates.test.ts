@@ -9,15 +9,15 @@ import {
   issueNodeCertificate,
 } from "../../../packages/cli/src/certs/index.ts";
 import type { TlsFiles } from "../../../packages/node/src/platform/tls/source.ts";
-import { PeerRoom, freeAddresses } from "./peer-fixture.ts";
+import { PeerFixture, freeAddresses } from "./peer-fixture.ts";
 import type { TestNode } from "./peer-fixture.ts";
 
 const DAY_MS = 24 * 60 * 60 * 1000;
 const NAMES = ["node-1", "node-2"];
 
-let room: PeerRoom;
+let room: PeerFixture;
 beforeEach(() => {
-  room = new PeerRoom();
+  room = new PeerFixture();
 });
 afterEach(async () => {
   await room.close();

@@ -39,7 +39,7 @@ export interface Received {
 }
 
 /** Waits for conditions, which are rechecked after every event. */
-export class Happenings {
+export class EventWaiter {
   readonly #waiters = new Set<() => void>();
 
   happened(): void {
@@ -76,9 +76,9 @@ export class TestNode {
   readonly persisted: Genesis[] = [];
   readonly refusals: PeerRefusal[] = [];
   readonly #credentials: LiveCredentials | null;
-  readonly #happenings: Happenings;
+  readonly #happenings: EventWaiter;
 
-  constructor(options: PeerNetworkOptions, happenings: Happenings) {
+  constructor(options: PeerNetworkOptions, happenings: EventWaiter) {
     this.identity = options.identity;
     this.#credentials = options.credentials;
     this.#happenings = happenings;
@@ -172,9 +172,9 @@ function withoutWatching(ports: CertificatePorts): CertificatePorts {
 }
 
 /** Owns one test's nodes and files. */
-export class PeerRoom {
+export class PeerFixture {
   readonly directory: string = mkdtempSync(join(tmpdir(), "ferrite-peers-"));
-  readonly happenings = new Happenings();
+  readonly happenings = new EventWaiter();
   readonly #nodes: TestNode[] = [];
   readonly #credentials: LiveCredentials[] = [];
   #authority: Promise<CertificatePair> | null = null;

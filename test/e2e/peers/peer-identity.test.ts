@@ -3,16 +3,16 @@ import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { issueNodeCertificate } from "../../../packages/cli/src/certs/index.ts";
 import type { TlsFiles } from "../../../packages/node/src/platform/tls/source.ts";
 import { genesisOf } from "../../../packages/node/src/cluster/transport/bootstrap/genesis.ts";
-import { PeerRoom, freeAddresses } from "./peer-fixture.ts";
+import { PeerFixture, freeAddresses } from "./peer-fixture.ts";
 import type { TestNode } from "./peer-fixture.ts";
 import { RawPeer, helloOf } from "./raw-peer.ts";
 
 const NAMES = ["node-1", "node-2"];
 const ANY = "spiffe://example.org/ferrite/*";
 
-let room: PeerRoom;
+let room: PeerFixture;
 beforeEach(() => {
-  room = new PeerRoom();
+  room = new PeerFixture();
 });
 afterEach(async () => {
   await room.close();

@@ -12,7 +12,7 @@ import type { Hello } from "../../../packages/node/src/cluster/transport/codec/h
 import type { Genesis } from "../../../packages/node/src/engine/membership/member.ts";
 import type { RefusalReason } from "../../../packages/node/src/cluster/transport/codec/refusal.ts";
 import type { PeerPayload } from "../../../packages/node/src/cluster/replica/transport.ts";
-import { PeerRoom, freeAddresses } from "./peer-fixture.ts";
+import { PeerFixture, freeAddresses } from "./peer-fixture.ts";
 import type { NodeChanges, TestNode } from "./peer-fixture.ts";
 import { RawPeer, helloOf } from "./raw-peer.ts";
 
@@ -26,11 +26,11 @@ const member = (name: string, id: string) => ({
 });
 const GENESIS: Genesis = genesisOf("token", [member("node-1", SELF), member("node-2", PEER)]);
 
-let room: PeerRoom;
+let room: PeerFixture;
 let addresses: Record<string, string>;
 let peerFiles: TlsFiles;
 beforeEach(async () => {
-  room = new PeerRoom();
+  room = new PeerFixture();
   addresses = await freeAddresses(["node-1", "node-2"]);
   peerFiles = await room.nodeFiles("node-2");
 });

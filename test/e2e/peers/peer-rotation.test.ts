@@ -5,7 +5,7 @@ import type { CertificatePair } from "../../../packages/cli/src/certs/index.ts";
 import type { TlsFiles } from "../../../packages/node/src/platform/tls/source.ts";
 import { withList, writeAuthorities, writeList, writeOwn } from "./changing-files.ts";
 import { MessageFlow } from "./message-flow.ts";
-import { PeerRoom, freeAddresses } from "./peer-fixture.ts";
+import { PeerFixture, freeAddresses } from "./peer-fixture.ts";
 import type { NodeChanges, TestNode } from "./peer-fixture.ts";
 
 const NAMES = ["node-1", "node-2", "node-3"];
@@ -13,9 +13,9 @@ const DAY_MS = 24 * 60 * 60 * 1000;
 /** Certificates end at whole seconds, and links have to be made with them before. */
 const SHORT_LIFE_MS = 12_000;
 
-let room: PeerRoom;
+let room: PeerFixture;
 beforeEach(() => {
-  room = new PeerRoom();
+  room = new PeerFixture();
 });
 afterEach(async () => {
   await room.close();

@@ -6,15 +6,15 @@ import { parseConfig, startNode, type NodeConfig, type NodeHandle } from "@ferri
 import { afterEach, beforeEach, expect, it } from "vitest";
 import { issueClientCertificate } from "../../../packages/cli/src/certs/index.ts";
 import type { TlsFiles } from "../../../packages/node/src/platform/tls/source.ts";
-import { PeerRoom, freeAddresses } from "./peer-fixture.ts";
+import { PeerFixture, freeAddresses } from "./peer-fixture.ts";
 import { eventually } from "../harness/eventually.ts";
 
 const NAMES = ["node-1", "node-2", "node-3"];
 
-let room: PeerRoom;
+let room: PeerFixture;
 const started: NodeHandle[] = [];
 beforeEach(() => {
-  room = new PeerRoom();
+  room = new PeerFixture();
 });
 afterEach(async () => {
   await Promise.all(started.splice(0).map((node) => node.stop()));

@@ -9,7 +9,7 @@ import { pino, type Logger } from "pino";
 import { expect } from "vitest";
 import { DnsServer } from "../../../packages/node/test/cluster/discovery/dns-server.ts";
 import { freePorts } from "../harness/free-ports.ts";
-import { PeerRoom } from "./peer-fixture.ts";
+import { PeerFixture } from "./peer-fixture.ts";
 
 export const PATIENCE = { timeout: 60_000, interval: 20 };
 
@@ -25,7 +25,7 @@ export interface SeededNode {
 export class SeededCluster {
   readonly dns: DnsServer;
   readonly peerPort: string;
-  readonly #room = new PeerRoom();
+  readonly #room = new PeerFixture();
   readonly #nodes = new Set<SeededNode>();
 
   static async create(): Promise<SeededCluster> {

@@ -3,16 +3,16 @@ import { createServer, type Socket } from "node:net";
 import { afterEach, beforeEach, expect, it } from "vitest";
 import type { JoinRequest } from "../../../packages/node/src/engine/membership/membership-ports.ts";
 import type { SeedSource } from "../../../packages/node/src/cluster/transport/options.ts";
-import { PeerRoom, freeAddresses } from "./peer-fixture.ts";
+import { PeerFixture, freeAddresses } from "./peer-fixture.ts";
 import type { NodeChanges, TestNode } from "./peer-fixture.ts";
 
 const FOUNDERS = ["node-0", "node-1", "node-2"];
 const limits = { joinAskIntervalMs: 50, reconnectDelayMaxMs: 100, searchDelayMaxMs: 200 };
 
-let room: PeerRoom;
+let room: PeerFixture;
 let addresses: Record<string, string>;
 beforeEach(async () => {
-  room = new PeerRoom();
+  room = new PeerFixture();
   addresses = await freeAddresses([...FOUNDERS, "node-3", "node-4"]);
 });
 afterEach(async () => {
@@ -189,7 +189,7 @@ it("A removed disk that still answers at the seeds is not taken for a peer again
         room.happenings.happened();
         return all();
       },
-      { limits: { ...limits, strangerDelayFactor: 1 } },
+      { limits: { ...limits, unknownPeerDelayFactor: 1 } },
     ),
     await start("node-1", all),
     await start("node-2", all),

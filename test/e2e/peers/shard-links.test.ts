@@ -14,16 +14,16 @@ import {
 import type { CallOutcome } from "../../../packages/node/src/engine/commands/views/shards-view.ts";
 import type { TlsFiles } from "../../../packages/node/src/platform/tls/source.ts";
 import { withList, writeList, writeOwn } from "./changing-files.ts";
-import { PeerRoom } from "./peer-fixture.ts";
+import { PeerFixture } from "./peer-fixture.ts";
 import type { NodeChanges, TestNode } from "./peer-fixture.ts";
 import { TcpProxy } from "./tcp-proxy.ts";
 
 const FRAME_BYTES = 128 * 1024;
-let room: PeerRoom;
+let room: PeerFixture;
 let heard: { readonly body: unknown; readonly from: LinkedNode }[];
 
 beforeEach(() => {
-  room = new PeerRoom();
+  room = new PeerFixture();
   heard = [];
 });
 afterEach(() => {

@@ -4,8 +4,8 @@ import { join } from "node:path";
 import { chromium } from "playwright-core";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { NAMED_IDS_MAX } from "../../../packages/node/src/server/http/semantic-cache/answer-parts.ts";
-import { answerKey } from "../../../packages/node/src/search/semantic-cache/answer-place.ts";
-import { writeAnswer } from "../../../packages/node/src/search/semantic-cache/answer-record.ts";
+import { cacheEntryKey } from "../../../packages/node/src/search/semantic-cache/answer-place.ts";
+import { writeCacheEntry } from "../../../packages/node/src/search/semantic-cache/answer-record.ts";
 import { hasSlot, slotOf } from "../../../packages/node/src/engine/shards/slots.ts";
 import { eventually } from "../harness/eventually.ts";
 import { ShardedCluster } from "../harness/sharded-cluster.ts";
@@ -139,9 +139,9 @@ it("An invalidation deletes more entries than a shard names in one reply", async
   const count = NAMED_IDS_MAX + 1;
   const embedding = Float32Array.from(direction(0));
   const answer = { embedding, question: "", answer: "", partEnds: [], tokens: 0, milliseconds: 0 };
-  const record = Buffer.from(writeAnswer(answer, false));
+  const record = Buffer.from(writeCacheEntry(answer, false));
   const { ownedSlots } = (await cluster.list(1))!;
-  const keys = Array.from({ length: 3 * count }, (_, at) => answerKey(place, `${at}`))
+  const keys = Array.from({ length: 3 * count }, (_, at) => cacheEntryKey(place, `${at}`))
     .filter((key) => hasSlot(ownedSlots, slotOf(Buffer.from(key))))
     .slice(0, count);
   const client = await cluster.shards[1].client(0);

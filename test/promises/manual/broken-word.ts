@@ -6,7 +6,7 @@ import type { Answer } from "./machine.ts";
  * One that starts with `denied`, a Redis error code or `{"error":...}` expects a refusal. With any other comment, the
  * command must succeed.
  */
-export function brokenWord(comment: string, answer: Answer): string | null {
+export function manualMismatch(comment: string, answer: Answer): string | null {
   const output = answer.output.trimEnd();
   const shown = /^(OK|\d+|"[^"]*")(?=$|[\s,;:.(])/.exec(comment)?.[1]?.replaceAll('"', "");
   if (/^denied\b/.test(comment)) {

@@ -1,5 +1,5 @@
 /** Runs every command on a page of the manual, from top to bottom. */
-import { brokenWord } from "./broken-word.ts";
+import { manualMismatch } from "./broken-word.ts";
 import type { Answer, Machine } from "./machine.ts";
 import { shownCommands, type ShownCommand } from "./shown-commands.ts";
 
@@ -66,7 +66,8 @@ async function problemOf(
     if (before.exitCode !== 0) return `before it: ${before.output}${before.errorOutput}`;
   }
   const answer = await machine.run(asTyped(text, scene), COMMAND_TIMEOUT_MS);
-  const problem = scene.isRefused === true ? refusalMissing(answer) : brokenWord(comment, answer);
+  const problem =
+    scene.isRefused === true ? refusalMissing(answer) : manualMismatch(comment, answer);
   if (problem !== null || scene.after === undefined) return problem;
   const after = await machine.run(scene.after, COMMAND_TIMEOUT_MS);
   return after.exitCode === 0 ? null : `after it: ${after.output}${after.errorOutput}`;

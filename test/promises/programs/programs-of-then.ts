@@ -18,7 +18,7 @@ export type Printed = Readonly<Record<string, readonly string[]>>;
  * Runs each program of `folder` in a temporary directory, and throws at the first failure. The environment gives the
  * ports of three running nodes (PORT_1 ...) and free ports for another (OWN_PORT, OWN_HTTP_PORT).
  */
-export async function runProgramsOfThen(
+export async function runReleasedPrograms(
   folder: string,
   world: { readonly ferrite: string; readonly cluster: Ports },
 ): Promise<Printed> {

@@ -62,7 +62,7 @@ async function info(node: number, use: Use, field: string): Promise<string | und
 }
 
 /** Everything that has to tell of files that are not good, tells. */
-async function isTold(node: number, use: Use, file: string, says: RegExp): Promise<void> {
+async function isReported(node: number, use: Use, file: string, says: RegExp): Promise<void> {
   const name = NAMES[use];
   expect(await cluster.metric(node, "ferrite_certificate_refused", { use: name })).toBe(1);
   expect(await info(node, use, "last_reload_error")).toMatch(says);
@@ -127,7 +127,7 @@ async function goesOnWithTheOldPair(node: number, use: Use, bad: BadFiles): Prom
 
   bad.spoil(place);
   await until("the file is noticed", async () => (await reloads(node, use, "refused")) > refused);
-  await isTold(node, use, place[bad.file], bad.says);
+  await isReported(node, use, place[bad.file], bad.says);
   expect(await serves(node, use)).toBe(before);
 
   const afterFile = await reloads(node, use, "refused");
@@ -175,7 +175,7 @@ describe("a key with a passphrase (S33)", () => {
       await until("it is noticed", async () => {
         return (await info(1, use, "last_reload_error"))?.includes(place.passphraseFile) === true;
       });
-      await isTold(1, use, place.keyFile, wrong.says);
+      await isReported(1, use, place.keyFile, wrong.says);
       expect(await serves(1, use)).toBe(fingerprintOf(made.pem));
       const told = JSON.stringify([cluster.log(1), cluster.audit(1)]);
       expect(told).not.toContain("correct horse");

@@ -18,7 +18,7 @@ import { until } from "../../e2e/harness/cluster.ts";
 import { RawClient } from "../../e2e/harness/raw-client.ts";
 import { RespClient } from "../../e2e/harness/resp-client.ts";
 import { REFUSED } from "./support/attempt.ts";
-import type { AuthorityRoom, ClientFiles } from "./support/authority-room.ts";
+import type { TestAuthority, ClientFiles } from "./support/authority-room.ts";
 import { TlsCluster } from "./tls-cluster.ts";
 
 const NODES = [0, 1, 2];
@@ -30,7 +30,7 @@ interface BadClient {
   readonly reason: string;
   /** Ids of the checklists. */
   readonly ids: string;
-  readonly make: (room: AuthorityRoom) => ConnectionOptions;
+  readonly make: (room: TestAuthority) => ConnectionOptions;
 }
 
 const REVOKED_SERIAL = 4711n;

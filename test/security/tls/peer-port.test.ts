@@ -95,7 +95,7 @@ function refusals(node: number, reason: string): Promise<number> {
   return cluster.metric(node, "ferrite_peer_refusals_total", { reason });
 }
 
-async function isTold(node: number, reason: string): Promise<void> {
+async function isReported(node: number, reason: string): Promise<void> {
   await until("the log tells", () =>
     cluster
       .log(node)
@@ -120,7 +120,7 @@ describe("a stranger at the peer port (S31)", () => {
         });
         expect(text).not.toContain("PONG");
         await until("it is counted", async () => (await refusals(node, reason)) === before + 1);
-        await isTold(node, reason);
+        await isReported(node, reason);
       }
     },
   );
@@ -134,7 +134,7 @@ describe("a stranger at the peer port (S31)", () => {
     expect(peer.refusals.map(({ reason }) => reason)).toEqual(["wrongCertificate"]);
     expect(peer.hellos).toEqual([]);
     expect(await refusals(0, "wrongCertificate")).toBe(1);
-    await isTold(0, "wrongCertificate");
+    await isReported(0, "wrongCertificate");
   });
 
   it("with a good certificate of a member and another disk is no member (S31)", async () => {

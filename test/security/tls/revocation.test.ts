@@ -132,11 +132,11 @@ describe("a client that is revoked (S35)", () => {
         expect(await cluster.attempt(node, { ...alice, maxVersion, session })).toMatch(REFUSED);
       }
       expect(await cluster.attempt(node, bob)).toBe("+PONG");
-      await isTold(node);
+      await isReported(node);
     }
   });
 
-  async function isTold(node: number): Promise<void> {
+  async function isReported(node: number): Promise<void> {
     const reason = { reason: "revoked" };
     expect(await cluster.metric(node, "ferrite_tls_handshake_failures_total", reason)).toBe(4);
     expect(await cluster.metric(node, "ferrite_tls_certificates_closed_total")).toBe(2);

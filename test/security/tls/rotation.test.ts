@@ -12,7 +12,7 @@ import {
 import { pause, until } from "../../e2e/harness/cluster.ts";
 import { RawClient } from "../../e2e/harness/raw-client.ts";
 import { attempt } from "./support/attempt.ts";
-import { AuthorityRoom, writeSecret, type ClientFiles } from "./support/authority-room.ts";
+import { TestAuthority, writeSecret, type ClientFiles } from "./support/authority-room.ts";
 import { fingerprintOf, shownBy } from "./support/shown-certificate.ts";
 import { getOverTls, TlsCluster } from "./tls-cluster.ts";
 
@@ -118,7 +118,7 @@ describe("a secret of Kubernetes that is turned over (S33, F76, F84)", () => {
     const secret = secrets.get(0)!;
     const open = await cluster.connect(0, alice.options);
     const directory = join(cluster.base.directory, "other");
-    const other = new AuthorityRoom(directory, makeAuthority("Another authority"));
+    const other = new TestAuthority(directory, makeAuthority("Another authority"));
     const bob = other.client("bob");
     const made = renewed(0);
     secret.write({

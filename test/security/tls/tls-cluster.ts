@@ -12,7 +12,7 @@ import { TestCluster, until, type TestClusterOptions } from "../../e2e/harness/c
 import { freePorts } from "../../e2e/harness/free-ports.ts";
 import { RespClient, RespError, type RespValue } from "../../e2e/harness/resp-client.ts";
 import { attempt } from "./support/attempt.ts";
-import { AuthorityRoom, writeSecret } from "./support/authority-room.ts";
+import { TestAuthority, writeSecret } from "./support/authority-room.ts";
 import type { Place } from "./support/bad-files.ts";
 import {
   auditRecords,
@@ -37,7 +37,7 @@ const RELOAD_INTERVAL_SECONDS = "3600";
 
 export class TlsCluster {
   readonly base: TestCluster;
-  readonly room: AuthorityRoom;
+  readonly room: TestAuthority;
   readonly tlsPorts: readonly number[];
   readonly #options: TlsClusterOptions;
 
@@ -71,7 +71,7 @@ export class TlsCluster {
     this.base = base;
     this.tlsPorts = tlsPorts;
     this.#options = options;
-    this.room = new AuthorityRoom(join(base.directory, "tls"));
+    this.room = new TestAuthority(join(base.directory, "tls"));
   }
 
   /** The nodes' indexes. */

@@ -8,7 +8,7 @@ import {
   SegmentedLog,
   StorageError,
   type AtRestKeys,
-  type RepairPlaces,
+  type RepairPaths,
   type RandomBytes,
 } from "@ferrite/storage";
 import { crc32 } from "node:zlib";
@@ -19,7 +19,7 @@ import type { VirtualDisk } from "../world/virtual-disk.ts";
 export interface StoppedNode {
   readonly name: string;
   readonly disk: VirtualDisk;
-  readonly places: RepairPlaces;
+  readonly places: RepairPaths;
   readonly keys: AtRestKeys | null;
   readonly randomBytes: RandomBytes;
 }
@@ -29,18 +29,18 @@ const FLIPS = 4;
 const SALT = 1;
 
 /** `cuts` plants the canary: it zeroes the rest of the file instead of flipping a bit. */
-export function damageNotTold(node: StoppedNode, prng: Prng, cuts: boolean): string[] {
+export function undetectedCorruption(node: StoppedNode, prng: Prng, cuts: boolean): string[] {
   const whole = recovered(node, node.disk.copy());
   return Array.from({ length: FLIPS }, () => {
     const disk = node.disk.copy();
     const place = flipBit(node, disk, prng, cuts);
-    return isToldOrHarmless(node, disk, whole)
+    return isDetectedOrHarmless(node, disk, whole)
       ? []
       : [`damage is told: ${node.name} starts with another state after a bit changed at ${place}`];
   }).flat();
 }
 
-function isToldOrHarmless(node: StoppedNode, disk: VirtualDisk, whole: string): boolean {
+function isDetectedOrHarmless(node: StoppedNode, disk: VirtualDisk, whole: string): boolean {
   try {
     return recovered(node, disk) === whole;
   } catch (error) {

@@ -1,7 +1,7 @@
 import { Violation, type Invariant, type NodeFacts } from "./observer.ts";
 
 /** R21: a node never serves reads from an older state than it has served before, even across restarts. */
-export class NoWayBack implements Invariant {
+export class MonotonicReads implements Invariant {
   readonly #shown: Map<string, number> = new Map();
 
   step(node: NodeFacts): void {

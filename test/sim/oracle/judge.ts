@@ -33,16 +33,16 @@ export interface FinalValues {
 const LOOKS_MAX = 300_000;
 
 /** Returns one message per violation. */
-export function judge(record: ClientRecord, final: FinalValues): string[] {
+export function checkRecord(record: ClientRecord, final: FinalValues): string[] {
   return [
-    ...judgeLists(record, final),
-    ...judgeRegisters(record, final),
-    ...judgeCounters(record, final),
-    ...judgeSets(record, final),
+    ...verifyLists(record, final),
+    ...verifyRegisters(record, final),
+    ...verifyCounters(record, final),
+    ...verifySets(record, final),
   ];
 }
 
-function judgeLists(record: ClientRecord, final: FinalValues): string[] {
+function verifyLists(record: ClientRecord, final: FinalValues): string[] {
   const problems: string[] = [];
   for (const [key, operations] of groupByKey(record.lists)) {
     const order = final.lists.get(key) ?? [];
@@ -50,8 +50,8 @@ function judgeLists(record: ClientRecord, final: FinalValues): string[] {
       ({ input, mode }) => input.kind === "append" || isStrong(mode),
     );
     const withEnd = [...strong, finalRead(key, order, final.atMs)];
-    problems.push(...judgeOrder(record, key, withEnd, order), ...judgeAsSet(key, withEnd));
-    problems.push(...judgeLeaderReads(key, operations));
+    problems.push(...verifyOrder(record, key, withEnd, order), ...verifyAsSet(key, withEnd));
+    problems.push(...verifyLeaderReads(key, operations));
     const transactions = withEnd.map(transaction);
     problems.push(...anomaliesOf(transactions, true));
     // Session reads may be stale, so they must fit a serial order but not real-time order.
@@ -67,7 +67,7 @@ function judgeLists(record: ClientRecord, final: FinalValues): string[] {
 }
 
 /** A leader serves no session read that misses a write which was acknowledged before its election. */
-function judgeLeaderReads(key: string, operations: readonly ListOperation[]): string[] {
+function verifyLeaderReads(key: string, operations: readonly ListOperation[]): string[] {
   return operations.flatMap(({ leaderElectedAtMs, output, client, connection }) => {
     if (leaderElectedAtMs === undefined || output === null || !("elements" in output)) return [];
     const seen = new Set(output.elements);
@@ -79,7 +79,7 @@ function judgeLeaderReads(key: string, operations: readonly ListOperation[]): st
   });
 }
 
-function judgeOrder(
+function verifyOrder(
   record: ClientRecord,
   key: string,
   operations: readonly ListOperation[],
@@ -94,7 +94,7 @@ function judgeOrder(
   ];
 }
 
-function judgeAsSet(key: string, operations: readonly ListOperation[]): string[] {
+function verifyAsSet(key: string, operations: readonly ListOperation[]): string[] {
   const asSet = operations.map((operation): Operation<SetInput, SetOutput> => {
     const { input, output } = operation;
     if (input.kind === "append")
@@ -112,7 +112,7 @@ function anomaliesOfSet(
   return checkSet(operations).map(({ kind, element }) => `set ${key}: ${element} is ${kind}`);
 }
 
-function judgeSets(record: ClientRecord, final: FinalValues): string[] {
+function verifySets(record: ClientRecord, final: FinalValues): string[] {
   const problems: string[] = [];
   for (const [key, operations] of groupByKey(record.sets)) {
     const strong = operations.filter(({ input, mode }) => input.kind === "add" || isStrong(mode));
@@ -151,7 +151,7 @@ const AT_THE_END = {
   isAbandoned: false,
 } as const;
 
-function judgeRegisters(record: ClientRecord, final: FinalValues): string[] {
+function verifyRegisters(record: ClientRecord, final: FinalValues): string[] {
   const problems: string[] = [];
   for (const [key, operations] of groupByKey(record.registers)) {
     const strong = operations.filter(({ input, mode }) => input.kind !== "get" || isStrong(mode));
@@ -183,7 +183,7 @@ function withoutUnseenSets(operations: readonly RegisterOperation[]): RegisterOp
   });
 }
 
-function judgeCounters(record: ClientRecord, final: FinalValues): string[] {
+function verifyCounters(record: ClientRecord, final: FinalValues): string[] {
   const problems: string[] = [];
   for (const [key, operations] of groupByKey<CounterOperation>(record.counters)) {
     const strong = operations.filter(

@@ -21,7 +21,7 @@ export interface ProposedChange {
   outcome: ChangeOutcome | "open";
 }
 
-export interface HonouringNode {
+export interface AuthenticatingNode {
   readonly member: { readonly name: string };
   /** Ids of the users that the node accepts now. Empty if it rejects all credentials. */
   honouredUsers(): readonly number[];
@@ -30,7 +30,7 @@ export interface HonouringNode {
 /** The current state of the cluster. */
 export interface Moment {
   readonly nowMs: number;
-  readonly nodes: readonly HonouringNode[];
+  readonly nodes: readonly AuthenticatingNode[];
   /** The cluster is healthy and has been for long enough. */
   readonly allInContact: boolean;
 }

@@ -8,7 +8,7 @@ import type { Prng } from "../world/prng.ts";
 import type { SimNode } from "../world/sim-node.ts";
 import type { SimShards } from "./sim-shards.ts";
 
-const PATIENCE_MS = 800;
+const TIMEOUT_MS = 800;
 const REDIRECTS_MAX = 5;
 /** The share of requests that go to a random node of any shard, as with an outdated slot map. */
 const STRAY_RATE = 0.15;
@@ -51,7 +51,7 @@ export class ClusterClient {
       done({ outcome });
     };
     if (connection === null) return scheduler.after(1, () => giveUp("fail"));
-    scheduler.after(PATIENCE_MS, () => giveUp("unknown"));
+    scheduler.after(TIMEOUT_MS, () => giveUp("unknown"));
     connection.waiting.push((reply) => {
       if (isOver) return;
       if (reply.kind !== "error") {

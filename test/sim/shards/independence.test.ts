@@ -10,7 +10,7 @@ import { expect, it } from "vitest";
 import type { SimNode } from "../world/sim-node.ts";
 import { changeUsers, isolate, replyOf, servingNodes, setRule } from "./revocation-run.ts";
 import { saveState } from "./saved-state.ts";
-import { DEFAULT_USER, firstMap, isAtRest, startCluster } from "./sim-cluster.ts";
+import { DEFAULT_USER, firstMap, isLeaderIdle, startCluster } from "./sim-cluster.ts";
 import { STALENESS_MS, type SimShards } from "./sim-shards.ts";
 
 const NEW_USER = { kind: "set", name: "shop", rules: ["on", "nopass"] } as const;
@@ -61,7 +61,7 @@ it("a group that was replaced while it was isolated stops as soon as it reaches 
   shards.links.isCut = (from, to) => isFormer(from) || isFormer(to);
   shards.replace(former, backup);
   changeMap(shards, { kind: "add", id: 2, names: [lost.member.name] });
-  shards.until("the replacement", () => servingNodes(shards, 2) === 1 && isAtRest(shards));
+  shards.until("the replacement", () => servingNodes(shards, 2) === 1 && isLeaderIdle(shards));
   shards.run(STALENESS_MS);
   const refusals = (): unknown[] =>
     others.map(({ replica }) => replica!.access.credentialsRefusal()?.split(" ")[0]);
@@ -149,7 +149,7 @@ it("a replaced group that returns serves no client, also after another restart w
   shards.run(2 * STALENESS_MS);
   expect(servingNodes(shards, 2), "a restored group that has not joined").toBe(0);
   changeMap(shards, { kind: "add", id: 2, names: ["s2n1"] });
-  shards.until("the replacement", () => servingNodes(shards, 2) === 1 && isAtRest(shards));
+  shards.until("the replacement", () => servingNodes(shards, 2) === 1 && isLeaderIdle(shards));
   const returning = former.nodes.slice(1);
   for (const node of returning) node.start();
   shards.until("the exclusion", () => serving() > 0 || returning.every(isExcluded));

@@ -1,7 +1,7 @@
 import { slotOf } from "@ferrite/node/simulation";
 import { expect, it, vi } from "vitest";
 import { ClusterClient } from "./cluster-client.ts";
-import { checkStates, DEFAULT_USER, isAtRest, startCluster } from "./sim-cluster.ts";
+import { checkStates, DEFAULT_USER, isLeaderIdle, startCluster } from "./sim-cluster.ts";
 
 const SLOT = slotOf(Buffer.from("{b}"));
 const MOVED_KEYS = 300;
@@ -19,7 +19,7 @@ function keysRead(otherKeys: number): number {
   const change = { kind: "move", slots: [[SLOT, SLOT]], to: 1 } as const;
   shards.services.get(leader)!.change(change, DEFAULT_USER, () => undefined);
   const target = shards.groups[1].leader.replica!.machine;
-  shards.until("the move", () => target.keyspace.size === MOVED_KEYS && isAtRest(shards));
+  shards.until("the move", () => target.keyspace.size === MOVED_KEYS && isLeaderIdle(shards));
   const count = reads.mock.calls.length;
   checkStates(shards);
   return count;

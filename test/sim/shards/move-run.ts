@@ -7,7 +7,7 @@ import { faultOfSeed, isQuorumLoss, type MoveFault } from "./move-faults.ts";
 import { MoveWorkload } from "./move-workload.ts";
 import { runRecovery } from "./recovery-run.ts";
 import { runRevocation } from "./revocation-run.ts";
-import { checkStates, DEFAULT_USER, firstMap, isAtRest, startCluster } from "./sim-cluster.ts";
+import { checkStates, DEFAULT_USER, firstMap, isLeaderIdle, startCluster } from "./sim-cluster.ts";
 import { STALENESS_MS, type SimGroup, type SimShards } from "./sim-shards.ts";
 
 /** Within the limit that a move accepts. */
@@ -57,7 +57,7 @@ export function simulateMove(seed: number): readonly string[] {
         const change = { kind: "move", slots: workload.slots, to: target.id } as const;
         shards.services.get(prng.pick(shards.nodes))!.change(change, DEFAULT_USER, () => undefined);
       }
-      return isMoved && state === "healed" && isAtRest(shards);
+      return isMoved && state === "healed" && isLeaderIdle(shards);
     });
     shards.run(planned.fault === "a batch arrives late" ? LATE_MS : 50);
     workload.finish();

@@ -4,7 +4,7 @@ import { expect, it } from "vitest";
 import { commandBytes } from "../world/command-bytes.ts";
 import { ReplyReader, type SimReply } from "../world/edge/reply-reader.ts";
 import { ClusterClient } from "./cluster-client.ts";
-import { checkStates, DEFAULT_USER, isAtRest, startCluster } from "./sim-cluster.ts";
+import { checkStates, DEFAULT_USER, isLeaderIdle, startCluster } from "./sim-cluster.ts";
 
 /** The first shard has the slots of `{b}` and `{f}`, and tries to give the former to the second shard. */
 const SLOT = slotOf(Buffer.from("{b}"));
@@ -61,7 +61,7 @@ function run(scene: {
   const change = { kind: "move", slots: [[SLOT, SLOT]], to: 1 } as const;
   shards.services.get(leader)!.change(change, DEFAULT_USER, () => undefined);
   shards.until("all replies", () => replies.length === early.length + late.length);
-  shards.until("the end of the move", () => isAtRest(shards));
+  shards.until("the end of the move", () => isLeaderIdle(shards));
   checkStates(shards);
   return { replies, list: plain(client.ask("LRANGE", "{b}", "0", "-1")) };
 }

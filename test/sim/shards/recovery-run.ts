@@ -15,7 +15,7 @@ import { Violation } from "../invariants/observer.ts";
 import { ClusterClient } from "./cluster-client.ts";
 import type { MoveFault } from "./move-faults.ts";
 import { saveState, type SavedState } from "./saved-state.ts";
-import { checkStates, DEFAULT_USER, firstMap, isAtRest, startCluster } from "./sim-cluster.ts";
+import { checkStates, DEFAULT_USER, firstMap, isLeaderIdle, startCluster } from "./sim-cluster.ts";
 import type { SimGroup, SimShards } from "./sim-shards.ts";
 
 const TAGS = Array.from({ length: 60 }, (_, index) => `t${index}`);
@@ -89,12 +89,12 @@ export function runRecovery(seed: number, planned: MoveFault): void {
       { kind: "add", id: victim.id, names: [member.name] },
       hasJoined,
     );
-  shards.until("the repair", () => isAtRest(shards));
+  shards.until("the repair", () => isLeaderIdle(shards));
   const lost = lostSlots(firstMap(shards)!);
   if (lost.length > 0) {
     const change = { kind: "repair", revision: firstMap(shards)!.revision } as const;
     askUntil(shards, "lost slots", change, () => lostSlots(firstMap(shards)!).length === 0);
-    shards.until("their new owner", () => isAtRest(shards));
+    shards.until("their new owner", () => isLeaderIdle(shards));
   }
   // Moves work again.
   moveAndWait(shards, slots, shards.groups[target.id]);
@@ -133,7 +133,7 @@ function askUntil(
 }
 
 function moveAndWait(shards: SimShards, slots: SlotRanges, to: SimGroup): void {
-  const isDone = (): boolean => withoutSlots(slots, to.owned).length === 0 && isAtRest(shards);
+  const isDone = (): boolean => withoutSlots(slots, to.owned).length === 0 && isLeaderIdle(shards);
   askUntil(shards, "a move", { kind: "move", slots, to: to.id }, isDone);
 }
 

@@ -4,7 +4,7 @@
  */
 import { Violation } from "../invariants/observer.ts";
 import { saveState } from "./saved-state.ts";
-import { DEFAULT_USER, isAtRest, startCluster } from "./sim-cluster.ts";
+import { DEFAULT_USER, isLeaderIdle, startCluster } from "./sim-cluster.ts";
 import { STALENESS_MS, type SimShards } from "./sim-shards.ts";
 
 type Rule = "serve" | "refuse";
@@ -64,7 +64,7 @@ export function runRevocation(seed: number): void {
       throw new Violation("liveness", "an isolated shard has stopped serving");
   }
   shards.links.isCut = () => false;
-  shards.until("the deletion everywhere", () => isAtRest(shards) && honouring() === 0);
+  shards.until("the deletion everywhere", () => isLeaderIdle(shards) && honouring() === 0);
 }
 
 function expectReply(errorText: string | null, lacking: string | null): void {

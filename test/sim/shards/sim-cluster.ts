@@ -17,7 +17,7 @@ export function startCluster(
   for (const node of shards.nodes) node.start();
   shards.until(
     "the first division of the slots",
-    () => firstMap(shards)?.declaredCount === shardCount && isAtRest(shards),
+    () => firstMap(shards)?.declaredCount === shardCount && isLeaderIdle(shards),
   );
   return shards;
 }
@@ -27,7 +27,7 @@ export function firstMap({ groups }: SimShards): SlotMap | undefined {
 }
 
 /** Whether every node serves, has the final map, owns the slots that the map assigns and has no hidden keys. */
-export function isAtRest(shards: SimShards): boolean {
+export function isLeaderIdle(shards: SimShards): boolean {
   const map = firstMap(shards);
   if (map?.moves.length !== 0 || isRepairing(map)) return false;
   return shards.nodes.every(({ replica }) => {
@@ -42,12 +42,15 @@ export function isAtRest(shards: SimShards): boolean {
 }
 
 export function checkStates(shards: SimShards): void {
-  const isAbreast = ({ nodes, appliedIndex }: SimGroup): boolean =>
+  const isCaughtUpWithLeader = ({ nodes, appliedIndex }: SimGroup): boolean =>
     nodes.every(
       ({ replica }) =>
         replica?.machine.appliedIndex === appliedIndex && !replica.machine.isWithinEntry,
     );
-  shards.until("the end of replication", () => isAtRest(shards) && shards.groups.every(isAbreast));
+  shards.until(
+    "the end of replication",
+    () => isLeaderIdle(shards) && shards.groups.every(isCaughtUpWithLeader),
+  );
   for (const { id, nodes, owned } of shards.groups) {
     if (new Set(nodes.map(({ replica }) => replica!.machine.stateHash())).size > 1) {
       throw new Violation("states", `the nodes of shard ${id} differ`);

@@ -5,7 +5,7 @@ import { commandBytes } from "../world/command-bytes.ts";
 import type { SimNode } from "../world/sim-node.ts";
 import { ClusterClient } from "./cluster-client.ts";
 import type { Step } from "./move-faults.ts";
-import { checkStates, DEFAULT_USER, firstMap, isAtRest, startCluster } from "./sim-cluster.ts";
+import { checkStates, DEFAULT_USER, firstMap, isLeaderIdle, startCluster } from "./sim-cluster.ts";
 import { CHANGED_KEYS_MAX } from "./sim-shards.ts";
 
 /** The first shard keeps the lowest slots, and gives this one to the second. */
@@ -47,7 +47,7 @@ function scene() {
     },
     move: (): { failure: string | null; owner: number; value: unknown } => {
       begin();
-      shards.until("the end of the move", () => isAtRest(shards));
+      shards.until("the end of the move", () => isLeaderIdle(shards));
       checkStates(shards);
       const reply = client.ask("GET", KEY);
       const value = reply.kind === "bulk" ? reply.text : reply;
@@ -152,7 +152,7 @@ it("a move can be cancelled while its source is down, unless the target is prepa
       step === "open" ? { moves: [], failure: "the move was cancelled" } : { isCancelling: true },
     );
     for (const node of source.nodes) node.start();
-    shards.until("the end of the move", () => isAtRest(shards));
+    shards.until("the end of the move", () => isLeaderIdle(shards));
     checkStates(shards);
   }
 });
@@ -169,7 +169,7 @@ it("moves between different pairs of shards run at the same time, and raise the 
     shards.services
       .get(groups[0].leader)!
       .change(wanted, DEFAULT_USER, (error) => (isPlanned = error === null));
-    shards.until("the moves", () => (observe(), isPlanned && isAtRest(shards)));
+    shards.until("the moves", () => (observe(), isPlanned && isLeaderIdle(shards)));
   };
   for (const to of [0, 2]) change({ kind: "move", slots: groups[to + 1].owned, to });
   const before = records();

@@ -9,7 +9,7 @@ export interface ClusterShape {
   /** Delay between a node's first input and the round that processes it along with any later input. */
   readonly roundAfterMs: number;
   /** Leaders crash soon after election. Figure 8 of the paper needs four crashes in a row. */
-  readonly shortReigns: boolean;
+  readonly shortLivedLeaders: boolean;
   /** If false, a lagging follower cannot catch up while clients write. */
   readonly keepsUp: boolean;
   /** At most four entries are in flight, which with a slow disk only matches the clients' write rate. */
@@ -38,16 +38,16 @@ const LEASE_SETTINGS: readonly Partial<ReplicaLimits>[] = [
   { leaseReads: false },
 ];
 
-/** `onlyShortReigns` forces short-lived leaders, for a canary that shows only with them. */
-export function drawShape(prng: Prng, onlyShortReigns: boolean): ClusterShape {
-  const shortReigns = prng.chance(0.15) || onlyShortReigns;
+/** `forceShortLivedLeaders` forces short-lived leaders, for a canary that shows only with them. */
+export function drawShape(prng: Prng, forceShortLivedLeaders: boolean): ClusterShape {
+  const shortLivedLeaders = prng.chance(0.15) || forceShortLivedLeaders;
   const members = Array.from({ length: prng.pick(CLUSTER_SIZES) }, (_, index) => ({
     id: `00000000-0000-4000-8000-00000000000${index + 1}`,
     name: `node${index + 1}`,
     peerAddress: `10.0.0.${index + 1}:16379`,
     clientAddress: `10.0.0.${index + 1}:6379`,
   }));
-  const electionTimeoutMs = shortReigns ? 150 : prng.pick([100, 150, 500]);
+  const electionTimeoutMs = shortLivedLeaders ? 150 : prng.pick([100, 150, 500]);
   const limits = {
     snapshotLogBytes: prng.pick([4 * 1024, 16 * 1024, 1024 * 1024]),
     logCacheBytesMax: prng.pick([2 * 1024, 16 * 1024, 1024 * 1024]),
@@ -55,7 +55,7 @@ export function drawShape(prng: Prng, onlyShortReigns: boolean): ClusterShape {
     // Ticks are mostly coarse, so that a run spends fewer steps on idle time.
     tickMs: electionTimeoutMs >= 500 ? prng.pick([10, 50, 50]) : prng.pick([10, 25, 25]),
     heartbeatIntervalMs: prng.pick([25, 50, 50]),
-    appendBytesMax: shortReigns ? 1 : prng.pick([1, 500, 1024 * 1024]),
+    appendBytesMax: shortLivedLeaders ? 1 : prng.pick([1, 500, 1024 * 1024]),
     inflightMessagesMax: prng.pick([1, 4, 64]),
     aclMaxStalenessMs: prng.pick([1000, 3000, 10_000]),
     snapshotChunkBytes: prng.pick([300, 5000, 1024 * 1024]),
@@ -63,11 +63,11 @@ export function drawShape(prng: Prng, onlyShortReigns: boolean): ClusterShape {
   };
   // Never both: three nodes cannot survive the removal of one voter and the loss of another's disk.
   const turbulence =
-    shortReigns || members.length < 3 ? "none" : prng.pick(["none", "churn", "loss"]);
+    shortLivedLeaders || members.length < 3 ? "none" : prng.pick(["none", "churn", "loss"]);
   return {
     genesis: { clusterId: "11111111-1111-4111-8111-111111111111", members },
     limits,
-    shortReigns,
+    shortLivedLeaders,
     roundAfterMs: prng.pick([0.01, 0.1, 0.4]),
     churns: turbulence === "churn",
     losesData: turbulence === "loss",
@@ -81,9 +81,9 @@ export function drawShape(prng: Prng, onlyShortReigns: boolean): ClusterShape {
   };
 }
 
-export function diskSpeed(prng: Prng, { shortReigns }: ClusterShape): DiskSpeed {
+export function diskSpeed(prng: Prng, { shortLivedLeaders }: ClusterShape): DiskSpeed {
   return {
-    syncMs: { low: 0.2, high: shortReigns ? 0.5 : prng.pick([0.5, 5, 30]) },
+    syncMs: { low: 0.2, high: shortLivedLeaders ? 0.5 : prng.pick([0.5, 5, 30]) },
     stepMs: prng.pick([0.05, 1, 20]),
   };
 }

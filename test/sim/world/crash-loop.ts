@@ -7,14 +7,14 @@ import {
   afterFinishing,
   afterRestart,
   BatchReader,
-  comparePlaces,
+  comparePositions,
   loadVotes,
   NO_PROGRESS,
   SafeMode,
   saveVotes,
   withoutCommand,
   type ApplyProgress,
-  type LogPlace,
+  type CommandPosition,
   type StateMachine,
 } from "@ferrite/node/simulation";
 import type { Entry } from "@ferrite/raft";
@@ -32,7 +32,7 @@ export class CrashLoop {
   isImmune = false;
   /** Whether the poisoned command has killed the current process. */
   hasDied = false;
-  heldAt: LogPlace | null = null;
+  heldAt: CommandPosition | null = null;
   safeMode!: SafeMode;
   #progress: ApplyProgress = NO_PROGRESS;
 
@@ -57,7 +57,7 @@ export class CrashLoop {
       lateWriteMsMax: LATE_WRITE_MS_MAX,
       monotonicMs: node.clock.runningMs,
       machine: () => node.replica?.machine ?? machine,
-      hasFinished: (place) => comparePlaces(place, this.#progress.finished) <= 0,
+      hasFinished: (place) => comparePositions(place, this.#progress.finished) <= 0,
       save: (votes) => {
         saveVotes(directory, votes);
         return true;

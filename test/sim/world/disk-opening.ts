@@ -14,7 +14,7 @@ import {
   renewNote,
   SegmentedLog,
   StorageError,
-  type RepairPlaces,
+  type RepairPaths,
   type SnapshotStoreOptions,
 } from "@ferrite/storage";
 import type { VirtualDisk } from "./virtual-disk.ts";
@@ -31,7 +31,7 @@ export interface OpenedDisk {
 
 export interface DiskOpening {
   readonly disk: VirtualDisk;
-  readonly places: RepairPlaces & {
+  readonly places: RepairPaths & {
     readonly snapshots: SnapshotStoreOptions & { readonly schedule: (run: () => void) => void };
   };
   /** Whether other nodes can supply data that this disk has lost. */
@@ -40,9 +40,9 @@ export interface DiskOpening {
 }
 
 /** The node's vote is lost, so it must not continue under the same id. */
-export class PastUnknown extends Error {}
+export class VoteLostError extends Error {}
 
-/** @throws PastUnknown, StorageError or a disk error */
+/** @throws VoteLostError, StorageError or a disk error */
 export function openDisk(opening: DiskOpening): OpenedDisk {
   const { disk, places } = opening;
   openRepair(disk, places);
@@ -57,7 +57,7 @@ export function openDisk(opening: DiskOpening): OpenedDisk {
 }
 
 /** Ends the repair, once the log has regained its former end. */
-export function repairIsOver(disk: VirtualDisk, places: RepairPlaces): void {
+export function repairIsOver(disk: VirtualDisk, places: RepairPaths): void {
   endRepair(disk, places);
 }
 
@@ -83,7 +83,7 @@ function repair({ disk, places, hasPeers, repaired }: DiskOpening, cause: Storag
   const plan = planRepair(disk, places, cause);
   const { kept, floor } = plan;
   if (!hasPeers && (kept === null || floor !== null)) throw cause;
-  if (kept === null) throw new PastUnknown(cause.message, { cause });
+  if (kept === null) throw new VoteLostError(cause.message, { cause });
   carryOutRepair(disk, places, { ...plan, kept });
   repaired(floor === null ? "damage repaired, nothing missing" : "damage repaired, with a floor");
 }

@@ -1,22 +1,22 @@
 /** Adds the final disk contents to the trace, checks them for plaintext, and tests that bit flips are detected. */
 import { crc32 } from "node:zlib";
-import { damageNotTold } from "../invariants/damage-is-told.ts";
+import { undetectedCorruption } from "../invariants/damage-is-told.ts";
 import { valuesInTheClear } from "../invariants/nothing-in-the-clear.ts";
 import type { Canary } from "./canary.ts";
 import type { Prng } from "./prng.ts";
 import type { SimNode } from "./sim-node.ts";
-import type { Telling } from "./telling.ts";
+import type { Tracer } from "./telling.ts";
 
 export function checkDisks(
   nodes: readonly SimNode[],
   prng: Prng,
   canary: Canary,
-  telling: Telling,
+  tracer: Tracer,
 ): readonly string[] {
   const problems: string[] = [];
   for (const { member, disk, atRest } of nodes) {
     for (const { path, bytes } of disk.files()) {
-      telling.line(`${member.name} ${path} ${crc32(bytes)}`);
+      tracer.line(`${member.name} ${path} ${crc32(bytes)}`);
     }
     if (atRest.isSealed) problems.push(...valuesInTheClear(member.name, disk));
   }
@@ -29,5 +29,5 @@ export function checkDisks(
     keys: canary.inTheClear ? null : node.atRest.keys(),
     randomBytes: node.atRest.randomBytes,
   };
-  return damageNotTold(stopped, prng, canary.cutDamage);
+  return undetectedCorruption(stopped, prng, canary.cutDamage);
 }

@@ -3,7 +3,7 @@
  * (O05).
  */
 import type { Genesis, Member } from "@ferrite/node/simulation";
-import { quarantineAll, type RepairPlaces } from "@ferrite/storage";
+import { quarantineAll, type RepairPaths } from "@ferrite/storage";
 import { NodeAtRest } from "./at-rest/node-at-rest.ts";
 import type { Canary } from "./canary.ts";
 import { isDamage, isDiskFault } from "./node-life.ts";
@@ -42,7 +42,7 @@ export class NodeHome {
   }
 
   /** The paths on the disk, and the cluster and group that own them. */
-  get places(): RepairPlaces {
+  get places(): RepairPaths {
     const owner = { clusterId: this.#options.genesis.clusterId, groupId: 0 };
     return {
       log: {

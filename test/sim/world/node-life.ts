@@ -1,7 +1,7 @@
 /** Helpers for a simulated node's process: error classification, an observed state machine and incarnation numbers. */
 import { StateMachine } from "@ferrite/node/simulation";
 import type { Entry } from "@ferrite/raft";
-import { keepSpareRoom, StorageError, writeFileDurably } from "@ferrite/storage";
+import { reserveSpareSpace, StorageError, writeFileDurably } from "@ferrite/storage";
 import type { VirtualDisk } from "./virtual-disk.ts";
 
 /** Whether the error comes from an injected disk fault, as opposed to a bug. */
@@ -39,6 +39,6 @@ export function nextIncarnation(disk: VirtualDisk, directory: string): number {
     handle.close();
   }
   writeFileDurably(disk, path, Buffer.from(String(last + 1)));
-  keepSpareRoom(disk, directory);
+  reserveSpareSpace(disk, directory);
   return (last + 1) * 65_536;
 }

@@ -4,7 +4,7 @@ import {
   DEFAULT_REPLICA_LIMITS,
   FEATURE_LEVEL_MAX,
   Replica,
-  replayLeft,
+  replayOlderLog,
   restoreSnapshot,
   Ticker,
   type ReplicaLimits,
@@ -105,7 +105,7 @@ export function loadState(life: StartingLife, done: (error: Error | null) => voi
       done(new Error(`command ${name} threw`, { cause })),
   };
   const replay = (error: Error | null): void =>
-    error !== null || left === undefined ? done(error) : replayLeft(left, machine, ports, done);
+    error !== null || left === undefined ? done(error) : replayOlderLog(left, machine, ports, done);
   if (opened.snapshot === null) replay(null);
   else restoreSnapshot(opened.snapshots, opened.snapshot, machine, replay);
 }

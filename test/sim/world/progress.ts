@@ -1,7 +1,7 @@
 /** Predicates on the replication progress of a set of nodes. */
 import type { SimNode } from "./sim-node.ts";
 
-const ABREAST_ENTRIES = 10;
+const CAUGHT_UP_ENTRIES = 10;
 
 /** Whether exactly one node is leader. */
 export function hasLeader(nodes: readonly SimNode[]): boolean {
@@ -9,10 +9,10 @@ export function hasLeader(nodes: readonly SimNode[]): boolean {
 }
 
 /** Whether all nodes are up and nearly caught up. This can hold under load. */
-export function isAbreast(nodes: readonly SimNode[]): boolean {
+export function isCaughtUpWithLeader(nodes: readonly SimNode[]): boolean {
   const facts = nodes.map((node) => node.facts());
   const lastIndex = Math.max(...facts.map((node) => node?.lastIndex ?? 0));
-  return facts.every((node) => node !== null && node.appliedIndex + ABREAST_ENTRIES >= lastIndex);
+  return facts.every((node) => node !== null && node.appliedIndex + CAUGHT_UP_ENTRIES >= lastIndex);
 }
 
 /** Whether all nodes are up, one is leader, and all have applied the same complete log. */
@@ -33,7 +33,9 @@ export function hasConverged(nodes: readonly SimNode[]): boolean {
 
 /** Whether all nodes are nearly caught up and none still lacks entries that it lost to corruption. */
 export function isWhole(nodes: readonly SimNode[]): boolean {
-  return isAbreast(nodes) && nodes.every(({ replica }) => replica?.core.floor() === null);
+  return (
+    isCaughtUpWithLeader(nodes) && nodes.every(({ replica }) => replica?.core.floor() === null)
+  );
 }
 
 /** Returns the problems of nodes that should have converged by now. */

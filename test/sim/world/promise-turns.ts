@@ -2,7 +2,7 @@
  * Runs promise callbacks at deterministic points: after an event that may have settled a promise, all of them run
  * before the next event. They run in creation order, so the seed still determines the run.
  */
-export class PromiseTurns {
+export class MicrotaskRunner {
   /** An event may have settled a promise. */
   isDue = false;
 

@@ -23,7 +23,7 @@ export const SET_KEY = "set";
 const KEYS: readonly string[] = [...GROWING_KEYS.keys()];
 const COUNTER_KEYS: readonly string[] = [...COUNTERS.keys()];
 /** Client timeout. The outcome then counts as unknown, and the client reconnects. */
-const PATIENCE_MS = 15_000;
+const TIMEOUT_MS = 15_000;
 const PIPELINE_MAX = 4;
 /** A write must get its reply within this time after the client's own node has applied it. */
 const ANSWER_WITHIN_MS = 300;
@@ -207,7 +207,7 @@ export class SimClient {
   #sendAll(connection: OpenConnection, requests: readonly Request[]): void {
     this.#pending.push(...requests);
     connection.stream.send(Buffer.concat(requests.map((request) => this.#bytesOf(request))));
-    this.#loosePatience();
+    this.#startTimeout();
     this.#expectAnswer(connection);
   }
 
@@ -243,10 +243,10 @@ export class SimClient {
     if (this.#pending.length === 0 && this.#connection !== null) this.#later(() => this.#next());
   }
 
-  #loosePatience(): void {
+  #startTimeout(): void {
     const generation = this.#generation;
     const answers = this.#answers;
-    this.#scheduler.after(PATIENCE_MS, () => {
+    this.#scheduler.after(TIMEOUT_MS, () => {
       const isStuck = answers === this.#answers && this.#pending.length > 0;
       if (generation !== this.#generation || !isStuck) return;
       this.#connection?.stream.resetByClient();

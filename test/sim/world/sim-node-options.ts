@@ -44,7 +44,7 @@ export interface SimNodeEvents {
   /** The log has failed, so the process exits. */
   ended(node: SimNode): void;
   /** The node has a new id, with a new disk or the same one. */
-  rehoused?(node: SimNode): void;
+  identityChanged?(node: SimNode): void;
   /** The node cannot repair its disk, and needs an operator. */
   givenUp?(node: SimNode, error: Error): void;
   /** The node has applied the end of a membership change. */

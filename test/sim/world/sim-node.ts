@@ -14,12 +14,12 @@ import {
   tickingOf,
 } from "@ferrite/node/simulation";
 import type { Entry } from "@ferrite/raft";
-import { StorageError, type RepairPlaces } from "@ferrite/storage";
+import { StorageError, type RepairPaths } from "@ferrite/storage";
 import type { EntryMark, NodeFacts } from "../invariants/observer.ts";
-import type { NodeAnswers } from "./answers/node-answers.ts";
+import type { NodeSemanticCache } from "./answers/node-answers.ts";
 import type { NodeAtRest } from "./at-rest/node-at-rest.ts";
 import { CrashLoop } from "./crash-loop.ts";
-import { openDisk, PastUnknown, repairIsOver, type OpenedDisk } from "./disk-opening.ts";
+import { openDisk, VoteLostError, repairIsOver, type OpenedDisk } from "./disk-opening.ts";
 import { NodeEdge } from "./edge/node-edge.ts";
 import type { ClientEvents, VirtualStream } from "./edge/virtual-stream.ts";
 import { isKnownAt } from "./known-payloads.ts";
@@ -88,7 +88,7 @@ export class SimNode {
     return this.#home.atRest;
   }
 
-  get places(): RepairPlaces {
+  get places(): RepairPaths {
     return this.#home.places;
   }
 
@@ -145,7 +145,7 @@ export class SimNode {
   }
 
   /** The semantic cache of this process, or null if the node is not listening. */
-  get answers(): NodeAnswers | null {
+  get answers(): NodeSemanticCache | null {
     return this.#edge === null || this.#stopping ? null : this.#edge.answers;
   }
 
@@ -162,7 +162,7 @@ export class SimNode {
   /** Installs an empty disk, which gives the node a new id. The node must be down. */
   replaceDisk(): void {
     this.#home.replaceDisk();
-    this.#options.events.rehoused?.(this);
+    this.#options.events.identityChanged?.(this);
   }
 
   /** Starts the node from its disk. It stays down after a disk fault, such as a full disk. */
@@ -186,9 +186,9 @@ export class SimNode {
     try {
       opened = this.#open(life);
     } catch (error) {
-      if (!(error instanceof PastUnknown)) throw error;
+      if (!(error instanceof VoteLostError)) throw error;
       this.#home.renew();
-      this.#options.events.rehoused?.(this);
+      this.#options.events.identityChanged?.(this);
       opened = this.#open(life);
     }
     const incarnation = nextIncarnation(this.disk, DATA_DIRECTORY);

@@ -15,7 +15,7 @@ export interface SimulationOptions {
 }
 
 /** Every third seed has semantic cache clients. */
-export function asksForAnswers({ seed, hasAnswers }: SimulationOptions): boolean {
+export function usesSemanticCache({ seed, hasAnswers }: SimulationOptions): boolean {
   return hasAnswers ?? seed % 3 === 2;
 }
 

@@ -9,7 +9,7 @@ import type { SimNode } from "./sim-node.ts";
 
 const PAUSE_MS_MAX = 6000;
 
-export interface StateAskerOptions {
+export interface StateCheckerOptions {
   readonly nodes: readonly SimNode[];
   readonly scheduler: Scheduler;
   readonly prng: Prng;
@@ -17,11 +17,11 @@ export interface StateAskerOptions {
   readonly trace: (line: string) => void;
 }
 
-export class StateAsker {
-  readonly #options: StateAskerOptions;
+export class StateChecker {
+  readonly #options: StateCheckerOptions;
   #isStopped = false;
 
-  constructor(options: StateAskerOptions) {
+  constructor(options: StateCheckerOptions) {
     this.#options = options;
   }
 

@@ -7,7 +7,7 @@ import type { Scheduler } from "./scheduler.ts";
 import type { SimNode } from "./sim-node.ts";
 
 /** Client timeout, after which it reconnects. */
-const PATIENCE_MS = 15_000;
+const TIMEOUT_MS = 15_000;
 
 /** Receives null if any reply is missing. */
 type Answered = (answers: readonly SimReply[] | null) => void;
@@ -45,7 +45,7 @@ export class TellerConnection {
     if (this.#stream === null && !this.#connect()) return done(null);
     const waiting = { wanted: requests.length, answers: [], done };
     this.#waiting = waiting;
-    this.#scheduler.after(PATIENCE_MS, () => {
+    this.#scheduler.after(TIMEOUT_MS, () => {
       if (this.#waiting === waiting) this.#break();
     });
     this.#stream!.send(Buffer.concat(requests.map((words) => commandBytes(...words))));

@@ -4,7 +4,7 @@ import { describePayload } from "./describe-payload.ts";
 import type { Scheduler } from "./scheduler.ts";
 import { TraceHash } from "./trace-hash.ts";
 
-export class Telling {
+export class Tracer {
   readonly #scheduler: Scheduler;
   readonly #onTrace: ((line: string) => void) | undefined;
   readonly #trace: TraceHash = new TraceHash();

@@ -83,7 +83,7 @@ export class VirtualDisk implements FileSystem {
   /** A fault has corrupted a file. */
   wasDamaged = false;
   /** Power failed while syncs were ignored, so acknowledged data may be lost undetectably. */
-  hasBrokenPromises = false;
+  hasLostSyncedData = false;
   /** Factor on the duration of a log write. */
   slowness = 1;
   /** Called for every successful write. */
@@ -168,7 +168,7 @@ export class VirtualDisk implements FileSystem {
   /** Power failure: each unsynced directory change survives or not, at random. */
   crash(): void {
     this.processEnded();
-    if (this.isLying) this.hasBrokenPromises = true;
+    if (this.isLying) this.hasLostSyncedData = true;
     const survivors: Map<string, Inode> = new Map();
     const paths = [...new Set([...this.#names.keys(), ...this.#durableNames.keys()])].sort();
     for (const path of paths) {

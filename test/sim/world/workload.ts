@@ -9,7 +9,7 @@ import type { Scheduler } from "./scheduler.ts";
 import { commandBytes } from "./sim-client.ts";
 import type { SimNode } from "./sim-node.ts";
 
-class Nobody implements WriteClient {
+class DiscardingClient implements WriteClient {
   readonly #reply: RespReply = new RespReply();
 
   replyForWrite(): RespReply {
@@ -71,7 +71,7 @@ export class Workload {
     const replica = node.replica!;
     const command = commandBytes(...this.#command());
     const bytes = inDatabase(this.#databaseOf(replica.machine.members.level), command);
-    replica.submitRecord(bytes, 0, bytes.length, new Nobody(), 0);
+    replica.submitRecord(bytes, 0, bytes.length, new DiscardingClient(), 0);
   }
 
   /** Every fourth write goes to another database. */

@@ -7,8 +7,8 @@ import type { Entry } from "@ferrite/raft";
 import { breakCommitRule } from "@ferrite/raft/testing";
 import { Violation, type EntryMark } from "../invariants/observer.ts";
 import { ClientRecord } from "../oracle/client-record.ts";
-import { judge } from "../oracle/judge.ts";
-import { AnswerClients } from "./answers/answer-clients.ts";
+import { checkRecord } from "../oracle/judge.ts";
+import { CacheClients } from "./answers/answer-clients.ts";
 import { AtRestPart } from "./at-rest/at-rest-part.ts";
 import { Bank } from "./bank.ts";
 import { drawShape, type ClusterShape } from "./cluster-shape.ts";
@@ -16,11 +16,18 @@ import { Evictions } from "./evictions.ts";
 import { Faults } from "./faults/faults.ts";
 import { Prng } from "./prng.ts";
 import { lateReplies } from "./late-replies.ts";
-import { differences, hasConverged, hasLeader, isAbreast, isWhole, statesOf } from "./progress.ts";
+import {
+  differences,
+  hasConverged,
+  hasLeader,
+  isCaughtUpWithLeader,
+  isWhole,
+  statesOf,
+} from "./progress.ts";
 import { QueueWorkers } from "./queue-workers.ts";
 import { ReadLevels } from "./read-levels.ts";
 import { Scheduler } from "./scheduler.ts";
-import { asksForAnswers, type SimulationOptions, type SimulationResult } from "./simulation.ts";
+import { usesSemanticCache, type SimulationOptions, type SimulationResult } from "./simulation.ts";
 import { checkDisks } from "./final-disks.ts";
 import { finalValues } from "./final-values.ts";
 import { SimClient } from "./sim-client.ts";
@@ -30,8 +37,8 @@ import { MembershipPart } from "./membership/membership-part.ts";
 import { SimLinks } from "./membership/sim-links.ts";
 import { NodeFactory } from "./node-factory.ts";
 import { Versions } from "./versions.ts";
-import { StateAsker } from "./state-asker.ts";
-import { Telling } from "./telling.ts";
+import { StateChecker } from "./state-asker.ts";
+import { Tracer } from "./telling.ts";
 import { Watch } from "./watch.ts";
 import { NO_CANARY, type Canary } from "./canary.ts";
 import { UsersPart } from "./users-part.ts";
@@ -79,7 +86,7 @@ class World {
   readonly #levels: ReadLevels;
   readonly #record: ClientRecord = new ClientRecord();
   readonly #watch: Watch;
-  readonly #telling: Telling;
+  readonly #tracer: Tracer;
   readonly #faults: Faults;
   readonly #workload: Workload;
   readonly #users: UsersPart;
@@ -89,8 +96,8 @@ class World {
   readonly #evictions: Evictions;
   readonly #bank: Bank;
   readonly #queue: QueueWorkers;
-  readonly #answers: AnswerClients;
-  readonly #states: StateAsker;
+  readonly #answers: CacheClients;
+  readonly #states: StateChecker;
   /** A separate generator for encryption at rest. */
   readonly #atRestPrng: Prng;
   readonly #shape: ClusterShape;
@@ -101,7 +108,7 @@ class World {
   constructor(options: SimulationOptions) {
     this.#options = options;
     this.#canary = options.canary ?? NO_CANARY;
-    this.#telling = new Telling(this.#scheduler, options.onTrace);
+    this.#tracer = new Tracer(this.#scheduler, options.onTrace);
     this.#prng = new Prng(options.seed);
     this.#atRestPrng = new Prng(AT_REST_STREAM * 0x100000000 + (options.seed >>> 0));
     this.#shape = drawShape(this.#prng, this.#canary.commitOldTerm);
@@ -116,7 +123,7 @@ class World {
     };
     this.#network.onBufferReleased = () => this.#faults.count("entry buffer released");
     this.#network.onDeliver = (from, to, payload, bytes) => {
-      this.#telling.delivered(from, to, payload, bytes);
+      this.#tracer.delivered(from, to, payload, bytes);
       this.#watch.delivered(from, to, payload);
       this.#faults.delivered(to, payload);
     };
@@ -137,7 +144,7 @@ class World {
       nodes: this.#nodes,
       scheduler: this.#scheduler,
       prng: new Prng(stream * 0x100000000 + (options.seed >>> 0)),
-      trace: (line: string): void => this.#telling.line(line),
+      trace: (line: string): void => this.#tracer.line(line),
       count: (kind: string): void => this.#faults.count(kind),
       problem: (sentence: string): void => void this.#problems.push(sentence),
     });
@@ -152,19 +159,19 @@ class World {
       scheduler: this.#scheduler,
       prng: this.#prng.fork(),
       boundMs: this.#shape.limits.aclMaxStalenessMs,
-      trace: (line) => this.#telling.line(line),
+      trace: (line) => this.#tracer.line(line),
     });
     this.#faults = new Faults({
       nodes: this.#nodes,
       network: this.#network,
       scheduler: this.#scheduler,
       prng: this.#prng.fork(),
-      shortReigns: this.#shape.shortReigns,
+      shortLivedLeaders: this.#shape.shortLivedLeaders,
       dataLoss: this.#shape.losesData
         ? { voters: () => this.#membership.voters(), isWhole: () => this.#isWhole() }
         : null,
       killed: (node) => this.#nodeDied(node),
-      note: (line) => this.#telling.line(line),
+      note: (line) => this.#tracer.line(line),
       strikesMax: options.strikesMax ?? Infinity,
     });
     this.#membership = new MembershipPart({
@@ -179,19 +186,19 @@ class World {
       },
       ended: (node) => this.#nodeDied(node),
       count: (kind) => this.#faults.count(kind),
-      trace: (line) => this.#telling.line(line),
+      trace: (line) => this.#tracer.line(line),
     });
-    this.#states = new StateAsker({
+    this.#states = new StateChecker({
       nodes: this.#nodes,
       scheduler: this.#scheduler,
       prng: this.#prng.fork(),
       count: (kind) => this.#faults.count(kind),
-      trace: (line) => this.#telling.line(line),
+      trace: (line) => this.#tracer.line(line),
     });
     this.#evictions = new Evictions(apart(EVICTION_STREAM));
     this.#bank = new Bank(apart(BANK_STREAM));
     this.#queue = new QueueWorkers(apart(QUEUE_STREAM));
-    this.#answers = new AnswerClients({ ...apart(ANSWERS_STREAM), levels: this.#levels });
+    this.#answers = new CacheClients({ ...apart(ANSWERS_STREAM), levels: this.#levels });
     this.#versions = new Versions({
       nodes: this.#nodes,
       isMixed: this.#shape.mixesVersions,
@@ -213,24 +220,24 @@ class World {
   }
 
   async run(): Promise<SimulationResult> {
-    const mend = this.#canary.commitOldTerm ? breakCommitRule() : () => undefined;
+    const restoreCommitRule = this.#canary.commitOldTerm ? breakCommitRule() : () => undefined;
     try {
       this.#setClocks();
       for (const node of this.#nodes) node.start();
       for (const client of this.#clients) client.start();
       this.#workload.start();
       // Runs with short-lived leaders test leftover log tails, which more writes would overwrite.
-      if (!this.#shape.shortReigns) this.#users.start();
+      if (!this.#shape.shortLivedLeaders) this.#users.start();
       this.#atRest.start();
       this.#membership.start();
       this.#versions.start();
       this.#states.start();
       this.#levels.start();
-      if (!this.#shape.shortReigns) this.#evictions.start();
+      if (!this.#shape.shortLivedLeaders) this.#evictions.start();
       // Seeds alternate between the two, because running both would take a third longer.
-      if (!this.#shape.shortReigns)
+      if (!this.#shape.shortLivedLeaders)
         (this.#options.seed % 2 === 0 ? this.#bank : this.#queue).start();
-      if (!this.#shape.shortReigns && asksForAnswers(this.#options)) this.#answers.start();
+      if (!this.#shape.shortLivedLeaders && usesSemanticCache(this.#options)) this.#answers.start();
       this.#faults.start();
       await this.#runUntil(this.#safetyMs, () => false);
       this.#atRest.heal();
@@ -256,12 +263,12 @@ class World {
       if (error instanceof Violation) this.#problems.push(error.message);
       else this.#problems.push(`${(error as Error).stack}`);
     } finally {
-      mend();
+      restoreCommitRule();
     }
     return {
       seed: this.#options.seed,
       problems: this.#problems,
-      traceHash: this.#telling.digest(),
+      traceHash: this.#tracer.digest(),
       virtualMs: this.#scheduler.nowMs,
       steps: this.#watch.steps,
       safetyMs: this.#safetyMs,
@@ -307,7 +314,7 @@ class World {
         this.#faults.elected(node);
       },
       applied: (node, index, mark) => {
-        this.#telling.applied(node.member, index, mark.sum);
+        this.#tracer.applied(node.member, index, mark.sum);
         const facts = node.facts();
         if (facts === null) return;
         watch.each((invariant) => invariant.applied?.(facts, index, mark));
@@ -315,23 +322,23 @@ class World {
       },
       usersChanged: (change, index) => this.#users.changed(change, index),
       restarted: (node) => watch.each((invariant) => invariant.restarted?.(node.facts()!)),
-      trace: (line) => this.#telling.line(line),
+      trace: (line) => this.#tracer.line(line),
       failed: (node, error) => this.#nodeFailed(node, error),
-      diskFailed: (node, error) => this.#telling.line(`${node.label} disk: ${error.message}`),
+      diskFailed: (node, error) => this.#tracer.line(`${node.label} disk: ${error.message}`),
       ended: (node) => this.#faults.ended(node),
-      rehoused: (node) => {
-        this.#telling.line(`${node.label} is ${node.member.id}`);
+      identityChanged: (node) => {
+        this.#tracer.line(`${node.label} is ${node.member.id}`);
         this.#atRest.equip(node);
       },
       givenUp: (node, error) => {
-        this.#telling.line(`${node.label} does not start: ${error.message}`);
+        this.#tracer.line(`${node.label} does not start: ${error.message}`);
         if (!this.#faults.givenUp(node)) this.#nodeFailed(node, error);
       },
       evicted: () => this.#faults.count("keys evicted"),
       leaseSuspended: () => this.#faults.count("lease holder suspended"),
       readsLog: (purpose) => this.#faults.count(`log read again ${purpose}`),
       repaired: (node, what) => {
-        this.#telling.line(`${node.label}: ${what}`);
+        this.#tracer.line(`${node.label}: ${what}`);
         this.#faults.count(what);
       },
       changeEnded: (_node, change) => this.#membership.changeEnded(change),
@@ -370,8 +377,8 @@ class World {
   async #checkMembership(): Promise<void> {
     // A node that does not keep up while clients write never becomes a voter.
     if (!this.#shape.keepsUp || this.#shape.chasesSnapshots) this.#quieten();
-    const isAtRest = (): boolean => this.#faults.areOver && this.#membership.isSettled;
-    await this.#runUntil(this.#scheduler.nowMs + MEMBERSHIP_MS, isAtRest);
+    const isLeaderIdle = (): boolean => this.#faults.areOver && this.#membership.isSettled;
+    await this.#runUntil(this.#scheduler.nowMs + MEMBERSHIP_MS, isLeaderIdle);
     if (this.#membership.isSettled || this.#problems.length > 0) return;
     this.#problems.push(
       `liveness: the membership did not come to rest:\n    ${this.#membership.describe()}`,
@@ -385,8 +392,8 @@ class World {
     const rest = this.#nodes.filter((node) => !abandoned.has(node));
     for (const client of this.#clients) client.avoid(abandoned);
     await this.#settle(rest);
-    if (this.#shape.barelyKeepsUp && !isAbreast(rest)) await this.#letCatchUp(rest);
-    if (this.#shape.chasesSnapshots && !isAbreast(rest)) return;
+    if (this.#shape.barelyKeepsUp && !isCaughtUpWithLeader(rest)) await this.#letCatchUp(rest);
+    if (this.#shape.chasesSnapshots && !isCaughtUpWithLeader(rest)) return;
     const fromMs = this.#scheduler.nowMs;
     await this.#runUntil(fromMs + SERVICE_MS, () => false);
     this.#checkAnswers(fromMs, "with a majority only");
@@ -398,7 +405,9 @@ class World {
     const { keepsUp, chasesSnapshots } = this.#shape;
     if (!keepsUp || chasesSnapshots || this.#problems.length > 0) return;
     await this.#settle(this.#nodes);
-    await this.#runUntil(this.#scheduler.nowMs + LIVENESS_MS, () => isAbreast(this.#nodes));
+    await this.#runUntil(this.#scheduler.nowMs + LIVENESS_MS, () =>
+      isCaughtUpWithLeader(this.#nodes),
+    );
     this.#users.allInContact = true;
     const fromMs = this.#scheduler.nowMs;
     await this.#runUntil(fromMs + SERVICE_MS, () => false);
@@ -426,7 +435,7 @@ class World {
   /** Lowers the write rate for a while, because a follower that only matches it never catches up. */
   async #letCatchUp(nodes: readonly SimNode[]): Promise<void> {
     this.#workload.trickle();
-    await this.#runUntil(this.#scheduler.nowMs + SETTLE_MS, () => isAbreast(nodes));
+    await this.#runUntil(this.#scheduler.nowMs + SETTLE_MS, () => isCaughtUpWithLeader(nodes));
     await this.#settle(nodes);
     this.#workload.flow();
   }
@@ -436,7 +445,7 @@ class World {
     let sinceMs = this.#scheduler.nowMs;
     await this.#runUntil(sinceMs + SETTLE_MS, () => {
       const { nowMs } = this.#scheduler;
-      if (!hasLeader(nodes) || !isAbreast(nodes)) sinceMs = nowMs;
+      if (!hasLeader(nodes) || !isCaughtUpWithLeader(nodes)) sinceMs = nowMs;
       return nowMs - sinceMs >= WELL_MS;
     });
   }
@@ -457,7 +466,7 @@ class World {
 
   /** Whether no request is pending. */
   #isQuiet(): boolean {
-    const isServed = this.#bank.isIdle || this.#shape.shortReigns;
+    const isServed = this.#bank.isIdle || this.#shape.shortLivedLeaders;
     const isDone = this.#users.isIdle && this.#queue.isIdle && this.#answers.isIdle && isServed;
     return this.#clients.every((client) => client.isIdle) && isDone;
   }
@@ -474,14 +483,14 @@ class World {
   #checkHistory(): void {
     if (this.#problems.length > 0) return;
     const final = finalValues(this.#nodes[0], this.#scheduler.nowMs);
-    this.#problems.push(...judge(this.#record, final), ...this.#users.finish());
+    this.#problems.push(...checkRecord(this.#record, final), ...this.#users.finish());
     this.#bank.finish();
     this.#problems.push(...this.#queue.check(this.#nodes[0]), ...this.#answers.check());
   }
 
   #checkDisks(): void {
     if (this.#problems.length > 0) return;
-    this.#problems.push(...checkDisks(this.#nodes, this.#atRestPrng, this.#canary, this.#telling));
+    this.#problems.push(...checkDisks(this.#nodes, this.#atRestPrng, this.#canary, this.#tracer));
   }
 
   #logWritten(node: SimNode, entries: readonly Entry[], marks: readonly EntryMark[]): void {

@@ -6,7 +6,7 @@ import { askMembers, findMembers } from "../status/members.ts";
 import { wholeNumber } from "../connection/connection-options.ts";
 import { auditSearch } from "./audit-search.ts";
 import { auditVerify } from "./audit-verify.ts";
-import { FollowedTrails } from "./followed-trails.ts";
+import { AuditLogFollower } from "./followed-trails.ts";
 import { connectionFlags, withNode, type NodeFlags } from "./node-options.ts";
 import { readNewest } from "./read-records.ts";
 import { mergeByTime, recordText, type RecordView } from "./record-view.ts";
@@ -57,7 +57,7 @@ function auditTail(world: World, finish: (code: number) => void): Command {
       for (const reason of silent) world.complain(`ferrite: skipped a node: ${reason}`);
       if (!flags.follow) return finish(silent.length > 0 ? 1 : 0);
       const shown = new Map(results.map(({ member, result }) => [member.name, result]));
-      await new FollowedTrails({ world, members, show, stop: stopSignal(world) }).run(shown);
+      await new AuditLogFollower({ world, members, show, stop: stopSignal(world) }).run(shown);
       return finish(0);
     });
 }

@@ -3,10 +3,10 @@ import { stat } from "node:fs/promises";
 import { resolve } from "node:path";
 import {
   AuditError,
-  findTrailFiles,
-  nodeOfTrail,
+  findAuditFiles,
+  nodeOfAuditLog,
   readChainKey,
-  verifyTrail,
+  verifyAuditLog,
   type Anchor,
   type ChainKey,
   type VerificationReport,
@@ -86,7 +86,7 @@ async function verifyAll(
   paths: readonly string[],
   flags: Flags,
 ): Promise<VerificationReport[]> {
-  const trails = await groupTrails(paths.map((path) => resolve(world.workingDirectory, path)));
+  const trails = await groupAuditLogs(paths.map((path) => resolve(world.workingDirectory, path)));
   if (flags.anchor !== undefined && trails.length > 1) {
     throw new CliError(
       "badArgument",
@@ -112,19 +112,24 @@ async function verifyOne(
   },
 ): Promise<VerificationReport> {
   const { key, witnessed, flags } = given;
-  return await verifyTrail({ files, key, anchor: witnessed, allowRestarts: flags.allowRestarts });
+  return await verifyAuditLog({
+    files,
+    key,
+    anchor: witnessed,
+    allowRestarts: flags.allowRestarts,
+  });
 }
 
 /** Each directory is one audit log. All individually named files together form one more. */
-async function groupTrails(paths: readonly string[]): Promise<string[][]> {
+async function groupAuditLogs(paths: readonly string[]): Promise<string[][]> {
   const trails: string[][] = [];
   const single: string[] = [];
   for (const path of paths) {
-    const found = await findTrailFiles([path]);
+    const found = await findAuditFiles([path]);
     if ((await stat(path)).isDirectory()) trails.push(found);
     else single.push(...found);
   }
-  if (single.length > 0) trails.push(await findTrailFiles(single));
+  if (single.length > 0) trails.push(await findAuditFiles(single));
   return trails;
 }
 
@@ -149,7 +154,7 @@ async function anchorOf(
   files: readonly string[],
   anchors: ReadonlyMap<string, Anchor>,
 ): Promise<Anchor> {
-  const nodeId = await nodeOfTrail(files);
+  const nodeId = await nodeOfAuditLog(files);
   const found = nodeId === null ? undefined : anchors.get(nodeId);
   if (found !== undefined) return found;
   throw new CliError(

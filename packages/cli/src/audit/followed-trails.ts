@@ -12,9 +12,9 @@ import type { RecordView } from "./record-view.ts";
 /** The delay before an unreachable node is tried again. */
 const RETRY_DELAY_MS = 1000;
 
-type Place = Pick<RecordView, "sequence" | "chain">;
+type LogPosition = Pick<RecordView, "sequence" | "chain">;
 
-const BEGINNING: Place = { sequence: 0, chain: "" };
+const BEGINNING: LogPosition = { sequence: 0, chain: "" };
 
 export interface Following {
   readonly world: World;
@@ -24,12 +24,12 @@ export interface Following {
   readonly stop: AbortSignal;
 }
 
-export class FollowedTrails {
+export class AuditLogFollower {
   readonly #following: Following;
   /** By name, as reported by the most recently queried node. */
   #members: ReadonlyMap<string, Member> = new Map();
   /** The last record shown, by member name. Null for an initial member that has not been reached yet. */
-  readonly #places = new Map<string, Place | null>();
+  readonly #positions = new Map<string, LogPosition | null>();
   readonly #followed = new Set<string>();
   readonly #ended = Promise.withResolvers<void>();
 
@@ -42,8 +42,8 @@ export class FollowedTrails {
   /** Runs until the stop signal. @param shown the records already printed, by name of the members that replied */
   run(shown: ReadonlyMap<string, readonly RecordView[]>): Promise<void> {
     const { members } = this.#following;
-    for (const { name } of members) this.#places.set(name, null);
-    for (const [name, records] of shown) this.#places.set(name, records.at(-1) ?? BEGINNING);
+    for (const { name } of members) this.#positions.set(name, null);
+    for (const [name, records] of shown) this.#positions.set(name, records.at(-1) ?? BEGINNING);
     this.#take(members);
     return this.#ended.promise;
   }
@@ -56,7 +56,7 @@ export class FollowedTrails {
       ) ?? member;
     this.#members = new Map(members.map((member) => [member.name, asReached(member)]));
     for (const name of this.#members.keys()) {
-      if (!this.#places.has(name)) this.#places.set(name, BEGINNING);
+      if (!this.#positions.has(name)) this.#positions.set(name, BEGINNING);
       if (!this.#followed.has(name)) this.#follow(name).catch(this.#ended.reject);
     }
   }
@@ -88,12 +88,12 @@ export class FollowedTrails {
     const close = (): void => session.close();
     stop.addEventListener("abort", close, { once: true });
     try {
-      let after = await this.#findPlace(session, name);
+      let after = await this.#findPosition(session, name);
       // The long poll must end well before the reply timeout.
       const waitMs = Math.max(1, Math.floor(flags.timeout / 2));
       let askAtMs = 0;
       while (!stop.aborted) {
-        this.#places.set(name, after);
+        this.#positions.set(name, after);
         // Refresh the members over this connection, because each new login would add an audit record.
         if (performance.now() >= askAtMs) {
           askAtMs = performance.now() + waitMs / 2;
@@ -111,9 +111,9 @@ export class FollowedTrails {
     }
   }
 
-  async #findPlace(session: NodeSession, name: string): Promise<Place> {
+  async #findPosition(session: NodeSession, name: string): Promise<LogPosition> {
     const newest = (await readNewest(session, 1)).at(-1) ?? BEGINNING;
-    const after = this.#places.get(name) ?? newest;
+    const after = this.#positions.get(name) ?? newest;
     const isOtherChain = after !== BEGINNING && newest.chain !== after.chain;
     if (!isOtherChain || (await hasRecord(session, after))) return after;
     this.#following.world.complain(
@@ -122,7 +122,7 @@ export class FollowedTrails {
     return BEGINNING;
   }
 
-  #show(name: string, record: RecordView, after: Place): void {
+  #show(name: string, record: RecordView, after: LogPosition): void {
     const missed = record.sequence - after.sequence - 1;
     if (missed > 0 && record.chain === after.chain) {
       this.#following.world.complain(

@@ -17,7 +17,7 @@ import type { World } from "../world.ts";
 import type { ArchiveBackups } from "./archive-backups.ts";
 import type { BackupSources } from "./backup-source.ts";
 import type { BackupStore, StoredFile } from "./backup-store.ts";
-import { letGo } from "./held-backup.ts";
+import { releaseBackup } from "./held-backup.ts";
 import { succeeds, type Pause } from "./backup-schedule.ts";
 import { partName, namedParts, type NamedPart } from "./log-names.ts";
 import { namedBackups } from "./backup-names.ts";
@@ -106,7 +106,7 @@ async function follow(session: NodeSession, world: World, options: OpenArchive):
     return false;
   } finally {
     // A node has few reader slots, and each retry during a store outage would otherwise occupy another.
-    await letGo(session, followed.name);
+    await releaseBackup(session, followed.name);
   }
 }
 
@@ -130,7 +130,7 @@ async function findStart(
   const { store, backups } = archive;
   const contents = new ArchiveContents(await store.list(), followed.clusterId);
   const { ends } = contents;
-  const after = (await firstRemembered(followed, ends)) ?? followed.index;
+  const after = (await firstRetainedIndex(followed, ends)) ?? followed.index;
   const lacking = after === null ? 0 : contents.lackingBackup(after);
   const problem = lacking === null ? await keyProblem(archive, contents.newest) : null;
   if (problem !== null) world.complain(`ferrite: ${problem}: taking a new backup`);
@@ -161,7 +161,7 @@ async function keyProblem(
   }
 }
 
-async function firstRemembered(
+async function firstRetainedIndex(
   followed: Followed,
   ends: readonly number[],
 ): Promise<number | null> {

@@ -9,7 +9,7 @@ import { CliError } from "../errors.ts";
 import { bytesText } from "../terminal/progress-line.ts";
 import type { World } from "../world.ts";
 import { ArchiveBackups } from "./archive-backups.ts";
-import { backupPlace, type BackupPlace } from "./backup-place.ts";
+import { backupLocation, type BackupLocation } from "./backup-place.ts";
 import { BackupSources } from "./backup-source.ts";
 import { readInterval, repeat, untilStopped } from "./backup-schedule.ts";
 import { KEY_VARIABLE, secretForWriting, type KeyFlags } from "./backup-secret.ts";
@@ -113,15 +113,19 @@ async function keepLog(world: World, target: string, request: Request): Promise<
 }
 
 /** @throws CliError badArgument if the options need a folder and the target is not one */
-async function placeFor(world: World, target: string, request: Request): Promise<BackupPlace> {
+async function locationFor(
+  world: World,
+  target: string,
+  request: Request,
+): Promise<BackupLocation> {
   const wanted = [request.keep, request.every, request.archive];
-  if (wanted.every((value) => value === undefined)) return await backupPlace(world, target);
+  if (wanted.every((value) => value === undefined)) return await backupLocation(world, target);
   return { kind: "store", store: await folderFor(world, target), name: null };
 }
 
 /** @throws CliError badArgument if the target is not a folder */
 async function folderFor(world: World, target: string): Promise<BackupStore> {
-  const place = await backupPlace(world, target);
+  const place = await backupLocation(world, target);
   if (place.kind === "store" && place.name === null) return place.store;
   throw new CliError(
     "badArgument",
@@ -132,7 +136,7 @@ async function folderFor(world: World, target: string): Promise<BackupStore> {
 
 async function backUp(world: World, target: string, flags: Request): Promise<TakenBackup> {
   const { secret, stale, keep, every, sources } = flags;
-  const place = await placeFor(world, target, flags);
+  const place = await locationFor(world, target, flags);
   if (place.kind === "stream" && world.isTerminal) {
     throw new CliError(
       "badArgument",

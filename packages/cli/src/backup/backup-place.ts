@@ -10,17 +10,17 @@ import { FolderStore } from "./folder-store.ts";
 
 const STANDARD_STREAM = "-";
 
-export type BackupPlace =
+export type BackupLocation =
   /** Standard output or input. */
   | { readonly kind: "stream" }
   /** `name` is null for a folder, in which each backup gets a generated name. */
   | { readonly kind: "store"; readonly store: BackupStore; readonly name: string | null };
 
-export async function backupPlace(world: World, text: string): Promise<BackupPlace> {
+export async function backupLocation(world: World, text: string): Promise<BackupLocation> {
   if (text === STANDARD_STREAM) return { kind: "stream" };
   if (text.startsWith("s3://")) {
-    const { s3Place } = await import("./s3/s3-place.ts");
-    return { kind: "store", ...(await s3Place(world, text)) };
+    const { s3Location } = await import("./s3/s3-place.ts");
+    return { kind: "store", ...(await s3Location(world, text)) };
   }
   const path = resolve(world.workingDirectory, text);
   const isFolder = text.endsWith("/") || (await isDirectory(path));
@@ -42,7 +42,7 @@ export async function readPlace(
   path: string,
   { fromCluster: cluster = null }: { readonly fromCluster?: string | null },
 ): Promise<FoundBackup> {
-  const place = await backupPlace(world, path);
+  const place = await backupLocation(world, path);
   if (place.kind === "store" && place.name === null) {
     const { store } = place;
     const { name } = backupsOfCluster(namedBackups(await store.list()), { path, cluster }).at(-1)!;

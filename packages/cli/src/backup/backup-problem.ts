@@ -8,7 +8,7 @@ import type { World } from "../world.ts";
 import { KEY_VARIABLE } from "./backup-secret.ts";
 
 /** Converts a `BackupError` to a `CliError` and returns other errors unchanged. */
-function inOurWords(error: unknown): unknown {
+function toCliError(error: unknown): unknown {
   if (!(error instanceof BackupError)) return error;
   const { code, message } = error;
   const how = `supply the passphrase or key with --key-file or in ${KEY_VARIABLE}`;
@@ -17,17 +17,17 @@ function inOurWords(error: unknown): unknown {
 }
 
 /** Runs `work` and converts a `BackupError` to a `CliError`. */
-export async function telling<T>(work: () => Promise<T>): Promise<T> {
+export async function withCliErrors<T>(work: () => Promise<T>): Promise<T> {
   try {
     return await work();
   } catch (error) {
-    throw inOurWords(error);
+    throw toCliError(error);
   }
 }
 
 /** Describes an error of the data directory or its keys in the same way as `ferrite start`. */
-export function asAtStart(error: unknown, config: NodeConfig): Error {
-  const told = inOurWords(error);
+export function toStartupError(error: unknown, config: NodeConfig): Error {
+  const told = toCliError(error);
   if (told instanceof CliError) return told;
   return new CliError("dataDirectory", describeStartFailure(told, config), { cause: error });
 }

@@ -49,7 +49,7 @@ export class BackupSources {
     } catch (error) {
       if (!(error instanceof CliError) || error.code !== "unreachable") throw error;
       for (const other of others) {
-        if (await answers(this.#world, other)) return await this.#choose(other);
+        if (await isReachable(this.#world, other)) return await this.#choose(other);
       }
       throw error;
     }
@@ -73,13 +73,13 @@ export class BackupSources {
     if (isServing || this.#seen.length === 0) this.#seen = others;
     if (seen.leaderId === null || !isServing) return (await this.#memberWithLeader()) ?? flags;
     if (seen.leaderId !== seen.nodeId) return flags;
-    for (const follower of followers) if (await answers(this.#world, follower)) return follower;
+    for (const follower of followers) if (await isReachable(this.#world, follower)) return follower;
     return flags;
   }
 
   async #memberWithLeader(): Promise<ResolvedFlags | null> {
     for (const other of this.#seen) {
-      if (!(await answers(this.#world, other))) continue;
+      if (!(await isReachable(this.#world, other))) continue;
       const seen = await withSession(this.#world, other, readStatus);
       if (seen !== null && seen.leaderId !== null) return other;
     }
@@ -111,7 +111,7 @@ async function readStatus(session: NodeSession): Promise<NodeReport | null> {
 }
 
 /** An announced address may be reachable only inside the cluster's network. */
-async function answers(world: World, flags: ConnectionFlags): Promise<boolean> {
+async function isReachable(world: World, flags: ConnectionFlags): Promise<boolean> {
   try {
     return await withSession(world, flags, serves);
   } catch (error) {

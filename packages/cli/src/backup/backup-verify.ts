@@ -44,13 +44,13 @@ export function backupVerify(world: World, finish: (code: number) => void): Comm
     .description("check that a backup can be restored")
     .addHelpText("after", NOTES)
     .action(async (paths: readonly string[], flags: VerifyFlags) => {
-      const { telling } = await import("./backup-problem.ts");
+      const { withCliErrors } = await import("./backup-problem.ts");
       const { ArchiveSecrets } = await import("./archive-secrets.ts");
       const secrets = new ArchiveSecrets(world, flags);
       const covered = new Set<string | null>();
       for (const path of paths) {
         if (covered.has(path)) continue;
-        const verified = await telling(() =>
+        const verified = await withCliErrors(() =>
           flags.headerOnly ? readHeader(world, path) : verify(world, path, flags, secrets),
         );
         if (paths.length > 1 && !flags.json) world.print(`${printable(path)}:`);

@@ -19,7 +19,7 @@ export interface HeldBackup {
 }
 
 /** Releases the snapshot. A failure is ignored, because the node releases it by itself after a while. */
-export async function letGo(session: NodeSession, name: string): Promise<void> {
+export async function releaseBackup(session: NodeSession, name: string): Promise<void> {
   await session.askOne("FERRITE.BACKUP", "END", name).catch((error: unknown) => {
     if (!(error instanceof CliError)) throw error;
   });
@@ -43,7 +43,7 @@ export async function reportStored(
   }
 }
 
-/** The caller releases the snapshot with `letGo`. @throws CliError refused, with the node's message */
+/** The caller releases the snapshot with `releaseBackup`. @throws CliError refused, with the node's message */
 export async function holdBackup(session: NodeSession, isStale: boolean): Promise<HeldBackup> {
   const words = isStale ? ["STALE"] : [];
   const fields = readFields(await session.askOne("FERRITE.BACKUP", "BEGIN", ...words));

@@ -15,7 +15,7 @@ import { readShardList } from "../connection/shard-list.ts";
 import { CliError } from "../errors.ts";
 import type { World } from "../world.ts";
 import { BackupSources } from "./backup-source.ts";
-import { holdBackup, letGo, readHeldBackup, type HeldBackup } from "./held-backup.ts";
+import { holdBackup, releaseBackup, readHeldBackup, type HeldBackup } from "./held-backup.ts";
 
 /** The node replies only after it has written a snapshot of all data. */
 const HOLD_TIMEOUT_MS = 3_600_000;
@@ -71,7 +71,7 @@ class Holder {
     const session = await openSession(this.#world, patient, { encoding: "latin1" });
     this.#releases.push(() => Promise.resolve(session.close()));
     const held = await holdBackup(session, this.#isStale);
-    this.#releases.push(() => letGo(session, held.name));
+    this.#releases.push(() => releaseBackup(session, held.name));
     const rest = readHeldBackup(session, held);
     let head: Buffer = Buffer.alloc(0);
     let state: StateFacts | null = null;

@@ -1,12 +1,12 @@
 /** Parses and prints log positions for `ferrite recover`, with a summary of the writes after them. */
-import type { LogPlace, LogRest } from "@ferrite/node/backup";
+import type { CommandPosition, LogRest } from "@ferrite/node/backup";
 import { InvalidArgumentError } from "commander";
 import { keyText } from "../terminal/key-text.ts";
 
 const LABEL_WIDTH = 14;
 
 /** @throws InvalidArgumentError */
-export function readPlace(text: string): LogPlace {
+export function readPlace(text: string): CommandPosition {
   const [, index, command] = /^([1-9]\d{0,14})\.([1-9]\d{0,8})$/.exec(text) ?? [];
   if (index !== undefined) return { index: Number(index), command: Number(command) };
   throw new InvalidArgumentError(
@@ -20,7 +20,7 @@ export function slowLines(rest: LogRest | null, timeoutMs: number): readonly str
   }
   return [
     ...restLines("too slow", rest),
-    `nothing was changed; --before ${placeText(rest.place)} recovers without these writes`,
+    `nothing was changed; --before ${positionText(rest.place)} recovers without these writes`,
   ];
 }
 
@@ -31,11 +31,11 @@ export function restLines(label: string, rest: LogRest): readonly string[] {
   const writes = writesBehind === 1 ? "1 write" : `${writesBehind} writes`;
   const laterS = ((lastTimeMs - timeMs) / 1000).toFixed(1);
   return [
-    `${label.padEnd(LABEL_WIDTH)}${placeText(place)}: ${what}${whose}, ${sizeBytes} bytes, ${new Date(timeMs).toISOString()}`,
+    `${label.padEnd(LABEL_WIDTH)}${positionText(place)}: ${what}${whose}, ${sizeBytes} bytes, ${new Date(timeMs).toISOString()}`,
     `${"after it".padEnd(LABEL_WIDTH)}${writesBehind === 0 ? "no writes" : `${writes} within ${laterS} s`}`,
   ];
 }
 
-export function placeText({ index, command }: LogPlace): string {
+export function positionText({ index, command }: CommandPosition): string {
   return `${index}.${command}`;
 }

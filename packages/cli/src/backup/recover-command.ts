@@ -2,7 +2,7 @@
  * `ferrite recover --from-survivor`: creates a new cluster from one node's disk, after permanent quorum loss or when
  * all nodes hang on one command.
  */
-import type { LogPlace, Survivor } from "@ferrite/node/backup";
+import type { CommandPosition, Survivor } from "@ferrite/node/backup";
 import { Command, Option } from "commander";
 import { wholeNumber } from "../connection/connection-options.ts";
 import { CliError } from "../errors.ts";
@@ -18,7 +18,7 @@ interface RecoverFlags extends Readonly<Record<string, unknown>> {
   readonly fromSurvivor?: boolean;
   readonly yesIGiveUpTheOtherMembers?: string;
   readonly findSlowerThanMs?: number;
-  readonly before?: LogPlace;
+  readonly before?: CommandPosition;
 }
 
 const NOTES = `
@@ -70,7 +70,7 @@ export function recoverCommand(world: World): Command {
 async function recover(world: World, options: RecoverFlags): Promise<void> {
   const { config } = readSettings(world, options);
   const { Recovery } = await import("@ferrite/node/backup");
-  const { asAtStart, offlineLogger } = await import("./backup-problem.ts");
+  const { toStartupError, offlineLogger } = await import("./backup-problem.ts");
   try {
     const recovery = new Recovery(config, offlineLogger(world, config));
     try {
@@ -83,9 +83,9 @@ async function recover(world: World, options: RecoverFlags): Promise<void> {
             `a recovery of this directory was interrupted: ${how}`,
           );
         }
-        const { asideDirectory } = recovery.finish();
+        const { previousFilesDirectory } = recovery.finish();
         world.print(
-          `finished the recovery that was interrupted; the old files are in ${asideDirectory}`,
+          `finished the recovery that was interrupted; the old files are in ${previousFilesDirectory}`,
         );
         return;
       }
@@ -97,9 +97,9 @@ async function recover(world: World, options: RecoverFlags): Promise<void> {
       const survivor = await recovery.read(before);
       for (const line of survivorLines(survivor)) world.print(line);
       await confirm(world, survivor.genesis.clusterId, options.yesIGiveUpTheOtherMembers);
-      const { clusterId, asideDirectory } = await recovery.run(survivor);
+      const { clusterId, previousFilesDirectory } = await recovery.run(survivor);
       world.print(
-        `${survivor.identity.name} is the new cluster ${clusterId}; the old files are in ${asideDirectory}`,
+        `${survivor.identity.name} is the new cluster ${clusterId}; the old files are in ${previousFilesDirectory}`,
       );
       world.print(
         "start this node, then add the others with empty data directories: ferrite member add " +
@@ -109,7 +109,7 @@ async function recover(world: World, options: RecoverFlags): Promise<void> {
       recovery.close();
     }
   } catch (error) {
-    throw asAtStart(error, config);
+    throw toStartupError(error, config);
   }
 }
 

@@ -62,7 +62,7 @@ async function restore(world: World, path: string, options: RestoreFlags): Promi
   const to = index === null && timeMs === null ? null : { index, timeMs };
   const { checkEmpty, createCluster } = await import("@ferrite/node/backup");
   const { loadRestored } = await import("./restore-source.ts");
-  const { asAtStart, offlineLogger } = await import("./backup-problem.ts");
+  const { toStartupError, offlineLogger } = await import("./backup-problem.ts");
   try {
     checkEmpty(config.dataDir);
     const { machine, header } = await loadRestored(world, { path, to, flags: options, shardId });
@@ -85,7 +85,7 @@ async function restore(world: World, path: string, options: RestoreFlags): Promi
         "add NAME",
     );
   } catch (error) {
-    throw asAtStart(error, config);
+    throw toStartupError(error, config);
   }
 }
 

@@ -11,7 +11,7 @@ import { CliError } from "../errors.ts";
 import type { World } from "../world.ts";
 import { ArchiveSecrets } from "./archive-secrets.ts";
 import { namedBackups } from "./backup-names.ts";
-import { backupPlace, readPlace } from "./backup-place.ts";
+import { backupLocation, readPlace } from "./backup-place.ts";
 import type { BackupStore } from "./backup-store.ts";
 import { backupsOfCluster } from "./cluster-choice.ts";
 import { namedParts } from "./log-names.ts";
@@ -42,7 +42,7 @@ export async function loadRestored(
   source: RestoreSource,
   secrets: ArchiveSecrets = new ArchiveSecrets(world, source.flags),
 ): Promise<Restored> {
-  const place = await backupPlace(world, source.path);
+  const place = await backupLocation(world, source.path);
   const isFolder = place.kind === "store" && place.name === null;
   if (!isFolder && source.flags.fromCluster !== undefined) {
     throw new CliError(

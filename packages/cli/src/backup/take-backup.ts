@@ -5,7 +5,7 @@ import { CliError } from "../errors.ts";
 import { ProgressLine } from "../terminal/progress-line.ts";
 import type { World } from "../world.ts";
 import { backupName, namedBackups, siblingName, type NamedBackup } from "./backup-names.ts";
-import type { BackupPlace } from "./backup-place.ts";
+import type { BackupLocation } from "./backup-place.ts";
 import type { BackupSources } from "./backup-source.ts";
 import type { BackupStore } from "./backup-store.ts";
 import { reportStored, type HeldBackup } from "./held-backup.ts";
@@ -14,7 +14,7 @@ import { namedParts } from "./log-names.ts";
 
 export interface BackupRequest {
   readonly sources: BackupSources;
-  readonly place: BackupPlace;
+  readonly place: BackupLocation;
   readonly secret: string | null;
   /** Use the contacted node's local state, even without a leader. */
   readonly stale: boolean;

@@ -67,7 +67,7 @@ export async function exchangePair(paths: CertificatePaths, pair: CertificatePai
     await keepOld(certFile);
     await rename(key, keyFile);
     await rename(certificate, certFile).catch(async (cause: unknown) => {
-      await bringBack(keyFile);
+      await restoreOldKey(keyFile);
       throw cause;
     });
     await syncDirectory(dirname(keyFile));
@@ -79,7 +79,7 @@ export async function exchangePair(paths: CertificatePaths, pair: CertificatePai
 }
 
 /** Restores the old key after the certificate could not be replaced. */
-async function bringBack(keyFile: string): Promise<void> {
+async function restoreOldKey(keyFile: string): Promise<void> {
   if (await exists(oldFile(keyFile))) await rename(oldFile(keyFile), keyFile);
   else await rm(keyFile, { force: true });
 }

@@ -8,7 +8,7 @@ import type { Style, World } from "../world.ts";
 import { printable } from "../terminal/table.ts";
 import { readPem } from "./certificate-files.ts";
 import { collect, shown } from "./certs-options.ts";
-import { shakeHands, type HandshakeReport } from "./check-handshake.ts";
+import { tryHandshake, type HandshakeReport } from "./check-handshake.ts";
 import {
   ROLES,
   checkRole,
@@ -162,7 +162,7 @@ async function handshakeOf(
       "--ca",
     );
     const serverName = flags.sni ?? null;
-    return await shakeHands({ host, port, serverName, context, ping: flags.as !== "peer" });
+    return await tryHandshake({ host, port, serverName, context, ping: flags.as !== "peer" });
   } catch (error) {
     const problem = `The handshake failed: ${(error as Error).message}.`;
     return { protocol: null, cipher: null, shown: null, problems: [problem] };

@@ -32,7 +32,7 @@ export interface HandshakeReport {
 }
 
 /** Never rejects. Failures are in the report. */
-export async function shakeHands(options: HandshakeOptions): Promise<HandshakeReport> {
+export async function tryHandshake(options: HandshakeOptions): Promise<HandshakeReport> {
   let socket: TLSSocket;
   try {
     socket = open(options);

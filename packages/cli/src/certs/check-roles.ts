@@ -63,7 +63,7 @@ export async function checkRole(
   });
   const problems = inspection.problems.map(({ text }) => text);
   const verdict = inspection.verdicts?.[usage] ?? null;
-  if (verdict !== null && !isSaid(inspection, verdict.reason)) {
+  if (verdict !== null && !isReported(inspection, verdict.reason)) {
     problems.push(`${other} that trusts --ca rejects it: ${verdict.text}.`);
   }
   // Drop warnings about the CA if the verdict has already reported that problem.
@@ -72,7 +72,7 @@ export async function checkRole(
 }
 
 /** Whether the inspection already lists this problem. */
-function isSaid(inspection: CredentialInspection, reason: string): boolean {
+function isReported(inspection: CredentialInspection, reason: string): boolean {
   const codes = inspection.problems.map(({ code }) => code as string);
   return codes.includes(reason) || (reason === "malformed" && codes.length > 0);
 }

@@ -113,7 +113,7 @@ async function generate(world: World, words: readonly string[], flags: Flags): P
     const paths = use === "node" ? layout.node(name) : layout.client(name);
     await writePair(paths, pair, { force: flags.force });
   }
-  tell(world, layout, { issued, flags });
+  printSummary(world, layout, { issued, flags });
 }
 
 interface NodeRequest {
@@ -222,7 +222,7 @@ async function writeAuthority(
   await writePair(layout.authority, { ...authority, privateKeyPem }, { force: flags.force });
 }
 
-function tell(
+function printSummary(
   world: World,
   layout: DirectoryLayout,
   made: { readonly issued: readonly IssuedPair[]; readonly flags: Flags },

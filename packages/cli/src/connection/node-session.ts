@@ -16,7 +16,7 @@ import {
 import type { TlsSettings } from "./tls-options.ts";
 
 /** The largest possible list of users takes 8 MiB. */
-const ANSWER_BYTES_MAX: number = 64 * 1024 * 1024;
+const REPLY_BYTES_MAX: number = 64 * 1024 * 1024;
 
 export interface SessionOptions {
   readonly tls: TlsSettings | null;
@@ -35,7 +35,7 @@ interface Exchange {
 }
 
 /** The cause of an "unreachable" error if the node accepted the connection but did not reply. */
-export class Silence extends Error {}
+export class ReplyTimeout extends Error {}
 
 /** Sends requests to a node, independently of the underlying connection. */
 export abstract class Requester {
@@ -93,7 +93,7 @@ export class NodeSession extends Requester {
     const { tls } = options;
     this.where = "path" in address ? address.path : formatHostPort(address);
     this.#timeoutMs = options.timeoutMs;
-    this.#answerBytesMax = options.answerBytesMax ?? ANSWER_BYTES_MAX;
+    this.#answerBytesMax = options.answerBytesMax ?? REPLY_BYTES_MAX;
     this.#reader = respReader(options.encoding ?? "utf8", (value, end) =>
       this.#takeReply(value, end),
     );
@@ -128,7 +128,7 @@ export class NodeSession extends Requester {
     const timeoutMs = this.#timeoutMs;
     const timer = setTimeout(() => {
       const text = `no reply within ${timeoutMs} ms`;
-      this.#end(this.#socket.connecting ? new Error(text) : new Silence(text));
+      this.#end(this.#socket.connecting ? new Error(text) : new ReplyTimeout(text));
     }, timeoutMs);
     try {
       return await this.#send(requests);

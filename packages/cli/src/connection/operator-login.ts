@@ -29,7 +29,7 @@ export function isNotServing(reply: RespValue | undefined): boolean {
   return reply instanceof RespError && /^(?:LOADING|CLUSTERDOWN)\b/.test(reply.text);
 }
 
-export interface SessionWishes extends Pick<SessionOptions, "answerBytesMax" | "encoding"> {
+export interface OpenSessionOptions extends Pick<SessionOptions, "answerBytesMax" | "encoding"> {
   readonly credentials?: Credentials;
 }
 
@@ -38,9 +38,9 @@ export async function withSession<T>(
   world: World,
   given: ConnectionFlags,
   work: (session: NodeSession) => Promise<T>,
-  wishes: SessionWishes = {},
+  sessionOptions: OpenSessionOptions = {},
 ): Promise<T> {
-  const session = await openSession(world, given, wishes);
+  const session = await openSession(world, given, sessionOptions);
   try {
     return await work(session);
   } finally {
@@ -52,9 +52,9 @@ export async function withSession<T>(
 export async function openSession(
   world: World,
   given: ConnectionFlags,
-  wishes: SessionWishes = {},
+  sessionOptions: OpenSessionOptions = {},
 ): Promise<NodeSession> {
-  const { credentials = CREDENTIALS, ...answers } = wishes;
+  const { credentials = CREDENTIALS, ...answers } = sessionOptions;
   const flags = resolveFlags(given);
   const { host, port, memberName, unixsocket } = flags;
   const password = await givenPassword(world, flags, credentials);

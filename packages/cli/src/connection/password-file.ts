@@ -35,7 +35,7 @@ export function readPasswordText(text: string, variable: string): Secret {
   try {
     return secretOf(text, variable);
   } catch (error) {
-    throw inOurWords(error);
+    throw toCliError(error);
   }
 }
 
@@ -49,11 +49,11 @@ async function read<T>(
     const options = { bytesMax: PASSWORD_BYTES_MAX, acceptsPipe: true };
     return take((await readFileBytes(file, options)).bytes, file);
   } catch (error) {
-    throw inOurWords(error);
+    throw toCliError(error);
   }
 }
 
-function inOurWords(error: unknown): unknown {
+function toCliError(error: unknown): unknown {
   if (!(error instanceof TextFileError)) return error;
   return new CliError("badArgument", error.message, { cause: error });
 }

@@ -7,25 +7,25 @@ import { Requester, type NodeSession } from "./node-session.ts";
 import { RespError, type RespValue, type Word } from "./resp-value.ts";
 
 /** A longer outage needs an operator. */
-const PATIENCE_MS = 600_000;
+const RETRY_TIMEOUT_MS = 600_000;
 const RETRY_DELAY_MS = 1000;
 const TEMPORARY = /^(?:CLUSTERDOWN|UNKNOWNOUTCOME|LOADING|NOSPACE|TRYAGAIN|MASTERDOWN|BUSY)\b/;
 
-export interface PatientOptions {
+export interface RetryingSessionOptions {
   /** @throws CliError */
   readonly open: () => Promise<NodeSession>;
   /** Called once per outage. */
-  readonly onTrouble: (problem: string) => void;
+  readonly onOutage: (problem: string) => void;
 }
 
-export class PatientSession extends Requester {
+export class RetryingSession extends Requester {
   readonly where: string;
-  readonly #options: PatientOptions;
+  readonly #options: RetryingSessionOptions;
   #session: Promise<NodeSession>;
   #isInTrouble = false;
   #isClosed = false;
 
-  private constructor(first: NodeSession, options: PatientOptions) {
+  private constructor(first: NodeSession, options: RetryingSessionOptions) {
     super();
     this.where = first.where;
     this.#options = options;
@@ -33,13 +33,13 @@ export class PatientSession extends Requester {
   }
 
   /** The first connection is not retried. @throws CliError */
-  static async open(options: PatientOptions): Promise<PatientSession> {
-    return new PatientSession(await options.open(), options);
+  static async open(options: RetryingSessionOptions): Promise<RetryingSession> {
+    return new RetryingSession(await options.open(), options);
   }
 
   /** @throws CliError for a permanent error, or after ten minutes of retries */
   async ask(requests: readonly (readonly Word[])[]): Promise<readonly RespValue[]> {
-    const endMs = performance.now() + PATIENCE_MS;
+    const endMs = performance.now() + RETRY_TIMEOUT_MS;
     for (;;) {
       const session = this.#session;
       const outcome = await this.#try(session, requests);
@@ -48,7 +48,7 @@ export class PatientSession extends Requester {
         return outcome;
       }
       if (this.#isClosed || performance.now() > endMs) throw outcome;
-      if (!this.#isInTrouble) this.#options.onTrouble(outcome.message);
+      if (!this.#isInTrouble) this.#options.onOutage(outcome.message);
       this.#isInTrouble = true;
       this.repeats++;
       await new Promise((resolve) => setTimeout(resolve, RETRY_DELAY_MS));

@@ -5,7 +5,7 @@ import type { World } from "../world.ts";
 import { resolveFlags, type ConnectionFlags } from "./connection-options.ts";
 import { memberFlags } from "./member-address.ts";
 import type { NodeSession } from "./node-session.ts";
-import { openSession, withSession, type SessionWishes } from "./operator-login.ts";
+import { openSession, withSession, type OpenSessionOptions } from "./operator-login.ts";
 import { number, readFields, text } from "./reply-fields.ts";
 import { RespError } from "./resp-value.ts";
 import { readShardList, type ShardList } from "./shard-list.ts";
@@ -78,12 +78,12 @@ export function shardsOf(
 export async function openShardSession(
   world: World,
   shard: FoundShard,
-  wishes: SessionWishes = {},
+  sessionOptions: OpenSessionOptions = {},
 ): Promise<NodeSession> {
   const problems: string[] = [];
   for (const { flags } of shard.nodes) {
     try {
-      return await openSession(world, flags, wishes);
+      return await openSession(world, flags, sessionOptions);
     } catch (error) {
       if (!(error instanceof CliError) || error.code !== "unreachable") throw error;
       problems.push(error.message);

@@ -72,7 +72,7 @@ export class DevCluster {
    * Waits until every running node serves and knows the leader of its shard. Throws CliError without a quorum or on
    * timeout.
    */
-  async untilLed(signal: AbortSignal): Promise<readonly Leadership[]> {
+  async untilLeadersKnown(signal: AbortSignal): Promise<readonly Leadership[]> {
     const someStart = (): boolean => this.running.some((node) => !node.started);
     while (!signal.aborted && !this.#isLate() && someStart()) await pause(POLL_INTERVAL_MS);
     while (!signal.aborted && !this.#isLate() && this.hasMajority) {

@@ -79,7 +79,7 @@ export class ControlSocket {
     this.#clients.delete(socket);
     if (this.#drill !== socket) return;
     // Do not restart nodes while the cluster is stopping.
-    if (this.#server.listening) await this.#drills.mend();
+    if (this.#server.listening) await this.#drills.repair();
     this.#drill = null;
   }
 }

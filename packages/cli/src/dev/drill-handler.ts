@@ -6,12 +6,12 @@ import type { DescribedNode, DrillAct } from "./control-messages.ts";
 
 export class DrillHandler {
   readonly #cluster: DevCluster;
-  readonly #tell: (line: string) => void;
+  readonly #announce: (line: string) => void;
   readonly #paused: Set<string> = new Set();
 
-  constructor(cluster: DevCluster, tell: (line: string) => void) {
+  constructor(cluster: DevCluster, announce: (line: string) => void) {
     this.#cluster = cluster;
-    this.#tell = tell;
+    this.#announce = announce;
   }
 
   describe(): readonly DescribedNode[] {
@@ -45,25 +45,25 @@ export class DrillHandler {
         node.isEndedByDrill = true;
         node.kill();
         await node.exited;
-        return this.#tell(`Drill: ${name} was killed`);
+        return this.#announce(`Drill: ${name} was killed`);
       case "pause":
         this.#paused.add(name);
         node.pause();
-        return this.#tell(`Drill: ${name} is paused`);
+        return this.#announce(`Drill: ${name} is paused`);
       case "resume":
         this.#paused.delete(name);
         node.resume();
-        return this.#tell(`Drill: ${name} is resumed`);
+        return this.#announce(`Drill: ${name} is resumed`);
       case "wipe":
         await rm(directory, { recursive: true, force: true });
-        return this.#tell(`Drill: the data of ${name} was deleted`);
+        return this.#announce(`Drill: the data of ${name} was deleted`);
       case "start":
         return this.#start(node);
     }
   }
 
   /** Resumes and restarts the affected nodes after the drill has ended for any reason. */
-  async mend(): Promise<void> {
+  async repair(): Promise<void> {
     for (const name of this.#paused) await this.carryOut("resume", name);
     const ended = this.#cluster.nodes.filter((node) => node.isEndedByDrill);
     await Promise.all(ended.map((node) => node.exited));
@@ -72,6 +72,6 @@ export class DrillHandler {
 
   #start(ended: ChildNode): void {
     this.#cluster.startAgain(ended);
-    this.#tell(`Drill: ${ended.plan.name} is restarted`);
+    this.#announce(`Drill: ${ended.plan.name} is restarted`);
   }
 }

@@ -11,7 +11,7 @@ import { PORT_DEFAULT, TLS_PORT_DEFAULT } from "../connection/connection-options
 import { wantsTls, type TlsFlags } from "../connection/tls-options.ts";
 
 /** Whether the command connects to a node and no option selects one. */
-export function isNodeLeftOpen(command: Command): boolean {
+export function usesDefaultNode(command: Command): boolean {
   const names = command.options.map((option) => option.attributeName());
   if (!names.includes("host") || !names.includes("port")) return false;
   // `ferrite doctor --config` connects to no node.

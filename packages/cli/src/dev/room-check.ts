@@ -14,7 +14,7 @@ import {
 import { runningNodes } from "./running-nodes.ts";
 
 /** @throws CliError that names the conflicting process and suggests another command */
-export async function requireRoom(
+export async function requireFreeFolderAndPorts(
   options: DevOptions,
   nodes: readonly PlannedNode[],
   world: World,

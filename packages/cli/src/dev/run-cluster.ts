@@ -26,7 +26,7 @@ import {
   type PlannedNode,
   FURTHER_PORTS,
 } from "./plan.ts";
-import { requireRoom } from "./room-check.ts";
+import { requireFreeFolderAndPorts } from "./room-check.ts";
 
 /** The polling interval for reporting leader changes. */
 const WATCH_INTERVAL_MS = 1000;
@@ -54,7 +54,7 @@ export async function runCluster(given: DevOptions, world: World): Promise<numbe
   const launch = { self: world.self, workingDirectory: world.workingDirectory, environment };
   const plan = planCluster(options);
   const { httpTls } = checkedSettings(options, plan, launch);
-  await requireRoom(options, plan, world);
+  await requireFreeFolderAndPorts(options, plan, world);
   await prepareDataDirectory(options, plan);
 
   await world.outliveOutput();
@@ -135,7 +135,7 @@ async function untilReadyUnlessStopped(
   signal: AbortSignal,
 ): Promise<readonly Leadership[] | null> {
   try {
-    const leaderships = await cluster.untilLed(signal);
+    const leaderships = await cluster.untilLeadersKnown(signal);
     if (leaderships.length === 1) return leaderships;
     world.print(`Dividing the slots among ${leaderships.length} shards ...`);
     const { failure } = await cluster.untilBalanced(signal);
@@ -143,7 +143,7 @@ async function untilReadyUnlessStopped(
       const again = typedCommand(world, ["shard", "rebalance"]);
       world.complain(`Not all slots have moved: ${failure}. To try again: ${again}`);
     }
-    return await cluster.untilLed(signal);
+    return await cluster.untilLeadersKnown(signal);
   } catch (error) {
     // After a stop signal, the reason why the cluster had no leader yet is irrelevant.
     if (signal.aborted) return null;

@@ -243,10 +243,10 @@ function clockChecks(answering: readonly AnsweringMember[]): readonly CheckResul
   const sorted = clocks.toSorted((a, b) => a.offsetMs - b.offsetMs);
   const [first, last] = [sorted[0], sorted.at(-1)!];
   const apartMs = last.offsetMs - first.offsetMs;
-  const doubtMs = first.doubtMs + last.doubtMs;
+  const uncertaintyMs = first.uncertaintyMs + last.uncertaintyMs;
   // An offset within the measurement uncertainty does not count.
-  if (apartMs - doubtMs < OFFSET_MS_MAX) {
-    return [good(check, `the clocks are at most ${timeText(apartMs + doubtMs)} apart`)];
+  if (apartMs - uncertaintyMs < OFFSET_MS_MAX) {
+    return [good(check, `the clocks are at most ${timeText(apartMs + uncertaintyMs)} apart`)];
   }
   const found = {
     symptom: `the clock of ${last.name} is ${timeText(apartMs)} ahead of that of ${first.name}`,

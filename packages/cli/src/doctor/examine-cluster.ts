@@ -5,7 +5,7 @@ import { error, good, unknown, type CheckResult } from "@ferrite/node/checkup";
 import { isThere } from "@ferrite/node/text-files";
 import { formatHostPort } from "@ferrite/node/config";
 import { resolveFlags, type ConnectionFlags } from "../connection/connection-options.ts";
-import { Silence } from "../connection/node-session.ts";
+import { ReplyTimeout } from "../connection/node-session.ts";
 import { NotServing, withSession } from "../connection/operator-login.ts";
 import { shardsOf, type FoundShard } from "../connection/shard-discovery.ts";
 import { readShardList, type ShardList } from "../connection/shard-list.ts";
@@ -21,11 +21,11 @@ import type { World } from "../world.ts";
 import { clusterChecks, joinCheck } from "./cluster-checks.ts";
 import { of, type Finding } from "./diagnosis.ts";
 import { answerOf, examineNode, type ExaminedMember } from "./examined-node.ts";
-import { typedTheSameWay } from "./same-way.ts";
+import { withConnectionOptions } from "./same-way.ts";
 import { safeModeCheck } from "./safe-mode-check.ts";
 
 /** Longer than an election takes. */
-const SECOND_LOOK_MS = 1500;
+const RECHECK_DELAY_MS = 1500;
 
 type Scope = "health" | "security";
 
@@ -117,8 +117,8 @@ async function examineGroup(
   const examineAll = (): Promise<readonly ExaminedMember[]> =>
     Promise.all(members.map((member) => examine(world, member, scope)));
   let examined = await examineAll();
-  if (scope === "health" && clusterChecks(examined).some(mayPass)) {
-    await pause(SECOND_LOOK_MS);
+  if (scope === "health" && clusterChecks(examined).some(mayBeTransient)) {
+    await pause(RECHECK_DELAY_MS);
     examined = await examineAll();
   }
   const ofNodes = examined.flatMap(({ name, answer }) => {
@@ -135,12 +135,12 @@ async function examineGroup(
 function typed(findings: readonly Finding[], flags: ConnectionFlags): readonly Finding[] {
   return findings.map((finding) => ({
     ...finding,
-    command: finding.command === null ? null : typedTheSameWay(finding.command, flags),
+    command: finding.command === null ? null : withConnectionOptions(finding.command, flags),
   }));
 }
 
 /** Whether an error may be transient, as during an election or a reconnect. */
-function mayPass({ check, state }: CheckResult): boolean {
+function mayBeTransient({ check, state }: CheckResult): boolean {
   return state === "error" && (check === "leader" || check === "links" || check === "shard-join");
 }
 
@@ -174,7 +174,7 @@ function unreachable(world: World, flags: ConnectionFlags, failure: CliError): F
     host === "127.0.0.1" &&
     isThere(join(world.workingDirectory, DATA_DIRECTORY_DEFAULT, "node1.conf"));
   const where = unixsocket ?? formatHostPort({ host, port });
-  if (failure.cause instanceof Silence) return silent(where, failure);
+  if (failure.cause instanceof ReplyTimeout) return silent(where, failure);
   if (failure.cause instanceof NotServing) return notServing(failure);
   return {
     node: null,

@@ -11,7 +11,7 @@ import { readStatus } from "../status/members.ts";
 export interface ClockOffset {
   readonly offsetMs: number;
   /** The uncertainty in either direction, from the round-trip time. */
-  readonly doubtMs: number;
+  readonly uncertaintyMs: number;
 }
 
 export interface ExaminedNode {
@@ -80,7 +80,7 @@ const SHARED_SETTINGS = [
   "protected-mode",
   "require-tls",
 ];
-const CLOCK_LOOKS = 3;
+const CLOCK_SAMPLES = 3;
 
 /** @throws CliError */
 export async function examineNode(
@@ -107,16 +107,16 @@ export async function examineNode(
 /** Uses the sample with the shortest round trip, which is the most precise. */
 async function compareClocks(session: NodeSession): Promise<ClockOffset | null> {
   let best: ClockOffset | null = null;
-  for (let look = 0; look < CLOCK_LOOKS; look++) {
+  for (let look = 0; look < CLOCK_SAMPLES; look++) {
     const [askedMs, startMs] = [Date.now(), performance.now()];
     const [reply] = await session.ask([["TIME"]]);
     const wayMs = performance.now() - startMs;
     if (!Array.isArray(reply)) return null;
     const [seconds, microseconds] = (reply as readonly RespValue[]).map(Number);
     const nodeMs = seconds * 1000 + microseconds / 1000;
-    const doubtMs = wayMs / 2 + 1;
-    if (best !== null && best.doubtMs <= doubtMs) continue;
-    best = { offsetMs: nodeMs - (askedMs + wayMs / 2), doubtMs };
+    const uncertaintyMs = wayMs / 2 + 1;
+    if (best !== null && best.uncertaintyMs <= uncertaintyMs) continue;
+    best = { offsetMs: nodeMs - (askedMs + wayMs / 2), uncertaintyMs };
   }
   return best;
 }

@@ -4,7 +4,7 @@
  */
 import { error, good, warning, type CheckResult } from "@ferrite/node/checkup";
 import { formatHostPort, parseHostPort, peerTlsFiles, type NodeConfig } from "@ferrite/node/config";
-import { shakeHands } from "../certs/check-handshake.ts";
+import { tryHandshake } from "../certs/check-handshake.ts";
 import { readContext, type TlsContext } from "../connection/tls-context.ts";
 import { CliError } from "../errors.ts";
 import { shellWord } from "../terminal/typed-command.ts";
@@ -12,7 +12,7 @@ import type { World } from "../world.ts";
 
 const CHECK = "peers";
 const WRONG_NAME = /does not cover/;
-const NOBODY = /connection refused|timed out/;
+const UNREACHABLE = /connection refused|timed out/;
 
 export async function peerChecks(
   world: World,
@@ -34,10 +34,10 @@ export async function peerChecks(
     if (failure instanceof CliError) return [];
     throw failure;
   }
-  return await Promise.all(placesOf(config).map((place) => meet(place, context, config)));
+  return await Promise.all(targetsOf(config).map((place) => checkPeer(place, context, config)));
 }
 
-interface Place {
+interface PeerTarget {
   readonly who: string;
   readonly host: string;
   readonly port: number;
@@ -46,7 +46,12 @@ interface Place {
 }
 
 /** Seeds are addresses without names, and may include this node's own. */
-function placesOf({ peers, seeds, peerAllowedSan, peerAnnounce }: NodeConfig): readonly Place[] {
+function targetsOf({
+  peers,
+  seeds,
+  peerAllowedSan,
+  peerAnnounce,
+}: NodeConfig): readonly PeerTarget[] {
   const named = peers.flatMap(({ name, address }) => {
     const place = parseHostPort(address);
     const covered = peerAllowedSan.length > 0 ? null : name;
@@ -61,14 +66,18 @@ function placesOf({ peers, seeds, peerAllowedSan, peerAnnounce }: NodeConfig): r
   return [...named, ...found];
 }
 
-async function meet(place: Place, context: TlsContext, config: NodeConfig): Promise<CheckResult> {
+async function checkPeer(
+  place: PeerTarget,
+  context: TlsContext,
+  config: NodeConfig,
+): Promise<CheckResult> {
   const { who, host, port, name } = place;
-  const met = await shakeHands({ host, port, serverName: name, context, ping: false });
+  const met = await tryHandshake({ host, port, serverName: name, context, ping: false });
   const [problem] = met.problems.filter((text) => name !== null || !WRONG_NAME.test(text));
   if (problem === undefined)
     return good(CHECK, `${who} and this node accept each other's certificate`);
   const symptom = `${who}: ${problem}`;
-  if (NOBODY.test(problem)) {
+  if (UNREACHABLE.test(problem)) {
     const cause =
       "the peer is not running yet, listens on another interface (peer-bind), or is blocked by " +
       "a firewall";

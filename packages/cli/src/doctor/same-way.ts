@@ -17,7 +17,7 @@ const OPTIONS = {
 } as const;
 
 /** The connection options as they were given, without the defaults. */
-function sameWay(flags: ConnectionFlags): string {
+function connectionOptions(flags: ConnectionFlags): string {
   const named = Object.entries(OPTIONS).flatMap(([name, option]) => {
     const value = flags[name as keyof typeof OPTIONS];
     // Standard input cannot be read a second time.
@@ -42,8 +42,8 @@ function redisCli(flags: ConnectionFlags): string {
 }
 
 /** Inserts the options before the comment in a line like `ferrite member add node4   # then start node4`. */
-export function typedTheSameWay(line: string, flags: ConnectionFlags): string {
-  const way = sameWay(flags);
+export function withConnectionOptions(line: string, flags: ConnectionFlags): string {
+  const way = connectionOptions(flags);
   if (way === "") return line;
   const [command = "", ...notes] = line.split("   #");
   const parts = command

@@ -76,7 +76,7 @@ function oneDrill(world: World, drill: Drill, finish: (code: number) => void): C
         seconds,
         shardId: given.shard,
         flags,
-        tell: (line) => (json ? undefined : world.print(line)),
+        announce: (line) => (json ? undefined : world.print(line)),
       });
       if (json) world.print(JSON.stringify(report, null, 2));
       else {

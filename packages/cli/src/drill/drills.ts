@@ -11,7 +11,7 @@ export interface DrillScene {
   readonly dataDirectory: string;
   /** How long the failure lasts. */
   readonly seconds: number;
-  readonly tell: (line: string) => void;
+  readonly announce: (line: string) => void;
 }
 
 export interface Drill {
@@ -27,13 +27,13 @@ export const DRILLS: readonly Drill[] = [
     name: "kill-leader",
     about: "kill the leader's process without warning",
     nodesMin: 3,
-    async run({ cluster, seconds, tell }) {
+    async run({ cluster, seconds, announce }) {
       const leader = await cluster.leader();
-      tell(`${leader} is the leader; killing it (SIGKILL)`);
+      announce(`${leader} is the leader; killing it (SIGKILL)`);
       await cluster.control.act("kill", leader);
-      tell(`${await cluster.leader(leader)} is now the leader`);
+      announce(`${await cluster.leader(leader)} is now the leader`);
       await pause(seconds * 1000);
-      tell(`restarting ${leader}`);
+      announce(`restarting ${leader}`);
       await cluster.control.act("start", leader);
       return [leader];
     },
@@ -42,16 +42,18 @@ export const DRILLS: readonly Drill[] = [
     name: "partition",
     about: "isolate the leader by pausing its process (SIGSTOP)",
     nodesMin: 3,
-    async run({ cluster, seconds, tell }) {
+    async run({ cluster, seconds, announce }) {
       const leader = await cluster.leader();
-      tell(
+      announce(
         `${leader} is the leader; pausing it (SIGSTOP), which looks like a network partition to ` +
           "the other nodes",
       );
       await cluster.control.act("pause", leader);
-      tell(`${await cluster.leader(leader)} is now the leader`);
+      announce(`${await cluster.leader(leader)} is now the leader`);
       await pause(seconds * 1000);
-      tell(`resuming ${leader}, which considers itself the leader until it hears from the others`);
+      announce(
+        `resuming ${leader}, which considers itself the leader until it hears from the others`,
+      );
       await cluster.control.act("resume", leader);
       return [leader];
     },
@@ -60,14 +62,14 @@ export const DRILLS: readonly Drill[] = [
     name: "wipe-node",
     about: "kill a follower, delete its data and restart it with an empty disk",
     nodesMin: 3,
-    async run({ cluster, seconds, tell }) {
+    async run({ cluster, seconds, announce }) {
       const leader = await cluster.leader();
       const follower = cluster.nodes.find(({ name }) => name !== leader)?.name ?? leader;
-      tell(`${follower} is a follower; killing it and deleting its data`);
+      announce(`${follower} is a follower; killing it and deleting its data`);
       await cluster.control.act("kill", follower);
       await cluster.control.act("wipe", follower);
       await pause(seconds * 1000);
-      tell(`restarting ${follower} with an empty disk`);
+      announce(`restarting ${follower} with an empty disk`);
       await cluster.control.act("start", follower);
       return [follower];
     },
@@ -82,12 +84,12 @@ export const DRILLS: readonly Drill[] = [
     name: "stop-all",
     about: "kill all nodes at the same time and restart them",
     nodesMin: 1,
-    async run({ cluster, seconds, tell }) {
+    async run({ cluster, seconds, announce }) {
       const names = cluster.nodes.map(({ name }) => name);
-      tell(`killing ${names.join(", ")} at the same time (SIGKILL)`);
+      announce(`killing ${names.join(", ")} at the same time (SIGKILL)`);
       for (const name of names) await cluster.control.act("kill", name);
       await pause(seconds * 1000);
-      tell("restarting all nodes");
+      announce("restarting all nodes");
       for (const name of names) await cluster.control.act("start", name);
       return names;
     },
@@ -99,7 +101,7 @@ const TAKEN_UP_TIMEOUT_MS = 90_000;
 const POLL_MS = 200;
 
 async function rotateCertificates(scene: DrillScene): Promise<readonly string[]> {
-  const { world, cluster, dataDirectory, tell } = scene;
+  const { world, cluster, dataDirectory, announce } = scene;
   const { renewCommand } = await import("../certs/renew-command.ts");
   const silent = Object.create(world, { print: { value: () => undefined } }) as World;
   const before = new Map<string, string>();
@@ -108,7 +110,7 @@ async function rotateCertificates(scene: DrillScene): Promise<readonly string[]>
     const words = [name, "--out", join(dataDirectory, "certs")];
     await renewCommand(silent).parseAsync(words, { from: "user" });
   }
-  tell(`wrote new certificate files for ${[...before.keys()].join(", ")}`);
+  announce(`wrote new certificate files for ${[...before.keys()].join(", ")}`);
   const endMs = Date.now() + TAKEN_UP_TIMEOUT_MS;
   for (const [name, old] of before) {
     while ((await serialsOf(cluster, name)) === old) {
@@ -120,7 +122,7 @@ async function rotateCertificates(scene: DrillScene): Promise<readonly string[]>
       }
       await pause(POLL_MS);
     }
-    tell(`${name} presents its new certificate`);
+    announce(`${name} presents its new certificate`);
   }
   return [];
 }

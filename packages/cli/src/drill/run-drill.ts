@@ -16,9 +16,9 @@ import type { Drill } from "./drills.ts";
 import { WatchedCluster } from "./watched-cluster.ts";
 
 /** The undisturbed period before and after the failure, which serves as a baseline. */
-const CALM_MS = 1000;
+const BASELINE_MS = 1000;
 /** The number of such periods to wait for every client's first acknowledged write. */
-const CALMS_MAX = 5;
+const BASELINE_PERIODS_MAX = 5;
 
 export interface DrillOptions {
   readonly dataDirectory: string;
@@ -26,7 +26,7 @@ export interface DrillOptions {
   /** 0 in an unsharded cluster. */
   readonly shardId: number;
   readonly flags: ConnectionFlags;
-  readonly tell: (line: string) => void;
+  readonly announce: (line: string) => void;
 }
 
 export interface DrillReport {
@@ -74,7 +74,7 @@ export async function runDrill(
       throw new CliError("refused", text);
     }
     const cluster = new WatchedCluster(world, options.flags, { control, nodes });
-    await cluster.untilWhole();
+    await cluster.untilHealthy();
     return await practise(world, { drill, cluster, options });
   } finally {
     control.close();
@@ -100,10 +100,10 @@ async function practise(
   try {
     await untilAllWrite(clients);
     hit = await drill.run({ ...options, world, cluster });
-    const mendedMs = performance.now();
-    await cluster.untilWhole();
-    wholeAfterMs = performance.now() - mendedMs;
-    await pause(CALM_MS);
+    const repairedMs = performance.now();
+    await cluster.untilHealthy();
+    wholeAfterMs = performance.now() - repairedMs;
+    await pause(BASELINE_MS);
   } finally {
     await Promise.all(clients.map((client) => client.stop()));
   }
@@ -154,11 +154,11 @@ async function hashTag(world: World, cluster: WatchedCluster): Promise<string> {
 /** Without writes, a drill would pass trivially. @throws CliError refused */
 async function untilAllWrite(clients: readonly DrillClient[]): Promise<void> {
   for (let calms = 1; ; calms++) {
-    await pause(CALM_MS);
+    await pause(BASELINE_MS);
     const idle = clients.find(({ acknowledged }) => acknowledged.length === 0);
     if (idle === undefined) return;
     // Keep waiting for a client that is only slow. Its request timeout bounds the wait.
-    if (calms < CALMS_MAX || idle.problem === null) continue;
+    if (calms < BASELINE_PERIODS_MAX || idle.problem === null) continue;
     const text = `writes through ${idle.node} fail, so no failure was injected: ${idle.problem}`;
     throw new CliError("refused", text);
   }

@@ -11,7 +11,7 @@ import { readStatus } from "../status/members.ts";
 
 const POLL_MS = 50;
 /** Allows a node with an empty disk to receive all data. */
-const WHOLE_TIMEOUT_MS = 120_000;
+const RECOVERY_TIMEOUT_MS = 120_000;
 /** Short, so that a paused node does not hold up the drill. */
 const STATUS_TIMEOUT_MS = 1000;
 
@@ -58,10 +58,10 @@ export class WatchedCluster {
   }
 
   /** Waits until every node serves, votes, and is connected to all others. */
-  async untilWhole(): Promise<void> {
+  async untilHealthy(): Promise<void> {
     await this.#until("the cluster has not recovered", async () => {
       const reports = await Promise.all(this.nodes.map(({ name }) => this.statusOf(name)));
-      const isWhole = reports.every((report) => report !== null && this.#isWell(report));
+      const isWhole = reports.every((report) => report !== null && this.#isHealthy(report));
       if (isWhole) return true;
       for (const { name, isRunning, logFile } of await this.control.describe()) {
         if (isRunning) continue;
@@ -71,7 +71,7 @@ export class WatchedCluster {
     });
   }
 
-  #isWell({ leaderId, writeRefusal, members, commitIndex, appliedIndex }: NodeReport): boolean {
+  #isHealthy({ leaderId, writeRefusal, members, commitIndex, appliedIndex }: NodeReport): boolean {
     return (
       leaderId !== null &&
       writeRefusal === null &&
@@ -82,12 +82,12 @@ export class WatchedCluster {
   }
 
   async #until<T>(problem: string, look: () => Promise<T | null>): Promise<T> {
-    const endMs = Date.now() + WHOLE_TIMEOUT_MS;
+    const endMs = Date.now() + RECOVERY_TIMEOUT_MS;
     while (Date.now() < endMs) {
       const found = await look();
       if (found !== null) return found;
       await pause(POLL_MS);
     }
-    throw new CliError("unreachable", `${problem} after ${WHOLE_TIMEOUT_MS / 1000} s`);
+    throw new CliError("unreachable", `${problem} after ${RECOVERY_TIMEOUT_MS / 1000} s`);
   }
 }

@@ -63,9 +63,9 @@ export class EmbeddedCluster implements Cluster {
         await node.run(AbortSignal.any([failed.signal, late.signal]));
       } catch (error) {
         // The abort arrived either before or during the wait.
-        const wasTold =
+        const wasAborted =
           error === late.signal.reason || (error as { code?: unknown }).code === "stopped";
-        const isLate = late.signal.aborted && wasTold;
+        const isLate = late.signal.aborted && wasAborted;
         // Abort the other nodes, which are waiting for this one, and keep only the first error.
         if (!failed.signal.aborted) failed.abort(isLate ? notJoined(joinTimeoutMs, error) : error);
       }

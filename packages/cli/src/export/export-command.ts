@@ -1,7 +1,7 @@
 /** `ferrite export`: writes the cluster's keys to an RDB file that Redis can load. */
 import { Command } from "commander";
 import { withConnection, type ConnectionFlags } from "../connection/connection-options.ts";
-import { backupPlace } from "../backup/backup-place.ts";
+import { backupLocation } from "../backup/backup-place.ts";
 import { withSourceOptions, type SourceFlags } from "../backup/source-options.ts";
 import { CliError } from "../errors.ts";
 import { bytesText } from "../terminal/progress-line.ts";
@@ -64,7 +64,7 @@ export function exportCommand(world: World, finish: (code: number) => void): Com
       if (flags.fromCluster !== undefined && flags.backup === undefined) {
         throw new CliError("badArgument", "--from-cluster needs --backup with a folder");
       }
-      const place = await backupPlace(world, target);
+      const place = await backupLocation(world, target);
       if (place.kind === "stream" && world.isTerminal) {
         const fix = "redirect it to a file or program";
         throw new CliError(

@@ -1,7 +1,7 @@
 /** Converts a node's snapshot, or a backup, to an RDB file. */
 import { openBackup, readStateKeys, type StateKey, skippedKeysNoun } from "@ferrite/node/backup";
 import { rdbPieces, type WrittenKey, OLDEST_REDIS } from "@ferrite/node/rdb";
-import { telling } from "../backup/backup-problem.ts";
+import { withCliErrors } from "../backup/backup-problem.ts";
 import { readPlace } from "../backup/backup-place.ts";
 import { ArchiveSecrets } from "../backup/archive-secrets.ts";
 import type { SourceFlags } from "../backup/source-options.ts";
@@ -57,7 +57,7 @@ export function exportBackup(
   flags: SourceFlags & ExportOptions,
   write: WriteFile,
 ): Promise<Exported> {
-  return telling(async () => {
+  return withCliErrors(async () => {
     const { name, pieces, file } = await readPlace(world, path, flags);
     const backup = await openBackup(name, pieces);
     const { header } = backup;

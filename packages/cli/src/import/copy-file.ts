@@ -57,12 +57,12 @@ export async function copyFile(
     return report;
   } catch (error) {
     await writer.settle();
-    throw brokenOff(error, report);
+    throw withWrittenCount(error, report);
   }
 }
 
 /** Adds the number of keys that were already written to a `CliError`. */
-function brokenOff(error: unknown, { written }: ImportReport): unknown {
+function withWrittenCount(error: unknown, { written }: ImportReport): unknown {
   if (!(error instanceof CliError)) return error;
   const until = written === 1 ? "1 key was written" : `${written} keys were written`;
   return new CliError(error.code, `${error.message}; ${until} before the error`, {

@@ -4,25 +4,28 @@
  */
 import type { ConnectionFlags } from "../connection/connection-options.ts";
 import type { Requester } from "../connection/node-session.ts";
-import type { SessionWishes } from "../connection/operator-login.ts";
-import { endSession, type PatientSession } from "../connection/patient-session.ts";
+import type { OpenSessionOptions } from "../connection/operator-login.ts";
+import { endSession, type RetryingSession } from "../connection/patient-session.ts";
 import { readFields } from "../connection/reply-fields.ts";
 import { findShards } from "../connection/shard-discovery.ts";
 import { CliError } from "../errors.ts";
 import type { World } from "../world.ts";
 import { DATABASES } from "./limits.ts";
-import { openPatiently } from "./open-patiently.ts";
+import { openImportSession } from "./open-patiently.ts";
 import { ShardRouter } from "./shard-router.ts";
 
 export class DatabaseSessions {
   /** The connection to database 0 of the named node. */
   readonly first: Requester;
-  readonly #open: (database: number) => Promise<PatientSession>;
-  readonly #sessions = new Map<number, Promise<PatientSession>>();
+  readonly #open: (database: number) => Promise<RetryingSession>;
+  readonly #sessions = new Map<number, Promise<RetryingSession>>();
   /** Null unless this is a sharded cluster. */
   #router: ShardRouter | null = null;
 
-  private constructor(first: PatientSession, open: (database: number) => Promise<PatientSession>) {
+  private constructor(
+    first: RetryingSession,
+    open: (database: number) => Promise<RetryingSession>,
+  ) {
     this.first = first;
     this.#open = open;
     this.#sessions.set(0, Promise.resolve(first));
@@ -32,10 +35,10 @@ export class DatabaseSessions {
   static async open(
     world: World,
     flags: ConnectionFlags,
-    wishes: SessionWishes = {},
+    sessionOptions: OpenSessionOptions = {},
   ): Promise<DatabaseSessions> {
-    const open = (database: number): Promise<PatientSession> =>
-      openPatiently(world, flags, wishes, database);
+    const open = (database: number): Promise<RetryingSession> =>
+      openImportSession(world, flags, sessionOptions, database);
     return new DatabaseSessions(await open(0), open);
   }
 

@@ -77,14 +77,18 @@ export function importCommand(world: World, finish: (code: number) => void): Com
     .description("import keys from an RDB file or a running Redis")
     .addHelpText("after", NOTES)
     .action(async (path: string | undefined, flags: ImportFlags) => {
-      const report = await bring(world, path, flags);
+      const report = await runImport(world, path, flags);
       if (flags.json) world.print(JSON.stringify(report));
       else for (const line of report.lines(flags.dryRun)) world.print(line);
       finish(report.isComplete ? 0 : INCOMPLETE_EXIT_CODE);
     });
 }
 
-function bring(world: World, path: string | undefined, flags: ImportFlags): Promise<ImportReport> {
+function runImport(
+  world: World,
+  path: string | undefined,
+  flags: ImportFlags,
+): Promise<ImportReport> {
   const { from, follow, scan, dryRun } = flags;
   if ((path === undefined) === (from === undefined)) {
     throw new CliError("badArgument", "name a file, or a running Redis with --from");
@@ -99,7 +103,7 @@ function bring(world: World, path: string | undefined, flags: ImportFlags): Prom
         "--follow and --scan need --from and cannot be used with a file",
       );
     }
-    return bringFile(world, path ?? "", flags);
+    return importFile(world, path ?? "", flags);
   }
   if (dryRun) {
     throw new CliError(
@@ -116,11 +120,11 @@ function bring(world: World, path: string | undefined, flags: ImportFlags): Prom
     onConflict: flags.onConflict,
     names: flags.names,
     isScan: scan,
-    untilStopped: follow ? impatientSignal(world) : null,
+    untilStopped: follow ? stopSignalWithForcedExit(world) : null,
   });
 }
 
-async function bringFile(world: World, path: string, flags: ImportFlags): Promise<ImportReport> {
+async function importFile(world: World, path: string, flags: ImportFlags): Promise<ImportReport> {
   const file = await findRdbFile(world, path);
   if (flags.dryRun) return checkFile(world, file, flags);
   // Connect first, so that a missing node is reported before minutes of reading.
@@ -134,7 +138,7 @@ async function bringFile(world: World, path: string, flags: ImportFlags): Promis
 }
 
 /** A stop signal that exits at once on a second signal. */
-function impatientSignal(world: World): AbortSignal {
+function stopSignalWithForcedExit(world: World): AbortSignal {
   const stop = stopSignal(world);
   stop.addEventListener("abort", () => {
     world.process.on("SIGINT", () => world.process.exit(SIGNAL_EXIT_CODES.SIGINT));

@@ -3,7 +3,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { hasSlot, slotOf } from "@ferrite/node/slots";
 import type { ConnectionFlags } from "../connection/connection-options.ts";
 import { Requester } from "../connection/node-session.ts";
-import { endSession, PatientSession } from "../connection/patient-session.ts";
+import { endSession, RetryingSession } from "../connection/patient-session.ts";
 import { RespError, type RespValue, type Word } from "../connection/resp-value.ts";
 import {
   openShardSession,
@@ -27,7 +27,7 @@ export class ShardRouter extends Requester {
   readonly #world: World;
   readonly #flags: ConnectionFlags;
   readonly #askedId: string | null;
-  readonly #sessions = new Map<number, Promise<PatientSession>>();
+  readonly #sessions = new Map<number, Promise<RetryingSession>>();
   #shards: readonly FoundShard[];
   #revision: number;
 
@@ -92,18 +92,18 @@ export class ShardRouter extends Requester {
     this.#shards = shardsOf(list, this.#askedId, this.#flags);
   }
 
-  #sessionOf(id: number): Promise<PatientSession> {
+  #sessionOf(id: number): Promise<RetryingSession> {
     let session = this.#sessions.get(id);
     if (session !== undefined) return session;
     const known = this.#shards.find((shard) => shard.id === id)!;
-    session = PatientSession.open({
+    session = RetryingSession.open({
       open: () =>
         openShardSession(
           this.#world,
           this.#shards.find((shard) => shard.id === id) ?? known,
           BYTES,
         ),
-      onTrouble: (problem) => this.#world.complain(`ferrite: ${problem}; trying again`),
+      onOutage: (problem) => this.#world.complain(`ferrite: ${problem}; trying again`),
     });
     this.#sessions.set(id, session);
     return session;

@@ -1,6 +1,6 @@
 /** Splits a large collection into several commands, because applying it as one log entry would block all other clients. */
 import {
-  readKeptVector,
+  readStoredVector,
   readValue,
   ValueInput,
   type ValueVisitor,
@@ -76,7 +76,7 @@ class Parts implements ValueVisitor {
   vectorElement({ name, attribute, vector, norm, range }: VectorElement): void {
     const { dimensions, quantization, links } = this.#vectors!;
     const numbers = new Float32Array(dimensions);
-    readKeptVector({ buffer: vector, vectorStart: 0, quantization, norm, range }, numbers);
+    readStoredVector({ buffer: vector, vectorStart: 0, quantization, norm, range }, numbers);
     const options = [QUANTIZATIONS[quantization] ?? "", ...(links === 0 ? [] : ["M", `${links}`])];
     const attributes = attribute.length === 0 ? [] : ["SETATTR", attribute];
     const bytes = Buffer.from(numbers.buffer);

@@ -80,10 +80,10 @@ interface Following {
 /** Polls until the change is over. It fails over to other nodes, because the change may remove the one that accepted it. */
 async function follow(following: Following, taken: ChangeReport): Promise<ChangeReport> {
   const { world, flags, members } = following;
-  const places = [flags, ...members.map((member) => member.flags)];
-  let place = 0;
+  const targets = [flags, ...members.map((member) => member.flags)];
+  let target = 0;
   const endMs = Date.now() + flags.waitTimeout * 1000;
-  let told = "";
+  let printed = "";
   let heardMs = Date.now();
   /** The number of consecutive failed polls. */
   let silent = 0;
@@ -99,28 +99,28 @@ async function follow(following: Following, taken: ChangeReport): Promise<Change
     }
     await pause(POLL_MS);
     try {
-      const report = await withSession(world, places[place] ?? flags, readMembership);
+      const report = await withSession(world, targets[target] ?? flags, readMembership);
       heardMs = Date.now();
       silent = 0;
       const now = report.change;
       const knowsIt = now !== null && now.id >= taken.id;
       if (knowsIt && report.members.some(({ leader }) => leader)) upToDateMs = heardMs;
       if (heardMs - upToDateMs > BEHIND_MS_MAX) {
-        place = (place + 1) % places.length;
+        target = (target + 1) % targets.length;
         upToDateMs = heardMs;
       }
       if (!knowsIt) continue;
       if (now.id > taken.id) return outcomeByMembers(change, report.members);
       change = now;
       const line = progressLine(report, change);
-      if (line !== told && !flags.json && !isOver(change)) world.complain(line);
-      told = line;
+      if (line !== printed && !flags.json && !isOver(change)) world.complain(line);
+      printed = line;
     } catch (error) {
       const isSilence = error instanceof CliError && error.code === "unreachable";
       silent += 1;
-      const areAllSilent = silent >= places.length && Date.now() - heardMs > SILENCE_MS_MAX;
+      const areAllSilent = silent >= targets.length && Date.now() - heardMs > SILENCE_MS_MAX;
       if (!isSilence || areAllSilent) throw error;
-      place = (place + 1) % places.length;
+      target = (target + 1) % targets.length;
     }
   }
   return change;

@@ -41,7 +41,7 @@ export class ByteSource {
   }
 
   /** Resets the offset and the checksum at the current position. */
-  beginAnew(): void {
+  resetPosition(): void {
     this.#sumUp();
     this.#checksum = new Crc64();
     this.#bytesBefore = -this.#at;

@@ -1,8 +1,8 @@
 /** `ferrite safe-mode skip` and `retry`: the two ways out of safe mode. */
-import type { LogPlace } from "@ferrite/node/backup";
+import type { CommandPosition } from "@ferrite/node/backup";
 import { dataDirectoryOwner } from "@ferrite/node/machine";
 import { Command } from "commander";
-import { placeText, readPlace } from "../backup/log-rest-text.ts";
+import { positionText, readPlace } from "../backup/log-rest-text.ts";
 import { CliError } from "../errors.ts";
 import { readSettings } from "../start/given-settings.ts";
 import { addSettingOptions } from "../start/setting-options.ts";
@@ -34,22 +34,24 @@ export function safeModeCommand(world: World): Command {
       .argument("<position>", "the command's position in the log, such as 48211.3", readPlace)
       .option("--config <file>", "the node's configuration file, in redis.conf syntax");
     addSettingOptions(subcommand);
-    subcommand.action(async (place: LogPlace, options: Readonly<Record<string, unknown>>) => {
-      const { dataDir } = readSettings(world, options).config;
-      const { readSafeModeNotice, requestInSafeMode } = await import("@ferrite/node");
-      const notice = await readSafeModeNotice(dataDir);
-      if (notice === null || dataDirectoryOwner(dataDir) === null) {
-        throw new CliError("refused", `no node is running in safe mode in ${dataDir}`);
-      }
-      world.print(notice);
-      const refusal = await requestInSafeMode(dataDir, { action, place }, OUTCOME_TIMEOUT_MS);
-      if (refusal !== null) throw new CliError("refused", refusal);
-      world.print(
-        action === "skip"
-          ? `all members agreed to skip ${placeText(place)} and are resuming`
-          : `the node is running ${placeText(place)} again`,
-      );
-    });
+    subcommand.action(
+      async (place: CommandPosition, options: Readonly<Record<string, unknown>>) => {
+        const { dataDir } = readSettings(world, options).config;
+        const { readSafeModeNotice, requestInSafeMode } = await import("@ferrite/node");
+        const notice = await readSafeModeNotice(dataDir);
+        if (notice === null || dataDirectoryOwner(dataDir) === null) {
+          throw new CliError("refused", `no node is running in safe mode in ${dataDir}`);
+        }
+        world.print(notice);
+        const refusal = await requestInSafeMode(dataDir, { action, place }, OUTCOME_TIMEOUT_MS);
+        if (refusal !== null) throw new CliError("refused", refusal);
+        world.print(
+          action === "skip"
+            ? `all members agreed to skip ${positionText(place)} and are resuming`
+            : `the node is running ${positionText(place)} again`,
+        );
+      },
+    );
   }
   return command;
 }

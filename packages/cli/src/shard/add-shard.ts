@@ -34,7 +34,7 @@ export async function addShard(
   flags: AddFlags,
   { id, names }: Invitation,
 ): Promise<void> {
-  const tell = (line: string): void => {
+  const announce = (line: string): void => {
     if (flags.json) world.complain(line);
     else world.print(line);
   };
@@ -51,11 +51,12 @@ export async function addShard(
       const confirmation = flags.endSentinel === true ? ["ENDSENTINEL"] : [];
       await session.askOne("FERRITE.SHARD", "ADD", ...confirmation, String(id), ...names);
     } else isKnown = true;
-    if (before === null) for (const line of WHAT_CHANGES) tell(line);
+    if (before === null) for (const line of WHAT_CHANGES) announce(line);
     return await readAccepted(session);
   });
   let { list } = accepted;
-  if (!hasJoined(list)) for (const line of startLines(list, { id, names })) tell(printable(line));
+  if (!hasJoined(list))
+    for (const line of startLines(list, { id, names })) announce(printable(line));
   if (flags.wait) {
     const isGone = ({ shards }: ShardList): boolean => !shards.some((each) => each.id === id);
     if (!hasJoined(list)) world.complain(`waiting for shard ${id} to join`);

@@ -91,13 +91,13 @@ async function follow(
 ): Promise<ShardList> {
   const screen = world.screens.notices;
   const bar = new ProgressLine(screen);
-  let told = "";
+  let printed = "";
   const isOver = (list: ShardList): boolean => {
     if (list.moves.length === 0) return true;
     const line = progressText(list);
     bar.draw(() => `${barText(1 - movingSlots(list.moves) / list.plannedSlots)}  ${line}`);
-    if (screen === null && !flags.json && line !== told) world.complain(line);
-    told = line;
+    if (screen === null && !flags.json && line !== printed) world.complain(line);
+    printed = line;
     return false;
   };
   try {

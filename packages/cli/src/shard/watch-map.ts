@@ -45,7 +45,7 @@ export async function watchMap(
   watch: Accepted & { readonly what: string; readonly isOver: (list: ShardList) => boolean },
 ): Promise<ShardList> {
   let { list } = watch;
-  const places = shardsOf(list, watch.nodeId, flags).flatMap(({ nodes }) => nodes);
+  const targets = shardsOf(list, watch.nodeId, flags).flatMap(({ nodes }) => nodes);
   const endMs = Date.now() + flags.waitTimeout * 1000;
   let session: NodeSession | null = null;
   let attempts = 0;
@@ -64,8 +64,8 @@ export async function watchMap(
       await pause(POLL_MS);
       try {
         // Every second attempt uses the given address, which may be the only one that is reachable from here.
-        const place = attempts % 2 === 0 ? flags : places[(attempts >> 1) % places.length].flags;
-        session ??= await openSession(world, place);
+        const target = attempts % 2 === 0 ? flags : targets[(attempts >> 1) % targets.length].flags;
+        session ??= await openSession(world, target);
         const seen = await readShardList(session);
         heardMs = Date.now();
         failures = 0;
@@ -77,7 +77,7 @@ export async function watchMap(
       } catch (error) {
         // A refusal is retried too, because the node may be restarting or its shard may have just been removed.
         if (!(error instanceof CliError)) throw error;
-        if (++failures >= 2 * places.length && Date.now() - heardMs > SILENCE_MS_MAX) throw error;
+        if (++failures >= 2 * targets.length && Date.now() - heardMs > SILENCE_MS_MAX) throw error;
       }
       session?.close();
       session = null;

@@ -23,7 +23,10 @@ export interface Machine {
 }
 
 /** Returns only if the process needs no further options or cannot be replaced. */
-export function beginAnew(process: Replaceable, machine: Machine = thisMachine()): void {
+export function reexecWithRuntimeOptions(
+  process: Replaceable,
+  machine: Machine = thisMachine(),
+): void {
   if (process.connected === true || !canExecve(process)) return;
   const { env, execPath, execArgv, argv } = process;
   const environment = machine.asksForHugePages ? withHugePages(env) : null;
@@ -43,7 +46,7 @@ export function runtimeOptions(
   environment: Environment,
 ): readonly string[] {
   return [
-    ...engineThreadWords(cores, execArgv, environment),
+    ...threadPoolOptions(cores, execArgv, environment),
     ...youngGenerationOptions(execArgv, environment),
     ...startupSnapshotOptions(execArgv, environment),
   ];
@@ -62,7 +65,7 @@ const THREADS_BY_DEFAULT = 4;
  * Leaves one core to the main thread. Node.js starts four V8 threads on any machine, and all run during a garbage
  * collection: on two cores the main thread then waits 16 ms or more.
  */
-function engineThreadWords(
+function threadPoolOptions(
   cores: number,
   words: readonly string[],
   environment: Environment,

@@ -11,7 +11,7 @@ import type { Logger } from "pino";
 /** Each progress report extends the start timeout by this much. */
 const START_EXTENSION_MS = 120_000;
 /** The minimum interval between progress reports. */
-const START_TELL_INTERVAL_MS = 5_000;
+const START_REPORT_INTERVAL_MS = 5_000;
 /** The interval at which the text of `systemctl status` is refreshed. */
 const STATUS_INTERVAL_MS = 5_000;
 /**
@@ -20,7 +20,7 @@ const STATUS_INTERVAL_MS = 5_000;
  */
 const OTHERS_WAIT_MS = 10_000;
 /** The polling interval for readiness. */
-const READY_LOOK_MS = 50;
+const READY_POLL_MS = 50;
 
 export interface ServiceManagerPorts {
   readonly environment: Readonly<Record<string, string | undefined>>;
@@ -40,7 +40,7 @@ export class ServiceManager {
   readonly #readyTimers: NodeJS.Timeout[] = [];
   #sending: Promise<void> | null = null;
   #isReady = false;
-  #startToldAtMs = -Infinity;
+  #startReportedAtMs = -Infinity;
   #status = "";
 
   constructor(ports: ServiceManagerPorts) {
@@ -53,9 +53,9 @@ export class ServiceManager {
     if (!this.#isAsked || this.#isReady) return;
     if (problem === null) return this.#awaitOthers();
     const nowMs = performance.now();
-    if (nowMs - this.#startToldAtMs < START_TELL_INTERVAL_MS) return;
-    this.#startToldAtMs = nowMs;
-    this.#tell({ STATUS: problem, EXTEND_TIMEOUT_USEC: `${START_EXTENSION_MS * 1000}` });
+    if (nowMs - this.#startReportedAtMs < START_REPORT_INTERVAL_MS) return;
+    this.#startReportedAtMs = nowMs;
+    this.#notify({ STATUS: problem, EXTEND_TIMEOUT_USEC: `${START_EXTENSION_MS * 1000}` });
   }
 
   /** Call when the node accepts connections. Starts the watchdog notifications if the unit has WatchdogSec. */
@@ -67,14 +67,14 @@ export class ServiceManager {
     look();
     if (!this.#isReady) {
       this.#awaitOthers();
-      this.#readyTimers.push(setInterval(look, READY_LOOK_MS));
+      this.#readyTimers.push(setInterval(look, READY_POLL_MS));
     }
     this.#every(STATUS_INTERVAL_MS, () => this.#showStatus(statusOf(node)));
     const watchdogMs = this.#watchdogMs();
     if (watchdogMs === null) return;
     this.#every(watchdogMs / 2, () => {
       void node.livenessProblem().then((problem) => {
-        if (problem === null) this.#tell({ WATCHDOG: "1" });
+        if (problem === null) this.#notify({ WATCHDOG: "1" });
         else
           this.#ports.logger.error(
             { problem },
@@ -86,7 +86,7 @@ export class ServiceManager {
 
   stopping(): void {
     this.#endTimers();
-    this.#tell({ STOPPING: "1", STATUS: "stopping" });
+    this.#notify({ STOPPING: "1", STATUS: "stopping" });
   }
 
   /** Resolves when all notifications have been sent. */
@@ -99,7 +99,7 @@ export class ServiceManager {
     if (this.#readyTimers.length > 0) return;
     this.#status = "waiting to serve clients";
     this.#readyTimers.push(setInterval(() => this.#ready(this.#status), OTHERS_WAIT_MS));
-    this.#tell({
+    this.#notify({
       STATUS: this.#status,
       EXTEND_TIMEOUT_USEC: `${START_EXTENSION_MS * 1000}`,
     });
@@ -110,13 +110,13 @@ export class ServiceManager {
     this.#isReady = true;
     this.#status = status;
     for (const timer of this.#readyTimers.splice(0)) clearInterval(timer);
-    this.#tell({ READY: "1", STATUS: status });
+    this.#notify({ READY: "1", STATUS: status });
   }
 
   #showStatus(status: string): void {
     if (status === this.#status) return;
     this.#status = status;
-    this.#tell({ STATUS: status });
+    this.#notify({ STATUS: status });
   }
 
   /** Returns null if the watchdog is not enabled for this process. */
@@ -139,7 +139,7 @@ export class ServiceManager {
     }
   }
 
-  #tell(assignments: Readonly<Record<string, string>>): void {
+  #notify(assignments: Readonly<Record<string, string>>): void {
     if (!this.#isAsked) return;
     for (const [name, value] of Object.entries(assignments)) this.#waiting.set(name, value);
     this.#sending ??= this.#send().finally(() => {

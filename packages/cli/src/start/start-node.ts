@@ -9,7 +9,7 @@ import { lineWithFreePorts, type GivenStart } from "./other-ports.ts";
 import { ServiceManager } from "./service-manager.ts";
 import { describeStartFailure } from "./start-failure.ts";
 import { listenForStop } from "./stop-signals.ts";
-import { superviseNode, tellIfRemoved, tellParent } from "./supervision.ts";
+import { superviseNode, notifyIfRemoved, sendToParent } from "./supervision.ts";
 
 /** The time allowed for a stop, in addition to `shutdown-delay-ms`. Committed writes are on disk even if it expires. */
 export const STOP_TIMEOUT_MS = 25_000;
@@ -80,13 +80,13 @@ async function start(
 ): Promise<NodeHandle> {
   const onProgress = (problem: string | null): void => {
     manager.starting(problem);
-    if (supervised && problem !== null) tellParent(world.process, { kind: "starting" });
+    if (supervised && problem !== null) sendToParent(world.process, { kind: "starting" });
   };
   try {
     return await world.startNode({ config, logger, onProgress });
   } catch (error) {
     logger.debug({ error }, "could not start");
-    if (supervised) tellIfRemoved(world.process, error);
+    if (supervised) notifyIfRemoved(world.process, error);
     const line = lineWithFreePorts(error, given, world);
     const offer = line === null ? "" : `\nto start on free ports: ${line}`;
     const message = `${describeStartFailure(error, config)}${offer}`;
@@ -123,7 +123,7 @@ async function serve(node: NodeHandle, serving: Serving): Promise<number> {
     const ended = node.stopped.then((error) => ({ error }));
     const reason = await Promise.race([ended, parentAsks, ...serving.ends]);
     if (typeof reason !== "string") {
-      if (supervised) tellIfRemoved(world.process, reason.error);
+      if (supervised) notifyIfRemoved(world.process, reason.error);
       return reportEnd(reason.error, logger);
     }
     logger.info({ reason }, "stopping");
@@ -220,7 +220,7 @@ async function createNodeLogger(config: NodeConfig, options: NodeLoggerOptions):
   const { parent } = options;
   if (parent === null) return createLogger({ level, nodeName, destination: output });
   const toParent = {
-    write: (line: string): void => tellParent(parent, { kind: "warning", line }),
+    write: (line: string): void => sendToParent(parent, { kind: "warning", line }),
   };
   const destination = multistream([
     { level: "trace", stream: output },

@@ -38,10 +38,10 @@ export function superviseNode(node: NodeHandle, port: ProcessPort, onStop: () =>
   const onMessage = (message: unknown): void => {
     const { kind } = (message ?? {}) as { readonly kind?: unknown };
     if (kind === "stop") onStop();
-    else if (kind === "askStatus") tellParent(port, { kind: "status", status: statusOf(node) });
+    else if (kind === "askStatus") sendToParent(port, { kind: "status", status: statusOf(node) });
   };
   port.on("message", onMessage);
-  tellParent(port, { kind: "started" });
+  sendToParent(port, { kind: "started" });
   return () => {
     port.off("message", onMessage);
     port.disconnect?.();
@@ -49,14 +49,14 @@ export function superviseNode(node: NodeHandle, port: ProcessPort, onStop: () =>
 }
 
 /** Ignores send errors, because the `disconnect` event reports a parent that is gone. */
-export function tellParent(port: ProcessPort, message: FromNode): void {
+export function sendToParent(port: ProcessPort, message: FromNode): void {
   port.send?.(message, undefined, undefined, () => undefined);
 }
 
 /** Notifies the parent if `error`, which ended the node or its start, means that it was removed. */
-export function tellIfRemoved(port: ProcessPort, error: unknown): void {
+export function notifyIfRemoved(port: ProcessPort, error: unknown): void {
   const isRemoved = error instanceof Error && "code" in error && error.code === REMOVED;
-  if (isRemoved) tellParent(port, { kind: "removed" });
+  if (isRemoved) sendToParent(port, { kind: "removed" });
 }
 
 function statusOf(node: NodeHandle): NodeStatus {

@@ -15,7 +15,7 @@ export interface AskOptions {
   readonly timeoutMs: number;
 }
 
-const ANSWER_BYTES_MAX: number = 1024 * 1024;
+const REPLY_BYTES_MAX: number = 1024 * 1024;
 
 /** Throws CliError "unreachable" with the reason if no status arrives in time. */
 export async function askNode(address: NodeAddress, options: AskOptions): Promise<NodeReport> {
@@ -41,7 +41,7 @@ async function askOnce(
   { user, password, tls, timeoutMs }: AskOptions,
   request: readonly string[],
 ): Promise<{ readonly reply: RespValue; readonly where: string }> {
-  const session = new NodeSession(address, { tls, timeoutMs, answerBytesMax: ANSWER_BYTES_MAX });
+  const session = new NodeSession(address, { tls, timeoutMs, answerBytesMax: REPLY_BYTES_MAX });
   try {
     const login = [...(user === null ? [] : [user]), ...(password === null ? [] : [password])];
     const commands = password === null ? [] : [["AUTH", ...login]];

@@ -119,7 +119,7 @@ function memberLine(
   };
   if (answer === undefined || answer.kind === "silent") {
     const reason = answer?.reason ?? "was not queried";
-    return { ...base, ...silent, problem: [reason, ...heardOf(member)].join("; ") };
+    return { ...base, ...silent, problem: [reason, ...peerObservations(member)].join("; ") };
   }
   const { report } = answer;
   if (report.clusterId !== cluster.clusterId || report.nodeId !== member.id) {
@@ -144,7 +144,7 @@ function memberLine(
 }
 
 /** What the other members know about a member that does not reply here. */
-function heardOf({ hasLeft, suspectedBy }: MemberReport): readonly string[] {
+function peerObservations({ hasLeft, suspectedBy }: MemberReport): readonly string[] {
   if (hasLeft) return ["it announced that it is shutting down"];
   return suspectedBy.length === 0 ? [] : [`does not respond to ${suspectedBy.join(", ")} either`];
 }

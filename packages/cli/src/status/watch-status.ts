@@ -72,8 +72,8 @@ async function askAny(
     try {
       const answer = await askCluster(world, node);
       // Remember nodes that are no longer listed, because they may return when the others fail.
-      const known = new Set(answer.nodes.map(placeOf));
-      const others = nodes.filter((each) => !known.has(placeOf(each)));
+      const known = new Set(answer.nodes.map(addressKey));
+      const others = nodes.filter((each) => !known.has(addressKey(each)));
       return { ...answer, nodes: [...answer.nodes, ...others] };
     } catch (error) {
       if (!(error instanceof CliError)) throw error;
@@ -83,7 +83,7 @@ async function askAny(
   return problem;
 }
 
-function placeOf({ address }: AskedNode): string {
+function addressKey({ address }: AskedNode): string {
   return `${address.host} ${address.port}`;
 }
 

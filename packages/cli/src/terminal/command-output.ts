@@ -17,13 +17,13 @@ export function configureOutput(command: Command, world: World, parents = ""): v
         world.print(wrapProse(text, columns === Infinity ? HELP_COLUMNS : columns).trimEnd());
       },
       writeErr: (text) => world.complain(text.replace(/\n$/, "")),
-      outputError: (text, write) => write(`${text}${placeOfOption(command, path, text)}`),
+      outputError: (text, write) => write(`${text}${misplacedOptionAdvice(command, path, text)}`),
     });
   for (const child of command.commands) configureOutput(child, world, `${path} `);
 }
 
 /** Advice for an option that was put before its subcommand. Empty for other errors. */
-function placeOfOption(command: Command, path: string, errorText: string): string {
+function misplacedOptionAdvice(command: Command, path: string, errorText: string): string {
   const flag = /unknown option '(--[^'=]+)/.exec(errorText)?.[1];
   const owner = flag === undefined ? null : ownerBelow(command, path, flag, command.args);
   return owner === null ? "" : `Put the option after the command: \`${owner} ${flag} ...\`\n`;

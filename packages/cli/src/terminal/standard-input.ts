@@ -87,7 +87,7 @@ class TypedLine {
       if (key === CONTROL_C) return "interrupted";
       if (key === CARRIAGE_RETURN || key === LINE_FEED) return "line";
       if (key === CONTROL_D) return this.#bytes.length === 0 ? "interrupted" : "line";
-      if (key === BACKSPACE || key === DELETE) this.#rubOut();
+      if (key === BACKSPACE || key === DELETE) this.#deleteLastCharacter();
       else if (key === CONTROL_U) this.#bytes = [];
       else this.#bytes.push(key);
     }
@@ -95,7 +95,7 @@ class TypedLine {
   }
 
   /** Deletes the last UTF-8 character with its continuation bytes. */
-  #rubOut(): void {
+  #deleteLastCharacter(): void {
     let last = this.#bytes.pop();
     while (last !== undefined && (last & 0xc0) === 0x80) last = this.#bytes.pop();
   }

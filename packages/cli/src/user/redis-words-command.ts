@@ -29,7 +29,7 @@ export class RedisWordsCommand extends Command {
       if (arg === "--help" || arg === "-h") return { operands: [], unknown: [arg] };
       const option = this.options.find((known) => takes(known, arg));
       if (option === undefined) {
-        this.#refuseSlip(arg);
+        this.#rejectMisspelledOption(arg);
         words.push(arg);
         continue;
       }
@@ -47,7 +47,7 @@ export class RedisWordsCommand extends Command {
    * Rejects a misspelled option: `--prot 7379` would become a server argument, and the request would go to the wrong
    * cluster.
    */
-  #refuseSlip(arg: string): void {
+  #rejectMisspelledOption(arg: string): void {
     if (!arg.startsWith("--")) return;
     const [flag = ""] = arg.split("=");
     const names = this.options.flatMap(({ long }) => (long === undefined ? [] : [long.slice(2)]));

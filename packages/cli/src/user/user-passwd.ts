@@ -43,20 +43,20 @@ export function userPasswd(world: World): Command {
         } catch (error) {
           // Print a generated password if it may have been set, or the user could be locked out.
           if (flags.generate && mayHaveRun(error)) {
-            tell(world, { name, password: fresh, flags, outcome: "unknown" });
+            printResult(world, { name, password: fresh, flags, outcome: "unknown" });
           }
           if (
             flags.generate &&
             error instanceof CliError &&
             error.message.startsWith("INCOMPLETE ")
           ) {
-            tell(world, { name, password: fresh, flags, outcome: "changed" });
+            printResult(world, { name, password: fresh, flags, outcome: "changed" });
           }
           throw error;
         }
         return fresh;
       });
-      tell(world, { name, password, flags, outcome: "changed" });
+      printResult(world, { name, password, flags, outcome: "changed" });
     });
 }
 
@@ -65,14 +65,14 @@ function mayHaveRun(error: unknown): boolean {
   return error.code === "unreachable" || error.message.startsWith("UNKNOWNOUTCOME");
 }
 
-interface Told {
+interface PasswordResult {
   readonly name: string;
   readonly password: string;
   readonly flags: PasswdFlags;
   readonly outcome: "changed" | "unknown";
 }
 
-function tell(world: World, { name, password, flags, outcome }: Told): void {
+function printResult(world: World, { name, password, flags, outcome }: PasswordResult): void {
   const shown = flags.generate ? { password } : {};
   if (flags.json) {
     world.print(JSON.stringify({ name, outcome, ...shown }));

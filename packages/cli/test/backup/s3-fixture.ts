@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { onTestFinished, vi } from "vitest";
 import type { BackupStore } from "../../src/backup/backup-store.ts";
-import { s3Place } from "../../src/backup/s3/s3-place.ts";
+import { s3Location } from "../../src/backup/s3/s3-place.ts";
 import { FakeWorld } from "../fixtures/fake-world.ts";
 import { ACCESS_KEY, BUCKET, S3StandIn, SECRET_KEY } from "./s3-stand-in.ts";
 
@@ -47,7 +47,7 @@ export async function startS3(variables: Variables = KEYS): Promise<S3Fixture> {
   });
   const world = new FakeWorld();
   world.environment = process.env;
-  return { s3, world, home, open: async () => (await s3Place(world, LOCATION)).store };
+  return { s3, world, home, open: async () => (await s3Location(world, LOCATION)).store };
 }
 
 /** The chunk length deliberately does not divide the part size. */

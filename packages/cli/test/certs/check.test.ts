@@ -6,7 +6,7 @@ import { createServer, type TlsOptions } from "node:tls";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import { createAuthority, issueNodeCertificate } from "../../src/certs/index.ts";
 import { DAY_MS, openAuthority } from "../../src/certs/authority.ts";
-import { shakeHands, type HandshakeReport } from "../../src/certs/check-handshake.ts";
+import { tryHandshake, type HandshakeReport } from "../../src/certs/check-handshake.ts";
 import { rolesOf } from "../../src/certs/check-roles.ts";
 import { signRevocationList } from "../../src/certs/revocation-list.ts";
 import { run } from "../../src/program.ts";
@@ -270,7 +270,7 @@ describe("ferrite certs check --connect", () => {
     onTestFinished(() => void plain.close());
     const portOf = (server: typeof plain): number => (server.address() as { port: number }).port;
     const shake = (port: number, timeoutMs = 60_000): Promise<HandshakeReport> =>
-      shakeHands({
+      tryHandshake({
         host: "127.0.0.1",
         port,
         serverName: null,

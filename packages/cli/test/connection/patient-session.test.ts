@@ -1,8 +1,8 @@
 import { createServer, type Server, type Socket } from "node:net";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { NodeSession } from "../../src/connection/node-session.ts";
-import { PatientSession } from "../../src/connection/patient-session.ts";
-import { openPatiently } from "../../src/import/open-patiently.ts";
+import { RetryingSession } from "../../src/connection/patient-session.ts";
+import { openImportSession } from "../../src/import/open-patiently.ts";
 import { FakeWorld } from "../fixtures/fake-world.ts";
 
 /** Gives one answer after the other to whatever is asked; null ends the connection. */
@@ -27,11 +27,11 @@ async function answering(...answers: readonly (string | null)[]): Promise<number
   return typeof address === "object" && address !== null ? address.port : 0;
 }
 
-async function patient(port: number, troubles: string[] = []): Promise<PatientSession> {
+async function patient(port: number, troubles: string[] = []): Promise<RetryingSession> {
   const address = { host: "127.0.0.1", port };
-  const session = await PatientSession.open({
+  const session = await RetryingSession.open({
     open: () => Promise.resolve(new NodeSession(address, { tls: null, timeoutMs: 60_000 })),
-    onTrouble: (problem) => void troubles.push(problem),
+    onOutage: (problem) => void troubles.push(problem),
   });
   onTestFinished(() => session.close());
   return session;
@@ -58,7 +58,7 @@ describe("A session that is patient", () => {
     const port = await answering(ok, null, "-LOADING wait\r\n", ok, ok, null, "-WRONGPASS no\r\n");
     const world = new FakeWorld();
     world.environment = { FERRITE_PASSWORD: "sesame" };
-    const session = await openPatiently(world, {
+    const session = await openImportSession(world, {
       host: "127.0.0.1",
       port,
       timeout: 60_000,

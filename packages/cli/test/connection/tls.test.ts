@@ -3,7 +3,7 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { createServer } from "node:net";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
-import { shakeHands } from "../../src/certs/check-handshake.ts";
+import { tryHandshake } from "../../src/certs/check-handshake.ts";
 import { connectionProblem } from "../../src/connection/connection-problem.ts";
 import { resolveFlags } from "../../src/connection/connection-options.ts";
 import { memberAddress } from "../../src/connection/member-address.ts";
@@ -229,7 +229,7 @@ describe("commands over TLS", () => {
 
 describe("ferrite certs renew on a running node", () => {
   async function shownSerial(): Promise<string> {
-    const report = await shakeHands({
+    const report = await tryHandshake({
       host: "127.0.0.1",
       port: Number(node.tlsPort),
       serverName: null,

@@ -43,12 +43,12 @@ it("waits for a node that reads its data and for moving slots, however long that
     onExit: () => undefined,
   });
   onTestFinished(() => cluster.stop());
-  const led = cluster.untilLed(new AbortController().signal);
+  const led = cluster.untilLeadersKnown(new AbortController().signal);
   clock.mockReturnValue(0.9 * START_TIMEOUT_MS);
   expect(await led).toMatchObject([{ term: 1 }, { term: 1 }]);
   clock.mockReturnValue(10 * START_TIMEOUT_MS);
   await cluster.untilBalanced(new AbortController().signal);
-  expect(await cluster.untilLed(new AbortController().signal)).toHaveLength(2);
+  expect(await cluster.untilLeadersKnown(new AbortController().signal)).toHaveLength(2);
 });
 
 it("stops waiting for slots when the map stays the same for too long", async () => {

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { Command } from "commander";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { withConnection } from "../../src/connection/connection-options.ts";
-import { isNodeLeftOpen, useLocalCluster } from "../../src/dev/local-cluster.ts";
+import { usesDefaultNode, useLocalCluster } from "../../src/dev/local-cluster.ts";
 import { run } from "../../src/program.ts";
 import { FakeWorld } from "../fixtures/fake-world.ts";
 import { PATIENTLY } from "../status/fake-cluster.ts";
@@ -51,8 +51,8 @@ describe("The cluster of this folder", () => {
     ["--unixsocket", "/nowhere"],
   ])("is not asked with %s", (...options) => {
     const command = withConnection(new Command("any"));
-    expect(isNodeLeftOpen(command.parse([], { from: "user" }))).toBe(true);
-    expect(isNodeLeftOpen(command.parse(options, { from: "user" }))).toBe(false);
+    expect(usesDefaultNode(command.parse([], { from: "user" }))).toBe(true);
+    expect(usesDefaultNode(command.parse(options, { from: "user" }))).toBe(false);
   });
 
   it("is asked at its port for TLS when that is wanted", async () => {

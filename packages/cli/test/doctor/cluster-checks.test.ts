@@ -53,7 +53,7 @@ function up(name: string, said: Said = {}): ExaminedMember {
     })),
     alarms: [],
   } as unknown as ExaminedNode["membership"];
-  const clock = { offsetMs: said.offsetMs ?? 0, doubtMs: 2 };
+  const clock = { offsetMs: said.offsetMs ?? 0, uncertaintyMs: 2 };
   const settings = new Map(Object.entries(said.settings ?? { maxmemory: said.maxmemory ?? "0" }));
   return member(name, { status, membership, clock, checkup: [], settings });
 }

@@ -6,7 +6,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, it, onTestFinished } from "vitest";
 import { ensureDevelopmentCertificates } from "../../src/certs/index.ts";
-import { typedTheSameWay } from "../../src/doctor/same-way.ts";
+import { withConnectionOptions } from "../../src/doctor/same-way.ts";
 import { run } from "../../src/program.ts";
 import { FakeWorld } from "../fixtures/fake-world.ts";
 import { OneNode, type Answer } from "../user/one-node.ts";
@@ -108,7 +108,7 @@ it("--security has the whole checklist; --strict makes its warnings count", asyn
 
 it("has lines to type that go to the cluster that was examined", () => {
   const flags = { host: "10.0.0.1", port: 7000, timeout: 1, json: false };
-  const typed = (line: string): string => typedTheSameWay(line, flags);
+  const typed = (line: string): string => withConnectionOptions(line, flags);
   expect(typed("ferrite member add node4   # then start node4")).toBe(
     "ferrite member add node4 --host 10.0.0.1 --port 7000   # then start node4",
   );
@@ -125,7 +125,7 @@ it("has lines to type that go to the cluster that was examined", () => {
   const elsewhere = ["ferrite certs crl", "ferrite start --port 1", "redis-cli config set a 1"];
   expect(elsewhere.map(typed)).toEqual(elsewhere);
   const own = { host: "127.0.0.1", timeout: 1, json: false };
-  expect(typedTheSameWay("ferrite status", own)).toBe("ferrite status");
+  expect(withConnectionOptions("ferrite status", own)).toBe("ferrite status");
 });
 
 it("--config names settings that are wrong, with their line, and a file that is not there", async () => {

@@ -1,6 +1,6 @@
 import { expect, it, vi } from "vitest";
 import {
-  beginAnew,
+  reexecWithRuntimeOptions,
   type Replaceable,
   resetYoungGenerationOption,
 } from "../../src/start/begin-anew.ts";
@@ -27,7 +27,7 @@ function aProcess(
 
 it("begins a node anew with the same words, in an environment that asks for large pages", () => {
   const process = aProcess();
-  beginAnew(process, MADVISE);
+  reexecWithRuntimeOptions(process, MADVISE);
   expect(process.execve).toHaveBeenCalledExactlyOnceWith(
     "/usr/bin/node",
     ["/usr/bin/node", YOUNG, NO_SNAPSHOT, "/opt/ferrite/bin.js", "start", "--port", "7000"],
@@ -40,21 +40,23 @@ it("does so once, and not against what somebody has set", () => {
   expect(env["GLIBC_TUNABLES"]).toBe("glibc.malloc.check=1:glibc.malloc.hugetlb=1");
   const against = { GLIBC_TUNABLES: "glibc.malloc.hugetlb=0" };
   for (const process of [aProcess({ env }), aProcess({ env: against })]) {
-    beginAnew(process, MADVISE);
+    reexecWithRuntimeOptions(process, MADVISE);
     expect(process.execve).not.toHaveBeenCalled();
   }
 });
 
 it("goes on as it is where that brings nothing, or would lose its parent", () => {
   const supervised = aProcess({ connected: true });
-  beginAnew(supervised, MADVISE);
-  beginAnew(supervised, SMALL);
+  reexecWithRuntimeOptions(supervised, MADVISE);
+  reexecWithRuntimeOptions(supervised, SMALL);
   const others = aProcess();
   for (const setting of ["[always] madvise never", "always madvise [never]", ""]) {
-    beginAnew(others, { cores: 5, asksForHugePages: hasToAskForHugePages(setting) });
+    reexecWithRuntimeOptions(others, { cores: 5, asksForHugePages: hasToAskForHugePages(setting) });
   }
   expect([supervised.execve.mock.calls, others.execve.mock.calls]).toEqual([[], []]);
-  expect(() => beginAnew(aProcess({ execve: undefined as never }), MADVISE)).not.toThrow();
+  expect(() =>
+    reexecWithRuntimeOptions(aProcess({ execve: undefined as never }), MADVISE),
+  ).not.toThrow();
 });
 
 it.each([
@@ -64,7 +66,7 @@ it.each([
   [4, 3],
 ])("leaves one of %i cores to the thread that serves: V8 gets %i", (cores, threads) => {
   const process = aProcess({ execArgv: [] });
-  beginAnew(process, { ...SMALL, cores });
+  reexecWithRuntimeOptions(process, { ...SMALL, cores });
   expect(process.execve).toHaveBeenCalledExactlyOnceWith(
     "/usr/bin/node",
     ["/usr/bin/node", `--v8-pool-size=${threads}`, YOUNG, NO_SNAPSHOT, ...process.argv.slice(1)],
@@ -78,7 +80,7 @@ it("says how many threads once, and not against what somebody has set", () => {
     aProcess({ execArgv: ["--v8_pool_size", "6", YOUNG, NO_SNAPSHOT] }),
     aProcess({ env: { NODE_OPTIONS: "--max-old-space-size=512 --v8-pool-size=4" } }),
   ]) {
-    beginAnew(process, SMALL);
+    reexecWithRuntimeOptions(process, SMALL);
     expect(process.execve).not.toHaveBeenCalled();
   }
 });
@@ -90,7 +92,7 @@ it("limits the young generation on any machine, unless the operator has", () => 
     execArgv: [NO_SNAPSHOT],
     env: { NODE_OPTIONS: "--max_semi_space_size=32" },
   });
-  for (const process of [plain, limited]) beginAnew(process, large);
+  for (const process of [plain, limited]) reexecWithRuntimeOptions(process, large);
   expect(plain.execve.mock.calls[0][1]).toContain(YOUNG);
   expect(limited.execve).not.toHaveBeenCalled();
 });
@@ -99,7 +101,7 @@ it("starts without the startup snapshot of Node.js, unless the operator asks for
   const large = { cores: 8, asksForHugePages: false };
   const plain = aProcess({ execArgv: [YOUNG] });
   const asked = aProcess({ execArgv: [YOUNG], env: { NODE_OPTIONS: "--node-snapshot" } });
-  for (const process of [plain, asked]) beginAnew(process, large);
+  for (const process of [plain, asked]) reexecWithRuntimeOptions(process, large);
   expect(plain.execve.mock.calls[0][1]).toContain(NO_SNAPSHOT);
   expect(asked.execve).not.toHaveBeenCalled();
 });
@@ -115,6 +117,6 @@ it.each([
   ["without the permission to start programs", { permission: { has: () => false } }],
 ])("goes on as it is %s, where Node.js would throw", (_, facts) => {
   const process = aProcess(facts);
-  beginAnew(process, SMALL);
+  reexecWithRuntimeOptions(process, SMALL);
   expect(process.execve).not.toHaveBeenCalled();
 });

@@ -5,7 +5,7 @@
 import { checkAtRest } from "./table/at-rest-settings.ts";
 import type { ConfigProblem } from "./config-error.ts";
 import { formatBytes } from "./kinds/value-kinds.ts";
-import { numberedNames, seeksOthers } from "./founders.ts";
+import { numberedNames, hasPeersOrSeeds } from "./founders.ts";
 import { parseHostPort } from "./host-port.ts";
 import type { NodeConfig } from "./node-config.ts";
 import { clientTlsFiles, peerTlsFiles } from "./tls-files.ts";
@@ -52,7 +52,7 @@ export function crossCheck(
       "cannot be combined with user lines, because both define the users; remove one of them",
     );
   }
-  if (seeksOthers(config)) checkPeers(config, report);
+  if (hasPeersOrSeeds(config)) checkPeers(config, report);
   if (config.expectedMembers !== null) checkExpectedMembers(config, report);
   if (hasPeerPort(config)) checkPeerTls(config, report);
   if (config.shardId !== 0 && config.firstShard.length === 0 && config.firstShardFile === null) {
@@ -111,7 +111,7 @@ function checkTls(config: NodeConfig, report: Report): void {
 
 /** True with peers, and for a single node that others may join. */
 function hasPeerPort(config: NodeConfig): boolean {
-  return config.peerPort !== null && (seeksOthers(config) || config.peerTlsCertFile !== null);
+  return config.peerPort !== null && (hasPeersOrSeeds(config) || config.peerTlsCertFile !== null);
 }
 
 function checkPeerTls(config: NodeConfig, report: Report): void {
@@ -122,7 +122,7 @@ function checkPeerTls(config: NodeConfig, report: Report): void {
     ["peerTlsKeyFile", config.peerTlsKeyFile ?? config.tlsKeyFile],
     ["peerTlsCaCertFile", files?.caFile ?? config.peerTlsCaCertFile ?? config.tlsCaCertFile],
   ].flatMap(([field, value]) => (value === null ? [field as SettingField] : []));
-  if (!seeksOthers(config)) {
+  if (!hasPeersOrSeeds(config)) {
     const names = missing.map((field) => SETTINGS[field].name).join(", ");
     report("peerTlsCertFile", `is set, which allows other nodes to join; missing: ${names}`);
     return;
@@ -185,7 +185,7 @@ function checkPeers(config: NodeConfig, report: Report): void {
 
 function checkExpectedMembers(config: NodeConfig, report: Report): void {
   const { expectedMembers, nodeName } = config;
-  if (!seeksOthers(config)) {
+  if (!hasPeersOrSeeds(config)) {
     report("expectedMembers", "needs seeds or peers to find the other nodes");
   }
   if (typeof expectedMembers === "number" && numberedNames(nodeName, expectedMembers) === null) {

@@ -1,6 +1,6 @@
 /** Generates docs/reference/configuration.md from the table of settings. */
 import { FIXED_SETTINGS, shownFixed } from "./redis/fixed-settings.ts";
-import { IDLE_DIRECTIVES } from "./redis/idle-directives.ts";
+import { IGNORED_DIRECTIVES } from "./redis/idle-directives.ts";
 import {
   environmentName,
   listedNames,
@@ -143,7 +143,7 @@ function fixedTable(): string {
 
 function insteadTable(): string {
   const byInstead = new Map<string, string[]>();
-  for (const [name, instead] of IDLE_DIRECTIVES) {
+  for (const [name, instead] of IGNORED_DIRECTIVES) {
     if (instead !== null) byInstead.set(instead, [...(byInstead.get(instead) ?? []), name]);
   }
   const rows = [...byInstead].map(

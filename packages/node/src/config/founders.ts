@@ -8,7 +8,7 @@ type Membership = Pick<
 >;
 
 /** Whether the node has peers or seeds to contact. Otherwise it forms a cluster alone. */
-export function seeksOthers(config: Omit<Membership, "nodeName" | "expectedMembers">): boolean {
+export function hasPeersOrSeeds(config: Omit<Membership, "nodeName" | "expectedMembers">): boolean {
   return config.peers.length > 0 || hasSeeds(config);
 }
 
@@ -17,7 +17,7 @@ export function hasSeeds(config: Pick<Membership, "seeds" | "seedsFile">): boole
 }
 
 /** The configured peer addresses, seeds and seeds file. */
-export function placesOfOthers(
+export function discoveryAddresses(
   config: Pick<Membership, "peers" | "seeds" | "seedsFile">,
 ): readonly string[] {
   const { peers, seeds, seedsFile } = config;

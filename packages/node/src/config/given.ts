@@ -5,7 +5,7 @@
 import type { ConfigProblem } from "./config-error.ts";
 import { didYouMean } from "./did-you-mean.ts";
 import type { RenamedCommand, UserLine } from "./node-config.ts";
-import { RedisLeftovers } from "./redis/leftovers.ts";
+import { RedisOnlyDirectives } from "./redis/leftovers.ts";
 import { SETTINGS, settingNames, type Setting, type SettingField } from "./schema.ts";
 
 export type Origin = "default" | "file" | "environment" | "flag";
@@ -38,7 +38,7 @@ export class Given {
   readonly users: UserLine[] = [];
   readonly renamedCommands: RenamedCommand[] = [];
   /** The Redis directives that are not Ferrite settings. */
-  readonly redis: RedisLeftovers = new RedisLeftovers();
+  readonly redis: RedisOnlyDirectives = new RedisOnlyDirectives();
   readonly #values = new Map<SettingField, GivenValue>();
 
   of(field: SettingField): GivenValue | undefined {
@@ -48,7 +48,7 @@ export class Given {
   take(field: SettingField, value: GivenValue): void {
     const setting = SETTINGS[field] as Setting<unknown>;
     const before = this.#values.get(field);
-    if (before !== undefined && isTakenAway(setting, before, value)) {
+    if (before !== undefined && erasesSecuritySetting(setting, before, value)) {
       const text =
         `${setting.name}: is empty and would erase the value from ${before.source}; remove one ` +
         "of them";
@@ -88,7 +88,11 @@ export class Given {
 }
 
 /** `--requirepass "$PASSWORD"` is empty if the variable is unset, which must not erase a security setting from the file. */
-function isTakenAway(setting: Setting<unknown>, before: GivenValue, value: GivenValue): boolean {
+function erasesSecuritySetting(
+  setting: Setting<unknown>,
+  before: GivenValue,
+  value: GivenValue,
+): boolean {
   const isLock = setting.secret === true || setting.group === "tls" || setting.kind.isPath === true;
   return isLock && value.origin === "flag" && value.text === "" && before.text !== "";
 }

@@ -4,11 +4,11 @@ import { atRestWarnings } from "./table/at-rest-settings.ts";
 import { tokenWarnings } from "./table/security-settings.ts";
 import { ConfigError, type ConfigProblem } from "./config-error.ts";
 import { derivePorts } from "./derive-ports.ts";
-import { foundersOf, seeksOthers } from "./founders.ts";
+import { foundersOf, hasPeersOrSeeds } from "./founders.ts";
 import type { HostFacts, NodeConfig } from "./node-config.ts";
 import { isNodeName } from "./kinds/network-kinds.ts";
 import { outputBufferFields } from "./output-buffers.ts";
-import { placePaths } from "./place-paths.ts";
+import { resolvePaths } from "./place-paths.ts";
 import { defaultOf, fieldOfName } from "./schema.ts";
 import { PEER_FRAME_OVERHEAD_BYTES } from "./table/cluster-settings.ts";
 import { collectSettings, type CollectedSettings, type ConfigSources } from "./sources.ts";
@@ -84,10 +84,10 @@ function build(building: Building): NodeConfig {
   const peers = values.peers.filter((peer) => peer.name !== nodeName);
   const self = values.peers.find((peer) => peer.name === nodeName);
   const { ports, problems } = derivePorts(collected, host, {
-    areOthers: seeksOthers({ ...values, peers }),
+    areOthers: hasPeersOrSeeds({ ...values, peers }),
     ownAddress: self?.address,
   });
-  const { dataDir, paths, problems: misplaced } = placePaths(collected, host);
+  const { dataDir, paths, problems: misplaced } = resolvePaths(collected, host);
   building.problems.push(...problems, ...misplaced);
   const { clientOutputBufferLimits, ...plain } = values;
   const tlsBind = values.tlsBind ?? values.bind;
@@ -102,7 +102,7 @@ function build(building: Building): NodeConfig {
     tlsBind: tlsBind.map((entry) => entry.address),
     tlsBindOptional: tlsBind.filter((entry) => entry.optional).map((entry) => entry.address),
     peers,
-    ...roomForArguments(collected),
+    ...limitsForArguments(collected),
     ...outputBufferFields(clientOutputBufferLimits, defaultOf("clientOutputBufferLimits")),
     logFormat:
       values.logFormat === "auto" ? (host.isTerminal ? "pretty" : "json") : values.logFormat,
@@ -112,7 +112,7 @@ function build(building: Building): NodeConfig {
 }
 
 /** Raises the frame and query buffer limits to fit `proto-max-bulk-len`, unless they are set explicitly. */
-function roomForArguments({ values, originOf }: CollectedSettings): Partial<NodeConfig> {
+function limitsForArguments({ values, originOf }: CollectedSettings): Partial<NodeConfig> {
   const { protoMaxBulkBytes, peerFrameBytesMax, clientQueryBufferBytesMax } = values;
   const frameBytes = protoMaxBulkBytes + PEER_FRAME_OVERHEAD_BYTES;
   return {

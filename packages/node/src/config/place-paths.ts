@@ -14,18 +14,18 @@ export const PATH_FIELDS: readonly SettingField[] = SETTING_FIELDS.filter(
   (field) => (SETTINGS[field] as Setting<unknown>).kind.isPath === true && field !== "dataDir",
 );
 
-export interface PlacedPaths {
+export interface ResolvedPaths {
   readonly dataDir: string;
   /** The absolute path of each field, or null if it is not set. */
   readonly paths: Partial<NodeConfig>;
   readonly problems: readonly ConfigProblem[];
 }
 
-export function placePaths(collected: CollectedSettings, host: HostFacts): PlacedPaths {
+export function resolvePaths(collected: CollectedSettings, host: HostFacts): ResolvedPaths {
   const { values, sourceOf, originOf } = collected;
   const problems: ConfigProblem[] = [];
-  const place = (field: SettingField, text: string, places: readonly string[]): string => {
-    const placed = placePath(text, places, host);
+  const place = (field: SettingField, text: string, directories: readonly string[]): string => {
+    const placed = resolvePath(text, directories, host);
     if (placed.ok) return placed.path;
     const { name } = SETTINGS[field];
     problems.push({
@@ -42,40 +42,46 @@ export function placePaths(collected: CollectedSettings, host: HostFacts): Place
     // If `dir` is at its default, the working directory comes first for every source.
     const origin = originOf("dataDir") === "default" ? "flag" : originOf(field);
     paths[field] =
-      text === null ? null : place(field, text, placesFor(origin, dataDir, host.workingDirectory));
+      text === null
+        ? null
+        : place(field, text, baseDirectoriesFor(origin, dataDir, host.workingDirectory));
   }
   return { dataDir, paths, problems };
 }
 
 /** The base directories for a relative path, in search order. */
-export function placesFor(origin: Origin, dataDir: string, workingDirectory: string): string[] {
+export function baseDirectoriesFor(
+  origin: Origin,
+  dataDir: string,
+  workingDirectory: string,
+): string[] {
   return origin === "file" ? [dataDir, workingDirectory] : [workingDirectory, dataDir];
 }
 
-export type PlacedPath =
+export type ResolvedPath =
   | { readonly ok: true; readonly path: string }
   | { readonly ok: false; readonly problem: string };
 
 /**
- * Expands `~`, or resolves a relative path against the first of `places` in which it exists, and otherwise the first of
+ * Expands `~`, or resolves a relative path against the first of `directories` in which it exists, and otherwise the first of
  * all.
  */
-export function placePath(
+export function resolvePath(
   text: string,
-  places: readonly string[],
+  directories: readonly string[],
   host: Pick<HostFacts, "homeDirectory" | "exists">,
-): PlacedPath {
-  if (text.startsWith("~")) return placeAtHome(text, host);
+): ResolvedPath {
+  if (text.startsWith("~")) return expandHome(text, host);
   if (isAbsolute(text)) return { ok: true, path: resolve(text) };
-  const paths = places.map((place) => resolve(place, text));
+  const paths = directories.map((place) => resolve(place, text));
   const path = paths.find((each) => host.exists?.(each) === true) ?? paths[0] ?? text;
   return { ok: true, path };
 }
 
-function placeAtHome(
+function expandHome(
   text: string,
   { homeDirectory = "" }: Pick<HostFacts, "homeDirectory">,
-): PlacedPath {
+): ResolvedPath {
   const [name = ""] = text.split("/", 1);
   if (name !== "~") {
     const problem = `"${name}" is not expanded: write the full path, or ./${name} for a file with that name`;

@@ -9,7 +9,7 @@ import { rewriteConfigFile } from "./rewrite-config-file.ts";
 import type { OutputBufferLimits } from "./kinds/output-buffer-kind.ts";
 import type { NodeConfig } from "./node-config.ts";
 import { outputBufferFields, outputBufferLimitsOf } from "./output-buffers.ts";
-import { placePath, placesFor, type PlacedPath } from "./place-paths.ts";
+import { resolvePath, baseDirectoriesFor, type ResolvedPath } from "./place-paths.ts";
 import { FIXED_SETTINGS, fixedSetting } from "./redis/fixed-settings.ts";
 import { fieldOfName, settingNames, SETTINGS, type Setting, type SettingField } from "./schema.ts";
 import { shownValue } from "./show.ts";
@@ -235,10 +235,10 @@ export class Settings implements SettingsView {
   }
 
   /** Resolves a path as in a file, relative to `dir` first. */
-  #place(path: string): PlacedPath {
+  #place(path: string): ResolvedPath {
     const { dataDir, origin } = this.#config;
     const { workingDirectory = dataDir, ...host } = origin?.host ?? {};
-    return placePath(path, placesFor("file", dataDir, workingDirectory), host);
+    return resolvePath(path, baseDirectoriesFor("file", dataDir, workingDirectory), host);
   }
 
   #replace(next: NodeConfig): void {

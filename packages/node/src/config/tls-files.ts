@@ -2,7 +2,7 @@
  * Selects the certificate files for each port. Peers fall back to the client files. With their own CAs, they do not
  * inherit the clients' revocation lists.
  */
-import { seeksOthers } from "./founders.ts";
+import { hasPeersOrSeeds } from "./founders.ts";
 import type { NodeConfig, TlsConfig } from "./node-config.ts";
 import type { TlsFiles } from "../platform/tls/source.ts";
 
@@ -24,7 +24,7 @@ export function clientTlsFiles(config: TlsConfig): TlsFiles | null {
  * Client certificates alone never open the peer port.
  */
 export function peerTlsFiles(config: NodeConfig): TlsFiles | null {
-  if (!seeksOthers(config) && config.peerTlsCertFile === null) return null;
+  if (!hasPeersOrSeeds(config) && config.peerTlsCertFile === null) return null;
   if (config.peerPort === null) return null;
   const certFile = config.peerTlsCertFile ?? config.tlsCertFile;
   const keyFile = config.peerTlsKeyFile ?? config.tlsKeyFile;

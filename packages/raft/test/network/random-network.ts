@@ -25,7 +25,7 @@ import { StateMachineSafety } from "./invariants/state-machine-safety.ts";
 import type { NetworkSetup } from "./network-setup.ts";
 import { damageMaybe, drawMembers, drawPriorities } from "./misfortunes.ts";
 import type { Invariant } from "./observer.ts";
-import { CALM, drawWeather, type Weather } from "./weather.ts";
+import { CALM, drawFaultRates, type FaultRates } from "./weather.ts";
 
 const NAMES = ["a", "b", "c", "d", "e"];
 /** Beyond this many messages in flight, the network drops the oldest. */
@@ -34,7 +34,7 @@ const IN_FLIGHT_MAX = 200;
 export class RandomNetwork implements NodeEvents {
   readonly nodes: readonly TestNode[];
   readonly #prng: TestPrng;
-  #weather: Weather;
+  #faultRates: FaultRates;
   readonly #reads: ReadFreshness = new ReadFreshness();
   readonly #refusals: RefusedStaysOut = new RefusedStaysOut();
   readonly #leaseFreshness: LeaseFreshness | null;
@@ -53,7 +53,7 @@ export class RandomNetwork implements NodeEvents {
 
   constructor(setup: NetworkSetup) {
     this.#prng = new TestPrng(setup.seed);
-    this.#weather = drawWeather(this.#prng, setup.storm ?? false);
+    this.#faultRates = drawFaultRates(this.#prng, setup.storm ?? false);
     this.#membershipChanges = setup.membershipChanges ?? false;
     this.#damage = setup.damage ?? false;
     this.#leaseFreshness = setup.leases === true ? new LeaseFreshness() : null;
@@ -140,16 +140,16 @@ export class RandomNetwork implements NodeEvents {
   #randomStep(): void {
     const prng = this.#prng;
     const node = prng.pick(this.nodes);
-    if (prng.below(1000) < this.#weather.crashPermille || !node.up) {
+    if (prng.below(1000) < this.#faultRates.crashPermille || !node.up) {
       this.#crashOrRestart(node);
     }
-    if (prng.below(1000) < this.#weather.cutPermille) {
-      this.#cutOrMend();
+    if (prng.below(1000) < this.#faultRates.cutPermille) {
+      this.#cutOrHeal();
     }
-    if (this.#cutLinks.size > 0 && prng.below(1000) < this.#weather.mendPermille) {
+    if (this.#cutLinks.size > 0 && prng.below(1000) < this.#faultRates.healPermille) {
       this.#cutLinks.clear();
     }
-    if (prng.below(1000) < this.#weather.rarePermille) {
+    if (prng.below(1000) < this.#faultRates.rarePermille) {
       this.#rareStep(node);
     }
     const dice = prng.below(100);
@@ -248,7 +248,7 @@ export class RandomNetwork implements NodeEvents {
   }
 
   #maybeLose(leader: TestNode): void {
-    if (this.#prng.chance(this.#weather.loseNewLeaderPercent)) {
+    if (this.#prng.chance(this.#faultRates.loseNewLeaderPercent)) {
       this.#cutOff(leader);
     }
   }
@@ -312,7 +312,7 @@ export class RandomNetwork implements NodeEvents {
     this.#watchNewLeader(node, { ledBefore, committedBefore });
     const voted = this.#justVoted === node.id;
     this.#justVoted = null;
-    if (voted && this.#prng.chance(this.#weather.crashAfterVotePercent)) {
+    if (voted && this.#prng.chance(this.#faultRates.crashAfterVotePercent)) {
       node.crash(0);
       this.#restart(node);
     }
@@ -323,13 +323,13 @@ export class RandomNetwork implements NodeEvents {
       return;
     }
     // Usually deliver the oldest message, and sometimes a random one.
-    const late = this.#prng.chance(this.#weather.reorderPercent);
+    const late = this.#prng.chance(this.#faultRates.reorderPercent);
     const place = late ? this.#prng.below(this.#inFlight.length) : 0;
     const [message] = this.#inFlight.splice(place, 1);
-    if (message === undefined || this.#prng.chance(this.#weather.lossPercent)) {
+    if (message === undefined || this.#prng.chance(this.#faultRates.lossPercent)) {
       return;
     }
-    if (this.#prng.chance(this.#weather.repeatPercent)) {
+    if (this.#prng.chance(this.#faultRates.repeatPercent)) {
       this.#inFlight.push(message);
     }
     this.#deliver(message);
@@ -364,7 +364,7 @@ export class RandomNetwork implements NodeEvents {
   #crashOrRestart(node: TestNode): void {
     if (node.up) {
       node.crash(this.#prng.below(node.disk.pendingWrites + 1));
-      if (this.#prng.chance(this.#weather.quickRestartPercent)) {
+      if (this.#prng.chance(this.#faultRates.quickRestartPercent)) {
         this.#restart(node);
       }
     } else if (this.#prng.chance(5)) {
@@ -385,7 +385,7 @@ export class RandomNetwork implements NodeEvents {
   }
 
   /** Restores all links if any is cut, and otherwise cuts random directions. */
-  #cutOrMend(): void {
+  #cutOrHeal(): void {
     if (this.#cutLinks.size > 0) {
       this.#cutLinks.clear();
       return;
@@ -424,7 +424,7 @@ export class RandomNetwork implements NodeEvents {
   // Ends all faults, after which the nodes must converge.
 
   heal(): void {
-    this.#weather = CALM;
+    this.#faultRates = CALM;
     this.#cutLinks.clear();
     for (const node of this.nodes) {
       if (!node.up) {

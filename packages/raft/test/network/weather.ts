@@ -2,13 +2,13 @@
 import type { TestPrng } from "../harness/prng.ts";
 
 /** Drawn from each run's seed, because some bugs show only at high fault rates and others only at low ones. */
-export interface Weather {
+export interface FaultRates {
   readonly lossPercent: number;
   readonly repeatPercent: number;
   readonly reorderPercent: number;
   readonly crashPermille: number;
   readonly cutPermille: number;
-  readonly mendPermille: number;
+  readonly healPermille: number;
   readonly rarePermille: number;
   /** Probability that a crashed process restarts at once. */
   readonly quickRestartPercent: number;
@@ -18,20 +18,20 @@ export interface Weather {
   readonly loseNewLeaderPercent: number;
 }
 
-export const CALM: Weather = {
+export const CALM: FaultRates = {
   lossPercent: 0,
   repeatPercent: 0,
   reorderPercent: 0,
   crashPermille: 0,
   cutPermille: 0,
-  mendPermille: 0,
+  healPermille: 0,
   rarePermille: 0,
   quickRestartPercent: 0,
   crashAfterVotePercent: 0,
   loseNewLeaderPercent: 0,
 };
 
-export function drawWeather(prng: TestPrng, storm: boolean): Weather {
+export function drawFaultRates(prng: TestPrng, storm: boolean): FaultRates {
   if (storm || prng.chance(25)) {
     // An election storm: leaders change constantly, and voters restart during elections.
     return {
@@ -40,7 +40,7 @@ export function drawWeather(prng: TestPrng, storm: boolean): Weather {
       reorderPercent: 40 + prng.below(60),
       crashPermille: prng.below(6),
       cutPermille: prng.below(8),
-      mendPermille: prng.below(10),
+      healPermille: prng.below(10),
       rarePermille: 20 + prng.below(60),
       quickRestartPercent: 95,
       crashAfterVotePercent: prng.chance(50) ? 80 : 0,
@@ -53,7 +53,7 @@ export function drawWeather(prng: TestPrng, storm: boolean): Weather {
     reorderPercent: prng.below(60),
     crashPermille: prng.below(8),
     cutPermille: prng.below(8),
-    mendPermille: 5,
+    healPermille: 5,
     rarePermille: prng.below(20),
     quickRestartPercent: 50,
     crashAfterVotePercent: 0,

@@ -34,7 +34,7 @@ export interface AtRestInventory {
 }
 
 /** The locations to scan. Missing directories and files count as empty. */
-export interface AtRestPlaces {
+export interface AtRestPaths {
   readonly logDirectory: string;
   readonly snapshotDirectory: string;
   /** Paths of files that are sealed with `sealBytes` when encryption is on. */
@@ -42,7 +42,7 @@ export interface AtRestPlaces {
 }
 
 /** Throws system errors. */
-export function atRestInventory(fileSystem: FileSystem, places: AtRestPlaces): AtRestInventory {
+export function atRestInventory(fileSystem: FileSystem, places: AtRestPaths): AtRestInventory {
   const { logDirectory, snapshotDirectory } = places;
   const logs = namesIn(fileSystem, logDirectory).filter((name) => segmentNumberOf(name) !== null);
   const snapshots = namesIn(fileSystem, snapshotDirectory).filter((name) => isSnapshotName(name));

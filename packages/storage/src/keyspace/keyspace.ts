@@ -355,7 +355,7 @@ export class Keyspace implements KeyspaceApi {
     this.#live.clear();
     this.#pages.clear();
     this.#flushed.recount();
-    this.vectorSets.hearer?.allRemoved();
+    this.vectorSets.changeListener?.allRemoved();
   }
 
   clearDatabase(): void {

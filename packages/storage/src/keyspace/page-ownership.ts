@@ -16,7 +16,7 @@ export function checkRestoredPages(
   try {
     checkPages(keys, pages, collections);
   } catch (error) {
-    if (!collections.streams.mendStale()) throw error;
+    if (!collections.streams.repairStale()) throw error;
     checkPages(keys, pages, collections);
   }
 }
@@ -25,7 +25,7 @@ export function checkPages(keys: LiveEntries, pages: Pages, collections: Collect
   if (pages.count === 0) return;
   const { index, entries } = keys.store;
   // Nothing is looked up in a tree before that tree has been verified.
-  let owned = checkBooks(pages) + collections.hashes.paged.calendar.checkPages();
+  let owned = checkMetadata(pages) + collections.hashes.paged.calendar.checkPages();
   index.walk(0, Infinity, (ref) => {
     const typeByte = entries.typeByte(ref);
     if ((typeByte & HAS_PAGES) !== 0) owned += pagedValueOf(collections, typeByte).check(ref);
@@ -41,7 +41,7 @@ export function checkPages(keys: LiveEntries, pages: Pages, collections: Collect
  * Validates the metadata page (page 0) and the deleted trees that it lists. Used after a restore and in tests.
  * Throws TREE_BROKEN, or returns the number of pages that no collection owns: the metadata page and those of deleted trees.
  */
-export function checkBooks(pages: Pages): number {
+export function checkMetadata(pages: Pages): number {
   const books = pages.lookup(BOOKS);
   if (books === 0) return 0;
   const { entries } = pages.live.store;

@@ -2,7 +2,7 @@
  * Parses a snapshot whose bytes may be split at any position. The input may be corrupt or malicious, so every field is validated before
  * use. Allocations follow the bytes received (at most twice as many), never a declared length.
  */
-import { DATABASES, KEY_BYTES_MAX, SHELVES, VALUE_BYTES_MAX } from "./entries/entry-layout.ts";
+import { DATABASES, KEY_BYTES_MAX, PARTITIONS, VALUE_BYTES_MAX } from "./entries/entry-layout.ts";
 import { KeyspaceError } from "./entries/errors.ts";
 import {
   FORMAT_VERSION,
@@ -181,7 +181,7 @@ export class SnapshotReader {
     this.#hasPages = version !== FORMAT_VERSION_WITHOUT_PAGES;
     if (version < FORMAT_VERSION_WITHOUT_FLUSHED_KEYS || this.#record.isPage)
       this.#databaseCount = 1;
-    else this.#databaseCount = version === FORMAT_VERSION ? SHELVES : DATABASES;
+    else this.#databaseCount = version === FORMAT_VERSION ? PARTITIONS : DATABASES;
     const high = buffer.readUInt32LE(start + OFFSET_COUNT_HIGH);
     this.#entryCount = high * 2 ** 32 + buffer.readUInt32LE(start + OFFSET_COUNT_LOW);
     this.#recordCount = 0;

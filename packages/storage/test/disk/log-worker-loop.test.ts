@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
 import type { AtRestKeys } from "../../src/disk/encryption/at-rest-keys.ts";
 import { removalSliceBytes } from "../../src/disk/files/gradual-removal.ts";
-import type { RemovedRoom } from "../../src/disk/files/gradual-removal.ts";
+import type { UnlinkedSpace } from "../../src/disk/files/gradual-removal.ts";
 import type { LogOptions } from "../../src/disk/log/log-options.ts";
 import { LogRing, MessageKind } from "../../src/disk/writer/log-ring.ts";
 import { LogWorkerLoop } from "../../src/disk/writer/log-worker-loop.ts";
@@ -21,7 +21,7 @@ import {
 const voteFile = "/data/votes";
 
 /** A disk on which each removed file takes `fileBytes` until they are given back. */
-class SlowDisk extends FaultFileSystem implements RemovedRoom {
+class SlowDisk extends FaultFileSystem implements UnlinkedSpace {
   fileBytes = 0;
   leftBytes = 0;
   onFreed: (bytes: number) => void = () => undefined;

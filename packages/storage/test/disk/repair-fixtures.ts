@@ -7,7 +7,7 @@ import { StorageError } from "../../src/disk/errors.ts";
 import { FileSystemSnapshotStore } from "../../src/disk/snapshots/file-snapshot-store.ts";
 import type { RecoveredLog } from "../../src/disk/ports.ts";
 import { planRepair } from "../../src/disk/repair/repair-plan.ts";
-import type { RepairPlaces, RepairPlan } from "../../src/disk/repair/repair-plan.ts";
+import type { RepairPaths, RepairPlan } from "../../src/disk/repair/repair-plan.ts";
 import type { KeptLog } from "../../src/disk/repair/repaired-segment.ts";
 import { SegmentedLog } from "../../src/disk/log/segmented-log.ts";
 import type { FaultFileSystem } from "./fault-file-system.ts";
@@ -23,7 +23,7 @@ export function placesWith(
   encryption: AtRestKeys | null,
   hasVotes: boolean = true,
   segmentBytes = 4096,
-): RepairPlaces {
+): RepairPaths {
   return {
     log: optionsWith({ encryption, segmentBytes, ...(hasVotes ? { voteFile } : {}) }),
     snapshots: { directory: snapshotDirectory, clusterId, groupId: 0, encryption },
@@ -46,7 +46,7 @@ export interface OpenedDisk {
 }
 
 /** Opens the snapshots and then the log, as a node does. Throws `StorageError`. */
-export function openDisk(disk: FaultFileSystem, places: RepairPlaces): OpenedDisk {
+export function openDisk(disk: FaultFileSystem, places: RepairPaths): OpenedDisk {
   const store = FileSystemSnapshotStore.open(disk, {
     ...places.snapshots,
     schedule: (run) => run(),
@@ -63,7 +63,7 @@ export interface Start {
 }
 
 /** Starts as a node does: it finishes any earlier repair and repairs new corruption. */
-export function startRepairing(disk: FaultFileSystem, places: RepairPlaces): Start {
+export function startRepairing(disk: FaultFileSystem, places: RepairPaths): Start {
   openRepair(disk, places);
   let plan: RepairPlan | null = null;
   try {
@@ -84,7 +84,7 @@ export function startRepairing(disk: FaultFileSystem, places: RepairPlaces): Sta
 }
 
 /** Writes a snapshot of a few blocks at a position. */
-export function writeSnapshot(disk: FaultFileSystem, places: RepairPlaces, at: LogPosition): void {
+export function writeSnapshot(disk: FaultFileSystem, places: RepairPaths, at: LogPosition): void {
   const store = FileSystemSnapshotStore.open(disk, {
     ...places.snapshots,
     schedule: (run) => run(),
@@ -106,7 +106,7 @@ const nodes = ["node-a", "node-b", "node-c"];
  */
 export function liveThrough(
   disk: FaultFileSystem,
-  places: RepairPlaces,
+  places: RepairPaths,
   random: SeededRandom,
 ): History {
   let { log } = openDisk(disk, places);

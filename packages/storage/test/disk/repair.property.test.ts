@@ -5,7 +5,7 @@
 import type { LogPosition } from "@ferrite/raft";
 import { describe, expect, it } from "vitest";
 import { StorageError } from "../../src/disk/errors.ts";
-import type { RepairPlaces } from "../../src/disk/repair/repair-plan.ts";
+import type { RepairPaths } from "../../src/disk/repair/repair-plan.ts";
 import { FaultFileSystem } from "./fault-file-system.ts";
 import { modes, plain } from "./log-fixtures.ts";
 import {
@@ -254,7 +254,7 @@ describe.each(modes)("on a $mode disk", ({ encryption }) => {
 });
 
 /** Whether the machine stopped before the start was over. */
-function stops(disk: FaultFileSystem, places: RepairPlaces): boolean {
+function stops(disk: FaultFileSystem, places: RepairPaths): boolean {
   try {
     startRepairing(disk, places).opened?.log.close();
     return false;

@@ -7,7 +7,7 @@ import { Pages } from "../../src/keyspace/pages/pages.ts";
 import { PageTree } from "../../src/keyspace/pages/page-tree.ts";
 import { prefixBytes, writePrefix } from "../../src/keyspace/pages/prefixed.ts";
 import { RowTree, type Row } from "../../src/keyspace/pages/row-tree.ts";
-import { checkBooks } from "../../src/keyspace/page-ownership.ts";
+import { checkMetadata } from "../../src/keyspace/page-ownership.ts";
 import { checkTree } from "../../src/keyspace/pages/tree-check.ts";
 import { treeBytes } from "../../src/keyspace/pages/tree-size.ts";
 import { TreeCursor } from "../../src/keyspace/pages/tree-cursor.ts";
@@ -93,7 +93,7 @@ class Pair {
       this.#expectBehindEach();
     }
     const pages = checkTree(this.pages, this.shape, this.root);
-    expect(this.pages.count).toBe(pages + checkBooks(this.pages));
+    expect(this.pages.count).toBe(pages + checkMetadata(this.pages));
     this.pages.live.store.checkInvariants((ref) => this.pages.live.hashOf(ref));
   }
 

@@ -47,7 +47,7 @@ export class Ledger {
   }
 
   /** Call before restoring the user's permissions, when no request is pending. */
-  pardoned(): void {
+  restored(): void {
     this.#ban = null;
     this.acknowledgedKeys = [];
   }

@@ -91,7 +91,7 @@ export class Revocations {
   /** Grants the permissions and waits until the user succeeds on all nodes. */
   async grant(administrator: RespClient): Promise<void> {
     await Promise.all(this.clients.map((client) => client.pause()));
-    this.ledger.pardoned();
+    this.ledger.restored();
     const rules = GRANTS[this.#rounds++ % GRANTS.length];
     expectOk(await answered(administrator, ["ACL", "SETUSER", CREDENTIALS.user, ...rules]));
     for (const client of this.clients) client.mark();

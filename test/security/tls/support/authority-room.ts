@@ -25,7 +25,7 @@ export interface ClientFiles {
   readonly options: ConnectionOptions;
 }
 
-export class AuthorityRoom {
+export class TestAuthority {
   readonly authority: Made;
   readonly #directory: string;
   #clients = 0;

@@ -11,11 +11,11 @@ import {
 } from "../../../../packages/node/test/platform/tls/certificate-maker.ts";
 import { sequence } from "../../../../packages/node/test/platform/tls/der-maker.ts";
 import type { Use } from "../tls-cluster.ts";
-import { writeSecret, type AuthorityRoom } from "./authority-room.ts";
+import { writeSecret, type TestAuthority } from "./authority-room.ts";
 
 /** The certificate and key files of one node for one use. */
 export interface Place {
-  readonly room: AuthorityRoom;
+  readonly room: TestAuthority;
   /** The node's name. */
   readonly name: string;
   readonly certFile: string;

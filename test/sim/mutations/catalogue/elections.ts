@@ -66,9 +66,9 @@ export const elections: readonly Mutation[] = [
     patches: [
       {
         file: STATE,
-        find: "this.#hardStateTold = { term: this.#term, vote: this.#vote, commit };\n    return this.#hardStateTold;",
+        find: "this.#reportedHardState = { term: this.#term, vote: this.#vote, commit };\n    return this.#reportedHardState;",
         replace:
-          "this.#hardStateTold = { term: this.#term, vote: this.#vote, commit };\n    return { ...this.#hardStateTold, vote: null };",
+          "this.#reportedHardState = { term: this.#term, vote: this.#vote, commit };\n    return { ...this.#reportedHardState, vote: null };",
       },
     ],
     hunts: [inScenario("two-candidates")],
@@ -86,7 +86,7 @@ export const elections: readonly Mutation[] = [
       },
       {
         file: STATE,
-        find: "    return this.#term !== this.#hardStateTold.term || this.#vote !== this.#hardStateTold.vote;",
+        find: "    return this.#term !== this.#reportedHardState.term || this.#vote !== this.#reportedHardState.vote;",
         replace: "    return false;",
       },
     ],
@@ -178,8 +178,8 @@ export const elections: readonly Mutation[] = [
       },
       {
         file: TICKER,
-        find: "const REST_MS_MAX = 250;",
-        replace: "const REST_MS_MAX = 100_000;",
+        find: "const IDLE_MS_MAX = 250;",
+        replace: "const IDLE_MS_MAX = 100_000;",
       },
     ],
     hunts: [inScenario("idle-cluster")],

@@ -20,9 +20,9 @@ export const replication: readonly Mutation[] = [
     patches: [
       {
         file: STATE,
-        find: "    this.#toldIndex = snapshot.index;\n    this.#appliedIndex = snapshot.index;",
+        find: "    this.#deliveredIndex = snapshot.index;\n    this.#appliedIndex = snapshot.index;",
         replace:
-          "    this.#toldIndex = this.#commitIndex;\n    this.#appliedIndex = this.#commitIndex;",
+          "    this.#deliveredIndex = this.#commitIndex;\n    this.#appliedIndex = this.#commitIndex;",
       },
     ],
     hunts: [inFaults(10)],

@@ -40,7 +40,7 @@ export const snapshots: readonly Mutation[] = [
     patches: [
       {
         file: "packages/storage/src/keyspace/entries/snapshot-writer.ts",
-        find: "kindBitsOf(this.#databases[entries.shelfOf(ref)])",
+        find: "kindBitsOf(this.#databases[entries.partitionOf(ref)])",
         replace: "kindBitsOf(0)",
       },
     ],

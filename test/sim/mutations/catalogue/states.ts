@@ -141,7 +141,7 @@ export const states: readonly Mutation[] = [
         file: CHECKS,
         find: "        this.#report(digestOf(walk.hash.hex(), walk.rest));",
         replace:
-          "        this.#report(digestOf(walk.hash.hex(), this.#ports.machine().restHash()));",
+          "        this.#report(digestOf(walk.hash.hex(), this.#ports.machine().metadataHash()));",
       },
     ],
     hunts: [inScenario("compared-under-load")],

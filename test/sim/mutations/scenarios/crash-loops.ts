@@ -1,5 +1,5 @@
 /** Scenarios in which a command crashes every node that applies it, and safe mode recovers the cluster. */
-import type { LogPlace } from "@ferrite/node/simulation";
+import type { CommandPosition } from "@ferrite/node/simulation";
 import type { AppendRecord } from "../../oracle/history.ts";
 import type { SimNode } from "../../world/sim-node.ts";
 import type { Scenario } from "./scenario.ts";
@@ -32,7 +32,7 @@ function supervise(stage: Stage, what: string, isDone: () => boolean): void {
 }
 
 /** Waits until so many nodes are in safe mode that the rest have no quorum, and returns one. */
-function heldNode(stage: Stage, count = 2): { node: SimNode; place: LogPlace } {
+function heldNode(stage: Stage, count = 2): { node: SimNode; place: CommandPosition } {
   const held = (): SimNode[] => stage.nodes.filter(({ crashLoop }) => crashLoop.heldAt !== null);
   supervise(stage, "safe mode", () => held().length >= count);
   const endMs = stage.nowMs + 1000;
@@ -41,7 +41,7 @@ function heldNode(stage: Stage, count = 2): { node: SimNode; place: LogPlace } {
   return { node, place: node.crashLoop.heldAt! };
 }
 
-function skip(stage: Stage, node: SimNode, place: LogPlace): void {
+function skip(stage: Stage, node: SimNode, place: CommandPosition): void {
   const refusal = node.crashLoop.safeMode.request("skip", place);
   if (refusal !== null) stage.violated("liveness", `the skip was refused: ${refusal}`);
 }

@@ -1,5 +1,5 @@
 /** Scenarios for lease expiry, stalled disks and voters with corrupt logs. */
-import { carryOutRepair, planAnew } from "@ferrite/storage";
+import { carryOutRepair, planEmptyLog } from "@ferrite/storage";
 import type { SimNode } from "../../world/sim-node.ts";
 import { bringsEntries, messageOf } from "./message-of.ts";
 import type { Scenario } from "./scenario.ts";
@@ -131,7 +131,7 @@ const hungDiskAlone: Scenario = {
 /** Applies the repair for a total loss of log and snapshots, which keeps only the vote and the last log position. */
 function loseLog({ disk, places }: SimNode): void {
   const damage = { file: places.log.directory, offsetBytes: 0, reason: "all is lost" };
-  const plan = planAnew(disk, places, damage);
+  const plan = planEmptyLog(disk, places, damage);
   if (plan.kept === null) throw new RangeError("its votes are to be known");
   carryOutRepair(disk, places, { ...plan, kept: plan.kept });
 }

@@ -27,7 +27,7 @@ export function readyToChange(stage: Stage): void {
 }
 
 /** Proposes the join request that the node's handshake would trigger. */
-function knock(stage: Stage, node: SimNode): Outcome {
+function requestJoin(stage: Stage, node: SimNode): Outcome {
   const { member } = node;
   const known = { tlsAddress: null, priority: 100, featureLevel: FEATURE_LEVEL_MAX, version: "" };
   return propose(stage, { write: "join", record: { ...member, ...known }, anybody: false });
@@ -53,7 +53,7 @@ function carryOut(
 ): string {
   const asked = propose(stage, { ...CHANGE, ...change } as MemberWrite);
   if (!asked.ok) return stage.violated("members", asked.errorText);
-  if (newcomer !== undefined) knock(stage, newcomer);
+  if (newcomer !== undefined) requestJoin(stage, newcomer);
   stage.until("the end of a change", () => isOver(stage, asked.changeId), 20_000);
   return stage.leader().replica!.members.change()!.phase;
 }
@@ -116,7 +116,7 @@ const removedStaysOut: Scenario = {
     const phase = carryOut(stage, { kind: "remove", name: gone.member.name });
     if (phase !== "done") stage.violated("members", `a removal ended as ${phase}`);
     invite(stage, gone.member.name);
-    if (knock(stage, gone).ok) stage.violated("members", "a removed disk was taken in again");
+    if (requestJoin(stage, gone).ok) stage.violated("members", "a removed disk was taken in again");
   },
 };
 

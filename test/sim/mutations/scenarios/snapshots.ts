@@ -83,12 +83,12 @@ const oldSnapshot: Scenario = {
       send();
     });
     stage.heal();
-    const isAbreast = (): boolean =>
+    const isCaughtUpWithLeader = (): boolean =>
       follower.replica?.machine.appliedIndex === leader.replica?.core.lastIndex();
-    stage.until("catching up", isAbreast);
+    stage.until("catching up", isCaughtUpWithLeader);
     stage.network.passAll();
     for (let count = 0; count < 4; count++) stage.write(leader);
-    stage.until("being abreast", isAbreast);
+    stage.until("being abreast", isCaughtUpWithLeader);
     for (const send of again) send();
     stage.run(300);
     stage.write(stage.servingLeader());

@@ -63,7 +63,7 @@ function expectOutcome(stage: Stage, verdict: Verdict, outcome: Verdict["outcome
 }
 
 /** Restarts the nodes, which rebuilds their memory from disk. */
-function startAnew(stage: Stage, ...nodes: readonly SimNode[]): void {
+function restartNodes(stage: Stage, ...nodes: readonly SimNode[]): void {
   stage.killProcess(...nodes);
   for (const node of nodes) node.start();
   stage.until("catching up", () => nodes.every(({ replica }) => replica?.service.isCaughtUp));
@@ -96,7 +96,7 @@ function differs(stage: Stage, wrong: SimNode): void {
   stage.write(stage.servingLeader(right));
   stage.until("an alarm", () => isAlarmed(stage, wrong));
   // The restart replays the check and the old process's report, which must not count against the new process.
-  startAnew(stage, wrong);
+  restartNodes(stage, wrong);
   stage.run(1000);
   expectOutcome(stage, compare(stage, wrong), "equal");
   stage.until("the end of the alarm", () => !isAlarmed(stage, wrong));
@@ -140,7 +140,7 @@ const aSilentNode: Scenario = {
     // A late report still counts.
     stage.heal();
     stage.until("a late verdict", () => stopped.has(silent));
-    startAnew(stage, silent);
+    restartNodes(stage, silent);
   },
 };
 
@@ -164,7 +164,7 @@ const twoDifferAlike: Scenario = {
     stage.run(300);
     stage.heal();
     stage.until("a verdict", () => stopped.size === 2);
-    startAnew(stage, first, second);
+    restartNodes(stage, first, second);
   },
 };
 
@@ -181,7 +181,7 @@ const halfDiffer: Scenario = {
     flipBit(second);
     expectOutcome(stage, compare(stage, third), "undecided");
     stage.run(500);
-    startAnew(stage, first, second);
+    restartNodes(stage, first, second);
     expectOutcome(stage, compare(stage, stage.servingLeader()), "equal");
   },
 };

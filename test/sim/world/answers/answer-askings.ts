@@ -2,18 +2,18 @@
  * Tracks semantic cache requests and records their outcomes. The outcome is unknown if the node dies or the client
  * times out.
  */
-import { HttpError, type AnswersError } from "@ferrite/node/simulation";
+import { HttpError, type SemanticCacheError } from "@ferrite/node/simulation";
 import type { AnswerOperation } from "../../../checkers/answers.ts";
 import type { Prng } from "../prng.ts";
 import type { ReadLevels } from "../read-levels.ts";
 import type { Scheduler } from "../scheduler.ts";
 import type { SimNode } from "../sim-node.ts";
-import type { AnswerBook } from "./answer-book.ts";
-import type { AnswerRequest, Told } from "./answer-requests.ts";
+import type { KnownCacheEntries } from "./answer-book.ts";
+import type { AnswerRequest, CacheResult } from "./answer-requests.ts";
 import { ASKERS } from "./node-answers.ts";
 
 /** Client timeout, after which the outcome counts as unknown. */
-const PATIENCE_MS = 15_000;
+const TIMEOUT_MS = 15_000;
 const LINEARIZABLE_RATE = 0.5;
 /** The HTTP status for an unknown outcome. */
 const UNKNOWN = 504;
@@ -24,14 +24,14 @@ const MISMATCH = "dimension mismatch";
 
 type Recorded = { -readonly [Field in keyof AnswerOperation]: AnswerOperation[Field] };
 
-interface Asking {
+interface PendingRequest {
   readonly node: SimNode;
   readonly life: number;
   readonly operation: Recorded;
   isOver: boolean;
 }
 
-export interface AnswerClientsOptions {
+export interface CacheClientsOptions {
   readonly nodes: readonly SimNode[];
   readonly scheduler: Scheduler;
   readonly prng: Prng;
@@ -41,17 +41,17 @@ export interface AnswerClientsOptions {
   readonly problem: (sentence: string) => void;
 }
 
-export class AnswerAskings {
+export class CacheRequestTracker {
   readonly operations: Recorded[] = [];
-  readonly #options: AnswerClientsOptions;
-  readonly #book: AnswerBook;
+  readonly #options: CacheClientsOptions;
+  readonly #book: KnownCacheEntries;
   readonly #next: (ended: AnswerOperation) => void;
-  readonly #underWay = new Set<Asking>();
+  readonly #underWay = new Set<PendingRequest>();
 
   /** `next` is called when a request gets its response or is given up. */
   constructor(
-    options: AnswerClientsOptions,
-    book: AnswerBook,
+    options: CacheClientsOptions,
+    book: KnownCacheEntries,
     next: (ended: AnswerOperation) => void,
   ) {
     this.#options = options;
@@ -89,9 +89,9 @@ export class AnswerAskings {
       output: null,
     };
     this.operations.push(operation);
-    const asking: Asking = { node, life: node.life, operation, isOver: false };
+    const asking: PendingRequest = { node, life: node.life, operation, isOver: false };
     this.#underWay.add(asking);
-    scheduler.after(PATIENCE_MS, () => this.#end(asking));
+    scheduler.after(TIMEOUT_MS, () => this.#end(asking));
     const strict = levels.isFixed ? "service" : "linearizable";
     request.ask(node.answers!, prng.pick(ASKERS), isLinearizable ? strict : "session").then(
       (told) => this.#answered(asking, told),
@@ -99,7 +99,7 @@ export class AnswerAskings {
     );
   }
 
-  #answered(asking: Asking, { found = [], ended = [] }: Told): void {
+  #answered(asking: PendingRequest, { found = [], ended = [] }: CacheResult): void {
     if (asking.isOver) return;
     const { node, operation } = asking;
     const held = this.#book.heldBy(node);
@@ -122,7 +122,7 @@ export class AnswerAskings {
     this.#options.problem(`answers, mixed: ${text}`);
   }
 
-  #refused(asking: Asking, error: Error): void {
+  #refused(asking: PendingRequest, error: Error): void {
     if (asking.isOver) return;
     const isOwnWord = error instanceof HttpError || isOfAnswers(error);
     const status = error instanceof HttpError ? error.statusCode : null;
@@ -136,7 +136,7 @@ export class AnswerAskings {
     this.#end(asking);
   }
 
-  #end(asking: Asking): void {
+  #end(asking: PendingRequest): void {
     if (asking.isOver) return;
     asking.isOver = true;
     this.#underWay.delete(asking);
@@ -147,6 +147,6 @@ export class AnswerAskings {
   }
 }
 
-function isOfAnswers(error: Error): error is AnswersError {
-  return error.name === "AnswersError";
+function isOfAnswers(error: Error): error is SemanticCacheError {
+  return error.name === "SemanticCacheError";
 }

@@ -1,10 +1,10 @@
 /** Random request bodies for the semantic cache. There are few topics, so that many entries are similar. */
-import type { AnswerPlace } from "@ferrite/node/simulation";
+import type { CacheNamespace } from "@ferrite/node/simulation";
 import type { KeptAnswer } from "../../../checkers/answers.ts";
 import type { Prng } from "../prng.ts";
 
 /** Namespaces that would collide if their parts were simply joined with colons. */
-export const PLACES: readonly AnswerPlace[] = [
+export const PLACES: readonly CacheNamespace[] = [
   { model: "a", scope: "", conversation: "" },
   { model: "a", scope: "b", conversation: "" },
   { model: "a", scope: "b", conversation: "c:d" },
@@ -30,7 +30,7 @@ const QUESTION_RATE = 0.5;
 export type Body = Readonly<Record<string, unknown>>;
 
 export interface Drawn {
-  readonly place: AnswerPlace;
+  readonly place: CacheNamespace;
   readonly embedding: readonly number[];
   readonly body: Body;
 }
@@ -41,7 +41,7 @@ export function drawPlace(prng: Prng): Drawn {
   return drawnOf(place, embedding);
 }
 
-function drawnOf(place: AnswerPlace, embedding: number[]): Drawn {
+function drawnOf(place: CacheNamespace, embedding: number[]): Drawn {
   const { model, scope, conversation } = place;
   const names = { model_id: model, cache_scope: scope, conversation_id: conversation };
   return { place, embedding, body: { ...names, embedding } };
@@ -75,11 +75,11 @@ export function drawAskedQuestion(prng: Prng): ReturnType<typeof drawQuestion> {
   return prng.chance(QUESTION_RATE) ? drawQuestion(prng) : { plain: "", typed: "" };
 }
 
-export function nameOf(place: AnswerPlace): string {
+export function nameOf(place: CacheNamespace): string {
   return JSON.stringify([place.model, place.scope, place.conversation]);
 }
 
-export function placesAsked(place: AnswerPlace): readonly string[] {
+export function placesAsked(place: CacheNamespace): readonly string[] {
   const forAll = { ...place, conversation: "" };
   return place.conversation === "" ? [nameOf(place)] : [nameOf(place), nameOf(forAll)];
 }

@@ -1,5 +1,5 @@
 /** The clients' knowledge of the cache entries that they inserted, and lookups of those entries on a node. */
-import { answerKey, readAnswerKey } from "@ferrite/node/simulation";
+import { cacheEntryKey, readCacheEntryKey } from "@ferrite/node/simulation";
 import type { KeptAnswer } from "../../../checkers/answers.ts";
 import type { SimNode } from "../sim-node.ts";
 
@@ -8,7 +8,7 @@ interface Known {
   readonly key: string;
 }
 
-export class AnswerBook {
+export class KnownCacheEntries {
   readonly #byText = new Map<string, KeptAnswer>();
   readonly #byId = new Map<string, Known>();
 
@@ -26,7 +26,7 @@ export class AnswerBook {
     const answer = this.#byText.get(text);
     if (answer === undefined || this.#byId.has(id)) return;
     const [model, scope, conversation] = JSON.parse(answer.place) as string[];
-    this.#byId.set(id, { answer, key: answerKey({ model, scope, conversation }, id) });
+    this.#byId.set(id, { answer, key: cacheEntryKey({ model, scope, conversation }, id) });
   }
 
   get ids(): readonly string[] {
@@ -64,7 +64,7 @@ export function answerKeysOn(
       const start = keyspace.keyStart(ref);
       const bytes = keyspace.keyBuffer(ref).subarray(start, start + keyspace.keyLength(ref));
       const key = Buffer.from(bytes).toString("latin1");
-      if (readAnswerKey(key) !== null) keys.push(key);
+      if (readCacheEntryKey(key) !== null) keys.push(key);
     });
   } while (cursor !== 0n);
   return keys;

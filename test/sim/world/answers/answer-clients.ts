@@ -5,10 +5,10 @@
  */
 import { APPLICATIONS_LEVEL } from "@ferrite/node/simulation";
 import { checkAnswers, type AnswerOperation } from "../../../checkers/answers.ts";
-import { PromiseTurns } from "../promise-turns.ts";
+import { MicrotaskRunner } from "../promise-turns.ts";
 import type { SimNode } from "../sim-node.ts";
-import { AnswerAskings, type AnswerClientsOptions } from "./answer-askings.ts";
-import { AnswerBook } from "./answer-book.ts";
+import { CacheRequestTracker, type CacheClientsOptions } from "./answer-askings.ts";
+import { KnownCacheEntries } from "./answer-book.ts";
 import {
   insertRequest,
   invalidateRequest,
@@ -26,17 +26,17 @@ const LOST_THREAD_RATE = 0.01;
 const TAKEN_BACK_RATE = 0.1;
 const BEHIND_MS = 0.01;
 
-export class AnswerClients {
-  readonly turns: PromiseTurns = new PromiseTurns();
-  readonly #options: AnswerClientsOptions;
-  readonly #askings: AnswerAskings;
-  readonly #book = new AnswerBook();
+export class CacheClients {
+  readonly turns: MicrotaskRunner = new MicrotaskRunner();
+  readonly #options: CacheClientsOptions;
+  readonly #askings: CacheRequestTracker;
+  readonly #book = new KnownCacheEntries();
   readonly #audit: IndexAudit;
   #isStopped = false;
 
-  constructor(options: AnswerClientsOptions) {
+  constructor(options: CacheClientsOptions) {
     this.#options = options;
-    this.#askings = new AnswerAskings(options, this.#book, (ended) => {
+    this.#askings = new CacheRequestTracker(options, this.#book, (ended) => {
       if (!this.#takesBack(ended)) this.#next();
     });
     this.#audit = new IndexAudit({ ...options, turns: this.turns });

@@ -2,9 +2,9 @@
 import {
   HttpError,
   readNeighbourhood,
-  readNewAnswer,
+  readNewCacheEntry,
   readQuestion,
-  type Asker,
+  type CacheCaller,
 } from "@ferrite/node/simulation";
 import type { AnswerInput, FoundText, KeptAnswer } from "../../../checkers/answers.ts";
 import type { Prng } from "../prng.ts";
@@ -18,10 +18,10 @@ import {
   placeOf,
   placesAsked,
 } from "./answer-bodies.ts";
-import type { AnswerBook } from "./answer-book.ts";
-import type { NodeAnswers } from "./node-answers.ts";
+import type { KnownCacheEntries } from "./answer-book.ts";
+import type { NodeSemanticCache } from "./node-answers.ts";
 
-export interface Told {
+export interface CacheResult {
   readonly found?: readonly FoundText[];
   readonly ended?: readonly string[];
 }
@@ -30,14 +30,18 @@ export interface AnswerRequest {
   readonly input: AnswerInput;
   /** A search uses the service named by `searcher`. */
   ask(
-    answers: NodeAnswers,
-    asker: Asker,
+    answers: NodeSemanticCache,
+    asker: CacheCaller,
     searcher: "service" | "session" | "linearizable",
-  ): Promise<Told>;
+  ): Promise<CacheResult>;
 }
 
 /** `mayDiffer` allows a vector of another dimension. It requires that all members check dimensions. */
-export function insertRequest(prng: Prng, book: AnswerBook, mayDiffer: boolean): AnswerRequest {
+export function insertRequest(
+  prng: Prng,
+  book: KnownCacheEntries,
+  mayDiffer: boolean,
+): AnswerRequest {
   const text = `answer${book.count}`;
   const { place, embedding, body, lifeS } = drawNew(prng, mayDiffer);
   const question = drawQuestion(prng);
@@ -54,13 +58,13 @@ export function insertRequest(prng: Prng, book: AnswerBook, mayDiffer: boolean):
   return {
     input: { kind: "insert", answer },
     async ask({ service }, asker) {
-      book.name(text, await service.insert(asker, readNewAnswer(fields)));
+      book.name(text, await service.insert(asker, readNewCacheEntry(fields)));
       return {};
     },
   };
 }
 
-export function searchRequest(prng: Prng, book: AnswerBook): AnswerRequest {
+export function searchRequest(prng: Prng, book: KnownCacheEntries): AnswerRequest {
   const { place, embedding, body } = drawPlace(prng);
   const similarityMin = drawThreshold(prng);
   const { plain: question, typed } = drawAskedQuestion(prng);
@@ -77,7 +81,7 @@ export function searchRequest(prng: Prng, book: AnswerBook): AnswerRequest {
   };
 }
 
-export function removeRequest(book: AnswerBook, id: string): AnswerRequest {
+export function removeRequest(book: KnownCacheEntries, id: string): AnswerRequest {
   const text = book.textOf(id)!;
   return {
     input: { kind: "remove", text },
@@ -88,7 +92,11 @@ export function removeRequest(book: AnswerBook, id: string): AnswerRequest {
 }
 
 /** With `near`, the request uses that entry's namespace and embedding. */
-export function invalidateRequest(prng: Prng, book: AnswerBook, near?: KeptAnswer): AnswerRequest {
+export function invalidateRequest(
+  prng: Prng,
+  book: KnownCacheEntries,
+  near?: KeptAnswer,
+): AnswerRequest {
   const { place, embedding, body } = near === undefined ? drawPlace(prng) : placeOf(near);
   const similarityMin = drawThreshold(prng);
   const fields = { ...body, threshold: similarityMin };
@@ -102,7 +110,7 @@ export function invalidateRequest(prng: Prng, book: AnswerBook, near?: KeptAnswe
   };
 }
 
-export function lookUpRequest(book: AnswerBook, id: string): AnswerRequest {
+export function lookUpRequest(book: KnownCacheEntries, id: string): AnswerRequest {
   const text = book.textOf(id)!;
   return {
     input: { kind: "look up", text },

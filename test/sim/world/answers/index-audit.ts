@@ -1,23 +1,23 @@
 /** Checks, after the nodes have converged, that each semantic cache index matches its keyspace exactly. */
-import { readAnswerKey } from "@ferrite/node/simulation";
-import type { PromiseTurns } from "../promise-turns.ts";
+import { readCacheEntryKey } from "@ferrite/node/simulation";
+import type { MicrotaskRunner } from "../promise-turns.ts";
 import type { SimNode } from "../sim-node.ts";
 import { nameOf, PLACES } from "./answer-bodies.ts";
 import { answerKeysOn } from "./answer-book.ts";
-import type { NodeAnswers } from "./node-answers.ts";
+import type { NodeSemanticCache } from "./node-answers.ts";
 
 /** One query per dimension that clients use, because vectors of other dimensions are not compared. */
 const VECTORS = [Float32Array.of(1, 1, 1, 1), Float32Array.of(1, 1, 1)];
 
 export class IndexAudit {
   readonly #nodes: readonly SimNode[];
-  readonly #turns: PromiseTurns;
+  readonly #turns: MicrotaskRunner;
   readonly #problem: (sentence: string) => void;
   #left = 0;
 
   constructor(options: {
     readonly nodes: readonly SimNode[];
-    readonly turns: PromiseTurns;
+    readonly turns: MicrotaskRunner;
     readonly problem: (sentence: string) => void;
   }) {
     this.#nodes = options.nodes;
@@ -40,7 +40,7 @@ export class IndexAudit {
     }
   }
 
-  async #look(node: SimNode, { index }: NodeAnswers): Promise<void> {
+  async #look(node: SimNode, { index }: NodeSemanticCache): Promise<void> {
     await index.ready();
     const there = answerKeysOn(node);
     const tell = (what: string): void => {
@@ -55,7 +55,7 @@ export class IndexAudit {
       }
       const left = new Set(answerKeysOn(node));
       const missing = there.find((key) => {
-        const isHere = nameOf(readAnswerKey(key)!.place) === nameOf(place);
+        const isHere = nameOf(readCacheEntryKey(key)!.place) === nameOf(place);
         return isHere && left.has(key) && !keys.has(key);
       });
       if (missing !== undefined) tell(`does not find ${missing}`);

@@ -1,5 +1,5 @@
 /** The event loop of one simulated process, on virtual time. */
-import type { EventLoop, PlannedCall } from "@ferrite/node/simulation";
+import type { EventLoop, LoopTimer } from "@ferrite/node/simulation";
 
 /** Each clock read advances time by this much. Otherwise no time slice would ever end. */
 const LOOK_MS = 0.02;
@@ -27,7 +27,7 @@ export class LifeLoop implements EventLoop {
     this.#time.defer(run);
   }
 
-  after(delayMs: number, run: () => void): PlannedCall {
+  after(delayMs: number, run: () => void): LoopTimer {
     let planned = 0;
     const plan = (): void => {
       const own = ++planned;

@@ -1,11 +1,11 @@
 /** The semantic cache of one simulated process: the real index, and the real service behind the HTTP routes. */
 import {
-  AnswerCounts,
-  AnswerIndex,
-  AnswerService,
+  SemanticCacheCounts,
+  SemanticCacheIndex,
+  SemanticCacheService,
   semanticCacheBackend,
   type SemanticCacheBackend,
-  type Asker,
+  type CacheCaller,
   type LiveReplicaView,
   type RespServer,
 } from "@ferrite/node/simulation";
@@ -22,7 +22,7 @@ const FROM = {
 } as const;
 
 /** A token with scopes is not an ACL user, and must keep working while users change. */
-export const ASKERS: readonly Asker[] = [
+export const ASKERS: readonly CacheCaller[] = [
   { name: "", rights: { kind: "user", user: "default" }, from: FROM },
   {
     name: "cache",
@@ -34,12 +34,12 @@ export const ASKERS: readonly Asker[] = [
 /** See RESTARTS in packages/node/src/search/worker/limits.ts. */
 const LOSSES_WAITED_FOR = 2;
 
-export class NodeAnswers {
-  readonly index: AnswerIndex;
+export class NodeSemanticCache {
+  readonly index: SemanticCacheIndex;
   /** `service` reads at the cluster's default level. The other two behave as on a node that sets `read-consistency`. */
-  readonly service: AnswerService;
-  readonly session: AnswerService;
-  readonly linearizable: AnswerService;
+  readonly service: SemanticCacheService;
+  readonly session: SemanticCacheService;
+  readonly linearizable: SemanticCacheService;
   readonly isLoading: () => boolean;
   readonly #prng: Prng;
   #thread: VirtualVectors | null = null;
@@ -49,7 +49,7 @@ export class NodeAnswers {
     this.#prng = prng;
     this.isLoading = () => state.isCatchingUp();
     const loop = new LifeLoop(time);
-    this.index = new AnswerIndex({
+    this.index = new SemanticCacheIndex({
       state,
       news: server.keyEvents,
       logger: QUIET,
@@ -67,8 +67,8 @@ export class NodeAnswers {
       newUuid: () => this.#newUuid(),
     };
     const backend = semanticCacheBackend(server);
-    const serviceOn = (chosen: SemanticCacheBackend): AnswerService =>
-      new AnswerService({ ...common, backend: chosen, counts: new AnswerCounts() });
+    const serviceOn = (chosen: SemanticCacheBackend): SemanticCacheService =>
+      new SemanticCacheService({ ...common, backend: chosen, counts: new SemanticCacheCounts() });
     this.service = serviceOn(backend);
     this.session = serviceOn(backendAt("session", server, backend));
     this.linearizable = serviceOn(backendAt("linearizable", server, backend));

@@ -24,7 +24,7 @@ import {
   type ShardService,
 } from "@ferrite/node/simulation";
 import { parseConfig, type NodeConfig } from "@ferrite/node/config";
-import { NodeAnswers } from "../answers/node-answers.ts";
+import { NodeSemanticCache } from "../answers/node-answers.ts";
 import type { Prng } from "../prng.ts";
 import { VirtualStream, type ClientEvents, type StreamWorld } from "./virtual-stream.ts";
 
@@ -89,7 +89,7 @@ export class NodeEdge {
   readonly server: RespServer;
   readonly #life: EdgeLife;
   readonly #view: LiveReplicaView;
-  #answers: NodeAnswers | null = null;
+  #answers: NodeSemanticCache | null = null;
 
   constructor({ table, catalogue, config }: EdgeParts, life: EdgeLife) {
     const { replica, wallClockMs, prng } = life;
@@ -168,13 +168,13 @@ export class NodeEdge {
         Buffer.from(Array.from({ length: count }, () => prng.between(0, 256))),
     });
     replica.access.onUsersChanged(() => this.server.reviewClients());
-    replica.hearKeys(this.server.keyEvents);
+    replica.listenToKeys(this.server.keyEvents);
   }
 
   /** The semantic cache. It is created on first use, because most seeds do not need it. */
-  get answers(): NodeAnswers {
+  get answers(): NodeSemanticCache {
     const { server } = this;
-    this.#answers ??= new NodeAnswers(server, this.#view, this.#life, this.#life.prng.fork());
+    this.#answers ??= new NodeSemanticCache(server, this.#view, this.#life, this.#life.prng.fork());
     return this.#answers;
   }
 

@@ -27,7 +27,7 @@ export class DataLoss {
   readonly #processes: ProcessFaults;
   readonly #options: DataLossOptions;
   /** The node whose data loss is not repaired yet. */
-  #suffering: SimNode | null = null;
+  #affected: SimNode | null = null;
   #isPending = false;
 
   constructor(scene: FaultScene, processes: ProcessFaults, options: DataLossOptions) {
@@ -37,7 +37,7 @@ export class DataLoss {
   }
 
   get isOver(): boolean {
-    return this.#suffering === null;
+    return this.#affected === null;
   }
 
   /** Whether a fault has started and its crash is still to come. The crash happens even after faults end. */
@@ -47,7 +47,7 @@ export class DataLoss {
 
   /** Injects a fault as soon as the cluster can tolerate it, or gives up after `withinMs`. */
   strike(withinMs: number = WAIT_MS): void {
-    if (this.#suffering !== null) return;
+    if (this.#affected !== null) return;
     const voters = this.#options.voters();
     if (voters.length < VOTERS_MIN || !this.#options.isWhole()) {
       if (withinMs <= 0) return;
@@ -57,7 +57,7 @@ export class DataLoss {
       return;
     }
     const node = this.#scene.prng.pick(voters);
-    this.#suffering = node;
+    this.#affected = node;
     switch (this.#scene.prng.between(0, 5)) {
       case 0:
         this.#wipe(node);
@@ -100,7 +100,7 @@ export class DataLoss {
     const { disk } = node;
     this.#scene.until(3000, () => {
       this.#isPending = false;
-      if (node.disk === disk && !disk.hasBrokenPromises) {
+      if (node.disk === disk && !disk.hasLostSyncedData) {
         // Also kill a node that is still starting, because it may be reading unsynced data.
         node.kill();
         this.#scene.killed(node);
@@ -139,7 +139,7 @@ export class DataLoss {
   /** Polls until the cluster has recovered from the fault. */
   #lookLater(): void {
     this.#scene.scheduler.after(LOOK_MS, () => {
-      if (this.#options.isWhole()) this.#suffering = null;
+      if (this.#options.isWhole()) this.#affected = null;
       else this.#lookLater();
     });
   }

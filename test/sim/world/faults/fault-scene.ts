@@ -51,7 +51,7 @@ export class FaultScene {
 
   /** Restarts a node. If its disk ignored syncs before a power failure, the disk is replaced first. */
   startNode(node: SimNode): void {
-    if (node.disk.hasBrokenPromises) {
+    if (node.disk.hasLostSyncedData) {
       this.count("power cut of a disk that lied");
       node.replaceDisk();
     }

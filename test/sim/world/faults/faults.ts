@@ -10,7 +10,7 @@ import { ProcessFaults } from "./process-faults.ts";
 
 export interface FaultOptions extends FaultSceneOptions {
   /** Leaders crash soon after election, on a slow network, and return for the election after next. */
-  readonly shortReigns: boolean;
+  readonly shortLivedLeaders: boolean;
   /** Null disables data loss. */
   readonly dataLoss: DataLossOptions | null;
 }
@@ -37,10 +37,10 @@ export class Faults {
   constructor(options: FaultOptions) {
     this.scene = new FaultScene(options);
     const { prng } = this.scene;
-    this.#meanMs = options.shortReigns ? 5000 : prng.pick([300, 1500, 5000]);
+    this.#meanMs = options.shortLivedLeaders ? 5000 : prng.pick([300, 1500, 5000]);
     this.#strikesMax = options.strikesMax;
-    this.#links = new LinkFaults(this.scene, options.shortReigns);
-    this.#processes = new ProcessFaults(this.scene, options.shortReigns);
+    this.#links = new LinkFaults(this.scene, options.shortLivedLeaders);
+    this.#processes = new ProcessFaults(this.scene, options.shortLivedLeaders);
     this.#disks = new DiskFaults(this.scene);
     const { dataLoss } = options;
     this.#dataLoss = dataLoss === null ? null : new DataLoss(this.scene, this.#processes, dataLoss);

@@ -8,13 +8,13 @@ export class LinkFaults {
   /** The network's behaviour without faults, with the latency of one rack or of distant sites. */
   readonly #usual: NetworkFaults;
 
-  constructor(scene: FaultScene, shortReigns: boolean) {
+  constructor(scene: FaultScene, shortLivedLeaders: boolean) {
     this.#scene = scene;
     const { prng, network } = scene;
     this.#usual = {
       ...CALM_NETWORK,
       reorders: prng.chance(0.3),
-      latencyMs: { low: 0.1, high: shortReigns ? 40 : prng.pick([0.5, 0.5, 10, 60]) },
+      latencyMs: { low: 0.1, high: shortLivedLeaders ? 40 : prng.pick([0.5, 0.5, 10, 60]) },
     };
     network.faults = this.#usual;
   }

@@ -16,9 +16,9 @@ export class ProcessFaults {
   readonly #loops: Map<SimNode, number> = new Map();
   #isNextAsleep = false;
 
-  constructor(scene: FaultScene, shortReigns: boolean) {
+  constructor(scene: FaultScene, shortLivedLeaders: boolean) {
     this.#scene = scene;
-    this.#deathAfterElection = shortReigns ? 0.9 : scene.prng.pick([0, 0.2, 0.5]);
+    this.#deathAfterElection = shortLivedLeaders ? 0.9 : scene.prng.pick([0, 0.2, 0.5]);
     this.#deathAfterVote = scene.prng.pick([0, 0.3, 0.6]);
   }
 

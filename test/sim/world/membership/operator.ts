@@ -7,7 +7,7 @@ import type { Scheduler } from "../scheduler.ts";
 import type { SimNode } from "../sim-node.ts";
 
 /** Timeout for the reply. */
-const PATIENCE_MS = 15_000;
+const TIMEOUT_MS = 15_000;
 
 /** Calls `done` once, with the reply or null. Returns false, without calling it, if the node is not listening. */
 export function askNode(
@@ -33,6 +33,6 @@ export function askNode(
   const stream: VirtualStream | null = node.connect(events, world.prng.fork());
   if (stream === null) return false;
   stream.send(commandBytes(...words));
-  world.scheduler.after(PATIENCE_MS, () => finish(null));
+  world.scheduler.after(TIMEOUT_MS, () => finish(null));
   return true;
 }

@@ -12,7 +12,7 @@ const ADDRESS = /^s3:\/\/([a-z0-9][a-z0-9.-]{1,61}[a-z0-9])(?:\/(.*))?$/;
 const hadCredentials = new WeakSet<World>();
 
 /** A bare bucket, or a path that ends with a slash, is a folder. @throws CliError badArgument, unreachable */
-export async function s3Place(
+export async function s3Location(
   world: World,
   text: string,
 ): Promise<{ readonly store: BackupStore; readonly name: string | null }> {

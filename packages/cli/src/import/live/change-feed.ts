@@ -2,7 +2,7 @@
 import { CliError } from "../../errors.ts";
 import { DATABASES } from "../limits.ts";
 import type { CommandKeys } from "./changed-keys.ts";
-import type { ReplicaLink, ReplicaPlace } from "./replica-link.ts";
+import type { ReplicaLink, ReplicationPosition } from "./replica-link.ts";
 
 /** With this many queued keys, reading pauses and the source must buffer its writes. */
 const CHANGED_KEYS_MAX = 1_000_000;
@@ -17,14 +17,14 @@ export interface ChangedKey {
 }
 
 /** After a longer outage, the source's replication backlog has probably been overwritten. */
-const PATIENCE_MS = 600_000;
+const RECONNECT_TIMEOUT_MS = 600_000;
 const RETRY_DELAY_MS = 1000;
 
 export interface ChangeFeedOptions {
   readonly commandKeys: CommandKeys;
   /** Opens a new link that resumes at this position. @throws CliError */
-  readonly resume: (place: ReplicaPlace) => Promise<ReplicaLink>;
-  readonly onTrouble: (problem: string) => void;
+  readonly resume: (position: ReplicationPosition) => Promise<ReplicaLink>;
+  readonly onOutage: (problem: string) => void;
   /** Reports changed keys, as latin1, in a database that Ferrite does not have. */
   readonly onElsewhere: (database: number, keys: readonly string[]) => void;
 }
@@ -62,7 +62,7 @@ export class ChangeFeed {
     for (;;) {
       const problem = await this.#read().catch(unreachable);
       if (this.#isClosed) throw problem;
-      this.#options.onTrouble(problem.message);
+      this.#options.onOutage(problem.message);
       await this.#resume();
     }
   }
@@ -74,11 +74,11 @@ export class ChangeFeed {
 
   async #resume(): Promise<void> {
     this.#link.close();
-    const place = this.#link.placeAt(this.#offset);
-    const endMs = performance.now() + PATIENCE_MS;
+    const position = this.#link.positionAt(this.#offset);
+    const endMs = performance.now() + RECONNECT_TIMEOUT_MS;
     for (;;) {
       await new Promise((resolve) => setTimeout(resolve, RETRY_DELAY_MS));
-      const link = await this.#options.resume(place).catch(unreachable);
+      const link = await this.#options.resume(position).catch(unreachable);
       if (!(link instanceof CliError)) {
         this.#link = link;
         if (this.#isClosed) link.close();

@@ -8,7 +8,7 @@ import { printable } from "../../terminal/table.ts";
 /** The errors of COMMAND GETKEYS for a command without keys. Redis before 7 gives the second for a script without keys. */
 const NO_KEYS = /no key arguments|^ERR Invalid arguments/;
 
-interface KeyPlaces {
+interface KeyPositions {
   readonly first: number;
   readonly last: number;
   readonly step: number;
@@ -20,31 +20,33 @@ interface KeyPlaces {
 
 export class CommandKeys {
   readonly #session: Requester;
-  readonly #places: ReadonlyMap<string, KeyPlaces>;
+  readonly #positions: ReadonlyMap<string, KeyPositions>;
 
-  private constructor(session: Requester, places: ReadonlyMap<string, KeyPlaces>) {
+  private constructor(session: Requester, places: ReadonlyMap<string, KeyPositions>) {
     this.#session = session;
-    this.#places = places;
+    this.#positions = places;
   }
 
   /** The result keeps using `session`, which must decode strings as latin1. @throws CliError */
   static async read(session: Requester): Promise<CommandKeys> {
     const reply = await session.askOne("COMMAND");
     const commands = Array.isArray(reply) ? (reply as readonly RespValue[]) : [];
-    return new CommandKeys(session, new Map(commands.flatMap(placesOf)));
+    return new CommandKeys(session, new Map(commands.flatMap(positionsOf)));
   }
 
   has(command: string): boolean {
-    return this.#places.has(command);
+    return this.#positions.has(command);
   }
 
   /** The command's keys, as latin1. @throws CliError if the source does not report them */
   async of(words: readonly Buffer[]): Promise<readonly string[]> {
     if (words.length < 2) return [];
     const name = lowerCase(words[0]);
-    const named = this.#places.get(name);
+    const named = this.#positions.get(name);
     const places =
-      named?.hasSubcommands === true ? this.#places.get(`${name}|${lowerCase(words[1])}`) : named;
+      named?.hasSubcommands === true
+        ? this.#positions.get(`${name}|${lowerCase(words[1])}`)
+        : named;
     if (places === undefined || places.isMovable) return this.#ask(words);
     const { first, step } = places;
     if (first === 0) return [];
@@ -75,11 +77,13 @@ function lowerCase(word: Buffer): string {
  * A COMMAND entry has name, arity, flags, first key, last key and step. Its tenth element lists the subcommands in the
  * same form.
  */
-function placesOf(command: RespValue): readonly (readonly [string, KeyPlaces])[] {
+function positionsOf(command: RespValue): readonly (readonly [string, KeyPositions])[] {
   if (!Array.isArray(command)) return [];
   const [name, , flags, first, last, step, , , , below] = command as readonly RespValue[];
   if (typeof name !== "string" || typeof first !== "number") return [];
-  const subcommands = Array.isArray(below) ? (below as readonly RespValue[]).flatMap(placesOf) : [];
+  const subcommands = Array.isArray(below)
+    ? (below as readonly RespValue[]).flatMap(positionsOf)
+    : [];
   const places = {
     first,
     last: typeof last === "number" ? last : first,

@@ -13,7 +13,7 @@ import { DatabaseSessions } from "../database-sessions.ts";
 import { BYTES } from "../open-patiently.ts";
 import { ChangeFeed, type ChangedKey } from "./change-feed.ts";
 import { CommandKeys } from "./changed-keys.ts";
-import { ReplicaLink, type ReplicaPlace } from "./replica-link.ts";
+import { ReplicaLink, type ReplicationPosition } from "./replica-link.ts";
 import { scanRedis } from "./scan-redis.ts";
 import { withSnapshot } from "./snapshot-file.ts";
 import { SOURCE_CREDENTIALS } from "./source-options.ts";
@@ -37,12 +37,12 @@ export interface CopyRedisOptions extends CopyOptions {
 /** @throws CliError */
 export async function copyRedis(world: World, options: CopyRedisOptions): Promise<ImportReport> {
   const { source, cluster: clusterFlags, onConflict, isScan } = options;
-  const wishes = { credentials: SOURCE_CREDENTIALS };
-  const openLink = async (place: ReplicaPlace | null): Promise<ReplicaLink> =>
-    ReplicaLink.open(await openSession(world, source, { ...BYTES, ...wishes }), place);
+  const sessionOptions = { credentials: SOURCE_CREDENTIALS };
+  const openLink = async (position: ReplicationPosition | null): Promise<ReplicaLink> =>
+    ReplicaLink.open(await openSession(world, source, { ...BYTES, ...sessionOptions }), position);
   const opened: { close(): void }[] = [];
   try {
-    const control = await DatabaseSessions.open(world, source, wishes);
+    const control = await DatabaseSessions.open(world, source, sessionOptions);
     opened.push(control);
     const cluster = await DatabaseSessions.openCluster(world, clusterFlags);
     opened.push(cluster);
@@ -71,7 +71,7 @@ interface Replication extends Omit<CopyRedisOptions, "cluster"> {
   /** The connections that read keys and metadata from the source. */
   readonly control: DatabaseSessions;
   readonly cluster: DatabaseSessions;
-  readonly openLink: (place: ReplicaPlace) => Promise<ReplicaLink>;
+  readonly openLink: (position: ReplicationPosition) => Promise<ReplicaLink>;
 }
 
 /** Copies the snapshot, and then the keys that have changed since. */
@@ -87,7 +87,7 @@ async function replicate(
     const feed = new ChangeFeed(link, {
       commandKeys,
       resume: openLink,
-      onTrouble: (problem) => world.complain(`ferrite: ${problem}; trying again`),
+      onOutage: (problem) => world.complain(`ferrite: ${problem}; trying again`),
       onElsewhere: (database, keys) => {
         for (const key of keys) {
           report.leaveOutOnce("changedElsewhere", Buffer.from(key, "latin1"), String(database));

@@ -28,7 +28,7 @@ const HUNG_UP =
   "raise its client-output-buffer-limit for replicas)";
 
 /** A position in the source's replication stream. */
-export interface ReplicaPlace {
+export interface ReplicationPosition {
   /** The replication ID to which the offset belongs. */
   readonly id: string;
   readonly offset: number;
@@ -52,9 +52,12 @@ export class ReplicaLink {
    * Starts a full synchronization, or resumes at `from`.
    * @throws CliError refused if the server accepts no replicas, or its backlog no longer reaches `from`
    */
-  static async open(session: NodeSession, from: ReplicaPlace | null = null): Promise<ReplicaLink> {
+  static async open(
+    session: NodeSession,
+    from: ReplicationPosition | null = null,
+  ): Promise<ReplicaLink> {
     const [reply] = await session.ask([["REPLCONF", "capa", "eof", "capa", "psync2"]]);
-    if (reply instanceof RespError) throw takesNone(session.where, reply.text);
+    if (reply instanceof RespError) throw refusesReplicas(session.where, reply.text);
     const link = new ReplicaLink(session.where, session.handOver());
     try {
       await link.#begin(from);
@@ -66,17 +69,17 @@ export class ReplicaLink {
   }
 
   /** The position at which a new link can resume after `offset`. */
-  placeAt(offset: number): ReplicaPlace {
+  positionAt(offset: number): ReplicationPosition {
     return { id: this.#id, offset };
   }
 
-  async #begin(from: ReplicaPlace | null): Promise<void> {
+  async #begin(from: ReplicationPosition | null): Promise<void> {
     const words = from === null ? ["?", "-1"] : [from.id, String(from.offset + 1)];
     this.#socket.write(encodeCommands([["PSYNC", ...words]]));
     const answer = await this.#line();
     const [, what, id, offset] =
       /^\+(FULLRESYNC|CONTINUE)(?: (\w+))?(?: (\d+))?$/.exec(answer) ?? [];
-    if (what === undefined) throw takesNone(this.#where, answer.replace(/^-/, ""));
+    if (what === undefined) throw refusesReplicas(this.#where, answer.replace(/^-/, ""));
     if (from !== null && what === "FULLRESYNC") {
       const fix = "start over with an empty cluster";
       throw new CliError(
@@ -86,7 +89,7 @@ export class ReplicaLink {
     }
     this.#id = id ?? from?.id ?? "";
     this.#firstOffset = from?.offset ?? Number(offset);
-    this.#source.beginAnew();
+    this.#source.resetPosition();
     if (from !== null) this.#acknowledgeRegularly();
   }
 
@@ -100,11 +103,11 @@ export class ReplicaLink {
     const head = await this.#line();
     const mark = /^\$EOF:(.{40})$/.exec(head)?.[1];
     const length = /^\$(\d+)$/.exec(head)?.[1];
-    this.#source.beginAnew();
+    this.#source.resetPosition();
     if (mark !== undefined) await this.#receiveUntil(Buffer.from(mark, "latin1"), file, onBytes);
     else if (length !== undefined) await this.#receive(Number(length), file, onBytes);
     else throw new CliError("refused", `${this.#where}: ${head}`);
-    this.#source.beginAnew();
+    this.#source.resetPosition();
     this.#acknowledgeRegularly();
   }
 
@@ -190,7 +193,7 @@ function noReplication(where: string): CliError {
   return new CliError("refused", `${where}: the data received is not a replication stream`);
 }
 
-function takesNone(where: string, answer: string): CliError {
+function refusesReplicas(where: string, answer: string): CliError {
   const text = answer.replace(/^ERR /, "").trim();
   const fix = "`--scan` copies key by key, but may miss concurrent writes";
   return new CliError("refused", `${where} does not accept replicas (${text}): ${fix}`);

@@ -35,7 +35,7 @@ export async function withSnapshot<T>(
       open: () => file.createReadStream({ start: 0, autoClose: false, highWaterMark: PIECE_BYTES }),
     });
   } catch (error) {
-    throw inWords(error);
+    throw toCliError(error);
   } finally {
     await handle?.close();
   }
@@ -55,7 +55,7 @@ async function receive(world: World, link: ReplicaLink, handle: FileHandle): Pro
   }
 }
 
-function inWords(error: unknown): unknown {
+function toCliError(error: unknown): unknown {
   const { code } = error as NodeJS.ErrnoException;
   if (code !== "ENOSPC" && code !== "EDQUOT") return error;
   const fix = "set TMPDIR to a folder with as much free space as the source uses memory";

@@ -5,7 +5,7 @@
  *   recovered/             the new files, complete once identity.json exists
  *   before-recovery-<n>/   the old files; nothing is deleted
  *
- * After a crash at any step, the node refuses to start and the next `finishExchange` completes the swap.
+ * After a crash at any step, the node refuses to start and the next `finishSwap` completes the swap.
  */
 import { rmSync } from "node:fs";
 import { isSealed, type FileSystem } from "@ferrite/storage";
@@ -32,9 +32,9 @@ export function clearUnfinished(dataDirectory: string): void {
 }
 
 /** Returns the directory that holds the old files. */
-export function finishExchange(fileSystem: FileSystem, dataDirectory: string): string {
+export function finishSwap(fileSystem: FileSystem, dataDirectory: string): string {
   const from = recoveredDirectory(dataDirectory);
-  const aside = asideDirectory(fileSystem, dataDirectory);
+  const aside = previousFilesDirectory(fileSystem, dataDirectory);
   fileSystem.makeDirectory(aside);
   for (const name of [...PARTS.slice(0, -1), "acl.conf", ...PARTS.slice(-1)]) {
     const [fresh, current] = [`${from}/${name}`, `${dataDirectory}/${name}`];
@@ -54,7 +54,7 @@ export function finishExchange(fileSystem: FileSystem, dataDirectory: string): s
  * Reuses the newest directory of an interrupted swap: one that lacks the old identity, or whose new identity is not
  * installed yet.
  */
-function asideDirectory(fileSystem: FileSystem, dataDirectory: string): string {
+function previousFilesDirectory(fileSystem: FileSystem, dataDirectory: string): string {
   const pathOf = (number: number): string => `${dataDirectory}/before-recovery-${number}`;
   let number = 1;
   while (fileSystem.exists(`${pathOf(number)}/identity.json`)) number++;

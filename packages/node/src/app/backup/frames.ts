@@ -67,13 +67,13 @@ export async function* openFrames(
   }
 }
 
-interface FramePlace {
+interface FramePosition {
   readonly binding: FrameBinding;
   readonly number: number;
   readonly isLast: boolean;
 }
 
-function seal(bytes: Buffer, place: FramePlace): Buffer {
+function seal(bytes: Buffer, place: FramePosition): Buffer {
   const { binding, number, isLast } = place;
   const word = lengthWord(bytes.length, isLast);
   const associated = associatedData(place, word);
@@ -88,7 +88,7 @@ function seal(bytes: Buffer, place: FramePlace): Buffer {
 /** Returns null if the tag does not match. */
 function open(
   { head, bytes }: { readonly head: Buffer; readonly bytes: Buffer },
-  place: FramePlace,
+  place: FramePosition,
 ): Buffer | null {
   const { key } = place.binding;
   const tag = head.subarray(4);
@@ -113,7 +113,7 @@ function lengthWord(length: number, isLast: boolean): Buffer {
   return word;
 }
 
-function associatedData({ binding, number }: FramePlace, word: Buffer): Buffer {
+function associatedData({ binding, number }: FramePosition, word: Buffer): Buffer {
   return Buffer.concat([binding.headerDigest, nonceOf(number), word]);
 }
 

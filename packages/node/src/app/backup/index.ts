@@ -4,7 +4,7 @@ export type { BackupHeader } from "./backup-header.ts";
 export { isEncryptedWith } from "./backup-key.ts";
 export { BackupError, type BackupErrorCode } from "../export/errors.ts";
 export { logPartFacts, replayPart, type LogPartFacts, type RestorePoint } from "./restore-point.ts";
-export type { LogPlace, LogRest } from "./log-rest.ts";
+export type { CommandPosition, LogRest } from "./log-rest.ts";
 export { Recovery, type Recovered } from "./recover-survivor.ts";
 export { checkEmpty, createCluster, loadBackup } from "./restore-backup.ts";
 export { shardSetProblem } from "./shard-set.ts";

@@ -1,6 +1,6 @@
 /** Splits a log at a command: returns the entries before it, or describes the discarded remainder. */
 import type { Entry } from "@ferrite/raft";
-import type { LogPlace } from "../../cluster/replica/safe-mode/log-place.ts";
+import type { CommandPosition } from "../../cluster/replica/safe-mode/log-place.ts";
 import {
   describeCommand,
   openCommands,
@@ -10,10 +10,10 @@ import { BatchReader, withFirstRecords } from "../../engine/state-machine/batch.
 import type { StateMachine } from "../../engine/state-machine/state-machine.ts";
 import { BackupError } from "../export/errors.ts";
 
-export type { LogPlace, LogRest };
+export type { CommandPosition, LogRest };
 
 /** @throws BackupError NO_PLACE */
-export function entriesBefore(entries: readonly Entry[], place: LogPlace): readonly Entry[] {
+export function entriesBefore(entries: readonly Entry[], place: CommandPosition): readonly Entry[] {
   const entry = entryAt(entries, place);
   const before = entries.filter(({ index }) => index < place.index);
   if (place.command === 1) return before;
@@ -23,13 +23,13 @@ export function entriesBefore(entries: readonly Entry[], place: LogPlace): reado
 /** `users` must be the user table at that position. @throws BackupError NO_PLACE */
 export function restOfLog(
   entries: readonly Entry[],
-  place: LogPlace,
+  place: CommandPosition,
   users: StateMachine["users"],
 ): LogRest {
   return describeCommand(entryAt(entries, place), place.command, entries, users);
 }
 
-function entryAt(entries: readonly Entry[], { index, command }: LogPlace): Entry {
+function entryAt(entries: readonly Entry[], { index, command }: CommandPosition): Entry {
   const entry = entries.find((each) => each.index === index);
   if (entry === undefined) {
     const held =

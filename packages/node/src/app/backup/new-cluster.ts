@@ -12,7 +12,7 @@ import { Settings } from "../../config/settings.ts";
 import { PRIORITY_DEFAULT } from "../../engine/membership/limits.ts";
 import type { Member } from "../../engine/membership/member.ts";
 import type { MembersSnapshot } from "../../engine/membership/member-schema.ts";
-import { repairPlaces } from "../../cluster/disk-repair/places.ts";
+import { repairPaths } from "../../cluster/disk-repair/places.ts";
 import { SnapshotTaker } from "../../cluster/replica/snapshots/snapshot-taker.ts";
 import { persistGenesis } from "../startup/identity/genesis-file.ts";
 import { persistIdentity } from "../startup/identity/identity.ts";
@@ -57,7 +57,7 @@ export async function writeNewCluster(
   const atRest = (await prepared?.begin({ nodeId, clusterId })) ?? null;
   try {
     const encryption = atRest?.keys() ?? null;
-    const places = repairPlaces({ ...config, clusterId, encryption });
+    const places = repairPaths({ ...config, clusterId, encryption });
     // An empty log is needed: at startup it is reset to follow the snapshot, whereas a missing log means lost votes.
     const { log } = SegmentedLog.open(fileSystem, places.log);
     log.append({ hardState: { term: machine.appliedTerm, vote: null, commit: 0 }, entries: [] });

@@ -3,8 +3,8 @@ import { lockDataDirectory, NodeFileSystem, type DataDirectoryLock } from "@ferr
 import type { Logger } from "pino";
 import type { NodeConfig } from "../../config/node-config.ts";
 import { isHalfRecovered, recoveredDirectory } from "../startup/identity/half-recovered.ts";
-import { clearUnfinished, finishExchange } from "./exchange.ts";
-import type { LogPlace, LogRest } from "./log-rest.ts";
+import { clearUnfinished, finishSwap } from "./exchange.ts";
+import type { CommandPosition, LogRest } from "./log-rest.ts";
 import { writeNewCluster } from "./new-cluster.ts";
 import { readSlowRest, readSurvivor, type DiskParts, type Survivor } from "./survivor.ts";
 
@@ -12,7 +12,7 @@ export interface Recovered {
   /** Null if this run only completed an interrupted recovery. */
   readonly clusterId: string | null;
   /** The directory that holds the old files. */
-  readonly asideDirectory: string;
+  readonly previousFilesDirectory: string;
 }
 
 /** Locks the data directory, so that no node starts during the recovery. */
@@ -35,12 +35,12 @@ export class Recovery {
   }
 
   finish(): Recovered {
-    const asideDirectory = finishExchange(this.#fileSystem, this.#config.dataDir);
-    return { clusterId: null, asideDirectory };
+    const previousFilesDirectory = finishSwap(this.#fileSystem, this.#config.dataDir);
+    return { clusterId: null, previousFilesDirectory };
   }
 
   /** Changes nothing. With `before`, omits that command and all later ones. */
-  read(before: LogPlace | null = null): Promise<Survivor> {
+  read(before: CommandPosition | null = null): Promise<Survivor> {
     return readSurvivor(this.#parts(), before);
   }
 

@@ -5,7 +5,7 @@ import { BatchReader } from "../../engine/state-machine/batch.ts";
 import type { StateMachine } from "../../engine/state-machine/state-machine.ts";
 import { replayListener, type Warn } from "./loaded-state.ts";
 import { openCommands } from "../../cluster/replica/safe-mode/logged-command.ts";
-import type { LogPlace } from "./log-rest.ts";
+import type { CommandPosition } from "./log-rest.ts";
 
 /**
  * Each `vm` timeout starts a thread. So one timeout covers all commands that start within this time, and is extended by
@@ -23,7 +23,7 @@ export function findSlowCommand(
   entries: readonly Entry[],
   timeoutMs: number,
   warn: Warn,
-): LogPlace | null {
+): CommandPosition | null {
   const reader = new BatchReader();
   let at = 0;
   /** The number of finished commands in `entries[at]`. */
@@ -58,14 +58,14 @@ export function findSlowCommand(
   while (at < entries.length) {
     // Entries without client commands do bounded work and have no command position to report.
     if (!hasCommands()) step();
-    else if (isEndedEarly(() => watched.runInContext(context, { timeout: timeoutMs + TURN_MS }))) {
+    else if (timesOut(() => watched.runInContext(context, { timeout: timeoutMs + TURN_MS }))) {
       return running;
     }
   }
   return null;
 }
 
-function isEndedEarly(work: () => unknown): boolean {
+function timesOut(work: () => unknown): boolean {
   try {
     work();
     return false;

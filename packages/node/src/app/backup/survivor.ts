@@ -11,7 +11,7 @@ import type { Logger } from "pino";
 import type { NodeConfig } from "../../config/node-config.ts";
 import { Settings } from "../../config/settings.ts";
 import type { Genesis } from "../../engine/membership/member.ts";
-import { repairPlaces } from "../../cluster/disk-repair/places.ts";
+import { repairPaths } from "../../cluster/disk-repair/places.ts";
 import { initialConfiguration } from "../../cluster/replica/options.ts";
 import { loadGenesis, type GenesisOwner } from "../startup/identity/genesis-file.ts";
 import { storedIdentity } from "../startup/identity/identity.ts";
@@ -19,7 +19,7 @@ import { prepareNodeAtRest } from "../startup/wiring/node-at-rest.ts";
 import type { StateMachine } from "../../engine/state-machine/state-machine.ts";
 import { BackupError } from "../export/errors.ts";
 import { emptyState, loadState, replay } from "./loaded-state.ts";
-import { entriesBefore, restOfLog, type LogPlace, type LogRest } from "./log-rest.ts";
+import { entriesBefore, restOfLog, type CommandPosition, type LogRest } from "./log-rest.ts";
 import { findSlowCommand } from "./slow-command.ts";
 import { withoutSkipped } from "../../cluster/replica/safe-mode/skip-votes.ts";
 import { loadVotes } from "../startup/safe-mode/state-files.ts";
@@ -53,7 +53,10 @@ interface Disk extends Omit<Survivor, "leftOut"> {
  * Omits the command at `before` and all later ones. @throws BackupError DIRECTORY, NO_PLACE; StartError, StorageError,
  * AtRestError as at startup
  */
-export async function readSurvivor(parts: DiskParts, before: LogPlace | null): Promise<Survivor> {
+export async function readSurvivor(
+  parts: DiskParts,
+  before: CommandPosition | null,
+): Promise<Survivor> {
   const { entries, ...disk } = await readDisk(parts);
   const { machine } = disk;
   const kept = before === null ? entries : entriesBefore(entries, before);
@@ -86,7 +89,7 @@ async function readDisk({ fileSystem, config, logger }: DiskParts): Promise<Disk
   const prepared = await prepareNodeAtRest({ settings, fileSystem, logger });
   const atRest = (await prepared?.begin({ nodeId: identity.id, clusterId })) ?? null;
   try {
-    const places = repairPlaces({ ...config, clusterId, encryption: atRest?.keys() ?? null });
+    const places = repairPaths({ ...config, clusterId, encryption: atRest?.keys() ?? null });
     const store = await FileSnapshotStore.open(places.snapshots);
     const snapshot = store.latest();
     const after = { index: snapshot?.index ?? 0, term: snapshot?.term ?? 0 };

@@ -2,12 +2,12 @@
  * Checks every listen address at the beginning of startup. Otherwise a node would fail only after the cluster has
  * formed and depends on it.
  */
-import { placesOfOthers } from "../../config/founders.ts";
+import { discoveryAddresses } from "../../config/founders.ts";
 import { clientTlsFiles, peerTlsFiles } from "../../config/tls-files.ts";
 import type { NodeConfig } from "../../config/node-config.ts";
 import { listenProblem, nextFreePort, type WantedPort } from "../../platform/os/listen-trial.ts";
 import { describeHolder, portHolder } from "../../platform/os/port-holder.ts";
-import { socketPlace } from "../../platform/os/socket-file.ts";
+import { socketPathState } from "../../platform/os/socket-file.ts";
 import { peerListenAddress } from "../../cluster/transport/listen-address.ts";
 import { ListenError, type ListenObstacle } from "./errors.ts";
 
@@ -35,7 +35,7 @@ export async function checkListening(config: NodeConfig): Promise<void> {
     obstacles.push({ setting, text, freePort });
   }
   const { unixSocket } = config;
-  const place = unixSocket === null ? "free" : await socketPlace(unixSocket);
+  const place = unixSocket === null ? "free" : await socketPathState(unixSocket);
   if (typeof place === "object") {
     const text = `unixsocket ${unixSocket}: ${place.problem}`;
     obstacles.push({ setting: "unixsocket", text, freePort: null });
@@ -92,7 +92,7 @@ function httpPorts({ httpBind, httpPort, answersPort }: NodeConfig): ListenPort[
 async function peerPorts(config: NodeConfig): Promise<ListenPort[]> {
   const { peerPort } = config;
   if (peerTlsFiles(config) === null || peerPort === null) return [];
-  const others = placesOfOthers(config);
+  const others = discoveryAddresses(config);
   const { host } = await peerListenAddress(config.peerBind, config.peerAnnounce, others);
   return [{ ...oneAddress("peer", host, peerPort), isFixed: others.length > 0 }];
 }

@@ -2,7 +2,7 @@
  * `rename-command`. It affects only this node's clients; the Raft log, ACL rules and the audit log use the original
  * names.
  */
-import { FORESEEN_COMMANDS } from "../../engine/commands/registry/foreseen-commands.ts";
+import { UNSUPPORTED_COMMANDS } from "../../engine/commands/registry/foreseen-commands.ts";
 import type { CommandTable } from "../../engine/commands/registry/table.ts";
 import { didYouMean } from "../../config/did-you-mean.ts";
 import type { RenamedCommand } from "../../config/node-config.ts";
@@ -35,7 +35,7 @@ export function namesForClients(
   table: CommandTable,
   renamed: readonly RenamedCommand[],
 ): ReadonlyMap<string, string> {
-  const foreseen = new Set(FORESEEN_COMMANDS.map(([name]) => name));
+  const foreseen = new Set(UNSUPPORTED_COMMANDS.map(([name]) => name));
   const names = new Set(table.commands.map(({ name }) => name));
   const newNames = new Map<string, string>();
   for (const { from, to, source } of renamed) {

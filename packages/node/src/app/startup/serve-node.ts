@@ -5,11 +5,11 @@
 import { randomInt } from "node:crypto";
 import type { FileSystem } from "@ferrite/storage";
 import type { Logger } from "pino";
-import { AnswerIndex } from "../../search/semantic-cache/answer-index.ts";
+import { SemanticCacheIndex } from "../../search/semantic-cache/answer-index.ts";
 import type { AtRestService } from "../../security/encryption-at-rest/at-rest-service.ts";
 import type { AuditService } from "../../security/audit/audit-service.ts";
 import { AGREED_FIELDS } from "../../engine/commands/agreed-settings.ts";
-import type { EndingView } from "../../engine/commands/views/ending-view.ts";
+import type { ShutdownView } from "../../engine/commands/views/ending-view.ts";
 import type { CommandTable } from "../../engine/commands/registry/table.ts";
 import { ElementIndex } from "../../search/vector-set-index/element-index.ts";
 import { startDocumentIndexes } from "./wiring/node-documents.ts";
@@ -28,12 +28,12 @@ import { RECOVERY_POLL_INTERVAL_MS } from "../../security/user-recovery/recovery
 import { systemClock } from "../../server/redis/clock.ts";
 import { serveGatheredReads } from "../../server/redis/dispatch/gathered-read.ts";
 import { RespServer } from "../../server/redis/server.ts";
-import { placesProblem } from "./wiring/client-places.ts";
+import { clientLimitProblem } from "./wiring/client-places.ts";
 import { clientTls } from "./wiring/client-tls.ts";
 import { CLOCK_NOTICE_INTERVAL_MS, ClockNotice } from "./serving-notice.ts";
 import { firstLevelRaised } from "./first-level.ts";
 import { beginSettings } from "./first-settings.ts";
-import { pauseAtDeparture, elementsGoBack, type Draining } from "./shutdown/draining.ts";
+import { pauseAtDeparture, waitForReturnedElements, type Draining } from "./shutdown/draining.ts";
 import type { ClusterLinks } from "./boot/join-cluster.ts";
 import type { LiveReplicaView } from "./wiring/live-replica-view.ts";
 import { NodeAccess } from "./wiring/node-access.ts";
@@ -80,7 +80,7 @@ export interface NodeCore {
   readonly view: LiveReplicaView;
   readonly audit: AuditService;
   readonly draining: Draining;
-  readonly ending: EndingView;
+  readonly ending: ShutdownView;
   readonly progress: StartProgress;
 }
 
@@ -105,7 +105,7 @@ export async function serveNode(core: NodeCore, parts: Parts): Promise<ServedNod
     atRest,
     logger,
     clients: () => server.clients(),
-    strangers: () => server.strangerCount,
+    strangers: () => server.unauthenticatedCount,
     checking: (client, begins) => server.checkingLogin(client, begins),
   });
   parts.add("password hashing", () => access.close());
@@ -170,7 +170,7 @@ export async function serveNode(core: NodeCore, parts: Parts): Promise<ServedNod
   );
   view.access.onUsersChanged(() => server.reviewClients());
   pauseAtDeparture(running.replica, server.pause);
-  running.replica.hearKeys(server.keyEvents);
+  running.replica.listenToKeys(server.keyEvents);
   running.replica.countLookups(server.lookups);
   running.onKeysExpired((count) => {
     server.counters.expiredKeys += count;
@@ -181,7 +181,7 @@ export async function serveNode(core: NodeCore, parts: Parts): Promise<ServedNod
   running.onDelay((cause, tookMs) => server.watch.delayed(cause, tookMs));
   followSettings(core, { server, access });
   serveGatheredReads(server, table);
-  const answers: AnswerIndex = new AnswerIndex({
+  const answers: SemanticCacheIndex = new SemanticCacheIndex({
     state: view,
     shards: server.shards,
     news: server.keyEvents,
@@ -190,7 +190,7 @@ export async function serveNode(core: NodeCore, parts: Parts): Promise<ServedNod
   serveAnswerParts(server, answers);
   parts.add("semantic cache index", () => answers.close());
   parts.add("return of popped elements", async () => {
-    if (await elementsGoBack(running.replica)) return;
+    if (await waitForReturnedElements(running.replica)) return;
     logger.warn(
       "shutting down before blocking pops were confirmed; elements popped for disconnected " +
         "clients may be lost",
@@ -234,8 +234,8 @@ export async function serveNode(core: NodeCore, parts: Parts): Promise<ServedNod
   parts.add("RESP server", () => server.stop(), CLIENTS_TIMEOUT_MS);
   running.start();
   const clockNotice = new ClockNotice(logger);
-  const lookAtClock = (): void => clockNotice.look(view.clockOffsetMs());
-  parts.add("clock monitor", everyInterval(CLOCK_NOTICE_INTERVAL_MS, lookAtClock));
+  const checkClock = (): void => clockNotice.look(view.clockOffsetMs());
+  parts.add("clock monitor", everyInterval(CLOCK_NOTICE_INTERVAL_MS, checkClock));
   const pollRecovery = (): void => void access.recovery.poll();
   parts.add("user recovery", everyInterval(RECOVERY_POLL_INTERVAL_MS, pollRecovery));
   const booting = new AbortController();
@@ -313,7 +313,7 @@ function followSettings(
     return passwords.length > 0 ? REDACTED : "";
   });
   settings.checkBefore(["maxClients", "maxClientsReserved"], (next) => {
-    return Promise.resolve(placesProblem(next, core.openFiles));
+    return Promise.resolve(clientLimitProblem(next, core.openFiles));
   });
   settings.checkBefore(CERTIFICATE_FIELDS, (next) => certificates.prepare(next));
   settings.onChange((changed, fields) => {

@@ -49,7 +49,7 @@ const BEHIND =
 /** Logs when cluster time, which determines key expiry, drifts far from this node's clock, and when it returns. */
 export class ClockNotice {
   readonly #logger: Pick<Logger, "warn" | "info">;
-  #told: string | null = null;
+  #logged: string | null = null;
 
   constructor(logger: Pick<Logger, "warn" | "info">) {
     this.#logger = logger;
@@ -59,8 +59,8 @@ export class ClockNotice {
   look(offsetMs: number): void {
     const way = offsetMs > 0 ? AHEAD : BEHIND;
     const text = Math.abs(offsetMs) > CLOCK_OFFSET_MS_MAX ? way : null;
-    if (text === this.#told) return;
-    this.#told = text;
+    if (text === this.#logged) return;
+    this.#logged = text;
     if (text === null)
       this.#logger.info({ offsetMs }, "this node's clock agrees with the cluster's time again");
     else this.#logger.warn({ offsetMs }, text);

@@ -2,23 +2,23 @@
  * The composition root: assembles a node in order and shuts it down in reverse. The CLI and embedding programs both
  * start nodes here.
  */
-import { keepSpareRoom, lockDataDirectory, NodeFileSystem } from "@ferrite/storage";
+import { reserveSpareSpace, lockDataDirectory, NodeFileSystem } from "@ferrite/storage";
 import { pino, type Logger } from "pino";
 import { createCommandTable } from "../../engine/commands/all-commands.ts";
 import type { NodeConfig } from "../../config/node-config.ts";
 import { Settings } from "../../config/settings.ts";
 import { RepairError } from "../../cluster/disk-repair/errors.ts";
-import { renewalPlaces } from "../../cluster/disk-repair/places.ts";
+import { renewalPaths } from "../../cluster/disk-repair/places.ts";
 import { beginRenewal, finishRenewal } from "../../cluster/disk-repair/renewal.ts";
 import type { NodeHandle, StartNodeOptions } from "./node-handle.ts";
 import { checkSyslogFiles } from "../../security/audit/create-audit-trail.ts";
 import { nodeStopped } from "../../security/audit/events.ts";
 import { systemCertificatePorts } from "../../platform/tls/system-files.ts";
-import { checkLiveness, LOG_WORKER_ANSWER_MS_MAX } from "../../server/http/liveness.ts";
+import { checkLiveness, LOG_WORKER_REPLY_MS_MAX } from "../../server/http/liveness.ts";
 import { collectWhenIdle } from "../../platform/os/idle-gc.ts";
 import { openFilesMax } from "../../platform/os/open-files.ts";
 import { makeGlobalsPlain } from "../../platform/os/plain-globals.ts";
-import { AskedEnding, NodeEnding } from "./shutdown/ending.ts";
+import { ShutdownCommand, NodeShutdown } from "./shutdown/ending.ts";
 import { withinOpenFiles } from "./wiring/client-places.ts";
 import { Draining } from "./shutdown/draining.ts";
 import { wasRestored } from "./identity/genesis-file.ts";
@@ -27,10 +27,10 @@ import { refuseHalfRecovered } from "./identity/half-recovered.ts";
 import { loadIdentity, renewIdentity } from "./identity/identity.ts";
 import { checkListening } from "./listen-check.ts";
 import { LiveReplicaView } from "./wiring/live-replica-view.ts";
-import { HeldRefusals, openAudit, startAudit } from "./wiring/node-audit.ts";
+import { BufferedPeerRejections, openAudit, startAudit } from "./wiring/node-audit.ts";
 import { joinCluster, peerPolicy } from "./boot/join-cluster.ts";
 import { NodeCertificates } from "./wiring/node-certificates.ts";
-import { answeringMeanwhile, waitingServer } from "./wiring/node-http.ts";
+import { withStartupProbes, waitingServer } from "./wiring/node-http.ts";
 import { runMembership } from "./wiring/node-membership.ts";
 import { startProbes } from "./wiring/node-probes.ts";
 import { prepareNodeAtRest } from "./wiring/node-at-rest.ts";
@@ -119,7 +119,7 @@ async function assemble(starting: Starting, parts: Parts): Promise<NodeHandle> {
   await checkSyslogFiles(config);
   await checkListening(config);
   const settings = new Settings(config);
-  const renewed = finishRenewal(fileSystem, renewalPlaces(config), {
+  const renewed = finishRenewal(fileSystem, renewalPaths(config), {
     renew: () => renewIdentity(fileSystem, config.dataDir),
     logger,
   });
@@ -128,11 +128,11 @@ async function assemble(starting: Starting, parts: Parts): Promise<NodeHandle> {
     dataDirectory: config.dataDir,
     nodeName: config.nodeName,
   });
-  keepSpareRoom(fileSystem, config.dataDir);
+  reserveSpareSpace(fileSystem, config.dataDir);
   const table = createCommandTable();
   const newNames = namesForClients(table, config.renamedCommands ?? []);
   const draining = new Draining();
-  const ending = new NodeEnding({
+  const ending = new NodeShutdown({
     parts,
     draining,
     logger,
@@ -141,9 +141,9 @@ async function assemble(starting: Starting, parts: Parts): Promise<NodeHandle> {
   const fail = (error: Error): void => ending.fail(error);
 
   const startupProblem = (): string | null => progress.problem;
-  const answerProbes = (problem: () => string): Promise<{ close(): Promise<void> }> =>
+  const serveProbes = (problem: () => string): Promise<{ close(): Promise<void> }> =>
     waitingServer({ config, settings, certificates, logger, problem, startupProblem });
-  const refusals = new HeldRefusals();
+  const refusals = new BufferedPeerRejections();
   const links = await joinCluster({
     config,
     identity: { ...identity, formerIds },
@@ -154,7 +154,7 @@ async function assemble(starting: Starting, parts: Parts): Promise<NodeHandle> {
     joinToken: () => settings.current().joinToken,
     waiting: (problem) => {
       progress.ends();
-      return answerProbes(problem);
+      return serveProbes(problem);
     },
     signal,
     onRefused: (refusal) => refusals.take(refusal),
@@ -189,8 +189,8 @@ async function assemble(starting: Starting, parts: Parts): Promise<NodeHandle> {
     progress,
     onFailed: fail,
   });
-  const running = await answeringMeanwhile(opening, {
-    open: () => answerProbes(() => safeMode.notice ?? progress.problem ?? "the node is starting"),
+  const running = await withStartupProbes(opening, {
+    open: () => serveProbes(() => safeMode.notice ?? progress.problem ?? "the node is starting"),
     logger,
   });
   isWriting = true;
@@ -260,7 +260,7 @@ async function assemble(starting: Starting, parts: Parts): Promise<NodeHandle> {
       view,
       audit,
       draining,
-      ending: new AskedEnding({ ending, draining, delayMs: config.shutdownDelayMs }),
+      ending: new ShutdownCommand({ ending, draining, delayMs: config.shutdownDelayMs }),
       progress,
     },
     parts,
@@ -298,7 +298,7 @@ async function assemble(starting: Starting, parts: Parts): Promise<NodeHandle> {
     livenessProblem: () =>
       checkLiveness(
         { pingLogWorker: (onAnswer) => running.pingLog(onAnswer) },
-        LOG_WORKER_ANSWER_MS_MAX,
+        LOG_WORKER_REPLY_MS_MAX,
       ),
     reloadCertificates: async () => {
       await certificates.reload("signal");

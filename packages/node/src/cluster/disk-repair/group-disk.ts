@@ -15,7 +15,7 @@ import {
   isDamage,
   openLog,
   openRepair,
-  planAnew,
+  planEmptyLog,
   planRepair,
   renewNote,
   StorageError,
@@ -23,7 +23,7 @@ import {
   type FileSystem,
   type LogWriterEvents,
   type RecoveredLog,
-  type RepairPlaces,
+  type RepairPaths,
   type RepairPlan,
   type WorkerLogWriter,
 } from "@ferrite/storage";
@@ -35,7 +35,7 @@ import { RepairError } from "./errors.ts";
 export interface GroupDiskOptions {
   readonly fileSystem: FileSystem;
   readonly dataDirectory: string;
-  readonly places: RepairPlaces;
+  readonly places: RepairPaths;
   /** See LogOptions. */
   readonly heldBytes?: number;
   /** The setting `repair-damaged-disk`. */
@@ -158,7 +158,7 @@ function dropDistrustedState(options: GroupDiskOptions): void {
       { place: damage },
     );
   }
-  const plan = planAnew(fileSystem, places, damage);
+  const plan = planEmptyLog(fileSystem, places, damage);
   if (plan.kept === null) throw pastUnknown(plan, null);
   carryOutRepair(fileSystem, places, { ...plan, kept: plan.kept });
   endDistrust(fileSystem, dataDirectory);

@@ -1,16 +1,16 @@
 /** The paths of the log, snapshots, votes and repair note in a data directory. */
-import type { AtRestKeys, RepairPlaces } from "@ferrite/storage";
+import type { AtRestKeys, RepairPaths } from "@ferrite/storage";
 import { placesIn } from "../../security/encryption-at-rest/node-disk.ts";
 import type { NodeConfig } from "../../config/node-config.ts";
 import { isLink } from "../../platform/files/index.ts";
-import type { RenewalPlaces } from "./renewal.ts";
+import type { RenewalPaths } from "./renewal.ts";
 
-export function repairPlaces(node: {
+export function repairPaths(node: {
   readonly dataDir: string;
   readonly clusterId: string;
   readonly logSegmentBytes: number;
   readonly encryption: AtRestKeys | null;
-}): RepairPlaces {
+}): RepairPaths {
   const { dataDir, clusterId, encryption } = node;
   const { logDirectory, snapshotDirectory } = placesIn(dataDir);
   const owner = { clusterId, groupId: 0, encryption };
@@ -27,11 +27,11 @@ export function repairPlaces(node: {
 }
 
 /** The paths that a renewal quarantines. Their contents are not read, so the cluster ID and keys do not matter. */
-export function renewalPlaces(config: NodeConfig): RenewalPlaces {
+export function renewalPaths(config: NodeConfig): RenewalPaths {
   const { dataDir } = config;
   const aclFile = config.aclFile ?? `${dataDir}/acl.conf`;
   return {
-    ...repairPlaces({ ...config, clusterId: "", encryption: null }),
+    ...repairPaths({ ...config, clusterId: "", encryption: null }),
     dataDirectory: dataDir,
     aclFile: isLink(aclFile) ? null : aclFile,
   };

@@ -10,7 +10,7 @@ import {
   quarantineAll,
   writeFileDurably,
   type FileSystem,
-  type RepairPlaces,
+  type RepairPaths,
 } from "@ferrite/storage";
 import type { Logger } from "pino";
 import { keyringPath } from "../../security/encryption-at-rest/keyring-file.ts";
@@ -24,7 +24,7 @@ export interface RenewedIdentity {
   readonly formerIds: readonly string[];
 }
 
-export interface RenewalPlaces extends RepairPlaces {
+export interface RenewalPaths extends RepairPaths {
   readonly dataDirectory: string;
   /** The ACL file, which may be sealed for the old ID. Null if it is a symbolic link, which no node writes. */
   readonly aclFile: string | null;
@@ -42,7 +42,7 @@ export function beginRenewal(fileSystem: FileSystem, dataDirectory: string, why:
 /** Must be called at every start, before the identity is read. Returns the new identity, or null if no renewal was pending. */
 export function finishRenewal(
   fileSystem: FileSystem,
-  places: RenewalPlaces,
+  places: RenewalPaths,
   node: { readonly renew: () => RenewedIdentity; readonly logger: Logger },
 ): RenewedIdentity | null {
   const { dataDirectory } = places;

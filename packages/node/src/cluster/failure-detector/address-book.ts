@@ -11,7 +11,7 @@ interface Entry {
   lookedUpMs: number;
 }
 
-export class AddressBook {
+export class AddressCache {
   readonly #lookup: (host: string) => Promise<string>;
   readonly #entries = new Map<NodeId, Entry>();
 

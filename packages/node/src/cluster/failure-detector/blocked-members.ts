@@ -10,7 +10,7 @@ const BLOCKED =
 
 export class BlockedMembers {
   readonly #logger: ServerLogger;
-  #isTold = false;
+  #isReported = false;
 
   constructor(logger: ServerLogger) {
     this.#logger = logger;
@@ -26,9 +26,9 @@ export class BlockedMembers {
       const isSilent = unansweredSinceMs !== null && nowMs - unansweredSinceMs >= BLOCKED_AFTER_MS;
       return isSilent && (health === "alive" || health === "unknown") && ports.isLinked(id);
     });
-    if (blocked.length > 0 === this.#isTold) return;
-    this.#isTold = !this.#isTold;
-    if (this.#isTold)
+    if (blocked.length > 0 === this.#isReported) return;
+    this.#isReported = !this.#isReported;
+    if (this.#isReported)
       this.#logger.warn({ members: blocked.map(({ id }) => ports.nameOf(id)) }, BLOCKED);
     else this.#logger.info({}, "All members respond to pings again");
   }

@@ -7,7 +7,7 @@
  */
 import { LOOK_MS } from "./limits.ts";
 
-export interface LookPorts {
+export interface CheckSchedulePorts {
   /** Monotonic. */
   nowMs(): number;
   /** Starts a one-shot timer, and returns a function that cancels it. */
@@ -17,13 +17,13 @@ export interface LookPorts {
   isWaiting(): boolean;
 }
 
-export class LookTimes {
-  readonly #ports: LookPorts;
+export class CheckSchedule {
+  readonly #ports: CheckSchedulePorts;
   #dueMs = 0;
   #cancel: (() => void) | null = null;
   #isStopped = false;
 
-  constructor(ports: LookPorts) {
+  constructor(ports: CheckSchedulePorts) {
     this.#ports = ports;
   }
 

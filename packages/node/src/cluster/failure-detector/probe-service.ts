@@ -9,7 +9,7 @@ import {
 import { formatHostPort, type HostPort } from "../../config/host-port.ts";
 import type { ServerLogger } from "../../platform/logging/server-logger.ts";
 import type { ProbeContact, ProbeLinks } from "../../engine/membership/probe-links.ts";
-import { AddressBook } from "./address-book.ts";
+import { AddressCache } from "./address-book.ts";
 import { BlockedMembers } from "./blocked-members.ts";
 import { BusyNotifier, type BusyThread } from "./busy-notifier.ts";
 import { createProbeCounters, type ProbeCounters } from "./counters.ts";
@@ -17,7 +17,7 @@ import { DatagramPort } from "./datagram-port.ts";
 import { KeyRotation } from "./key-rotation.ts";
 import { KeyRing } from "./key-ring.ts";
 import { MEMBER_DATAGRAMS_PER_SECOND_MAX, TURN_MS } from "./limits.ts";
-import { LookTimes } from "./look-times.ts";
+import { CheckSchedule } from "./look-times.ts";
 import type { ProbeMessage } from "./message.ts";
 import { FixedWindowCounter } from "../../platform/os/fixed-window-counter.ts";
 import { Prober, type FollowedLeader, type ProberOptions } from "./prober.ts";
@@ -69,14 +69,14 @@ export class ProbeService implements LivenessView {
   readonly #opener: Opener;
   readonly #notifier: BusyNotifier;
   readonly #prober: Prober;
-  readonly #addresses: AddressBook;
+  readonly #addresses: AddressCache;
   readonly #blocked: BlockedMembers;
   /** Each member's last announced address and session, which outlive its link. */
   readonly #contacts = new Map<NodeId, ProbeContact>();
   readonly #rates = new FixedWindowCounter();
   #names: ReadonlyMap<NodeId, string> = new Map();
   #nextTurnMs = 0;
-  readonly #looks: LookTimes;
+  readonly #looks: CheckSchedule;
   #openProblem: string | null = null;
   address: string | null = null;
 
@@ -90,7 +90,7 @@ export class ProbeService implements LivenessView {
     this.#notifier = new BusyNotifier(sender, ports.thread, ports.logger);
     this.#opener = new Opener(options.self, this.#keys, (id) => this.#contactOf(id));
     this.#rotation = new KeyRotation(this.#keys, ports);
-    this.#addresses = new AddressBook((host) => ports.lookup(host));
+    this.#addresses = new AddressCache((host) => ports.lookup(host));
     this.#blocked = new BlockedMembers(ports.logger);
     this.#port = new DatagramPort(options.host, options.port, {
       onOpened: (port) => this.#opened(port),
@@ -108,7 +108,7 @@ export class ProbeService implements LivenessView {
       changed: (id, health, before) => this.#changed(id, health, before),
       leaderSuspected: (leader) => this.#leaderSuspected(leader),
     });
-    this.#looks = new LookTimes({
+    this.#looks = new CheckSchedule({
       nowMs: () => performance.now(),
       after: (delayMs, run) => {
         const timer = setTimeout(run, delayMs);

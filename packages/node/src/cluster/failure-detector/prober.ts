@@ -228,7 +228,7 @@ export class Prober {
     }
     const isLate = member.isLate(nowMs);
     if (isLate) {
-      this.#tellAskers(member, "unreached");
+      this.#notifyRequesters(member, "unreached");
       this.#judge(member, nowMs);
     }
     if (nowMs >= member.repeatAtMs && this.#isPressing(member, nowMs)) {
@@ -279,7 +279,7 @@ export class Prober {
 
   #isAlive(member: WatchedMember, byDatagram: boolean): void {
     if (member.silentSinceMs !== null) {
-      this.#tellAskers(member, "reached");
+      this.#notifyRequesters(member, "reached");
       member.endSilence(byDatagram);
     }
     this.#setHealth(member, "alive");
@@ -326,10 +326,10 @@ export class Prober {
     if (member === undefined || member === asker) return;
     member.askers.set(asker.id, nonce);
     if (member.silentSinceMs === null) this.#ping(member, nowMs);
-    else if (member.isLate(nowMs)) this.#tellAskers(member, "unreached");
+    else if (member.isLate(nowMs)) this.#notifyRequesters(member, "unreached");
   }
 
-  #tellAskers(member: WatchedMember, kind: "reached" | "unreached"): void {
+  #notifyRequesters(member: WatchedMember, kind: "reached" | "unreached"): void {
     for (const [asker, nonce] of member.askers) {
       this.#ports.send(asker, { kind, nonce, target: member.id });
     }

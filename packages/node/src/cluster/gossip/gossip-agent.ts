@@ -20,10 +20,10 @@ import type {
   NetworkEvents,
   Neighbour,
 } from "./network.ts";
-import { decodeNews, encodeNews } from "./news-codec.ts";
+import { decodeGossipUpdate, encodeGossipUpdate } from "./news-codec.ts";
 import { isNewer } from "./news.ts";
-import type { Announcement, News, Stamp, Suspicion } from "./news.ts";
-import { paceOf } from "./pace.ts";
+import type { Announcement, GossipUpdate, Stamp, Suspicion } from "./news.ts";
+import { intervalsFor } from "./pace.ts";
 import { TrickleTimer, type GossipClock } from "./trickle-timer.ts";
 
 /** Why a member's message was dropped. */
@@ -34,7 +34,7 @@ export type DropReason = (typeof DROP_REASONS)[number];
 const REPEATS = 3;
 
 /** What a member has published since its process started. */
-export interface HeardMember {
+export interface MemberGossipState {
   readonly id: NodeId;
   /** The time of its last message, or null if none has arrived. */
   readonly heardAtMs: number | null;
@@ -47,16 +47,16 @@ export interface HeardMember {
 
 interface Author {
   readonly name: string;
-  readonly allowance: TokenBucket;
+  readonly rateLimit: TokenBucket;
   /** The stamp of the newest message on each topic. */
   readonly stamps: Map<GossipTopic, Stamp>;
-  heard: HeardMember;
+  heard: MemberGossipState;
 }
 
 export interface GossipAgentPorts {
   readonly clock: GossipClock;
   random(): number;
-  /** Requests this node's current facts, to be passed to `sayFacts`. */
+  /** Requests this node's current facts, to be passed to `publishFacts`. */
   wantFacts(): void;
   /** Called when a message was accepted or the members have changed. */
   changed(): void;
@@ -88,7 +88,7 @@ export class GossipAgent implements NetworkEvents {
   ) {
     this.#self = self;
     this.#ports = ports;
-    this.#trickle = new TrickleTimer(ports, paceOf(1), () => this.#speak());
+    this.#trickle = new TrickleTimer(ports, intervalsFor(1), () => this.#publishState());
   }
 
   begin(network: GossipNetwork): void {
@@ -104,12 +104,12 @@ export class GossipAgent implements NetworkEvents {
   follow(members: readonly IntroducedMember[]): void {
     const speakers: Speaker[] = [];
     const authors = new Map<string, Author>();
-    let isNews = false;
+    let isNew = false;
     for (const { id, name, introduction } of members) {
       if (introduction === null) continue;
       const { key } = introduction;
       const known = this.#authors.get(key);
-      isNews ||= known === undefined;
+      isNew ||= known === undefined;
       authors.set(key, known?.heard.id === id ? known : this.#newAuthor(id, name));
       speakers.push({ id, ...introduction });
     }
@@ -117,18 +117,18 @@ export class GossipAgent implements NetworkEvents {
     const neighbours = neighboursOf(this.#self.id, speakers);
     this.neighbours = neighbours.length;
     this.#network?.follow({ speakers: new Set(authors.keys()), neighbours });
-    this.#trickle.setPace(paceOf(speakers.length + 1));
+    this.#trickle.setIntervals(intervalsFor(speakers.length + 1));
     if (speakers.length === 0) this.#trickle.stop();
-    else if (isNews) this.#trickle.hurry();
+    else if (isNew) this.#trickle.hurry();
     this.#ports.changed();
   }
 
-  sayFacts(facts: MemberFacts): void {
+  publishFacts(facts: MemberFacts): void {
     this.#publish({ topic: "facts", facts });
   }
 
   /** Publishes the complete list of members that do not respond to this node. */
-  saySuspicions(suspicions: readonly Suspicion[]): void {
+  publishSuspicions(suspicions: readonly Suspicion[]): void {
     this.#suspicions = suspicions;
     this.#repeats = REPEATS;
     this.#publish({ topic: "suspicions", suspicions });
@@ -138,7 +138,7 @@ export class GossipAgent implements NetworkEvents {
     this.#publish({ topic: "announcements", announcement });
   }
 
-  heard(): readonly HeardMember[] {
+  heard(): readonly MemberGossipState[] {
     return [...this.#authors.values()].map(({ heard }) => heard);
   }
 
@@ -162,34 +162,34 @@ export class GossipAgent implements NetworkEvents {
   /** The cheap checks come first, so that a flood costs little. */
   #take(author: Author, { topic, payload }: GossipMessage): DropReason | null {
     const nowMs = this.#ports.clock.nowMs();
-    if (!author.allowance.take(1, nowMs)) return "tooMany";
+    if (!author.rateLimit.take(1, nowMs)) return "tooMany";
     if (payload.length > PAYLOAD_BYTES_MAX) return "tooLarge";
-    const decoded = decodeNews(topic, payload);
+    const decoded = decodeGossipUpdate(topic, payload);
     if (decoded === null) return "malformed";
-    const { stamp, news } = decoded;
+    const { stamp, update } = decoded;
     const before = author.stamps.get(topic);
     if (before !== undefined && !isNewer(stamp, before)) return "outdated";
-    if (news.topic === "facts" && news.facts.name !== author.name) return "untrue";
+    if (update.topic === "facts" && update.facts.name !== author.name) return "untrue";
     author.stamps.set(topic, stamp);
     // A member that is new to this node probably lacks this node's state too.
     if (author.heard.heardAtMs === null) this.#trickle.hurry();
     const { incarnation } = stamp;
-    author.heard = { ...author.heard, heardAtMs: nowMs, incarnation, ...told(news) };
+    author.heard = { ...author.heard, heardAtMs: nowMs, incarnation, ...changesOf(update) };
     return null;
   }
 
-  #speak(): void {
+  #publishState(): void {
     this.#ports.wantFacts();
     if (this.#suspicions.length === 0 && this.#repeats === 0) return;
     this.#repeats = Math.max(0, this.#repeats - 1);
     this.#publish({ topic: "suspicions", suspicions: this.#suspicions });
   }
 
-  #publish(news: News): void {
+  #publish(update: GossipUpdate): void {
     if (this.#network === null || this.#authors.size === 0) return;
     this.#sequence++;
     const stamp = { incarnation: this.#self.incarnation, sequence: this.#sequence };
-    this.#network.publish(news.topic, encodeNews({ stamp, news }));
+    this.#network.publish(update.topic, encodeGossipUpdate({ stamp, update }));
   }
 
   #newAuthor(id: NodeId, name: string): Author {
@@ -197,7 +197,7 @@ export class GossipAgent implements NetworkEvents {
     return {
       name,
       // A member cannot reset its rate limit by changing its key.
-      allowance: before?.allowance ?? new TokenBucket(AUTHOR_MESSAGES, this.#ports.clock.nowMs()),
+      rateLimit: before?.rateLimit ?? new TokenBucket(AUTHOR_MESSAGES, this.#ports.clock.nowMs()),
       stamps: new Map(),
       heard: {
         id,
@@ -211,9 +211,9 @@ export class GossipAgent implements NetworkEvents {
   }
 }
 
-function told(news: News): Partial<HeardMember> {
-  if (news.topic === "facts") return { facts: news.facts };
-  if (news.topic === "suspicions") return { suspicions: news.suspicions };
+function changesOf(update: GossipUpdate): Partial<MemberGossipState> {
+  if (update.topic === "facts") return { facts: update.facts };
+  if (update.topic === "suspicions") return { suspicions: update.suspicions };
   return { hasLeft: true };
 }
 

@@ -7,7 +7,7 @@ import type {
 } from "../../engine/commands/views/gossip-view.ts";
 import type { IntroducedMember } from "../../engine/membership/membership-ports.ts";
 import type { NodeIdentity } from "../../engine/membership/member.ts";
-import { paceOf } from "./pace.ts";
+import { intervalsFor } from "./pace.ts";
 import type { GossipReport } from "./thread-messages.ts";
 
 /** A live member publishes once per interval. One message may be lost, but two in a row rarely are. */
@@ -31,7 +31,7 @@ export interface GossipSources {
 
 export function gossipRows(sources: GossipSources): readonly GossipRow[] {
   const speakers = sources.introduced.filter(({ introduction }) => introduction !== null);
-  const silentMs = paceOf(speakers.length + 1).mostMs * MISSED_INTERVALS;
+  const silentMs = intervalsFor(speakers.length + 1).mostMs * MISSED_INTERVALS;
   const stateOf = (heard: Heard | undefined): GossipState => {
     if (heard === undefined || heard.heardAgoMs === null) return "unknown";
     if (heard.hasLeft) return "left";

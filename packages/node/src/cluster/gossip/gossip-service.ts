@@ -28,9 +28,9 @@ import type {
 /** Gossip starts after this long even if the node does not serve yet, because it is most useful without a leader. */
 const BEGIN_MS_MAX = 3000;
 /** The interval for detecting changes that should be published at once. */
-const LOOK_MS = 1000;
+const CHECK_INTERVAL_MS = 1000;
 /** Membership changes within this time are sent to the worker together. */
-const TELL_MEMBERS_MS = 20;
+const MEMBERS_DEBOUNCE_MS = 20;
 const UNHEARD_MS_DEFAULT = 15_000;
 const RESTART_MS_MIN = 1000;
 const RESTART_MS_MAX = 60_000;
@@ -70,11 +70,11 @@ export class GossipService implements GossipView {
   #reportedAtMs = 0;
   #timer: NodeJS.Timeout | null = null;
   #restart: NodeJS.Timeout | null = null;
-  #telling: NodeJS.Timeout | null = null;
+  #membersTimer: NodeJS.Timeout | null = null;
   #restartMs = RESTART_MS_MIN;
   /** The last published role and suspicions, for detecting changes. */
-  #toldRole: Role | null = null;
-  #toldSuspicions = "[]";
+  #publishedRole: Role | null = null;
+  #publishedSuspicions = "[]";
   #heardAtMs = 0;
   #isClosed = false;
 
@@ -94,10 +94,10 @@ export class GossipService implements GossipView {
     this.#heardAtMs = performance.now();
     this.#ports.introductions.onIntroduced((members) => {
       this.#introduced = members;
-      this.#tellMembersSoon();
+      this.#scheduleMembersUpdate();
     });
     this.#start();
-    this.#timer = setInterval(() => this.#look(), LOOK_MS);
+    this.#timer = setInterval(() => this.#check(), CHECK_INTERVAL_MS);
     this.#timer.unref();
   }
 
@@ -126,14 +126,14 @@ export class GossipService implements GossipView {
 
   /** Announces a planned shutdown, so that other members do not suspect this node. */
   leave(): void {
-    this.#tell({ kind: "leave" });
+    this.#postToWorker({ kind: "leave" });
   }
 
   async close(): Promise<void> {
     this.#isClosed = true;
     if (this.#timer !== null) clearInterval(this.#timer);
     if (this.#restart !== null) clearTimeout(this.#restart);
-    if (this.#telling !== null) clearTimeout(this.#telling);
+    if (this.#membersTimer !== null) clearTimeout(this.#membersTimer);
     const worker = this.#worker;
     this.#worker = null;
     await worker?.terminate();
@@ -149,20 +149,20 @@ export class GossipService implements GossipView {
     });
     worker.on("error", (error) => this.#onLost(worker, error.message));
     worker.on("exit", () => this.#onLost(worker, "it exited unexpectedly"));
-    this.#toldSuspicions = "[]";
-    this.#tell({ kind: "members", members: this.#introduced });
+    this.#publishedSuspicions = "[]";
+    this.#postToWorker({ kind: "members", members: this.#introduced });
   }
 
   /** Coalesces updates, so that a member that keeps changing its key cannot fill the worker's queue. */
-  #tellMembersSoon(): void {
+  #scheduleMembersUpdate(): void {
     if (this.#isClosed) return;
-    this.#telling ??= setTimeout(() => {
-      this.#telling = null;
-      this.#tell({ kind: "members", members: this.#introduced });
-    }, TELL_MEMBERS_MS);
+    this.#membersTimer ??= setTimeout(() => {
+      this.#membersTimer = null;
+      this.#postToWorker({ kind: "members", members: this.#introduced });
+    }, MEMBERS_DEBOUNCE_MS);
   }
 
-  #tell(message: ToGossipThread): void {
+  #postToWorker(message: ToGossipThread): void {
     this.#worker?.postMessage(message);
   }
 
@@ -175,12 +175,12 @@ export class GossipService implements GossipView {
         this.#warn(`the gossip port cannot be opened: ${message.problem}`);
         return;
       case "wantFacts":
-        this.#sayFacts();
+        this.#publishFacts();
         return;
       case "heard":
         this.#report = message.report;
         this.#reportedAtMs = performance.now();
-        this.#tell({ kind: "taken" });
+        this.#postToWorker({ kind: "taken" });
     }
   }
 
@@ -207,29 +207,29 @@ export class GossipService implements GossipView {
     this.#restart.unref();
   }
 
-  #sayFacts(): void {
+  #publishFacts(): void {
     const facts = this.#ports.facts();
-    this.#toldRole = facts.role;
-    this.#tell({ kind: "facts", facts });
+    this.#publishedRole = facts.role;
+    this.#postToWorker({ kind: "facts", facts });
   }
 
-  #look(): void {
+  #check(): void {
     if (this.address === null) return;
-    if (this.#ports.role() !== this.#toldRole) this.#sayFacts();
+    if (this.#ports.role() !== this.#publishedRole) this.#publishFacts();
     const suspicions = this.#ports.unreachable().map((id): Suspicion => {
       const heard = this.#report?.members.find((member) => member.id === id);
       return { id, incarnation: heard?.incarnation ?? 0 };
     });
     const text = JSON.stringify(suspicions);
-    if (text !== this.#toldSuspicions) {
-      this.#toldSuspicions = text;
-      this.#tell({ kind: "suspicions", suspicions });
+    if (text !== this.#publishedSuspicions) {
+      this.#publishedSuspicions = text;
+      this.#postToWorker({ kind: "suspicions", suspicions });
     }
-    this.#lookForNeighbours(suspicions.length);
+    this.#checkConnectivity(suspicions.length);
   }
 
   /** Warns if peer links are up but no neighbor is subscribed, which means that a gossip port is blocked. */
-  #lookForNeighbours(unreachable: number): void {
+  #checkConnectivity(unreachable: number): void {
     const { unheardMs = UNHEARD_MS_DEFAULT } = this.#options;
     const nowMs = performance.now();
     const others = this.#introduced.filter(({ introduction }) => introduction !== null).length;

@@ -37,7 +37,7 @@ const agent = new GossipAgent(self, {
   clock,
   random: () => Math.random(),
   wantFacts: () => {
-    if (!areFactsWanted) tell({ kind: "wantFacts" });
+    if (!areFactsWanted) postToService({ kind: "wantFacts" });
     areFactsWanted = true;
   },
   changed: () => {
@@ -46,7 +46,7 @@ const agent = new GossipAgent(self, {
   },
 });
 
-function tell(message: FromGossipThread): void {
+function postToService(message: FromGossipThread): void {
   // oxlint-disable-next-line unicorn/require-post-message-target-origin -- a thread's port has no origin
   service?.postMessage(message);
 }
@@ -67,7 +67,7 @@ function report(): void {
   });
   const { hearing, counters } = network;
   const { dropped, neighbours } = agent;
-  tell({ kind: "heard", report: { members, counters, dropped, hearing, neighbours } });
+  postToService({ kind: "heard", report: { members, counters, dropped, hearing, neighbours } });
 }
 
 service.on("message", (message: ToGossipThread) => {
@@ -77,10 +77,10 @@ service.on("message", (message: ToGossipThread) => {
       break;
     case "facts":
       areFactsWanted = false;
-      agent.sayFacts(message.facts);
+      agent.publishFacts(message.facts);
       break;
     case "suspicions":
-      agent.saySuspicions(message.suspicions);
+      agent.publishSuspicions(message.suspicions);
       break;
     case "leave":
       agent.announce("leaving");
@@ -110,7 +110,7 @@ async function open(): Promise<Libp2pNetwork | null> {
       problem = error instanceof Error ? error.message : String(error);
     }
   }
-  tell({ kind: "blocked", problem });
+  postToService({ kind: "blocked", problem });
   return null;
 }
 
@@ -122,7 +122,7 @@ async function begin(): Promise<void> {
   }
   agent.begin(network);
   const proof = await network.sign(provenText(self.id));
-  tell({ kind: "open", key: network.key, proof, port: network.port });
+  postToService({ kind: "open", key: network.key, proof, port: network.port });
 }
 
 await begin();

@@ -17,11 +17,11 @@ import type { ListenerAddresses, MemberFacts } from "../../engine/commands/views
 import { parseHostPort } from "../../config/host-port.ts";
 import { PAYLOAD_BYTES_MAX, SUSPECTED_MAX } from "./limits.ts";
 import type { GossipTopic } from "./network.ts";
-import type { News, Stamp, Suspicion } from "./news.ts";
+import type { GossipUpdate, Stamp, Suspicion } from "./news.ts";
 
-export interface StampedNews {
+export interface StampedUpdate {
   readonly stamp: Stamp;
-  readonly news: News;
+  readonly update: GossipUpdate;
 }
 
 const packr = new Packr({ useRecords: false });
@@ -34,23 +34,23 @@ const CERTIFICATE_DAYS_MAX = 1_000_000;
 const ID_BYTES = 16;
 
 /** Stays within `PAYLOAD_BYTES_MAX` by omitting addresses that are too long, and suspicions beyond the limit. */
-export function encodeNews({ stamp, news }: StampedNews): Uint8Array {
-  const bytes = pack(stamp, fieldsOf(news));
-  if (bytes.length <= PAYLOAD_BYTES_MAX || news.topic !== "facts") return bytes;
-  return pack(stamp, fieldsOf({ ...news, facts: { ...news.facts, addresses: null } }));
+export function encodeGossipUpdate({ stamp, update }: StampedUpdate): Uint8Array {
+  const bytes = pack(stamp, fieldsOf(update));
+  if (bytes.length <= PAYLOAD_BYTES_MAX || update.topic !== "facts") return bytes;
+  return pack(stamp, fieldsOf({ ...update, facts: { ...update.facts, addresses: null } }));
 }
 
 function pack({ incarnation, sequence }: Stamp, fields: readonly unknown[]): Uint8Array {
   return packr.pack([incarnation, sequence, ...fields]);
 }
 
-function fieldsOf(news: News): readonly unknown[] {
-  if (news.topic === "announcements") return [news.announcement];
-  if (news.topic === "suspicions") {
-    const told = news.suspicions.slice(0, SUSPECTED_MAX);
+function fieldsOf(update: GossipUpdate): readonly unknown[] {
+  if (update.topic === "announcements") return [update.announcement];
+  if (update.topic === "suspicions") {
+    const told = update.suspicions.slice(0, SUSPECTED_MAX);
     return [told.map(({ id, incarnation }) => [idBytes(id), incarnation])];
   }
-  const { name, version, featureLevel, role, appliedIndex, load, addresses } = news.facts;
+  const { name, version, featureLevel, role, appliedIndex, load, addresses } = update.facts;
   return [
     name,
     version,
@@ -58,7 +58,7 @@ function fieldsOf(news: News): readonly unknown[] {
     role,
     appliedIndex,
     [load.clients, load.operationsPerSecond, load.usedBytes],
-    news.facts.certificateDaysLeft,
+    update.facts.certificateDaysLeft,
     addresses === null
       ? null
       : [addresses.client, addresses.clientTls, addresses.peer, addresses.http],
@@ -66,25 +66,25 @@ function fieldsOf(news: News): readonly unknown[] {
 }
 
 /** Returns null if the bytes are not a valid message of this topic. */
-export function decodeNews(topic: GossipTopic, bytes: Uint8Array): StampedNews | null {
+export function decodeGossipUpdate(topic: GossipTopic, bytes: Uint8Array): StampedUpdate | null {
   try {
     const [incarnation, sequence, ...fields] = list(unpackr.unpack(bytes));
     const stamp = { incarnation: count(incarnation), sequence: count(sequence) };
-    return { stamp, news: newsOf(topic, fields) };
+    return { stamp, update: updateOf(topic, fields) };
   } catch {
     // A peer may send anything: invalid MessagePack, excessive nesting or the wrong structure.
     return null;
   }
 }
 
-function newsOf(topic: GossipTopic, fields: readonly unknown[]): News {
+function updateOf(topic: GossipTopic, fields: readonly unknown[]): GossipUpdate {
   if (topic === "facts") return { topic, facts: factsOf(fields) };
   if (topic === "suspicions") {
     const suspicions = list(fields[0]);
-    if (suspicions.length > SUSPECTED_MAX) throw new Misfit();
+    if (suspicions.length > SUSPECTED_MAX) throw new MalformedMessage();
     return { topic, suspicions: suspicions.map(suspicionOf) };
   }
-  if (fields[0] !== "leaving") throw new Misfit();
+  if (fields[0] !== "leaving") throw new MalformedMessage();
   return { topic, announcement: fields[0] };
 }
 
@@ -92,7 +92,7 @@ function factsOf(fields: readonly unknown[]): MemberFacts {
   const [name, version, featureLevel, role, appliedIndex, load, daysLeft, addresses] = fields;
   const [clients, operationsPerSecond, usedBytes] = list(load);
   const known = ROLES.find((each) => each === role);
-  if (known === undefined) throw new Misfit();
+  if (known === undefined) throw new MalformedMessage();
   return {
     name: printable(name, NAME_LENGTH_MAX),
     version: printable(version, VERSION_LENGTH_MAX),
@@ -120,43 +120,43 @@ function addressesOf([client, clientTls, peer, http]: readonly unknown[]): Liste
 
 function suspicionOf(value: unknown): Suspicion {
   const [member, incarnation] = list(value);
-  if (!(member instanceof Uint8Array) || member.length !== ID_BYTES) throw new Misfit();
+  if (!(member instanceof Uint8Array) || member.length !== ID_BYTES) throw new MalformedMessage();
   return { id: idText(member), incarnation: count(incarnation) };
 }
 
-/** Caught in `decodeNews`. */
-class Misfit extends Error {}
+/** Caught in `decodeGossipUpdate`. */
+class MalformedMessage extends Error {}
 
 function list(value: unknown): readonly unknown[] {
-  if (!Array.isArray(value)) throw new Misfit();
+  if (!Array.isArray(value)) throw new MalformedMessage();
   return value;
 }
 
 function count(value: unknown, max: number = Number.MAX_SAFE_INTEGER): number {
   if (typeof value !== "number" || !Number.isInteger(value) || value < 0 || value > max) {
-    throw new Misfit();
+    throw new MalformedMessage();
   }
   return value;
 }
 
 /** Negative if the certificate has expired. */
 function days(value: unknown): number {
-  if (typeof value !== "number" || !Number.isInteger(value)) throw new Misfit();
-  if (Math.abs(value) > CERTIFICATE_DAYS_MAX) throw new Misfit();
+  if (typeof value !== "number" || !Number.isInteger(value)) throw new MalformedMessage();
+  if (Math.abs(value) > CERTIFICATE_DAYS_MAX) throw new MalformedMessage();
   return value;
 }
 
 /** Only printable ASCII is accepted, because the text is displayed to operators. */
 function printable(value: unknown, lengthMax: number): string {
   if (typeof value !== "string" || value.length > lengthMax || !/^[\x20-\x7e]*$/.test(value)) {
-    throw new Misfit();
+    throw new MalformedMessage();
   }
   return value;
 }
 
 function address(value: unknown): string {
   const text = printable(value, NAME_LENGTH_MAX + 10);
-  if (parseHostPort(text) === null) throw new Misfit();
+  if (parseHostPort(text) === null) throw new MalformedMessage();
   return text;
 }
 

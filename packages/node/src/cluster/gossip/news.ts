@@ -12,7 +12,7 @@ export interface Suspicion {
 /** `leaving` announces a planned shutdown. */
 export type Announcement = "leaving";
 
-export type News =
+export type GossipUpdate =
   | { readonly topic: "facts"; readonly facts: MemberFacts }
   | { readonly topic: "suspicions"; readonly suspicions: readonly Suspicion[] }
   | { readonly topic: "announcements"; readonly announcement: Announcement };

@@ -4,7 +4,7 @@
  */
 import { MESH_DEGREE } from "./limits.ts";
 
-export interface Pace {
+export interface Intervals {
   /** The interval after a change. */
   readonly leastMs: number;
   /** The interval when nothing changes. */
@@ -16,7 +16,7 @@ const MOST_MS = 4000;
 /** Up to this size, the base intervals apply. */
 const SMALL_CLUSTER = 3;
 
-export function paceOf(size: number): Pace {
+export function intervalsFor(size: number): Intervals {
   const stretch = Math.max(1, load(size) / load(SMALL_CLUSTER));
   return { leastMs: LEAST_MS * stretch, mostMs: MOST_MS * stretch };
 }

@@ -4,7 +4,7 @@
  */
 import type { MemberFacts } from "../../engine/commands/views/gossip-view.ts";
 import type { IntroducedMember } from "../../engine/membership/membership-ports.ts";
-import type { DropReason, HeardMember } from "./gossip-agent.ts";
+import type { DropReason, MemberGossipState } from "./gossip-agent.ts";
 import type { NetworkCounters } from "./network.ts";
 import type { Suspicion } from "./news.ts";
 
@@ -24,7 +24,7 @@ export type ToGossipThread =
   | { readonly kind: "taken" };
 
 export interface GossipReport {
-  readonly members: readonly (HeardMember & { readonly heardAgoMs: number | null })[];
+  readonly members: readonly (MemberGossipState & { readonly heardAgoMs: number | null })[];
   readonly counters: NetworkCounters;
   readonly dropped: Readonly<Record<DropReason, number>>;
   /** The number of subscribed neighbors, out of `neighbours`. */

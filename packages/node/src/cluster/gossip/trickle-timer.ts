@@ -2,7 +2,7 @@
  * The Trickle timer (RFC 6206). It fires at a random time in the second half of an interval, which doubles while
  * nothing changes and resets after a change. Updates therefore spread quickly, and a stable cluster sends little.
  */
-import type { Pace } from "./pace.ts";
+import type { Intervals } from "./pace.ts";
 
 export interface GossipClock {
   /** A monotonic clock. */
@@ -14,31 +14,31 @@ export interface GossipClock {
 export class TrickleTimer {
   readonly #clock: GossipClock;
   readonly #random: () => number;
-  readonly #speak: () => void;
-  #pace: Pace;
+  readonly #publishState: () => void;
+  #timing: Intervals;
   #intervalMs = 0;
   #cancel: (() => void) | null = null;
 
   constructor(
     ports: { readonly clock: GossipClock; random(): number },
-    pace: Pace,
+    timing: Intervals,
     speak: () => void,
   ) {
     this.#clock = ports.clock;
     this.#random = () => ports.random();
-    this.#pace = pace;
-    this.#speak = speak;
+    this.#timing = timing;
+    this.#publishState = speak;
   }
 
-  setPace(pace: Pace): void {
-    this.#pace = pace;
+  setIntervals(timing: Intervals): void {
+    this.#timing = timing;
   }
 
   /** Resets to the shortest interval, unless that is already running. */
   hurry(): void {
-    if (this.#cancel !== null && this.#intervalMs <= this.#pace.leastMs) return;
+    if (this.#cancel !== null && this.#intervalMs <= this.#timing.leastMs) return;
     this.#cancel?.();
-    this.#intervalMs = this.#pace.leastMs;
+    this.#intervalMs = this.#timing.leastMs;
     this.#plan(0);
   }
 
@@ -52,9 +52,9 @@ export class TrickleTimer {
     const atMs = this.#intervalMs * (0.5 + this.#random() / 2);
     this.#cancel = this.#clock.after(restMs + atMs, () => {
       const leftMs = this.#intervalMs - atMs;
-      this.#intervalMs = Math.min(this.#intervalMs * 2, this.#pace.mostMs);
+      this.#intervalMs = Math.min(this.#intervalMs * 2, this.#timing.mostMs);
       this.#plan(leftMs);
-      this.#speak();
+      this.#publishState();
     });
   }
 }

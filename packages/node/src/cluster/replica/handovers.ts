@@ -9,10 +9,10 @@
  */
 import type { NodeId, RaftCoreApi } from "@ferrite/raft";
 import type {
-  LeadershipAnswer,
+  LeadershipResponse,
   LeadershipControl,
   LeadershipOutcome,
-  LeadershipWish,
+  LeadershipOperation,
 } from "../../engine/commands/views/leadership-control.ts";
 import type { PeerPayload } from "./transport.ts";
 
@@ -27,7 +27,7 @@ type Answer = Extract<PeerPayload, { readonly kind: "leadershipAnswer" }>;
 
 interface Question {
   readonly requestId: number;
-  readonly wish: LeadershipWish;
+  readonly wish: LeadershipOperation;
   readonly until: "accepted" | "moved";
   readonly deadlineMs: number;
   readonly done: (outcome: LeadershipOutcome) => void;
@@ -45,7 +45,7 @@ interface Attempt {
   nextAtMs: number;
 }
 
-export interface HandoversPorts {
+export interface TransferRequestsPorts {
   readonly nodeId: NodeId;
   readonly core: RaftCoreApi;
   monotonicMs(): number;
@@ -54,20 +54,20 @@ export interface HandoversPorts {
   plan(): void;
 }
 
-export class Handovers implements LeadershipControl {
-  readonly #ports: HandoversPorts;
+export class TransferRequests implements LeadershipControl {
+  readonly #ports: TransferRequestsPorts;
   readonly #questions: Map<number, Question> = new Map();
   #nextRequestId: number;
   #attempt: Attempt | null = null;
 
   /** `firstRequestId` must differ at every start, so that replies to an earlier process are ignored. */
-  constructor(ports: HandoversPorts, firstRequestId: number) {
+  constructor(ports: TransferRequestsPorts, firstRequestId: number) {
     this.#ports = ports;
     this.#nextRequestId = firstRequestId;
   }
 
   ask(
-    wish: LeadershipWish,
+    wish: LeadershipOperation,
     options: { readonly until: "accepted" | "moved"; readonly timeoutMs: number },
     done: (outcome: LeadershipOutcome) => void,
   ): void {
@@ -146,7 +146,7 @@ export class Handovers implements LeadershipControl {
     }
   }
 
-  #answered(question: Question, by: NodeId, answer: LeadershipAnswer): void {
+  #answered(question: Question, by: NodeId, answer: LeadershipResponse): void {
     // After "notLeader", the request stays open and is sent to the next leader.
     if (answer === "notLeader" || question.acceptedBy !== null) return;
     question.acceptedBy = by;
@@ -163,8 +163,8 @@ export class Handovers implements LeadershipControl {
   #take(
     from: NodeId,
     requestId: number,
-    { wish, timeoutMs }: { readonly wish: LeadershipWish; readonly timeoutMs: number },
-  ): LeadershipAnswer {
+    { wish, timeoutMs }: { readonly wish: LeadershipOperation; readonly timeoutMs: number },
+  ): LeadershipResponse {
     const { core } = this.#ports;
     const attempt = this.#attempt;
     if (attempt?.from === from && attempt.requestId === requestId) return "accepted";
@@ -184,7 +184,7 @@ export class Handovers implements LeadershipControl {
     return "accepted";
   }
 
-  #cancel(): LeadershipAnswer {
+  #cancel(): LeadershipResponse {
     const wasUnderWay = this.#attempt !== null;
     this.#attempt = null;
     const wasBegun = this.#ports.core.cancelTransfer();

@@ -2,7 +2,7 @@
  * Decides when a replica needs its next tick, and how long its leader may stay silent. Work that is scheduled by the clock rather than by
  * ticks, such as requests to the leader and snapshots, tolerates the delay of an idle period (ticker.ts).
  */
-import { restingHeartbeatInterval } from "@ferrite/raft";
+import { idleHeartbeatInterval } from "@ferrite/raft";
 import type { ReplicaLimits } from "./options.ts";
 import type { ReplicaParts } from "./replica-parts.ts";
 import { hasWork } from "./writes/expiry-cycle.ts";
@@ -12,7 +12,7 @@ const QUIET_HEARTBEATS = 1.25;
 
 /** The first tick from now, counted from 1, at which there may be something to do. */
 export function ticksUntilDue(parts: ReplicaParts, tickMs: number): number {
-  if (!isAtRest(parts) || parts.busy.pausesApply(parts.monotonicMs())) return 1;
+  if (!isLeaderIdle(parts) || parts.busy.pausesApply(parts.monotonicMs())) return 1;
   if (!parts.followerLease.isIdle || !parts.leaseGrants.isIdle) return 1;
   const { core, machine, blockedWrites, blockedReads } = parts;
   const expires = core.role() === "leader" && hasWork(machine.keyspace);
@@ -30,14 +30,14 @@ export function ticksUntilDue(parts: ReplicaParts, tickMs: number): number {
  */
 export function leaderQuietMs(parts: ReplicaParts, limits: ReplicaLimits): number {
   const { heartbeatIntervalMs, electionTimeoutMs } = limits;
-  const intervalMs = isAtRest(parts)
-    ? restingHeartbeatInterval(heartbeatIntervalMs, electionTimeoutMs)
+  const intervalMs = isLeaderIdle(parts)
+    ? idleHeartbeatInterval(heartbeatIntervalMs, electionTimeoutMs)
     : heartbeatIntervalMs;
   return QUIET_HEARTBEATS * intervalMs;
 }
 
 /** Whether a leader is known and no client request, internal request or disk write is pending. */
-function isAtRest(parts: ReplicaParts): boolean {
+function isLeaderIdle(parts: ReplicaParts): boolean {
   return (
     parts.core.leader() !== null &&
     parts.proposals.isIdle &&

@@ -10,7 +10,7 @@ import type { Clock } from "./logical-clock.ts";
 
 /** A clock within this distance of the median is used unchanged. It exceeds any message delay, unless a node stalls. */
 export const CLOCK_OFFSET_MS_MAX = 10_000;
-const TELL_INTERVAL_MS = 10_000;
+const REPORT_INTERVAL_MS = 10_000;
 /** A comparison stays valid for this much wall-clock time. A node whose clock steps by more notifies the others at once. */
 const COMPARED_MS = 1000;
 
@@ -24,19 +24,19 @@ export interface MajorityClockPorts {
 }
 
 /** A peer's wall clock minus this node's monotonic clock, from its last two reports. A delayed report gives a smaller value. */
-interface Told {
+interface ClockReport {
   readonly lastMs: number;
   readonly beforeMs: number;
 }
 
 export class MajorityClock implements Clock {
   readonly #ports: MajorityClockPorts;
-  readonly #told = new Map<NodeId, Told>();
+  readonly #told = new Map<NodeId, ClockReport>();
   /** In local wall-clock time. */
   #comparedAtMs = -Infinity;
   #correctionMs = 0;
   /** Both clocks at the last broadcast. */
-  #toldAll = { wallMs: 0, monotonicMs: -Infinity };
+  #lastBroadcast = { wallMs: 0, monotonicMs: -Infinity };
 
   constructor(ports: MajorityClockPorts) {
     this.#ports = ports;
@@ -67,10 +67,10 @@ export class MajorityClock implements Clock {
   tick(): void {
     const { clock, nodeId } = this.#ports;
     const now = { wallMs: clock.nowMs(), monotonicMs: clock.monotonicMs() };
-    const passedMs = now.monotonicMs - this.#toldAll.monotonicMs;
-    const wasSet = Math.abs(now.wallMs - this.#toldAll.wallMs - passedMs) > COMPARED_MS;
-    if (passedMs < TELL_INTERVAL_MS && !wasSet) return;
-    this.#toldAll = now;
+    const passedMs = now.monotonicMs - this.#lastBroadcast.monotonicMs;
+    const wasSet = Math.abs(now.wallMs - this.#lastBroadcast.wallMs - passedMs) > COMPARED_MS;
+    if (passedMs < REPORT_INTERVAL_MS && !wasSet) return;
+    this.#lastBroadcast = now;
     const members = this.#ports.members();
     for (const id of members) if (id !== nodeId) this.#ports.tell(id, now.wallMs);
     for (const id of this.#told.keys()) if (!members.includes(id)) this.#told.delete(id);

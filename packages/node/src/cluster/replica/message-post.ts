@@ -8,23 +8,23 @@ export interface MessageReceiver {
   disconnected(peer: NodeId): void;
 }
 
-export interface MessagePostPorts {
+export interface PubSubRelayPorts {
   readonly nodeId: NodeId;
   readonly incarnation: number;
   readonly transport: Pick<Transport, "send" | "connected" | "relaysMessages"> & { flush(): void };
   members(): readonly NodeId[];
   appliedIndex(): Index;
-  /** See AppliedSide.reachedIndex. */
+  /** See AppliedState.reachedIndex. */
   reachedIndex(): Index;
   confirmRead(done: (errorText: string | null) => void): void;
   defer(run: () => void): void;
 }
 
-export class MessagePost {
+export class PubSubRelay {
   receiver: MessageReceiver | null = null;
-  readonly #ports: MessagePostPorts;
+  readonly #ports: PubSubRelayPorts;
 
-  constructor(ports: MessagePostPorts) {
+  constructor(ports: PubSubRelayPorts) {
     this.#ports = ports;
   }
 
@@ -84,7 +84,7 @@ export class MessagePost {
   }
 }
 
-export function isMessageWord(payload: PeerPayload): payload is MessageWord {
+export function isPubSubMessage(payload: PeerPayload): payload is MessageWord {
   switch (payload.kind) {
     case "messages":
     case "receivers":

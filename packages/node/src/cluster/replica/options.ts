@@ -156,7 +156,7 @@ export interface ReplicaEvents {
   /** The disk has stalled (true) or recovered (false). */
   diskStalled(stalled: boolean): void;
   /** The members' states were compared (R32). */
-  stateJudged?(verdict: StateVerdict): void;
+  statesCompared?(verdict: StateVerdict): void;
   /** The replica has failed, for example on an unreadable entry or a log error. The node must stop. */
   failed(error: Error): void;
   /** A round has finished, so replies may be flushed to their sockets. */

@@ -1,7 +1,7 @@
 /** Sends a replica's messages: plain payloads, snapshot chunks, and Raft messages that had to wait for the disk. */
 import type { Message, NodeId, RaftCoreApi } from "@ferrite/raft";
-import type { IntakePace } from "./backlog/intake-pace.ts";
-import type { SnapshotKeeper } from "./snapshots/snapshot-keeper.ts";
+import type { AppendBackpressure } from "./backlog/intake-pace.ts";
+import type { SnapshotManager } from "./snapshots/snapshot-keeper.ts";
 import type { PeerPayload, Transport } from "./transport.ts";
 import type { SafeMode } from "./safe-mode/safe-mode.ts";
 
@@ -9,9 +9,9 @@ export interface OutgoingPorts {
   readonly nodeId: NodeId;
   readonly core: RaftCoreApi;
   readonly transport: Transport;
-  readonly pace: IntakePace;
+  readonly pace: AppendBackpressure;
   readonly safeMode: SafeMode | undefined;
-  snapshots(): SnapshotKeeper;
+  snapshots(): SnapshotManager;
   /** Schedules a round. */
   plan(): void;
 }
@@ -46,7 +46,7 @@ export class Outgoing {
     });
   }
 
-  /** Sends the acknowledgement that IntakePace has held back, if apply has caught up. */
+  /** Sends the acknowledgement that AppendBackpressure has held back, if apply has caught up. */
   releaseHeld(): void {
     const message = this.#ports.pace.takeDue();
     if (message !== null) this.message(message);

@@ -5,10 +5,10 @@ import type { Evictor } from "./eviction/evictor.ts";
 import type { EntryWriter } from "./writes/entry-writer.ts";
 import type { FollowerLease } from "./reads/follower-lease.ts";
 import type { LeaseGrants } from "./reads/lease-grants.ts";
-import type { Handovers } from "./handovers.ts";
+import type { TransferRequests } from "./handovers.ts";
 import type { MajorityClock } from "./majority-clock.ts";
 import type { Proposals } from "./writes/proposals.ts";
-import type { SnapshotKeeper } from "./snapshots/snapshot-keeper.ts";
+import type { SnapshotManager } from "./snapshots/snapshot-keeper.ts";
 import type { MessageWord, PeerPayload } from "./transport.ts";
 import type { UsersAccess } from "./users/users-access.ts";
 import type { SafeMode } from "./safe-mode/safe-mode.ts";
@@ -16,25 +16,25 @@ import type { SafeMode } from "./safe-mode/safe-mode.ts";
 /** The delay before a batch that the leader refused is forwarded again. */
 const REFUSED_PAUSE_MS = 20;
 
-export interface PeerMailReceivers {
+export interface PeerMessageHandlers {
   readonly entries: EntryWriter;
   readonly proposals: Proposals;
   readonly copies: CopyCounts;
   readonly access: UsersAccess;
-  readonly leadership: Handovers;
+  readonly leadership: TransferRequests;
   readonly eviction: Evictor;
   readonly leaseGrants: LeaseGrants;
   readonly followerLease: FollowerLease;
   readonly clocks: MajorityClock;
   readonly safeMode: SafeMode | undefined;
-  snapshots(): SnapshotKeeper;
+  snapshots(): SnapshotManager;
   monotonicMs(): number;
 }
 
-export class PeerMail {
-  readonly #receivers: PeerMailReceivers;
+export class PeerMessageRouter {
+  readonly #receivers: PeerMessageHandlers;
 
-  constructor(receivers: PeerMailReceivers) {
+  constructor(receivers: PeerMessageHandlers) {
     this.#receivers = receivers;
   }
 
@@ -60,7 +60,7 @@ export class PeerMail {
       case "chunkNotice":
       case "chunkRead":
       case "chunkBytes":
-        return this.#receivers.snapshots().receiveLoan(from, payload);
+        return this.#receivers.snapshots().receiveDelegation(from, payload);
       case "memoryLimit":
       case "useQuestion":
       case "useAnswer":

@@ -5,13 +5,13 @@ import { uuidBytes, uuidText } from "../../engine/state-machine/batch.ts";
 import { NO_POOL, type EntryPool } from "../../engine/state-machine/entry-pool.ts";
 import type { StateMachine } from "../../engine/state-machine/state-machine.ts";
 import type { WriteClient } from "../../engine/state-machine/write-client.ts";
-import { AppliedSide } from "./writes/applied-side.ts";
+import { AppliedState } from "./writes/applied-side.ts";
 import { departing } from "../../engine/membership/member-record.ts";
 import { AbsentNodes } from "./blocking/absent-nodes.ts";
 import { BlockedReads } from "./blocking/blocked-reads.ts";
 import { BlockedWrites } from "./blocking/blocked-writes.ts";
 import { ReplicatedAnchors } from "./audit-anchors.ts";
-import { IntakePace } from "./backlog/intake-pace.ts";
+import { AppendBackpressure } from "./backlog/intake-pace.ts";
 import { LogRetention } from "./backlog/log-retention.ts";
 import { StoredEntries } from "./backlog/stored-entries.ts";
 import { BusyTime } from "./busy-time.ts";
@@ -20,7 +20,7 @@ import { CopyCounts } from "./copy-counts.ts";
 import { DiskStepDowns } from "./disk/disk-step-downs.ts";
 import { DiskWatch, diskWatchOptions } from "./disk/disk-watch.ts";
 import { EntryWriter } from "./writes/entry-writer.ts";
-import { Handovers } from "./handovers.ts";
+import { TransferRequests } from "./handovers.ts";
 import { FOLLOWER_LEASES_LEVEL } from "../../engine/feature-level.ts";
 import { FollowerLease } from "./reads/follower-lease.ts";
 import { LeaseGrants } from "./reads/lease-grants.ts";
@@ -28,7 +28,7 @@ import { LeaseReads } from "./reads/lease-reads.ts";
 import { SlowHolders } from "./reads/slow-holders.ts";
 import { LogicalClock } from "./logical-clock.ts";
 import { MajorityClock } from "./majority-clock.ts";
-import { MessagePost } from "./message-post.ts";
+import { PubSubRelay } from "./message-post.ts";
 import {
   raftOptions,
   REQUEST_ID_START_MAX,
@@ -36,7 +36,7 @@ import {
   type ReplicaPorts,
 } from "./options.ts";
 import { Outgoing } from "./outgoing.ts";
-import { PeerMail } from "./peer-mail.ts";
+import { PeerMessageRouter } from "./peer-mail.ts";
 import { DurationCounts } from "../../platform/os/duration-counts.ts";
 import { Proposals } from "./writes/proposals.ts";
 import { LinearizableReads } from "./reads/reads.ts";
@@ -48,7 +48,7 @@ import { ReplicatedSettings } from "./settings/replicated-settings.ts";
 import { ReplicatedMembers } from "./members/replicated-members.ts";
 import { Rounds } from "./rounds.ts";
 import { ServiceState } from "./service-state.ts";
-import { SnapshotKeeper } from "./snapshots/snapshot-keeper.ts";
+import { SnapshotManager } from "./snapshots/snapshot-keeper.ts";
 import type { StateChecks } from "./checks/state-checks.ts";
 import type { PeerPayload } from "./transport.ts";
 import { UsersAccess } from "./users/users-access.ts";
@@ -90,7 +90,7 @@ export class ReplicaParts {
   readonly entries: EntryWriter;
   readonly eviction: Evictor;
   readonly writes: ReadyWrites;
-  readonly applied: AppliedSide;
+  readonly applied: AppliedState;
   // Reads.
   readonly reads: LinearizableReads;
   readonly leases: LeaseReads;
@@ -104,12 +104,12 @@ export class ReplicaParts {
   readonly absentNodes: AbsentNodes;
   // The other nodes.
   readonly outgoing: Outgoing;
-  readonly mail: PeerMail;
+  readonly router: PeerMessageRouter;
   readonly copies: CopyCounts;
   /** Pub/Sub traffic, which bypasses the log. */
-  readonly messages: MessagePost;
-  readonly leadership: Handovers;
-  readonly snapshots: SnapshotKeeper;
+  readonly messages: PubSubRelay;
+  readonly leadership: TransferRequests;
+  readonly snapshots: SnapshotManager;
   readonly retention: LogRetention;
   readonly stored: StoredEntries;
   // The disk.
@@ -183,7 +183,7 @@ export class ReplicaParts {
       isDeparting: () => departing(this.machine.members.change) === this.nodeId,
       submit: calls.submit,
       giveBackFailed: (errorText) => ports.events.giveBackFailed?.(errorText),
-      tellCommit: (nodeKey) => {
+      sendCommit: (nodeKey) => {
         if (leads()) this.core.pushCommit(uuidText(nodeKey));
       },
     });
@@ -195,7 +195,7 @@ export class ReplicaParts {
       connected: (peer) => ports.transport.connected(peer),
       submit: calls.submit,
     });
-    this.applied = new AppliedSide(recovered.machine, {
+    this.applied = new AppliedState(recovered.machine, {
       safeMode: ports.safeMode,
       core: this.core,
       clock: this.clock,
@@ -217,7 +217,7 @@ export class ReplicaParts {
     });
     this.outgoing = new Outgoing({
       safeMode: ports.safeMode,
-      pace: new IntakePace({
+      pace: new AppendBackpressure({
         unappliedBytesMax: Math.min(limits.logCacheBytesMax, limits.inflightBytesMax),
         unappliedBytes: () => this.applied.waitingBytes,
         commitIndex: () => this.core.commitIndex(),
@@ -337,7 +337,7 @@ export class ReplicaParts {
       },
       followerLeaseMs,
     );
-    this.leadership = new Handovers(
+    this.leadership = new TransferRequests(
       { nodeId: this.nodeId, core: this.core, monotonicMs, send, plan },
       firstRequestId,
     );
@@ -367,7 +367,7 @@ export class ReplicaParts {
       },
       { maxStalenessMs: limits.aclMaxStalenessMs, firstRequestId },
     );
-    this.mail = new PeerMail({
+    this.router = new PeerMessageRouter({
       safeMode: ports.safeMode,
       entries: this.entries,
       proposals: this.proposals,
@@ -381,7 +381,7 @@ export class ReplicaParts {
       snapshots: () => this.snapshots,
       monotonicMs,
     });
-    this.messages = new MessagePost({
+    this.messages = new PubSubRelay({
       nodeId: options.nodeId,
       incarnation: options.incarnation,
       transport: ports.transport,
@@ -430,7 +430,7 @@ export class ReplicaParts {
       snapshotLogBytes: () => this.snapshots.thresholdBytes,
       isDiskFull: () => this.service.isDiskFull,
     });
-    this.snapshots = new SnapshotKeeper({
+    this.snapshots = new SnapshotManager({
       retention: this.retention,
       replica: options,
       latest: recovered.snapshot,

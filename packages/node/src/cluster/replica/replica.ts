@@ -13,18 +13,18 @@ import type { Message, NodeId, Role } from "@ferrite/raft";
 import type { KeyspaceApi, Shortage } from "@ferrite/storage";
 import type { LookupCounters, ReadRun } from "../../engine/commands/command.ts";
 import type { Consistency } from "../../engine/commands/arguments/consistency-levels.ts";
-import type { DiskAnswers } from "../../engine/commands/views/disk-facts.ts";
+import type { DiskStallFacts } from "../../engine/commands/views/disk-facts.ts";
 import { APPLICATIONS_LEVEL } from "../../engine/feature-level.ts";
 import type { Argv } from "../../engine/resp/argv.ts";
 import type { Reply } from "../../engine/resp/reply.ts";
 import { NODE_ACTOR_ID } from "../../engine/state-machine/batch.ts";
 import { ReplicaError } from "../../engine/state-machine/errors.ts";
 import { isInternalWrite } from "../../engine/state-machine/internal-writes.ts";
-import type { KeyHearer } from "../../engine/state-machine/key-changes.ts";
+import type { KeyChangeListener } from "../../engine/state-machine/key-changes.ts";
 import type { StateMachine } from "../../engine/state-machine/state-machine.ts";
 import { NO_CHANGE } from "../../engine/state-machine/waiting-writes.ts";
 import type { WriteClient } from "../../engine/state-machine/write-client.ts";
-import type { AppliedSide } from "./writes/applied-side.ts";
+import type { AppliedState } from "./writes/applied-side.ts";
 import type { LeaseReads } from "./reads/lease-reads.ts";
 import type { ReplicaLimits, ReplicaOptions, ReplicaPorts } from "./options.ts";
 import type { DurationCounts } from "../../platform/os/duration-counts.ts";
@@ -32,7 +32,7 @@ import type { Proposals } from "./writes/proposals.ts";
 import type { ReadRunner } from "./reads/read-runner.ts";
 import type { LinearizableReads } from "./reads/reads.ts";
 import { InternalClient } from "./internal-client.ts";
-import { isMessageWord } from "./message-post.ts";
+import { isPubSubMessage } from "./message-post.ts";
 import { ReplicaParts } from "./replica-parts.ts";
 import { leaderQuietMs, ticksUntilDue } from "./idle-schedule.ts";
 import type { Rounds } from "./rounds.ts";
@@ -75,7 +75,7 @@ export class Replica implements WritePath, TransportEvents {
   // Direct references for the hot path.
   readonly #rounds: Rounds;
   readonly #proposals: Proposals;
-  readonly #applied: AppliedSide;
+  readonly #applied: AppliedState;
   readonly #reads: LinearizableReads;
   readonly #leases: LeaseReads;
   readonly #readRunner: ReadRunner;
@@ -257,8 +257,8 @@ export class Replica implements WritePath, TransportEvents {
   }
 
   /** Sets the listener for key changes. */
-  hearKeys(hearer: KeyHearer): void {
-    this.#applied.keyHearer = hearer;
+  listenToKeys(changeListener: KeyChangeListener): void {
+    this.#applied.keyChangeListener = changeListener;
   }
 
   // ---- Accessors --------------------------------------------------------------------------------------------
@@ -300,7 +300,7 @@ export class Replica implements WritePath, TransportEvents {
   }
 
   /** The disk's stall status. */
-  get disk(): DiskAnswers {
+  get disk(): DiskStallFacts {
     return this.#parts.disk.answers;
   }
 
@@ -424,9 +424,9 @@ export class Replica implements WritePath, TransportEvents {
     if (this.service.isStopped) return;
     this.busy.peerHeard(from);
     // Pub/Sub messages need no round.
-    if (isMessageWord(payload)) return this.messages.received(from, payload);
+    if (isPubSubMessage(payload)) return this.messages.received(from, payload);
     if (payload.kind === "raft") this.#receiveMessage(from, payload.message, senderTimeMs);
-    else this.#parts.mail.receive(from, payload);
+    else this.#parts.router.receive(from, payload);
     const needsRound = !rarelyNeedsRound(payload) || !this.copies.isIdle;
     if (needsRound || !this.#work.answer()) this.#plan();
   }

@@ -39,7 +39,7 @@ export class RoundWork {
     if (reads.isGathering && core.leader() !== null) {
       reads.pump((requestId) => core.readIndex(requestId), nowMs);
     }
-    entries.tellWaiting();
+    entries.sendCommitToWaiting();
     while (core.hasReady()) this.#carryOut(core.ready());
     // Flush first, so that peers store new entries while this node applies. Applying a batch can take as long as their disk writes.
     this.#ports.transport.flush();
@@ -57,7 +57,7 @@ export class RoundWork {
     access.work();
     this.#parts.leaseGrants.revokeIfNeeded();
     // The commit index is not pushed at once, because the clients that get replies now will write again and their append carries it.
-    looksAgain = entries.tellCommit() || proposals.hasGathered(nowMs) || looksAgain;
+    looksAgain = entries.sendCommit() || proposals.hasGathered(nowMs) || looksAgain;
     while (core.hasReady()) this.#carryOut(core.ready());
     this.#ports.transport.flush();
     this.#ports.events.roundDone();

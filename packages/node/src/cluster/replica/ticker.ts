@@ -17,7 +17,7 @@ import type { TransportEvents } from "./transport.ts";
  * The longest idle period, which bounds the delay of work scheduled by the clock. Rounds do not extend it, or a node that only serves reads
  * would never reconfirm its ACL state with the leader.
  */
-const REST_MS_MAX = 250;
+const IDLE_MS_MAX = 250;
 
 export interface TickerPorts {
   readonly tickMs: number;
@@ -52,20 +52,20 @@ export function tickingOf(replica: Replica, tick: Ticking["tick"]): Ticking {
 
 export class Ticker {
   readonly #ports: TickerPorts;
-  readonly #restTicksMax: number;
+  readonly #idleTicksMax: number;
   #ticking: Ticking | null = null;
   /** All ticks up to this time have been delivered. */
   #toldMs = 0;
   /** The ticks from `#toldMs` until the timer is due. 0 until the round after the last delivery has finished. */
   #dueTicks = 0;
   /** The ticks left in this idle period. */
-  #restTicks = 0;
+  #idleTicks = 0;
   #ringsAtMs = Infinity;
   #cancel: () => void = () => undefined;
 
   constructor(ports: TickerPorts) {
     this.#ports = ports;
-    this.#restTicksMax = Math.max(1, Math.floor(REST_MS_MAX / ports.tickMs));
+    this.#idleTicksMax = Math.max(1, Math.floor(IDLE_MS_MAX / ports.tickMs));
   }
 
   /** Delivers the first tick immediately. */
@@ -116,7 +116,7 @@ export class Ticker {
     if (passedTicks <= 0) return;
     const count = Math.min(passedTicks, this.#dueTicks - 1);
     this.#dueTicks -= count;
-    this.#restTicks -= count;
+    this.#idleTicks -= count;
     this.#toldMs = passedTicks > count ? nowMs : this.#toldMs + count * tickMs;
     this.#ticking?.rested(count);
     if (passedTicks > count) this.#ticking?.missed(passedTicks - count);
@@ -125,7 +125,7 @@ export class Ticker {
   /** Recomputes the due tick, which a round may have moved in either direction. */
   #plan(): void {
     if (this.#ticking === null || this.#dueTicks === 1) return;
-    this.#dueTicks = Math.min(this.#ticking.ticksUntilDue(), this.#restTicks);
+    this.#dueTicks = Math.min(this.#ticking.ticksUntilDue(), this.#idleTicks);
     // A timer that would fire too early is left running, and is set again when it fires.
     if (this.#dueAtMs() < this.#ringsAtMs) this.#setTimer();
   }
@@ -156,7 +156,7 @@ export class Ticker {
   #tell(count: number, nowMs: number): void {
     this.#toldMs = nowMs;
     this.#dueTicks = 0;
-    this.#restTicks = this.#restTicksMax;
+    this.#idleTicks = this.#idleTicksMax;
     this.#ticking?.tick(count);
   }
 }

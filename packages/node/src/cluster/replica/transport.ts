@@ -12,8 +12,8 @@ import type {
   SnapshotSource,
 } from "@ferrite/raft";
 import type {
-  LeadershipAnswer,
-  LeadershipWish,
+  LeadershipResponse,
+  LeadershipOperation,
 } from "../../engine/commands/views/leadership-control.ts";
 import type { EntryPool } from "../../engine/state-machine/entry-pool.ts";
 import type { SkipMessage } from "./safe-mode/skip-votes.ts";
@@ -50,20 +50,20 @@ export type PeerPayload =
   | {
       readonly kind: "leadershipAsk";
       readonly requestId: number;
-      readonly wish: LeadershipWish;
+      readonly wish: LeadershipOperation;
       readonly timeoutMs: number;
     }
   | {
       readonly kind: "leadershipAnswer";
       readonly requestId: number;
-      readonly answer: LeadershipAnswer;
+      readonly answer: LeadershipResponse;
     }
   /** The sender's wall clock (majority-clock.ts). Sent only to peers that support it. */
   | { readonly kind: "wallClock"; readonly wallMs: number }
   | LeaseRequest
   | LeaseGrant
   | SkipMessage
-  | SnapshotLoan
+  | DelegationMessage
   | EvictionWord
   | MessageWord;
 
@@ -111,7 +111,7 @@ export type EvictionWord =
   | { readonly kind: "useAnswer"; readonly requestId: number; readonly answer: Uint8Array };
 
 /** Messages of a snapshot transfer that the leader directs and a follower serves (snapshots/snapshot-sources.ts). */
-export type SnapshotLoan =
+export type DelegationMessage =
   /** The leader asks whether the receiver can serve `to` a snapshot at `minimumIndex` or later. */
   | {
       readonly kind: "snapshotAsk";
@@ -123,7 +123,7 @@ export type SnapshotLoan =
     }
   | { readonly kind: "snapshotOffer"; readonly requestId: number; readonly offer: SnapshotOffer }
   /** The leader announces a chunk, whose data the receiver fetches from the source. */
-  | { readonly kind: "chunkNotice"; readonly chunk: LentChunk }
+  | { readonly kind: "chunkNotice"; readonly chunk: DelegatedChunk }
   /** Requests a byte range of the source's snapshot file. */
   | {
       readonly kind: "chunkRead";
@@ -143,7 +143,7 @@ export type SnapshotOffer =
   | { readonly state: "beingTaken"; readonly index: Index }
   | { readonly state: "ready"; readonly meta: SnapshotMeta; readonly incarnation: number };
 
-export type LentChunk = SnapshotChunk & { readonly source: SnapshotSource };
+export type DelegatedChunk = SnapshotChunk & { readonly source: SnapshotSource };
 
 export interface Transport {
   /** Holds the buffers of large entries. The transport retains those that it has yet to send. Without a pool, no buffer is reused. */
@@ -154,7 +154,7 @@ export interface Transport {
    */
   send(to: NodeId, payload: PeerPayload): boolean;
   connected(peer: NodeId): boolean;
-  /** Whether the peer's version supports `SnapshotLoan` messages. False without a link. */
+  /** Whether the peer's version supports `DelegationMessage` messages. False without a link. */
   lendsSnapshots(peer: NodeId): boolean;
   /** Whether the peer's version supports `MessageWord` messages. */
   relaysMessages(peer: NodeId): boolean;

@@ -279,18 +279,24 @@ export class FirstShard {
     const lacking: number[] = [];
     for (const shard of others) {
       const stops = this.#stopsWhenIsolated(shard);
-      const patienceMs = this.#isInContact(shard.id) ? INCOMPLETE_AFTER_MS : OUT_OF_CONTACT_WAIT_MS;
-      this.#settle(shard.id, stops ? node.replica.access.staleAfterMs : patienceMs, (result) => {
-        if (result === "stopped" || (result === "late" && !stops)) lacking.push(shard.id);
-        if (--left > 0) return;
-        if (lacking.length === 0) done(null);
-        else
-          done(
-            node.isStopped
-              ? STOPPED_BEFORE_SETTLED
-              : incompleteText(lacking.toSorted((one, other) => one - other)),
-          );
-      });
+      const incompleteAfterMs = this.#isInContact(shard.id)
+        ? INCOMPLETE_AFTER_MS
+        : OUT_OF_CONTACT_WAIT_MS;
+      this.#settle(
+        shard.id,
+        stops ? node.replica.access.staleAfterMs : incompleteAfterMs,
+        (result) => {
+          if (result === "stopped" || (result === "late" && !stops)) lacking.push(shard.id);
+          if (--left > 0) return;
+          if (lacking.length === 0) done(null);
+          else
+            done(
+              node.isStopped
+                ? STOPPED_BEFORE_SETTLED
+                : incompleteText(lacking.toSorted((one, other) => one - other)),
+            );
+        },
+      );
     }
     return undefined;
   }

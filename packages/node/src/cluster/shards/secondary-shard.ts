@@ -58,7 +58,7 @@ export class SecondaryShard {
   #hasAsked = false;
   #firstAskedAtMs = Infinity;
   /** Selects the node of the first shard that is asked next. */
-  #turn = 0;
+  #nextNode = 0;
   #failures = 0;
   readonly #reasons = new FailureReasons();
   #warnAtMs = 0;
@@ -163,7 +163,7 @@ export class SecondaryShard {
     const nodes = this.#firstNodes();
     if (nodes.length === 0) return "ERR this restored shard needs the first-shard setting";
     this.#firstAskedAtMs = Math.min(this.#firstAskedAtMs, node.ports.monotonicMs());
-    const position = this.#turn % nodes.length;
+    const position = this.#nextNode % nodes.length;
     const rounds = 1 + Math.floor(this.#failures / nodes.length);
     const timeoutMs = Math.min(rounds * SYNC_TIMEOUT_MS, SYNC_TIMEOUT_MS_MAX);
     const outcome = yield* wait<CallOutcome>((done) =>
@@ -175,11 +175,11 @@ export class SecondaryShard {
       ),
     );
     if (!outcome.ok) {
-      this.#turn++;
+      this.#nextNode++;
       const reason = this.#reasons.note(position, nodes.length, outcome.errorText);
       if (outcome.errorText.startsWith(EXCLUDED)) return (yield* this.#exclude()) ?? reason;
       const askingMs = node.ports.monotonicMs() - this.#firstAskedAtMs;
-      this.#hasAsked ||= this.#turn >= nodes.length || askingMs >= FIRST_CONTACT_MS;
+      this.#hasAsked ||= this.#nextNode >= nodes.length || askingMs >= FIRST_CONTACT_MS;
       return reason;
     }
     this.#reasons.clear();

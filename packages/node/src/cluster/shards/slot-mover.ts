@@ -42,7 +42,7 @@ export class SlotMover {
   readonly index: SlotIndex;
   readonly #node: ShardNode;
   readonly #calls: ShardCalls;
-  readonly #tellFirst: (change: SharedChange) => Task<SharedOutcome>;
+  readonly #sendReport: (change: SharedChange) => Task<SharedOutcome>;
   #isRunning = false;
   /** This node's copy for the move that is being handed over. */
   #given: SlotCopy | null = null;
@@ -58,12 +58,12 @@ export class SlotMover {
   constructor(
     node: ShardNode,
     calls: ShardCalls,
-    tellFirst: (change: SharedChange) => Task<SharedOutcome>,
+    reportToFirstShard: (change: SharedChange) => Task<SharedOutcome>,
   ) {
     this.#node = node;
     this.index = new SlotIndex(node);
     this.#calls = calls;
-    this.#tellFirst = tellFirst;
+    this.#sendReport = reportToFirstShard;
     calls.serve(Request.Step, (body, reply) => node.run(this.#receiveStep(body), reply));
   }
 
@@ -132,7 +132,7 @@ export class SlotMover {
     const failure = kind === "adopt" ? null : CANCELLED;
     const error =
       errorOf(yield* this.#node.propose({ kind, moveId })) ??
-      errorOf(yield* this.#tellFirst({ kind: "ended", moveId, failure }));
+      errorOf(yield* this.#sendReport({ kind: "ended", moveId, failure }));
     if (error === null) this.#reportedMoveId = moveId;
     return error;
   }
@@ -170,7 +170,7 @@ export class SlotMover {
       if (owned.ok) this.#count(outgoing);
       else return owned.errorText;
     }
-    const error = errorOf(yield* this.#tellFirst({ kind: "ended", moveId, failure }));
+    const error = errorOf(yield* this.#sendReport({ kind: "ended", moveId, failure }));
     if (error === null) this.#reportedAttempt = attempt;
     return error;
   }

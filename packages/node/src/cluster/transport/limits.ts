@@ -38,7 +38,7 @@ export interface PeerLimits {
   /** The most nodes that may be asking to join at once. */
   readonly askingNodesMax: number;
   /** Multiplies the redial delay for a peer that is configured but unknown to the cluster. */
-  readonly strangerDelayFactor: number;
+  readonly unknownPeerDelayFactor: number;
   /** The first delay between seed searches while a peer is missing. It doubles up to `searchDelayMaxMs`. */
   readonly searchDelayMinMs: number;
   readonly searchDelayMaxMs: number;
@@ -68,7 +68,7 @@ export const DEFAULT_PEER_LIMITS: PeerLimits = {
   linkRenewalMs: 10_000,
   joinAskIntervalMs: 2000,
   askingNodesMax: 16,
-  strangerDelayFactor: 10,
+  unknownPeerDelayFactor: 10,
   searchDelayMinMs: 100,
   searchDelayMaxMs: 5000,
   inquiriesMax: 8,

@@ -329,7 +329,7 @@ export class PeerNetwork implements Transport, MemberLinks, GossipIntroductions,
     }
     this.#active = true;
     this.#links.announceHello();
-    this.#links.tellAllConnected();
+    this.#links.reportAllConnected();
   }
 
   send(to: NodeId, payload: PeerPayload): boolean {

@@ -13,7 +13,7 @@ export interface NamedValues {
   readonly values: readonly string[];
 }
 
-interface Place {
+interface ValueRange {
   readonly index: number;
   readonly start: number;
   readonly end: number;
@@ -58,7 +58,7 @@ export class ConfigText {
   }
 
   /** The range of the value in each line of the setting, excluding a trailing comment. */
-  #placesOf({ names, manyWords }: NamedValues): readonly Place[] {
+  #placesOf({ names, manyWords }: NamedValues): readonly ValueRange[] {
     return this.#lines.flatMap((line, index) => {
       if (isComment(line)) return [];
       const read = readWords(line);

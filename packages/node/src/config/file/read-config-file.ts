@@ -6,7 +6,7 @@ import { Glob } from "@ferrite/acl";
 import { isThere, readTextFileSync, TextFileError } from "../../platform/files/index.ts";
 import { ConfigError } from "../config-error.ts";
 import type { HostFacts } from "../node-config.ts";
-import { placePath } from "../place-paths.ts";
+import { resolvePath } from "../place-paths.ts";
 import { readLines, type Directive } from "./conf-file.ts";
 import type { ConfigFile, Included } from "./read-directives.ts";
 
@@ -24,7 +24,7 @@ export function readConfigFile(
   path: string,
   host: Surroundings = { workingDirectory: process.cwd(), homeDirectory: homedir() },
 ): ConfigFile {
-  const placed = placePath(path, [host.workingDirectory], host);
+  const placed = resolvePath(path, [host.workingDirectory], host);
   if (!placed.ok) throw new ConfigError([{ setting: null, source: path, text: placed.problem }]);
   const absolutePath = placed.path;
   let content: string;
@@ -76,14 +76,14 @@ class IncludeReader {
     // read-directives.ts reports the wrong number of arguments.
     if (word === undefined || words.length !== 1) return { ok: true, files: [] };
     const { workingDirectory } = this.#host;
-    const places = [this.#directory, workingDirectory, dirname(chain.at(-1) ?? "/")];
+    const directories = [this.#directory, workingDirectory, dirname(chain.at(-1) ?? "/")];
     if (hasWildcards(word.text)) {
-      const found = places
+      const found = directories
         .map((place) => this.#place(word.text, [place]))
         .map((pattern) => (pattern.ok ? expandPattern(pattern.path) : []));
       return this.#readAll(found.find((paths) => paths.length > 0) ?? [], chain);
     }
-    const placed = this.#place(word.text, places);
+    const placed = this.#place(word.text, directories);
     return placed.ok ? this.#readAll([placed.path], chain) : placed;
   }
 
@@ -117,8 +117,8 @@ class IncludeReader {
     return isWithinItself ? `${path} would include itself` : null;
   }
 
-  #place(text: string, places: readonly string[]): ReturnType<typeof placePath> {
-    return placePath(text, places, this.#host);
+  #place(text: string, directories: readonly string[]): ReturnType<typeof resolvePath> {
+    return resolvePath(text, directories, this.#host);
   }
 }
 

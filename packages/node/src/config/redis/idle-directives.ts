@@ -3,7 +3,7 @@
 /** The equivalent Ferrite setting, or null if there is none. */
 type Instead = string | null;
 
-const IDLE_GROUPS: readonly (readonly [Instead, string])[] = [
+const IGNORED_GROUPS: readonly (readonly [Instead, string])[] = [
   // Persistence.
   [null, "rdbcompression rdbchecksum dbfilename rdb-del-sync-files rdb-save-incremental-fsync"],
   [null, "appendfilename appenddirname auto-aof-rewrite-percentage auto-aof-rewrite-min-size"],
@@ -76,6 +76,6 @@ const IDLE_GROUPS: readonly (readonly [Instead, string])[] = [
 ];
 
 /** Maps each directive to its equivalent setting. */
-export const IDLE_DIRECTIVES: ReadonlyMap<string, Instead> = new Map(
-  IDLE_GROUPS.flatMap(([instead, names]) => names.split(" ").map((name) => [name, instead])),
+export const IGNORED_DIRECTIVES: ReadonlyMap<string, Instead> = new Map(
+  IGNORED_GROUPS.flatMap(([instead, names]) => names.split(" ").map((name) => [name, instead])),
 );

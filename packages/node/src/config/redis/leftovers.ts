@@ -3,7 +3,7 @@
  * logged once, and those that would leave the node less safe than the file says fail the start.
  */
 import { FIXED_SETTINGS, fixedSetting, shownFixed, type FixedSetting } from "./fixed-settings.ts";
-import { IDLE_DIRECTIVES } from "./idle-directives.ts";
+import { IGNORED_DIRECTIVES } from "./idle-directives.ts";
 
 export interface RedisDirective {
   readonly name: string;
@@ -33,7 +33,7 @@ const REPLICAS_TO_WRITE: ReadonlySet<string> = new Set([
   "min-slaves-to-write",
 ]);
 
-export class RedisLeftovers {
+export class RedisOnlyDirectives {
   #replicasToWrite = { count: 0, source: "default" };
   readonly #idle = new Set<string>();
   readonly #otherwise = new Map<FixedSetting, string>();
@@ -52,7 +52,7 @@ export class RedisLeftovers {
       const saysNothing = name !== "loadmodule" && directive.words.join("") === "";
       return saysNothing ? "taken" : { refusal: `${name}: ${refusal}`, name: null };
     }
-    if (!IDLE_DIRECTIVES.has(name)) return "unknown";
+    if (!IGNORED_DIRECTIVES.has(name)) return "unknown";
     this.#idle.add(name);
     return "taken";
   }
@@ -68,7 +68,7 @@ export class RedisLeftovers {
     );
     if (this.#idle.size === 0) return otherwise;
     const idle = [...this.#idle].map((name) => {
-      const instead = IDLE_DIRECTIVES.get(name) ?? null;
+      const instead = IGNORED_DIRECTIVES.get(name) ?? null;
       return instead === null ? name : `${name} (see ${instead})`;
     });
     return [
@@ -106,5 +106,5 @@ export const REDIS_DIRECTIVES: readonly string[] = [
   ...FIXED_SETTINGS.map(({ name }) => name),
   ...REPLICAS_TO_WRITE,
   ...REFUSED_DIRECTIVES.keys(),
-  ...IDLE_DIRECTIVES.keys(),
+  ...IGNORED_DIRECTIVES.keys(),
 ];

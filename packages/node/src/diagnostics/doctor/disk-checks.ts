@@ -17,7 +17,7 @@ export async function diskChecks(node: CheckedNode): Promise<readonly CheckResul
   const directory = existingPart(node.config.dataDir);
   return [
     await latencyCheck(node, directory),
-    await roomCheck(node, directory),
+    await freeSpaceCheck(node, directory),
     ...damageChecks(node),
   ];
 }
@@ -90,7 +90,7 @@ async function tryDisk(directory: string): Promise<SyncTrial | string | null> {
   }
 }
 
-async function roomCheck(node: CheckedNode, directory: string): Promise<CheckResult> {
+async function freeSpaceCheck(node: CheckedNode, directory: string): Promise<CheckResult> {
   const { logSegmentBytes, snapshotLogBytes, dataDir } = node.config;
   const { freeBytes, sizeBytes, lacksFiles } = await diskSpace(directory);
   const seen = `${sizeText(freeBytes)} of ${sizeText(sizeBytes)} are free on the disk of ${directory}`;

@@ -10,7 +10,7 @@ import { error, good } from "./results.ts";
 const NAME = "names";
 const ANSWER_TIMEOUT_MS = 3000;
 
-interface NamedPlace {
+interface ConfiguredName {
   readonly setting: string;
   readonly name: string;
   readonly kind: "host" | "service";
@@ -33,7 +33,7 @@ export async function nameChecks({ config }: CheckedNode): Promise<readonly Chec
     : [good(NAME, `${places.length} host names in the settings resolve`)];
 }
 
-function namesIn(config: NodeConfig): readonly NamedPlace[] {
+function namesIn(config: NodeConfig): readonly ConfiguredName[] {
   const addresses: readonly (readonly [string, string | null])[] = [
     ...config.peers.map(({ address }) => ["peers", address] as const),
     ["peer-announce", config.peerAnnounce],
@@ -54,18 +54,18 @@ function namesIn(config: NodeConfig): readonly NamedPlace[] {
   ];
   const services = config.seeds.flatMap((seed) => (seed.kind === "service" ? [seed.name] : []));
   const places = [
-    ...hosts.flatMap(([setting, name = ""]): NamedPlace[] => {
+    ...hosts.flatMap(([setting, name = ""]): ConfiguredName[] => {
       const host = name.replace(/^\[|\]$/g, "");
       return host === "" || isIP(host) !== 0 ? [] : [{ setting, name: host, kind: "host" }];
     }),
-    ...services.map((name): NamedPlace => ({ setting: "seeds", name, kind: "service" })),
+    ...services.map((name): ConfiguredName => ({ setting: "seeds", name, kind: "service" })),
   ];
   return places.filter((place, at) => places.findIndex(({ name }) => name === place.name) === at);
 }
 
 /** Returns null if the name resolves. */
 async function lookUp(
-  { setting, name, kind }: NamedPlace,
+  { setting, name, kind }: ConfiguredName,
   resolver: NameResolver,
 ): Promise<CheckResult | null> {
   const asked = kind === "host" ? resolver.addresses(name) : resolver.services(name);

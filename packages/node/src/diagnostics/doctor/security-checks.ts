@@ -16,10 +16,10 @@ const CHECKS: readonly Check[] = [
   peerInterfaceCheck,
   tokenCheck,
   httpCheck,
-  brakesCheck,
+  loginProtectionCheck,
   revocationCheck,
   atRestCheck,
-  trailCheck,
+  auditConfigCheck,
   newCommandsCheck,
 ];
 
@@ -183,7 +183,7 @@ function httpCheck(node: CheckedNode): CheckResult | null {
   });
 }
 
-function brakesCheck(node: CheckedNode): CheckResult {
+function loginProtectionCheck(node: CheckedNode): CheckResult {
   const { protectedMode, authThrottle } = node.config;
   const check = "brakes";
   if (protectedMode && authThrottle) return good(check, "protected-mode and auth-throttle are on");
@@ -219,7 +219,7 @@ function atRestCheck(node: CheckedNode): CheckResult {
   });
 }
 
-function trailCheck(node: CheckedNode): CheckResult {
+function auditConfigCheck(node: CheckedNode): CheckResult {
   const { auditEnabled, auditSyslog, auditOtlpUrl, auditWebhookUrl, auditStdout } = node.config;
   const check = "audit";
   if (!auditEnabled) {

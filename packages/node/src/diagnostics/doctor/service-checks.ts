@@ -6,7 +6,7 @@ import { error, good, manual, unknown, warning } from "./results.ts";
 export function serviceChecks(node: CheckedNode): readonly CheckResult[] {
   return [
     ...keyChecks(node),
-    ...trailChecks(node),
+    ...auditSinkChecks(node),
     ...answerChecks(node),
     ...sentinelChecks(node),
     ...consistencyChecks(node),
@@ -86,7 +86,7 @@ function keyChecks({ config, live }: CheckedNode): readonly CheckResult[] {
   ];
 }
 
-function trailChecks({ config, live }: CheckedNode): readonly CheckResult[] {
+function auditSinkChecks({ config, live }: CheckedNode): readonly CheckResult[] {
   const check = "audit-trail";
   if (!config.auditEnabled) return [];
   const status = live?.audit.log?.status();

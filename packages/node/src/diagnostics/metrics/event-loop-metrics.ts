@@ -9,8 +9,8 @@ import { Gauge, type Registry } from "prom-client";
 import { msToSharedWake } from "../../platform/os/shared-wakes.ts";
 import { gauge } from "./metric.ts";
 
-const BUSY_LOOK_MS = 10;
-const IDLE_LOOK_MS = 500;
+const BUSY_SAMPLE_MS = 10;
+const IDLE_SAMPLE_MS = 500;
 /** The loop counts as busy at this utilization since the last sample. */
 const BUSY_UTILIZATION_MIN = 0.1;
 
@@ -64,12 +64,12 @@ function delaysIn(histogram: RecordableHistogram): Delays {
 }
 
 function watch(histogram: RecordableHistogram): void {
-  let lookMs = BUSY_LOOK_MS;
+  let lookMs = BUSY_SAMPLE_MS;
   let dueAtMs = 0;
   let before = performance.eventLoopUtilization();
   const plan = (): void => {
     const nowMs = performance.now();
-    const delayMs = lookMs === IDLE_LOOK_MS ? msToSharedWake(lookMs, nowMs) : lookMs;
+    const delayMs = lookMs === IDLE_SAMPLE_MS ? msToSharedWake(lookMs, nowMs) : lookMs;
     dueAtMs = nowMs + delayMs;
     setTimeout(look, delayMs).unref();
   };
@@ -79,7 +79,7 @@ function watch(histogram: RecordableHistogram): void {
     const now = performance.eventLoopUtilization();
     const { utilization } = performance.eventLoopUtilization(now, before);
     before = now;
-    lookMs = utilization >= BUSY_UTILIZATION_MIN ? BUSY_LOOK_MS : IDLE_LOOK_MS;
+    lookMs = utilization >= BUSY_UTILIZATION_MIN ? BUSY_SAMPLE_MS : IDLE_SAMPLE_MS;
     plan();
   };
   plan();

@@ -3,11 +3,11 @@
  * omitted, because they contain tenant names and metrics need no authentication.
  */
 import { Registry } from "prom-client";
-import type { AnswerCounts } from "../../server/http/semantic-cache/answer-counts.ts";
+import type { SemanticCacheCounts } from "../../server/http/semantic-cache/answer-counts.ts";
 import { counter, gauge, histogram, registerMetrics } from "./metric.ts";
 
 export interface FerrocacheMetricsSource {
-  readonly counts: AnswerCounts;
+  readonly counts: SemanticCacheCounts;
   readonly entryCount: () => number;
   readonly compactions: () => number;
   readonly members: () => readonly { readonly connected: boolean }[];

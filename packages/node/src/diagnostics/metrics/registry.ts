@@ -18,7 +18,7 @@ import {
   type SearchMetricsSource,
   type ElementIndexMetricsSource,
 } from "./search-metrics.ts";
-import type { AnswerCounts } from "../../server/http/semantic-cache/answer-counts.ts";
+import type { SemanticCacheCounts } from "../../server/http/semantic-cache/answer-counts.ts";
 import {
   atRestMetrics,
   backupMetrics,
@@ -67,7 +67,7 @@ export interface MetricsSources {
   readonly disk: DiskMetricsSource;
   readonly backups: BackupMetricsSource;
   readonly answers: AnswersMetricsSource;
-  readonly answerCounts: AnswerCounts;
+  readonly answerCounts: SemanticCacheCounts;
   /** Absent if there is no vector set index. */
   readonly elements?: ElementIndexMetricsSource;
   /** Absent where there are no search indexes. */

@@ -2,8 +2,8 @@
 import type { Metric } from "prom-client";
 import { gauge, histogram, counter, counterBy } from "./metric.ts";
 import type { DurationCounts } from "../../platform/os/duration-counts.ts";
-import type { AnswersFacts } from "../../search/semantic-cache/answers-view.ts";
-import type { AnswerCounts } from "../../server/http/semantic-cache/answer-counts.ts";
+import type { SemanticCacheFacts } from "../../search/semantic-cache/answers-view.ts";
+import type { SemanticCacheCounts } from "../../server/http/semantic-cache/answer-counts.ts";
 
 export interface SearchMetricsSource {
   readonly indexCount: number;
@@ -33,7 +33,7 @@ export function searchMetrics(source: SearchMetricsSource): Metric[] {
   ];
 }
 
-export type AnswersMetricsSource = AnswersFacts;
+export type AnswersMetricsSource = SemanticCacheFacts;
 
 export function answersMetrics(source: AnswersMetricsSource): Metric[] {
   return [
@@ -52,12 +52,12 @@ export function answersMetrics(source: AnswersMetricsSource): Metric[] {
       "ferrite_answers_indexed",
       "Semantic cache entries indexed on this node. 0 until the first query, unless the node " +
         "started with many entries.",
-      () => source.knownAnswers,
+      () => source.knownCacheEntries,
     ),
     gauge(
       "ferrite_answers_places",
       "Semantic cache namespaces: combinations of model, scope and conversation.",
-      () => source.knownPlaces,
+      () => source.knownNamespaces,
     ),
     gauge(
       "ferrite_answers_vector_bytes",
@@ -78,7 +78,7 @@ export function answersMetrics(source: AnswersMetricsSource): Metric[] {
   ];
 }
 
-export function answerQueriesMetrics(counts: AnswerCounts): Metric[] {
+export function answerQueriesMetrics(counts: SemanticCacheCounts): Metric[] {
   return [
     counterBy(
       "result",

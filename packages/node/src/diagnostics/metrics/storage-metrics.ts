@@ -62,10 +62,10 @@ export interface DiskMetricsSource {
 }
 
 /** A hung disk must not block the rest of the scrape. */
-const LOOK_MS_MAX = 250;
+const DISK_QUERY_MS_MAX = 250;
 
 export function diskMetrics(disk: DiskMetricsSource): Metric[] {
-  const look = new SpaceLook(() => disk.space());
+  const look = new DiskSpaceQuery(() => disk.space());
   const spaceGauge = (name: string, help: string, field: keyof DiskSpace): Metric =>
     new Gauge({
       name,
@@ -95,7 +95,7 @@ export function diskMetrics(disk: DiskMetricsSource): Metric[] {
 }
 
 /** Concurrent callers share one query of the free space. */
-class SpaceLook {
+class DiskSpaceQuery {
   readonly #space: () => Promise<DiskSpace>;
   #looking: Promise<DiskSpace | null> | null = null;
 
@@ -112,7 +112,7 @@ class SpaceLook {
       });
     let timer: NodeJS.Timeout | undefined;
     const late = new Promise<null>((resolve) => {
-      timer = setTimeout(() => resolve(null), LOOK_MS_MAX);
+      timer = setTimeout(() => resolve(null), DISK_QUERY_MS_MAX);
     });
     try {
       return await Promise.race([this.#looking, late]);

@@ -9,13 +9,18 @@ import type { SlotOwnership } from "../shards/shard-state.ts";
 import type { AgreedSettings } from "./agreed-settings.ts";
 import type { Computations } from "./computations.ts";
 import type { KeyEvent } from "./key-event.ts";
-import type { AudienceView, ScriptAsker, ScriptOutlet, ScriptsView } from "./views/scripts-view.ts";
+import type {
+  AudienceView,
+  ScriptRequester,
+  ScriptOutlet,
+  ScriptsView,
+} from "./views/scripts-view.ts";
 import type { SecretsOf } from "./secret-arguments.ts";
 import type { ClientView, Unblock } from "./views/client-view.ts";
 import type { DocumentSearchView, SearchReader } from "./views/document-search-view.ts";
 import type { ElementSearchView } from "./views/element-search-view.ts";
 import type { ServerView } from "./views/server-view.ts";
-import type { WaitingLine } from "./waiting-line.ts";
+import type { WaitQueues } from "./waiting-line.ts";
 import type { BudgetView, Cost } from "./views/budget-view.ts";
 import type { SearchIndexes } from "./search-indexes.ts";
 import type { UnnamedKeysView } from "./views/unnamed-keys-view.ts";
@@ -193,7 +198,7 @@ export interface CommandFacts {
    */
   readonly mayReplicate?: true;
   /** The reply depends on the node. Scripts must be deterministic, so they cannot call the command. */
-  readonly tellsOfNode?: true;
+  readonly isNodeSpecific?: true;
   readonly arguments: readonly CommandArgument[];
   /** [version, what changed] */
   readonly history?: readonly (readonly [string, string])[];
@@ -248,11 +253,11 @@ export interface KeyContext {
   /** In a write: pseudo-random in [0, 1), seeded by the entry, equal on every node. */
   random(): number;
   /** Set by CLIENT NO-TOUCH: reads do not count as key accesses for eviction. */
-  readonly leavesNoTrace?: boolean;
+  readonly skipsTouch?: boolean;
   /** Counts the lookups of reads; absent if they are not counted. */
   readonly lookups?: LookupCounters | undefined;
   /** The wait queue for blocking commands; absent if the command may not block. */
-  readonly line?: WaitingLine | undefined;
+  readonly line?: WaitQueues | undefined;
   /**
    * The caller is a script, whose writes may depend on the reply. Members of older versions must get the same result,
    * so a read must reply as it did when the feature level was released.
@@ -340,7 +345,7 @@ export interface LaterContext extends EdgeContext {
 
 /**
  * The hooks of a blocking write. The client joins the wait queue at the log position where `run` found nothing
- * (`WaitingLine.join`).
+ * (`WaitQueues.join`).
  */
 export interface WaitingWrite {
   /**
@@ -404,7 +409,7 @@ export interface WriteCommand extends CommandFacts {
    */
   readonly grows?: "byCopies" | "anyhow" | "whenNew" | "asScriptsBefore" | GrowthToLength;
   /** If this request changes nothing and needs no log entry, returns how to run it as a read. Otherwise returns null. */
-  readonly asRead?: (argv: Argv, asker: ScriptAsker) => ReadRun | null;
+  readonly asRead?: (argv: Argv, asker: ScriptRequester) => ReadRun | null;
 }
 
 export type ReadRun = Pick<ReadCommand, "cost" | "run">;

@@ -14,8 +14,8 @@ export function findKey(context: KeyContext, index: number): EntryRef {
   return ref;
 }
 
-function markUsed({ keyspace, nowMs, leavesNoTrace }: KeyContext, ref: EntryRef): void {
-  if (ref !== 0 && leavesNoTrace !== true) keyspace.touch(ref, nowMs);
+function markUsed({ keyspace, nowMs, skipsTouch }: KeyContext, ref: EntryRef): void {
+  if (ref !== 0 && skipsTouch !== true) keyspace.touch(ref, nowMs);
 }
 
 /** `findKey` for a read: counts a hit or a miss. */

@@ -5,7 +5,7 @@ import { KeyEvent } from "./key-event.ts";
  * Reports that elements were removed from the collection at argument `index`. If `isGone`, also emits "del" for the
  * emptied key.
  */
-export function tellRemoval(
+export function reportElementRemoval(
   context: WriteContext,
   index: number,
   kind: KeyEvent,

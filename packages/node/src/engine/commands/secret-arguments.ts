@@ -15,7 +15,7 @@ export function secretsFrom(first: number): SecretsOf {
 }
 
 /** Selects the user name and password after each AUTH keyword. */
-export const secretsBehindAuth: SecretsOf = (argv) => {
+export const secretsAfterAuth: SecretsOf = (argv) => {
   const secrets: number[] = [];
   for (let index = 1; index < argv.count; index++) {
     if (!argv.isWord(index, "AUTH")) continue;

@@ -1,7 +1,7 @@
 /** The interface between blocking commands and the wait queues. */
 
 /** The keys and queue that a blocked client waits on. */
-export interface WaitingPlace {
+export interface WaitTarget {
   /** The keys are the `count` arguments from `first` on. */
   readonly first: number;
   readonly count: number;
@@ -30,9 +30,9 @@ export function isGroupQueue(queue: string): boolean {
 }
 
 /** The wait queues. Transactions and scripts have none, because they never block. */
-export interface WaitingLine {
+export interface WaitQueues {
   /** Whether an earlier client waits for the key at argument `index`, and so has priority for its elements. */
   isTaken(index: number, queue: string): boolean;
   /** Blocks the client. The command must not write a reply. */
-  join(place: WaitingPlace): void;
+  join(place: WaitTarget): void;
 }

@@ -2,7 +2,7 @@
 import type { EntryRef, ValueType } from "@ferrite/storage";
 import type { KeyContext, WriteContext } from "./command.ts";
 import { findOfType, OTHER_TYPE } from "./lookup.ts";
-import type { WaitingPlace } from "./waiting-line.ts";
+import type { WaitTarget } from "./waiting-line.ts";
 
 /** Pops from the collection at argument `index`, and writes the reply. */
 export type Pop = (context: WriteContext, index: number, ref: EntryRef) => void;
@@ -11,7 +11,7 @@ export type Pop = (context: WriteContext, index: number, ref: EntryRef) => void;
 export function popOrWait(
   context: WriteContext,
   type: ValueType,
-  place: WaitingPlace,
+  place: WaitTarget,
   pop: Pop,
 ): void {
   const { line, reply } = context;

@@ -14,7 +14,7 @@ export const STAGGER_MS = 1000;
 export const RETRY_MS = 5000;
 export const RETRY_MAX_MS = 60_000;
 
-interface Knock {
+interface PendingJoin {
   readonly request: JoinRequest;
   heardAtMs: number;
   nextAtMs: number;
@@ -35,7 +35,7 @@ export interface JoinRequestsPorts {
 
 export class JoinRequests {
   readonly #ports: JoinRequestsPorts;
-  readonly #knocks: Map<NodeId, Knock> = new Map();
+  readonly #pending: Map<NodeId, PendingJoin> = new Map();
 
   constructor(ports: JoinRequestsPorts) {
     this.#ports = ports;
@@ -43,48 +43,48 @@ export class JoinRequests {
 
   heard(request: JoinRequest): void {
     const nowMs = this.#ports.monotonicMs();
-    const known = this.#knocks.get(request.id);
-    this.#knocks.delete(request.id);
+    const known = this.#pending.get(request.id);
+    this.#pending.delete(request.id);
     const first = nowMs + (this.#ports.leads() ? 0 : STAGGER_MS);
-    this.#knocks.set(request.id, {
+    this.#pending.set(request.id, {
       request,
       heardAtMs: nowMs,
       nextAtMs: known?.nextAtMs ?? first,
       retryMs: known?.retryMs ?? RETRY_MS,
     });
-    for (const oldest of this.#knocks.keys()) {
-      if (this.#knocks.size <= JOIN_REQUESTS_MAX) break;
-      this.#knocks.delete(oldest);
+    for (const oldest of this.#pending.keys()) {
+      if (this.#pending.size <= JOIN_REQUESTS_MAX) break;
+      this.#pending.delete(oldest);
     }
     this.tick();
   }
 
   tick(): void {
     const nowMs = this.#ports.monotonicMs();
-    for (const [id, knock] of this.#knocks) {
-      if (this.#isOver(knock, nowMs)) this.#knocks.delete(id);
-      else if (nowMs >= knock.nextAtMs) this.#write(knock, nowMs);
+    for (const [id, join] of this.#pending) {
+      if (this.#isOver(join, nowMs)) this.#pending.delete(id);
+      else if (nowMs >= join.nextAtMs) this.#write(join, nowMs);
     }
   }
 
-  #write(knock: Knock, nowMs: number): void {
-    const { request } = knock;
+  #write(join: PendingJoin, nowMs: number): void {
+    const { request } = join;
     const table = this.#ports.table();
     const waits = table.joiner(request.id) !== undefined;
     // A request that is already in the table only needs refreshing before it expires.
-    knock.nextAtMs = nowMs + (waits ? JOINER_KEPT_MS / 2 : knock.retryMs);
-    if (!waits) knock.retryMs = Math.min(knock.retryMs * 2, RETRY_MAX_MS);
+    join.nextAtMs = nowMs + (waits ? JOINER_KEPT_MS / 2 : join.retryMs);
+    if (!waits) join.retryMs = Math.min(join.retryMs * 2, RETRY_MAX_MS);
     const isTaken = request.hasJoinToken || this.#ports.joinsAnybody();
     if (!isTaken && !table.isWelcome(request.name)) {
       // Check on every tick, so that an invitation takes effect at once.
-      knock.nextAtMs = nowMs;
-      knock.retryMs = RETRY_MS;
+      join.nextAtMs = nowMs;
+      join.retryMs = RETRY_MS;
       return;
     }
     this.#ports.submit(request);
   }
 
-  #isOver({ request, heardAtMs }: Knock, nowMs: number): boolean {
+  #isOver({ request, heardAtMs }: PendingJoin, nowMs: number): boolean {
     const table = this.#ports.table();
     if (table.get(request.id) !== undefined || table.isRemoved(request.id)) return true;
     return !this.#ports.isThere(request.id) && nowMs - heardAtMs >= JOINER_KEPT_MS;

@@ -17,7 +17,7 @@ import {
   WAIT_FOR_JOINER_MS,
 } from "./limits.ts";
 import { departing, underWay, type ChangePhase, type MemberChange } from "./member-record.ts";
-import type { Joiner, Seat } from "./member-schema.ts";
+import type { Joiner, MemberEntry } from "./member-schema.ts";
 import type { PhaseStep } from "./member-writes.ts";
 import {
   becomesVoter,
@@ -267,7 +267,7 @@ function welcome(view: DriverView, { record, anybody }: Joiner): DriverStep | nu
 }
 
 /** A member has returned with an empty disk. It joins under a new ID, because its old identity may have voted. */
-function replaceDisk(view: DriverView, seat: Seat, id: NodeId): DriverStep | null {
+function replaceDisk(view: DriverView, seat: MemberEntry, id: NodeId): DriverStep | null {
   const { id: old, name } = seat.record;
   const about = { kind: "replace", name, target: id, replaces: old } as const;
   if (view.isAlive(old)) {

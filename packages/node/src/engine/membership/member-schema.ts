@@ -16,7 +16,7 @@ import {
 import type { MemberAlarm, MemberChange, MemberRecord } from "./member-record.ts";
 
 /** A member's record with internal bookkeeping. */
-export interface Seat {
+export interface MemberEntry {
   readonly record: MemberRecord;
   /** The priority that the member's settings last announced. An operator's PRIORITY holds until this changes. */
   readonly announcedPriority: number;
@@ -36,7 +36,7 @@ export interface Joiner {
 
 /** The membership as stored in a snapshot. */
 export interface MembersSnapshot {
-  readonly seats: readonly Seat[];
+  readonly seats: readonly MemberEntry[];
   readonly joiners: readonly Joiner[];
   /** Oldest first. */
   readonly removed: readonly (readonly [id: string, name: string])[];

@@ -15,7 +15,12 @@ import { isLearnerIn, isVoterIn, namedIn } from "./configuration-roles.ts";
 import { FEATURE_LEVEL_MIN } from "../feature-level.ts";
 import { ALARMS_MAX, MEMBERS_MAX, PRIORITY_DEFAULT } from "./limits.ts";
 import { underWay, type MemberAlarm, type MemberChange, type MemberRole } from "./member-record.ts";
-import { snapshotSchema, type Joiner, type MembersSnapshot, type Seat } from "./member-schema.ts";
+import {
+  snapshotSchema,
+  type Joiner,
+  type MembersSnapshot,
+  type MemberEntry,
+} from "./member-schema.ts";
 import type {
   AlarmWrite,
   AnnounceWrite,
@@ -25,7 +30,7 @@ import type {
   LeaderMemberWrite,
   PhaseStep,
 } from "./member-writes.ts";
-import { Seats } from "./seats.ts";
+import { MemberLists } from "./seats.ts";
 import { isFulfilled } from "./wanted-configuration.ts";
 
 /** The members that an applied entry removed. */
@@ -43,7 +48,7 @@ const NOBODY: Departures = { removed: [], forgotten: [] };
 
 export class MembersTable {
   readonly #founders: readonly Member[];
-  readonly #seats: Seats = new Seats();
+  readonly #seats: MemberLists = new MemberLists();
   readonly #alarms: Map<string, MemberAlarm> = new Map();
   #change: MemberChange | null = null;
   #lastChangeId = 0;
@@ -72,17 +77,17 @@ export class MembersTable {
     return this.#levelVersion;
   }
 
-  get(id: NodeId): Seat | undefined {
+  get(id: NodeId): MemberEntry | undefined {
     return this.#seats.get(id);
   }
 
   /** Initial members first, then in the order of joining. */
-  all(): readonly Seat[] {
+  all(): readonly MemberEntry[] {
     return this.#seats.all();
   }
 
   /** The newest node with this name. */
-  named(name: string): Seat | undefined {
+  named(name: string): MemberEntry | undefined {
     return this.#seats.named(name);
   }
 
@@ -127,8 +132,8 @@ export class MembersTable {
     }
     const { priority: announcedPriority, ...facts } = record;
     // An operator's priority holds until the member's own setting changes.
-    const isNews = announcedPriority !== seat.announcedPriority;
-    const priority = isNews ? announcedPriority : seat.record.priority;
+    const isChange = announcedPriority !== seat.announcedPriority;
+    const priority = isChange ? announcedPriority : seat.record.priority;
     this.#seats.put({ ...seat, announcedPriority, record: { ...facts, priority } });
     return null;
   }
@@ -401,7 +406,7 @@ export class MembersTable {
   }
 
   #found(): void {
-    const seats = this.#founders.map((member): Seat => ({
+    const seats = this.#founders.map((member): MemberEntry => ({
       record: {
         ...member,
         tlsAddress: null,

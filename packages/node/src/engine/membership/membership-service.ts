@@ -56,7 +56,7 @@ export class MembershipService {
   #told = "";
   #announcing = false;
   #announceAtMs = -Infinity;
-  #toldRemoved = false;
+  #hasReportedRemoval = false;
   /** The last change reported as ended. */
   #endedId: number | null = null;
 
@@ -85,20 +85,20 @@ export class MembershipService {
   /** Call a few times per second. */
   tick(): void {
     // The setting may have changed, or the node may have caught up.
-    this.#tellLinks();
+    this.#updateLinks();
     this.#requests.tick();
     this.#announce();
-    this.#tellEnd();
+    this.#notifyEnd();
   }
 
   #changed(): void {
     const { members, nodeId } = this.#ports;
-    this.#tellLinks();
-    this.#tellEnd();
+    this.#updateLinks();
+    this.#notifyEnd();
     if (members.table.isRemoved(nodeId)) this.#removed(REMOVED_TEXT);
   }
 
-  #tellLinks(): void {
+  #updateLinks(): void {
     const { members, links } = this.#ports;
     const linked = {
       ...linkedMembers(members.table, this.#ports.joinsAnybody()),
@@ -112,12 +112,12 @@ export class MembershipService {
   }
 
   #removed(text: string): void {
-    if (this.#toldRemoved) return;
-    this.#toldRemoved = true;
+    if (this.#hasReportedRemoval) return;
+    this.#hasReportedRemoval = true;
     this.#ports.removed(text);
   }
 
-  #tellEnd(): void {
+  #notifyEnd(): void {
     const change = this.#ports.members.table.change;
     if (!this.#ports.isCaughtUp()) return;
     const ended = underWay(change) === null ? change : null;

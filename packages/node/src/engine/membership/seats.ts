@@ -2,15 +2,15 @@
 import type { NodeId } from "@ferrite/raft";
 import { JOINERS_MAX, JOINER_KEPT_MS, REMOVED_MEMBERS_MAX } from "./limits.ts";
 import type { MemberRecord } from "./member-record.ts";
-import type { Joiner, MembersSnapshot, Seat } from "./member-schema.ts";
+import type { Joiner, MembersSnapshot, MemberEntry } from "./member-schema.ts";
 
-export class Seats {
-  readonly #seats: Map<NodeId, Seat> = new Map();
+export class MemberLists {
+  readonly #seats: Map<NodeId, MemberEntry> = new Map();
   readonly #joiners: Map<NodeId, Joiner> = new Map();
   /** Oldest first, with names for display. */
   readonly #removed: Map<NodeId, string> = new Map();
 
-  get(id: NodeId): Seat | undefined {
+  get(id: NodeId): MemberEntry | undefined {
     return this.#seats.get(id);
   }
 
@@ -19,18 +19,18 @@ export class Seats {
   }
 
   /** Initial members first, then in the order of joining, with ties broken by name. */
-  all(): Seat[] {
+  all(): MemberEntry[] {
     return [...this.#seats.values()].sort(
       (left, right) => left.since - right.since || (left.record.name < right.record.name ? -1 : 1),
     );
   }
 
   /** The newest node with this name. */
-  named(name: string): Seat | undefined {
+  named(name: string): MemberEntry | undefined {
     return this.all().findLast(({ record }) => record.name === name);
   }
 
-  put(seat: Seat): void {
+  put(seat: MemberEntry): void {
     this.#seats.set(seat.record.id, seat);
   }
 

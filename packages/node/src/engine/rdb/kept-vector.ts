@@ -20,7 +20,7 @@ export const BYTES = 1;
 const BITS = 2;
 
 /** Fills `numbers`, rounding each step to a float as Redis does. */
-export function readKeptVector(vector: KeptVector, numbers: Float32Array): void {
+export function readStoredVector(vector: KeptVector, numbers: Float32Array): void {
   const { buffer, vectorStart, quantization, norm, range } = vector;
   for (let at = 0; at < numbers.length; at++) {
     if (quantization === BITS) {

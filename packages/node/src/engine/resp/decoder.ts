@@ -58,7 +58,7 @@ export class Decoder {
   /** The gate's error for the request just refused, or null. */
   #refusalText: string | null = null;
   /** The gate has already checked the unfinished request. */
-  #isJudged = false;
+  #isGateChecked = false;
   /** Remaining arguments of a refused request, including the current one. */
   #skippedArguments = 0;
   /** Remaining bytes of the argument being skipped, with its line end; 0 before its `$n` line is read. */
@@ -116,7 +116,7 @@ export class Decoder {
 
   /** Forgets an unfinished request. */
   reset(): void {
-    this.#isJudged = false;
+    this.#isGateChecked = false;
     this.#skippedArguments = 0;
     this.#skippedBytes = 0;
     this.#position = 0;
@@ -195,7 +195,7 @@ export class Decoder {
     if (remaining > 0) {
       const state = { at, remaining, bulkLength };
       this.#suspend(from, state);
-      if (this.#mustBeJudged()) {
+      if (this.#needsGateCheck()) {
         if (target !== argv) restoreArguments(target, argv, buffer, from);
         if (!this.#judge(argv, remaining)) return this.#beginSkipping(state, to);
       }
@@ -209,15 +209,15 @@ export class Decoder {
 
   // ---- refusing incomplete requests ----
 
-  #mustBeJudged(): boolean {
-    const isLarge = this.#requiredBytes > this.limits.unjudgedBytesMax;
-    return isLarge && this.gate !== null && !this.#isJudged;
+  #needsGateCheck(): boolean {
+    const isLarge = this.#requiredBytes > this.limits.uncheckedBytesMax;
+    return isLarge && this.gate !== null && !this.#isGateChecked;
   }
 
   /** Whether the unfinished request may be buffered. The gate is asked once, when the request becomes large. */
   #judge(argv: Argv, remaining: number): boolean {
     this.#refusalText = this.gate!.judge(argv, argv.count + remaining);
-    this.#isJudged = true;
+    this.#isGateChecked = true;
     return this.#refusalText === null;
   }
 

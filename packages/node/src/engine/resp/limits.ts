@@ -17,7 +17,7 @@ export interface DecoderLimits {
    * Bytes of a request that are buffered before the gate is asked. Smaller requests are always read whole, so that
    * their reply does not depend on how the network split them.
    */
-  unjudgedBytesMax: number;
+  uncheckedBytesMax: number;
 }
 
 /**
@@ -30,7 +30,7 @@ export const DEFAULT_LIMITS: Readonly<DecoderLimits> = {
   bulkBytesMax: 64 * 1024 * 1024,
   unauthenticatedMultibulkMax: 10,
   unauthenticatedBulkBytesMax: 16 * 1024,
-  unjudgedBytesMax: 16 * 1024,
+  uncheckedBytesMax: 16 * 1024,
 };
 
 /** For requests read from the log. A committed request must always decode, whatever the client limits are. */
@@ -40,5 +40,5 @@ export const LOG_LIMITS: Readonly<DecoderLimits> = {
   bulkBytesMax: 2 ** 31 - 1,
   unauthenticatedMultibulkMax: 10,
   unauthenticatedBulkBytesMax: 16 * 1024,
-  unjudgedBytesMax: 16 * 1024,
+  uncheckedBytesMax: 16 * 1024,
 };

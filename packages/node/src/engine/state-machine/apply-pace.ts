@@ -1,5 +1,5 @@
 /** Limits how long apply runs without yielding to the event loop. */
-export interface ApplyPace {
+export interface ApplyTimeSlice {
   /** Checked between the commands of an entry, and while many unblocked clients are served. True postpones the rest. */
   isOver(): boolean;
 }

@@ -5,7 +5,7 @@
 import type { Publication } from "../commands/views/pubsub-view.ts";
 import type { AudienceView } from "../commands/views/scripts-view.ts";
 import type { Argv } from "../resp/argv.ts";
-import { AUDIENCE_HEADER_BYTES, audienceEnd, HEARD_CHANNEL_BYTES } from "./command-record.ts";
+import { AUDIENCE_HEADER_BYTES, audienceEnd, SUBSCRIBED_CHANNEL_BYTES } from "./command-record.ts";
 
 export class Audience implements AudienceView {
   readonly #argv: Argv;
@@ -29,7 +29,7 @@ export class Audience implements AudienceView {
 
   receivers({ isShard, channel }: Pick<Publication, "isShard" | "channel">): number {
     const buffer = this.#buffer;
-    for (let at = this.#start; at < this.#end; at += HEARD_CHANNEL_BYTES) {
+    for (let at = this.#start; at < this.#end; at += SUBSCRIBED_CHANNEL_BYTES) {
       if (this.#isArgument(buffer.readUInt32LE(at), channel)) {
         return buffer.readUInt32LE(at + (isShard ? 8 : 4));
       }

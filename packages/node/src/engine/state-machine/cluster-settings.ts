@@ -112,7 +112,7 @@ export class ClusterSettings {
   record(): ClusterSettingsRecord | null {
     const isUntouched = SHARED_FIELDS.every((field) => this.#current[field] === DEFAULTS[field]);
     if (this.#revision === 0 && isUntouched) return null;
-    const fields = AGREED_FIELDS.filter((field) => this.#isTold(field));
+    const fields = AGREED_FIELDS.filter((field) => this.#isReported(field));
     const values = fields.map((field) => [agreedName(field), String(this.#current[field])]);
     const { keyspaceEvents } = this.#current;
     if (keyspaceEvents !== undefined) values.push([KEYSPACE_EVENTS, String(keyspaceEvents)]);
@@ -123,7 +123,7 @@ export class ClusterSettings {
   }
 
   /** Newer settings are omitted while they have their default, so that the state equals that of versions without them. */
-  #isTold(field: AgreedField): boolean {
+  #isReported(field: AgreedField): boolean {
     return levelOfField(field) === COLLECTIONS_LEVEL || this.#current[field] !== DEFAULTS[field];
   }
 

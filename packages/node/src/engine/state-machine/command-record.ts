@@ -108,16 +108,16 @@ export function isWithoutMemory(buffer: Uint8Array, start: number): boolean {
  */
 const AUDIENCE_MARK = 3;
 export const AUDIENCE_HEADER_BYTES = 4;
-export const HEARD_CHANNEL_BYTES = 12;
+export const SUBSCRIBED_CHANNEL_BYTES = 12;
 
-export interface HeardChannel {
+export interface SubscribedChannel {
   readonly argument: number;
   readonly receivers: number;
   readonly shardReceivers: number;
 }
 
-export function withAudience(channels: readonly HeardChannel[], command: Buffer): Buffer {
-  const header = Buffer.alloc(AUDIENCE_HEADER_BYTES + channels.length * HEARD_CHANNEL_BYTES);
+export function withAudience(channels: readonly SubscribedChannel[], command: Buffer): Buffer {
+  const header = Buffer.alloc(AUDIENCE_HEADER_BYTES + channels.length * SUBSCRIBED_CHANNEL_BYTES);
   header[0] = AUDIENCE_MARK;
   let at = header.writeUInt16LE(channels.length, 2);
   for (const { argument, receivers, shardReceivers } of channels) {
@@ -132,6 +132,6 @@ export function withAudience(channels: readonly HeardChannel[], command: Buffer)
 export function audienceEnd(buffer: Buffer, start: number, end: number): number {
   if (end - start < AUDIENCE_HEADER_BYTES || buffer[start] !== AUDIENCE_MARK) return start;
   const channels = buffer.readUInt16LE(start + 2);
-  const behind = start + AUDIENCE_HEADER_BYTES + channels * HEARD_CHANNEL_BYTES;
+  const behind = start + AUDIENCE_HEADER_BYTES + channels * SUBSCRIBED_CHANNEL_BYTES;
   return behind <= end ? behind : start;
 }

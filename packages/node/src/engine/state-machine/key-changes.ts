@@ -1,11 +1,11 @@
 /** Distributes key changes during apply. Commands report each change once, in order, and this module notifies all listeners. */
 import type { KeyObserver } from "@ferrite/storage";
 import { KeyEvent } from "../commands/key-event.ts";
-import type { ApplyPace } from "./apply-pace.ts";
+import type { ApplyTimeSlice } from "./apply-pace.ts";
 import { ChangeStamps } from "./change-stamps.ts";
 
 /** A local listener for key changes, such as WATCH, client-side caching or keyspace notifications. */
-export interface KeyHearer {
+export interface KeyChangeListener {
   /** False lets the caller skip all notifications. */
   readonly listens: boolean;
   /** The key `buffer[start, end)` was modified or deleted. The bytes are valid only during the call. */
@@ -42,7 +42,7 @@ export interface KeyHearer {
 export interface AwaitedKeys {
   /** False if no client is blocked, which lets the caller skip all notifications. */
   readonly isAwaited: boolean;
-  /** See KeyHearer. */
+  /** See KeyChangeListener. */
   keyChanged(buffer: Uint8Array, start: number, end: number, database: number, event: string): void;
   allChanged(): void;
 }
@@ -58,7 +58,7 @@ export interface AwaitedReads extends AwaitedKeys {
   /** An awaited key has changed, and some of its blocked readers have not been checked since. */
   readonly hasReady: boolean;
   /** Returns false if `pace` interrupted it. It must then be called again before anything else is applied. */
-  serve(pace: ApplyPace | null): boolean;
+  serve(pace: ApplyTimeSlice | null): boolean;
 }
 
 /** Destroying a consumer group does not count as a change of the key, but must wake the group's blocked consumers. */
@@ -67,7 +67,7 @@ const GROUP_IS_GONE = "xgroup-destroy";
 export class KeyChanges implements KeyObserver {
   /** Supplies the database of the running command. */
   readonly #place: { readonly database: number };
-  hearer: KeyHearer | null = null;
+  changeListener: KeyChangeListener | null = null;
   waiting: AwaitedLines | null = null;
   reads: AwaitedReads | null = null;
   /** Part of the replicated state from the feature level that introduces WATCH. */
@@ -87,35 +87,35 @@ export class KeyChanges implements KeyObserver {
     const { database } = this.#place;
     if (this.isCounting && kind !== KeyEvent.Expired)
       this.stamps.note(buffer, start, end, database);
-    const { hearer, waiting, reads } = this;
+    const { changeListener, waiting, reads } = this;
     if (waiting !== null && waiting.isAwaited)
       waiting.keyChanged(buffer, start, end, database, event);
     if (reads !== null && reads.isAwaited) reads.keyChanged(buffer, start, end, database, event);
-    if (hearer === null || !hearer.listens) return;
-    hearer.keyChanged(buffer, start, end, kind, database);
-    hearer.keyEvent(buffer, start, end, kind, event, database);
+    if (changeListener === null || !changeListener.listens) return;
+    changeListener.keyChanged(buffer, start, end, kind, database);
+    changeListener.keyEvent(buffer, start, end, kind, event, database);
   }
 
   /** Reports an event that does not count as a change of the key. */
   happened(buffer: Uint8Array, start: number, end: number, kind: KeyEvent, event: string): void {
-    const { hearer, waiting } = this;
+    const { changeListener, waiting } = this;
     const { database } = this.#place;
     if (event === GROUP_IS_GONE && waiting !== null)
       waiting.keyChanged(buffer, start, end, database, event);
     if (event === "xgroup-setid" || event === "xsetid")
       waiting?.lastIdSet(buffer, start, end, database);
-    if (hearer !== null && hearer.listens) {
-      hearer.keyEvent(buffer, start, end, kind, event, database);
+    if (changeListener !== null && changeListener.listens) {
+      changeListener.keyEvent(buffer, start, end, kind, event, database);
     }
   }
 
   /** A move of slots has stored or deleted a hidden key. Indexes follow it, and no blocked client is served. */
   transferred(buffer: Uint8Array, start: number, end: number, event: "restore" | "del"): void {
     this.stamps.note(buffer, start, end);
-    const { hearer } = this;
-    if (hearer === null || !hearer.listens) return;
-    hearer.keyChanged(buffer, start, end, KeyEvent.Transferred, 0);
-    hearer.keyEvent(buffer, start, end, KeyEvent.Transferred, event, 0);
+    const { changeListener } = this;
+    if (changeListener === null || !changeListener.listens) return;
+    changeListener.keyChanged(buffer, start, end, KeyEvent.Transferred, 0);
+    changeListener.keyEvent(buffer, start, end, KeyEvent.Transferred, event, 0);
   }
 
   keyMade(buffer: Uint8Array, start: number, end: number): void {
@@ -128,7 +128,7 @@ export class KeyChanges implements KeyObserver {
   }
 
   keyOverdue(buffer: Uint8Array, start: number, end: number, fields: number): void {
-    this.hearer?.keyOverdue?.(buffer, start, end, fields, this.#place.database);
+    this.changeListener?.keyOverdue?.(buffer, start, end, fields, this.#place.database);
   }
 
   /** The number of expired keys removed since the last call, either by an expiry entry or by a write that replaced them. */
@@ -139,11 +139,11 @@ export class KeyChanges implements KeyObserver {
   }
 
   allChanged(database: number | null): void {
-    const { hearer, waiting, reads } = this;
+    const { changeListener, waiting, reads } = this;
     if ((database ?? 0) === 0) this.onFlush?.();
     if (waiting !== null) waiting.allChanged();
     if (reads !== null) reads.allChanged();
-    if (hearer !== null && hearer.listens) hearer.allChanged(database);
+    if (changeListener !== null && changeListener.listens) changeListener.allChanged(database);
   }
 
   /** Two databases were swapped. */
@@ -155,9 +155,10 @@ export class KeyChanges implements KeyObserver {
 
   /** Takes over the listeners of the state that this one replaces. */
   replace(other: KeyChanges): void {
-    this.hearer = other.hearer;
+    this.changeListener = other.changeListener;
     this.reads = other.reads;
     if (this.reads !== null) this.reads.allChanged();
-    if (this.hearer !== null && this.hearer.listens) this.hearer.stateReplaced();
+    if (this.changeListener !== null && this.changeListener.listens)
+      this.changeListener.stateReplaced();
   }
 }

@@ -41,7 +41,7 @@ import { WriteCheck, type AccessPorts } from "./write-check.ts";
 import type { WriteClient, WriteLookup } from "./write-client.ts";
 import { ApplyContext } from "./apply-context.ts";
 import type { ApplyListener } from "./apply-listener.ts";
-import type { ApplyPace } from "./apply-pace.ts";
+import type { ApplyTimeSlice } from "./apply-pace.ts";
 import type { Sha1 } from "../commands/views/sha1.ts";
 import { Budget, type BudgetParts } from "./budget/budget.ts";
 import { SearchIndexes } from "../commands/search-indexes.ts";
@@ -240,7 +240,7 @@ export class StateMachine {
    * Applies one entry, or as much of it as `pace` allows.
    * @throws ReplicaError if the entry has a newer format, or corruption that no checksum detected
    */
-  apply(entry: Entry, listener: ApplyListener, pace: ApplyPace | null = null): void {
+  apply(entry: Entry, listener: ApplyListener, pace: ApplyTimeSlice | null = null): void {
     if (entry.index !== this.#appliedIndex + 1) {
       throw new ReplicaError(
         "APPLY_ORDER",
@@ -283,11 +283,11 @@ export class StateMachine {
 
   /** Equal on all nodes at the same applied index. */
   stateHash(): string {
-    return `${this.keyspace.stateHash()}-${this.restHash()}`;
+    return `${this.keyspace.stateHash()}-${this.metadataHash()}`;
   }
 
   /** The hash of the state outside the keyspace. */
-  restHash(): string {
+  metadataHash(): string {
     return partsHash(this);
   }
 
@@ -333,7 +333,7 @@ export class StateMachine {
     begun: BegunEntry,
     entry: Entry,
     listener: ApplyListener,
-    pace: ApplyPace | null,
+    pace: ApplyTimeSlice | null,
   ): boolean {
     const reader = this.#reader;
     const { waiting } = this;
@@ -389,7 +389,7 @@ export class StateMachine {
   }
 
   /** Serves blocked clients between records, so they never see part of a transaction or script. Returns false if interrupted. */
-  #serveWaiting(at: ServicePlace, listener: ApplyListener, pace: ApplyPace | null): boolean {
+  #serveWaiting(at: ServicePlace, listener: ApplyListener, pace: ApplyTimeSlice | null): boolean {
     this.waiting.work(at, listener, pace);
     if (this.waiting.isInterrupted) return false;
     const { reads } = this.changes;

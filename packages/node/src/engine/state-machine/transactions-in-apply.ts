@@ -59,7 +59,7 @@ export class TransactionsInApply {
       const misplaced = slotRefusal(shards, slot);
       if (misplaced !== null) return refuseSlot(misplaced, reply, client, reader);
     }
-    if (this.#isOvertaken(nowMs)) return reply.nullArray();
+    if (this.#hasWatchedKeyChanged(nowMs)) return reply.nullArray();
     asker.recordUserId = reader.recordUserId;
     asker.aclRevision = transaction.aclRevision;
     keyspace.database = transaction.database;
@@ -101,7 +101,7 @@ export class TransactionsInApply {
   }
 
   /** Whether a watched key was modified or has expired. */
-  #isOvertaken(nowMs: number): boolean {
+  #hasWatchedKeyChanged(nowMs: number): boolean {
     const { keyspace, stamps, reader } = this.#parts;
     const transaction = this.#transaction;
     const { buffer } = reader;

@@ -1,6 +1,6 @@
 import { DATABASES } from "@ferrite/storage";
 import { nameIn } from "../commands/arguments/database.ts";
-import type { WaitingPlace } from "../commands/waiting-line.ts";
+import type { WaitTarget } from "../commands/waiting-line.ts";
 import { Argv } from "../resp/argv.ts";
 import { readCommandRecord } from "./command-record.ts";
 
@@ -15,7 +15,7 @@ export interface Waiter {
   readonly aclRevision: number;
   /** The command, in RESP. */
   readonly request: Buffer;
-  readonly place: WaitingPlace;
+  readonly place: WaitTarget;
   readonly database: number;
   /** The keys as qualified by `nameIn`, in request order. */
   readonly keys: readonly string[];

@@ -15,8 +15,8 @@ import {
   isGroupQueue,
   LIST_QUEUE,
   SORTED_SET_QUEUE,
-  type WaitingLine,
-  type WaitingPlace,
+  type WaitQueues,
+  type WaitTarget,
 } from "../commands/waiting-line.ts";
 import { Argv } from "../resp/argv.ts";
 import { byteString } from "../resp/byte-strings.ts";
@@ -24,7 +24,7 @@ import { encodeRequest } from "../resp/multibulk.ts";
 import { SilentReply } from "../resp/silent-reply.ts";
 import type { ApplyContext } from "./apply-context.ts";
 import type { ApplyListener } from "./apply-listener.ts";
-import { SERVED_AT_ONCE_MIN, type ApplyPace } from "./apply-pace.ts";
+import { SERVED_AT_ONCE_MIN, type ApplyTimeSlice } from "./apply-pace.ts";
 import type { BatchReader } from "./batch.ts";
 import { readCommandRecord } from "./command-record.ts";
 import type { CommandsInApply } from "./commands-in-apply.ts";
@@ -67,7 +67,7 @@ interface HeldQueue {
   readonly index: number;
 }
 
-export class WaitingService implements WaitingLine, AwaitedLines {
+export class WaitingService implements WaitQueues, AwaitedLines {
   readonly clients: WaitingClients = new WaitingClients();
   readonly #parts: ServiceParts;
   readonly #silent: SilentReply = new SilentReply();
@@ -89,7 +89,7 @@ export class WaitingService implements WaitingLine, AwaitedLines {
     return this.clients.queuesOf(key)?.has(queue) === true;
   }
 
-  join(place: WaitingPlace): void {
+  join(place: WaitTarget): void {
     const { keyspace, reader, asking } = this.#parts;
     const waiter = this.clients.add({
       node: reader.originKey,
@@ -163,7 +163,7 @@ export class WaitingService implements WaitingLine, AwaitedLines {
   }
 
   /** Serves as many waiters as `pace` allows. One record can unblock thousands. */
-  work(at: ServicePlace, listener: ApplyListener, pace: ApplyPace | null): void {
+  work(at: ServicePlace, listener: ApplyListener, pace: ApplyTimeSlice | null): void {
     if (this.#serving === null && this.#ready.size === 0) return;
     const serving = (this.#serving ??= this.#serveReady(at, listener));
     for (let count = 1; this.#serving !== null; count++) {

@@ -15,7 +15,7 @@ const REMOVED_MIN = 32;
 /** A vector with fewer link candidates than this is relinked from scratch. */
 const CHOICE_MIN = 8;
 /** Relinking costs as much as repairing this many rows. */
-const ANEW_ROWS = 8;
+const RELINK_ROWS = 8;
 
 export class GraphSweep {
   readonly #rows: GraphRows;
@@ -51,14 +51,14 @@ export class GraphSweep {
   step(rowCount: number): boolean {
     if (this.#leaving.length === 0 && !this.#begin()) return false;
     this.#rowsLeft = rowCount;
-    const isMended = this.#next === this.#rows.end;
+    const isRepaired = this.#next === this.#rows.end;
     while (this.#rowsLeft-- > 0) {
-      if (isMended) {
+      if (isRepaired) {
         if (this.#leaving.length === 0) break;
         this.#free(this.#leaving.pop()!);
       } else {
         if (this.#next === this.#rows.end) break;
-        this.#mend(this.#next++);
+        this.#repair(this.#next++);
       }
     }
     return true;
@@ -81,14 +81,14 @@ export class GraphSweep {
     this.#rows.free(slot);
     for (const other of links) {
       const isLost = this.#rows.states[other] === LIVING && !this.#links.isLinked(other);
-      if (isLost) this.#linkAnew(other);
+      if (isLost) this.#relinkCharged(other);
     }
   }
 
-  #mend(slot: number): void {
+  #repair(slot: number): void {
     if (this.#rows.states[slot] !== LIVING || !this.#collectChoice(slot)) return;
     if (this.#choice.size < CHOICE_MIN) {
-      this.#linkAnew(slot);
+      this.#relinkCharged(slot);
       return;
     }
     const { listed } = this.#rows.memory;
@@ -100,8 +100,8 @@ export class GraphSweep {
     }
   }
 
-  #linkAnew(slot: number): void {
-    this.#rowsLeft -= ANEW_ROWS;
+  #relinkCharged(slot: number): void {
+    this.#rowsLeft -= RELINK_ROWS;
     this.#relink(slot);
   }
 

@@ -37,7 +37,7 @@ export class GraphWalk {
   #best = -Infinity;
   /** The rows that the first `STEPS_MIN` steps can reach. It has capacity 0 if the walk never stops early. */
   readonly #first = new NearestFew();
-  readonly #sieve = new RowSieve();
+  readonly #sieve = new RowPrefilter();
 
   constructor(rows: GraphRows, links: GraphLinks) {
     this.#rows = rows;
@@ -169,7 +169,7 @@ const CODE_MIDDLE = 7.5;
  * Skips long vectors that are clearly too far, judging by a sample of their dimensions. A walk mostly waits for memory,
  * and most rows lead nowhere. The rotation makes any sample representative.
  */
-export class RowSieve {
+export class RowPrefilter {
   /** False if the current query scores whole rows only. */
   isUsed = false;
   #factor = 0;

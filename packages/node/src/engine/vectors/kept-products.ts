@@ -4,7 +4,7 @@
  *
  *   | sums of floats, 8 bytes | 64: the query | 327,680: rows ... |
  */
-import { KEPT_PRODUCTS_MODULE } from "./kept-products-module.ts";
+import { STORED_PRODUCTS_MODULE } from "./kept-products-module.ts";
 import { PAGE_BYTES, PlainMemory, webAssembly } from "./web-assembly.ts";
 
 const PAGES = 12;
@@ -21,7 +21,7 @@ interface Functions {
   ofFloats(row: number, bytes: number): void;
 }
 
-export class KeptProducts {
+export class StoredProducts {
   /** The caller copies one or more rows here. Bytes after the last row do not matter. */
   readonly rows: Uint8Array;
   readonly #query: Uint8Array;
@@ -92,7 +92,7 @@ export class KeptProducts {
 
 /** Returns null without SIMD support, or if no address space is left for another memory. */
 function compile(): { readonly buffer: ArrayBuffer; readonly functions: Functions } | null {
-  const bytes = Uint8Array.from(atob(KEPT_PRODUCTS_MODULE), (sign) => sign.charCodeAt(0));
+  const bytes = Uint8Array.from(atob(STORED_PRODUCTS_MODULE), (sign) => sign.charCodeAt(0));
   if (webAssembly?.validate(bytes) !== true) return null;
   try {
     const memory = new webAssembly.Memory({ initial: PAGES, maximum: PAGES });

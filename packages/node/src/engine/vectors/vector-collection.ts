@@ -20,7 +20,7 @@ export class VectorCollection implements Landmarks {
   readonly #form: RowForm;
   readonly #scannedMax: number;
   readonly #linksLater: boolean;
-  readonly #line: ScannedVectors;
+  readonly #buffer: ScannedVectors;
   readonly #vector: CompactVector;
   #graph: VectorGraph | null = null;
   /** A graph that has lost most of its vectors. The rest move back into the buffer, so that its memory can be freed. */
@@ -34,7 +34,7 @@ export class VectorCollection implements Landmarks {
     this.#form = form;
     this.#scannedMax = scannedMax;
     this.#linksLater = linksLater;
-    this.#line = new ScannedVectors(form);
+    this.#buffer = new ScannedVectors(form);
     this.#vector = new CompactVector(form);
   }
 
@@ -47,7 +47,7 @@ export class VectorCollection implements Landmarks {
   }
 
   get waitingBytes(): number {
-    return this.#line.size * this.#form.words * WORD_BYTES;
+    return this.#buffer.size * this.#form.words * WORD_BYTES;
   }
 
   has(id: number): boolean {
@@ -55,8 +55,8 @@ export class VectorCollection implements Landmarks {
   }
 
   add(id: number, vector: CompactVector): void {
-    this.#line.add(id, vector);
-    if (!this.#linksLater && this.#line.size > this.#scannedMax) this.#linkOne();
+    this.#buffer.add(id, vector);
+    if (!this.#linksLater && this.#buffer.size > this.#scannedMax) this.#linkOne();
   }
 
   /** Adds rows from `takeAll`. */
@@ -71,7 +71,7 @@ export class VectorCollection implements Landmarks {
 
   /** Removes and returns all vectors. There must be no graph. */
   takeAll(): Uint32Array {
-    return this.#line.takeAll();
+    return this.#buffer.takeAll();
   }
 
   remove(id: number): boolean {
@@ -97,11 +97,11 @@ export class VectorCollection implements Landmarks {
   /** Does one small step. Returns false if there was nothing to do. */
   work(): boolean {
     const linkedMax = Math.ceil(LINKED_NUMBERS / this.#form.dimensions);
-    if (this.#sparse !== null && this.#line.size < this.#scannedMax) {
+    if (this.#sparse !== null && this.#buffer.size < this.#scannedMax) {
       this.#takeBack(this.#sparse, linkedMax);
       return true;
     }
-    const waits = this.#linksLater && this.#line.size > this.#scannedMax;
+    const waits = this.#linksLater && this.#buffer.size > this.#scannedMax;
     if (this.#graph === null && this.#sparse === null && !waits) return false;
     if (this.#sparse === null && this.#graph?.isSparse === true) {
       this.#sparse = this.#graph;
@@ -125,8 +125,8 @@ export class VectorCollection implements Landmarks {
    */
   #linkOne(): boolean {
     this.#graph ??= new VectorGraph(this.#form, new VectorCollection(this.#form, this.#scannedMax));
-    if (this.#line.size === 0 || !this.#graph.reserve()) return false;
-    const id = this.#line.takeLast(this.#vector);
+    if (this.#buffer.size === 0 || !this.#graph.reserve()) return false;
+    const id = this.#buffer.takeLast(this.#vector);
     this.#graph.add(id, this.#vector);
     return true;
   }
@@ -134,12 +134,12 @@ export class VectorCollection implements Landmarks {
   #takeBack(graph: VectorGraph, countMax: number): void {
     for (let count = 0; count < countMax && graph.size > 0; count++) {
       const id = graph.takeAny(this.#vector);
-      this.#line.add(id, this.#vector);
+      this.#buffer.add(id, this.#vector);
     }
     if (graph.size === 0) this.#sparse = null;
   }
 
   #parts(): readonly (ScannedVectors | VectorGraph)[] {
-    return [this.#line, this.#graph, this.#sparse].filter((part) => part !== null);
+    return [this.#buffer, this.#graph, this.#sparse].filter((part) => part !== null);
   }
 }

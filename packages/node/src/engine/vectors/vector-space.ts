@@ -4,7 +4,7 @@ import type { Neighbour } from "./nearest-few.ts";
 import { Reach } from "./reach.ts";
 import { WORD_BYTES } from "./row-form.ts";
 import { VectorCollection } from "./vector-collection.ts";
-import { workbenchFor, type Workbench } from "./workbench.ts";
+import { vectorScratchFor, type VectorScratch } from "./workbench.ts";
 
 export type { Neighbour } from "./nearest-few.ts";
 
@@ -18,7 +18,7 @@ const RIVAL_GAP = 0.75;
 
 export class VectorSpace {
   readonly dimensions: number;
-  readonly #bench: Workbench;
+  readonly #bench: VectorScratch;
   readonly #vectors: VectorCollection;
 
   /**
@@ -30,7 +30,7 @@ export class VectorSpace {
       throw new RangeError(`A vector has 1 to ${DIMENSIONS_MAX} dimensions, not ${dimensions}.`);
     }
     this.dimensions = dimensions;
-    this.#bench = workbenchFor(dimensions);
+    this.#bench = vectorScratchFor(dimensions);
     const { form } = this.#bench;
     const scannedDefault = Math.floor(SCANNED_BYTES / WORD_BYTES / form.words);
     this.#vectors = new VectorCollection(form, scannedMax ?? scannedDefault, linksLater);

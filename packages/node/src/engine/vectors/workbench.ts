@@ -8,7 +8,7 @@ import { NearestFew } from "./nearest-few.ts";
 import { Rotation } from "./rotation.ts";
 import { RowForm } from "./row-form.ts";
 
-export class Workbench {
+export class VectorScratch {
   readonly form: RowForm;
   readonly vector: CompactVector;
   readonly query: CompactQuery;
@@ -53,12 +53,12 @@ export class Workbench {
   }
 }
 
-const benches = new Map<number, Workbench>();
+const benches = new Map<number, VectorScratch>();
 
-export function workbenchFor(dimensions: number): Workbench {
+export function vectorScratchFor(dimensions: number): VectorScratch {
   const there = benches.get(dimensions);
   if (there !== undefined) return there;
-  const made = new Workbench(dimensions);
+  const made = new VectorScratch(dimensions);
   benches.set(dimensions, made);
   return made;
 }

@@ -39,7 +39,7 @@ export async function readFileBytes(path: string, options: ReadOptions): Promise
       const stats = await handle.stat();
       const target = new Target(path, stats, options);
       while (target.wantsMore) {
-        const { buffer, offset } = target.room();
+        const { buffer, offset } = target.freeSpace();
         target.took((await handle.read(buffer, offset, buffer.length - offset, null)).bytesRead);
       }
       return target.result();
@@ -58,7 +58,7 @@ export function readFileBytesSync(path: string, options: ReadOptions): FileBytes
     try {
       const target = new Target(path, fstatSync(file), options);
       while (target.wantsMore) {
-        const { buffer, offset } = target.room();
+        const { buffer, offset } = target.freeSpace();
         target.took(readSync(file, buffer, offset, buffer.length - offset, null));
       }
       return target.result();
@@ -102,7 +102,7 @@ function openFlags({ acceptsPipe = false, followsLinks = true }: ReadOptions): n
   return constants.O_RDONLY | wait | (followsLinks ? 0 : constants.O_NOFOLLOW);
 }
 
-const PIPE_ROOM_BYTES = 64 * 1024;
+const PIPE_BUFFER_BYTES = 64 * 1024;
 
 /** The growing buffer for one file. Outgrown buffers are wiped, because they may hold a secret. */
 class Target {
@@ -122,10 +122,10 @@ class Target {
     options.check?.(stats);
     if (stats.size > options.bytesMax) throw this.#tooLarge();
     // The extra byte detects a file that has grown.
-    this.#buffer = Buffer.alloc(stats.isFile() ? stats.size + 1 : PIPE_ROOM_BYTES);
+    this.#buffer = Buffer.alloc(stats.isFile() ? stats.size + 1 : PIPE_BUFFER_BYTES);
   }
 
-  room(): { readonly buffer: Buffer; readonly offset: number } {
+  freeSpace(): { readonly buffer: Buffer; readonly offset: number } {
     if (this.#length === this.#buffer.length) {
       const larger = Buffer.alloc(this.#buffer.length * 2);
       this.#buffer.copy(larger);

@@ -19,7 +19,7 @@ export interface LostLines {
 /** Further lines are dropped while the queue is full. */
 export const LINE_QUEUE_BYTES_MAX: number = 1024 ** 2;
 const TRY_AGAIN_MS = 20;
-const TELL_INTERVAL_MS = 1000;
+const REPORT_INTERVAL_MS = 1000;
 const NEWLINE = Buffer.from("\n");
 /** The batch size of one `writev`. Systems allow 1024. */
 const BATCH_CHUNKS_MAX = 512;
@@ -46,7 +46,7 @@ export class LineOutput {
   readonly #descriptor: number;
   readonly #isFile: boolean;
   /** The number of chunks at the head of the queue that the thread pool is writing. */
-  #chunksAside = 0;
+  #chunksInPool = 0;
   #isOver = false;
   /** Formats the notice of dropped lines. The logger replaces it to match its own format. */
   describeLost: (lost: LostLines) => string = ({ count, reason }) =>
@@ -89,7 +89,7 @@ export class LineOutput {
   finish(): void {
     this.#isOver = true;
     // The process waits for the thread pool to write these.
-    this.#queue.splice(0, this.#chunksAside);
+    this.#queue.splice(0, this.#chunksInPool);
     this.#writeQueue();
   }
 
@@ -99,7 +99,7 @@ export class LineOutput {
     }
     this.#queue.push({ bytes, at: 0, done });
     this.#queuedBytes += bytes.length;
-    if (this.#isFile) this.#writeAside();
+    if (this.#isFile) this.#writeInPool();
     else if (this.#queue.length === 1) this.#work();
   }
 
@@ -107,18 +107,18 @@ export class LineOutput {
     if (!this.#writeQueue()) setTimeout(this.#work, TRY_AGAIN_MS).unref();
   };
 
-  #writeAside(): void {
-    if (this.#chunksAside > 0 || this.#queue.length === 0) return;
+  #writeInPool(): void {
+    if (this.#chunksInPool > 0 || this.#queue.length === 0) return;
     const batch = this.#queue.slice(0, BATCH_CHUNKS_MAX).map(({ bytes, at }) => bytes.subarray(at));
-    this.#chunksAside = batch.length;
+    this.#chunksInPool = batch.length;
     const aheadBytes = this.#isTorn ? NEWLINE.length : 0;
     if (this.#isTorn) batch.unshift(NEWLINE);
     writev(this.#descriptor, batch, (error, writtenBytes) => {
       if (this.#isOver) return;
-      this.#chunksAside = 0;
+      this.#chunksInPool = 0;
       if (error === null) this.#written(writtenBytes - aheadBytes);
       else this.#end(error);
-      this.#writeAside();
+      this.#writeInPool();
     });
   }
 
@@ -170,17 +170,17 @@ export class LineOutput {
 
   #lose({ message }: Error): void {
     lostInProcess++;
-    if (this.#lost === null) setTimeout(this.#tell, TELL_INTERVAL_MS).unref();
+    if (this.#lost === null) setTimeout(this.#reportLost, REPORT_INTERVAL_MS).unref();
     this.#lost = { count: (this.#lost?.count ?? 0) + 1, reason: this.#lost?.reason ?? message };
   }
 
-  readonly #tell = (): void => {
+  readonly #reportLost = (): void => {
     const told = this.#lost;
     if (told === null) return;
     this.#add(Buffer.from(this.describeLost(told)), (error) => {
       const count = (this.#lost?.count ?? 0) - (error === null ? told.count : 0);
       this.#lost = count === 0 ? null : { ...told, count };
-      if (count > 0) setTimeout(this.#tell, TELL_INTERVAL_MS).unref();
+      if (count > 0) setTimeout(this.#reportLost, REPORT_INTERVAL_MS).unref();
     });
   };
 }

@@ -1,7 +1,7 @@
 /** An interface to the clock and the event loop, for components that also run in the simulator. */
 
 /** A pending timer. */
-export interface PlannedCall {
+export interface LoopTimer {
   /** Restarts the delay. */
   refresh(): void;
   /** Cancels the timer. */
@@ -14,7 +14,7 @@ export interface EventLoop {
   /** Runs in a later iteration of the event loop. */
   soon(run: () => void): void;
   /** The timer does not keep the process alive. */
-  after(delayMs: number, run: () => void): PlannedCall;
+  after(delayMs: number, run: () => void): LoopTimer;
 }
 
 export const eventLoop: EventLoop = {

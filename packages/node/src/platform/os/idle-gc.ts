@@ -9,8 +9,8 @@ import { untouchedBytes } from "@ferrite/storage";
 export const MOMENT_MS = 1000;
 /** The node is idle after this many consecutive samples with lower utilization and less growth than the next two limits. */
 export const REST_MOMENTS = 2;
-export const REST_UTILIZATION = 0.05;
-export const REST_GROWTH_BYTES: number = 512 * 1024;
+export const IDLE_UTILIZATION = 0.05;
+export const IDLE_GROWTH_BYTES: number = 512 * 1024;
 /** Less garbage is not worth a collection, which takes about 60 ms of CPU time. */
 export const GARBAGE_BYTES_MIN: number = 4 * 1024 * 1024;
 
@@ -37,7 +37,7 @@ export class IdleWatch {
 
   isCollectionDue({ utilization, overheadBytes }: Moment): boolean {
     const isResting =
-      utilization < REST_UTILIZATION && overheadBytes - this.#lastBytes < REST_GROWTH_BYTES;
+      utilization < IDLE_UTILIZATION && overheadBytes - this.#lastBytes < IDLE_GROWTH_BYTES;
     this.#restMoments = isResting ? this.#restMoments + 1 : 0;
     this.#lastBytes = overheadBytes;
     this.#leastBytes = Math.min(this.#leastBytes, overheadBytes);

@@ -6,13 +6,13 @@ import { describeHolder, socketHolder } from "./port-holder.ts";
 /** The size of sun_path without its terminator. A longer path would be truncated silently. */
 const PATH_BYTES_MAX = 107;
 
-export type SocketPlace =
+export type SocketPathState =
   | "free"
   /** A stale socket, which may be removed. */
   | "left"
   | { readonly problem: string };
 
-export async function socketPlace(path: string): Promise<SocketPlace> {
+export async function socketPathState(path: string): Promise<SocketPathState> {
   if (Buffer.byteLength(path) > PATH_BYTES_MAX) {
     return { problem: `the path is longer than ${PATH_BYTES_MAX} bytes` };
   }

@@ -2,7 +2,7 @@
 import type { X509Certificate } from "node:crypto";
 import { setImmediate } from "node:timers/promises";
 import { readCertificates, type CertificateFile } from "./certificate-file.ts";
-import type { ChainMemory } from "./chain-memory.ts";
+import type { ChainCache } from "./chain-memory.ts";
 import { subjectText, type TrustAnchors } from "./chain.ts";
 import { certificateError, type CertificateProblem } from "./errors.ts";
 import { CERTIFICATES_MAX } from "./limits.ts";
@@ -19,7 +19,7 @@ const NAMED_MAX = 3;
  */
 export async function readAuthorities(
   files: readonly RawFile[],
-  memory: ChainMemory,
+  memory: ChainCache,
 ): Promise<CertificateFile> {
   const found = new Map<string, X509Certificate>();
   const remarks: string[] = [];
@@ -60,7 +60,7 @@ export async function readAuthorities(
   return { certificates: [...found.values()], remarks };
 }
 
-function mayIssue(certificate: X509Certificate, memory: ChainMemory): boolean {
+function mayIssue(certificate: X509Certificate, memory: ChainCache): boolean {
   const contents = memory.contents(certificate);
   return contents !== null && contents.isAuthority && contents.mayIssueCertificates !== false;
 }

@@ -12,7 +12,7 @@ import {
 } from "./certificate-contents.ts";
 import { REMEMBERED_MAX } from "./limits.ts";
 
-export class ChainMemory {
+export class ChainCache {
   readonly #contents = new BoundedMap<CertificateContents | null>();
   readonly #signatures = new BoundedMap<boolean>();
   readonly #intermediates = new BoundedMap<Intermediate>();

@@ -13,7 +13,7 @@ import {
   SERVER_AUTH,
   type CertificateContents,
 } from "./certificate-contents.ts";
-import type { ChainMemory } from "./chain-memory.ts";
+import type { ChainCache } from "./chain-memory.ts";
 import { CHAIN_LENGTH_MAX, CHAIN_STEPS_MAX, PRESENTED_MAX } from "./limits.ts";
 import type { CertificateRefusal } from "./live-credentials.ts";
 import { subjectOf } from "./name-text.ts";
@@ -38,15 +38,11 @@ const USAGE_TEXT: Readonly<Record<ChainUsage, string>> = {
 export class TrustAnchors {
   readonly authorities: readonly X509Certificate[];
   readonly lists: RevocationLists;
-  readonly memory: ChainMemory;
+  readonly memory: ChainCache;
   readonly #fingerprints: ReadonlySet<string>;
   readonly #byName: ReadonlyMap<string, readonly X509Certificate[]>;
 
-  constructor(
-    authorities: readonly X509Certificate[],
-    lists: RevocationLists,
-    memory: ChainMemory,
-  ) {
+  constructor(authorities: readonly X509Certificate[], lists: RevocationLists, memory: ChainCache) {
     this.authorities = authorities;
     this.lists = lists;
     this.memory = memory;

@@ -1,11 +1,11 @@
 /** Certificate events for the log and the audit log. */
 import type { CredentialChange, CredentialUse, ReloadCause } from "./live-credentials.ts";
 
-export type EndingKind = "leaf" | "authority" | "revocation_list";
+export type ExpiringKind = "leaf" | "authority" | "revocation_list";
 
 /** An item that expires: the node's certificate, a CA or a revocation list. */
 export interface Ending {
-  readonly kind: EndingKind;
+  readonly kind: ExpiringKind;
   /** The kind and fingerprint. */
   readonly id: string;
   /** For display. */

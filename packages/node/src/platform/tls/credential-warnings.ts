@@ -25,7 +25,7 @@ export function lastingWarnings(
 }
 
 /** Warnings that hold at `nowMs`. */
-export function passingWarnings(
+export function timeDependentWarnings(
   own: OwnCertificate,
   source: CredentialSource,
   anchors: TrustAnchors,

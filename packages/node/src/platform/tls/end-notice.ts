@@ -15,7 +15,7 @@ export interface Validity {
 }
 
 /** Returns `days`, or a twentieth of the lifetime if `days` exceeds a tenth of it. */
-export function endNoticeMs({ validFromMs, validUntilMs }: Validity, days: number): number {
+export function expiryNoticeMs({ validFromMs, validUntilMs }: Validity, days: number): number {
   const lifeMs = validUntilMs - validFromMs;
   const noticeMs = days * DAY_MS;
   return noticeMs <= lifeMs / 10 ? noticeMs : lifeMs / 20;
@@ -23,5 +23,5 @@ export function endNoticeMs({ validFromMs, validUntilMs }: Validity, days: numbe
 
 /** Also true after expiry. */
 export function endsSoon(validity: Validity, days: number, nowMs: number): boolean {
-  return validity.validUntilMs - nowMs <= endNoticeMs(validity, days);
+  return validity.validUntilMs - nowMs <= expiryNoticeMs(validity, days);
 }

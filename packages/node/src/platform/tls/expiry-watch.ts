@@ -1,6 +1,6 @@
 /** Reports an upcoming expiry once per threshold, and the expiry itself once. */
 import type { CredentialEvent, Ending } from "./credential-events.ts";
-import { endNoticeMs } from "./end-notice.ts";
+import { expiryNoticeMs } from "./end-notice.ts";
 import type { CredentialUse } from "./live-credentials.ts";
 
 export const DAY_MS: number = 24 * 3600 * 1000;
@@ -14,7 +14,7 @@ export class ExpiryWatch {
   readonly #use: CredentialUse;
   readonly #onEvent: (event: CredentialEvent) => void;
   /** The smallest threshold reported for each item, in ms; 0 after its expiry. */
-  #told = new Map<string, number>();
+  #reported = new Map<string, number>();
 
   constructor(use: CredentialUse, onEvent: (event: CredentialEvent) => void) {
     this.#use = use;
@@ -25,15 +25,15 @@ export class ExpiryWatch {
   check(endings: readonly Ending[], thresholdDays: readonly number[], nowMs: number): void {
     const told = new Map<string, number>();
     for (const ending of endings) {
-      const before = this.#told.get(ending.id) ?? Infinity;
+      const before = this.#reported.get(ending.id) ?? Infinity;
       const reached = smallestReached(ending.untilMs - nowMs, thresholdsMs(ending, thresholdDays));
       told.set(ending.id, Math.min(before, reached));
-      if (reached < before) this.#tell(ending, nowMs);
+      if (reached < before) this.#report(ending, nowMs);
     }
-    this.#told = told;
+    this.#reported = told;
   }
 
-  #tell(ending: Ending, nowMs: number): void {
+  #report(ending: Ending, nowMs: number): void {
     const left = daysLeft(ending.untilMs, nowMs);
     const use = this.#use;
     if (ending.untilMs <= nowMs) this.#onEvent({ use, kind: "expired", ending });
@@ -50,7 +50,7 @@ function thresholdsMs(
     return thresholdDays.map((days) => days * DAY_MS).filter((ms) => ms <= (untilMs - fromMs) / 3);
   }
   const validity = { validFromMs: fromMs, validUntilMs: untilMs };
-  return thresholdDays.map((days) => endNoticeMs(validity, days));
+  return thresholdDays.map((days) => expiryNoticeMs(validity, days));
 }
 
 /** Returns 0 after expiry, and Infinity if no threshold is reached yet. */

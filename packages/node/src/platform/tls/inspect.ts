@@ -1,7 +1,7 @@
 /** Implements `ferrite certs check`: validates a set of files as a node, a peer and a client would. */
 import type { X509Certificate } from "node:crypto";
 import type { TlsFiles } from "./source.ts";
-import { ChainMemory } from "./chain-memory.ts";
+import { ChainCache } from "./chain-memory.ts";
 import { subjectText, verifyChain, type ChainUsage } from "./chain.ts";
 import { CertificateError, type CertificateProblem } from "./errors.ts";
 import type { CertificateRefusal, CredentialUse } from "./live-credentials.ts";
@@ -86,7 +86,7 @@ export async function inspectCredentials(
   const logger = { debug: silent, info: silent, warn: silent, error: silent };
   try {
     const raw = await readFiles(source, systemCertificatePorts(logger).files);
-    const found = await examine(raw, source, new ChainMemory(), nowMs);
+    const found = await examine(raw, source, new ChainCache(), nowMs);
     return {
       problems: found.problems,
       warnings: found.warnings(nowMs),

@@ -3,9 +3,9 @@ import type { KeyObject, X509Certificate } from "node:crypto";
 import { anchorProblems, readAuthorities } from "./authority-files.ts";
 import { comparableNamesOf, isSelfIssued } from "./certificate-contents.ts";
 import { TrustAnchors, verifyChain } from "./chain.ts";
-import type { ChainMemory } from "./chain-memory.ts";
+import type { ChainCache } from "./chain-memory.ts";
 import { readCertificates, type CertificateFile } from "./certificate-file.ts";
-import { lastingWarnings, passingWarnings } from "./credential-warnings.ts";
+import { lastingWarnings, timeDependentWarnings } from "./credential-warnings.ts";
 import { CertificateError, certificateError, type CertificateProblem } from "./errors.ts";
 import type { LoadedCredentials } from "./live-credentials.ts";
 import { proveByHandshake } from "./loopback-proof.ts";
@@ -52,7 +52,7 @@ export interface Examination {
 export async function loadCredentials(
   raw: RawFiles,
   source: CredentialSource,
-  memory: ChainMemory,
+  memory: ChainCache,
   nowMs: number,
 ): Promise<LoadedFiles> {
   const found = await examine(raw, source, memory, nowMs);
@@ -92,7 +92,7 @@ export async function loadCredentials(
 export async function examine(
   raw: RawFiles,
   source: CredentialSource,
-  memory: ChainMemory,
+  memory: ChainCache,
   nowMs: number,
 ): Promise<Examination> {
   const problems: CertificateProblem[] = [];
@@ -144,7 +144,7 @@ export async function examine(
     ...(own === null ? [] : lastingWarnings(own, source, anchors)),
   ];
   const warnings = (atMs: number): readonly string[] =>
-    own === null ? lasting : [...lasting, ...passingWarnings(own, source, anchors, atMs)];
+    own === null ? lasting : [...lasting, ...timeDependentWarnings(own, source, anchors, atMs)];
   return { problems, warnings, lastingWarnings: lasting, own, anchors };
 }
 

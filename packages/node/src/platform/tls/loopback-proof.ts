@@ -8,7 +8,7 @@ import { connect, createServer, type TLSSocket } from "node:tls";
 import { PROOF_TIMEOUT_MS } from "./limits.ts";
 import type { LoadedCredentials } from "./live-credentials.ts";
 import { presentedCertificate } from "./presented-chain.ts";
-import { tlsObjection } from "./tls-verdict.ts";
+import { opensslVerifyError } from "./tls-verdict.ts";
 
 export interface Proof {
   readonly contextOptions: LoadedCredentials["contextOptions"];
@@ -52,7 +52,7 @@ export async function proveByHandshake(proof: Proof): Promise<string | null> {
     const [serverSide] = await Promise.race([both, late]);
     sockets.push(serverSide);
     serverSide.on("error", () => undefined);
-    const objection = isMutual ? tlsObjection(serverSide) : null;
+    const objection = isMutual ? opensslVerifyError(serverSide) : null;
     if (objection !== null) return `its certificate is rejected (${objection})`;
     const shown = presentedCertificate(client);
     if (shown?.raw.equals(certificate.raw) === true) return null;

@@ -16,7 +16,7 @@ const KIND = { email: 0x81, dns: 0x82, directory: 0xa4, uri: 0x86, ip: 0x87 } as
 const COMMON_NAME = "550403";
 const EMAIL_ADDRESS = "2a864886f70d010901";
 /** A common name counts as a DNS name if it looks like one. */
-const MACHINE_NAME = /^(?:[a-z0-9](?:[a-z0-9_-]*[a-z0-9])?\.)+[a-z0-9](?:[a-z0-9_-]*[a-z0-9])?$/i;
+const DNS_LIKE_NAME = /^(?:[a-z0-9](?:[a-z0-9_-]*[a-z0-9])?\.)+[a-z0-9](?:[a-z0-9_-]*[a-z0-9])?$/i;
 const HOST_IN_URI = /^[^:]*:\/\/([^/:]+)/;
 
 interface GeneralName {
@@ -96,7 +96,7 @@ function namesOf({ subject, alternativeNames }: NamedCertificate, isLeaf: boolea
     const type = reader.next(TAG.objectIdentifier).content.toString("hex");
     const { content } = reader.next();
     if (type === EMAIL_ADDRESS) names.push({ kind: KIND.email, content });
-    const isMachine = type === COMMON_NAME && MACHINE_NAME.test(content.toString("latin1"));
+    const isMachine = type === COMMON_NAME && DNS_LIKE_NAME.test(content.toString("latin1"));
     if (isLeaf && isMachine && !hasMachine) names.push({ kind: KIND.dns, content });
   }
   names.push({ kind: KIND.directory, content: subject });
@@ -110,7 +110,7 @@ function isWithin(name: GeneralName, tree: Subtree, otherwise: boolean): boolean
   const [small, smallBase] = [value.toLowerCase(), base.toLowerCase()];
   switch (name.kind) {
     case KIND.dns:
-      return isMachineWithin(small, smallBase);
+      return isDnsNameWithin(small, smallBase);
     case KIND.email:
       return isMailboxWithin(value, base);
     case KIND.uri: {
@@ -130,7 +130,7 @@ function isWithin(name: GeneralName, tree: Subtree, otherwise: boolean): boolean
 }
 
 /** "example.org" matches itself and its subdomains, and ".example.org" only the subdomains. */
-function isMachineWithin(name: string, base: string): boolean {
+function isDnsNameWithin(name: string, base: string): boolean {
   if (base === "" || name === base) return true;
   return isBelow(name, base.startsWith(".") ? base : `.${base}`);
 }

@@ -7,7 +7,7 @@ import { X509Certificate } from "node:crypto";
 import type { DetailedPeerCertificate, TLSSocket } from "node:tls";
 import { PRESENTED_MAX } from "./limits.ts";
 import type { CertificateRefusal } from "./live-credentials.ts";
-import { tlsObjection } from "./tls-verdict.ts";
+import { opensslVerifyError } from "./tls-verdict.ts";
 
 /**
  * Despite its types, Node.js returns nothing for a closed connection, and an empty object if no certificate was
@@ -15,7 +15,7 @@ import { tlsObjection } from "./tls-verdict.ts";
  */
 type Shown = Partial<DetailedPeerCertificate> | null | undefined;
 
-export interface JudgedChain {
+export interface VerifiedChain {
   /** Leaf first; empty if none was presented. A resumed session has only its leaf (see chain-memory.ts). */
   readonly chain: readonly X509Certificate[];
   readonly refusal: CertificateRefusal | null;
@@ -28,14 +28,14 @@ const OBSTACLES: ReadonlySet<CertificateRefusal["reason"]> = new Set([
   "notYetValid",
 ]);
 
-export function judgePresented(
+export function checkPresented(
   socket: TLSSocket,
   verify: (chain: readonly X509Certificate[]) => CertificateRefusal | null,
-): JudgedChain {
+): VerifiedChain {
   const chain = linkedChain(socket);
   const refusal = verify(chain);
   const isObstacle = refusal !== null && OBSTACLES.has(refusal.reason);
-  if (!isObstacle || tlsObjection(socket) !== null) return { chain, refusal };
+  if (!isObstacle || opensslVerifyError(socket) !== null) return { chain, refusal };
   // OpenSSL found another path: the other side sent an old and a renewed certificate of one CA, and Node.js links only
   // one to the leaf. `verify` caches the other, so this leaks memory only once per CA.
   const whole = wholeChain(socket);

@@ -11,7 +11,7 @@ import {
 } from "./revocation-list.ts";
 
 /** The worker's reply. */
-export type RevocationAnswer =
+export type RevocationWorkerReply =
   | { readonly lists: readonly RevocationListContents[] }
   | { readonly problems: readonly [CertificateProblem, ...CertificateProblem[]] };
 
@@ -55,7 +55,7 @@ async function readByThread(file: RawFile): Promise<readonly RevocationListConte
     env: {},
     name: "ferrite-revocations",
   });
-  const answer = await new Promise<RevocationAnswer>((resolve, reject) => {
+  const answer = await new Promise<RevocationWorkerReply>((resolve, reject) => {
     worker.once("message", resolve);
     worker.once("error", reject);
     worker.once("exit", (code) => {

@@ -3,7 +3,7 @@
  * list always rejects every certificate, and open connections are never checked again.
  */
 import type { X509Certificate } from "node:crypto";
-import type { ChainMemory } from "./chain-memory.ts";
+import type { ChainCache } from "./chain-memory.ts";
 import type { CertificateRefusal } from "./live-credentials.ts";
 import { subjectOf } from "./name-text.ts";
 import type { RevocationList } from "./revocation-list.ts";
@@ -14,12 +14,12 @@ export type StalePolicy = "accept" | "refuse";
 export class RevocationLists {
   readonly lists: readonly RevocationList[];
   readonly #policy: StalePolicy;
-  readonly #memory: ChainMemory;
+  readonly #memory: ChainCache;
   readonly #byIssuer: ReadonlyMap<string, readonly RevocationList[]>;
   /** Caches `newestOf` by the issuer's fingerprint. */
   readonly #newest = new Map<string, RevocationList | null>();
 
-  constructor(lists: readonly RevocationList[], policy: StalePolicy, memory: ChainMemory) {
+  constructor(lists: readonly RevocationList[], policy: StalePolicy, memory: ChainCache) {
     this.lists = lists;
     this.#policy = policy;
     this.#memory = memory;

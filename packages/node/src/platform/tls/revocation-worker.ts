@@ -2,7 +2,7 @@
 import { parentPort, workerData } from "node:worker_threads";
 import { CertificateError } from "./errors.ts";
 import type { RawFile } from "./read-files.ts";
-import { listsIn, type RevocationAnswer } from "./revocation-file.ts";
+import { listsIn, type RevocationWorkerReply } from "./revocation-file.ts";
 
 // Pooled buffers cannot be transferred to another thread.
 Buffer.poolSize = 0;
@@ -13,7 +13,7 @@ const buffers = lists.flatMap(({ signed, serials }) => [signed.buffer, serials.s
 // DER lists share the buffer of their file, which may be transferred only once.
 parentPort?.postMessage(answer, [...new Set(buffers)] as readonly ArrayBuffer[]);
 
-function answerFor(raw: RawFile): RevocationAnswer {
+function answerFor(raw: RawFile): RevocationWorkerReply {
   try {
     return { lists: listsIn(raw) };
   } catch (error) {

@@ -12,7 +12,7 @@ const ENDS_BELOW_ROOT = "UNABLE_TO_GET_ISSUER_CERT";
  * Returns OpenSSL's error code, or null. Null is not sufficient: chain.ts must also verify the chain, and decides
  * whether it may end at an intermediate CA.
  */
-export function tlsObjection(socket: TLSSocket): string | null {
+export function opensslVerifyError(socket: TLSSocket): string | null {
   if (socket.authorized) return null;
   const code = String(socket.authorizationError);
   return code === ENDS_BELOW_ROOT ? null : code;

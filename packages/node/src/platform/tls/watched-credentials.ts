@@ -2,7 +2,7 @@
  * Keeps the credentials of one use in step with their files. It reloads them on file events, periodically and on
  * request, and detects changes by content alone.
  */
-import { ChainMemory } from "./chain-memory.ts";
+import { ChainCache } from "./chain-memory.ts";
 import { subjectText } from "./chain.ts";
 import type { CredentialEvent, Ending } from "./credential-events.ts";
 import { endsSoon, NOTICE_DAYS } from "./end-notice.ts";
@@ -59,7 +59,7 @@ export async function openCredentials(
   options: CredentialOptions,
   environment: CredentialEnvironment,
 ): Promise<ManagedCredentials> {
-  const memory = new ChainMemory();
+  const memory = new ChainCache();
   const { files, clock } = environment.ports;
   const raw = await readFiles(options.source, files);
   const loaded = await loadCredentials(raw, options.source, memory, clock.nowMs());
@@ -69,7 +69,7 @@ export async function openCredentials(
 class WatchedCredentials implements ManagedCredentials {
   readonly use: CredentialUse;
   readonly #environment: CredentialEnvironment;
-  readonly #memory: ChainMemory;
+  readonly #memory: ChainCache;
   readonly #listeners = new Set<Listener>();
   readonly #expiry: ExpiryWatch;
   #options: CredentialOptions;
@@ -90,7 +90,7 @@ class WatchedCredentials implements ManagedCredentials {
   constructor(
     options: CredentialOptions,
     environment: CredentialEnvironment,
-    memory: ChainMemory,
+    memory: ChainCache,
     loaded: LoadedFiles,
   ) {
     this.use = options.source.use;
@@ -98,7 +98,7 @@ class WatchedCredentials implements ManagedCredentials {
     this.#environment = environment;
     this.#memory = memory;
     this.#served = serve(loaded, options.source, 1);
-    this.#expiry = new ExpiryWatch(this.use, (event) => this.#tell(event));
+    this.#expiry = new ExpiryWatch(this.use, (event) => this.#report(event));
     this.#warn(loaded);
     this.#watch();
     this.#startInterval();
@@ -238,7 +238,7 @@ class WatchedCredentials implements ManagedCredentials {
     const change = changeBetween(before, { loaded, staleLists });
     const isChanged =
       change.identity || change.trust || change.revocations || before.sourceKey !== sourceKey;
-    this.#mended();
+    this.#clearRefusal();
     if (!isChanged) {
       this.#reloads.unchanged++;
       this.#served = { ...before, loaded };
@@ -247,7 +247,7 @@ class WatchedCredentials implements ManagedCredentials {
     this.#reloads.changed++;
     this.#served = serve(loaded, this.#options.source, before.current.generation + 1);
     this.#warn(loaded);
-    this.#tell({
+    this.#report({
       use: this.use,
       kind: "reloaded",
       cause,
@@ -265,12 +265,12 @@ class WatchedCredentials implements ManagedCredentials {
     this.#reloads.refused++;
     if (this.#refused?.text !== text) {
       this.#refused = { sinceMs: this.#refused?.sinceMs ?? this.#nowMs(), text };
-      this.#tell({ use: this.use, kind: "refused", cause, text });
+      this.#report({ use: this.use, kind: "refused", cause, text });
     }
     return { result: "refused", text };
   }
 
-  #mended(): void {
+  #clearRefusal(): void {
     if (this.#refused === null) return;
     this.#refused = null;
     this.#environment.ports.logger.info({ use: this.use }, "the certificate files are valid again");
@@ -330,7 +330,11 @@ class WatchedCredentials implements ManagedCredentials {
   #checkExpiry(): void {
     if (this.#closed) return;
     this.#endExpiryTimer();
-    this.#expiry.check(endingsOf(this.#served.loaded), this.#options.warningDays, this.#nowMs());
+    this.#expiry.check(
+      expiringItemsOf(this.#served.loaded),
+      this.#options.warningDays,
+      this.#nowMs(),
+    );
     this.#endExpiryTimer = this.#environment.ports.clock.after(EXPIRY_CHECK_MS, () =>
       this.#checkExpiry(),
     );
@@ -351,7 +355,7 @@ class WatchedCredentials implements ManagedCredentials {
     return this.#environment.ports.clock.nowMs();
   }
 
-  #tell(event: CredentialEvent): void {
+  #report(event: CredentialEvent): void {
     logEvent(this.#environment.ports.logger, event);
     this.#environment.onEvent(event);
   }
@@ -385,7 +389,7 @@ function describe({ certificate, authorities, lists }: LoadedFiles): string {
   );
 }
 
-function endingsOf({ certificate, authorities, lists }: LoadedFiles): readonly Ending[] {
+function expiringItemsOf({ certificate, authorities, lists }: LoadedFiles): readonly Ending[] {
   const endingOf = (kind: "leaf" | "authority", each: typeof certificate): Ending => ({
     kind,
     id: `${kind} ${each.fingerprint256}`,

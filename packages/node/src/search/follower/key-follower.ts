@@ -4,10 +4,10 @@
  */
 import type { KeyEvent } from "../../engine/commands/key-event.ts";
 import type { EventLoop } from "../../platform/os/event-loop.ts";
-import type { KeyHearer } from "../../engine/state-machine/key-changes.ts";
+import type { KeyChangeListener } from "../../engine/state-machine/key-changes.ts";
 
-/** Receives key changes; see `KeyHearer`. */
-export type KeyListener = Omit<KeyHearer, "listens">;
+/** Receives key changes; see `KeyChangeListener`. */
+export type KeyListener = Omit<KeyChangeListener, "listens">;
 
 /** The source of key changes. Without listeners, it adds no cost to a write. */
 export interface KeyEvents {
@@ -180,7 +180,7 @@ export class KeyFollower implements KeyListener {
     let hasMore = this.#step();
     while (hasMore && loop.nowMs() < endsAtMs) hasMore = this.#step();
     this.#ports.paused(hasMore);
-    this.#tellWaiters();
+    this.#resolveWaiters();
     if (hasMore) this.#plan();
   }
 
@@ -201,7 +201,7 @@ export class KeyFollower implements KeyListener {
     return this.#cursor === null && this.#waiting.taken >= heard;
   }
 
-  #tellWaiters(): void {
+  #resolveWaiters(): void {
     if (this.#waiters.length === 0) return;
     const waiters = this.#waiters;
     this.#waiters = waiters.filter(({ heard }) => !this.#hasTaken(heard));

@@ -10,25 +10,25 @@ import type { ShardsView } from "../../engine/commands/views/shards-view.ts";
 import type { ServerLogger } from "../../platform/logging/server-logger.ts";
 import { DurationCounts } from "../../platform/os/duration-counts.ts";
 import { eventLoop, type EventLoop } from "../../platform/os/event-loop.ts";
-import { placePrefix, splitAnswerKey, type AnswerPlace } from "./answer-place.ts";
+import { namespacePrefix, splitCacheEntryKey, type CacheNamespace } from "./answer-place.ts";
 import { copyEmbedding, DIMENSIONS_MAX, dimensionsIn } from "./answer-record.ts";
-import { AnswerSearch } from "./answer-search.ts";
-import { AnswerTable } from "./answer-table.ts";
+import { CacheSearch } from "./answer-search.ts";
+import { CacheEntryTable } from "./answer-table.ts";
 import type {
-  AnswersFacts,
-  AnswersView,
-  FoundAnswer,
-  PlaceFacts,
-  PlaceMember,
+  SemanticCacheFacts,
+  SemanticCacheView,
+  FoundCacheEntry,
+  NamespaceFacts,
+  NamespaceMember,
 } from "./answers-view.ts";
 import { KeyFollower, type KeyEvents } from "../follower/key-follower.ts";
-import { AnswersError } from "./errors.ts";
-import { DEFAULT_ANSWER_LIMITS, type AnswerLimits } from "./limits.ts";
+import { SemanticCacheError } from "./errors.ts";
+import { DEFAULT_SEMANTIC_CACHE_LIMITS, type SemanticCacheLimits } from "./limits.ts";
 import { NearestOthers } from "./nearest-others.ts";
 import { plainQuestion, plainQuestionIn } from "./question.ts";
 import { NO_ROW } from "./word-rows.ts";
 import { hasDirection } from "./similarity.ts";
-import { changedAnswerKey, StoredAnswers, type StoredState } from "./stored-answers.ts";
+import { changedCacheEntryKey, StoredCacheEntries, type StoredState } from "./stored-answers.ts";
 import { VectorFeeder } from "./vector-feeder.ts";
 import { VectorsThread } from "../worker/vectors-thread.ts";
 
@@ -38,39 +38,39 @@ import { VectorsThread } from "../worker/vectors-thread.ts";
  */
 const READING_SHARE = 1 / 4;
 
-export interface AnswerIndexOptions {
+export interface SemanticCacheIndexOptions {
   readonly state: StoredState;
   /** Searches skip keys in hidden slots. Counts include them. */
   readonly shards?: Pick<ShardsView, "slots">;
   readonly news: KeyEvents;
   readonly logger: ServerLogger;
-  readonly limits?: Partial<AnswerLimits>;
+  readonly limits?: Partial<SemanticCacheLimits>;
   /** Tests replace the worker and the event loop. */
   readonly startWorker?: () => Worker;
   readonly loop?: EventLoop;
 }
 
-export class AnswerIndex implements AnswersView, AnswersFacts {
+export class SemanticCacheIndex implements SemanticCacheView, SemanticCacheFacts {
   readonly searchDurations: DurationCounts = new DurationCounts();
   readonly others: NearestOthers;
-  readonly #limits: AnswerLimits;
+  readonly #limits: SemanticCacheLimits;
   readonly #logger: ServerLogger;
-  readonly #stored: StoredAnswers;
+  readonly #stored: StoredCacheEntries;
   readonly #follower: KeyFollower;
   readonly #thread: VectorsThread;
   readonly #feeder: VectorFeeder;
-  readonly #search: AnswerSearch;
+  readonly #search: CacheSearch;
   /** Scratch space for the embedding being read. */
   readonly #embedding = new Float32Array(DIMENSIONS_MAX);
-  #table = new AnswerTable();
-  #toldOfLimit = false;
+  #table = new CacheEntryTable();
+  #hasLoggedLimit = false;
 
-  constructor(options: AnswerIndexOptions) {
-    const limits = { ...DEFAULT_ANSWER_LIMITS, ...options.limits };
+  constructor(options: SemanticCacheIndexOptions) {
+    const limits = { ...DEFAULT_SEMANTIC_CACHE_LIMITS, ...options.limits };
     const loop = options.loop ?? eventLoop;
     this.#limits = limits;
     this.#logger = options.logger;
-    this.#stored = new StoredAnswers(options.state, options.shards);
+    this.#stored = new StoredCacheEntries(options.state, options.shards);
     this.#thread = new VectorsThread({
       owners: "answers",
       logger: options.logger,
@@ -87,11 +87,11 @@ export class AnswerIndex implements AnswersView, AnswersFacts {
       loop,
       sliceMs: limits.sliceMs,
       waitingKeysMax: limits.answersMax,
-      nameOf: changedAnswerKey,
+      nameOf: changedCacheEntryKey,
       follows: (database) => database === 0,
       walk: (cursor, visit) => this.#stored.walk(cursor, visit),
       closedError: () =>
-        new AnswersError(
+        new SemanticCacheError(
           "CLOSED",
           "this node is stopping and no longer searches the semantic cache",
         ),
@@ -99,7 +99,7 @@ export class AnswerIndex implements AnswersView, AnswersFacts {
       forget: () => this.#forget(),
       paused: (hasMore) => this.#feeder.work(hasMore ? READING_SHARE : 1),
     });
-    this.#search = new AnswerSearch({
+    this.#search = new CacheSearch({
       ...parts,
       follower: this.#follower,
       feeder: this.#feeder,
@@ -131,27 +131,27 @@ export class AnswerIndex implements AnswersView, AnswersFacts {
   }
 
   nearest(
-    place: AnswerPlace,
+    place: CacheNamespace,
     embedding: Float32Array,
     count: number,
     similarityMin?: number,
-  ): Promise<readonly FoundAnswer[]> {
+  ): Promise<readonly FoundCacheEntry[]> {
     return this.#search.nearest(place, embedding, count, similarityMin);
   }
 
   within(
-    place: AnswerPlace,
+    place: CacheNamespace,
     embedding: Float32Array,
     similarityMin: number,
-  ): Promise<readonly FoundAnswer[]> {
+  ): Promise<readonly FoundCacheEntry[]> {
     return this.#search.within(place, embedding, similarityMin);
   }
 
-  nearestOthers(places: readonly AnswerPlace[]): Promise<readonly number[]> {
+  nearestOthers(places: readonly CacheNamespace[]): Promise<readonly number[]> {
     return this.others.find(places);
   }
 
-  toQuestion(place: AnswerPlace, question: string): string | null {
+  toQuestion(place: CacheNamespace, question: string): string | null {
     this.#follower.look();
     const plain = plainQuestion(question);
     let left = this.#limits.sameQuestionsMax;
@@ -173,14 +173,14 @@ export class AnswerIndex implements AnswersView, AnswersFacts {
     return null;
   }
 
-  dimensionsOf(place: AnswerPlace): number | null {
+  dimensionsOf(place: CacheNamespace): number | null {
     this.#follower.look();
-    return this.#table.spaces.dimensionsOf(placePrefix(place));
+    return this.#table.spaces.dimensionsOf(namespacePrefix(place));
   }
 
-  memberOf(place: AnswerPlace, dimensions: number): PlaceMember | null {
+  memberOf(place: CacheNamespace, dimensions: number): NamespaceMember | null {
     this.#follower.look();
-    const space = this.#table.spaces.find(placePrefix(place), dimensions);
+    const space = this.#table.spaces.find(namespacePrefix(place), dimensions);
     if (space === null) return null;
     const key = this.#table.keyOf(space.last);
     const living = this.#stored.living(key);
@@ -194,7 +194,7 @@ export class AnswerIndex implements AnswersView, AnswersFacts {
     return !this.#follower.isBehind;
   }
 
-  places(): Iterable<PlaceFacts> {
+  places(): Iterable<NamespaceFacts> {
     this.#follower.look();
     return this.#table.spaces.places();
   }
@@ -210,11 +210,11 @@ export class AnswerIndex implements AnswersView, AnswersFacts {
 
   // ---- metrics ----
 
-  get knownAnswers(): number {
+  get knownCacheEntries(): number {
     return this.#table.count;
   }
 
-  get knownPlaces(): number {
+  get knownNamespaces(): number {
     return this.#table.spaces.placeCount;
   }
 
@@ -237,7 +237,7 @@ export class AnswerIndex implements AnswersView, AnswersFacts {
   // ---- changes ----
 
   #look(key: string): void {
-    const names = splitAnswerKey(key);
+    const names = splitCacheEntryKey(key);
     if (names === null) return;
     const { prefix, id } = names;
     const former = this.#table.find(prefix, id);
@@ -250,7 +250,7 @@ export class AnswerIndex implements AnswersView, AnswersFacts {
     const dimensions = copyEmbedding(value, this.#embedding);
     const embedding = this.#embedding.subarray(0, dimensions);
     if (!hasDirection(embedding)) return;
-    if (!this.#hasRoomFor(prefix, dimensions)) return this.#tellOfLimit();
+    if (!this.#hasRoomFor(prefix, dimensions)) return this.#logLimitOnce();
     const row = this.#table.add(prefix, id, { dimensions, question: this.#questionIn(value) });
     this.#feeder.added(this.#table.spaceOf(row), row);
   }
@@ -263,7 +263,7 @@ export class AnswerIndex implements AnswersView, AnswersFacts {
   }
 
   #forget(): void {
-    this.#table = new AnswerTable();
+    this.#table = new CacheEntryTable();
     this.#feeder.forget();
     this.#thread.clear();
   }
@@ -272,9 +272,9 @@ export class AnswerIndex implements AnswersView, AnswersFacts {
     return plainQuestionIn(value, this.#limits.questionBytesMax);
   }
 
-  #tellOfLimit(): void {
-    if (this.#toldOfLimit) return;
-    this.#toldOfLimit = true;
+  #logLimitOnce(): void {
+    if (this.#hasLoggedLimit) return;
+    this.#hasLoggedLimit = true;
     const { answersMax, spacesMax } = this.#limits;
     const text = "the semantic cache has more entries than this node can index";
     this.#logger.warn({ answersMax, spacesMax }, text);

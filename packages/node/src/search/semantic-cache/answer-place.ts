@@ -5,7 +5,7 @@
  *   answer:<model>:<scope>:<conversation>:<uuid>
  */
 
-export interface AnswerPlace {
+export interface CacheNamespace {
   readonly model: string;
   /** For example a tenant; empty for none. */
   readonly scope: string;
@@ -13,14 +13,14 @@ export interface AnswerPlace {
   readonly conversation: string;
 }
 
-export interface AnswerKey {
-  readonly place: AnswerPlace;
+export interface CacheEntryKey {
+  readonly place: CacheNamespace;
   readonly id: string;
 }
 
-export const ANSWER_PREFIX = "answer:";
+export const CACHE_KEY_PREFIX = "answer:";
 /** An ID that is never generated for an entry. */
-export const NOBODYS_ID = "00000000-0000-0000-0000-000000000000";
+export const NIL_ENTRY_ID = "00000000-0000-0000-0000-000000000000";
 const PARTS = 4;
 /** Characters that `encodeURIComponent` keeps, but that are special in key patterns or used for quoting. */
 const ALSO_ESCAPED = /[!'()*]/g;
@@ -29,48 +29,48 @@ const PLAIN = /^[\w.~/-]*$/;
 const PLAIN_KEY = /^answer(?::[\w.~/-]*){4}$/;
 
 /** Caches the last prefix, which one request needs several times. */
-let last = { model: "", scope: "", conversation: "", prefix: `${ANSWER_PREFIX}:::` };
+let last = { model: "", scope: "", conversation: "", prefix: `${CACHE_KEY_PREFIX}:::` };
 
 /** @throws URIError for a lone surrogate */
-export function answerKey(place: AnswerPlace, id: string): string {
-  return placePrefix(place) + escaped(id);
+export function cacheEntryKey(place: CacheNamespace, id: string): string {
+  return namespacePrefix(place) + escaped(id);
 }
 
 /** The common prefix of all keys of a namespace. */
-export function placePrefix({ model, scope, conversation }: AnswerPlace): string {
+export function namespacePrefix({ model, scope, conversation }: CacheNamespace): string {
   if (model !== last.model || scope !== last.scope || conversation !== last.conversation) {
-    const prefix = `${ANSWER_PREFIX}${escaped(model)}:${escaped(scope)}:${escaped(conversation)}:`;
+    const prefix = `${CACHE_KEY_PREFIX}${escaped(model)}:${escaped(scope)}:${escaped(conversation)}:`;
     last = { model, scope, conversation, prefix };
   }
   return last.prefix;
 }
 
-/** Returns null unless `answerKey` could have written the key. */
-export function readAnswerKey(key: string): AnswerKey | null {
-  if (!key.startsWith(ANSWER_PREFIX)) return null;
-  const parts = key.slice(ANSWER_PREFIX.length).split(":");
+/** Returns null unless `cacheEntryKey` could have written the key. */
+export function readCacheEntryKey(key: string): CacheEntryKey | null {
+  if (!key.startsWith(CACHE_KEY_PREFIX)) return null;
+  const parts = key.slice(CACHE_KEY_PREFIX.length).split(":");
   if (parts.length !== PARTS) return null;
   const names = parts.map(unescaped);
   if (names.includes(null)) return null;
   const [model, scope, conversation, id] = names as string[];
   const found = { place: { model, scope, conversation }, id };
   // Only the canonical spelling counts, so that a hand-written key cannot enter a namespace through another spelling.
-  return answerKey(found.place, id) === key ? found : null;
+  return cacheEntryKey(found.place, id) === key ? found : null;
 }
 
 /**
- * Splits a key into its namespace prefix and ID, or returns null like `readAnswerKey`. It has a fast path because it
+ * Splits a key into its namespace prefix and ID, or returns null like `readCacheEntryKey`. It has a fast path because it
  * runs for every entry.
  */
-export function splitAnswerKey(
+export function splitCacheEntryKey(
   key: string,
 ): { readonly prefix: string; readonly id: string } | null {
   const idAt = key.lastIndexOf(":") + 1;
-  const id = PLAIN_KEY.test(key) ? key.slice(idAt) : (readAnswerKey(key)?.id ?? null);
+  const id = PLAIN_KEY.test(key) ? key.slice(idAt) : (readCacheEntryKey(key)?.id ?? null);
   return id === null ? null : { prefix: key.slice(0, idAt), id };
 }
 
-/** The ID as it appears in a key, after `placePrefix`. */
+/** The ID as it appears in a key, after `namespacePrefix`. */
 export function escapedId(id: string): string {
   return escaped(id);
 }

@@ -18,7 +18,7 @@ const END_BYTES = 4;
 const IS_LITTLE_ENDIAN = new Uint8Array(Uint16Array.of(1).buffer)[0] === 1;
 export const DIMENSIONS_MAX = 4096;
 
-export interface Answer {
+export interface CacheEntry {
   readonly embedding: Float32Array;
   readonly question: string;
   readonly answer: string;
@@ -33,7 +33,7 @@ export interface Answer {
  * `mayPack` is true if every member can read format 2. That format is used only if it is shorter, which it is not for
  * many zeros.
  */
-export function writeAnswer(answer: Answer, mayPack: boolean): Buffer {
+export function writeCacheEntry(answer: CacheEntry, mayPack: boolean): Buffer {
   const { embedding, partEnds } = answer;
   const packing = packingOf(embedding);
   const { greatestExponent, farCount } = packing;
@@ -74,7 +74,7 @@ function writeNumbers(bytes: Buffer, numbers: Float32Array): void {
 }
 
 /** Returns null if the bytes are not a valid entry. */
-export function readAnswer(bytes: Buffer): Answer | null {
+export function readAnswer(bytes: Buffer): CacheEntry | null {
   const embedding = readEmbedding(bytes);
   if (embedding === null) return null;
   const questionAt = questionStart(bytes);

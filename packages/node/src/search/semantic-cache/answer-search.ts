@@ -5,30 +5,30 @@
 import type { DurationCounts } from "../../platform/os/duration-counts.ts";
 import type { EventLoop } from "../../platform/os/event-loop.ts";
 import { Turns } from "../../platform/os/turns.ts";
-import { escapedId, placePrefix, type AnswerPlace } from "./answer-place.ts";
+import { escapedId, namespacePrefix, type CacheNamespace } from "./answer-place.ts";
 import { copyEmbedding, DIMENSIONS_MAX } from "./answer-record.ts";
-import type { AnswerSpace } from "./answer-spaces.ts";
-import type { AnswerTable } from "./answer-table.ts";
-import type { FoundAnswer } from "./answers-view.ts";
-import { AnswersError } from "./errors.ts";
+import type { CacheSpace } from "./answer-spaces.ts";
+import type { CacheEntryTable } from "./answer-table.ts";
+import type { FoundCacheEntry } from "./answers-view.ts";
+import { SemanticCacheError } from "./errors.ts";
 import type { KeyFollower } from "../follower/key-follower.ts";
-import type { AnswerLimits } from "./limits.ts";
+import type { SemanticCacheLimits } from "./limits.ts";
 import { cosine, hasDirection } from "./similarity.ts";
-import type { StoredAnswers } from "./stored-answers.ts";
+import type { StoredCacheEntries } from "./stored-answers.ts";
 import type { VectorFeeder } from "./vector-feeder.ts";
 import type { VectorSearch } from "../worker/vector-messages.ts";
 import type { VectorsThread } from "../worker/vectors-thread.ts";
 import { leadsClearly } from "../../engine/vectors/rough-order.ts";
 
-export interface AnswerSearchPorts {
+export interface CacheSearchPorts {
   /** The table is replaced when the index is rebuilt. */
-  table(): AnswerTable;
+  table(): CacheEntryTable;
   readonly follower: KeyFollower;
   readonly feeder: VectorFeeder;
   readonly thread: VectorsThread;
-  readonly stored: StoredAnswers;
+  readonly stored: StoredCacheEntries;
   readonly durations: DurationCounts;
-  readonly limits: AnswerLimits;
+  readonly limits: SemanticCacheLimits;
   readonly loop: EventLoop;
 }
 
@@ -40,13 +40,13 @@ interface Wanted {
 
 interface Candidates {
   /** The thread's candidates that still exist, in the thread's order. There can be millions. */
-  readonly found: FoundAnswer[];
+  readonly found: FoundCacheEntry[];
   readonly namedCount: number;
 }
 
 /** The thread's order is approximate, so a search asks for extra candidates. */
 const SPARE_CANDIDATES = 14;
-const CANDIDATES_PER_ANSWER = 2;
+const CANDIDATES_PER_RESULT = 2;
 /** Growth factor when too many candidates were deleted or the thread cannot tell them apart. */
 const MORE_CANDIDATES = 4;
 /** The maximum error of the thread's similarities. A larger miss cannot become a hit. */
@@ -54,14 +54,14 @@ const ROUGHNESS = 0.03;
 /** The thread computes in float32. */
 const ROUNDING = 1e-6;
 
-export class AnswerSearch {
-  readonly #ports: AnswerSearchPorts;
+export class CacheSearch {
+  readonly #ports: CacheSearchPorts;
   readonly #limit: SearchLimit;
   readonly #turns: Turns;
   /** Scratch space for the embedding being compared. */
   readonly #embedding = new Float32Array(DIMENSIONS_MAX);
 
-  constructor(ports: AnswerSearchPorts) {
+  constructor(ports: CacheSearchPorts) {
     this.#ports = ports;
     this.#turns = new Turns(ports.loop);
     this.#limit = new SearchLimit(ports.limits, ports.loop, () => this.#lateError());
@@ -72,11 +72,11 @@ export class AnswerSearch {
   }
 
   nearest(
-    place: AnswerPlace,
+    place: CacheNamespace,
     embedding: Float32Array,
     count: number,
     similarityMin = -1,
-  ): Promise<readonly FoundAnswer[]> {
+  ): Promise<readonly FoundCacheEntry[]> {
     const query = embedding.slice();
     return this.#search(place, query, (space, deadline) => {
       return this.#nearest(space, query, { count, similarityMin, goesOn: deadline.check });
@@ -84,10 +84,10 @@ export class AnswerSearch {
   }
 
   within(
-    place: AnswerPlace,
+    place: CacheNamespace,
     embedding: Float32Array,
     similarityMin: number,
-  ): Promise<readonly FoundAnswer[]> {
+  ): Promise<readonly FoundCacheEntry[]> {
     const query = embedding.slice();
     return this.#search(place, query, async (space, deadline) => {
       const least = similarityMin - ROUNDING;
@@ -98,8 +98,8 @@ export class AnswerSearch {
   }
 
   /** The keys of at most `count` entries, sampled evenly from a namespace. */
-  some(place: AnswerPlace, count: number): Promise<readonly string[]> {
-    const prefix = placePrefix(place);
+  some(place: CacheNamespace, count: number): Promise<readonly string[]> {
+    const prefix = namespacePrefix(place);
     return this.#limit.run(() =>
       this.#inSpace(
         ({ spaces }) => spaces.find(prefix, spaces.facts(prefix)?.dimensions ?? 0),
@@ -117,13 +117,13 @@ export class AnswerSearch {
   }
 
   #search(
-    place: AnswerPlace,
+    place: CacheNamespace,
     query: Float32Array,
-    search: (space: AnswerSpace, deadline: Deadline) => Promise<readonly FoundAnswer[] | null>,
-  ): Promise<readonly FoundAnswer[]> {
+    search: (space: CacheSpace, deadline: Deadline) => Promise<readonly FoundCacheEntry[] | null>,
+  ): Promise<readonly FoundCacheEntry[]> {
     return this.#limit.run(async (deadline) => {
       if (!hasDirection(query)) return [];
-      const prefix = placePrefix(place);
+      const prefix = namespacePrefix(place);
       const { loop } = this.#ports;
       const sinceMs = loop.nowMs();
       const found = await this.#inSpace(
@@ -137,8 +137,8 @@ export class AnswerSearch {
 
   /** `search` returns null if the thread was lost meanwhile. It is retried then, and also if the index was rebuilt. */
   async #inSpace<Found>(
-    spaceOf: (table: AnswerTable) => AnswerSpace | null,
-    search: (space: AnswerSpace) => Promise<readonly Found[] | null>,
+    spaceOf: (table: CacheEntryTable) => CacheSpace | null,
+    search: (space: CacheSpace) => Promise<readonly Found[] | null>,
   ): Promise<readonly Found[]> {
     const { follower, feeder, loop } = this.#ports;
     for (;;) {
@@ -153,12 +153,12 @@ export class AnswerSearch {
   }
 
   async #nearest(
-    space: AnswerSpace,
+    space: CacheSpace,
     query: Float32Array,
     { count, similarityMin, goesOn }: Wanted & { readonly count: number },
-  ): Promise<readonly FoundAnswer[] | null> {
+  ): Promise<readonly FoundCacheEntry[] | null> {
     if (count < 1) return [];
-    let wanted = Math.min(count, space.count) * CANDIDATES_PER_ANSWER + SPARE_CANDIDATES;
+    let wanted = Math.min(count, space.count) * CANDIDATES_PER_RESULT + SPARE_CANDIDATES;
     let kind: "rivals" | "nearest" = count === 1 ? "rivals" : "nearest";
     // The first round has no threshold, because statistics record how near a miss came.
     let least = -1;
@@ -198,7 +198,7 @@ export class AnswerSearch {
 
   /** Resolves to null if the thread was lost. */
   async #candidates(
-    space: AnswerSpace,
+    space: CacheSpace,
     search: Exclude<VectorSearch, { readonly kind: "some" }>,
     { similarityMin, goesOn }: Wanted,
   ): Promise<Candidates | null> {
@@ -207,7 +207,7 @@ export class AnswerSearch {
     const { time } = table;
     const rows = await thread.find(search);
     if (rows === null) return null;
-    const found: FoundAnswer[] = [];
+    const found: FoundCacheEntry[] = [];
     let endsAtMs = loop.nowMs() + limits.sliceMs;
     for (const row of rows) {
       if (loop.nowMs() >= endsAtMs) {
@@ -224,26 +224,26 @@ export class AnswerSearch {
   }
 
   /** Returns null if the entry is gone. The similarity is NaN if the key now holds a zero or non-finite embedding. */
-  #compare(space: AnswerSpace, id: string, query: Float32Array): FoundAnswer | null {
+  #compare(space: CacheSpace, id: string, query: Float32Array): FoundCacheEntry | null {
     const key = space.prefix + escapedId(id);
     const value = this.#ports.stored.living(key);
     if (value === null || copyEmbedding(value, this.#embedding) !== query.length) return null;
     return { key, id, similarity: cosine(query, this.#embedding) };
   }
 
-  #lateError(): AnswersError {
+  #lateError(): SemanticCacheError {
     const { follower, feeder, limits } = this.#ports;
     if (!follower.isBehind && !feeder.isBehind) {
       const text =
         `the semantic cache search did not finish within ${limits.searchMsMax} ms; try again ` +
         "in a moment";
-      return new AnswersError("TOO_SLOW", text);
+      return new SemanticCacheError("TOO_SLOW", text);
     }
     const { count } = this.#ports.table();
     const text =
       `this node is still indexing its semantic cache, ${count} entries so far; try again in a ` +
       "moment";
-    return new AnswersError("STILL_READING", text);
+    return new SemanticCacheError("STILL_READING", text);
   }
 }
 
@@ -256,12 +256,12 @@ interface Deadline {
 
 /** Limits the number and duration of concurrent searches. A timed-out search counts until it has stopped. */
 class SearchLimit {
-  readonly #limits: AnswerLimits;
+  readonly #limits: SemanticCacheLimits;
   readonly #loop: EventLoop;
-  readonly #lateError: () => AnswersError;
+  readonly #lateError: () => SemanticCacheError;
   #underWay = 0;
 
-  constructor(limits: AnswerLimits, loop: EventLoop, lateError: () => AnswersError) {
+  constructor(limits: SemanticCacheLimits, loop: EventLoop, lateError: () => SemanticCacheError) {
     this.#limits = limits;
     this.#loop = loop;
     this.#lateError = lateError;
@@ -273,11 +273,11 @@ class SearchLimit {
       const text =
         `${searchesMax} semantic cache searches are already running on this node; try again in ` +
         "a moment";
-      throw new AnswersError("BUSY", text);
+      throw new SemanticCacheError("BUSY", text);
     }
     this.#underWay++;
     const { promise: late, reject } = Promise.withResolvers<never>();
-    let lateness: AnswersError | null = null;
+    let lateness: SemanticCacheError | null = null;
     const end = this.#loop.after(searchMsMax, () => {
       lateness = this.#lateError();
       reject(lateness);

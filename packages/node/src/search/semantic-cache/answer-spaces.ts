@@ -1,38 +1,38 @@
 /** The namespaces that have entries. A namespace has one space per embedding size, so nearly always exactly one. */
-import { readAnswerKey, type AnswerPlace } from "./answer-place.ts";
-import type { PlaceFacts } from "./answers-view.ts";
+import { readCacheEntryKey, type CacheNamespace } from "./answer-place.ts";
+import type { NamespaceFacts } from "./answers-view.ts";
 import { NO_ROW } from "./word-rows.ts";
 import { ReleasingMap } from "../../engine/state-machine/releasing-map.ts";
 
 /** Entries that are comparable with each other: those of one namespace with the same dimensions. */
-export interface AnswerSpace {
+export interface CacheSpace {
   /** Starts at 1, and is reused once the space is empty. */
   readonly number: number;
-  /** The key prefix of the namespace; see `placePrefix`. */
+  /** The key prefix of the namespace; see `namespacePrefix`. */
   readonly prefix: string;
   readonly dimensions: number;
   count: number;
   /** The next space of the same namespace. */
-  other: AnswerSpace | null;
+  other: CacheSpace | null;
   /** The table rows of the oldest and newest entry; see `SpaceRows`. */
   first: number;
   last: number;
   /** Links to spaces with the same entry count; see `SpacesBySize`. */
-  nextOfSize: AnswerSpace | null;
-  previousOfSize: AnswerSpace | null;
+  nextOfSize: CacheSpace | null;
+  previousOfSize: CacheSpace | null;
   /** The oldest entry whose vector has not been sent to the thread, or NO_ROW; see `VectorFeeder`. */
   unsent: number;
   /** The generation of the thread that `unsent` refers to. */
   thread: number;
   /** Membership and link in the feeder's send queue. */
-  isInLine: boolean;
-  nextInLine: AnswerSpace | null;
+  isInSendQueue: boolean;
+  nextQueued: CacheSpace | null;
 }
 
-export class AnswerSpaces {
+export class CacheSpaces {
   /** Holds no empty spaces. */
-  readonly #byPrefix = new DividedMap<AnswerSpace>();
-  readonly #byNumber: (AnswerSpace | null)[] = [null];
+  readonly #byPrefix = new DividedMap<CacheSpace>();
+  readonly #byNumber: (CacheSpace | null)[] = [null];
   readonly #freeNumbers: number[] = [];
   readonly #bySize = new SpacesBySize();
 
@@ -49,18 +49,18 @@ export class AnswerSpaces {
     return this.#byNumber.length - 1;
   }
 
-  byNumber(number: number): AnswerSpace | null {
+  byNumber(number: number): CacheSpace | null {
     return this.#byNumber[number];
   }
 
-  find(prefix: string, dimensions: number): AnswerSpace | null {
+  find(prefix: string, dimensions: number): CacheSpace | null {
     let space = this.#byPrefix.get(prefix) ?? null;
     while (space !== null && space.dimensions !== dimensions) space = space.other;
     return space;
   }
 
   /** Counts an added entry, and creates its space if needed. */
-  enter(prefix: string, dimensions: number): AnswerSpace {
+  enter(prefix: string, dimensions: number): CacheSpace {
     const space = this.find(prefix, dimensions) ?? this.#open(prefix, dimensions);
     space.count++;
     this.#bySize.changed(space, space.count - 1);
@@ -68,7 +68,7 @@ export class AnswerSpaces {
   }
 
   /** Counts a removed entry, and deletes its space if it is now empty. */
-  leave(space: AnswerSpace): void {
+  leave(space: CacheSpace): void {
     space.count--;
     this.#bySize.changed(space, space.count + 1);
     if (space.count > 0) return;
@@ -86,7 +86,7 @@ export class AnswerSpaces {
     return spaces.length === 0 ? null : largestOf(spaces).dimensions;
   }
 
-  facts(prefix: string): PlaceFacts | null {
+  facts(prefix: string): NamespaceFacts | null {
     const spaces = this.#of(prefix);
     if (spaces.length === 0) return null;
     const count = spaces.reduce((sum, space) => sum + space.count, 0);
@@ -94,14 +94,14 @@ export class AnswerSpaces {
   }
 
   /** Yields the namespaces lazily, largest first. */
-  *places(): Generator<PlaceFacts> {
+  *places(): Generator<NamespaceFacts> {
     for (const space of this.#bySize) {
       if (space === largestOf(this.#of(space.prefix))) yield this.facts(space.prefix)!;
     }
   }
 
-  #of(prefix: string): AnswerSpace[] {
-    const spaces: AnswerSpace[] = [];
+  #of(prefix: string): CacheSpace[] {
+    const spaces: CacheSpace[] = [];
     let space = this.#byPrefix.get(prefix) ?? null;
     while (space !== null) {
       spaces.push(space);
@@ -110,10 +110,10 @@ export class AnswerSpaces {
     return spaces;
   }
 
-  #open(prefix: string, dimensions: number): AnswerSpace {
+  #open(prefix: string, dimensions: number): CacheSpace {
     const number = this.#freeNumbers.pop() ?? this.#byNumber.length;
     const other = this.#byPrefix.get(prefix) ?? null;
-    const space: AnswerSpace = {
+    const space: CacheSpace = {
       number,
       prefix,
       dimensions,
@@ -125,8 +125,8 @@ export class AnswerSpaces {
       previousOfSize: null,
       unsent: NO_ROW,
       thread: 0,
-      isInLine: false,
-      nextInLine: null,
+      isInSendQueue: false,
+      nextQueued: null,
     };
     this.#byNumber[number] = space;
     this.#byPrefix.set(prefix, space);
@@ -134,7 +134,7 @@ export class AnswerSpaces {
   }
 }
 
-function largestOf(spaces: readonly AnswerSpace[]): AnswerSpace {
+function largestOf(spaces: readonly CacheSpace[]): CacheSpace {
   return spaces.reduce((largest, space) => {
     const isSmaller = space.count < largest.count;
     const isLater = space.count === largest.count && space.dimensions > largest.dimensions;
@@ -142,8 +142,8 @@ function largestOf(spaces: readonly AnswerSpace[]): AnswerSpace {
   });
 }
 
-function placeOf(prefix: string): AnswerPlace {
-  return readAnswerKey(prefix)!.place;
+function placeOf(prefix: string): CacheNamespace {
+  return readCacheEntryKey(prefix)!.place;
 }
 
 const PARTS = 1024;
@@ -193,16 +193,16 @@ const HASHED_LENGTH = 24;
  */
 class SpacesBySize {
   /** The head of the list for each count. */
-  readonly #bySize = new ReleasingMap<number, AnswerSpace>();
+  readonly #bySize = new ReleasingMap<number, CacheSpace>();
 
   /** Moves `space`, which had `before` entries, to the list for its current count. */
-  changed(space: AnswerSpace, before: number): void {
+  changed(space: CacheSpace, before: number): void {
     if (before > 0) this.#unlink(space, before);
     if (space.count > 0) this.#link(space);
   }
 
   /** Largest first. */
-  *[Symbol.iterator](): Generator<AnswerSpace> {
+  *[Symbol.iterator](): Generator<CacheSpace> {
     const sizes = [...this.#bySize.keys()].sort((one, other) => other - one);
     for (const size of sizes) {
       let space = this.#bySize.get(size) ?? null;
@@ -213,7 +213,7 @@ class SpacesBySize {
     }
   }
 
-  #link(space: AnswerSpace): void {
+  #link(space: CacheSpace): void {
     const next = this.#bySize.get(space.count) ?? null;
     if (next !== null) next.previousOfSize = space;
     space.nextOfSize = next;
@@ -221,7 +221,7 @@ class SpacesBySize {
     this.#bySize.set(space.count, space);
   }
 
-  #unlink(space: AnswerSpace, size: number): void {
+  #unlink(space: CacheSpace, size: number): void {
     const { nextOfSize: next, previousOfSize: previous } = space;
     if (next !== null) next.previousOfSize = previous;
     if (previous !== null) previous.nextOfSize = next;

@@ -5,8 +5,8 @@
  *
  * The row number also identifies the entry's vector. Rows of deleted entries are reused.
  */
-import { escapedId, placePrefix, type AnswerPlace } from "./answer-place.ts";
-import { AnswerSpaces, type AnswerSpace } from "./answer-spaces.ts";
+import { escapedId, namespacePrefix, type CacheNamespace } from "./answer-place.ts";
+import { CacheSpaces, type CacheSpace } from "./answer-spaces.ts";
 import { textHash } from "./question.ts";
 import { compareTexts, ID_WORDS, idHash, RowIds } from "./row-ids.ts";
 import { RowTrees } from "./row-trees.ts";
@@ -23,8 +23,8 @@ const WORDS = OF_SPACE + 2;
 /** No question has this hash. */
 const NO_QUESTION = 0xffff_ffff;
 
-export class AnswerTable {
-  readonly spaces: AnswerSpaces = new AnswerSpaces();
+export class CacheEntryTable {
+  readonly spaces: CacheSpaces = new CacheSpaces();
   readonly #rows = new WordRows(WORDS);
   readonly #ids = new RowIds(this.#rows, 0);
   readonly #byId = new RowTrees(this.#rows, BY_ID, (one, other) =>
@@ -92,7 +92,7 @@ export class AnswerTable {
   }
 
   /** Whether the row holds an entry of `space` that already existed at `time`. */
-  wasThere(row: number, space: AnswerSpace, time: number): boolean {
+  wasThere(row: number, space: CacheSpace, time: number): boolean {
     const isOfSpace = this.spaces.byNumber(this.#rows.get(row, SPACE)) === space;
     return isOfSpace && ((time - this.#rows.get(row, SINCE)) | 0) >= 0;
   }
@@ -102,7 +102,7 @@ export class AnswerTable {
     return this.#ofSpace.after(row);
   }
 
-  spaceOf(row: number): AnswerSpace {
+  spaceOf(row: number): CacheSpace {
     return this.spaces.byNumber(this.#rows.get(row, SPACE))!;
   }
 
@@ -123,9 +123,9 @@ export class AnswerTable {
   }
 
   /** The rows for a question from `plainQuestion`, newest (greatest ID) first. May include hash collisions. */
-  *byQuestion(place: AnswerPlace, question: string): Generator<number> {
+  *byQuestion(place: CacheNamespace, question: string): Generator<number> {
     const trees = this.#byQuestion;
-    const prefix = placePrefix(place);
+    const prefix = namespacePrefix(place);
     const hash = textHash(prefix + question);
     for (let row = trees.first(hash); row !== NO_ROW; row = trees.after(row)) {
       if (this.spaceOf(row).prefix === prefix) yield row;
@@ -162,7 +162,7 @@ class SpaceRows {
     this.#previous = first + 1;
   }
 
-  append(space: AnswerSpace, row: number): void {
+  append(space: CacheSpace, row: number): void {
     this.#rows.set(row, this.#next, NO_ROW);
     this.#rows.set(row, this.#previous, space.last);
     if (space.last === NO_ROW) space.first = row;
@@ -170,7 +170,7 @@ class SpaceRows {
     space.last = row;
   }
 
-  remove(space: AnswerSpace, row: number): void {
+  remove(space: CacheSpace, row: number): void {
     const next = this.after(row);
     const previous = this.#rows.get(row, this.#previous);
     if (previous === NO_ROW) space.first = next;

@@ -1,5 +1,5 @@
 /** Why the index cannot serve a request. Most causes are temporary. */
-export type AnswersErrorCode =
+export type SemanticCacheErrorCode =
   /** The index is still being built. */
   | "STILL_READING"
   /** The vector thread did not reply in time. */
@@ -11,12 +11,12 @@ export type AnswersErrorCode =
   /** The node is stopping. */
   | "CLOSED";
 
-export class AnswersError extends Error {
-  readonly code: AnswersErrorCode;
+export class SemanticCacheError extends Error {
+  readonly code: SemanticCacheErrorCode;
 
-  constructor(code: AnswersErrorCode, message: string) {
+  constructor(code: SemanticCacheErrorCode, message: string) {
     super(message);
-    this.name = "AnswersError";
+    this.name = "SemanticCacheError";
     this.code = code;
   }
 }

@@ -1,5 +1,5 @@
 /** Limits of the semantic cache index. */
-export interface AnswerLimits {
+export interface SemanticCacheLimits {
   /** Time per event loop tick for reading or comparing entries. */
   readonly sliceMs: number;
   /** Entries that one node indexes; further entries are stored but not found. Also limits the queue of changed keys. */
@@ -27,7 +27,7 @@ export interface AnswerLimits {
   readonly restartDelayMsMax: number;
 }
 
-export const DEFAULT_ANSWER_LIMITS: AnswerLimits = {
+export const DEFAULT_SEMANTIC_CACHE_LIMITS: SemanticCacheLimits = {
   sliceMs: 1,
   answersMax: 2 ** 23,
   spacesMax: 2 ** 20,

@@ -3,24 +3,24 @@
  * different question, so treating it as a hit risks a wrong response.
  */
 import type { EventLoop } from "../../platform/os/event-loop.ts";
-import type { AnswerPlace } from "./answer-place.ts";
+import type { CacheNamespace } from "./answer-place.ts";
 import { readAnswer } from "./answer-record.ts";
-import type { AnswerSearch } from "./answer-search.ts";
-import { AnswersError } from "./errors.ts";
-import type { AnswerLimits } from "./limits.ts";
+import type { CacheSearch } from "./answer-search.ts";
+import { SemanticCacheError } from "./errors.ts";
+import type { SemanticCacheLimits } from "./limits.ts";
 import { plainQuestionIn, textHash } from "./question.ts";
-import type { StoredAnswers } from "./stored-answers.ts";
+import type { StoredCacheEntries } from "./stored-answers.ts";
 
 export interface NearestOthersPorts {
-  readonly search: Pick<AnswerSearch, "nearest" | "some">;
-  readonly stored: StoredAnswers;
-  readonly limits: AnswerLimits;
+  readonly search: Pick<CacheSearch, "nearest" | "some">;
+  readonly stored: StoredCacheEntries;
+  readonly limits: SemanticCacheLimits;
   readonly loop: EventLoop;
 }
 
 /** A stored entry. Its response and its normalized question are given as hashes. */
 export interface Sample {
-  readonly place: AnswerPlace;
+  readonly place: CacheNamespace;
   readonly embedding: Float32Array;
   readonly text: number;
   readonly question: number;
@@ -39,13 +39,13 @@ export class NearestOthers {
     this.#ports = ports;
   }
 
-  /** See `AnswersView.nearestOthers`. */
-  find(places: readonly AnswerPlace[]): Promise<readonly number[]> {
+  /** See `SemanticCacheView.nearestOthers`. */
+  find(places: readonly CacheNamespace[]): Promise<readonly number[]> {
     return this.#alone(() => this.#compare(places));
   }
 
   /** One shard's share of the entries that `find` would compare in an unsharded cluster. */
-  async samples(places: readonly AnswerPlace[], shardCount: number): Promise<Sample[]> {
+  async samples(places: readonly CacheNamespace[], shardCount: number): Promise<Sample[]> {
     const { search, limits } = this.#ports;
     const samples: Sample[] = [];
     const count = Math.ceil(limits.comparedMax / shardCount);
@@ -71,7 +71,7 @@ export class NearestOthers {
     if (this.#isAtWork) {
       const text =
         "semantic cache entries are being compared for another request; try again in a moment";
-      throw new AnswersError("BUSY", text);
+      throw new SemanticCacheError("BUSY", text);
     }
     this.#isAtWork = true;
     try {
@@ -82,7 +82,7 @@ export class NearestOthers {
   }
 
   /** Starts with the smallest namespace, so that its unused share goes to the others. */
-  async #compare(places: readonly AnswerPlace[]): Promise<readonly number[]> {
+  async #compare(places: readonly CacheNamespace[]): Promise<readonly number[]> {
     const { search, limits, loop } = this.#ports;
     const endsAtMs = loop.nowMs() + limits.comparingMsMax;
     const found: number[] = [];
@@ -124,7 +124,7 @@ export class NearestOthers {
     return other?.similarity ?? null;
   }
 
-  #read(key: string, place: AnswerPlace): Sample | null {
+  #read(key: string, place: CacheNamespace): Sample | null {
     const { stored, limits } = this.#ports;
     const value = stored.living(key);
     const answer = value === null ? null : readAnswer(value);

@@ -2,7 +2,7 @@
 import { ValueType, type EntryRef, type KeyspaceApi } from "@ferrite/storage";
 import type { ShardsView } from "../../engine/commands/views/shards-view.ts";
 import { byteString, writeByteString } from "../../engine/resp/byte-strings.ts";
-import { ANSWER_PREFIX } from "./answer-place.ts";
+import { CACHE_KEY_PREFIX } from "./answer-place.ts";
 
 export interface StoredState {
   /** The keyspace of the current state. */
@@ -16,13 +16,13 @@ const NEVER_MS = 0;
 const NAME = Buffer.alloc(1024);
 /** These events leave the value as it is. */
 const KEEPING: ReadonlySet<string> = new Set(["new", "expire", "persist"]);
-const PREFIX = Buffer.from(ANSWER_PREFIX);
+const PREFIX = Buffer.from(CACHE_KEY_PREFIX);
 /** Keys scanned between checks of the clock. */
 const KEYS_AT_ONCE = 64;
 /** If 1% of the keys are entries, a sample of this size misses them with a probability below 1%. */
 const SAMPLED_KEYS = 500;
 
-export class StoredAnswers {
+export class StoredCacheEntries {
   readonly #state: StoredState;
   readonly #shards: Pick<ShardsView, "slots"> | undefined;
 
@@ -47,7 +47,7 @@ export class StoredAnswers {
   walk(cursor: bigint, visit: (key: string) => void): bigint {
     const { keyspace } = this.#state;
     return keyspace.scan(cursor, KEYS_AT_ONCE, NEVER_MS, (ref) => {
-      if (isOfAnswer(keyspace, ref)) visit(keyOf(keyspace, ref));
+      if (isCacheEntryKey(keyspace, ref)) visit(keyOf(keyspace, ref));
     });
   }
 
@@ -57,7 +57,7 @@ export class StoredAnswers {
     for (let count = 0; count < SAMPLED_KEYS; count++) {
       const ref = keyspace.randomKey(random, NEVER_MS);
       if (ref === 0) return false;
-      if (isOfAnswer(keyspace, ref)) return true;
+      if (isCacheEntryKey(keyspace, ref)) return true;
     }
     return false;
   }
@@ -75,19 +75,19 @@ export class StoredAnswers {
 }
 
 /** The key of a cache entry whose value an event may have changed, or null. */
-export function changedAnswerKey(
+export function changedCacheEntryKey(
   buffer: Uint8Array,
   start: number,
   end: number,
   event: string,
   database: number,
 ): string | null {
-  if (database !== 0 || !mayBeAnswerKey(buffer, start, end) || KEEPING.has(event)) return null;
+  if (database !== 0 || !mayBeCacheEntryKey(buffer, start, end) || KEEPING.has(event)) return null;
   return byteString(buffer, start, end);
 }
 
 /** Whether `buffer[start, end)` has the prefix of entry keys. */
-function mayBeAnswerKey(buffer: Uint8Array, start: number, end: number): boolean {
+function mayBeCacheEntryKey(buffer: Uint8Array, start: number, end: number): boolean {
   if (end - start <= PREFIX.length) return false;
   for (let place = 0; place < PREFIX.length; place++) {
     if (buffer[start + place] !== PREFIX[place]) return false;
@@ -95,9 +95,9 @@ function mayBeAnswerKey(buffer: Uint8Array, start: number, end: number): boolean
   return true;
 }
 
-function isOfAnswer(keyspace: KeyspaceApi, ref: EntryRef): boolean {
+function isCacheEntryKey(keyspace: KeyspaceApi, ref: EntryRef): boolean {
   const start = keyspace.keyStart(ref);
-  return mayBeAnswerKey(keyspace.keyBuffer(ref), start, start + keyspace.keyLength(ref));
+  return mayBeCacheEntryKey(keyspace.keyBuffer(ref), start, start + keyspace.keyLength(ref));
 }
 
 function keyOf(keyspace: KeyspaceApi, ref: EntryRef): string {

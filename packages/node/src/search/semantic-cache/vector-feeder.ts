@@ -4,30 +4,30 @@
  */
 import type { EventLoop } from "../../platform/os/event-loop.ts";
 import { copyEmbedding, DIMENSIONS_MAX } from "./answer-record.ts";
-import type { AnswerSpace } from "./answer-spaces.ts";
-import type { AnswerTable } from "./answer-table.ts";
-import { AnswersError } from "./errors.ts";
-import type { AnswerLimits } from "./limits.ts";
+import type { CacheSpace } from "./answer-spaces.ts";
+import type { CacheEntryTable } from "./answer-table.ts";
+import { SemanticCacheError } from "./errors.ts";
+import type { SemanticCacheLimits } from "./limits.ts";
 import { NO_ROW } from "./word-rows.ts";
 import { hasDirection } from "./similarity.ts";
-import type { StoredAnswers } from "./stored-answers.ts";
+import type { StoredCacheEntries } from "./stored-answers.ts";
 import type { VectorsThread } from "../worker/vectors-thread.ts";
 
 export interface FeederPorts {
   /** The table is replaced when the index is rebuilt. */
-  table(): AnswerTable;
+  table(): CacheEntryTable;
   readonly thread: VectorsThread;
-  readonly stored: StoredAnswers;
-  readonly limits: AnswerLimits;
+  readonly stored: StoredCacheEntries;
+  readonly limits: SemanticCacheLimits;
   readonly loop: EventLoop;
 }
 
 interface Search {
-  readonly space: AnswerSpace;
+  readonly space: CacheSpace;
   /** The table's `time` when the search started. */
   readonly time: number;
   readonly resolve: () => void;
-  readonly reject: (error: AnswersError) => void;
+  readonly reject: (error: SemanticCacheError) => void;
 }
 
 export class VectorFeeder {
@@ -35,8 +35,8 @@ export class VectorFeeder {
   readonly #embedding = new Float32Array(DIMENSIONS_MAX);
   #searches: Search[] = [];
   /** A FIFO queue of spaces with new entries. */
-  #firstInLine: AnswerSpace | null = null;
-  #lastInLine: AnswerSpace | null = null;
+  #firstQueued: CacheSpace | null = null;
+  #lastQueued: CacheSpace | null = null;
   /** The thread's generation. A new generation has no vectors. */
   #thread = 1;
   /** The next space number to resend after the thread was lost; 0 if none is left. */
@@ -52,19 +52,19 @@ export class VectorFeeder {
   }
 
   /** `row` must be the newest entry of `space`. */
-  added(space: AnswerSpace, row: number): void {
+  added(space: CacheSpace, row: number): void {
     if (this.#unsentOf(space) === NO_ROW) space.unsent = row;
-    this.#putInLine(space);
+    this.#queueSpace(space);
   }
 
   /** Call before `row` is removed from `space`. */
-  leaves(space: AnswerSpace, row: number): void {
+  leaves(space: CacheSpace, row: number): void {
     if (this.#unsentOf(space) === row) space.unsent = this.#ports.table().after(row);
     this.#ports.thread.remove(space.number, row);
   }
 
   /** Resolves once all current vectors of the space have been sent. Rejects while the thread is unavailable. */
-  sent(space: AnswerSpace): Promise<void> {
+  sent(space: CacheSpace): Promise<void> {
     const refusal = this.#refusal();
     if (refusal !== null) return Promise.reject(refusal);
     const { time } = this.#ports.table();
@@ -89,10 +89,10 @@ export class VectorFeeder {
     for (const { reject } of this.#searches.splice(0)) reject(refusal);
   }
 
-  #refusal(): AnswersError | null {
+  #refusal(): SemanticCacheError | null {
     const { refusal } = this.#ports.thread;
     if (refusal === null) return null;
-    return new AnswersError(
+    return new SemanticCacheError(
       "NO_VECTORS",
       `semantic cache entries now match only by exact text: ${refusal}`,
     );
@@ -106,8 +106,8 @@ export class VectorFeeder {
   forget(): void {
     this.#thread++;
     this.#lostFrom = 0;
-    this.#firstInLine = null;
-    this.#lastInLine = null;
+    this.#firstQueued = null;
+    this.#lastQueued = null;
     for (const { resolve } of this.#searches.splice(0)) resolve();
   }
 
@@ -133,12 +133,12 @@ export class VectorFeeder {
       if (loop.nowMs() >= endsAtMs) break;
     }
     thread.send();
-    this.#tellSearches();
+    this.#resolveSearches();
     if (space !== null && thread.hasRoom) this.#plan();
   }
 
   /** Sends the oldest unsent vector of the space. */
-  #send(space: AnswerSpace): void {
+  #send(space: CacheSpace): void {
     const { thread, stored } = this.#ports;
     const table = this.#ports.table();
     const row = space.unsent;
@@ -151,26 +151,26 @@ export class VectorFeeder {
     if (hasDirection(embedding)) thread.add(space.number, row, embedding);
   }
 
-  #tellSearches(): void {
+  #resolveSearches(): void {
     if (this.#searches.length === 0) return;
     const searches = this.#searches;
     this.#searches = searches.filter(({ space, time }) => !this.#isSent(space, time));
     for (const { space, time, resolve } of searches) if (this.#isSent(space, time)) resolve();
   }
 
-  #isSent(space: AnswerSpace, time: number): boolean {
+  #isSent(space: CacheSpace, time: number): boolean {
     const unsent = this.#unsentOf(space);
     return unsent === NO_ROW || !this.#ports.table().wasThere(unsent, space, time);
   }
 
   // ---- choice of the next space ----
 
-  #next(): AnswerSpace | null {
-    return this.#smallestSearched() ?? this.#nextInLine() ?? this.#nextLost();
+  #next(): CacheSpace | null {
+    return this.#smallestSearched() ?? this.#nextQueued() ?? this.#nextLost();
   }
 
-  #smallestSearched(): AnswerSpace | null {
-    let smallest: AnswerSpace | null = null;
+  #smallestSearched(): CacheSpace | null {
+    let smallest: CacheSpace | null = null;
     for (const { space } of this.#searches) {
       if (this.#unsentOf(space) === NO_ROW) continue;
       if (smallest === null || space.count < smallest.count) smallest = space;
@@ -178,19 +178,19 @@ export class VectorFeeder {
     return smallest;
   }
 
-  #nextInLine(): AnswerSpace | null {
-    while (this.#firstInLine !== null) {
-      const space = this.#firstInLine;
+  #nextQueued(): CacheSpace | null {
+    while (this.#firstQueued !== null) {
+      const space = this.#firstQueued;
       if (this.#unsentOf(space) !== NO_ROW) return space;
-      this.#firstInLine = space.nextInLine;
-      space.nextInLine = null;
-      space.isInLine = false;
+      this.#firstQueued = space.nextQueued;
+      space.nextQueued = null;
+      space.isInSendQueue = false;
     }
-    this.#lastInLine = null;
+    this.#lastQueued = null;
     return null;
   }
 
-  #nextLost(): AnswerSpace | null {
+  #nextLost(): CacheSpace | null {
     const { spaces } = this.#ports.table();
     while (this.#lostFrom > 0) {
       const space = spaces.byNumber(this.#lostFrom);
@@ -200,15 +200,15 @@ export class VectorFeeder {
     return null;
   }
 
-  #putInLine(space: AnswerSpace): void {
-    if (space.isInLine) return;
-    space.isInLine = true;
-    if (this.#lastInLine === null) this.#firstInLine = space;
-    else this.#lastInLine.nextInLine = space;
-    this.#lastInLine = space;
+  #queueSpace(space: CacheSpace): void {
+    if (space.isInSendQueue) return;
+    space.isInSendQueue = true;
+    if (this.#lastQueued === null) this.#firstQueued = space;
+    else this.#lastQueued.nextQueued = space;
+    this.#lastQueued = space;
   }
 
-  #unsentOf(space: AnswerSpace): number {
+  #unsentOf(space: CacheSpace): number {
     if (space.thread !== this.#thread) {
       space.thread = this.#thread;
       space.unsent = space.first;

@@ -9,7 +9,7 @@ import type { Worker } from "node:worker_threads";
 import type { VectorSets } from "@ferrite/storage";
 import { scanCost } from "../../engine/commands/vector-set/scan-cost.ts";
 import type {
-  ElementQuestion,
+  ElementQuery,
   ElementSearchView,
 } from "../../engine/commands/views/element-search-view.ts";
 import type { ServerLogger } from "../../platform/logging/server-logger.ts";
@@ -64,7 +64,7 @@ export class ElementIndex implements ElementSearchView {
       limits,
       loop,
       startWorker: options.startWorker,
-      lost: () => this.#sets.beginAnew(),
+      lost: () => this.#sets.startOver(),
       roomMade: () => this.#sets.plan(),
     });
     const thread = this.#thread;
@@ -117,7 +117,7 @@ export class ElementIndex implements ElementSearchView {
   candidates(
     sets: VectorSets,
     cost: number,
-    question: () => ElementQuestion,
+    question: () => ElementQuery,
   ): Iterable<number> | "all" | "later" {
     const offer = this.#offer;
     if (offer === null || cost <= this.#costAtOnceMax) return "all";

@@ -4,7 +4,7 @@
  */
 import type { VectorSets } from "@ferrite/storage";
 import { BestElements } from "../../engine/commands/vector-set/best-elements.ts";
-import type { ElementQuestion } from "../../engine/commands/views/element-search-view.ts";
+import type { ElementQuery } from "../../engine/commands/views/element-search-view.ts";
 import type { VectorsThread } from "../worker/vectors-thread.ts";
 import { leadsClearly } from "../../engine/vectors/rough-order.ts";
 import type { IndexedSet } from "./indexed-sets.ts";
@@ -12,7 +12,7 @@ import type { StoredSets } from "./stored-sets.ts";
 import type { EventLoop } from "../../platform/os/event-loop.ts";
 import type { Turns } from "../../platform/os/turns.ts";
 
-export interface AskedQuestion extends ElementQuestion {
+export interface AskedQuestion extends ElementQuery {
   /** The database of the key. */
   readonly database: number;
   readonly uid: number;
@@ -146,7 +146,7 @@ interface ScanPorts {
  */
 async function scanSet(
   { stored, loop, turns, sliceMs }: ScanPorts,
-  question: ElementQuestion & { readonly uid: number; readonly database: number },
+  question: ElementQuery & { readonly uid: number; readonly database: number },
   { fromId, count }: { readonly fromId: number; readonly count: number },
 ): Promise<Iterable<number> | null> {
   const best = new BestElements(count);

@@ -4,7 +4,7 @@
  */
 import type { VectorSets } from "@ferrite/storage";
 import { byteString } from "../../engine/resp/byte-strings.ts";
-import type { EventLoop, PlannedCall } from "../../platform/os/event-loop.ts";
+import type { EventLoop, LoopTimer } from "../../platform/os/event-loop.ts";
 import { KeyFollower, type KeyEvents } from "../follower/key-follower.ts";
 import type { VectorsThread } from "../worker/vectors-thread.ts";
 import type { ElementIndexLimits } from "./limits.ts";
@@ -29,7 +29,7 @@ export class IndexedSet {
   /** When the set disappeared from `key`; Infinity while it is there. */
   missingSinceMs: number = Infinity;
   /** Drops the index once the set has been missing or idle for too long. */
-  expiry: PlannedCall | null = null;
+  expiry: LoopTimer | null = null;
 
   constructor(uid: number, parts: { readonly space: number; readonly firstId: number }) {
     this.uid = uid;
@@ -44,7 +44,7 @@ export class IndexedSet {
   }
 
   /** Call when the thread has lost its vectors. */
-  beginAnew(): void {
+  startOver(): void {
     this.sentId = this.firstId - 1;
   }
 
@@ -122,9 +122,9 @@ export class IndexedSets {
   }
 
   /** Call when the thread has lost its vectors. */
-  beginAnew(): void {
+  startOver(): void {
     for (const set of this.#byUid.values()) {
-      set.beginAnew();
+      set.startOver();
       this.#behind.add(set);
     }
     this.plan();
@@ -142,14 +142,14 @@ export class IndexedSets {
 
   close(): void {
     this.#forgetAll();
-    if (this.#sets !== null) this.#sets.hearer = null;
+    if (this.#sets !== null) this.#sets.changeListener = null;
     this.#sets = null;
   }
 
   #listenTo(sets: VectorSets): void {
     this.close();
     this.#sets = sets;
-    sets.hearer = {
+    sets.changeListener = {
       elementRemoved: (uid, id) => {
         const set = this.#byUid.get(uid);
         if (set === undefined || id < set.firstId || id > set.sentId) return;

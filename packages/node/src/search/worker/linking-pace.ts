@@ -15,7 +15,7 @@ export interface LinkingStep {
   readonly othersAreBusy: boolean;
 }
 
-export class LinkingPace {
+export class LinkingThrottle {
   /** Unused credit earned by searches. */
   #paidMs = 0;
 

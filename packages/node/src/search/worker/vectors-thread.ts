@@ -4,7 +4,7 @@
  */
 import { Worker } from "node:worker_threads";
 import type { ServerLogger } from "../../platform/logging/server-logger.ts";
-import type { EventLoop, PlannedCall } from "../../platform/os/event-loop.ts";
+import type { EventLoop, LoopTimer } from "../../platform/os/event-loop.ts";
 import { GATHERED_MS, RESTARTS, type ThreadLimits } from "./limits.ts";
 import { NearVectors } from "./near-vectors.ts";
 import type {
@@ -40,7 +40,7 @@ export class VectorsThread {
   #usedBytes = 0;
   #lastSearch = 0;
   #worker: Worker | null = null;
-  #restart: PlannedCall | null = null;
+  #restart: LoopTimer | null = null;
   #startedAtMs = 0;
   /** Consecutive losses of short-lived threads. */
   #lossesInARow = 0;
@@ -50,7 +50,7 @@ export class VectorsThread {
   #isClosed = false;
   #sentAtMs = -Infinity;
   /** The timer that will send the current batch. */
-  #sending: PlannedCall | null = null;
+  #sending: LoopTimer | null = null;
 
   constructor(options: VectorsThreadOptions) {
     this.#options = options;

@@ -1,6 +1,6 @@
 /** The entry point of a vector thread, started by vectors-thread.ts. */
 import { parentPort } from "node:worker_threads";
-import { LinkingPace, OthersLoad } from "./linking-pace.ts";
+import { LinkingThrottle, OthersLoad } from "./linking-pace.ts";
 import type { VectorReport, VectorRequest } from "./vector-messages.ts";
 import { VectorSpaces } from "./vector-spaces.ts";
 
@@ -8,7 +8,7 @@ const owner = parentPort;
 if (owner === null) throw new Error("vectors are kept in a worker thread only");
 
 const spaces = new VectorSpaces();
-const pace = new LinkingPace();
+const pace = new LinkingThrottle();
 const others = new OthersLoad();
 let isTidying = false;
 let changedAtMs = 0;

@@ -1,6 +1,6 @@
 /** A connection as the audit trail records it. */
 import type { AuditClient } from "./audit-trail.ts";
-import type { ClientEnds } from "../authentication/client-ends.ts";
+import type { ClientEndpoints } from "../authentication/client-ends.ts";
 import type { ClientTls } from "../../platform/tls/client-tls.ts";
 import type { ClientView } from "../../engine/commands/views/client-view.ts";
 
@@ -18,7 +18,7 @@ export function auditClient(client: ClientView): AuditClient {
 
 /** Describes a connection that was refused before it became a client. */
 export function auditEnds(
-  { address, localAddress }: ClientEnds,
+  { address, localAddress }: ClientEndpoints,
   tls: ClientTls | null,
 ): AuditClient {
   return { id: 0, address, localAddress, name: "", user: null, ...tlsFields(tls) };

@@ -5,7 +5,7 @@ import type { AuditSettings } from "../../config/table/audit-settings.ts";
 import type { ChainIdentity } from "./chain.ts";
 import { SystemAuditClock, type AuditClock } from "./clock.ts";
 import { DiskAuditFileSystem, type AuditFileSystem } from "./files/audit-file-system.ts";
-import { KeptTrail } from "./kept-trail.ts";
+import { EnabledAuditTrail } from "./kept-trail.ts";
 import { SINK_TIMEOUT_MS } from "./limits.ts";
 import { OtlpSink } from "./sinks/otlp-sink.ts";
 import type { Receiver } from "./sinks/sink.ts";
@@ -38,7 +38,7 @@ export function createAuditTrail(options: CreateAuditTrailOptions): AuditService
   const sinks = receivers(settings, options.version).map(
     (receiver) => new SinkQueue(receiver, clock, settings.auditQueueBytesMax),
   );
-  return new KeptTrail({
+  return new EnabledAuditTrail({
     settings,
     directory: `${options.dataDirectory}/audit`,
     identity: { nodeId, nodeName, clusterId },

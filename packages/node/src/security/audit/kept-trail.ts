@@ -21,7 +21,7 @@ import type { AuditClock } from "./clock.ts";
 import type { AuditFileSystem } from "./files/audit-file-system.ts";
 import { FileReader } from "./files/file-reader.ts";
 import { FileSink } from "./files/file-sink.ts";
-import { recoverTrail } from "./files/recovery.ts";
+import { recoverAuditLog } from "./files/recovery.ts";
 import { KeyNames } from "./key-names.ts";
 import {
   CLOSE_TIMEOUT_MS,
@@ -36,7 +36,7 @@ import {
   fileRemoved,
   fileTampered,
   sinkDropped,
-  trailRead,
+  auditLogRead,
   writingFailed,
   writingRecovered,
 } from "./own-events.ts";
@@ -50,7 +50,7 @@ import type { SinkQueue } from "./sinks/sink-queue.ts";
 import type { ServerLogger } from "../../platform/logging/server-logger.ts";
 import { msToSharedWake } from "../../platform/os/shared-wakes.ts";
 
-export interface KeptTrailParts {
+export interface EnabledAuditTrailParts {
   readonly settings: AuditSettings;
   /** The directory of the audit files: `audit` in the node's data directory. */
   readonly directory: string;
@@ -61,9 +61,9 @@ export interface KeptTrailParts {
   readonly logger: Pick<ServerLogger, "warn" | "error">;
 }
 
-export class KeptTrail implements AuditService {
+export class EnabledAuditTrail implements AuditService {
   readonly log: AuditLogView = this;
-  readonly #parts: KeptTrailParts;
+  readonly #parts: EnabledAuditTrailParts;
   readonly #ring: Ring;
   readonly #files: FileSink;
   readonly #pages: PageReader;
@@ -83,7 +83,7 @@ export class KeptTrail implements AuditService {
   #nextSyncMs = 0;
   #cancelHousekeeping: () => void = () => undefined;
 
-  constructor(parts: KeptTrailParts) {
+  constructor(parts: EnabledAuditTrailParts) {
     const { settings, directory, fileSystem, clock } = parts;
     this.#parts = parts;
     this.#onFailure = settings.auditOnFailure;
@@ -121,7 +121,7 @@ export class KeptTrail implements AuditService {
     const { settings, directory, fileSystem } = this.#parts;
     const key = settings.auditKeyFile === null ? null : await readChainKey(settings.auditKeyFile);
     await fileSystem.prepareDirectory(directory);
-    const recovered = await recoverTrail(fileSystem, directory, key);
+    const recovered = await recoverAuditLog(fileSystem, directory, key);
     if (recovered.kind === "resumed") await this.#files.resume(recovered.file, recovered.start);
     this.#keyNames = new KeyNames(settings.auditKeys, key, this.#parts.identity.clusterId);
     const { identity, clock } = this.#parts;
@@ -207,7 +207,7 @@ export class KeptTrail implements AuditService {
   }
 
   readAs(reader: AuditClient): void {
-    if (this.#readers.isNew(reader)) this.record(trailRead(reader));
+    if (this.#readers.isNew(reader)) this.record(auditLogRead(reader));
   }
 
   newest(count: number, done: (page: AuditPage) => void): void {
@@ -227,7 +227,7 @@ export class KeptTrail implements AuditService {
     this.#cancelHousekeeping();
     if (this.#chain !== null) {
       this.#repeats.expire(Number.POSITIVE_INFINITY);
-      this.#tellDrops();
+      this.#recordDrops();
     }
     this.#isClosed = true;
     this.#pages.close();
@@ -256,7 +256,7 @@ export class KeptTrail implements AuditService {
       this.#drop();
       return;
     }
-    this.#tellDrops();
+    this.#recordDrops();
     this.#seal(chain, event, count);
   }
 
@@ -270,7 +270,7 @@ export class KeptTrail implements AuditService {
   }
 
   /** Records the number of dropped events, once half of the queue is free again. */
-  #tellDrops(): void {
+  #recordDrops(): void {
     const { settings } = this.#parts;
     if (this.#chain === null || this.#untoldDrops === 0) return;
     if (this.#files.queuedBytes > settings.auditQueueBytesMax / 2) return;
@@ -295,7 +295,7 @@ export class KeptTrail implements AuditService {
     this.#cancelHousekeeping = this.#parts.clock.after(delayMs, () => {
       const nowMs = this.#parts.clock.monotonicMs();
       this.#repeats.expire(nowMs);
-      this.#tellDrops();
+      this.#recordDrops();
       for (const sink of this.#parts.sinks) {
         const drops = sink.takeDrops();
         if (drops > 0) this.#admit(sinkDropped(sink.name, drops), drops);
@@ -336,7 +336,7 @@ export class KeptTrail implements AuditService {
     this.#admit(anchorMismatch(anchor, found));
     if (chain.head.sequence > anchor.sequence) return;
     // The new chain starts above the anchor, so that no sequence number is used twice.
-    this.#beginAnew(
+    this.#startOver(
       chain,
       "records that the cluster has anchored are missing on this node",
       anchor.sequence,
@@ -353,7 +353,7 @@ export class KeptTrail implements AuditService {
     this.#admit(writingFailed(error));
   }
 
-  #beginAnew(chain: Chain, reason: string, sequence: number): void {
+  #startOver(chain: Chain, reason: string, sequence: number): void {
     const before = chain.head;
     chain.restart(newChainId(), sequence);
     this.#admit(chainStarted(reason, before));

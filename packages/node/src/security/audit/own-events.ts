@@ -53,7 +53,7 @@ export function fileRemoved(file: string): AuditEvent {
   return own({ action: "audit.file.removed", severity: "info", reason }, false);
 }
 
-export function trailRead(client: AuditClient): AuditEvent {
+export function auditLogRead(client: AuditClient): AuditEvent {
   return { ...own({ action: "audit.read", severity: "notice" }, false), client };
 }
 

@@ -4,14 +4,14 @@ import type { ClientOrigin } from "../../engine/commands/views/client-view.ts";
 import { originOfAddress } from "./client-origin.ts";
 import type { ClientPlace } from "./pre-auth-registry.ts";
 
-export interface ClientEnds {
+export interface ClientEndpoints {
   readonly address: string;
   readonly localAddress: string;
   readonly origin: ClientOrigin;
 }
 
 /** Works for plain TCP and TLS sockets. Returns null if the client has already disconnected. */
-export function tcpEnds(socket: Socket): ClientEnds | null {
+export function tcpEndpoints(socket: Socket): ClientEndpoints | null {
   if (socket.remoteAddress === undefined) return null;
   return {
     address: printAddress(socket.remoteAddress, socket.remotePort),
@@ -20,7 +20,7 @@ export function tcpEnds(socket: Socket): ClientEnds | null {
   };
 }
 
-export function unixEnds(path: string): ClientEnds {
+export function unixEndpoints(path: string): ClientEndpoints {
   return { address: `${path}:0`, localAddress: `${path}:0`, origin: "unix" };
 }
 
@@ -37,7 +37,10 @@ export function hostOf(address: string): string {
 }
 
 /** Returns the origin and host under which a connection counts toward the limits. */
-export function placeOf({ origin, address }: Pick<ClientEnds, "origin" | "address">): ClientPlace {
+export function placeOf({
+  origin,
+  address,
+}: Pick<ClientEndpoints, "origin" | "address">): ClientPlace {
   return { origin, address: origin === "unix" ? null : hostOf(address) };
 }
 

@@ -7,7 +7,7 @@ import { TurnQueue } from "../../platform/os/turn-queue.ts";
 
 export const HANDSHAKES_PER_TURN_MAX = 8;
 
-export class HandshakePace {
+export class HandshakeThrottle {
   readonly #turns = new TurnQueue(HANDSHAKES_PER_TURN_MAX);
 
   /** Calls `begin` once the client has sent data, which stays unread, and its turn has come. A client that sends none is closed at EOF. */

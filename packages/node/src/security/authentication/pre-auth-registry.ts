@@ -20,7 +20,7 @@ export interface ClientPlace {
   readonly address: string | null;
 }
 
-interface Stranger {
+interface PendingClient {
   /** The address group, or null for a local client, which uses no slot. */
   readonly group: string | null;
   /** Time already counted toward the deadline, excluding password checks. */
@@ -31,7 +31,7 @@ interface Stranger {
 
 export class PreAuthRegistry {
   readonly #limits: () => PreAuthLimits;
-  readonly #strangers = new Map<number, Stranger>();
+  readonly #strangers = new Map<number, PendingClient>();
   readonly #perGroup = new Map<string, number>();
   #placesTaken = 0;
 
@@ -66,10 +66,10 @@ export class PreAuthRegistry {
 
   /** Called when a client logs in or disconnects. */
   remove(id: number): void {
-    const stranger = this.#strangers.get(id);
-    if (stranger === undefined) return;
+    const client = this.#strangers.get(id);
+    if (client === undefined) return;
     this.#strangers.delete(id);
-    const { group } = stranger;
+    const { group } = client;
     if (group === null) return;
     this.#placesTaken--;
     const left = (this.#perGroup.get(group) ?? 0) - 1;
@@ -79,15 +79,15 @@ export class PreAuthRegistry {
 
   /** Pauses the deadline while the client's password is queued or being checked, because the node causes that delay. */
   beginCheck(id: number, nowMs: number): void {
-    const stranger = this.#strangers.get(id);
-    if (stranger === undefined || stranger.sinceMs === null) return;
-    stranger.usedMs += nowMs - stranger.sinceMs;
-    stranger.sinceMs = null;
+    const client = this.#strangers.get(id);
+    if (client === undefined || client.sinceMs === null) return;
+    client.usedMs += nowMs - client.sinceMs;
+    client.sinceMs = null;
   }
 
   endCheck(id: number, nowMs: number): void {
-    const stranger = this.#strangers.get(id);
-    if (stranger !== undefined && stranger.sinceMs === null) stranger.sinceMs = nowMs;
+    const client = this.#strangers.get(id);
+    if (client !== undefined && client.sinceMs === null) client.sinceMs = nowMs;
   }
 
   /** Returns the IDs of clients past their deadline. They stay registered until `remove`. */

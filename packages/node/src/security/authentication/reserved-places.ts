@@ -22,7 +22,7 @@ interface Place {
 /** Keyed by client ID, oldest first. */
 type Places = Map<number, Place>;
 
-export class ReservedPlaces {
+export class ReservedSlots {
   readonly #placesMax: () => number;
   readonly #fromHere: Places = new Map();
   readonly #fromElsewhere: Places = new Map();
@@ -43,7 +43,7 @@ export class ReservedPlaces {
   hasRoom(origin: ClientOrigin): boolean {
     const places = this.#placesFrom(origin);
     const placesMax = this.#placesMax();
-    return places.size < placesMax || (placesMax > 0 && whoMakesRoom(places) !== null);
+    return places.size < placesMax || (placesMax > 0 && slotToEvict(places) !== null);
   }
 
   /**
@@ -59,7 +59,7 @@ export class ReservedPlaces {
   /** Assigns a slot to `id`; `hasRoom` must be true. Returns the ID of the client that the caller must evict, or null. */
   take(id: number, origin: ClientOrigin): number | null {
     const places = this.#placesFrom(origin);
-    const leaving = places.size < this.#placesMax() ? null : whoMakesRoom(places);
+    const leaving = places.size < this.#placesMax() ? null : slotToEvict(places);
     if (leaving !== null) places.delete(leaving);
     places.set(id, { isProven: false, isChecked: false });
     return leaving;
@@ -98,7 +98,7 @@ export class ReservedPlaces {
   }
 }
 
-function whoMakesRoom(places: Places): number | null {
+function slotToEvict(places: Places): number | null {
   for (const [id, { isProven, isChecked }] of places) if (!isProven && !isChecked) return id;
   return null;
 }

@@ -95,7 +95,11 @@ export class AccessControl {
   }
 
   /** Resolves when a request that was refused with `refusal` should be checked again. Returns null if the refusal is final. */
-  secondChance(command: CommandSpec, refusal: string, sizeBytes: number): Promise<void> | null {
+  retryAfterRefusal(
+    command: CommandSpec,
+    refusal: string,
+    sizeBytes: number,
+  ): Promise<void> | null {
     const isEarly = refusal.startsWith("LOADING ") && reachesSubscribers(command);
     if (!isEarly && !refusal.startsWith("CLUSTERDOWN ")) return null;
     return this.#parts.early?.turnOf(sizeBytes) ?? null;
@@ -203,13 +207,13 @@ export class AccessControl {
     const nowMs = this.#parts.logicalNowMs();
     const user = state.users().get(name);
     const hasEnded = user !== undefined && user.expiresAtMs > 0 && user.expiresAtMs <= nowMs;
-    const isSomebody = user?.isEnabled === true && !hasEnded;
+    const isActiveUser = user?.isEnabled === true && !hasEnded;
     const unknown = state.credentialsRefusal();
     const isServed = spec !== null && unknown !== null && isServedWithoutCredentials(spec, unknown);
-    if (unknown !== null && !(isServed && isSomebody)) {
+    if (unknown !== null && !(isServed && isActiveUser)) {
       return { kind: "unavailable", errorText: unknown };
     }
-    if (!isSomebody) return { kind: "nobody", errorText: NOAUTH };
+    if (!isActiveUser) return { kind: "nobody", errorText: NOAUTH };
     if (!this.allows(user, command)) {
       this.counters.deniedCommands++;
       return { kind: "denied", errorText: denialText(Verdict.Command, command) };

@@ -28,7 +28,7 @@ import type { AccessControl } from "./access-control.ts";
 import type {
   AccessExplained,
   AccessFacts,
-  AccessJudgement,
+  AccessCheckResult,
   AccessView,
   AclFileView,
   AclLogView,
@@ -165,7 +165,7 @@ export class AccessService implements AccessView {
     });
   }
 
-  judge(user: User, words: readonly Buffer[], database = 0): AccessJudgement {
+  judge(user: User, words: readonly Buffer[], database = 0): AccessCheckResult {
     const argv = this.#argv;
     argv.reset(Buffer.concat(words));
     let at = 0;

@@ -24,7 +24,7 @@ import { readTrustedFile } from "./trusted-file.ts";
 /** A hint for encoding errors. Redis writes binary patterns unescaped, so its files may not be valid UTF-8. */
 const ESCAPES = String.raw` (bytes that are meant are written in double quotes: "~\xff*")`;
 /** The maximum number of invalid lines that an error reply lists. */
-const ERRORS_TOLD_MAX = 5;
+const ERRORS_REPORTED_MAX = 5;
 
 export interface AclFileParts {
   /** The absolute path of `aclfile`, or of acl.conf in the data directory. */
@@ -148,7 +148,7 @@ export class AclFile implements AclFileView {
 
   /** Uses the compiler format `/data/acl.conf:3: ...`, so that editors can jump to the line. */
   #describe(errors: readonly AclFileError[]): string {
-    const told = errors.slice(0, ERRORS_TOLD_MAX).map(({ lineNumber, message: bytes }) => {
+    const told = errors.slice(0, ERRORS_REPORTED_MAX).map(({ lineNumber, message: bytes }) => {
       const message = Buffer.from(bytes, "latin1").toString("utf8");
       return lineNumber === 0
         ? `${this.path}: ${message}`

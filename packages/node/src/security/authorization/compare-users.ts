@@ -17,7 +17,7 @@ import { HashingUnavailable } from "./password-work.ts";
 import { namedUsers, type SettingsUsers } from "./settings-users.ts";
 
 /** The maximum number of names that a warning lists for each kind of difference. */
-const NAMES_TOLD_MAX = 10;
+const NAMES_REPORTED_MAX = 10;
 /** A placeholder for a password that the cluster's user does not have. */
 const UNKNOWN_PASSWORD: string = formatStoredPassword({
   salt: new Uint8Array(8),
@@ -155,7 +155,7 @@ function told(differences: UserDifferences): Record<string, readonly string[]> {
   return Object.fromEntries(
     Object.entries(differences).map(([kind, names]: [string, readonly string[]]) => {
       const shown = names
-        .slice(0, NAMES_TOLD_MAX)
+        .slice(0, NAMES_REPORTED_MAX)
         .map((name) => Buffer.from(name, "latin1").toString("utf8"));
       const rest = names.length - shown.length;
       return [kind, rest > 0 ? [...shown, `and ${rest} more`] : shown];

@@ -8,8 +8,8 @@ import { plainHttp } from "../../platform/os/plain-http.ts";
 import { AtRestError } from "./errors.ts";
 
 /** Responses of the transit engine take a few hundred bytes. */
-const ANSWER_BYTES_MAX: number = 64 * 1024;
-const TOLD_CHARACTERS_MAX = 200;
+const REPLY_BYTES_MAX: number = 64 * 1024;
+const ERROR_TEXT_CHARACTERS_MAX = 200;
 
 export interface VaultRequest {
   readonly url: string;
@@ -89,8 +89,8 @@ async function readAnswer(answer: IncomingMessage): Promise<string> {
   for await (const piece of answer) {
     const bytes = piece as Buffer;
     sizeBytes += bytes.length;
-    if (sizeBytes > ANSWER_BYTES_MAX) {
-      throw new Error(`the response has more than ${ANSWER_BYTES_MAX} bytes`);
+    if (sizeBytes > REPLY_BYTES_MAX) {
+      throw new Error(`the response has more than ${REPLY_BYTES_MAX} bytes`);
     }
     pieces.push(bytes);
   }
@@ -121,7 +121,7 @@ function unavailable(ask: VaultRequest, error: Error): AtRestError {
 
 function refusal(ask: VaultRequest, status: number, text: string): AtRestError {
   const path = new URL(ask.url).pathname;
-  const said = toldBy(ask, text);
+  const said = errorTextOf(ask, text);
   const refused = (why: string): AtRestError =>
     new AtRestError("VAULT_REFUSED", `Vault refuses ${path} (status ${status}): ${why}${said}`);
   switch (status) {
@@ -156,7 +156,7 @@ function refusal(ask: VaultRequest, status: number, text: string): AtRestError {
 }
 
 /** Returns Vault's error text, sanitized for a log line. Returns an empty string if the text contains a secret. */
-function toldBy(ask: VaultRequest, text: string): string {
+function errorTextOf(ask: VaultRequest, text: string): string {
   const errors = readJson(text)?.["errors"];
   if (!Array.isArray(errors) || errors.length === 0) return "";
   const told = errors
@@ -164,5 +164,5 @@ function toldBy(ask: VaultRequest, text: string): string {
     .replaceAll(/[^\x20-\x7e]+/g, " ")
     .trim();
   if (told === "" || [ask.token, ...ask.secrets].some((secret) => told.includes(secret))) return "";
-  return `. It says: ${told.slice(0, TOLD_CHARACTERS_MAX)}`;
+  return `. It says: ${told.slice(0, ERROR_TEXT_CHARACTERS_MAX)}`;
 }

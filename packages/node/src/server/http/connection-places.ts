@@ -15,7 +15,7 @@ import type { IncomingMessage, ServerResponse } from "node:http";
 import type { Socket } from "node:net";
 import { HTTP_LIMITS } from "./limits.ts";
 
-export interface PlacesOptions {
+export interface ConnectionSlotsOptions {
   /** The current limit. Lowering it closes no connections. */
   readonly countMax: () => number;
   /**
@@ -29,16 +29,16 @@ export interface PlacesOptions {
 /** Sockets on which a request has been authenticated. */
 const known = new WeakSet<Socket>();
 /** Responses that close their connection only because it is unauthenticated. */
-const toStrangers = new WeakSet<ServerResponse>();
+const unauthenticatedResponses = new WeakSet<ServerResponse>();
 
 /** Marks the connection as authenticated, so that it may stay open. */
 export function keepConnection(response: ServerResponse): void {
   known.add(response.req.socket);
-  if (toStrangers.delete(response)) response.shouldKeepAlive = true;
+  if (unauthenticatedResponses.delete(response)) response.shouldKeepAlive = true;
 }
 
-export class ConnectionPlaces {
-  readonly #options: PlacesOptions;
+export class ConnectionSlots {
+  readonly #options: ConnectionSlotsOptions;
   /** Oldest first. Keyed by address, because a TLS request arrives on a different socket object than the accepted one. */
   readonly #waiting = new Map<string, Socket>();
   readonly #seated = new Set<Socket>();
@@ -46,7 +46,7 @@ export class ConnectionPlaces {
   readonly #passing = new Set<Socket>();
   readonly #ending = new WeakSet<Socket>();
 
-  constructor(options: PlacesOptions) {
+  constructor(options: ConnectionSlotsOptions) {
     this.#options = options;
   }
 
@@ -75,7 +75,7 @@ export class ConnectionPlaces {
     const countMax = this.#options.countMax();
     if (2 * this.#seated.size >= countMax && response.shouldKeepAlive && !known.has(socket)) {
       response.shouldKeepAlive = false;
-      toStrangers.add(response);
+      unauthenticatedResponses.add(response);
     }
     if (this.#seated.has(socket)) return true;
     if (this.#seated.size < countMax) {

@@ -3,7 +3,7 @@ export const HTTP_LIMITS = {
   /** The default for routes that set no limit. */
   bodyBytesMax: 1024,
   /** For semantic cache routes: an embedding has thousands of numbers of up to 20 digits. */
-  answerBodyBytesMax: 2_097_152,
+  cacheBodyBytesMax: 2_097_152,
   /** Maximum arrays, objects and fields in a body larger than `uncountedBodyBytesMax`. */
   bodyStructuresMax: 50_000,
   uncountedBodyBytesMax: 131_072,
@@ -13,7 +13,7 @@ export const HTTP_LIMITS = {
   /** Connections without a slot; see connection-places.ts. */
   spareConnectionsMax: 64,
   /** Requests per event loop tick; see request-pace.ts. */
-  requestsPerTurnMax: 32,
+  requestsPerTickMax: 32,
   /** Input with more lines counts as several requests. */
   pieceLinesMax: 64,
   /** A long request counts once more for each this many bytes received. */
@@ -21,7 +21,7 @@ export const HTTP_LIMITS = {
   /** Unanswered requests per connection, beyond which reading pauses. */
   pipelinedRequestsMax: 16,
   /** The pause between two metric collections; see `SharedScrape`. */
-  scrapeRestMs: 50,
+  scrapePauseMs: 50,
   /**
    * A collection yields after each slice, but only for `scrapeYieldingMsMax`, because an overloaded node's metrics
    * matter most.
@@ -38,10 +38,10 @@ export const HTTP_LIMITS = {
   /** Wrong tokens remembered, with LRU eviction. */
   wrongTokensMax: 1024,
   /** Namespaces with similarity statistics, 3 KB each, with LRU eviction. */
-  askedPlacesMax: 1024,
+  queriedNamespacesMax: 1024,
   /** Namespaces that a threshold report lists, and namespaces whose entries it compares. */
-  shownAskedPlacesMax: 100,
-  comparedPlacesMax: 20,
+  reportedNamespacesMax: 100,
+  comparedNamespacesMax: 20,
   /** On shutdown, open requests get this long before their connections are closed. */
   closeTimeoutMs: 2000,
 } as const;

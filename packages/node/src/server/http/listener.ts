@@ -6,11 +6,11 @@ import type { SecureContextOptions } from "node:tls";
 import { fastify, type FastifyInstance, type FastifyReply } from "fastify";
 import type { HostPort } from "../../config/host-port.ts";
 import { sendText } from "./answer.ts";
-import { ConnectionPlaces, endsOf, type PlacesOptions } from "./connection-places.ts";
+import { ConnectionSlots, endsOf, type ConnectionSlotsOptions } from "./connection-places.ts";
 import { HTTP_LIMITS } from "./limits.ts";
-import { LOG_WORKER_ANSWER_MS_MAX } from "./liveness.ts";
-import { RequestPace } from "./request-pace.ts";
-import { HandshakePace } from "../../security/authentication/handshake-pace.ts";
+import { LOG_WORKER_REPLY_MS_MAX } from "./liveness.ts";
+import { RequestThrottle } from "./request-pace.ts";
+import { HandshakeThrottle } from "../../security/authentication/handshake-pace.ts";
 
 /** The certificate for `http-tls`, and notification of its changes. */
 export interface HttpTls {
@@ -28,7 +28,7 @@ export interface ListenOptions {
   /** Null or absent for plain HTTP. */
   readonly tls?: HttpTls | null;
   /** Default: the minimum limit, with refusals not counted. */
-  readonly places?: PlacesOptions;
+  readonly places?: ConnectionSlotsOptions;
   /** Reports requests that failed because of a bug. The URL and headers are not logged, as they may hold secrets. */
   readonly onError?: (error: Error) => void;
 }
@@ -40,7 +40,7 @@ export interface HttpServerHandle {
   close(): Promise<void>;
 }
 
-const FEW_PLACES: PlacesOptions = {
+const MINIMUM_SLOTS: ConnectionSlotsOptions = {
   countMax: () => HTTP_LIMITS.connectionsMin,
   isLeaving: () => false,
   onRefusal: () => undefined,
@@ -55,7 +55,7 @@ export function createListener(
     logger: false,
     bodyLimit: HTTP_LIMITS.bodyBytesMax,
     requestTimeout: requestTimeoutMs,
-    connectionTimeout: requestTimeoutMs + LOG_WORKER_ANSWER_MS_MAX,
+    connectionTimeout: requestTimeoutMs + LOG_WORKER_REPLY_MS_MAX,
     keepAliveTimeout: HTTP_LIMITS.keepAliveTimeoutMs,
     forceCloseConnections: "idle",
     schemaController: NO_COMPILERS,
@@ -102,7 +102,7 @@ export async function listen(
   options: ListenOptions,
 ): Promise<HttpServerHandle> {
   addErrorHandling(server, options.onError);
-  limitRequests(server.server, new ConnectionPlaces(options.places ?? FEW_PLACES));
+  limitRequests(server.server, new ConnectionSlots(options.places ?? MINIMUM_SLOTS));
   readBeforeTimeout(server.server);
   await server.listen({ host: options.host, port: options.port });
   const endFollowing = followCertificate(server, options.tls ?? null);
@@ -123,8 +123,8 @@ export async function listen(
   };
 }
 
-function limitRequests(server: Server, places: ConnectionPlaces): void {
-  const pace = new RequestPace();
+function limitRequests(server: Server, places: ConnectionSlots): void {
+  const pace = new RequestThrottle();
   server.on("connection", (socket: Socket) => places.arrived(socket));
   server.on(server instanceof HttpsServer ? "secureConnection" : "connection", (socket: Socket) =>
     pace.connected(socket),
@@ -169,7 +169,7 @@ function addErrorHandling(server: FastifyInstance, onError?: (error: Error) => v
  * listeners.
  */
 function paceHandshakes(server: HttpsServer, timeoutMs: number): void {
-  const pace = new HandshakePace();
+  const pace = new HandshakeThrottle();
   const deadlines = new Map<string, NodeJS.Timeout>();
   const [shakeHands] = server.listeners("connection") as ((socket: Socket) => void)[];
   server.off("connection", shakeHands);

@@ -8,7 +8,7 @@ export interface LivenessSource {
 }
 
 /** A log worker that is silent this long counts as hung. The limit allows for a slow disk. */
-export const LOG_WORKER_ANSWER_MS_MAX = 10_000;
+export const LOG_WORKER_REPLY_MS_MAX = 10_000;
 
 /** Resolves to null if the log worker replies in time, or else to a description of the problem. */
 export function checkLiveness(source: LivenessSource, timeoutMs: number): Promise<string | null> {

@@ -58,7 +58,7 @@ export class SharedScrape {
     try {
       return Buffer.from(await this.#read());
     } finally {
-      resolve(pause(HTTP_LIMITS.scrapeRestMs));
+      resolve(pause(HTTP_LIMITS.scrapePauseMs));
     }
   }
 }

@@ -4,7 +4,7 @@ import type { Registry } from "prom-client";
 import type { Readiness, Check } from "../../cluster/replica/readiness.ts";
 import { sendText } from "./answer.ts";
 import { metricsText, SharedScrape } from "./metrics-text.ts";
-import { checkLiveness, LOG_WORKER_ANSWER_MS_MAX, type LivenessSource } from "./liveness.ts";
+import { checkLiveness, LOG_WORKER_REPLY_MS_MAX, type LivenessSource } from "./liveness.ts";
 
 export interface ProbesOptions {
   readonly registry: Registry;
@@ -12,7 +12,7 @@ export interface ProbesOptions {
   readonly liveness: LivenessSource;
   /** The unfinished startup step, or null. */
   startupProblem(): string | null;
-  /** Default LOG_WORKER_ANSWER_MS_MAX. */
+  /** Default LOG_WORKER_REPLY_MS_MAX. */
   readonly livenessTimeoutMs?: number;
 }
 
@@ -22,7 +22,7 @@ export function addProbes(server: FastifyInstance, options: ProbesOptions): void
   addStartupProbe(server, () => options.startupProblem());
 
   server.get("/livez", async (_request, reply) => {
-    const timeoutMs = options.livenessTimeoutMs ?? LOG_WORKER_ANSWER_MS_MAX;
+    const timeoutMs = options.livenessTimeoutMs ?? LOG_WORKER_REPLY_MS_MAX;
     const failure = await checkLiveness(options.liveness, timeoutMs);
     return failure === null ? sendText(reply, 200, "ok\n") : sendText(reply, 503, `${failure}\n`);
   });

@@ -17,16 +17,16 @@ interface Lanes {
   readonly others: TurnQueue;
 }
 
-export class RequestPace {
+export class RequestThrottle {
   readonly #lanes: Lanes = {
-    gets: new TurnQueue(HTTP_LIMITS.requestsPerTurnMax),
-    others: new TurnQueue(HTTP_LIMITS.requestsPerTurnMax),
+    gets: new TurnQueue(HTTP_LIMITS.requestsPerTickMax),
+    others: new TurnQueue(HTTP_LIMITS.requestsPerTickMax),
   };
-  readonly #connections = new WeakMap<Socket, PacedConnection>();
+  readonly #connections = new WeakMap<Socket, ThrottledConnection>();
 
   /** Call right after the server has attached its own listeners to the socket. */
   connected(socket: Socket): void {
-    this.#connections.set(socket, new PacedConnection(socket, this.#lanes));
+    this.#connections.set(socket, new ThrottledConnection(socket, this.#lanes));
   }
 
   begun(request: IncomingMessage, response: ServerResponse): void {
@@ -38,7 +38,7 @@ export class RequestPace {
  * The server also pauses a socket while parsing, if responses back up, and must get no input until it resumes it. So
  * this class holds back only sockets that were flowing, and parses nothing while a socket is paused.
  */
-class PacedConnection implements TurnWaiter {
+class ThrottledConnection implements TurnWaiter {
   readonly #socket: Socket;
   readonly #lanes: Lanes;
   readonly #parse: (bytes: Buffer) => void;

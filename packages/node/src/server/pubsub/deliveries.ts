@@ -1,8 +1,8 @@
 /** Delivers messages to this node's subscribers. */
 import type { Publication } from "../../engine/commands/views/pubsub-view.ts";
 import { encodeReply } from "../../engine/resp/encoded-reply.ts";
-import { HANDOUTS_PER_TURN_MAX } from "./limits.ts";
-import type { Listened, Subscriptions } from "./subscriptions.ts";
+import { DELIVERIES_PER_TICK_MAX } from "./limits.ts";
+import type { SubscriptionTarget, Subscriptions } from "./subscriptions.ts";
 import { decimalLength, writeDecimal } from "../../engine/commands/arguments/integer.ts";
 
 /** The first element of a delivered message. */
@@ -22,7 +22,10 @@ export class Deliveries {
   readonly #subscriptions: Subscriptions;
   readonly #ports: DeliveryPorts;
   /** One for RESP2 and one for RESP3. */
-  readonly #rolls: readonly [MessageRoll, MessageRoll] = [new MessageRoll(), new MessageRoll()];
+  readonly #rolls: readonly [MessageBuffer, MessageBuffer] = [
+    new MessageBuffer(),
+    new MessageBuffer(),
+  ];
 
   constructor(subscriptions: Subscriptions, ports: DeliveryPorts) {
     this.#ports = ports;
@@ -50,14 +53,14 @@ export class Deliveries {
       for (let left = length; left > 0; left--) receivers.push(0);
       return 0;
     }
-    const hearers: Listened[] = [];
-    const count = this.#subscriptions.each(first, (listened) => hearers.push(listened));
+    const targets: SubscriptionTarget[] = [];
+    const count = this.#subscriptions.each(first, (listened) => targets.push(listened));
     // A client with two matching subscriptions must get both copies of a message before the next message.
-    const isOneByOne = hearers.length > 1;
-    const lengthMax = isOneByOne ? HANDOUTS_PER_TURN_MAX / count : Infinity;
+    const isOneByOne = targets.length > 1;
+    const lengthMax = isOneByOne ? DELIVERIES_PER_TICK_MAX / count : Infinity;
     const run = runFrom(publications, receivers.length, lengthMax);
     const parts = isOneByOne ? run.map((publication) => [publication]) : [run];
-    for (const part of parts) for (const listened of hearers) this.#give(listened, part);
+    for (const part of parts) for (const listened of targets) this.#give(listened, part);
     for (let left = run.length; left > 0; left--) receivers.push(count);
     return count * parts.length;
   }
@@ -67,7 +70,7 @@ export class Deliveries {
     this.#ports.withheld(length * this.#subscriptions.each(publication, () => undefined));
   }
 
-  #give(listened: Listened, run: readonly Publication[]): void {
+  #give(listened: SubscriptionTarget, run: readonly Publication[]): void {
     const [two, three] = this.#rolls;
     let isInTwo = false;
     let isInThree = false;
@@ -107,9 +110,9 @@ function isOfOneChannel(one: Publication, other: Publication): boolean {
 
 /** Encodes the messages as RESP3 pushes or RESP2 arrays. */
 function write(
-  roll: MessageRoll,
+  roll: MessageBuffer,
   protocol: 2 | 3,
-  listened: Listened,
+  listened: SubscriptionTarget,
   run: readonly Publication[],
 ): void {
   const head = (listened.heads[protocol - 2] ??= headOf(protocol, listened));
@@ -127,7 +130,7 @@ function write(
 }
 
 /** The prefix that all messages of a subscription share, including its channel or pattern. */
-function headOf(protocol: 2 | 3, { kind, name }: Listened): Buffer {
+function headOf(protocol: 2 | 3, { kind, name }: SubscriptionTarget): Buffer {
   return encodeReply(protocol, (reply) => {
     reply.push(kind === "pattern" ? 4 : 3);
     reply.bulk(Buffer.from(WORDS[kind], "latin1"));
@@ -150,7 +153,7 @@ const LINE_FEED = 0x0a;
  *
  * Written bytes never change. A chunk is garbage-collected once no client holds a range of it.
  */
-class MessageRoll {
+class MessageBuffer {
   /** The latest messages are in `memory[start, end)`. */
   memory: Buffer = Buffer.alloc(0);
   start = 0;

@@ -4,7 +4,7 @@
  * backpressure.
  */
 import type { Publication } from "../../engine/commands/views/pubsub-view.ts";
-import { BATCH_BYTES_MAX, DUE_BYTES_MAX, HANDOUTS_PER_TURN_MAX } from "./limits.ts";
+import { BATCH_BYTES_MAX, DUE_BYTES_MAX, DELIVERIES_PER_TICK_MAX } from "./limits.ts";
 import { readMessages } from "./message-batch.ts";
 
 export interface DueBatchesPorts {
@@ -42,7 +42,7 @@ export class DueBatches {
 
   /** Call when sending has caught up. */
   goOn(): void {
-    let handoutsLeft = this.#isPlanned ? 0 : HANDOUTS_PER_TURN_MAX;
+    let handoutsLeft = this.#isPlanned ? 0 : DELIVERIES_PER_TICK_MAX;
     // Delivering the whole backlog at once could exceed a subscriber's output buffer limit.
     let bytesLeft = BATCH_BYTES_MAX;
     while (this.#batches.length > 0) {

@@ -8,7 +8,7 @@ import type { DueBatches } from "./due-batches.ts";
 import { HELD_BYTES_MAX, HELD_MS_MAX } from "./limits.ts";
 import { readHead } from "./message-batch.ts";
 import { countsOf } from "./outbox.ts";
-import type { Post } from "./post.ts";
+import type { PubSubTransport } from "./post.ts";
 
 interface Held {
   readonly requestId: number;
@@ -26,7 +26,7 @@ class Sender {
 }
 
 export interface InboxPorts {
-  readonly post: Post;
+  readonly post: PubSubTransport;
   readonly due: DueBatches;
   /** Counts the receivers of a message. */
   delivered(count: number): void;

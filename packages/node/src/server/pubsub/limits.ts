@@ -1,7 +1,7 @@
 /** A peer that has not replied within this time counts as stalled and is no longer waited for. */
-export const ANSWER_MS_MAX = 1_000;
+export const PEER_REPLY_MS_MAX = 1_000;
 /** The timeout grows by one millisecond per this many bytes. */
-export const ANSWER_BYTES_PER_MS: number = 10 * 1024;
+export const PEER_REPLY_BYTES_PER_MS: number = 10 * 1024;
 /** A batch that has not reached a node of another shard by then is dropped. It covers the time to dial. */
 export const SHARD_BATCH_TIMEOUT_MS = 5_000;
 /** Messages are batched until the event loop has read its pending input, or until they reach this size. */
@@ -20,6 +20,6 @@ export const HELD_BYTES_MAX: number = 16 * 1024 * 1024;
  * Hand-offs of remote messages per event loop tick, about 20 ms. A run of messages on one channel counts once per
  * subscriber.
  */
-export const HANDOUTS_PER_TURN_MAX = 200_000;
+export const DELIVERIES_PER_TICK_MAX = 200_000;
 /** Remote messages that may wait for delivery. Beyond this, they are delivered at once. */
 export const DUE_BYTES_MAX: number = 64 * 1024 * 1024;

@@ -6,17 +6,17 @@ import type { Publication } from "../../engine/commands/views/pubsub-view.ts";
 import type { ShardsView } from "../../engine/commands/views/shards-view.ts";
 import { joinedShards, type ShardMember, type SlotMap } from "../../engine/shards/slot-map.ts";
 import type { DueBatches } from "./due-batches.ts";
-import { ANSWER_BYTES_PER_MS, SHARD_BATCH_TIMEOUT_MS } from "./limits.ts";
+import { PEER_REPLY_BYTES_PER_MS, SHARD_BATCH_TIMEOUT_MS } from "./limits.ts";
 import { countsOf, Outbox, type OutboxPorts } from "./outbox.ts";
 import { PeerQuestions } from "./peer-questions.ts";
-import { postOfNobody, type Post } from "./post.ts";
+import { relayWithoutPeers, type PubSubTransport } from "./post.ts";
 
 const KIND = "publish";
 
 export interface OtherShardsPorts extends Pick<OutboxPorts, "after" | "unconfirmed"> {
   readonly shards: ShardsView;
   readonly due: DueBatches;
-  readonly soon: Post["soon"];
+  readonly soon: PubSubTransport["soon"];
   readonly nowMs: () => number;
   /** Counts the local receivers of a message from another shard. */
   delivered(count: number): void;
@@ -33,8 +33,8 @@ export class OtherShards {
   constructor(ports: OtherShardsPorts) {
     const { shards, due, soon, after, unconfirmed } = ports;
     this.#shards = shards;
-    const post: Post = {
-      ...postOfNobody(),
+    const post: PubSubTransport = {
+      ...relayWithoutPeers(),
       soon,
       peers: () => [...this.#currentNodes().keys()],
       othersCount: () => this.#currentNodes().size,
@@ -77,7 +77,7 @@ export class OtherShards {
 
   #send(name: string, requestId: number, batch: Uint8Array): boolean {
     const { shardId, member } = this.#nodes.get(name)!;
-    const timeoutMs = SHARD_BATCH_TIMEOUT_MS + Math.ceil(batch.length / ANSWER_BYTES_PER_MS);
+    const timeoutMs = SHARD_BATCH_TIMEOUT_MS + Math.ceil(batch.length / PEER_REPLY_BYTES_PER_MS);
     const call = { kind: KIND, body: batch, timeoutMs };
     this.#shards.calls.callMember(shardId, member, call, (outcome) => {
       if (outcome.ok && outcome.body instanceof Uint8Array) {

@@ -12,7 +12,7 @@ import {
 } from "./limits.ts";
 import { MessageBatch } from "./message-batch.ts";
 import type { PeerQuestions } from "./peer-questions.ts";
-import type { Post } from "./post.ts";
+import type { PubSubTransport } from "./post.ts";
 
 /** Gets the number of receivers on other nodes. */
 type Done = (receivers: number) => void;
@@ -20,7 +20,7 @@ type Done = (receivers: number) => void;
 const COUNT_BYTES = 4;
 
 export interface OutboxPorts {
-  readonly post: Post;
+  readonly post: PubSubTransport;
   readonly questions: PeerQuestions;
   readonly after: GatheringPorts["after"];
   /** Counts messages that may be lost, once for each member that did not acknowledge them in time. */
@@ -28,7 +28,7 @@ export interface OutboxPorts {
 }
 
 export class Outbox {
-  readonly #post: Post;
+  readonly #post: PubSubTransport;
   readonly #unconfirmed: OutboxPorts["unconfirmed"];
   readonly #questions: PeerQuestions;
   readonly #batch = new MessageBatch();

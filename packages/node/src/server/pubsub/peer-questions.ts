@@ -5,8 +5,8 @@
 import type { NodeId } from "@ferrite/raft";
 import type { MessageWord } from "../../cluster/replica/transport.ts";
 import { ReleasingMap } from "../../engine/state-machine/releasing-map.ts";
-import { ANSWER_BYTES_PER_MS, ANSWER_MS_MAX } from "./limits.ts";
-import type { Post } from "./post.ts";
+import { PEER_REPLY_BYTES_PER_MS, PEER_REPLY_MS_MAX } from "./limits.ts";
+import type { PubSubTransport } from "./post.ts";
 
 export interface Question {
   readonly kind: "messages" | "subscriptionsAsk";
@@ -24,14 +24,14 @@ interface OpenQuestion {
 }
 
 export class PeerQuestions {
-  readonly #post: Post;
+  readonly #post: PubSubTransport;
   readonly #nowMs: () => number;
   readonly #open = new ReleasingMap<number, OpenQuestion>();
   /** Peers that missed a deadline and have not replied since. They get requests, but are not waited for. */
   readonly #mute = new Set<NodeId>();
   #lastId = 0;
 
-  constructor(post: Post, nowMs: () => number) {
+  constructor(post: PubSubTransport, nowMs: () => number) {
     this.#post = post;
     this.#nowMs = nowMs;
   }
@@ -45,7 +45,7 @@ export class PeerQuestions {
       if (isSent && !this.#mute.has(peer)) waitsFor.add(peer);
     }
     this.#post.flush();
-    const endsAtMs = this.#nowMs() + ANSWER_MS_MAX + bytes.length / ANSWER_BYTES_PER_MS;
+    const endsAtMs = this.#nowMs() + PEER_REPLY_MS_MAX + bytes.length / PEER_REPLY_BYTES_PER_MS;
     if (waitsFor.size === 0) question.over();
     else this.#open.set(requestId, { question, waitsFor, endsAtMs });
   }

@@ -1,8 +1,8 @@
 /** The transport of messages to other nodes. */
-import type { MessagePost } from "../../cluster/replica/message-post.ts";
+import type { PubSubRelay } from "../../cluster/replica/message-post.ts";
 
-export type Post = Pick<
-  MessagePost,
+export type PubSubTransport = Pick<
+  PubSubRelay,
   | "incarnation"
   | "receiver"
   | "peers"
@@ -16,7 +16,7 @@ export type Post = Pick<
 >;
 
 /** A transport without peers. */
-export function postOfNobody(): Post {
+export function relayWithoutPeers(): PubSubTransport {
   return {
     incarnation: 0,
     receiver: null,

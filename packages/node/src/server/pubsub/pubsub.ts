@@ -11,14 +11,14 @@ import type { MessageWord } from "../../cluster/replica/transport.ts";
 import { Deliveries } from "./deliveries.ts";
 import { DueBatches } from "./due-batches.ts";
 import { Inbox } from "./inbox.ts";
-import { ANSWER_MS_MAX } from "./limits.ts";
+import { PEER_REPLY_MS_MAX } from "./limits.ts";
 import { emptyBatch } from "./message-batch.ts";
 import { OtherShards } from "./other-shards.ts";
 import { Outbox } from "./outbox.ts";
 import { PeerQuestions } from "./peer-questions.ts";
-import type { Post } from "./post.ts";
+import type { PubSubTransport } from "./post.ts";
 import { Subscriptions } from "./subscriptions.ts";
-import { Survey } from "./survey.ts";
+import { SubscriptionQuery } from "./survey.ts";
 
 /** Counted since the node started. */
 export interface PubSubCounters {
@@ -35,7 +35,7 @@ export interface PubSubCounters {
 }
 
 export interface PubSubPorts {
-  readonly post: Post;
+  readonly post: PubSubTransport;
   readonly shards: ShardsView;
   nowMs(): number;
   after(milliseconds: number, run: () => void): void;
@@ -63,7 +63,7 @@ export class PubSub implements PubSubView, MessageReceiver {
     withheld: (count) => void (this.counters.withheld += count),
   });
   readonly #questions: PeerQuestions;
-  readonly #survey: Survey;
+  readonly #survey: SubscriptionQuery;
   readonly #outbox: Outbox;
   readonly #due: DueBatches;
   readonly #inbox: Inbox;
@@ -74,7 +74,7 @@ export class PubSub implements PubSubView, MessageReceiver {
     this.#ports = ports;
     const nowMs = (): number => ports.nowMs();
     this.#questions = new PeerQuestions(post, nowMs);
-    this.#survey = new Survey(this.#subscriptions, this.#questions);
+    this.#survey = new SubscriptionQuery(this.#subscriptions, this.#questions);
     const after: PubSubPorts["after"] = (milliseconds, run) => ports.after(milliseconds, run);
     const soon = (run: () => void): void => post.soon(run);
     const unconfirmed = (count: number): void => void (this.counters.unconfirmed += count);
@@ -202,7 +202,7 @@ export class PubSub implements PubSubView, MessageReceiver {
       isOver = true;
       done();
     };
-    if (timeoutMs < ANSWER_MS_MAX) this.#ports.after(timeoutMs, over);
+    if (timeoutMs < PEER_REPLY_MS_MAX) this.#ports.after(timeoutMs, over);
     const bytes = emptyBatch({
       incarnation: post.incarnation,
       afterIndex: index ?? post.reachedIndex(),

@@ -11,7 +11,7 @@ import type { Publication } from "../../engine/commands/views/pubsub-view.ts";
 const KINDS: readonly SubscriptionKind[] = ["channel", "pattern", "shard"];
 
 /** A channel or pattern with its subscribers. */
-export interface Listened {
+export interface SubscriptionTarget {
   readonly kind: SubscriptionKind;
   readonly name: string;
   /** Null unless this is a pattern. */
@@ -32,7 +32,7 @@ class OwnSubscriptions implements ClientSubscriptions {
 }
 
 export class Subscriptions {
-  readonly #listened: Readonly<Record<SubscriptionKind, NameMap<Listened>>> = {
+  readonly #listened: Readonly<Record<SubscriptionKind, NameMap<SubscriptionTarget>>> = {
     channel: new NameMap(),
     pattern: new NameMap(),
     shard: new NameMap(),
@@ -89,7 +89,7 @@ export class Subscriptions {
    */
   each(
     { isShard, channel }: Pick<Publication, "isShard" | "channel">,
-    give: (listened: Listened) => void,
+    give: (listened: SubscriptionTarget) => void,
   ): number {
     if (this.isEmpty) return 0;
     const name = Buffer.from(channel.buffer, channel.byteOffset, channel.length).toString("latin1");

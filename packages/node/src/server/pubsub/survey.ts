@@ -18,7 +18,7 @@ const ASKS_COUNTS = 1;
 const HEAD_BYTES = 2;
 const NUMBER_BYTES = 4;
 
-export class Survey {
+export class SubscriptionQuery {
   readonly #subscriptions: Subscriptions;
   readonly #questions: PeerQuestions;
 

@@ -3,11 +3,11 @@
  * any, a write costs one check.
  */
 import type { KeyEvent } from "../../engine/commands/key-event.ts";
-import type { KeyHearer } from "../../engine/state-machine/key-changes.ts";
+import type { KeyChangeListener } from "../../engine/state-machine/key-changes.ts";
 
-export type KeyListener = Omit<KeyHearer, "listens">;
+export type KeyListener = Omit<KeyChangeListener, "listens">;
 
-export class KeyEvents implements KeyHearer {
+export class KeyEvents implements KeyChangeListener {
   /** Copied on write, so a listener that unregisters during a notification does not make others miss it. */
   #listeners: readonly KeyListener[] = [];
 

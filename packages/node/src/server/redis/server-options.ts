@@ -4,7 +4,7 @@ import type { AccessView } from "../../engine/commands/views/access-view.ts";
 import type { AtRestView } from "../../engine/commands/views/at-rest-view.ts";
 import type { AuditTrail } from "../../security/audit/audit-trail.ts";
 import type { CertificatesView } from "../../engine/commands/views/certificates-view.ts";
-import type { EndingView } from "../../engine/commands/views/ending-view.ts";
+import type { ShutdownView } from "../../engine/commands/views/ending-view.ts";
 import type { CheckupView } from "../../engine/commands/views/checkup-view.ts";
 import type { CommandTable } from "../../engine/commands/registry/table.ts";
 import type { DocumentIndexes } from "../../search/document-index/document-indexes.ts";
@@ -12,7 +12,7 @@ import type { KeyEvents } from "./key-events.ts";
 import type { ElementIndex } from "../../search/vector-set-index/element-index.ts";
 import type { NodeConfig } from "../../config/node-config.ts";
 import type { ReplicaView } from "../../engine/commands/views/replica-view.ts";
-import type { Post } from "../pubsub/post.ts";
+import type { PubSubTransport } from "../pubsub/post.ts";
 import type { Readiness } from "../../cluster/replica/readiness.ts";
 import type { WritePath } from "../../cluster/replica/write-path.ts";
 import type { ServerClock } from "./clock.ts";
@@ -53,10 +53,10 @@ export interface RespServerOptions {
   readonly atRest?: AtRestView;
   readonly checkup?: CheckupView;
   /** Absent: no command can shut the node down. */
-  readonly ending?: EndingView;
+  readonly ending?: ShutdownView;
   readonly processFacts?: ProcessFacts;
   /** Relays pub/sub messages to other nodes. Absent: there are no other nodes. */
-  readonly messages?: Post;
+  readonly messages?: PubSubTransport;
   /** Absent: no other member has a Sentinel port. */
   readonly sentinelPortOf?: SentinelPortOf;
   /** 40 hex digits, random by default. */

@@ -11,7 +11,7 @@ import type { AuditTrail } from "../../security/audit/audit-trail.ts";
 import { auditedCommands } from "../../security/authorization/audited-commands.ts";
 import type { RunnableCommand } from "../../engine/commands/command.ts";
 import type { CertificatesView } from "../../engine/commands/views/certificates-view.ts";
-import { NEVER_ENDING, type EndingView } from "../../engine/commands/views/ending-view.ts";
+import { NO_SHUTDOWN, type ShutdownView } from "../../engine/commands/views/ending-view.ts";
 import { CHECKUP_OFF, type CheckupView } from "../../engine/commands/views/checkup-view.ts";
 import type { CommandTable } from "../../engine/commands/registry/table.ts";
 import type { DocumentIndexes } from "../../search/document-index/document-indexes.ts";
@@ -19,7 +19,7 @@ import type { ElementIndex } from "../../search/vector-set-index/element-index.t
 import type { NodeConfig } from "../../config/node-config.ts";
 import type { ReplicaView } from "../../engine/commands/views/replica-view.ts";
 import { everyInterval } from "../../platform/os/shared-wakes.ts";
-import { postOfNobody } from "../pubsub/post.ts";
+import { relayWithoutPeers } from "../pubsub/post.ts";
 import type { PubSub } from "../pubsub/pubsub.ts";
 import type { Readiness } from "../../cluster/replica/readiness.ts";
 import type { WritePath } from "../../cluster/replica/write-path.ts";
@@ -27,8 +27,8 @@ import { ChunkPool } from "../../engine/resp/chunk-pool.ts";
 import { DEFAULT_LIMITS } from "../../engine/resp/limits.ts";
 import type { DecoderLimits } from "../../engine/resp/limits.ts";
 import type { ServerClock } from "./clock.ts";
-import type { ClientEnds } from "../../security/authentication/client-ends.ts";
-import { CutOffClients } from "./connection/cut-off-clients.ts";
+import type { ClientEndpoints } from "../../security/authentication/client-ends.ts";
+import { PartitionedClients } from "./connection/cut-off-clients.ts";
 import { AdmissionControl } from "./client/admission-control.ts";
 import type { ByteStream } from "./sockets/byte-stream.ts";
 import type { ConnectionHost } from "./client/connection-host.ts";
@@ -45,7 +45,7 @@ import type { LatencyView, SlowLogView } from "../../engine/commands/views/watch
 import type { SettingsView } from "../../engine/commands/views/settings-view.ts";
 import { Acceptor, type Manner } from "./listeners/acceptor.ts";
 import { FlushRound } from "./output/flush-round.ts";
-import type { ToldClient } from "./output/invalidation-order.ts";
+import type { NotifiedClient } from "./output/invalidation-order.ts";
 import { KeyEvents } from "./key-events.ts";
 import { KeyspaceLookups } from "./monitoring/keyspace-lookups.ts";
 import { listeningOf } from "./client/listening.ts";
@@ -108,7 +108,7 @@ export class RespServer implements ServerView, ConnectionHost {
   readonly certificates: CertificatesView;
   readonly atRest: AtRestView;
   readonly checkup: CheckupView;
-  readonly ending: EndingView;
+  readonly ending: ShutdownView;
   readonly levels: LevelGate;
   readonly keyEvents: KeyEvents;
   readonly pubsub: PubSub;
@@ -124,7 +124,7 @@ export class RespServer implements ServerView, ConnectionHost {
   readonly pool: ChunkPool = new ChunkPool();
 
   readonly #clients: ConnectedClients;
-  readonly #cutOffClients: CutOffClients;
+  readonly #cutOffClients: PartitionedClients;
   readonly #acceptor: Acceptor;
   readonly #flushRound: FlushRound;
   readonly #readiness: Pick<Readiness, "refusal">;
@@ -132,7 +132,7 @@ export class RespServer implements ServerView, ConnectionHost {
   readonly #randomBytes: (count: number) => Buffer;
   #config: NodeConfig;
   readonly #moduleLogLimiter = new LogLimiter(MODULE_LOG_INTERVAL_MS);
-  #toldOfTls = false;
+  #hasLoggedTls = false;
   #tcpPort: number;
   #endHousekeeping: () => void = () => undefined;
 
@@ -149,7 +149,7 @@ export class RespServer implements ServerView, ConnectionHost {
     this.certificates = options.certificates ?? { health: () => [] };
     this.atRest = options.atRest ?? AT_REST_OFF;
     this.checkup = options.checkup ?? CHECKUP_OFF;
-    this.ending = options.ending ?? NEVER_ENDING;
+    this.ending = options.ending ?? NO_SHUTDOWN;
     this.admissionControl = new AdmissionControl({
       guests: () => this.#clients.byId,
       config: () => this.#config,
@@ -187,11 +187,11 @@ export class RespServer implements ServerView, ConnectionHost {
       later: (run) => {
         if (!this.pubsub.accompany(run)) later(run);
       },
-      beforeFirst: () => this.tracking.tellGathered(),
+      beforeFirst: () => this.tracking.flushNotifications(),
     });
     const listening = listeningOf(
       this,
-      options.messages ?? postOfNobody(),
+      options.messages ?? relayWithoutPeers(),
       options.after ?? ((milliseconds, run) => void setTimeout(run, milliseconds)),
     );
     this.pubsub = listening.pubsub;
@@ -226,7 +226,7 @@ export class RespServer implements ServerView, ConnectionHost {
       ...auditedCommands(this.table),
       ...auditedCommands(this.sentinel.table),
     ]);
-    this.#cutOffClients = new CutOffClients({
+    this.#cutOffClients = new PartitionedClients({
       nowMs: () => this.clock.nowMs(),
       isCutOff: () => options.readiness.isCutOff(),
       refusesReads: () => this.writePath.readRefusal() !== null,
@@ -279,12 +279,12 @@ export class RespServer implements ServerView, ConnectionHost {
   // ---- clients --------------------------------------------------------------------------------------------------
 
   /** See Acceptor.admit. */
-  admit(stream: ByteStream, ends: ClientEnds, manner?: Manner): Connection | null {
+  admit(stream: ByteStream, ends: ClientEndpoints, manner?: Manner): Connection | null {
     return this.#acceptor.admit(stream, ends, manner);
   }
 
   /** See Acceptor.attach. */
-  attach(stream: ByteStream, ends: ClientEnds): Connection {
+  attach(stream: ByteStream, ends: ClientEndpoints): Connection {
     return this.#acceptor.attach(stream, ends);
   }
 
@@ -312,8 +312,8 @@ export class RespServer implements ServerView, ConnectionHost {
 
   /** Logs only once, so that a port scanner cannot fill the log. */
   saidTlsHere(): void {
-    if (this.#toldOfTls) return;
-    this.#toldOfTls = true;
+    if (this.#hasLoggedTls) return;
+    this.#hasLoggedTls = true;
     const { tlsPort } = this.#config;
     const fields = { port: this.#tcpPort, "tls-port": tlsPort ?? "no" };
     this.logger.warn(fields, "a client began a TLS handshake on the port without TLS");
@@ -325,7 +325,7 @@ export class RespServer implements ServerView, ConnectionHost {
   }
 
   /** The number of unauthenticated connections. */
-  get strangerCount(): number {
+  get unauthenticatedCount(): number {
     return this.admissionControl.strangers;
   }
 
@@ -338,11 +338,11 @@ export class RespServer implements ServerView, ConnectionHost {
     this.#flushRound.add(connection);
   }
 
-  markFirst(connection: ToldClient): void {
+  markFirst(connection: NotifiedClient): void {
     this.#flushRound.addFirst(connection);
   }
 
-  markGated(connection: ToldClient): void {
+  markGated(connection: NotifiedClient): void {
     this.#flushRound.addGated(connection);
   }
 
@@ -442,7 +442,7 @@ export class RespServer implements ServerView, ConnectionHost {
     this.logger.warn(passed, "MODULE LOAD was refused: modules are not supported");
   }
 
-  standStill(milliseconds: number): void {
+  blockProcess(milliseconds: number): void {
     Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, milliseconds);
   }
 

@@ -14,7 +14,7 @@ export class Prefixes {
   /** By length, then by text. Even thousands of prefixes have few lengths, and a key needs one lookup per length. */
   readonly #byLength = new Map<number, NameMap<Prefix>>();
   #count = 0;
-  #withNews: Prefix[] = [];
+  #withChanges: Prefix[] = [];
   #dueMessages = 0;
 
   get count(): number {
@@ -55,7 +55,7 @@ export class Prefixes {
       const prefix = length > key.length ? undefined : prefixes.get(key.slice(0, length));
       if (prefix === undefined) continue;
       if (prefix.changed.size === 0) {
-        this.#withNews.push(prefix);
+        this.#withChanges.push(prefix);
         this.#dueMessages += prefix.clients.size;
       }
       prefix.changed.set(key, writer);
@@ -64,10 +64,10 @@ export class Prefixes {
 
   /** Passes each client's pending invalidations to the callback, and clears them. */
   tell(tell: (client: ClientView, invalidation: Invalidation) => void): void {
-    if (this.#withNews.length === 0) return;
+    if (this.#withChanges.length === 0) return;
     this.#dueMessages = 0;
-    const prefixes = this.#withNews.toSorted((one, other) => (one.text < other.text ? -1 : 1));
-    this.#withNews = [];
+    const prefixes = this.#withChanges.toSorted((one, other) => (one.text < other.text ? -1 : 1));
+    this.#withChanges = [];
     for (const { clients, changed } of prefixes) {
       const keys = [...changed].toSorted(([one], [other]) => (one < other ? -1 : 1));
       const writers = new Set(changed.values());

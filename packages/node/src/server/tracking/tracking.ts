@@ -82,9 +82,9 @@ export class Tracking implements TrackingView {
       isRedirectBroken: false,
     };
     client.tracking = tracking;
-    const told = this.#receiver(client, mode);
-    if (told !== undefined && told.toldOf !== "prefixes") {
-      told.toldOf = mode.isBroadcast ? "prefixes" : "keys";
+    const target = this.#receiver(client, mode);
+    if (target !== undefined && target.notifiedOf !== "prefixes") {
+      target.notifiedOf = mode.isBroadcast ? "prefixes" : "keys";
     }
     this.#clients.add(client);
     if (this.#clients.size === 1) this.#ports.listens(true);
@@ -178,7 +178,7 @@ export class Tracking implements TrackingView {
   }
 
   /** Sends all pending broadcast invalidations. Call before output is flushed. */
-  tellGathered(): void {
+  flushNotifications(): void {
     this.#earlyMessages = 0;
     this.#prefixes.tell((client, invalidation) => {
       // Key names are data that these clients may no longer be allowed to see, but sending nothing would leave their
@@ -187,11 +187,11 @@ export class Tracking implements TrackingView {
     });
   }
 
-  /** Like `tellGathered`, before replying to a broadcast client. Returns false if the limit keeps invalidations pending. */
-  tellGatheredEarly(): boolean {
+  /** Like `flushNotifications`, before replying to a broadcast client. Returns false if the limit keeps invalidations pending. */
+  flushNotificationsEarly(): boolean {
     const messages = this.#earlyMessages + this.#prefixes.dueMessages;
     if (messages > EARLY_MESSAGES_MAX) return false;
-    this.tellGathered();
+    this.flushNotifications();
     this.#earlyMessages = messages;
     return true;
   }
@@ -229,14 +229,14 @@ export class Tracking implements TrackingView {
     const { tracking } = client;
     if (tracking === null) return;
     const { redirectsTo } = tracking;
-    const told = this.#receiver(client, tracking);
-    if (told === undefined) {
+    const target = this.#receiver(client, tracking);
+    if (target === undefined) {
       tracking.isRedirectBroken = true;
       if (client.protocol === 3) client.push(redirectionBroken(redirectsTo), true);
-    } else if (told.protocol === 3) {
-      told.push(invalidation.push, true);
-    } else if (redirectsTo !== 0 && told.subscriptions !== null) {
-      told.push(invalidation.message, true);
+    } else if (target.protocol === 3) {
+      target.push(invalidation.push, true);
+    } else if (redirectsTo !== 0 && target.subscriptions !== null) {
+      target.push(invalidation.message, true);
     }
   }
 }

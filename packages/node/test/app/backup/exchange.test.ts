@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { NodeFileSystem } from "@ferrite/storage";
 import { expect, it, onTestFinished } from "vitest";
-import { finishExchange } from "../../../src/app/backup/exchange.ts";
+import { finishSwap } from "../../../src/app/backup/exchange.ts";
 import { isHalfRecovered } from "../../../src/app/startup/identity/half-recovered.ts";
 
 const PARTS = ["genesis.json", "identity.json", "log", "snapshots", "votes"];
@@ -43,10 +43,10 @@ it.each(Array.from({ length: RENAMES }, (_, count) => count))(
     fill(join(directory, "recovered"), PARTS, "new");
     const fileSystem = new EndingFileSystem();
     fileSystem.renamesLeft = count;
-    expect(() => finishExchange(fileSystem, directory)).toThrow("the process ends");
+    expect(() => finishSwap(fileSystem, directory)).toThrow("the process ends");
     expect(isHalfRecovered(fileSystem, directory)).toBe(true);
 
-    const aside = finishExchange(fileSystem, directory);
+    const aside = finishSwap(fileSystem, directory);
     const folders = ["before-recovery-1 /", "before-recovery-2 /"];
     expect(filesIn(directory)).toEqual([...folders, ...PARTS.map((name) => `${name} new`)]);
     expect(filesIn(aside)).toEqual([...PARTS, "repair"].toSorted().map((name) => `${name} old`));

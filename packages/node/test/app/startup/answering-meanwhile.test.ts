@@ -1,7 +1,7 @@
 /** Probes are answered while the disk is read, if that takes long (O01). */
 import { pino } from "pino";
 import { afterEach, beforeEach, expect, it, vi } from "vitest";
-import { answeringMeanwhile } from "../../../src/app/startup/wiring/node-http.ts";
+import { withStartupProbes } from "../../../src/app/startup/wiring/node-http.ts";
 
 /** After this the port is opened. */
 const PROBES_AFTER_MS = 1_000;
@@ -17,7 +17,7 @@ afterEach(() => {
 
 async function read(tookMs: number, openError?: Error): Promise<string> {
   const work = new Promise<string>((resolve) => setTimeout(resolve, tookMs, "read"));
-  const answer = answeringMeanwhile(work, {
+  const answer = withStartupProbes(work, {
     open: () => {
       happened.push("open");
       if (openError !== undefined) return Promise.reject(openError);

@@ -8,7 +8,7 @@ import { afterEach, beforeEach, expect, it, onTestFinished } from "vitest";
 import { parseConfig } from "../../../src/config/index.ts";
 import type { NodeHandle } from "../../../src/app/startup/node-handle.ts";
 import { startNode } from "../../../src/app/startup/start-node.ts";
-import { answerBytes } from "../../search/semantic-cache/book.ts";
+import { replyBytes } from "../../search/semantic-cache/book.ts";
 import { RawClient } from "../../server/redis/support/raw-client.ts";
 
 let directory: string;
@@ -42,7 +42,7 @@ afterEach(async () => {
 
 it("is read after a start, before anybody asks", async () => {
   const client = await RawClient.connect(Number(node.addresses.resp[0].split(":").at(-1)));
-  const value = answerBytes([1, 0]).toString("latin1");
+  const value = replyBytes([1, 0]).toString("latin1");
   const words = ["SET", "answer:gpt-4:::1", value];
   const parts = words.map((word) => `$${word.length}\r\n${word}\r\n`);
   client.write(Buffer.from(`*${words.length}\r\n${parts.join("")}`, "latin1"));

@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, expect, it, vi } from "vitest";
 import {
-  elementsGoBack,
+  waitForReturnedElements,
   GIVE_BACK_TIMEOUT_MS,
 } from "../../../src/app/startup/shutdown/draining.ts";
 
@@ -13,7 +13,7 @@ function owing(refusal: string | null = null) {
 
 it("a node that stops waits until it owes nothing", async () => {
   const replica = owing();
-  const areBack = elementsGoBack(replica);
+  const areBack = waitForReturnedElements(replica);
   await vi.advanceTimersByTimeAsync(GIVE_BACK_TIMEOUT_MS - 100);
   replica.mayOweElements = false;
   await vi.advanceTimersByTimeAsync(10);
@@ -21,11 +21,11 @@ it("a node that stops waits until it owes nothing", async () => {
 });
 
 it("gives up in the end (limit: GIVE_BACK_TIMEOUT_MS)", async () => {
-  const areBack = elementsGoBack(owing());
+  const areBack = waitForReturnedElements(owing());
   await vi.advanceTimersByTimeAsync(GIVE_BACK_TIMEOUT_MS + 10);
   expect(await areBack).toBe(false);
 });
 
 it("does not wait when it can not write", async () => {
-  expect(await elementsGoBack(owing("CLUSTERDOWN no leader"))).toBe(false);
+  expect(await waitForReturnedElements(owing("CLUSTERDOWN no leader"))).toBe(false);
 });

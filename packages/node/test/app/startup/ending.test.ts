@@ -2,7 +2,7 @@
 import { pino, type Logger } from "pino";
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
 import { Draining } from "../../../src/app/startup/shutdown/draining.ts";
-import { NodeEnding } from "../../../src/app/startup/shutdown/ending.ts";
+import { NodeShutdown } from "../../../src/app/startup/shutdown/ending.ts";
 import { PART_CLOSE_TIMEOUT_MS, Parts } from "../../../src/app/startup/shutdown/parts.ts";
 
 const DELAY_MS = 2000;
@@ -28,8 +28,8 @@ function logger(): Logger {
   return pino({ level: "info" }, { write: (line: string) => void logged.push(line) });
 }
 
-function ending(delayMs = 0): NodeEnding {
-  return new NodeEnding({ parts, draining, logger: logger(), delayMs });
+function ending(delayMs = 0): NodeShutdown {
+  return new NodeShutdown({ parts, draining, logger: logger(), delayMs });
 }
 
 function hang(): Promise<void> {

@@ -1,10 +1,10 @@
 import { describe, expect, it } from "vitest";
-import { Standstills } from "../../../src/app/startup/boot/standstills.ts";
+import { StallLogger } from "../../../src/app/startup/boot/standstills.ts";
 
 function watched(): { lines: object[]; ring(lateMs: number, workedMs: number): void } {
   const lines: object[] = [];
   const clocks = { nowMs: 0, processorMs: 5000 };
-  const standstills = new Standstills({
+  const standstills = new StallLogger({
     logger: { warn: (facts: unknown, text?: string) => void lines.push({ facts, text }) },
     electionTimeoutMs: 500,
     monotonicMs: () => clocks.nowMs,

@@ -1,15 +1,15 @@
 /** Where datagrams for a member go, when it has said a name. */
 import { beforeEach, expect, it } from "vitest";
-import { AddressBook } from "../../../src/cluster/failure-detector/address-book.ts";
+import { AddressCache } from "../../../src/cluster/failure-detector/address-book.ts";
 import { LOOKUP_INTERVAL_MS } from "../../../src/cluster/failure-detector/limits.ts";
 
 let addresses: Record<string, string>;
 let lookups: number;
-let book: AddressBook;
+let book: AddressCache;
 beforeEach(() => {
   addresses = { "node1.example": "10.0.0.1" };
   lookups = 0;
-  book = new AddressBook((host) => {
+  book = new AddressCache((host) => {
     lookups++;
     const address = addresses[host];
     return address === undefined

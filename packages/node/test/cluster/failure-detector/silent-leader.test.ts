@@ -3,7 +3,7 @@
  * rest, and their pings, under virtual time.
  */
 import { expect, it } from "vitest";
-import { LookTimes } from "../../../src/cluster/failure-detector/look-times.ts";
+import { CheckSchedule } from "../../../src/cluster/failure-detector/look-times.ts";
 import { Prober } from "../../../src/cluster/failure-detector/prober.ts";
 import { TestCluster, type TestNode } from "../replica/cluster.ts";
 
@@ -16,7 +16,7 @@ const DEFAULT_USER = 1;
 
 class PingedCluster extends TestCluster {
   readonly #bytes = new Map<string, number>();
-  readonly #probers = new Map<string, { readonly prober: Prober; readonly looks: LookTimes }>();
+  readonly #probers = new Map<string, { readonly prober: Prober; readonly looks: CheckSchedule }>();
   /** The node that stands still. */
   hung: TestNode | null = null;
 
@@ -61,7 +61,7 @@ class PingedCluster extends TestCluster {
       },
     );
     prober.setMembers(this.nodes.map((each) => each.id));
-    const looks = new LookTimes({
+    const looks = new CheckSchedule({
       nowMs: () => this.nowMs,
       after: (delayMs, run) => this.timer(delayMs, run),
       look: (nowMs) => prober.tick(nowMs),

@@ -7,8 +7,8 @@ import {
   type GossipGroup,
   type GossipTopic,
 } from "../../../src/cluster/gossip/network.ts";
-import { encodeNews } from "../../../src/cluster/gossip/news-codec.ts";
-import type { News, Stamp } from "../../../src/cluster/gossip/news.ts";
+import { encodeGossipUpdate } from "../../../src/cluster/gossip/news-codec.ts";
+import type { GossipUpdate, Stamp } from "../../../src/cluster/gossip/news.ts";
 import { factsOf, SimulatedCluster } from "./support/simulated-cluster.ts";
 import { VirtualClock } from "./support/virtual-clock.ts";
 
@@ -16,7 +16,7 @@ const SELF = "00000000-0000-4000-8000-000000000001";
 const HONEST = { id: "00000000-0000-4000-8000-000000000002", name: "n2", key: "22".repeat(32) };
 const LIAR = { id: "00000000-0000-4000-8000-000000000003", name: "n3", key: "33".repeat(32) };
 
-const NEWS: Readonly<Record<GossipTopic, News>> = {
+const NEWS: Readonly<Record<GossipTopic, GossipUpdate>> = {
   facts: { topic: "facts", facts: factsOf(LIAR.name) },
   suspicions: { topic: "suspicions", suspicions: [{ id: HONEST.id, incarnation: 1 }] },
   announcements: { topic: "announcements", announcement: "leaving" },
@@ -68,8 +68,12 @@ class Ear {
     return this.agent.onMessage({ author, topic, payload });
   }
 
-  say(author: string, news: News, stamp: Stamp = { incarnation: 5, sequence: 5 }): boolean {
-    return this.hear(author, news.topic, encodeNews({ stamp, news }));
+  say(
+    author: string,
+    update: GossipUpdate,
+    stamp: Stamp = { incarnation: 5, sequence: 5 },
+  ): boolean {
+    return this.hear(author, update.topic, encodeGossipUpdate({ stamp, update }));
   }
 
   /** Why messages were dropped, without what never was. */
@@ -79,12 +83,12 @@ class Ear {
 }
 
 describe.each(GOSSIP_TOPICS)("a member that lies in its %s", (topic) => {
-  const news = NEWS[topic];
+  const update = NEWS[topic];
 
   it("is not believed what is made up, and it goes no further", () => {
     const ear = new Ear();
     const before = ear.agent.heard();
-    const good = encodeNews({ stamp: { incarnation: 5, sequence: 5 }, news });
+    const good = encodeGossipUpdate({ stamp: { incarnation: 5, sequence: 5 }, update });
     const lies = [new Uint8Array(), Buffer.from("hello"), good.subarray(0, -1), good.subarray(1)];
     for (const lie of lies) expect(ear.hear(LIAR.key, topic, lie)).toBe(false);
     expect(ear.agent.heard()).toEqual(before);
@@ -93,11 +97,11 @@ describe.each(GOSSIP_TOPICS)("a member that lies in its %s", (topic) => {
 
   it("is not believed what is old or was said before", () => {
     const ear = new Ear();
-    expect(ear.say(LIAR.key, news, { incarnation: 5, sequence: 5 })).toBe(true);
+    expect(ear.say(LIAR.key, update, { incarnation: 5, sequence: 5 })).toBe(true);
     const before = ear.agent.heard();
-    expect(ear.say(LIAR.key, news, { incarnation: 5, sequence: 5 })).toBe(false);
-    expect(ear.say(LIAR.key, news, { incarnation: 5, sequence: 4 })).toBe(false);
-    expect(ear.say(LIAR.key, news, { incarnation: 4, sequence: 99 })).toBe(false);
+    expect(ear.say(LIAR.key, update, { incarnation: 5, sequence: 5 })).toBe(false);
+    expect(ear.say(LIAR.key, update, { incarnation: 5, sequence: 4 })).toBe(false);
+    expect(ear.say(LIAR.key, update, { incarnation: 4, sequence: 99 })).toBe(false);
     expect(ear.agent.heard()).toEqual(before);
     expect(ear.dropped()).toEqual({ outdated: 3 });
   });
@@ -105,7 +109,7 @@ describe.each(GOSSIP_TOPICS)("a member that lies in its %s", (topic) => {
   it("is not read when it says too much at once", () => {
     const ear = new Ear();
     const before = ear.agent.heard();
-    const good = encodeNews({ stamp: { incarnation: 5, sequence: 5 }, news });
+    const good = encodeGossipUpdate({ stamp: { incarnation: 5, sequence: 5 }, update });
     const long = Buffer.concat([good, Buffer.alloc(PAYLOAD_BYTES_MAX + 1 - good.length)]);
     expect(ear.hear(LIAR.key, topic, long)).toBe(false);
     expect(ear.agent.heard()).toEqual(before);
@@ -117,16 +121,16 @@ describe.each(GOSSIP_TOPICS)("a member that lies in its %s", (topic) => {
     const flood = 10_000;
     let taken = 0;
     for (let sequence = 1; sequence <= flood; sequence++) {
-      taken += Number(ear.say(LIAR.key, news, { incarnation: 5, sequence }));
+      taken += Number(ear.say(LIAR.key, update, { incarnation: 5, sequence }));
     }
     expect(taken).toBe(AUTHOR_MESSAGES.burst);
     expect(ear.dropped()).toEqual({ tooMany: flood - taken });
     // Another key does not help it, and time does.
     const renamed = { ...LIAR, key: "44".repeat(32) };
     ear.follow(HONEST, renamed);
-    expect(ear.say(renamed.key, news)).toBe(false);
+    expect(ear.say(renamed.key, update)).toBe(false);
     ear.clock.run(1000);
-    expect(ear.say(renamed.key, news)).toBe(true);
+    expect(ear.say(renamed.key, update)).toBe(true);
     const facts = factsOf(HONEST.name, 2_000_000);
     expect(ear.say(HONEST.key, { topic: "facts", facts }, { incarnation: 5, sequence: 6 })).toBe(
       true,
@@ -137,14 +141,14 @@ describe.each(GOSSIP_TOPICS)("a member that lies in its %s", (topic) => {
   it("changes no row but its own", () => {
     const ear = new Ear();
     const [honest] = ear.agent.heard();
-    expect(ear.say(LIAR.key, news)).toBe(true);
+    expect(ear.say(LIAR.key, update)).toBe(true);
     expect(ear.agent.heard().find(({ id }) => id === HONEST.id)).toEqual(honest);
   });
 
   it("is nobody once it was removed, and says nothing of itself without a key that was introduced", () => {
     const ear = new Ear();
     ear.follow(HONEST);
-    expect(ear.say(LIAR.key, news)).toBe(false);
+    expect(ear.say(LIAR.key, update)).toBe(false);
     expect(ear.agent.heard().map(({ id }) => id)).toEqual([HONEST.id]);
     expect(ear.groups.at(-1)?.speakers).toEqual(new Set([HONEST.key]));
     expect(ear.dropped()).toEqual({});

@@ -3,8 +3,8 @@ import { Packr } from "msgpackr/pack";
 import { describe, expect, it } from "vitest";
 import { PAYLOAD_BYTES_MAX, SUSPECTED_MAX } from "../../../src/cluster/gossip/limits.ts";
 import { GOSSIP_TOPICS } from "../../../src/cluster/gossip/network.ts";
-import { decodeNews, encodeNews } from "../../../src/cluster/gossip/news-codec.ts";
-import { isNewer, type News } from "../../../src/cluster/gossip/news.ts";
+import { decodeGossipUpdate, encodeGossipUpdate } from "../../../src/cluster/gossip/news-codec.ts";
+import { isNewer, type GossipUpdate } from "../../../src/cluster/gossip/news.ts";
 import { factsOf } from "./support/simulated-cluster.ts";
 
 const STAMP = { incarnation: 7, sequence: 9 };
@@ -22,7 +22,7 @@ function factFields(changes: Readonly<Record<number, unknown>> = {}): readonly u
 }
 
 describe("news as bytes", () => {
-  it.each<News>([
+  it.each<GossipUpdate>([
     { topic: "facts", facts: factsOf("n1") },
     {
       topic: "facts",
@@ -31,10 +31,10 @@ describe("news as bytes", () => {
     { topic: "suspicions", suspicions: [] },
     { topic: "suspicions", suspicions: [{ id: MEMBER, incarnation: 3 }] },
     { topic: "announcements", announcement: "leaving" },
-  ])("come back as they were: $topic", (news) => {
-    expect(decodeNews(news.topic, encodeNews({ stamp: STAMP, news }))).toEqual({
+  ])("come back as they were: $topic", (update) => {
+    expect(decodeGossipUpdate(update.topic, encodeGossipUpdate({ stamp: STAMP, update }))).toEqual({
       stamp: STAMP,
-      news,
+      update,
     });
   });
 
@@ -42,26 +42,26 @@ describe("news as bytes", () => {
     const host = `${"a".repeat(250)}:6379`;
     const addresses = { client: host, clientTls: host, peer: host, http: host };
     const facts = { ...factsOf("n1"), addresses };
-    const bytes = encodeNews({ stamp: STAMP, news: { topic: "facts", facts } });
+    const bytes = encodeGossipUpdate({ stamp: STAMP, update: { topic: "facts", facts } });
     expect(bytes.length).toBeLessThanOrEqual(PAYLOAD_BYTES_MAX);
-    expect(decodeNews("facts", bytes)?.news).toEqual({
+    expect(decodeGossipUpdate("facts", bytes)?.update).toEqual({
       topic: "facts",
       facts: { ...facts, addresses: null },
     });
     const suspicions = Array.from({ length: 200 }, () => {
       return { id: MEMBER, incarnation: Number.MAX_SAFE_INTEGER };
     });
-    const many = encodeNews({ stamp: STAMP, news: { topic: "suspicions", suspicions } });
+    const many = encodeGossipUpdate({ stamp: STAMP, update: { topic: "suspicions", suspicions } });
     expect(many.length).toBeLessThanOrEqual(PAYLOAD_BYTES_MAX);
-    expect(decodeNews("suspicions", many)?.news).toEqual({
+    expect(decodeGossipUpdate("suspicions", many)?.update).toEqual({
       topic: "suspicions",
       suspicions: suspicions.slice(0, SUSPECTED_MAX),
     });
   });
 
   it("may have more elements than this version knows", () => {
-    expect(decodeNews("facts", pack(...factFields(), "later", [1]))).not.toBeNull();
-    expect(decodeNews("announcements", pack("leaving", "later"))).not.toBeNull();
+    expect(decodeGossipUpdate("facts", pack(...factFields(), "later", [1]))).not.toBeNull();
+    expect(decodeGossipUpdate("announcements", pack("leaving", "later"))).not.toBeNull();
   });
 
   it.each([
@@ -78,13 +78,13 @@ describe("news as bytes", () => {
     ["addresses without a port", { 7: ["h", null, "h:2", null] }],
     ["no address for clients", { 7: [null, null, "h:2", null] }],
   ])("are nothing with %s", (_, changes) => {
-    expect(decodeNews("facts", pack(...factFields()))).not.toBeNull();
-    expect(decodeNews("facts", pack(...factFields(changes)))).toBeNull();
+    expect(decodeGossipUpdate("facts", pack(...factFields()))).not.toBeNull();
+    expect(decodeGossipUpdate("facts", pack(...factFields(changes)))).toBeNull();
   });
 
   it("are nothing when they suspect what is no member's id, or more than a message can hold", () => {
     const id = Buffer.alloc(16);
-    const suspects = (list: unknown): unknown => decodeNews("suspicions", pack(list));
+    const suspects = (list: unknown): unknown => decodeGossipUpdate("suspicions", pack(list));
     expect(suspects([[id, 1]])).not.toBeNull();
     expect(suspects([[Buffer.alloc(15), 1]])).toBeNull();
     expect(suspects([[MEMBER, 1]])).toBeNull();
@@ -94,17 +94,17 @@ describe("news as bytes", () => {
   });
 
   it("are nothing on another topic, and whatever bytes come, nothing is thrown", () => {
-    expect(decodeNews("suspicions", pack("leaving"))).toBeNull();
-    expect(decodeNews("announcements", pack("staying"))).toBeNull();
+    expect(decodeGossipUpdate("suspicions", pack("leaving"))).toBeNull();
+    expect(decodeGossipUpdate("announcements", pack("staying"))).toBeNull();
     const deep = new Uint8Array(PAYLOAD_BYTES_MAX).fill(0x91);
-    for (const topic of GOSSIP_TOPICS) expect(decodeNews(topic, deep)).toBeNull();
+    for (const topic of GOSSIP_TOPICS) expect(decodeGossipUpdate(topic, deep)).toBeNull();
     fc.assert(
       fc.property(
         fc.uint8Array({ maxLength: 200 }),
         fc.constantFrom(...GOSSIP_TOPICS),
         (b, topic) => {
-          const decoded = decodeNews(topic, b);
-          expect(decoded === null || decoded.news.topic === topic).toBe(true);
+          const decoded = decodeGossipUpdate(topic, b);
+          expect(decoded === null || decoded.update.topic === topic).toBe(true);
         },
       ),
     );

@@ -2,7 +2,7 @@ import { EntryKind, type Entry } from "@ferrite/raft";
 import { beforeEach, describe, expect, it } from "vitest";
 import { ApplyQueue, type ApplyBudget } from "../../../src/cluster/replica/writes/apply-queue.ts";
 import type { ApplyListener } from "../../../src/engine/state-machine/apply-listener.ts";
-import type { ApplyPace } from "../../../src/engine/state-machine/apply-pace.ts";
+import type { ApplyTimeSlice } from "../../../src/engine/state-machine/apply-pace.ts";
 import type { StateMachine } from "../../../src/engine/state-machine/state-machine.ts";
 
 const LISTENER = {} as ApplyListener;
@@ -16,7 +16,7 @@ const COMMANDS = 10;
 let ran: number;
 const machine = {
   isWithinEntry: false,
-  apply({ index }: Entry, _listener: ApplyListener, pace: ApplyPace | null) {
+  apply({ index }: Entry, _listener: ApplyListener, pace: ApplyTimeSlice | null) {
     do {
       ran++;
       nowMs += 1 / COMMANDS;

@@ -1,5 +1,5 @@
 import { beforeEach, expect, it } from "vitest";
-import type { SnapshotAnswer } from "../../../src/cluster/replica/snapshots/asked-snapshots.ts";
+import type { SnapshotCallback } from "../../../src/cluster/replica/snapshots/asked-snapshots.ts";
 import { TestCluster, type TestNode } from "./cluster.ts";
 
 let cluster: TestCluster;
@@ -17,8 +17,8 @@ function write(key: string): void {
   cluster.runUntil("the write", () => written.outcome !== null);
 }
 
-function ask(): SnapshotAnswer[] {
-  const answers: SnapshotAnswer[] = [];
+function ask(): SnapshotCallback[] {
+  const answers: SnapshotCallback[] = [];
   node.replica.snapshots.ask((answer) => answers.push(answer));
   return answers;
 }

@@ -1,6 +1,6 @@
 /** An entry can be applied in several rounds: whoever needs the state of an index gets a whole one. */
 import { describe, expect, it } from "vitest";
-import type { SnapshotAnswer } from "../../../src/cluster/replica/snapshots/asked-snapshots.ts";
+import type { SnapshotCallback } from "../../../src/cluster/replica/snapshots/asked-snapshots.ts";
 import { TestCluster, type Pending, type TestNode } from "./cluster.ts";
 
 const COUNTERS = 10;
@@ -52,7 +52,7 @@ describe.each([
     for (let asker = 0; asker < COUNTERS; asker++) {
       const cluster = start();
       const [node] = cluster.nodes;
-      let answer: SnapshotAnswer | null = null;
+      let answer: SnapshotCallback | null = null;
       const writes = writeAll(node);
       onAnswer(writes[asker], () => node.replica.snapshots.ask((given) => (answer = given)));
       cluster.runUntil("the snapshot", () => answer !== null);

@@ -1,7 +1,7 @@
 import { EntryKind } from "@ferrite/raft";
 import { expect, it } from "vitest";
 import { nameIn } from "../../../src/engine/commands/arguments/database.ts";
-import { ComingKeys } from "../../../src/cluster/replica/blocking/blocked-writes.ts";
+import { UncommittedPushes } from "../../../src/cluster/replica/blocking/blocked-writes.ts";
 import { encodeRequest } from "../../../src/engine/resp/multibulk.ts";
 import { BatchBuilder, BatchKind, uuidBytes } from "../../../src/engine/state-machine/batch.ts";
 import { inDatabase } from "../../../src/engine/state-machine/command-record.ts";
@@ -21,8 +21,8 @@ it("names the keys that pushes of other nodes bring, in whichever database", () 
   const data = builder.seal({ nodeBytes, incarnation: 1, sequence: 1, aclRevision: 0 });
   const found: string[] = [];
   const entries = [{ index: 1, term: 1, kind: EntryKind.Normal, data }];
-  new ComingKeys().visit(entries, "", (key) => found.push(key));
+  new UncommittedPushes().visit(entries, "", (key) => found.push(key));
   expect(found).toEqual([nameIn(0, "q"), nameIn(1, "q"), nameIn(15, "z")]);
-  new ComingKeys().visit(entries, nodeBytes.toString("latin1"), (key) => found.push(key));
+  new UncommittedPushes().visit(entries, nodeBytes.toString("latin1"), (key) => found.push(key));
   expect(found).toHaveLength(3);
 });

@@ -1,5 +1,5 @@
 import { beforeEach, describe, expect, it } from "vitest";
-import { EntryRoom } from "../../../src/cluster/replica/writes/entry-room.ts";
+import { CapacityCheck } from "../../../src/cluster/replica/writes/entry-room.ts";
 
 const KIBIBYTE = 1024;
 const MAX = 1000 * KIBIBYTE;
@@ -7,7 +7,7 @@ const MAX = 1000 * KIBIBYTE;
 let blockBytes: number;
 let appliedIndex: number;
 let refusesWhenFull: boolean;
-let room: EntryRoom;
+let room: CapacityCheck;
 
 beforeEach(() => {
   blockBytes = 0;
@@ -19,7 +19,7 @@ beforeEach(() => {
       appliedIndex,
       refusesWhenFull,
     }) as unknown as never;
-  room = new EntryRoom(machine);
+  room = new CapacityCheck(machine);
 });
 
 describe("the room for what a leader appends", () => {

@@ -61,7 +61,7 @@ describe("news of the commit index", () => {
     receive(1);
     receive(2);
     hurried = [];
-    for (const commitIndex of [1, 2, 3]) forwarded.tellWaiting(commitIndex);
+    for (const commitIndex of [1, 2, 3]) forwarded.sendCommitToWaiting(commitIndex);
     expect(hurried).toEqual([PEER, PEER]);
   });
 });

@@ -8,7 +8,7 @@ import {
 let nowMs: number;
 let busyMs: number;
 let isAlone: boolean;
-let hearsLeader: boolean;
+let knowsLeader: boolean;
 let questions: ((errorText: string | null) => void)[];
 let freshness: Freshness;
 let endTurn: () => void;
@@ -32,7 +32,7 @@ beforeEach(() => {
   nowMs = 1_000_000;
   busyMs = 0;
   isAlone = false;
-  hearsLeader = false;
+  knowsLeader = false;
   questions = [];
   clockReads = 0;
   endTurn = () => undefined;
@@ -48,7 +48,7 @@ beforeEach(() => {
       confirm: (done) => void questions.push(done),
       busyMs: () => busyMs,
       isAlone: () => isAlone,
-      hearsLeader: () => hearsLeader,
+      knowsLeader: () => knowsLeader,
     },
     10_000,
   );
@@ -56,7 +56,7 @@ beforeEach(() => {
 
 describe("users that became stale during slow commands", () => {
   beforeEach(() => {
-    hearsLeader = true;
+    knowsLeader = true;
     runTo(nowMs + 10, null);
     nowMs += 12_000;
     busyMs += 11_000;
@@ -71,7 +71,7 @@ describe("users that became stale during slow commands", () => {
   });
 
   it.each([
-    ["the leader is lost", () => (hearsLeader = false)],
+    ["the leader is lost", () => (knowsLeader = false)],
     ["the bound has passed outside of slow commands", () => (nowMs += 9000)],
   ])("are refused once %s", async (_name, change) => {
     const delay = freshness.delay();
@@ -109,7 +109,7 @@ describe("the freshness of the users", () => {
     freshness.tick();
     questions[0](null);
     nowMs += 12_345;
-    hearsLeader = true;
+    knowsLeader = true;
     expect(refusal()).toBe(
       "CLUSTERDOWN this node hears the leader, but has not been confirmed up to date for 12345 " +
         "ms, so its ACL state may be stale (acl-max-staleness-ms)",

@@ -3,17 +3,17 @@ import { describe, expect, it } from "vitest";
 import { QUESTIONS_MAX } from "../../../src/cluster/replica/handovers.ts";
 import type {
   LeadershipOutcome,
-  LeadershipWish,
+  LeadershipOperation,
 } from "../../../src/engine/commands/views/leadership-control.ts";
 import { TestCluster, type Pending, type TestNode } from "./cluster.ts";
 
-const TRANSFER: LeadershipWish = { kind: "transfer", target: null };
-const CANCEL: LeadershipWish = { kind: "cancel" };
+const TRANSFER: LeadershipOperation = { kind: "transfer", target: null };
+const CANCEL: LeadershipOperation = { kind: "cancel" };
 
 function ask(
   cluster: TestCluster,
   node: TestNode,
-  wish: LeadershipWish,
+  wish: LeadershipOperation,
   options: { until?: "accepted" | "moved"; timeoutMs?: number } = {},
 ): Pending<LeadershipOutcome> {
   const pending: Pending<LeadershipOutcome> = { outcome: null, endedAtMs: 0 };

@@ -8,8 +8,8 @@ function toldBefore(cluster: TestCluster, mayTakeLong: boolean): number {
   const index = leader.appliedIndex + 1;
   const told = new Set<string>();
   cluster.drops = (_from, to, payload) => {
-    const isNews = payload.kind === "raft" && payload.message.kind === "append";
-    if (isNews && payload.message.commit >= index && leader.appliedIndex < index) told.add(to);
+    const isChange = payload.kind === "raft" && payload.message.kind === "append";
+    if (isChange && payload.message.commit >= index && leader.appliedIndex < index) told.add(to);
     return false;
   };
   const written = leader.write(0, "SUNIONSTORE", "all", "a", "b");

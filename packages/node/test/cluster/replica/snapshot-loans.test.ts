@@ -5,13 +5,13 @@ import {
   OFFERS_MAX,
   READ_BYTES_MAX,
   READS_MAX,
-  SnapshotLender,
+  SnapshotServer,
 } from "../../../src/cluster/replica/snapshots/snapshot-lender.ts";
 import {
-  SnapshotBorrower,
+  SnapshotFetcher,
   WANTED_MAX,
 } from "../../../src/cluster/replica/snapshots/snapshot-borrower.ts";
-import type { LentChunk, PeerPayload } from "../../../src/cluster/replica/transport.ts";
+import type { DelegatedChunk, PeerPayload } from "../../../src/cluster/replica/transport.ts";
 import { TestCluster, type TestNode } from "./cluster.ts";
 
 const LIMITS = {
@@ -250,14 +250,14 @@ describe("who lends a snapshot", () => {
   });
 
   function lender(): {
-    readonly lender: SnapshotLender;
+    readonly lender: SnapshotServer;
     readonly answers: PeerPayload[];
     readonly reads: ((error: Error | null, bytes: Uint8Array) => void)[];
     readonly read: (fields?: Partial<Extract<PeerPayload, { kind: "chunkRead" }>>) => void;
   } {
     const answers: PeerPayload[] = [];
     const reads: ((error: Error | null, bytes: Uint8Array) => void)[] = [];
-    const made = new SnapshotLender({
+    const made = new SnapshotServer({
       incarnation: 5,
       store: { read: (_meta, _range, onRead) => reads.push(onRead) },
       latest: () => newest,
@@ -310,7 +310,7 @@ describe("who lends a snapshot", () => {
     read();
     reads[0](null, new Uint8Array([1, 2, 3]));
     expect(answers.at(-1)).toEqual({ ...nothing, data: new Uint8Array([1, 2, 3]) });
-    expect(made.lentBytes).toBe(3);
+    expect(made.servedBytes).toBe(3);
   });
 
   it("reads nothing beyond the end of what it offered", () => {
@@ -356,7 +356,7 @@ describe("who lends a snapshot", () => {
 
 describe("who receives a lent snapshot", () => {
   function borrower(): {
-    readonly borrower: SnapshotBorrower;
+    readonly borrower: SnapshotFetcher;
     readonly asked: Extract<PeerPayload, { kind: "chunkRead" }>[];
     readonly received: Uint8Array[];
     readonly clock: { nowMs: number };
@@ -364,7 +364,7 @@ describe("who receives a lent snapshot", () => {
     const asked: Extract<PeerPayload, { kind: "chunkRead" }>[] = [];
     const received: Uint8Array[] = [];
     const clock = { nowMs: 0 };
-    const made = new SnapshotBorrower(
+    const made = new SnapshotFetcher(
       {
         electionTimeoutMs: 100,
         monotonicMs: () => clock.nowMs,
@@ -379,7 +379,7 @@ describe("who receives a lent snapshot", () => {
     return { borrower: made, asked, received, clock };
   }
 
-  function notice(offsetBytes: number): LentChunk {
+  function notice(offsetBytes: number): DelegatedChunk {
     return {
       kind: "snapshotChunk",
       from: "a",

@@ -1,6 +1,6 @@
 /** A follower whose keys and those of a received snapshot would together pass maxmemory. */
 import { describe, expect, it } from "vitest";
-import type { SnapshotAnswer } from "../../../src/cluster/replica/snapshots/asked-snapshots.ts";
+import type { SnapshotCallback } from "../../../src/cluster/replica/snapshots/asked-snapshots.ts";
 import { Argv } from "../../../src/engine/resp/argv.ts";
 import { RespReply } from "../../../src/engine/resp/encoder.ts";
 import { TestCluster, type TestNode } from "./cluster.ts";
@@ -86,7 +86,7 @@ describe("while a received snapshot is read", () => {
   it("no snapshot is taken without keys: who asks for one gets the received", () => {
     const scene = received(1.5);
     const { snapshots } = scene.follower.replica;
-    const answers: SnapshotAnswer[] = [];
+    const answers: SnapshotCallback[] = [];
     snapshots.ask((answer) => answers.push(answer));
     expect(snapshots.isTaking).toBe(false);
     expectServing(scene);

@@ -3,7 +3,7 @@ import type { RaftCoreApi } from "@ferrite/raft";
 import { describe, expect, it } from "vitest";
 import {
   SnapshotSources,
-  type LentSnapshot,
+  type DelegatedSnapshot,
 } from "../../../src/cluster/replica/snapshots/snapshot-sources.ts";
 import type { PeerPayload, SnapshotOffer } from "../../../src/cluster/replica/transport.ts";
 
@@ -28,7 +28,7 @@ function asked(offer: SnapshotOffer, clock = { nowMs: 0 }) {
     },
     1,
   );
-  let found: LentSnapshot | null | undefined;
+  let found: DelegatedSnapshot | null | undefined;
   sources.find({ to: "c", minimumIndex: MINIMUM, mayTake: true }, (lent) => {
     found = lent;
   });
@@ -37,7 +37,7 @@ function asked(offer: SnapshotOffer, clock = { nowMs: 0 }) {
   return { sources, found };
 }
 
-function offered(offer: SnapshotOffer): LentSnapshot | null | undefined {
+function offered(offer: SnapshotOffer): DelegatedSnapshot | null | undefined {
   return asked(offer).found;
 }
 

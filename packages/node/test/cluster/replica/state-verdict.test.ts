@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { BUSY, judgeStates } from "../../../src/cluster/replica/checks/state-verdict.ts";
+import { BUSY, compareStates } from "../../../src/cluster/replica/checks/state-verdict.ts";
 
 const CHECK = { checkId: "c", index: 9 };
 
@@ -8,7 +8,7 @@ function judge(
   voters: readonly string[],
   others: readonly string[] = [],
 ): string {
-  const verdict = judgeStates(CHECK, new Map(Object.entries(reports)), { voters, others });
+  const verdict = compareStates(CHECK, new Map(Object.entries(reports)), { voters, others });
   return [verdict.outcome, ...verdict.members.map(({ id, state }) => `${id}:${state}`)].join(" ");
 }
 

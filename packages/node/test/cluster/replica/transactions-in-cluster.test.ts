@@ -46,7 +46,7 @@ it("a write through another node is noticed, whether it has come here or not", (
   // Both are on their way at once, and the other write was first.
   const write = there.write(0, "SET", "stock", "5");
   cluster.runUntil("it is in the log", () => here.replica.core.lastIndex() > here.appliedIndex);
-  expect(first.isOvertaken).toBe(false);
+  expect(first.hasWatchedKeyChanged).toBe(false);
   expect(answerOf(first.execute("DECR stock"))).toBe(NIL);
   expect(write.outcome).toBe("+OK\r\n");
 
@@ -54,7 +54,7 @@ it("a write through another node is noticed, whether it has come here or not", (
   second.watch("stock");
   answerOf(there.write(0, "DECR", "stock"));
   spread();
-  expect(second.isOvertaken).toBe(true);
+  expect(second.hasWatchedKeyChanged).toBe(true);
   expect(answerOf(second.execute("DECR stock"))).toBe(NIL);
   second.watch("stock");
   answerOf(there.write(0, "SET", "something else", "1"));
@@ -88,7 +88,7 @@ it("a key whose time is up on the way is noticed", () => {
   // That it is removed after its time does not concern who found it gone.
   client.watch("lease");
   cluster.run(5000);
-  expect(client.isOvertaken).toBe(false);
+  expect(client.hasWatchedKeyChanged).toBe(false);
   expect(answerOf(client.execute("SET mine 3"))).toBe("*1\r\n+OK\r\n");
 });
 
@@ -121,7 +121,7 @@ it("a key that had to make room is noticed", () => {
 });
 
 it("a transaction that has to go to the next leader is judged where it comes in", () => {
-  for (const isOvertaken of [false, true]) {
+  for (const hasWatchedKeyChanged of [false, true]) {
     const { leader, others } = started();
     const [here, there] = others;
     answerOf(there.write(0, "SET", "stock", "5"));
@@ -132,13 +132,13 @@ it("a transaction that has to go to the next leader is judged where it comes in"
     cluster.isolate(leader);
     const taken = client.execute("DECR stock");
     leader.kill();
-    if (isOvertaken) {
+    if (hasWatchedKeyChanged) {
       cluster.drops = (from, _to, payload) => from === here.id && payload.kind === "forward";
       cluster.runUntil("another leader", () => there.replica.role() === "leader", 30_000);
       answerOf(there.write(0, "INCR", "stock"));
       cluster.drops = () => false;
     }
-    expect(answerOf(taken)).toBe(isOvertaken ? NIL : "*1\r\n:4\r\n");
+    expect(answerOf(taken)).toBe(hasWatchedKeyChanged ? NIL : "*1\r\n:4\r\n");
     cluster.heal();
     leader.start();
   }
@@ -157,7 +157,7 @@ it("who gets the state by a snapshot judges as the others do, and has its client
   cluster.heal();
   cluster.runUntil("it has caught up", () => late.appliedIndex === leader.appliedIndex);
   expect(late.replica.machine).not.toBe(before);
-  expect(client.isOvertaken).toBe(true);
+  expect(client.hasWatchedKeyChanged).toBe(true);
   const again = new WatchingClient(late);
   again.watch("k1");
   const other = new WatchingClient(there);

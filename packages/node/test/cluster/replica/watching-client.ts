@@ -18,7 +18,7 @@ function watchedKeysOf({ replica }: TestNode): WatchedKeys {
   if (known !== undefined) return known;
   const news = new KeyEvents();
   const keys = new WatchedKeys(news, replica);
-  replica.hearKeys(news);
+  replica.listenToKeys(news);
   servers.set(replica, keys);
   return keys;
 }
@@ -33,8 +33,8 @@ export class WatchingClient {
   }
 
   /** This node has seen that a watched key has changed. */
-  get isOvertaken(): boolean {
-    return this.#transaction.isOvertaken;
+  get hasWatchedKeyChanged(): boolean {
+    return this.#transaction.hasWatchedKeyChanged;
   }
 
   watch(...keys: readonly string[]): void {
@@ -45,7 +45,7 @@ export class WatchingClient {
   execute(...commands: readonly string[]): Pending<string> {
     const transaction = this.#transaction;
     const pending: Pending<string> = { outcome: null, endedAtMs: 0 };
-    if (transaction.isOvertaken) pending.outcome = "*-1\r\n";
+    if (transaction.hasWatchedKeyChanged) pending.outcome = "*-1\r\n";
     else this.#submit(commands, pending);
     transaction.discard();
     return pending;

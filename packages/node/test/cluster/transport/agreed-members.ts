@@ -18,7 +18,7 @@ export class AgreedMembers {
   readonly #configurations: Configuration[];
 
   constructor(founders: readonly Seat[]) {
-    this.#configurations = [{ voters: founders.map(seatOf), learners: [] }];
+    this.#configurations = [{ voters: founders.map(identityOf), learners: [] }];
   }
 
   get version(): number {
@@ -47,7 +47,7 @@ export class AgreedMembers {
     if (!this.isMajority(reachable)) return false;
     const { voters, learners } = this.latest;
     const others = learners.filter(({ name }) => name !== newcomer.name);
-    this.#configurations.push({ voters, learners: [...others, seatOf(newcomer)] });
+    this.#configurations.push({ voters, learners: [...others, identityOf(newcomer)] });
     return true;
   }
 
@@ -56,7 +56,7 @@ export class AgreedMembers {
     const { voters, learners } = this.latest;
     if (!learners.some(({ id }) => id === learner.id)) return false;
     const next: Configuration = {
-      voters: [...voters.filter(({ name }) => name !== learner.name), seatOf(learner)],
+      voters: [...voters.filter(({ name }) => name !== learner.name), identityOf(learner)],
       learners: learners.filter(({ id }) => id !== learner.id),
     };
     if (!this.isMajority(reachable) || !this.isMajority(reachable, next)) return false;
@@ -65,6 +65,6 @@ export class AgreedMembers {
   }
 }
 
-function seatOf({ id, name }: Seat): Seat {
+function identityOf({ id, name }: Seat): Seat {
   return { id, name };
 }

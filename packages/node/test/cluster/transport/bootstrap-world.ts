@@ -293,7 +293,7 @@ export class BootstrapWorld {
     }
     if (to.state === null || link.toLife !== to.life) return true;
     if (to.genesis !== null) {
-      this.#hearAsking(to, report);
+      this.#reportJoinRequest(to, report);
     } else if (to.writing === null && !this.#expectsOthers(to, report)) {
       to.state.hear(report);
       this.#noteHeard(to.state, report.member);
@@ -310,7 +310,7 @@ export class BootstrapWorld {
   }
 
   /** A member receives a hello, and proposes to admit the sender if it is not a member. */
-  #hearAsking(member: Node, { member: asker, genesis }: BootstrapReport): void {
+  #reportJoinRequest(member: Node, { member: asker, genesis }: BootstrapReport): void {
     const clusterId = member.genesis?.clusterId ?? "";
     const agreed = this.#clusters.get(clusterId);
     if (agreed === undefined || (genesis !== null && genesis.clusterId !== clusterId)) return;

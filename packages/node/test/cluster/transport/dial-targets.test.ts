@@ -56,7 +56,7 @@ describe("the peers of a node", () => {
 
   it("are strangers when only the operator names them and there is a cluster that does not", () => {
     const strangers = (table: DialTargets): string[] =>
-      table.targets().flatMap(({ name, isStranger }) => (isStranger ? [name] : []));
+      table.targets().flatMap(({ name, isUnknownPeer }) => (isUnknownPeer ? [name] : []));
     expect(strangers(new DialTargets(member("a"), [{ name: "c", address: "c:1" }]))).toEqual([]);
     const table = tableOf(["a", "b"], ["b", "c"]);
     expect(strangers(table)).toEqual(["c"]);
@@ -71,9 +71,9 @@ describe("the peers of a node", () => {
     table.set({ members: [member("a"), member("b")], welcome: [], removed, featureLevel: 0 });
     expect(table.isTrusted("later")).toBe(false);
     expect(table.targets()).toMatchObject([
-      { name: "b", isStranger: false },
-      { name: "founder", isStranger: true },
-      { name: "unheard", isStranger: false },
+      { name: "b", isUnknownPeer: false },
+      { name: "founder", isUnknownPeer: true },
+      { name: "unheard", isUnknownPeer: false },
     ]);
   });
 
@@ -109,7 +109,7 @@ describe("the peers of a node", () => {
       name: "b",
       id: "id-b",
       addresses: { configured: "b.configured:1", others: ["b.table:1", "b.heard:1"] },
-      isStranger: false,
+      isUnknownPeer: false,
     });
   });
 

@@ -11,7 +11,7 @@ import { FrameWriter } from "../../../src/cluster/transport/codec/frame-writer.t
 import { clusterTokenHash, genesisOf } from "../../../src/cluster/transport/bootstrap/genesis.ts";
 import { MEMBERS_MAX, readHello, writeHello } from "../../../src/cluster/transport/codec/hello.ts";
 import type { Hello } from "../../../src/cluster/transport/codec/hello.ts";
-import { judgeHello } from "../../../src/cluster/transport/peers/hello-check.ts";
+import { checkHello } from "../../../src/cluster/transport/peers/hello-check.ts";
 import type { HelloContext } from "../../../src/cluster/transport/peers/hello-check.ts";
 import { LogLimiter } from "../../../src/platform/logging/log-limiter.ts";
 import { DialTargets } from "../../../src/cluster/transport/dialing/dial-targets.ts";
@@ -249,11 +249,11 @@ describe("a refusal", () => {
 
 describe("a peer is", () => {
   const verdictOf = (hello: Partial<Hello>, context: Partial<HelloContext> = {}): string => {
-    const verdict = judgeHello({ ...HELLO, ...hello }, { ...CONTEXT, ...context });
+    const verdict = checkHello({ ...HELLO, ...hello }, { ...CONTEXT, ...context });
     return verdict.kind === "refused" ? verdict.refusal.reason : verdict.kind;
   };
   const textOf = (hello: Partial<Hello>, context: Partial<HelloContext>): string => {
-    const verdict = judgeHello({ ...HELLO, ...hello }, { ...CONTEXT, ...context });
+    const verdict = checkHello({ ...HELLO, ...hello }, { ...CONTEXT, ...context });
     return verdict.kind === "refused" ? verdict.refusal.text : "";
   };
   const cut = { identityProblem: () => null };

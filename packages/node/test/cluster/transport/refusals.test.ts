@@ -6,7 +6,7 @@ import type { PeerPorts } from "../../../src/cluster/transport/ports.ts";
 import { RefusalHandler } from "../../../src/cluster/transport/peers/refusal-handler.ts";
 import { peerRefused } from "../../../src/cluster/transport/audit-events.ts";
 import type { AuditEvent } from "../../../src/security/audit/audit-trail.ts";
-import { HeldRefusals } from "../../../src/app/startup/wiring/node-audit.ts";
+import { BufferedPeerRejections } from "../../../src/app/startup/wiring/node-audit.ts";
 
 const tlsError = (code: string): NodeJS.ErrnoException => Object.assign(new Error(code), { code });
 
@@ -123,7 +123,7 @@ describe("refusals of peers in the audit trail", () => {
   });
 
   it("from before there is a trail are held, the newest 256, and how many were not is said", () => {
-    const held = new HeldRefusals();
+    const held = new BufferedPeerRejections();
     for (let port = 1; port <= 300; port++) held.take(refusal(port));
     const records: AuditEvent[] = [];
     held.attach({ record: (event) => records.push(event) });

@@ -2,7 +2,7 @@ import { createUserTable } from "@ferrite/acl";
 import { describe, expect, it } from "vitest";
 import { createCommandTable } from "../../../src/engine/commands/all-commands.ts";
 import { commandCatalogue } from "../../../src/engine/commands/registry/catalogue.ts";
-import { FORESEEN_COMMANDS } from "../../../src/engine/commands/registry/foreseen-commands.ts";
+import { UNSUPPORTED_COMMANDS } from "../../../src/engine/commands/registry/foreseen-commands.ts";
 
 const table = createCommandTable();
 const catalogue = commandCatalogue(table);
@@ -18,7 +18,7 @@ describe("the catalogue of commands", () => {
   });
 
   it("foresees what Redis has, and nothing that is here already", () => {
-    for (const [name] of FORESEEN_COMMANDS) {
+    for (const [name] of UNSUPPORTED_COMMANDS) {
       expect(table.byName(name), name).toBeNull();
       expect(catalogue.find(name)?.isForeseen, name).toBe(true);
     }

@@ -3,7 +3,7 @@ import { describe, expect, it } from "vitest";
 import { createCommandTable } from "../../../src/engine/commands/all-commands.ts";
 import type { CommandSpec } from "../../../src/engine/commands/command.ts";
 import { commandsMarkdown } from "../../../src/engine/commands/registry/document.ts";
-import { FORESEEN_COMMANDS } from "../../../src/engine/commands/registry/foreseen-commands.ts";
+import { UNSUPPORTED_COMMANDS } from "../../../src/engine/commands/registry/foreseen-commands.ts";
 import { CommandTable } from "../../../src/engine/commands/registry/table.ts";
 
 const PAGE = new URL("../../../../../docs/reference/commands.md", import.meta.url);
@@ -26,7 +26,7 @@ describe("docs/reference/commands.md", () => {
     const known = table.commands.flatMap((command) =>
       command.kind === "container" ? command.subcommands : [command],
     );
-    const absent = new Set(FORESEEN_COMMANDS.map(([name]) => name));
+    const absent = new Set(UNSUPPORTED_COMMANDS.map(([name]) => name));
     const names = [...known.map(({ name }) => name), ...absent].filter(
       (name) => !name.endsWith("|help") && !(name.includes("|") && absent.has(name.split("|")[0])),
     );

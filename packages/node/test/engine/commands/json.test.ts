@@ -112,7 +112,7 @@ const CASES: readonly Case[] = [
 describe("the JSON commands", () => {
   const asked = new Asked();
   const events: string[] = [];
-  asked.evaluator.changes.hearer = {
+  asked.evaluator.changes.changeListener = {
     listens: true,
     keyChanged: () => undefined,
     keyEvent: (_buffer, _start, _end, _kind, event) => events.push(event),

@@ -2,7 +2,7 @@
 import type { SetReader } from "@ferrite/storage";
 import { expect, it } from "vitest";
 import { encodeWords } from "../../../../../test/compat/requests.ts";
-import { FIRST_OWN_PLACE, OWN_READERS_MAX } from "../../../src/engine/commands/set-readers.ts";
+import { FIRST_OWN_READER, OWN_READERS_MAX } from "../../../src/engine/commands/set-readers.ts";
 import { Evaluator } from "./evaluator.ts";
 
 /** More than JavaScript takes as arguments. */
@@ -29,5 +29,5 @@ it.each([
   };
   const reply = evaluator.run(encodeWords([...command.split(" "), ...named("k")]));
   expect(reply.toString()).toBe(`${answer}\r\n`);
-  expect(readers.size).toBeLessThanOrEqual(FIRST_OWN_PLACE + OWN_READERS_MAX);
+  expect(readers.size).toBeLessThanOrEqual(FIRST_OWN_READER + OWN_READERS_MAX);
 });

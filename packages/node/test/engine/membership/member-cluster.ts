@@ -125,16 +125,16 @@ export class MemberCluster {
     const node = new MemberNode(this, this.timers.addNode(id), name);
     this.nodes.push(node);
     this.start(node);
-    const knock = (): void => {
+    const requestJoin = (): void => {
       if (!node.isUp) return;
       const { priority: _none, ...record } = node.record();
       const request = { ...record, hasJoinToken: false };
       for (const other of this.nodes) {
         if (other.isUp && other.table.get(other.id) !== undefined) other.hear(request);
       }
-      if (node.table.get(node.id) === undefined) this.timers.after(KNOCK_MS, knock);
+      if (node.table.get(node.id) === undefined) this.timers.after(KNOCK_MS, requestJoin);
     };
-    this.timers.after(1, knock);
+    this.timers.after(1, requestJoin);
     return node;
   }
 

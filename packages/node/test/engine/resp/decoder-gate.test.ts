@@ -10,7 +10,7 @@ import {
 } from "../../../src/engine/resp/decoder.ts";
 import { DEFAULT_LIMITS } from "../../../src/engine/resp/limits.ts";
 
-const LARGE = DEFAULT_LIMITS.unjudgedBytesMax;
+const LARGE = DEFAULT_LIMITS.uncheckedBytesMax;
 
 /** Refuses every command that begins with "x" and notes what it was asked. */
 class NameGate implements RequestGate {
@@ -165,7 +165,7 @@ it("Any stream, cut anywhere, gives the same answers as whole, refusals aside", 
   const sizes = fc.array(fc.integer({ min: 1, max: 60 }), { minLength: 1, maxLength: 5 });
   fc.assert(
     fc.property(stream, sizes, fc.integer({ min: 8, max: 60 }), (commands, pieces, unjudged) => {
-      const decoder = new Decoder({ ...DEFAULT_LIMITS, unjudgedBytesMax: unjudged });
+      const decoder = new Decoder({ ...DEFAULT_LIMITS, uncheckedBytesMax: unjudged });
       decoder.gate = new NameGate();
       const text = commands.map(([name, rest]) => encode(name, ...rest)).join("");
       const fed = feed(decoder, cut(text, pieces));

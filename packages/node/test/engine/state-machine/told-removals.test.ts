@@ -20,7 +20,7 @@ beforeEach(() => {
   nowMs = BEGIN_MS;
   told = [];
   evaluator = new Evaluator({ nowMs: () => nowMs });
-  evaluator.changes.hearer = {
+  evaluator.changes.changeListener = {
     listens: true,
     keyChanged: (buffer, start, end) => told.push(`changed ${text(buffer, start, end)}`),
     keyEvent: (buffer, start, end, _kind, event) =>

@@ -459,9 +459,9 @@ describe("search indexes", () => {
       encodeHeader(machine.header()),
     );
     expect(copy.searchIndexes.all()).toEqual(machine.searchIndexes.all());
-    expect(copy.restHash()).toBe(machine.restHash());
+    expect(copy.metadataHash()).toBe(machine.metadataHash());
     copy.searchIndexes.drop("i");
-    expect(copy.restHash()).not.toBe(machine.restHash());
+    expect(copy.metadataHash()).not.toBe(machine.metadataHash());
     for (const damaged of [[["i", "SCHEMA", "g", "GEO"]], [[1]], "text"]) {
       const header = { ...machine.header(), searchIndexes: damaged as string[][] };
       expect(() => copy.restoreHeader(header, at)).toThrow("the search indexes in the snapshot");

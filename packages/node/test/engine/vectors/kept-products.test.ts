@@ -1,10 +1,10 @@
 import { assert, constantFrom, integer, property } from "fast-check";
 import { expect, it } from "vitest";
 import { scaled } from "../../../../../test/depth.ts";
-import { KeptProducts } from "../../../src/engine/vectors/kept-products.ts";
+import { StoredProducts } from "../../../src/engine/vectors/kept-products.ts";
 
-const compiled = new KeptProducts();
-const plain = new KeptProducts(true);
+const compiled = new StoredProducts();
+const plain = new StoredProducts(true);
 
 /** Bytes that look like chance, from a seed. */
 function bytesOf(length: number, seed: number): Uint8Array {

@@ -1,10 +1,10 @@
 import { describe, expect, test } from "vitest";
 
 import { scaled } from "../../../../../test/depth.ts";
-import { RowSieve } from "../../../src/engine/vectors/graph-walk.ts";
+import { RowPrefilter } from "../../../src/engine/vectors/graph-walk.ts";
 import { similarityKernel } from "../../../src/engine/vectors/similarity-kernel.ts";
 import { VectorMemory } from "../../../src/engine/vectors/vector-memory.ts";
-import { Workbench } from "../../../src/engine/vectors/workbench.ts";
+import { VectorScratch } from "../../../src/engine/vectors/workbench.ts";
 import { cosine } from "./exact-space.ts";
 import { RandomVectors } from "./random-vectors.ts";
 
@@ -23,10 +23,10 @@ const SHAPES: Readonly<Record<string, Shape>> = {
 /** How many rows stay, each for a query of its own, when the walk wants those that are more similar than it is by `ahead`. */
 function staying(dimensions: number, shape: Shape, ahead: number): number {
   const random = new RandomVectors(dimensions, 2, 3);
-  const bench = new Workbench(dimensions);
+  const bench = new VectorScratch(dimensions);
   const memory = new VectorMemory(similarityKernel());
   memory.shape(bench.form.blocks, bench.form.words);
-  const sieve = new RowSieve();
+  const sieve = new RowPrefilter();
   let count = 0;
   for (let pair = 0; pair < PAIRS; pair++) {
     const [query, row] = [random.next().map(shape), random.next().map(shape)];
@@ -61,9 +61,9 @@ test.each([
 ])(
   "with %i dimensions, the best alone wanted: %s, it is used: %s",
   (dimensions, wantsBest, isUsed) => {
-    const bench = new Workbench(dimensions);
+    const bench = new VectorScratch(dimensions);
     bench.ask(new RandomVectors(dimensions, 1, 1).next(), wantsBest);
-    const sieve = new RowSieve();
+    const sieve = new RowPrefilter();
     sieve.ask(bench.query);
     expect(sieve.isUsed).toBe(isUsed);
   },

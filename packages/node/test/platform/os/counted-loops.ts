@@ -1,9 +1,5 @@
 /** Event loops whose clocks count reads, so that a time slice ends at the same step on any machine. */
-import {
-  eventLoop,
-  type EventLoop,
-  type PlannedCall,
-} from "../../../src/platform/os/event-loop.ts";
+import { eventLoop, type EventLoop, type LoopTimer } from "../../../src/platform/os/event-loop.ts";
 
 /** Each clock read takes `lookMs`. Immediates and timers are real. */
 export function countedLoop(lookMs = 1 / 256): EventLoop {
@@ -28,7 +24,7 @@ export class SlowLoop implements EventLoop {
     });
   }
 
-  after(delayMs: number, run: () => void): PlannedCall {
+  after(delayMs: number, run: () => void): LoopTimer {
     const call = { atMs: this.time + delayMs, run };
     this.planned.push(call);
     const close = (): void => {

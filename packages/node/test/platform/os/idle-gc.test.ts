@@ -1,8 +1,8 @@
 import { describe, expect, it } from "vitest";
 import {
   GARBAGE_BYTES_MIN,
-  REST_GROWTH_BYTES,
-  REST_UTILIZATION,
+  IDLE_GROWTH_BYTES,
+  IDLE_UTILIZATION,
   IdleWatch,
 } from "../../../src/platform/os/idle-gc.ts";
 
@@ -12,7 +12,7 @@ const GARBAGE = GARBAGE_BYTES_MIN;
 function collections(overheads: readonly number[], busyMoments: readonly number[] = []): number[] {
   const watch = new IdleWatch(0);
   return overheads.flatMap((overheadBytes, moment) => {
-    const utilization = busyMoments.includes(moment) ? REST_UTILIZATION : 0;
+    const utilization = busyMoments.includes(moment) ? IDLE_UTILIZATION : 0;
     return watch.isCollectionDue({ utilization, overheadBytes }) ? [moment] : [];
   });
 }
@@ -33,7 +33,7 @@ describe("A collection at rest", () => {
   });
 
   it("waits while more is added, however little work that takes", () => {
-    const growing = Array.from({ length: 30 }, (_, moment) => (moment + 1) * REST_GROWTH_BYTES);
+    const growing = Array.from({ length: 30 }, (_, moment) => (moment + 1) * IDLE_GROWTH_BYTES);
     expect(collections([...growing, ...steady(growing.at(-1)!, 3)])).toEqual([31]);
   });
 

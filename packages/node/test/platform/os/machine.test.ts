@@ -8,7 +8,7 @@ import { join } from "node:path";
 import { afterEach, describe, expect, it } from "vitest";
 import { listenProblem, mayLack, nextFreePort } from "../../../src/platform/os/listen-trial.ts";
 import { describeHolder, portHolder, socketHolder } from "../../../src/platform/os/port-holder.ts";
-import { socketPlace } from "../../../src/platform/os/socket-file.ts";
+import { socketPathState } from "../../../src/platform/os/socket-file.ts";
 
 const OWN_ADDRESS = "127.77.1.1";
 
@@ -122,10 +122,10 @@ describe("Who listens", () => {
 describe("The place of a Unix socket", () => {
   it("is free, or taken by a process that is named", async () => {
     const path = join(folder(), "a socket");
-    expect(await socketPlace(path)).toBe("free");
+    expect(await socketPathState(path)).toBe("free");
     await listening({ path });
     expect(socketHolder(path)).toMatchObject({ pid: process.pid });
-    expect(await socketPlace(path)).toEqual({
+    expect(await socketPathState(path)).toEqual({
       problem: expect.stringMatching(
         new RegExp(`^process ${process.pid} \\(node.*\\) listens there already$`),
       ) as string,

@@ -1,6 +1,6 @@
 import { X509Certificate } from "node:crypto";
 import { describe, expect, it } from "vitest";
-import { ChainMemory } from "../../../src/platform/tls/chain-memory.ts";
+import { ChainCache } from "../../../src/platform/tls/chain-memory.ts";
 import { TrustAnchors, verifyChain, type ChainUsage } from "../../../src/platform/tls/chain.ts";
 import { CHAIN_LENGTH_MAX } from "../../../src/platform/tls/limits.ts";
 import type { CertificateRefusal } from "../../../src/platform/tls/live-credentials.ts";
@@ -24,7 +24,7 @@ function verify(
   chain: readonly Made[],
   authorities: readonly Made[] = [root],
   usage: ChainUsage = "client",
-  memory: ChainMemory = new ChainMemory(),
+  memory: ChainCache = new ChainCache(),
 ): CertificateRefusal | null {
   const lists = new RevocationLists([], "accept", memory);
   const anchors = new TrustAnchors(authorities.map(x509), lists, memory);
@@ -71,7 +71,7 @@ describe("A chain", () => {
   });
 
   it("is found by its leaf alone once it was seen whole: a resumed session brings no more (S35)", () => {
-    const memory = new ChainMemory();
+    const memory = new ChainCache();
     const middle = makeAuthority("Middle", { issuer: root });
     const leaf = client(middle);
     expect(verify([leaf], [root], "client", memory)).toMatchObject({ reason: "untrusted" });

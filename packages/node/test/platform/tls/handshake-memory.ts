@@ -8,7 +8,7 @@ import type { AddressInfo } from "node:net";
 import { connect, createSecureContext, createServer } from "node:tls";
 import { X509Certificate } from "node:crypto";
 import { fileURLToPath } from "node:url";
-import { judgePresented } from "../../../src/platform/tls/presented-chain.ts";
+import { checkPresented } from "../../../src/platform/tls/presented-chain.ts";
 import { extension, makeAuthority, makeNode } from "./certificate-maker.ts";
 import { octets } from "./der-maker.ts";
 
@@ -70,7 +70,7 @@ function serve({ warmUp, count, certificateBytes }: HandshakeLoad): void {
     { cert: own.pem, key: own.keyPem, ca: root.pem, requestCert: true },
     (socket) => {
       socket.on("error", () => undefined);
-      const { chain } = judgePresented(socket, () => null);
+      const { chain } = checkPresented(socket, () => null);
       if (!chain[1]?.raw.equals(new X509Certificate(middle.pem).raw)) process.exit(1);
       socket.destroy();
       done++;

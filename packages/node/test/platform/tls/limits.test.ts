@@ -1,7 +1,7 @@
 import { X509Certificate } from "node:crypto";
 import { symlinkSync } from "node:fs";
 import { describe, expect, it } from "vitest";
-import { ChainMemory } from "../../../src/platform/tls/chain-memory.ts";
+import { ChainCache } from "../../../src/platform/tls/chain-memory.ts";
 import { comparableName } from "../../../src/platform/tls/distinguished-name.ts";
 import { TrustAnchors, verifyChain } from "../../../src/platform/tls/chain.ts";
 import {
@@ -25,7 +25,7 @@ const root = makeAuthority("Root");
 const x509 = ({ der }: Made): X509Certificate => new X509Certificate(der);
 
 function verify(chain: readonly Made[]): string | null {
-  const memory = new ChainMemory();
+  const memory = new ChainCache();
   const lists = new RevocationLists([], "accept", memory);
   const anchors = new TrustAnchors([x509(root)], lists, memory);
   return verifyChain(anchors, chain.map(x509), "client", Date.now())?.reason ?? null;
@@ -108,7 +108,7 @@ describe("The limits of what others send", () => {
   });
 
   it("let the memory forget what was not asked for the longest", () => {
-    const memory = new ChainMemory();
+    const memory = new ChainCache();
     const certificate = (fingerprint256: string, { der }: Made): X509Certificate =>
       ({ fingerprint256, raw: der }) as X509Certificate;
     const others = makeAuthority("Other");

@@ -4,7 +4,7 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { X509Certificate } from "node:crypto";
 import { describe, expect, it } from "vitest";
-import { ChainMemory } from "../../../src/platform/tls/chain-memory.ts";
+import { ChainCache } from "../../../src/platform/tls/chain-memory.ts";
 import { TrustAnchors, verifyChain } from "../../../src/platform/tls/chain.ts";
 import { RevocationLists } from "../../../src/platform/tls/revocation-lists.ts";
 import { temporaryDirectory } from "../../security/audit/trail-world.ts";
@@ -143,7 +143,7 @@ describe("An authority that may sign for some names only", () => {
     });
     const theirs = files.map((each) => stdout.includes(`${each}: OK`));
 
-    const memory = new ChainMemory();
+    const memory = new ChainCache();
     const lists = new RevocationLists([], "accept", memory);
     const anchors = new TrustAnchors([new X509Certificate(root.pem)], lists, memory);
     const ours = made.map((leaf) => {

@@ -9,7 +9,7 @@ import {
 } from "node:tls";
 import { describe, expect, it, onTestFinished } from "vitest";
 import type { LiveCredentials } from "../../../src/platform/tls/live-credentials.ts";
-import { judgePresented, type JudgedChain } from "../../../src/platform/tls/presented-chain.ts";
+import { checkPresented, type VerifiedChain } from "../../../src/platform/tls/presented-chain.ts";
 import { makeAuthority, makeList, makeNode, type Made } from "./certificate-maker.ts";
 import { CredentialWorld } from "./credential-world.ts";
 import { memoryOfHandshakes } from "./handshake-memory.ts";
@@ -103,8 +103,8 @@ describe("What the other side has shown", () => {
   });
 });
 
-function judge(socket: TLSSocket, credentials: LiveCredentials): JudgedChain {
-  return judgePresented(socket, (chain) =>
+function judge(socket: TLSSocket, credentials: LiveCredentials): VerifiedChain {
+  return checkPresented(socket, (chain) =>
     credentials.current().verify(chain, "client", Date.now()),
   );
 }

@@ -1,6 +1,6 @@
 import { X509Certificate } from "node:crypto";
 import { describe, expect, it } from "vitest";
-import { ChainMemory } from "../../../src/platform/tls/chain-memory.ts";
+import { ChainCache } from "../../../src/platform/tls/chain-memory.ts";
 import { TrustAnchors, verifyChain } from "../../../src/platform/tls/chain.ts";
 import { CertificateError } from "../../../src/platform/tls/errors.ts";
 import { REVOCATION_LISTS_MAX } from "../../../src/platform/tls/limits.ts";
@@ -39,7 +39,7 @@ function check(
   policy: StalePolicy = "accept",
   authorities: readonly Made[] = [root],
 ): CertificateRefusal | null {
-  const memory = new ChainMemory();
+  const memory = new ChainCache();
   const found = listsIn(file(lists)).map((each) => new RevocationList(each));
   const parsed = new RevocationLists(found, policy, memory);
   const x509 = ({ der: bytes }: Made): X509Certificate => new X509Certificate(bytes);

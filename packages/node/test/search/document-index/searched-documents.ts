@@ -25,7 +25,7 @@ export class SearchedDocuments extends Asked {
     this.clock = clock;
     const { evaluator } = this;
     const news = new KeyEvents();
-    evaluator.changes.hearer = news;
+    evaluator.changes.changeListener = news;
     this.indexes = new DocumentIndexes({
       state: {
         keyspace: evaluator.keyspace,

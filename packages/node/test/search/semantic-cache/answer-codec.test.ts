@@ -1,14 +1,14 @@
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import {
-  answerKey,
-  placePrefix,
-  readAnswerKey,
+  cacheEntryKey,
+  namespacePrefix,
+  readCacheEntryKey,
 } from "../../../src/search/semantic-cache/answer-place.ts";
 import {
   readAnswer,
   readQuestion,
-  writeAnswer,
+  writeCacheEntry,
 } from "../../../src/search/semantic-cache/answer-record.ts";
 
 const name = fc.string({ unit: "grapheme" });
@@ -17,20 +17,20 @@ const place = fc.record({ model: name, scope: name, conversation: name });
 test("a place is a tuple: names can hold anything and reach no other place", () => {
   fc.assert(
     fc.property(place, name, place, name, (one, oneId, other, otherId) => {
-      const key = answerKey(one, oneId);
-      expect(readAnswerKey(key)).toEqual({ place: one, id: oneId });
+      const key = cacheEntryKey(one, oneId);
+      expect(readCacheEntryKey(key)).toEqual({ place: one, id: oneId });
       expect(key).not.toMatch(/[*?[\]\\\s]/);
       const isSame = JSON.stringify(one) === JSON.stringify(other);
-      expect(answerKey(other, otherId).startsWith(placePrefix(one))).toBe(isSame);
+      expect(cacheEntryKey(other, otherId).startsWith(namespacePrefix(one))).toBe(isSame);
     }),
   );
 });
 
 test("a key that somebody has spelled in another way is none", () => {
-  expect(readAnswerKey("answer:gpt%2D4:::1")).toBeNull();
-  expect(readAnswerKey("answer:gpt-4:::1")).not.toBeNull();
-  expect(readAnswerKey("answer:gpt-4::1")).toBeNull();
-  expect(readAnswerKey("answer:%:::1")).toBeNull();
+  expect(readCacheEntryKey("answer:gpt%2D4:::1")).toBeNull();
+  expect(readCacheEntryKey("answer:gpt-4:::1")).not.toBeNull();
+  expect(readCacheEntryKey("answer:gpt-4::1")).toBeNull();
+  expect(readCacheEntryKey("answer:%:::1")).toBeNull();
 });
 
 const ANSWER = {
@@ -45,7 +45,7 @@ const ANSWER = {
 test.each([1, 2])(
   "an answer comes back as it was, and other bytes are none: format %i",
   (format) => {
-    const bytes = writeAnswer(ANSWER, format === 2);
+    const bytes = writeCacheEntry(ANSWER, format === 2);
     expect(bytes[0]).toBe(format);
     expect(readAnswer(bytes)).toEqual(ANSWER);
     expect(readQuestion(bytes, 100)).toBe(ANSWER.question);
@@ -57,7 +57,7 @@ test.each([1, 2])(
 );
 
 test("a packed embedding is these bytes", () => {
-  const bytes = writeAnswer(ANSWER, true);
+  const bytes = writeCacheEntry(ANSWER, true);
   expect([bytes[1], bytes.readUInt32LE(24)]).toEqual([126, 1]);
   const rests = ["000000", "000080", "000000", "9a9919", "6f1283"].join("");
   expect(bytes.toString("hex", 32, 51)).toBe(`${rests}101f0900`);
@@ -70,17 +70,17 @@ test("every bit of an embedding comes back, and it takes no more than unpacked",
   fc.assert(
     fc.property(fc.array(word, { minLength: 1, maxLength: 70, size: "max" }), (words) => {
       const answer = { ...ANSWER, embedding: new Float32Array(Uint32Array.from(words).buffer) };
-      const bytes = writeAnswer(answer, true);
+      const bytes = writeCacheEntry(answer, true);
       expect(bitsOf(readAnswer(bytes)!.embedding)).toEqual(words);
-      expect(bytes.length).toBeLessThanOrEqual(writeAnswer(answer, false).length);
+      expect(bytes.length).toBeLessThanOrEqual(writeCacheEntry(answer, false).length);
     }),
   );
 });
 
 test("packed, a dimension takes three bytes and a half, and a zero one more", () => {
   const savedBytes = (embedding: Float32Array): number =>
-    writeAnswer({ ...ANSWER, embedding }, false).length -
-    writeAnswer({ ...ANSWER, embedding }, true).length;
+    writeCacheEntry({ ...ANSWER, embedding }, false).length -
+    writeCacheEntry({ ...ANSWER, embedding }, true).length;
   const embedding = Float32Array.from({ length: 384 }, (_, place) => Math.cos(place) / 14);
   expect(savedBytes(embedding)).toBe(192);
   expect(savedBytes(embedding.fill(0, 0, 10))).toBe(182);
@@ -92,7 +92,7 @@ test.each([
   ["fewer of them", 48, 0x11],
   ["an exponent below zero", 1, 8],
 ])("packed bytes with %s are no answer", (_, at, byte) => {
-  const bytes = writeAnswer(ANSWER, true);
+  const bytes = writeCacheEntry(ANSWER, true);
   bytes[at] = byte;
   expect(readAnswer(bytes)).toBeNull();
 });

@@ -3,19 +3,19 @@ import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { scaled } from "../../../../../test/depth.ts";
 import {
-  answerKey,
-  readAnswerKey,
-  type AnswerPlace,
+  cacheEntryKey,
+  readCacheEntryKey,
+  type CacheNamespace,
 } from "../../../src/search/semantic-cache/answer-place.ts";
 import { readAnswer } from "../../../src/search/semantic-cache/answer-record.ts";
 import { plainQuestion } from "../../../src/search/semantic-cache/question.ts";
 import { cosine, hasDirection } from "../../../src/search/semantic-cache/similarity.ts";
 import { byteString } from "../../../src/engine/resp/byte-strings.ts";
 import { until } from "../../server/redis/support/until.ts";
-import { answerBytes, Book } from "./book.ts";
+import { replyBytes, IndexedCache } from "./book.ts";
 import { LocalVectors } from "../worker/local-vectors.ts";
 
-const PLACES: readonly AnswerPlace[] = [
+const PLACES: readonly CacheNamespace[] = [
   { model: "gpt", scope: "", conversation: "" },
   { model: "gpt", scope: "shop", conversation: "" },
 ];
@@ -23,11 +23,11 @@ const QUESTIONS = ["What is it?", " what  IS it? ", "Why?"];
 
 const key = fc
   .tuple(fc.constantFrom(...PLACES), fc.constantFrom("1", "2", "3", "4"))
-  .map(([place, id]) => answerKey(place, id));
+  .map(([place, id]) => cacheEntryKey(place, id));
 const embedding = fc.array(fc.integer({ min: -2, max: 2 }), { minLength: 2, maxLength: 3 });
 const value = fc
   .tuple(embedding, fc.constantFrom(...QUESTIONS))
-  .map(([numbers, question]) => answerBytes(numbers, question));
+  .map(([numbers, question]) => replyBytes(numbers, question));
 
 /** No place is searched without the thread; small ones, which grow out of it; all. */
 const nearMax = fc.constantFrom(0, 5, 1000);
@@ -51,7 +51,7 @@ const step: fc.Arbitrary<Step> = fc.oneof(
   fc.array(fc.tuple(key, value)).map((keys) => ["+another state", ...keys.flat()]),
 );
 
-function take(book: Book, [name, ...words]: Step): void {
+function take(book: IndexedCache, [name, ...words]: Step): void {
   if (name === "+restored") restore(book, String(words[0]), String(words[1]));
   else if (name === "+expired keys are removed") book.removeExpired();
   else if (name === "+milliseconds pass") book.nowMs += Number(words[0]);
@@ -59,7 +59,7 @@ function take(book: Book, [name, ...words]: Step): void {
   else book.run(name, ...words);
 }
 
-function restore(book: Book, from: string, to: string): void {
+function restore(book: IndexedCache, from: string, to: string): void {
   const dumped = book.run("DUMP", from);
   // There is none.
   if (dumped.toString("latin1") === "$-1\r\n") return;
@@ -68,10 +68,10 @@ function restore(book: Book, from: string, to: string): void {
 }
 
 /** All answers that are there, found without an index. */
-function stored({ keyspace, nowMs }: Book) {
+function stored({ keyspace, nowMs }: IndexedCache) {
   const found: {
     key: string;
-    place: AnswerPlace;
+    place: CacheNamespace;
     id: string;
     numbers: Float32Array;
     question: string;
@@ -79,7 +79,7 @@ function stored({ keyspace, nowMs }: Book) {
   keyspace.forEach(nowMs, (ref) => {
     const start = keyspace.keyStart(ref);
     const name = byteString(keyspace.keyBuffer(ref), start, start + keyspace.keyLength(ref));
-    const names = readAnswerKey(name);
+    const names = readCacheEntryKey(name);
     const at = keyspace.valueStart(ref);
     const bytes = keyspace.valueBuffer(ref).subarray(at, at + keyspace.valueLength(ref));
     const answer = names === null ? null : readAnswer(Buffer.from(bytes));
@@ -90,7 +90,7 @@ function stored({ keyspace, nowMs }: Book) {
   return found;
 }
 
-async function compare(book: Book, query: Float32Array, count: number): Promise<void> {
+async function compare(book: IndexedCache, query: Float32Array, count: number): Promise<void> {
   const { index } = book;
   const all = stored(book);
   for (const place of PLACES) {
@@ -126,7 +126,7 @@ async function compare(book: Book, query: Float32Array, count: number): Promise<
   await index.ready();
   expect(index.count).toBe(all.length);
   const places = [...index.places()];
-  const isOf = (place: AnswerPlace) => (answer: { place: AnswerPlace }) =>
+  const isOf = (place: CacheNamespace) => (answer: { place: CacheNamespace }) =>
     answer.place.scope === place.scope;
   const filled = PLACES.filter((place) => all.some(isOf(place)));
   expect(new Set(places.map(({ place }) => place))).toEqual(new Set(filled));
@@ -142,7 +142,10 @@ test("an index that follows its keyspace finds what is there, and nothing else",
   await fc.assert(
     fc.asyncProperty(fc.array(asked, { maxLength: 5 }), nearMax, async (rounds, nearNumbersMax) => {
       const vectors = new LocalVectors();
-      const book = new Book({ startWorker: () => vectors.worker, limits: { nearNumbersMax } });
+      const book = new IndexedCache({
+        startWorker: () => vectors.worker,
+        limits: { nearNumbersMax },
+      });
       for (const [steps, query, count] of rounds) {
         for (const words of steps) take(book, words);
         await compare(book, Float32Array.from(query), count);

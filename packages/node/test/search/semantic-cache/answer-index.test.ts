@@ -1,31 +1,31 @@
 import { Registry } from "prom-client";
 import { afterEach, describe, expect, it } from "vitest";
-import type { AnswerPlace } from "../../../src/search/semantic-cache/answer-place.ts";
-import type { PlannedCall } from "../../../src/platform/os/event-loop.ts";
+import type { CacheNamespace } from "../../../src/search/semantic-cache/answer-place.ts";
+import type { LoopTimer } from "../../../src/platform/os/event-loop.ts";
 import { answersMetrics } from "../../../src/diagnostics/metrics/search-metrics.ts";
 import { registerMetrics } from "../../../src/diagnostics/metrics/metric.ts";
 import { RESTARTS } from "../../../src/search/worker/limits.ts";
 import { countedLoop, SlowLoop } from "../../platform/os/counted-loops.ts";
 import { until } from "../../server/redis/support/until.ts";
-import { answerBytes, Book, type BookOptions } from "./book.ts";
+import { replyBytes, IndexedCache, type BookOptions } from "./book.ts";
 import { LocalVectors } from "../worker/local-vectors.ts";
 
-const SHOP: AnswerPlace = { model: "gpt-4", scope: "shop", conversation: "" };
+const SHOP: CacheNamespace = { model: "gpt-4", scope: "shop", conversation: "" };
 const RIGHT = Float32Array.of(1, 0);
 
-const books: Book[] = [];
+const books: IndexedCache[] = [];
 afterEach(async () => {
   for (const book of books.splice(0)) await book.index.close();
 });
 
-function makeBook(options: BookOptions = {}): Book {
-  const book = new Book(options);
+function makeBook(options: BookOptions = {}): IndexedCache {
+  const book = new IndexedCache(options);
   books.push(book);
   return book;
 }
 
 /** Without a thread of its own; `threads` are those that were started. */
-function makeLocal(options: BookOptions = {}): { book: Book; threads: LocalVectors[] } {
+function makeLocal(options: BookOptions = {}): { book: IndexedCache; threads: LocalVectors[] } {
   const threads: LocalVectors[] = [];
   const startWorker = (): LocalVectors["worker"] => {
     threads.push(new LocalVectors());
@@ -64,11 +64,11 @@ describe("The index of answers", () => {
   it("costs nothing while nobody asks", async () => {
     const { book, threads } = makeLocal();
     book.write(SHOP, "1", [1, 0]);
-    expect(book.index.knownAnswers).toBe(0);
+    expect(book.index.knownCacheEntries).toBe(0);
     expect(book.news.listens).toBe(false);
     await book.index.ready();
     expect(book.news.listens).toBe(true);
-    expect(book.index.knownAnswers).toBe(1);
+    expect(book.index.knownCacheEntries).toBe(1);
     expect(threads).toHaveLength(1);
   });
 
@@ -100,7 +100,7 @@ describe("The index of answers", () => {
     expect(book.news.listens).toBe(false);
     book.write(SHOP, "1", [1, 0]);
     book.index.beginIfMany(Math.random);
-    await until(() => book.index.knownAnswers === 1);
+    await until(() => book.index.knownCacheEntries === 1);
   });
 
   it("finds what is there behind many whose time is up", async () => {
@@ -208,7 +208,7 @@ describe("The index of answers", () => {
 
   it("finds texts while its thread is lost again and again, and says why it finds no meaning", async () => {
     const planned: (() => void)[] = [];
-    const after = (_delayMs: number, run: () => void): PlannedCall => {
+    const after = (_delayMs: number, run: () => void): LoopTimer => {
       planned.push(run);
       return { refresh: () => undefined, close: () => undefined };
     };
@@ -390,7 +390,7 @@ describe("The limits of the index of answers", () => {
   it("says that vectors are still on their way", async () => {
     const loop = new SlowLoop();
     const { book, threads } = makeLocal({ limits: { searchMsMax: 20, sentBytesMax: 1 }, loop });
-    for (let id = 0; id < 3; id++) book.run("SET", `answer:gpt-4:shop::${id}`, answerBytes([1, 0]));
+    for (let id = 0; id < 3; id++) book.run("SET", `answer:gpt-4:shop::${id}`, replyBytes([1, 0]));
     await book.index.ready();
     threads[0].isHeld = true;
     const search = book.index.nearest(SHOP, RIGHT, 1);

@@ -1,8 +1,8 @@
 /** The table against plain maps, with ids and questions that fall into the same trees, and more of them than its pieces hold. */
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
-import { answerKey, placePrefix } from "../../../src/search/semantic-cache/answer-place.ts";
-import { AnswerTable } from "../../../src/search/semantic-cache/answer-table.ts";
+import { cacheEntryKey, namespacePrefix } from "../../../src/search/semantic-cache/answer-place.ts";
+import { CacheEntryTable } from "../../../src/search/semantic-cache/answer-table.ts";
 import { RowTrees } from "../../../src/search/semantic-cache/row-trees.ts";
 import { NO_ROW, WordRows } from "../../../src/search/semantic-cache/word-rows.ts";
 
@@ -39,19 +39,19 @@ test("rows are found by their hash and in their order, however many have it, whi
 });
 
 test("answers come and go by thousands, under ids of any kind", () => {
-  const table = new AnswerTable();
+  const table = new CacheEntryTable();
   const ids = Array.from({ length: 4000 }, (_, at) =>
     at % 3 === 0 ? `by hand: ${at}` : crypto.randomUUID(),
   );
   const about = { dimensions: 2, question: "why?" };
-  const add = (id: string): number => table.add(placePrefix(PLACE), id, about);
+  const add = (id: string): number => table.add(namespacePrefix(PLACE), id, about);
   for (const id of ids) table.remove(add(id));
   for (const id of ids) add(id);
-  for (const id of ids.slice(2000)) table.remove(table.find(placePrefix(PLACE), id));
+  for (const id of ids.slice(2000)) table.remove(table.find(namespacePrefix(PLACE), id));
   expect(table.count).toBe(2000);
   const [kept, gone] = [ids.slice(0, 2000), ids.slice(2000)];
   expect(kept.map((id) => [...table.byId(id)].map((row) => table.keyOf(row)))).toEqual(
-    kept.map((id) => [answerKey(PLACE, id)]),
+    kept.map((id) => [cacheEntryKey(PLACE, id)]),
   );
   expect(gone.flatMap((id) => [...table.byId(id)])).toEqual([]);
   const newestFirst = Array.from(table.byQuestion(PLACE, "why?"), (row) => table.idOf(row));
@@ -76,9 +76,9 @@ test("among 20,000 rows with one hash each step looks at few", () => {
 });
 
 test("one id in many places is another answer in each", () => {
-  const table = new AnswerTable();
+  const table = new CacheEntryTable();
   const prefixes = Array.from({ length: 500 }, (_, at) =>
-    placePrefix({ ...PLACE, model: `${at}` }),
+    namespacePrefix({ ...PLACE, model: `${at}` }),
   );
   const rows = prefixes.map((prefix) => table.add(prefix, "1", { dimensions: 2, question: "" }));
   for (const row of rows) if (row % 3 === 0) table.remove(row);
@@ -87,12 +87,12 @@ test("one id in many places is another answer in each", () => {
 });
 
 test("places come in the order of their size", () => {
-  const table = new AnswerTable();
+  const table = new CacheEntryTable();
   const sizes = [3, 1, 6, 2, 4];
   for (const size of sizes) {
     const place = { model: `${size}`, scope: "", conversation: "" };
     const add = (id: number, dimensions: number): number =>
-      table.add(placePrefix(place), `${id}`, { dimensions, question: null });
+      table.add(namespacePrefix(place), `${id}`, { dimensions, question: null });
     const gone = add(0, 3);
     for (let id = 1; id < size; id++) add(id, 2);
     // One of the largest is of another space.

@@ -1,10 +1,13 @@
 /** A semantic cache index over a keyspace that real commands change, as on a node. */
 import type { Worker } from "node:worker_threads";
 import { Keyspace, type KeyspaceApi } from "@ferrite/storage";
-import { AnswerIndex } from "../../../src/search/semantic-cache/answer-index.ts";
-import { answerKey, type AnswerPlace } from "../../../src/search/semantic-cache/answer-place.ts";
-import { writeAnswer } from "../../../src/search/semantic-cache/answer-record.ts";
-import type { AnswerLimits } from "../../../src/search/semantic-cache/limits.ts";
+import { SemanticCacheIndex } from "../../../src/search/semantic-cache/answer-index.ts";
+import {
+  cacheEntryKey,
+  type CacheNamespace,
+} from "../../../src/search/semantic-cache/answer-place.ts";
+import { writeCacheEntry } from "../../../src/search/semantic-cache/answer-record.ts";
+import type { SemanticCacheLimits } from "../../../src/search/semantic-cache/limits.ts";
 import type { EventLoop } from "../../../src/platform/os/event-loop.ts";
 import { silentLogger } from "../../../src/platform/logging/server-logger.ts";
 import { KeyEvents } from "../../../src/server/redis/key-events.ts";
@@ -12,23 +15,23 @@ import { Evaluator } from "../../engine/commands/evaluator.ts";
 import { countedLoop } from "../../platform/os/counted-loops.ts";
 
 export interface BookOptions {
-  readonly limits?: Partial<AnswerLimits>;
+  readonly limits?: Partial<SemanticCacheLimits>;
   /** Defaults to the real worker thread. */
   readonly startWorker?: () => Worker;
   readonly loop?: EventLoop;
 }
 
-export class Book {
+export class IndexedCache {
   nowMs = 1_700_000_000_000;
   readonly evaluator: Evaluator = new Evaluator({ nowMs: () => this.nowMs });
   readonly news: KeyEvents = new KeyEvents();
   readonly warnings: string[] = [];
-  readonly index: AnswerIndex;
+  readonly index: SemanticCacheIndex;
 
   constructor({ limits = {}, ...others }: BookOptions = {}) {
-    this.evaluator.changes.hearer = this.news;
+    this.evaluator.changes.changeListener = this.news;
     const note = (_fields: unknown, message: string): void => void this.warnings.push(message);
-    this.index = new AnswerIndex({
+    this.index = new SemanticCacheIndex({
       state: this,
       news: this.news,
       logger: { ...silentLogger, warn: note, error: note },
@@ -59,9 +62,9 @@ export class Book {
   }
 
   /** Stores a cache entry and returns its key. */
-  write(place: AnswerPlace, id: string, embedding: readonly number[], question = "?"): string {
-    const key = answerKey(place, id);
-    this.run("SET", key, answerBytes(embedding, question));
+  write(place: CacheNamespace, id: string, embedding: readonly number[], question = "?"): string {
+    const key = cacheEntryKey(place, id);
+    this.run("SET", key, replyBytes(embedding, question));
     return key;
   }
 
@@ -94,8 +97,8 @@ export class Book {
   }
 }
 
-export function answerBytes(embedding: readonly number[], question = "?"): Buffer {
-  return writeAnswer(
+export function replyBytes(embedding: readonly number[], question = "?"): Buffer {
+  return writeCacheEntry(
     {
       embedding: Float32Array.from(embedding),
       question,

@@ -1,17 +1,17 @@
 /** Embeddings that their compact forms can not tell apart. */
 import { expect, it, onTestFinished } from "vitest";
-import type { AnswerLimits } from "../../../src/search/semantic-cache/limits.ts";
+import type { SemanticCacheLimits } from "../../../src/search/semantic-cache/limits.ts";
 import { LocalVectors } from "../worker/local-vectors.ts";
 import { cosine } from "../../engine/vectors/exact-space.ts";
 import { RandomVectors } from "../../engine/vectors/random-vectors.ts";
-import { Book } from "./book.ts";
+import { IndexedCache } from "./book.ts";
 
 const PLACE = { model: "gpt-4", scope: "", conversation: "" };
 const ASKED = 100;
 
-function written(spread: number, limits: Partial<AnswerLimits> = {}) {
+function written(spread: number, limits: Partial<SemanticCacheLimits> = {}) {
   const thread = new LocalVectors();
-  const book = new Book({ limits, startWorker: () => thread.worker });
+  const book = new IndexedCache({ limits, startWorker: () => thread.worker });
   onTestFinished(() => book.index.close());
   const vectors = new RandomVectors(64, 1, 1);
   const embeddings = Array.from({ length: 300 }, () => [...vectors.next(spread)]);

@@ -1,21 +1,21 @@
 import { afterEach, expect, it } from "vitest";
-import type { AnswerPlace } from "../../../src/search/semantic-cache/answer-place.ts";
-import { writeAnswer } from "../../../src/search/semantic-cache/answer-record.ts";
-import { answerKey } from "../../../src/search/semantic-cache/answer-place.ts";
-import type { AnswerLimits } from "../../../src/search/semantic-cache/limits.ts";
-import { Book } from "./book.ts";
+import type { CacheNamespace } from "../../../src/search/semantic-cache/answer-place.ts";
+import { writeCacheEntry } from "../../../src/search/semantic-cache/answer-record.ts";
+import { cacheEntryKey } from "../../../src/search/semantic-cache/answer-place.ts";
+import type { SemanticCacheLimits } from "../../../src/search/semantic-cache/limits.ts";
+import { IndexedCache } from "./book.ts";
 import { LocalVectors } from "../worker/local-vectors.ts";
 
-const SHOP: AnswerPlace = { model: "m", scope: "shop", conversation: "" };
-const BANK: AnswerPlace = { model: "m", scope: "bank", conversation: "" };
+const SHOP: CacheNamespace = { model: "m", scope: "shop", conversation: "" };
+const BANK: CacheNamespace = { model: "m", scope: "bank", conversation: "" };
 
-const books: Book[] = [];
+const books: IndexedCache[] = [];
 afterEach(async () => {
   for (const book of books.splice(0)) await book.index.close();
 });
 
-function open(limits: Partial<AnswerLimits> = {}): Book {
-  const book = new Book({ limits, startWorker: () => new LocalVectors().worker });
+function open(limits: Partial<SemanticCacheLimits> = {}): IndexedCache {
+  const book = new IndexedCache({ limits, startWorker: () => new LocalVectors().worker });
   books.push(book);
   return book;
 }
@@ -23,15 +23,15 @@ function open(limits: Partial<AnswerLimits> = {}): Book {
 let written = 0;
 
 function write(
-  book: Book,
-  place: AnswerPlace,
+  book: IndexedCache,
+  place: CacheNamespace,
   embedding: readonly number[],
   { question = `question ${written}`, answer = `answer ${written}` } = {},
 ): string {
-  const key = answerKey(place, `${written++}`);
+  const key = cacheEntryKey(place, `${written++}`);
   const more = { question, answer, partEnds: [], tokens: 0, milliseconds: 0 };
   // Both formats, by turns.
-  const record = writeAnswer(
+  const record = writeCacheEntry(
     { embedding: Float32Array.from(embedding), ...more },
     written % 2 === 0,
   );
@@ -40,7 +40,7 @@ function write(
 }
 
 /** So many in each place, each as near to the next as that is to its next. */
-function fill(book: Book, place: AnswerPlace, count: number): void {
+function fill(book: IndexedCache, place: CacheNamespace, count: number): void {
   for (let at = 0; at < count; at++) write(book, place, [Math.cos(at / 100), Math.sin(at / 100)]);
 }
 

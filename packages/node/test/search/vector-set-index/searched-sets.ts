@@ -32,7 +32,7 @@ export class SearchedSets {
         return this.vectors.worker;
       },
     });
-    this.evaluator.changes.hearer = this.news;
+    this.evaluator.changes.changeListener = this.news;
     this.evaluator.elements = this.index;
   }
 

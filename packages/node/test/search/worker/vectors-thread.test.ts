@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { silentLogger } from "../../../src/platform/logging/server-logger.ts";
 import { GATHERED_MS, LINKING } from "../../../src/search/worker/limits.ts";
-import { LinkingPace, OthersLoad } from "../../../src/search/worker/linking-pace.ts";
+import { LinkingThrottle, OthersLoad } from "../../../src/search/worker/linking-pace.ts";
 import { VectorsThread } from "../../../src/search/worker/vectors-thread.ts";
 import { LocalVectors } from "./local-vectors.ts";
 
@@ -57,7 +57,7 @@ test("changes that come one by one go over together, and at once with a search",
 
 test("linking gives way while vectors come in, until many wait or somebody searches", () => {
   const busy = { tookMs: 1, sinceChangeMs: 0, waitingBytes: 0, othersAreBusy: false };
-  const pace = new LinkingPace();
+  const pace = new LinkingThrottle();
   expect(pace.pauseMs(busy)).toBe(LINKING.busyPauses);
   expect(pace.pauseMs({ ...busy, sinceChangeMs: LINKING.busyMs })).toBe(0);
   expect(pace.pauseMs({ ...busy, waitingBytes: LINKING.waitingBytesMax - 1 })).toBeGreaterThan(0);
@@ -72,7 +72,7 @@ test("linking gives way while vectors come in, until many wait or somebody searc
 test("linking gives way to a node that is busy, however many wait, until somebody searches", () => {
   const waitingBytes = LINKING.waitingBytesMax;
   const step = { tookMs: 1, sinceChangeMs: LINKING.busyMs, waitingBytes, othersAreBusy: true };
-  const pace = new LinkingPace();
+  const pace = new LinkingThrottle();
   expect(pace.pauseMs(step)).toBe(LINKING.pauseMsMax);
   pace.searched(1);
   expect(pace.pauseMs(step)).toBe(0);
@@ -80,7 +80,7 @@ test("linking gives way to a node that is busy, however many wait, until somebod
 
 test("linking gives way as much to a node that is busy with new vectors, until many wait", () => {
   const step = { tookMs: 1, sinceChangeMs: 0, waitingBytes: 0, othersAreBusy: true };
-  const pace = new LinkingPace();
+  const pace = new LinkingThrottle();
   expect(pace.pauseMs(step)).toBe(LINKING.pauseMsMax);
   expect(pace.pauseMs({ ...step, waitingBytes: LINKING.waitingBytesMax })).toBe(0);
   pace.searched(1);
@@ -91,7 +91,7 @@ test("`pauseMsMax`: linking goes on soon after the machine stood still in a step
   for (const sinceChangeMs of [0, LINKING.busyMs]) {
     const othersAreBusy = sinceChangeMs > 0;
     const step = { tookMs: 60_000, sinceChangeMs, waitingBytes: 0, othersAreBusy };
-    expect(new LinkingPace().pauseMs(step)).toBe(LINKING.pauseMsMax);
+    expect(new LinkingThrottle().pauseMs(step)).toBe(LINKING.pauseMsMax);
   }
 });
 

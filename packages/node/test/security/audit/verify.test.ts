@@ -5,9 +5,9 @@ import { describe, expect, it } from "vitest";
 import { scaled } from "../../../../../test/depth.ts";
 import { deriveChainKey } from "../../../src/security/audit/chain-key.ts";
 import {
-  findTrailFiles,
-  nodeOfTrail,
-  verifyTrail,
+  findAuditFiles,
+  nodeOfAuditLog,
+  verifyAuditLog,
   type VerificationReport,
 } from "../../../src/security/audit/index.ts";
 import { LINE_BYTES_MAX } from "../../../src/security/audit/limits.ts";
@@ -47,8 +47,8 @@ async function verify(
   dataDirectory: string,
   options: { anchor?: Anchor; key?: ChainKey; allowRestarts?: boolean } = {},
 ): Promise<VerificationReport> {
-  return await verifyTrail({
-    files: await findTrailFiles([auditDirectory(dataDirectory)]),
+  return await verifyAuditLog({
+    files: await findAuditFiles([auditDirectory(dataDirectory)]),
     key: options.key ?? null,
     anchor: options.anchor ?? null,
     allowRestarts: options.allowRestarts ?? false,
@@ -84,7 +84,7 @@ describe("Verifying a trail", () => {
     const files = auditFiles(dataDirectory);
     writeFileSync(files[0], text);
     expect(nodeId).not.toBeNull();
-    expect(await nodeOfTrail(files)).toBe(nodeId);
+    expect(await nodeOfAuditLog(files)).toBe(nodeId);
   });
 
   it("says when an editor has saved it in another form", async () => {
@@ -170,9 +170,9 @@ describe("Verifying a trail", () => {
     const { dataDirectory } = await trailOfTen({ files: true });
     const [first, second, ...rest] = auditFiles(dataDirectory);
     const options = { key: null, anchor: null, allowRestarts: false };
-    const gap = await verifyTrail({ files: [first, ...rest], ...options });
+    const gap = await verifyAuditLog({ files: [first, ...rest], ...options });
     expect(gap.problem).toMatchObject({ kind: "gap", file: rest[0], line: 1 });
-    const front = await verifyTrail({ files: [second, ...rest], ...options });
+    const front = await verifyAuditLog({ files: [second, ...rest], ...options });
     expect(front.problem).toBeNull();
     expect(front.notices[0]).toMatch(/^records before \d+ are not in these files$/);
   });
@@ -268,7 +268,7 @@ describe("Verifying a trail", () => {
 
   it("an anchor that lies before the first file is not taken for granted", async () => {
     const { dataDirectory, head } = await trailOfTen({ files: true });
-    const report = await verifyTrail({
+    const report = await verifyAuditLog({
       files: auditFiles(dataDirectory).slice(-1),
       key: null,
       anchor: { sequence: 1, hash: head.hash },
@@ -279,7 +279,7 @@ describe("Verifying a trail", () => {
 
   it("what is no trail is refused", async () => {
     const directory = temporaryDirectory();
-    await expect(findTrailFiles([directory])).rejects.toThrow("there are no audit files");
-    await expect(findTrailFiles([`${directory}/none`])).rejects.toThrow("no such file");
+    await expect(findAuditFiles([directory])).rejects.toThrow("there are no audit files");
+    await expect(findAuditFiles([`${directory}/none`])).rejects.toThrow("no such file");
   });
 });

@@ -8,15 +8,15 @@ import { HANDSHAKES_PER_TURN_MAX } from "../../../src/security/authentication/ha
 import { serverContextOptions } from "../../../src/server/redis/tls/tls-context.ts";
 import { FakeNode } from "../../server/http/fakes.ts";
 import { startTestServer, testConfig } from "../../server/redis/support/test-server.ts";
-import { TlsRoom } from "../../server/redis/support/tls-room.ts";
+import { TlsFixture } from "../../server/redis/support/tls-room.ts";
 
 const TLS_HANDSHAKE_RECORD = 0x16;
 
-let room: TlsRoom;
+let room: TlsFixture;
 let hello: Buffer;
 
 beforeAll(async () => {
-  room = await TlsRoom.create();
+  room = await TlsFixture.create();
   hello = await new Promise((write) => {
     connectTls({ socket: new Duplex({ write, read: () => undefined }) });
   });

@@ -1,9 +1,9 @@
 import { describe, expect, it } from "vitest";
-import { ReservedPlaces } from "../../../src/security/authentication/reserved-places.ts";
+import { ReservedSlots } from "../../../src/security/authentication/reserved-places.ts";
 
 describe("Places beyond maxclients (limit: maxclients-reserved)", () => {
   it("are so many for this machine, and as many for everybody else", () => {
-    const places = new ReservedPlaces(() => 1);
+    const places = new ReservedSlots(() => 1);
     expect(places.take(1, "unix")).toBeNull();
     expect(places.take(2, "remote")).toBeNull();
     places.prove(1);
@@ -14,7 +14,7 @@ describe("Places beyond maxclients (limit: maxclients-reserved)", () => {
   });
 
   it("are given up in the order in which they were taken, but not while a password is checked", () => {
-    const places = new ReservedPlaces(() => 3);
+    const places = new ReservedSlots(() => 3);
     for (const id of [1, 2, 3]) places.take(id, "loopback");
     places.checking(1, true);
     places.prove(2);
@@ -24,7 +24,7 @@ describe("Places beyond maxclients (limit: maxclients-reserved)", () => {
   });
 
   it("are worth as many TLS handshakes a second to clients from elsewhere, and any number to this machine", () => {
-    const places = new ReservedPlaces(() => 2);
+    const places = new ReservedSlots(() => 2);
     const outcomes = (nowMs: number) => [1, 2, 3].map(() => places.mayShakeHands("remote", nowMs));
     expect(outcomes(5_000)).toEqual([true, true, false]);
     expect(places.mayShakeHands("loopback", 5_999)).toBe(true);
@@ -33,7 +33,7 @@ describe("Places beyond maxclients (limit: maxclients-reserved)", () => {
 
   it("are none when the limit is 0, whoever has one still", () => {
     let limit = 1;
-    const places = new ReservedPlaces(() => limit);
+    const places = new ReservedSlots(() => limit);
     places.take(1, "loopback");
     limit = 0;
     expect(places.hasRoom("loopback")).toBe(false);

@@ -8,7 +8,7 @@ import { keepConnection } from "../../../src/server/http/connection-places.ts";
 import { HTTP_LIMITS } from "../../../src/server/http/limits.ts";
 import type { HttpServerHandle } from "../../../src/server/http/listener.ts";
 import { serverContextOptions } from "../../../src/server/redis/tls/tls-context.ts";
-import { httpPlaces } from "../../../src/app/startup/wiring/client-places.ts";
+import { httpConnectionLimit } from "../../../src/app/startup/wiring/client-places.ts";
 import { testConfig } from "../redis/support/test-server.ts";
 import { TestCredentials } from "../redis/support/tls-room.ts";
 import { FakeNode } from "./fakes.ts";
@@ -190,5 +190,5 @@ it.each([
   [{ httpConnectionsMax: 10 }, 10_138, 10],
 ])("places take the open files that maxclients leaves: %o of %s", (change, files, places) => {
   const config = { ...testConfig(), maxClients: 10_000, maxClientsReserved: 5, ...change };
-  expect(httpPlaces(config, files)).toBe(places);
+  expect(httpConnectionLimit(config, files)).toBe(places);
 });

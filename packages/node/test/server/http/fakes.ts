@@ -7,7 +7,7 @@ import { DurationCounts } from "../../../src/platform/os/duration-counts.ts";
 import type { DiskMetricsSource } from "../../../src/diagnostics/metrics/storage-metrics.ts";
 import { TlsStatistics } from "../../../src/server/redis/tls/tls-statistics.ts";
 import { AuditOff } from "../../../src/security/audit/audit-off.ts";
-import { AnswerCounts } from "../../../src/server/http/semantic-cache/answer-counts.ts";
+import { SemanticCacheCounts } from "../../../src/server/http/semantic-cache/answer-counts.ts";
 import { Readiness } from "../../../src/cluster/replica/readiness.ts";
 import { noRefusals } from "../../../src/server/http/counters.ts";
 import {
@@ -57,15 +57,15 @@ export class FakeNode {
   sources(): MetricsSources {
     return {
       answers: {
-        knownAnswers: 3,
-        knownPlaces: 2,
+        knownCacheEntries: 3,
+        knownNamespaces: 2,
         tableBytes: 128,
         vectorBytes: 400,
         vectorLosses: 0,
         searchRefusal: null,
         searchDurations: new DurationCounts(),
       },
-      answerCounts: new AnswerCounts(),
+      answerCounts: new SemanticCacheCounts(),
       replica: {
         leases: () => ({ holders: [], suspended: [], suspensionCount: 0 }),
         clockOffsetMs: () => -1500,

@@ -14,7 +14,7 @@ import { testConfig } from "../redis/support/test-server.ts";
 import { TestCredentials } from "../redis/support/tls-room.ts";
 import { FakeNode } from "./fakes.ts";
 
-const { requestsPerTurnMax, pipelinedRequestsMax } = HTTP_LIMITS;
+const { requestsPerTickMax, pipelinedRequestsMax } = HTTP_LIMITS;
 
 function post(body: string): string {
   return `POST /echo HTTP/1.1\r\nhost: x\r\ncontent-length: ${body.length}\r\n\r\n${body}`;
@@ -110,13 +110,13 @@ describe.each(["in the clear", "over TLS"])("%s", (way) => {
   /** The pace does not look at turns before it has to, so that the rest of one count and a whole one can fall into the same. */
   function expectPaced(): void {
     const counts = [...Map.groupBy(begun, (each) => each.turn).values()].map((all) => all.length);
-    expect(Math.max(...counts)).toBeLessThanOrEqual(2 * requestsPerTurnMax);
+    expect(Math.max(...counts)).toBeLessThanOrEqual(2 * requestsPerTickMax);
   }
 
   it.each([post(""), get("/echo")])(
     "of many connections so many begin in a turn: %j",
     async (request) => {
-      while (sockets.length < 3 * requestsPerTurnMax)
+      while (sockets.length < 3 * requestsPerTickMax)
         await answers(sent(await open(), post("")), 1);
       await Promise.all(sockets.map((socket) => answers(sent(socket, request), 1)));
       expectPaced();
@@ -142,7 +142,7 @@ describe.each(["in the clear", "over TLS"])("%s", (way) => {
   });
 
   it("long bodies that end at the same moment are not all given to their routes in one turn", async () => {
-    const request = post("x".repeat((requestsPerTurnMax / 2) * HTTP_LIMITS.bytesPerRequestCounted));
+    const request = post("x".repeat((requestsPerTickMax / 2) * HTTP_LIMITS.bytesPerRequestCounted));
     while (sockets.length < 12) await open();
     for (const socket of sockets) sent(socket, request.slice(0, -1));
     await expect
@@ -154,7 +154,7 @@ describe.each(["in the clear", "over TLS"])("%s", (way) => {
   });
 
   it("a body of very many lines takes several turns, and arrives whole", async () => {
-    const body = "ab\n".repeat(5 * requestsPerTurnMax * HTTP_LIMITS.pieceLinesMax);
+    const body = "ab\n".repeat(5 * requestsPerTickMax * HTTP_LIMITS.pieceLinesMax);
     expect(await answers(sent(sockets[0], post(body)), 1)).toEqual([body]);
     expect(endTurns.at(-1)).toBeGreaterThanOrEqual(begun[0].turn + 3);
   });
@@ -170,7 +170,7 @@ describe.each(["in the clear", "over TLS"])("%s", (way) => {
   });
 
   it("a probe does not wait behind what is posted, and on a new connection behind nothing", async () => {
-    while (sockets.length < 4 * requestsPerTurnMax) await answers(sent(await open(), post("")), 1);
+    while (sockets.length < 4 * requestsPerTickMax) await answers(sent(await open(), post("")), 1);
     const [kept, ...others] = sockets;
     const fresh = await open();
     for (const [probe, request] of [
@@ -181,7 +181,7 @@ describe.each(["in the clear", "over TLS"])("%s", (way) => {
       const all = others.map((socket) => answers(sent(socket, request), 1));
       await Promise.all([...all, answers(sent(probe, get("/probe")), 1)]);
       expect(begun.findIndex(({ url }) => url === "/probe")).toBeLessThanOrEqual(
-        2 * requestsPerTurnMax,
+        2 * requestsPerTickMax,
       );
     }
   });

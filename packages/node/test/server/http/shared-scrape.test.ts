@@ -20,7 +20,7 @@ it("who asks during a gathering shares the next, which begins after a rest, also
   gatherings[0].reject(new Error("broken"));
   await expect(first).rejects.toThrow("broken");
   await expect.poll(() => gatherings.length, { interval: 1 }).toBe(2);
-  expect(performance.now() - failedAtMs).toBeGreaterThan(HTTP_LIMITS.scrapeRestMs / 2);
+  expect(performance.now() - failedAtMs).toBeGreaterThan(HTTP_LIMITS.scrapePauseMs / 2);
   gatherings[1].resolve("new");
   expect((await Promise.all(later)).map(String)).toEqual(["new", "new"]);
 });

@@ -1,22 +1,22 @@
 /** Servers whose messages go to each other, without a log between them. */
 import { expect, it } from "vitest";
-import { ANSWER_MS_MAX, HELD_MS_MAX } from "../../../src/server/pubsub/limits.ts";
+import { PEER_REPLY_MS_MAX, HELD_MS_MAX } from "../../../src/server/pubsub/limits.ts";
 import type { RawClient } from "../redis/support/raw-client.ts";
 import {
   startTestServer,
   type TestServer,
   type TestServerOptions,
 } from "../redis/support/test-server.ts";
-import { testPosts, type TestPost } from "./support/test-posts.ts";
+import { testTransports, type TestPubSubTransport } from "./support/test-posts.ts";
 
 interface Node {
   readonly test: TestServer;
-  readonly post: TestPost;
+  readonly post: TestPubSubTransport;
   readonly client: RawClient;
 }
 
 async function startNodes(count: number, options: TestServerOptions = {}): Promise<Node[]> {
-  const posts = testPosts(count);
+  const posts = testTransports(count);
   return await Promise.all(
     posts.map(async (post) => {
       const test = await startTestServer({ ...options, messages: post });
@@ -141,14 +141,14 @@ it("messages that a member may have missed are counted, for each such member", a
   expect(counters.unconfirmed).toBe(5);
 });
 
-it(`a node that stands still holds nobody up for more than ${ANSWER_MS_MAX} ms, and only once`, async () => {
+it(`a node that stands still holds nobody up for more than ${PEER_REPLY_MS_MAX} ms, and only once`, async () => {
   const [one, other] = await startNodes(2);
   const heard = await subscriber(other, "SUBSCRIBE", "c");
   other.post.isStill = true;
   one.client.send("PUBLISH c first");
   await expect.poll(() => one.test.server.pubsub.counters.published).toBe(1);
   await new Promise((resolve) => setImmediate(() => setImmediate(resolve)));
-  one.test.clock.time += ANSWER_MS_MAX + 1;
+  one.test.clock.time += PEER_REPLY_MS_MAX + 1;
   one.test.server.runMaintenance();
   expect(await one.client.reply()).toBe(":0\r\n");
   expect(await one.client.ask("PUBLISH", "c", "second")).toBe(":0\r\n");
@@ -163,7 +163,7 @@ it(`a node that stands still holds nobody up for more than ${ANSWER_MS_MAX} ms, 
 it("what a broken link still brings after the next one is dropped, and a node that starts again is heard", async () => {
   const [one, other] = await startNodes(2);
   const heard = await subscriber(other, "SUBSCRIBE", "c");
-  const sent: Parameters<NonNullable<TestPost["receiver"]>["received"]>[1][] = [];
+  const sent: Parameters<NonNullable<TestPubSubTransport["receiver"]>["received"]>[1][] = [];
   const send = one.post.send.bind(one.post);
   one.post.send = (to, word) => sent.push(word) > 0 && send(to, word);
   await one.client.ask("PUBLISH", "c", "old");

@@ -4,11 +4,11 @@ import { expect, it, vi } from "vitest";
 import { Glob } from "@ferrite/acl";
 import { scaled } from "../../../../../test/depth.ts";
 import type { Publication } from "../../../src/engine/commands/views/pubsub-view.ts";
-import { postOfNobody } from "../../../src/server/pubsub/post.ts";
+import { relayWithoutPeers } from "../../../src/server/pubsub/post.ts";
 import { PUSHED_STEP_BYTES } from "../../../src/server/redis/limits.ts";
 import type { RawClient } from "../redis/support/raw-client.ts";
 import { startTestServer, type TestServer } from "../redis/support/test-server.ts";
-import { TestCredentials, TlsRoom } from "../redis/support/tls-room.ts";
+import { TestCredentials, TlsFixture } from "../redis/support/tls-room.ts";
 import { receiveBatch } from "./support/receive-batch.ts";
 
 const CHANNELS = ["a", "ab", "b"];
@@ -189,7 +189,7 @@ it("a listener that stood still hears all of it when it reads again, while other
 });
 
 it("listeners over TLS are sent the same bytes as those without, and they stay as they are", async () => {
-  const room = await TlsRoom.create();
+  const room = await TlsFixture.create();
   const credentials = new TestCredentials(room.credentials.server, [room.authority]);
   const test = await startTestServer({ credentials });
   const listeners = [
@@ -209,7 +209,7 @@ it("listeners over TLS are sent the same bytes as those without, and they stay a
 
 /** `deliverAll`: a batch comes from another node, which is told how often each message was given. */
 async function startReceiver() {
-  const messages = postOfNobody();
+  const messages = relayWithoutPeers();
   const send = vi.spyOn(messages, "send");
   const test = await startTestServer({ messages, limits: { sendingSliceMs: Infinity } });
   const deliverAll = (batch: readonly Publication[]): number[] => {

@@ -3,7 +3,7 @@ import { DueBatches } from "../../../src/server/pubsub/due-batches.ts";
 import {
   BATCH_BYTES_MAX,
   DUE_BYTES_MAX,
-  HANDOUTS_PER_TURN_MAX,
+  DELIVERIES_PER_TICK_MAX,
 } from "../../../src/server/pubsub/limits.ts";
 import { batchOf } from "./support/receive-batch.ts";
 
@@ -32,7 +32,7 @@ function bench(subscribers: number) {
 }
 
 it("a batch for very many takes several turns, is answered when it is through, and is not overtaken", () => {
-  const many = HANDOUTS_PER_TURN_MAX / 2;
+  const many = DELIVERIES_PER_TICK_MAX / 2;
   const { state, add, turn } = bench(many);
   add(["a", "b", "c"]);
   add(["d"]);

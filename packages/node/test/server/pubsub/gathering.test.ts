@@ -8,7 +8,7 @@ import {
 } from "../../../src/server/pubsub/limits.ts";
 import { readMessages } from "../../../src/server/pubsub/message-batch.ts";
 import { PeerQuestions } from "../../../src/server/pubsub/peer-questions.ts";
-import { postOfNobody, type Post } from "../../../src/server/pubsub/post.ts";
+import { relayWithoutPeers, type PubSubTransport } from "../../../src/server/pubsub/post.ts";
 
 function started() {
   const timers: (() => void)[] = [];
@@ -71,8 +71,8 @@ it("the wait is over after GATHER_MS_MAX, and one for which few have come is not
 it("those who have got their answers together publish the next batch together, and listeners here are sent it with it", () => {
   const turn: (() => void)[] = [];
   const batches: { requestId: number; count: number }[] = [];
-  const post: Post = {
-    ...postOfNobody(),
+  const post: PubSubTransport = {
+    ...relayWithoutPeers(),
     peers: () => ["other"],
     soon: (run) => turn.push(run),
     send: (_to, { requestId, bytes }) =>

@@ -1,7 +1,7 @@
 import { beforeEach, describe, expect, it } from "vitest";
 import { KeyEvent, readEventClasses } from "../../../src/engine/commands/key-event.ts";
-import { ANSWER_MS_MAX } from "../../../src/server/pubsub/limits.ts";
-import { postOfNobody } from "../../../src/server/pubsub/post.ts";
+import { PEER_REPLY_MS_MAX } from "../../../src/server/pubsub/limits.ts";
+import { relayWithoutPeers } from "../../../src/server/pubsub/post.ts";
 import { FakeShards } from "../../cluster/shards/fake-shards.ts";
 import { request, type RawClient } from "../redis/support/raw-client.ts";
 import { startTestServer } from "../redis/support/test-server.ts";
@@ -17,7 +17,7 @@ beforeEach(() => {
 async function start(name: string) {
   const shards = network.node(name);
   const config = { notifyKeyspaceEvents: readEventClasses("EA")! };
-  const messages = { ...postOfNobody(), soon: (run: () => void) => void setImmediate(run) };
+  const messages = { ...relayWithoutPeers(), soon: (run: () => void) => void setImmediate(run) };
   const test = await startTestServer({ shards, config, messages });
   const clientAfter = async (...words: string[]): Promise<RawClient> => {
     const client = await test.connect();
@@ -52,7 +52,7 @@ describe("In a sharded cluster", () => {
     const client = await test.connect();
     const first = client.ask("PUBLISH", "c", "x");
     await expect.poll(() => network.callCount).toBe(2);
-    test.clock.time += ANSWER_MS_MAX + 1;
+    test.clock.time += PEER_REPLY_MS_MAX + 1;
     test.server.runMaintenance();
     expect(await first).toBe(":0\r\n");
     expect(await client.ask("PUBLISH", "c", "x")).toBe(":0\r\n");

@@ -2,9 +2,9 @@ import type { ConnectionOptions } from "node:tls";
 import { beforeAll, beforeEach, describe, expect, it } from "vitest";
 import { startTestServer } from "./support/test-server.ts";
 import type { TestServer } from "./support/test-server.ts";
-import { TestCredentials, TlsRoom } from "./support/tls-room.ts";
+import { TestCredentials, TlsFixture } from "./support/tls-room.ts";
 
-let room: TlsRoom;
+let room: TlsFixture;
 let alice: ConnectionOptions;
 let nobody: ConnectionOptions;
 let credentials: TestCredentials;
@@ -13,7 +13,7 @@ const REFUSED =
   "-NOAUTH the user of this client's certificate does not exist or may not be used\r\n";
 
 beforeAll(async () => {
-  room = await TlsRoom.create();
+  room = await TlsFixture.create();
   alice = await room.client({
     name: "alice",
     uris: ["spiffe://test/alice", "spiffe://test/other"],
@@ -158,14 +158,14 @@ describe("users by certificate (S30, F86)", () => {
     const test = await start({ config });
     const client = await test.connectTls(room.anonymous);
     expect(await client.ask("GET", "k")).toMatch(/^-NOAUTH/);
-    expect(test.server.strangerCount).toBe(1);
+    expect(test.server.unauthenticatedCount).toBe(1);
   });
 
   it("counts nobody that a certificate names as a stranger (S23)", async () => {
     const test = await start({ config: { requirepass: "secret" } });
     const client = await test.connectTls(alice);
     await client.ask("PING");
-    expect(test.server.strangerCount).toBe(0);
+    expect(test.server.unauthenticatedCount).toBe(0);
   });
 
   it("follows tls-auth-clients-user for new connections", async () => {

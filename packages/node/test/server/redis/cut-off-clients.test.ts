@@ -1,6 +1,6 @@
 /** What clients notice, without asking, of a node that has lost its cluster. */
 import { expect, it } from "vitest";
-import { InnerClient } from "../../../src/server/http/console/inner-client.ts";
+import { ConsoleClient } from "../../../src/server/http/console/inner-client.ts";
 import { consoleBackend } from "../../../src/app/startup/wiring/console-backend.ts";
 import type { RawClient } from "./support/raw-client.ts";
 import { startTestServer, type TestServer } from "./support/test-server.ts";
@@ -84,7 +84,7 @@ it("a node that starts keeps those who wait for it", async () => {
 
 it("a session of the console stays, from which somebody looks for the cause", async () => {
   const test = await startTestServer(CLOSING);
-  const session = new InnerClient(() => undefined);
+  const session = new ConsoleClient(() => undefined);
   const ends = { address: "127.0.0.1:1", localAddress: "127.0.0.1:2", origin: "loopback" } as const;
   consoleBackend(test.server).enter(session.stream, { ends, isTls: false, mayBeDefault: true });
   const client = await connected(test);

@@ -1,9 +1,9 @@
 /** More clients than there is time to write to at once. With none, each has a turn of the event loop of its own. */
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { describe, expect, it } from "vitest";
-import { InnerStream } from "../../../src/server/http/console/inner-stream.ts";
+import { InProcessStream } from "../../../src/server/http/console/inner-stream.ts";
 import { receiveBatch } from "../pubsub/support/receive-batch.ts";
-import { testPosts } from "../pubsub/support/test-posts.ts";
+import { testTransports } from "../pubsub/support/test-posts.ts";
 import { startTestServer, type TestServer } from "./support/test-server.ts";
 import { until } from "./support/until.ts";
 
@@ -16,20 +16,20 @@ const forAll = (text: string): string[] => Array.from({ length: COUNT }, () => t
 
 interface Crowd {
   readonly test: TestServer;
-  readonly streams: readonly InnerStream[];
+  readonly streams: readonly InProcessStream[];
   /** To anybody, in their order. */
   readonly writes: string[];
   /** One more client, and what it says. */
-  readonly join: (...lines: readonly string[]) => InnerStream;
+  readonly join: (...lines: readonly string[]) => InProcessStream;
 }
 
 /** Each has said these lines, and was answered. */
 async function crowdOf(...firstLines: readonly string[]): Promise<Crowd> {
   const limits = { sendingSliceMs: 0, closingsPerTurnMax: 4, requestsPerTurnMs: Infinity };
-  const test = await startTestServer({ limits, messages: testPosts(1)[0] });
+  const test = await startTestServer({ limits, messages: testTransports(1)[0] });
   const writes: string[] = [];
   const join: Crowd["join"] = (...lines) => {
-    const stream = new InnerStream((bytes) => writes.push(bytes.toString()));
+    const stream = new InProcessStream((bytes) => writes.push(bytes.toString()));
     test.server.attach(stream, ENDS);
     stream.say(Buffer.from(lines.map((line) => `${line}\r\n`).join("")));
     return stream;

@@ -3,7 +3,7 @@ import { describe, expect, it } from "vitest";
 import type { NodeConfig } from "../../../src/config/node-config.ts";
 import { request, type RawClient } from "./support/raw-client.ts";
 import { startTestServer } from "./support/test-server.ts";
-import { TlsRoom } from "./support/tls-room.ts";
+import { TlsFixture } from "./support/tls-room.ts";
 import { until } from "./support/until.ts";
 
 const MEBIBYTE = 1024 * 1024;
@@ -27,7 +27,7 @@ async function take(client: RawClient, sizeBytes: number): Promise<void> {
 describe.each(["TCP", "TLS"])("over %s", (way) => {
   /** A client that has sent this and reads nothing. */
   async function behind(requests: string, config: Partial<NodeConfig> = {}) {
-    const room = await TlsRoom.create({ asksClients: false });
+    const room = await TlsFixture.create({ asksClients: false });
     const test = await startTestServer({ config, limits, credentials: room.credentials });
     const client = await (way === "TLS" ? test.connectTls(room.anonymous) : test.connect());
     await client.ask("SET", "k", VALUE);

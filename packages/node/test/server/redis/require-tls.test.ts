@@ -2,13 +2,13 @@ import { beforeAll, describe, expect, it } from "vitest";
 import { startTestServer } from "./support/test-server.ts";
 import type { TestServer } from "./support/test-server.ts";
 import { request } from "./support/raw-client.ts";
-import { TlsRoom } from "./support/tls-room.ts";
+import { TlsFixture } from "./support/tls-room.ts";
 
 const REFUSAL = "-ERR TLS required: plaintext connections are not permitted\r\n";
-let room: TlsRoom;
+let room: TlsFixture;
 
 beforeAll(async () => {
-  room = await TlsRoom.create({ asksClients: false });
+  room = await TlsFixture.create({ asksClients: false });
 });
 
 function start(): Promise<TestServer> {

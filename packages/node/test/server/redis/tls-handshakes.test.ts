@@ -2,24 +2,24 @@ import { PassThrough } from "node:stream";
 import type { Socket } from "node:net";
 import { TLSSocket } from "node:tls";
 import { beforeAll, describe, expect, it, vi } from "vitest";
-import type { ClientEnds } from "../../../src/security/authentication/client-ends.ts";
+import type { ClientEndpoints } from "../../../src/security/authentication/client-ends.ts";
 import {
   TLS_HANDSHAKES_MAX,
   TLS_HANDSHAKES_PER_ADDRESS_MAX,
 } from "../../../src/server/redis/limits.ts";
 import { TlsHandshakes } from "../../../src/server/redis/tls/tls-handshakes.ts";
-import { TlsRoom } from "./support/tls-room.ts";
+import { TlsFixture } from "./support/tls-room.ts";
 
 /** The most that tls-handshake-timeout-ms takes. */
 const TIMEOUT_MS_MAX = 600_000;
 
-let room: TlsRoom;
+let room: TlsFixture;
 
 beforeAll(async () => {
-  room = await TlsRoom.create();
+  room = await TlsFixture.create();
 });
 
-function ends(host: string, port: number): ClientEnds {
+function ends(host: string, port: number): ClientEndpoints {
   return { address: `${host}:${port}`, localAddress: "10.0.0.1:6380", origin: "remote" };
 }
 

@@ -7,10 +7,10 @@ import type { CertificatePair } from "../../../../cli/src/certs/index.ts";
 import { RawClient } from "./support/raw-client.ts";
 import { startTestServer } from "./support/test-server.ts";
 import type { TestServer } from "./support/test-server.ts";
-import { fingerprintOf, TestCredentials, TlsRoom } from "./support/tls-room.ts";
+import { fingerprintOf, TestCredentials, TlsFixture } from "./support/tls-room.ts";
 import { until } from "./support/until.ts";
 
-let room: TlsRoom;
+let room: TlsFixture;
 let alice: ConnectionOptions;
 let bob: ConnectionOptions;
 let stranger: ConnectionOptions;
@@ -18,7 +18,7 @@ let otherAuthority: CertificatePair;
 let credentials: TestCredentials;
 
 beforeAll(async () => {
-  room = await TlsRoom.create();
+  room = await TlsFixture.create();
   alice = await room.client({ name: "alice" });
   bob = await room.client({ name: "bob" });
   otherAuthority = await createAuthority();

@@ -200,7 +200,7 @@ describe("a transaction", () => {
     await client.ask("WATCH", "a");
     client.destroy();
     await until(() => !server.keyEvents.listens);
-    expect(replica.changes.hearer).toBe(server.keyEvents);
+    expect(replica.changes.changeListener).toBe(server.keyEvents);
   });
 
   it("runs to its end before a client goes on whose waiting it has ended", async () => {

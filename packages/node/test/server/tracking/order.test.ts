@@ -3,10 +3,10 @@ import { setImmediate as nextTurn } from "node:timers/promises";
 import { array, assert, asyncProperty, constantFrom, nat, tuple } from "fast-check";
 import { describe, expect, it } from "vitest";
 import { scaled } from "../../../../../test/depth.ts";
-import { InnerStream } from "../../../src/server/http/console/inner-stream.ts";
+import { InProcessStream } from "../../../src/server/http/console/inner-stream.ts";
 import { LINE_PLACES_MAX } from "../../../src/server/redis/limits.ts";
 import { EARLY_MESSAGES_MAX } from "../../../src/server/tracking/tracking.ts";
-import { testPosts } from "../pubsub/support/test-posts.ts";
+import { testTransports } from "../pubsub/support/test-posts.ts";
 import { startTestServer, type TestServer } from "../redis/support/test-server.ts";
 import { until } from "../redis/support/until.ts";
 
@@ -19,7 +19,7 @@ const told = (key: string): string => `>2\r\n$10\r\ninvalidate\r\n*1\r\n$1\r\n${
 class Sockets {
   readonly writes: string[] = [];
   /** To whom each went. */
-  readonly receivers: InnerStream[] = [];
+  readonly receivers: InProcessStream[] = [];
   readonly test: TestServer;
 
   constructor(test: TestServer) {
@@ -31,8 +31,8 @@ class Sockets {
   }
 
   /** A client that has said these lines, and was answered. */
-  async join(...lines: readonly string[]): Promise<InnerStream> {
-    const stream: InnerStream = new InnerStream((bytes) => {
+  async join(...lines: readonly string[]): Promise<InProcessStream> {
+    const stream: InProcessStream = new InProcessStream((bytes) => {
       this.writes.push(bytes.toString());
       this.receivers.push(stream);
     });
@@ -55,12 +55,12 @@ class Sockets {
   }
 }
 
-function say(stream: InnerStream, ...lines: readonly string[]): void {
+function say(stream: InProcessStream, ...lines: readonly string[]): void {
   stream.say(Buffer.from(lines.map((line) => `${line}\r\n`).join("")));
 }
 
 /** The kernel does not take the next write whole, until what is returned is called. */
-async function clog(stream: InnerStream): Promise<() => void> {
+async function clog(stream: InProcessStream): Promise<() => void> {
   const write = stream.write.bind(stream);
   const done = await new Promise<() => void>((resolve) => {
     stream.write = (_bytes, written) => {
@@ -82,7 +82,7 @@ async function start(sendingSliceMs: number): Promise<Sockets> {
 
 /** Three clients have all keys. Each says the lines, with a key of its own for `@` and a number for `#`; one commit takes all writes. */
 async function changeAtOnce(sockets: Sockets, mode: string, lines: string[]): Promise<void> {
-  const streams: InnerStream[] = [];
+  const streams: InProcessStream[] = [];
   for (const _ of KEYS) streams.push(await sockets.join(`CLIENT TRACKING ${mode}`, "MGET a b c"));
   sockets.test.replica.autoCommit = false;
   for (const [at, stream] of streams.entries()) {
@@ -126,7 +126,7 @@ it.each([Infinity, 0])(
   async (sliceMs) => {
     const count = 60;
     const sockets = await start(sliceMs);
-    const streams: InnerStream[] = [];
+    const streams: InProcessStream[] = [];
     while (streams.length < count) streams.push(await sockets.join("CLIENT TRACKING ON BCAST"));
     sockets.test.replica.autoCommit = false;
     for (const [at, stream] of streams.entries())
@@ -186,7 +186,7 @@ it("answers to a client that does not read are kept in few pieces", async () => 
 });
 
 it("who waits for another node to count receivers is told at once, and again behind what it has read since", async () => {
-  const [here, there] = testPosts(2);
+  const [here, there] = testTransports(2);
   const sockets = new Sockets(await startTestServer({ messages: here }));
   await startTestServer({ messages: there });
   const writer = await sockets.join("SET a old");
@@ -205,7 +205,7 @@ it.each([
   ["at a gate", "EXISTS a"],
   ["for another node", "PUBLISH c m"],
 ])("a slow client that quits gets the answers that have waited %s", async (_what, line) => {
-  const [here, there] = testPosts(2);
+  const [here, there] = testTransports(2);
   const sockets = new Sockets(await startTestServer({ messages: here }));
   await startTestServer({ messages: there });
   const slow = await sockets.join("CLIENT TRACKING ON");
@@ -219,7 +219,7 @@ it.each([
 
 /** Values are their key and a dot for each change. Those that somebody was shown while any client had another one. */
 function shownBesideOthers({ writes, receivers }: Sockets): string[] {
-  const cached = new Map(KEYS.map((key) => [key, new Map<InnerStream, string>()]));
+  const cached = new Map(KEYS.map((key) => [key, new Map<InProcessStream, string>()]));
   const shown: string[] = [];
   for (const [at, text] of writes.entries()) {
     for (const [, key, dots] of text.matchAll(/\n([a-c])(\.*)\r/g)) {
@@ -242,7 +242,7 @@ it.each([Infinity, 0])(
       const sockets = await start(sliceMs);
       const { replica } = sockets.test;
       await sockets.join("MSET a a. b b. c c.");
-      const streams: InnerStream[] = [];
+      const streams: InProcessStream[] = [];
       for (const mode of ["", "", "BCAST", "BCAST"])
         streams.push(await sockets.join(`CLIENT TRACKING ON ${mode}`));
       replica.autoCommit = false;

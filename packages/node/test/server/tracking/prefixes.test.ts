@@ -7,7 +7,7 @@ import { Prefixes } from "../../../src/server/tracking/prefixes.ts";
 const text = fc.string({ unit: fc.constantFrom("a", "b", "\xff"), maxLength: 3 });
 const newClient = (): ClientView => ({ tracking: { isNoLoop: true } }) as ClientView;
 
-function toldBy(prefixes: Prefixes): Map<ClientView, Invalidation> {
+function errorTextOf(prefixes: Prefixes): Map<ClientView, Invalidation> {
   const told = new Map<ClientView, Invalidation>();
   prefixes.tell((client, invalidation) => told.set(client, invalidation));
   return told;
@@ -22,7 +22,7 @@ it("who has stayed is told once of exactly the keys that begin with its prefix",
       for (const { client, prefix } of all) prefixes.add(client, prefix);
       for (const { client, prefix, stays } of all) if (!stays) prefixes.remove(client, [prefix]);
       for (const key of keys) prefixes.changed(key, null);
-      const told = toldBy(prefixes);
+      const told = errorTextOf(prefixes);
       for (const { client, prefix, stays } of all) {
         const own = keys.filter((key) => stays && key.startsWith(prefix)).toSorted();
         const expected = own.length === 0 ? undefined : new Invalidation(own);
@@ -30,7 +30,7 @@ it("who has stayed is told once of exactly the keys that begin with its prefix",
       }
       const kept = new Set(all.filter(({ stays }) => stays).map(({ prefix }) => prefix));
       expect(prefixes.count).toBe(kept.size);
-      expect(toldBy(prefixes).size).toBe(0);
+      expect(errorTextOf(prefixes).size).toBe(0);
     }),
   );
 });
@@ -41,7 +41,7 @@ it("with NOLOOP all who have written nothing share one message", () => {
   for (const client of [writer, one, other]) prefixes.add(client, "");
   prefixes.changed("a", writer);
   prefixes.changed("b", null);
-  const told = toldBy(prefixes);
+  const told = errorTextOf(prefixes);
   expect(told.get(writer)?.push).toEqual(new Invalidation(["b"]).push);
   expect(told.get(one)?.push).toEqual(new Invalidation(["a", "b"]).push);
   expect(told.get(other)).toBe(told.get(one));

@@ -250,7 +250,7 @@ it("what another connection is told for a reader has left before the reader is a
   await reader.ask("GET", "k");
   const order: string[] = [];
   for (const client of test.server.clients() as Iterable<Connection>) {
-    for (const way of ["flush", "sendTold"] as const) {
+    for (const way of ["flush", "sendNotifications"] as const) {
       const send = client[way].bind(client);
       client[way] = () => {
         if (client.outputBufferBytes() > 0) order.push(String(client.id));

@@ -10,7 +10,7 @@ import { makeDirectoryDurably } from "./durable-directory.ts";
 import { StorageError, systemErrorCode } from "../errors.ts";
 import { describeProcess, settledState } from "./lock-owner.ts";
 import { NodeFileSystem } from "./node-file-system.ts";
-import { inSpareRoom } from "./spare-room.ts";
+import { withSpareSpace } from "./spare-room.ts";
 
 const lockFileName = "lock";
 /** A lock file has one short line. */
@@ -41,7 +41,7 @@ export function lockDataDirectory(
   const mine = describeProcess(process.pid);
   const temporaryPath = `${path}.${process.pid}.tmp`;
   try {
-    inSpareRoom(new NodeFileSystem(), directory, () => {
+    withSpareSpace(new NodeFileSystem(), directory, () => {
       writeFileSync(temporaryPath, mine, { mode: 0o600 });
     });
     takeLock(path, temporaryPath, waitMsMax);

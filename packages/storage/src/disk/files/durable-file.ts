@@ -1,6 +1,6 @@
 /** Atomic, durable replacement of small files, such as the identity and genesis files. */
 import type { FileSystem } from "./file-system.ts";
-import { inSpareRoom } from "./spare-room.ts";
+import { withSpareSpace } from "./spare-room.ts";
 
 /**
  * Replaces the file at `path` by writing a temporary file, then fsync, rename and directory fsync. A crash leaves either the old or the
@@ -10,12 +10,12 @@ export function writeFileDurably(fileSystem: FileSystem, path: string, bytes: Ui
   const directoryEnd = path.lastIndexOf("/");
   const directory = directoryEnd <= 0 ? "/" : path.slice(0, directoryEnd);
   const temporaryPath = `${path}.tmp`;
-  inSpareRoom(fileSystem, directory, () => writeAnew(fileSystem, temporaryPath, bytes));
+  withSpareSpace(fileSystem, directory, () => writeReplacement(fileSystem, temporaryPath, bytes));
   fileSystem.rename(temporaryPath, path);
   fileSystem.syncDirectory(directory);
 }
 
-function writeAnew(fileSystem: FileSystem, path: string, bytes: Uint8Array): void {
+function writeReplacement(fileSystem: FileSystem, path: string, bytes: Uint8Array): void {
   if (fileSystem.exists(path)) {
     fileSystem.remove(path);
   }

@@ -40,14 +40,14 @@ export async function removeGradually(path: string): Promise<void> {
 }
 
 /** Disk space that unlinked files still occupy. */
-export interface RemovedRoom {
+export interface UnlinkedSpace {
   readonly leftBytes: number;
   /** Frees at most `bytesMax` and returns the amount freed. On a system error, it frees everything and throws. */
   free(bytesMax: number): number;
 }
 
 /** For a thread without an event loop, which calls `free` between writes. Removing a second file frees the rest of the first at once. */
-export class GradualRemoval implements RemovedRoom {
+export class GradualRemoval implements UnlinkedSpace {
   #descriptor: number | null = null;
   #leftBytes = 0;
 

@@ -7,19 +7,19 @@ import { shortageOf } from "../errors.ts";
 import type { FileSystem } from "./file-system.ts";
 
 /** More than the total size of those small files. */
-const spareRoomBytes: number = 64 * 1024;
+const spareSpaceBytes: number = 64 * 1024;
 
 function pathIn(directory: string): string {
   return `${directory}/spare-room`;
 }
 
 /** Refills the reserve as far as free space allows. Throws system errors other than shortages. */
-export function keepSpareRoom(fileSystem: FileSystem, directory: string): void {
+export function reserveSpareSpace(fileSystem: FileSystem, directory: string): void {
   const path = pathIn(directory);
   try {
     const handle = fileSystem.open(path, fileSystem.exists(path) ? "readWrite" : "create");
     try {
-      handle.reserve(spareRoomBytes);
+      handle.reserve(spareSpaceBytes);
       handle.sync();
     } finally {
       handle.close();
@@ -32,7 +32,7 @@ export function keepSpareRoom(fileSystem: FileSystem, directory: string): void {
 }
 
 /** Runs `write`. If the disk is full, releases the reserve of `directory` and runs it again, so `write` must be safe to repeat. */
-export function inSpareRoom<T>(fileSystem: FileSystem, directory: string, write: () => T): T {
+export function withSpareSpace<T>(fileSystem: FileSystem, directory: string, write: () => T): T {
   try {
     return write();
   } catch (error) {
@@ -44,6 +44,6 @@ export function inSpareRoom<T>(fileSystem: FileSystem, directory: string, write:
   try {
     return write();
   } finally {
-    keepSpareRoom(fileSystem, directory);
+    reserveSpareSpace(fileSystem, directory);
   }
 }

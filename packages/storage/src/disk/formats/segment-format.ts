@@ -50,9 +50,9 @@ export const segmentHeaderBytes = 512;
 export const clusterIdBytesMax = 64;
 
 const formatVersion = 1;
-const flagBeginsAnew = 1;
+const flagResetsLog = 1;
 const flagEncrypted = 2;
-const knownFlags: number = flagBeginsAnew | flagEncrypted;
+const knownFlags: number = flagResetsLog | flagEncrypted;
 
 const magic: Uint8Array = new TextEncoder().encode("FERRLOG1");
 const endMark = 0x9c_a5_c3_e7;
@@ -74,7 +74,7 @@ export interface SegmentHeader {
   readonly baseTerm: Term;
   readonly salt: number;
   /** Whether the log was reset here, which makes all earlier segments obsolete. */
-  readonly beginsAnew: boolean;
+  readonly resetsLog: boolean;
   readonly hardState: HardState | null;
 }
 
@@ -129,7 +129,7 @@ export function encodeSegmentHeader(
   writeU16(
     bytes,
     10,
-    (header.beginsAnew ? flagBeginsAnew : 0) | (envelope === null ? 0 : flagEncrypted),
+    (header.resetsLog ? flagResetsLog : 0) | (envelope === null ? 0 : flagEncrypted),
   );
   writeU32(bytes, 12, header.groupId);
   writeU64(bytes, 16, header.number);
@@ -264,7 +264,7 @@ export function decodeSegmentHeader(
     baseIndex: readU64(bytes, 40),
     baseTerm: readU64(bytes, 48),
     salt: readU32(bytes, 56),
-    beginsAnew: (flags & flagBeginsAnew) !== 0,
+    resetsLog: (flags & flagResetsLog) !== 0,
     hardState,
     key,
   };

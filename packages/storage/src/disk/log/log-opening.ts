@@ -124,7 +124,7 @@ function makeFirstSegment(
     segment = prepareSegment(options, reserve, {
       sizeBytes: first.segmentBytes,
       end: null,
-      base: { baseIndex: 0, baseTerm: 0, beginsAnew: false },
+      base: { baseIndex: 0, baseTerm: 0, resetsLog: false },
       hardState: null,
       keys: options.encryption ?? null,
       random: first.random,
@@ -140,7 +140,7 @@ function makeFirstSegment(
     lastIndex: 0,
     lastTerm: 0,
     hardState: null,
-    beginsAnewAt: null,
+    resetIndex: null,
   };
 }
 

@@ -40,7 +40,7 @@ export interface LogPosition {
   readonly lastTerm: Term;
   readonly hardState: HardState | null;
   /** The snapshot position to reset the log to, if the log ends before the snapshot or conflicts with it. Otherwise null. */
-  readonly beginsAnewAt: Position | null;
+  readonly resetIndex: Position | null;
 }
 
 export interface Recovery extends Pick<RecoveredLog, "entries" | "left"> {
@@ -185,7 +185,7 @@ class LogReader {
 
   read(numbers: readonly number[]): Recovery {
     const headers = numbers.map((number) => this.#readHeader(number));
-    const firstLive = headers.findLastIndex((header) => header.beginsAnew);
+    const firstLive = headers.findLastIndex((header) => header.resetsLog);
     const live = headers.slice(Math.max(firstLive, 0));
     this.#checkNumbers(live);
     this.#mayLeave = live[0].baseIndex <= this.#afterIndex;
@@ -203,7 +203,7 @@ class LogReader {
       );
     }
     this.#checkGap(live[0]);
-    const beginsAnewAt = this.#isBehindSnapshot() ? (this.#options.after ?? null) : null;
+    const resetIndex = this.#isBehindSnapshot() ? (this.#options.after ?? null) : null;
     return {
       position: {
         segments: this.#segments,
@@ -219,9 +219,9 @@ class LogReader {
         lastIndex: this.#lastIndex,
         lastTerm: this.#lastTerm,
         hardState: this.#hardState,
-        beginsAnewAt,
+        resetIndex,
       },
-      ...(beginsAnewAt === null ? this.#entries.found : { entries: [] }),
+      ...(resetIndex === null ? this.#entries.found : { entries: [] }),
       tornTailBytes: end!.tornBytes,
       voidSegments: numbers.slice(0, Math.max(firstLive, 0)),
       spare: this.#spare,

@@ -15,7 +15,7 @@ export interface NextSegment {
   readonly sizeBytes: number;
   /** The end of the previous segment, or null for the first one. */
   readonly end: SegmentEnd | null;
-  readonly base: Pick<SegmentHeader, "baseIndex" | "baseTerm" | "beginsAnew">;
+  readonly base: Pick<SegmentHeader, "baseIndex" | "baseTerm" | "resetsLog">;
   readonly hardState: HardState | null;
   readonly keys: AtRestKeys | null;
   readonly random: LogRandom;

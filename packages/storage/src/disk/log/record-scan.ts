@@ -72,7 +72,7 @@ export function scanRecords(
     if (header === null) {
       // If all records that the next segment relies on were read, the invalid bytes can only be a torn seal.
       tornBytes =
-        sequence === context.lastSequence ? 0 : judgeUnreadable(bytes, at, context, sequence);
+        sequence === context.lastSequence ? 0 : classifyUnreadable(bytes, at, context, sequence);
       break;
     }
     checkChain(header, { sequence, previousChecksum, context, at });
@@ -213,7 +213,7 @@ function checkChain(
 }
 
 /** Returns the length of the torn write at `at`, or 0 for a clean end. Throws if the bytes are corrupt instead. */
-function judgeUnreadable(
+function classifyUnreadable(
   bytes: Uint8Array,
   at: number,
   context: ScanContext,

@@ -61,7 +61,7 @@ export class SegmentedLog {
   readonly #votes: VoteFile | null;
   #rollWanted = false;
   /** The position of a pending reset, which may be waiting for disk space, or null. */
-  #beginsAnewAt: Position | null;
+  #resetIndex: Position | null;
   /** The remaining steps of the current operation. They run in order, and each can be retried after a shortage. */
   readonly #steps: (() => void)[] = [];
   #state: "open" | "failed" | "closed" = "open";
@@ -105,8 +105,8 @@ export class SegmentedLog {
     this.#active = new ActiveSegment(handle, position.active, this.#random.bytes);
     this.#open = new Set([this.#active]);
     this.#reserve = new SegmentReserve(fileSystem, options.directory, number + 1);
-    this.#beginsAnewAt = position.beginsAnewAt;
-    this.#lastIndex = position.beginsAnewAt?.index ?? position.lastIndex;
+    this.#resetIndex = position.resetIndex;
+    this.#lastIndex = position.resetIndex?.index ?? position.lastIndex;
     this.#durable = {
       index: position.lastIndex,
       term: position.lastTerm,
@@ -170,7 +170,7 @@ export class SegmentedLog {
   sync(): void {
     this.#guarded(() => {
       this.#finishSteps();
-      this.#beginAnew();
+      this.#startOver();
       for (let next = this.#waiting.take(); next !== null; next = this.#waiting.take()) {
         this.#writeRecord(next);
       }
@@ -217,10 +217,10 @@ export class SegmentedLog {
   prepare(): boolean {
     return this.#guarded(() => {
       this.#finishSteps();
-      this.#beginAnew();
+      this.#startOver();
       // The slice is proportional to the bytes written, because any shortfall delays the write that needs the next segment.
       if (this.#reserve.reservedBytes < this.#reserveDueBytes()) {
-        this.#reserve.step(this.#nextBytes(), this.#writtenBytes * this.#reservePace());
+        this.#reserve.step(this.#nextBytes(), this.#writtenBytes * this.#reserveRatio());
       }
       this.#writtenBytes = 0;
       const isDue = this.#reserve.reservedBytes < this.#reserveDueBytes();
@@ -254,9 +254,9 @@ export class SegmentedLog {
   /** Durably discards the log and restarts it after `position`. Buffered writes are synced first. */
   reset(position: Position): void {
     const { index, term } = position;
-    if (this.#beginsAnewAt?.index !== index || this.#beginsAnewAt.term !== term) {
+    if (this.#resetIndex?.index !== index || this.#resetIndex.term !== term) {
       this.sync();
-      this.#beginsAnewAt = { index, term };
+      this.#resetIndex = { index, term };
       this.#lastIndex = index;
     }
     this.sync();
@@ -282,7 +282,7 @@ export class SegmentedLog {
       lastIndex: this.#durable.index,
       lastTerm: this.#durable.term,
       hardState: this.#durable.hardState,
-      beginsAnewAt: this.#beginsAnewAt,
+      resetIndex: this.#resetIndex,
     };
     this.close();
     return position;
@@ -352,7 +352,7 @@ export class SegmentedLog {
 
   #roll(sizeBytes: number): void {
     const previous = this.#active;
-    this.#beginSegment(sizeBytes, { ...this.#durable, beginsAnew: false });
+    this.#beginSegment(sizeBytes, { ...this.#durable, resetsLog: false });
     this.#steps.push(
       () => previous.seal(),
       () => this.#leave(previous),
@@ -361,13 +361,13 @@ export class SegmentedLog {
   }
 
   /** Carries out a pending reset. */
-  #beginAnew(): void {
-    const position = this.#beginsAnewAt;
+  #startOver(): void {
+    const position = this.#resetIndex;
     if (position === null) {
       return;
     }
     const previous = this.#active;
-    this.#beginSegment(this.#nextBytes(), { ...position, beginsAnew: true });
+    this.#beginSegment(this.#nextBytes(), { ...position, resetsLog: true });
     this.#steps.push(
       () => this.#leave(previous),
       () => {
@@ -377,7 +377,7 @@ export class SegmentedLog {
       },
       () => {
         this.#durable = { ...this.#durable, ...position };
-        this.#beginsAnewAt = null;
+        this.#resetIndex = null;
       },
     );
     this.#finishSteps();
@@ -396,11 +396,11 @@ export class SegmentedLog {
   }
 
   /** Finishes preallocating the next segment, and queues the steps that make it the active one. */
-  #beginSegment(sizeBytes: number, base: Position & { readonly beginsAnew: boolean }): void {
+  #beginSegment(sizeBytes: number, base: Position & { readonly resetsLog: boolean }): void {
     const next = prepareSegment(this.#options, this.#reserve, {
       sizeBytes,
       end: this.#active.end,
-      base: { baseIndex: base.index, baseTerm: base.term, beginsAnew: base.beginsAnew },
+      base: { baseIndex: base.index, baseTerm: base.term, resetsLog: base.resetsLog },
       hardState: this.#durable.hardState,
       keys: this.#keys,
       random: this.#random,
@@ -435,11 +435,11 @@ export class SegmentedLog {
       return this.#nextBytes();
     }
     const beyondHalfBytes = Math.max(0, this.#active.endBytes - this.#active.sizeBytes / 2);
-    return Math.min(this.#nextBytes(), beyondHalfBytes * this.#reservePace());
+    return Math.min(this.#nextBytes(), beyondHalfBytes * this.#reserveRatio());
   }
 
   /** The bytes to preallocate per byte written. */
-  #reservePace(): number {
+  #reserveRatio(): number {
     return (reserveLead * this.#nextBytes()) / (this.#active.sizeBytes / 2);
   }
 

@@ -21,7 +21,7 @@ import { segmentFileName, segmentNumberOf } from "../formats/segment-format.ts";
 import { snapshotPositionOf } from "../formats/snapshot-format.ts";
 import { VoteFile } from "../log/vote-file.ts";
 import { endlessIndex } from "./repair-plan.ts";
-import type { RepairPlaces, RepairPlan } from "./repair-plan.ts";
+import type { RepairPaths, RepairPlan } from "./repair-plan.ts";
 import { writeRepairedSegment } from "./repaired-segment.ts";
 import type { KeptLog } from "./repaired-segment.ts";
 import { readRepairNote, writeRepairNote } from "./repair-note.ts";
@@ -38,7 +38,7 @@ export interface OpenRepair {
   readonly damages: RepairNote["damages"];
 }
 
-function directoriesOf(places: RepairPlaces): readonly string[] {
+function directoriesOf(places: RepairPaths): readonly string[] {
   return [places.log.directory, places.snapshots.directory, directoryOf(places.notePath)];
 }
 
@@ -50,7 +50,7 @@ function directoryOf(path: string): string {
 /** Carries out a plan that keeps part of the log. Throws `StorageError` or system errors, and may be retried. */
 export function carryOutRepair(
   fileSystem: FileSystem,
-  places: RepairPlaces,
+  places: RepairPaths,
   plan: RepairPlan & { readonly kept: KeptLog },
 ): void {
   const { kept, floor, damages } = plan;
@@ -73,7 +73,7 @@ export function carryOutRepair(
  * Call this at every start, before opening anything. It completes a repair that a crash interrupted, and returns the outstanding state,
  * or null if there is none.
  */
-export function openRepair(fileSystem: FileSystem, places: RepairPlaces): OpenRepair | null {
+export function openRepair(fileSystem: FileSystem, places: RepairPaths): OpenRepair | null {
   const note = readRepairNote(fileSystem, places.notePath);
   if (note === null) {
     return null;
@@ -92,7 +92,7 @@ export function openRepair(fileSystem: FileSystem, places: RepairPlaces): OpenRe
  * Replaces an unreadable note, and returns the new floor. The log may have ended at any index of the newest term, `term`, so the floor
  * is the highest such position.
  */
-export function renewNote(fileSystem: FileSystem, places: RepairPlaces, term: Term): LogPosition {
+export function renewNote(fileSystem: FileSystem, places: RepairPaths, term: Term): LogPosition {
   const floor = { index: endlessIndex, term };
   const damage = { file: places.notePath, offsetBytes: 0, reason: "the note cannot be read" };
   const number = nextQuarantine(fileSystem, directoriesOf(places));
@@ -106,7 +106,7 @@ export function renewNote(fileSystem: FileSystem, places: RepairPlaces, term: Te
 }
 
 /** Called when the log has reached the floor. Removes the note, and the quarantined files of all but the newest repairs. */
-export function endRepair(fileSystem: FileSystem, places: RepairPlaces): void {
+export function endRepair(fileSystem: FileSystem, places: RepairPaths): void {
   if (fileSystem.exists(places.notePath)) {
     fileSystem.remove(places.notePath);
     fileSystem.syncDirectory(directoryOf(places.notePath));
@@ -117,7 +117,7 @@ export function endRepair(fileSystem: FileSystem, places: RepairPlaces): void {
 /** Quarantines the log, the snapshots, the votes and `otherFiles`, so that the directory is that of a new node. */
 export function quarantineAll(
   fileSystem: FileSystem,
-  places: RepairPlaces,
+  places: RepairPaths,
   otherFiles: readonly string[] = [],
 ): void {
   const number = nextQuarantine(fileSystem, directoriesOf(places));

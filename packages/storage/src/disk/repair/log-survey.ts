@@ -17,7 +17,7 @@ import type { FileSystem } from "../files/file-system.ts";
 import { decodeHardState } from "../formats/hard-state-codec.ts";
 import type { LogOptions } from "../log/log-options.ts";
 import type { RecordHeader } from "../formats/record-format.ts";
-import { surveySegments } from "./segment-survey.ts";
+import { scanCorruptSegments } from "./segment-survey.ts";
 import type { SegmentFinding } from "./segment-survey.ts";
 import type { OpenedSegmentHeader } from "../formats/segment-format.ts";
 
@@ -31,7 +31,7 @@ export interface Run {
   readonly contradictsSnapshot: boolean;
 }
 
-export interface LogSurvey {
+export interface LogScan {
   /** Numbers of all segments, oldest first. */
   readonly segments: readonly number[];
   /** In the order found. Empty if the log is intact. */
@@ -50,9 +50,9 @@ export interface LogSurvey {
  * Throws `StorageError` for problems other than corruption: `foreignCluster`, `foreignGroup`, `unknownVersion`, `encrypted`,
  * `notEncrypted`, `missingKey` and `wrongKey`.
  */
-export function surveyLog(fileSystem: FileSystem, options: LogOptions): LogSurvey {
+export function scanCorruptLog(fileSystem: FileSystem, options: LogOptions): LogScan {
   const surveyor = new Surveyor(options.after ?? { index: 0, term: 0 });
-  const segments = surveySegments(fileSystem, options, (finding) => surveyor.take(finding));
+  const segments = scanCorruptSegments(fileSystem, options, (finding) => surveyor.take(finding));
   return surveyor.result(segments);
 }
 
@@ -65,7 +65,7 @@ interface OpenRun {
   termAtAfter: Term | null;
 }
 
-const unknownEnd: LogSurvey["last"] = { index: null, term: null };
+const unknownEnd: LogScan["last"] = { index: null, term: null };
 
 class Surveyor {
   readonly #after: LogPosition;
@@ -74,7 +74,7 @@ class Surveyor {
   #run: OpenRun | null = null;
   /** The newest run that a gap has ended. */
   #endedRun: Run | null = null;
-  #last: LogSurvey["last"] = unknownEnd;
+  #last: LogScan["last"] = unknownEnd;
   #hardState: HardState | null | undefined = undefined;
   /** True until the first segment or gap is seen. */
   #isFirst = true;
@@ -97,7 +97,7 @@ class Surveyor {
     }
   }
 
-  result(segments: readonly number[]): LogSurvey {
+  result(segments: readonly number[]): LogScan {
     if (this.#isFirst && this.#damages.length === 0) {
       // There is no log, although a snapshot shows that one existed.
       this.#lose(null);
@@ -114,8 +114,8 @@ class Surveyor {
   }
 
   #segment(header: OpenedSegmentHeader): void {
-    const { baseIndex, baseTerm, beginsAnew } = header;
-    if (beginsAnew) {
+    const { baseIndex, baseTerm, resetsLog } = header;
+    if (resetsLog) {
       this.#run = null;
       this.#endedRun = null;
     }

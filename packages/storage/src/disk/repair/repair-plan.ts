@@ -12,19 +12,19 @@ import type { StorageError, Damage } from "../errors.ts";
 import type { FileSystem } from "../files/file-system.ts";
 import { voteFileOptions } from "../log/log-options.ts";
 import type { LogOptions } from "../log/log-options.ts";
-import { surveyLog } from "./log-survey.ts";
-import type { LogSurvey, Run } from "./log-survey.ts";
+import { scanCorruptLog } from "./log-survey.ts";
+import type { LogScan, Run } from "./log-survey.ts";
 import { readRepairNote } from "./repair-note.ts";
 import type { SnapshotStoreOptions } from "../snapshots/snapshot-loading.ts";
 import type { Vote } from "../ports.ts";
 import { withinOneSegment } from "./repaired-segment.ts";
 import type { KeptLog } from "./repaired-segment.ts";
-import { surveySnapshots } from "./snapshot-survey.ts";
-import type { SnapshotSurvey } from "./snapshot-survey.ts";
+import { scanSnapshots } from "./snapshot-survey.ts";
+import type { SnapshotScan } from "./snapshot-survey.ts";
 import { laterVote, readVotes } from "../log/vote-file.ts";
 
 /** The locations of one Raft group's files. `log.after` is ignored. */
-export interface RepairPlaces {
+export interface RepairPaths {
   readonly log: LogOptions;
   readonly snapshots: SnapshotStoreOptions;
   /** The path of the repair note (repair-note.ts). */
@@ -48,12 +48,12 @@ export interface RepairPlan {
 /** `cause` is the error from opening storage. Throws `StorageError` for problems other than corruption. */
 export function planRepair(
   fileSystem: FileSystem,
-  places: RepairPlaces,
+  places: RepairPaths,
   cause: StorageError,
 ): RepairPlan {
-  const snapshots = surveySnapshots(fileSystem, places.snapshots);
+  const snapshots = scanSnapshots(fileSystem, places.snapshots);
   const after = snapshots.newest ?? { index: 0, term: 0 };
-  const log = surveyLog(fileSystem, { ...places.log, after });
+  const log = scanCorruptLog(fileSystem, { ...places.log, after });
   const found = [...snapshots.damages, ...log.damages];
   const damages = found.length > 0 ? found : [damageOf(cause, places)];
   const plan = { damages, segments: log.segments, damagedSnapshots: snapshots.damagedNames };
@@ -83,10 +83,14 @@ function positionOf({ index, term }: LogPosition): LogPosition {
  * Plans for a state that cannot be trusted although the files are intact (R32). It discards the snapshots and entries, but keeps the
  * vote and sets a floor. `damage` describes the problem.
  */
-export function planAnew(fileSystem: FileSystem, places: RepairPlaces, damage: Damage): RepairPlan {
-  const snapshots = surveySnapshots(fileSystem, places.snapshots);
+export function planEmptyLog(
+  fileSystem: FileSystem,
+  places: RepairPaths,
+  damage: Damage,
+): RepairPlan {
+  const snapshots = scanSnapshots(fileSystem, places.snapshots);
   const after = snapshots.newest ?? { index: 0, term: 0 };
-  const log = surveyLog(fileSystem, { ...places.log, after });
+  const log = scanCorruptLog(fileSystem, { ...places.log, after });
   const vote = certainVote(fileSystem, places.log, log);
   const damages = [damage, ...snapshots.damages, ...log.damages];
   const plan = { damages, segments: log.segments, damagedSnapshots: snapshots.names };
@@ -97,11 +101,11 @@ export function planAnew(fileSystem: FileSystem, places: RepairPlaces, damage: D
   const owed = owedFloor(fileSystem, places.notePath, vote.term);
   const floor = furthest(furthest(end, snapshots.furthest), owed);
   const nothing = { index: 0, term: 0 };
-  const empty: LogSurvey = { ...log, run: null };
+  const empty: LogScan = { ...log, run: null };
   return { ...plan, kept: keep(empty, { after: nothing, vote, floor }), floor };
 }
 
-function damageOf(cause: StorageError, places: RepairPlaces): Damage {
+function damageOf(cause: StorageError, places: RepairPaths): Damage {
   return {
     file: cause.file ?? places.log.directory,
     offsetBytes: cause.offsetBytes ?? 0,
@@ -113,7 +117,7 @@ function damageOf(cause: StorageError, places: RepairPlaces): Damage {
  * Returns null if the vote is uncertain. The vote file is never older than the log, so it suffices alone. So does the log's newest
  * record, if it is readable.
  */
-function certainVote(fileSystem: FileSystem, options: LogOptions, log: LogSurvey): Vote | null {
+function certainVote(fileSystem: FileSystem, options: LogOptions, log: LogScan): Vote | null {
   const votes = voteFileOptions(options);
   const file = votes === null ? null : readVotes(fileSystem, votes);
   const { hardState } = log;
@@ -123,8 +127,8 @@ function certainVote(fileSystem: FileSystem, options: LogOptions, log: LogSurvey
 
 /** Returns null if no acknowledged entry is missing. */
 function floorOf(found: {
-  readonly log: LogSurvey;
-  readonly snapshots: SnapshotSurvey;
+  readonly log: LogScan;
+  readonly snapshots: SnapshotScan;
   readonly after: LogPosition;
   readonly term: number;
 }): LogPosition | null {
@@ -157,7 +161,7 @@ function furthest(a: LogPosition | null, b: LogPosition | null): LogPosition | n
 }
 
 function keep(
-  log: LogSurvey,
+  log: LogScan,
   known: { readonly after: LogPosition; readonly vote: Vote; readonly floor: LogPosition | null },
 ): KeptLog {
   const { after, vote, floor } = known;
@@ -182,7 +186,7 @@ function keep(
  */
 function keptEntries(
   run: Run,
-  log: LogSurvey,
+  log: LogScan,
   known: { readonly after: LogPosition; readonly vote: Vote },
 ): readonly Entry[] {
   const { after, vote } = known;

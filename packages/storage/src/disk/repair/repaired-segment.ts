@@ -131,7 +131,7 @@ function beginSegment(
         baseIndex: kept.after.index,
         baseTerm: kept.after.term,
         salt: random.salt(),
-        beginsAnew: true,
+        resetsLog: true,
         hardState: kept.hardState,
       },
       {

@@ -53,7 +53,7 @@ type Report = (finding: SegmentFinding) => void;
 const damageCodes: readonly StorageErrorCode[] = ["damaged"];
 
 /** Returns the numbers of all segments. Throws `StorageError` for intact files that this node cannot use. */
-export function surveySegments(
+export function scanCorruptSegments(
   fileSystem: FileSystem,
   options: LogOptions,
   report: Report,
@@ -65,7 +65,7 @@ export function surveySegments(
   const live = files.slice(
     Math.max(
       0,
-      files.findLastIndex((file) => file.header?.beginsAnew),
+      files.findLastIndex((file) => file.header?.resetsLog),
     ),
   );
   const reader = new SurveyReader(live, report);

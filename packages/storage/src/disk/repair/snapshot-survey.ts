@@ -8,7 +8,7 @@ import { snapshotPositionOf } from "../formats/snapshot-format.ts";
 import type { SnapshotStoreOptions } from "../snapshots/snapshot-loading.ts";
 import { verifySnapshot } from "../snapshots/snapshot-verify.ts";
 
-export interface SnapshotSurvey {
+export interface SnapshotScan {
   /** The newest intact snapshot, or null. */
   readonly newest: LogPosition | null;
   /** The file names of all finished snapshots. */
@@ -24,10 +24,7 @@ export interface SnapshotSurvey {
  * Verifies the newest intact snapshot completely, and older ones except for their bodies. Throws `StorageError` for problems other than
  * corruption: a foreign file, an unknown version or a wrong key.
  */
-export function surveySnapshots(
-  fileSystem: FileSystem,
-  options: SnapshotStoreOptions,
-): SnapshotSurvey {
+export function scanSnapshots(fileSystem: FileSystem, options: SnapshotStoreOptions): SnapshotScan {
   const { directory } = options;
   const names = namesIn(fileSystem, directory);
   const finished = names.filter((name) => snapshotPositionOf(name) !== null).toReversed();

@@ -153,7 +153,7 @@ export class InlineLogWriter implements KeyedLogWriter {
         return;
       }
     }
-    this.#tellDone();
+    this.#notifyDone();
     this.#noteShortage(lacks);
   }
 
@@ -229,7 +229,7 @@ export class InlineLogWriter implements KeyedLogWriter {
   }
 
   /** Calls the callbacks in a separate step, so that a simulated crash can fall between the sync and the notification. */
-  #tellDone(): void {
+  #notifyDone(): void {
     if (this.#done.length === 0) {
       return;
     }
@@ -251,7 +251,7 @@ export class InlineLogWriter implements KeyedLogWriter {
     if (lacks !== null && this.#state === "closing" && last?.kind === "close") {
       // Close despite the shortage. The pending writes were never acknowledged, so they can be dropped.
       this.#end(last.onDone);
-      this.#tellDone();
+      this.#notifyDone();
     } else if (lacks !== null) {
       this.#retryLater();
     }
@@ -259,7 +259,7 @@ export class InlineLogWriter implements KeyedLogWriter {
 
   #fail(error: unknown): void {
     this.#state = "ended";
-    this.#tellDone();
+    this.#notifyDone();
     this.#events.onFailure(error instanceof Error ? error : new Error(String(error)));
   }
 }

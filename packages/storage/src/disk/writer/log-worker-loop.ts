@@ -6,7 +6,7 @@ import type { AtRestKeys } from "../encryption/at-rest-keys.ts";
 import { shortageOf } from "../errors.ts";
 import type { Shortage } from "../errors.ts";
 import { removalSliceBytes } from "../files/gradual-removal.ts";
-import type { RemovedRoom } from "../files/gradual-removal.ts";
+import type { UnlinkedSpace } from "../files/gradual-removal.ts";
 import { PieceJoiner } from "./large-write.ts";
 import { readU64 } from "../little-endian.ts";
 import { MessageKind } from "./log-ring.ts";
@@ -48,7 +48,7 @@ interface Position {
 export class LogWorkerLoop {
   readonly #log: SegmentedLog;
   readonly #ring: LogRing;
-  readonly #removed: RemovedRoom;
+  readonly #removed: UnlinkedSpace;
   readonly #signals: LoopSignals;
   readonly #pieces = new PieceJoiner();
   /** The number of messages taken from the ring, and (below) the number that are durable. */
@@ -72,7 +72,7 @@ export class LogWorkerLoop {
   #blocked = false;
 
   /** `removed` tracks the space of removed segments that the file system of `log` has not freed yet. */
-  constructor(log: SegmentedLog, ring: LogRing, removed: RemovedRoom, signals: LoopSignals) {
+  constructor(log: SegmentedLog, ring: LogRing, removed: UnlinkedSpace, signals: LoopSignals) {
     this.#removed = removed;
     this.#log = log;
     this.#ring = ring;

@@ -50,7 +50,7 @@ export const CACHE_LINE_WORDS = 16;
 const FETCHED_BYTES_MAX = 1088;
 
 /** The bookkeeping bytes per slab. */
-const SLAB_BOOK_BYTES = 1 + 2 + 2 + 4 + 4 + 4;
+const SLAB_METADATA_BYTES = 1 + 2 + 2 + 4 + 4 + 4;
 
 export interface ArenaOptions {
   /** Chunks that may exist at once; 32,767 (about 32 GiB) when absent. */
@@ -149,13 +149,14 @@ export class Arena {
 
   /** The bytes of slabs in use, including their bookkeeping. */
   get usedBytes(): number {
-    return this.#slabsInUse * (SLAB_BYTES + SLAB_BOOK_BYTES);
+    return this.#slabsInUse * (SLAB_BYTES + SLAB_METADATA_BYTES);
   }
 
   /** Bytes taken from the system. */
   get reservedBytes(): number {
     return (
-      this.#chunkCount * (CHUNK_BYTES + SLABS_PER_CHUNK * SLAB_BOOK_BYTES) + this.#supply.readyBytes
+      this.#chunkCount * (CHUNK_BYTES + SLABS_PER_CHUNK * SLAB_METADATA_BYTES) +
+      this.#supply.readyBytes
     );
   }
 

@@ -22,12 +22,12 @@ import { BLOCK_BYTES_MAX } from "./size-classes.ts";
 export const FLAG_EXPIRY = 1;
 export const FLAG_WIDE = 2;
 /** The flag bits that hold the key's shelf, which maps to its database. Pages of collections are on shelf 0. */
-export const SHELF_SHIFT = 3;
-export const SHELF_MASK = 0xf8;
+export const PARTITION_SHIFT = 3;
+export const PARTITION_MASK = 0xf8;
 /** The default number of databases in Redis. */
 export const DATABASES = 16;
 /** The databases from `DATABASES` up to this number are hidden: they hold flushed keys until these are freed (flushed-keys.ts). */
-export const SHELVES = 32;
+export const PARTITIONS = 32;
 
 export const NARROW_HEADER_BYTES = 12;
 export const EXPIRY_BYTES = 12;

@@ -7,15 +7,15 @@ import { Arena, CACHE_LINE_WORDS, CHUNK_SHIFT, UNIT_MASK } from "./arena.ts";
 import { copyBytes } from "./copy-bytes.ts";
 import {
   DATABASES,
-  SHELVES,
+  PARTITIONS,
   FLAG_EXPIRY,
   FLAG_WIDE,
   headerBytes,
   LENGTH_BITS,
   LENGTH_MASK,
   NARROW_CONTENT_BYTES_MAX,
-  SHELF_MASK,
-  SHELF_SHIFT,
+  PARTITION_MASK,
+  PARTITION_SHIFT,
   WORD_CLOCK,
   WORD_EXPIRY_NARROW,
   WORD_EXPIRY_WIDE,
@@ -36,11 +36,14 @@ export class EntryStore {
   readonly external: ExternalValues = new ExternalValues();
   readonly wide: WideEntries;
   /** Maps a database to its shelf, the number stored in its entries' flags. SWAPDB changes this mapping instead of the entries. */
-  readonly #shelves: Uint8Array = Uint8Array.from({ length: SHELVES }, (_, database) => database);
+  readonly #partitions: Uint8Array = Uint8Array.from(
+    { length: PARTITIONS },
+    (_, database) => database,
+  );
   /** Maps a shelf to its database. */
-  readonly #databases: Uint8Array = Uint8Array.from(this.#shelves);
+  readonly #databases: Uint8Array = Uint8Array.from(this.#partitions);
   /** The shelf of the selected database, shifted to its position in the flags. */
-  #shelfFlags = 0;
+  #partitionFlags = 0;
 
   /** A double and its two words, to read and write expiries without allocation. */
   readonly #double: Float64Array = new Float64Array(1);
@@ -57,44 +60,44 @@ export class EntryStore {
 
   /** The selected database. `keyEquals` matches only its keys. */
   get database(): number {
-    return this.#databases[this.#shelfFlags >>> SHELF_SHIFT];
+    return this.#databases[this.#partitionFlags >>> PARTITION_SHIFT];
   }
 
   /** The mask keeps an out-of-range number from affecting the other flags. */
   set database(database: number) {
-    this.#shelfFlags = this.#shelves[database & (SHELVES - 1)] << SHELF_SHIFT;
+    this.#partitionFlags = this.#partitions[database & (PARTITIONS - 1)] << PARTITION_SHIFT;
   }
 
   databaseOf(ref: number): number {
-    return this.#databases[this.shelfOf(ref)];
+    return this.#databases[this.partitionOf(ref)];
   }
 
   /** Unlike its database, an entry's shelf does not change when databases are swapped. */
-  shelfOf(ref: number): number {
-    return (this.#meta(ref) & SHELF_MASK) >>> SHELF_SHIFT;
+  partitionOf(ref: number): number {
+    return (this.#meta(ref) & PARTITION_MASK) >>> PARTITION_SHIFT;
   }
 
   isFlushed(ref: number): boolean {
     return this.databaseOf(ref) >= DATABASES;
   }
 
-  shelfOfDatabase(database: number): number {
-    return this.#shelves[database];
+  partitionOfDatabase(database: number): number {
+    return this.#partitions[database];
   }
 
   /** Returns a copy of the current mapping from shelf to database. */
-  databasesOfShelves(): Uint8Array {
+  databaseOfPartition(): Uint8Array {
     return this.#databases.slice();
   }
 
   /** Swaps the contents of two databases. */
   exchange(first: number, second: number): void {
     const { database } = this;
-    const shelf = this.#shelves[first];
-    this.#shelves[first] = this.#shelves[second]!;
-    this.#shelves[second] = shelf;
-    this.#databases[this.#shelves[first]] = first;
-    this.#databases[shelf] = second;
+    const partition = this.#partitions[first];
+    this.#partitions[first] = this.#partitions[second]!;
+    this.#partitions[second] = partition;
+    this.#databases[this.#partitions[first]] = first;
+    this.#databases[partition] = second;
     this.database = database;
   }
 
@@ -111,7 +114,7 @@ export class EntryStore {
       return this.#createWide(fields, key, keyStart, keyEnd, valueLength);
     }
     const expiryFlag = fields.expireAtMs === 0 ? 0 : FLAG_EXPIRY;
-    const flags = expiryFlag | (this.#shelves[fields.database] << SHELF_SHIFT);
+    const flags = expiryFlag | (this.#partitions[fields.database] << PARTITION_SHIFT);
     const header = headerBytes(flags);
     const ref = this.arena.allocate(header + keyLength + valueLength);
     const words = this.arena.words[ref >>> CHUNK_SHIFT];
@@ -304,7 +307,7 @@ export class EntryStore {
     const words = this.arena.words[ref >>> CHUNK_SHIFT];
     const word = (ref & UNIT_MASK) << 1;
     const flags = words[word];
-    if ((flags & SHELF_MASK) !== this.#shelfFlags) {
+    if ((flags & PARTITION_MASK) !== this.#partitionFlags) {
       return false;
     }
     if ((flags & FLAG_WIDE) !== 0) {
@@ -462,7 +465,7 @@ export class EntryStore {
     valueLength: number,
   ): number {
     const expiryFlag = fields.expireAtMs === 0 ? 0 : FLAG_EXPIRY;
-    const flags = expiryFlag | (this.#shelves[fields.database] << SHELF_SHIFT);
+    const flags = expiryFlag | (this.#partitions[fields.database] << PARTITION_SHIFT);
     const ref = this.wide.create(fields, flags, key, keyStart, keyEnd, valueLength);
     if (expiryFlag !== 0) {
       this.setExpireAtMs(ref, fields.expireAtMs);

@@ -2,7 +2,7 @@
  * The keys that FLUSHDB ASYNC has moved to hidden databases, and their removal in small steps. They are part of the state, also
  * in snapshots, and each step depends only on that state. So all replicas free the same memory at the same log position.
  */
-import { DATABASES, SHELVES } from "./entry-layout.ts";
+import { DATABASES, PARTITIONS } from "./entry-layout.ts";
 import type { LiveEntries } from "./live-entries.ts";
 import type { EntryRef } from "./ports.ts";
 
@@ -10,7 +10,7 @@ import type { EntryRef } from "./ports.ts";
 export const FREED_KEYS_PER_STEP = 500;
 const PASSED_KEYS_PER_STEP = 8192;
 
-const HIDDEN = Array.from({ length: SHELVES - DATABASES }, (_, at) => DATABASES + at);
+const HIDDEN = Array.from({ length: PARTITIONS - DATABASES }, (_, at) => DATABASES + at);
 
 export class FlushedKeys {
   count = 0;

@@ -9,7 +9,7 @@
  * SCAN and snapshots use such positions. The order (hash, then key) depends only on the keys, so it is the same after a replay and after a
  * restore. Only the order of equal keys in different databases is unspecified.
  */
-import { SHELVES } from "./entry-layout.ts";
+import { PARTITIONS } from "./entry-layout.ts";
 import type { EntryStore } from "./entry-store.ts";
 import { assertInvariant } from "./errors.ts";
 import { HASH_BITS, HASH_END } from "./hash.ts";
@@ -51,7 +51,7 @@ export class HashIndex implements KeyOrder {
   #shift = HASH_BITS - DEPTH_MIN;
   #size = 0;
   /** The number of entries on each shelf. */
-  readonly #sizes: number[] = Array.from({ length: SHELVES }, () => 0);
+  readonly #sizes: number[] = Array.from({ length: PARTITIONS }, () => 0);
   #segmentBytes = 0;
   /** The expected entries per segment at the end of a bulk load, or 0 outside one. */
   #expectedCount = 0;
@@ -74,7 +74,7 @@ export class HashIndex implements KeyOrder {
   }
 
   sizeOf(database: number): number {
-    return this.#sizes[this.#entries.shelfOfDatabase(database)];
+    return this.#sizes[this.#entries.partitionOfDatabase(database)];
   }
 
   get usedBytes(): number {
@@ -178,7 +178,7 @@ export class HashIndex implements KeyOrder {
       }
       if (segment.insertAt(at, hash, reference)) {
         this.#size += 1;
-        this.#sizes[this.#entries.shelfOf(reference)] += 1;
+        this.#sizes[this.#entries.partitionOf(reference)] += 1;
         return;
       }
       this.#rebuild(segment, segment.capacity);
@@ -193,7 +193,7 @@ export class HashIndex implements KeyOrder {
     segment.removeAt(at);
     this.#replaceRecent(reference, 0);
     this.#size -= 1;
-    this.#sizes[this.#entries.shelfOf(reference)] -= 1;
+    this.#sizes[this.#entries.partitionOf(reference)] -= 1;
     if (segment.count <= MERGE_COUNT && this.#mergeUpwards(segment)) {
       return;
     }
@@ -205,20 +205,20 @@ export class HashIndex implements KeyOrder {
   /** Removes the entries of a database for which `mayGo` returns true, at an eighth of the cost of single removals. */
   removeWhere(database: number, mayGo: (reference: number, hash: number) => boolean): void {
     const entries = this.#entries;
-    const shelf = entries.shelfOfDatabase(database);
+    const partition = entries.partitionOfDatabase(database);
     const segments = new Set(this.#directory);
     const goes = (reference: number, hash: number): boolean =>
-      entries.shelfOf(reference) === shelf && mayGo(reference, hash);
+      entries.partitionOf(reference) === partition && mayGo(reference, hash);
     this.#recent = null;
     for (const segment of segments) {
-      if (this.#sizes[shelf] === 0) break;
-      if ((segment.shelves(entries) & (1 << shelf)) === 0) continue;
+      if (this.#sizes[partition] === 0) break;
+      if ((segment.partitions(entries) & (1 << partition)) === 0) continue;
       const before = segment.count;
       segment.removeWhere(goes);
       const removed = before - segment.count;
       if (removed === 0) continue;
       this.#size -= removed;
-      this.#sizes[shelf] -= removed;
+      this.#sizes[partition] -= removed;
       this.#rebuild(segment);
     }
     for (const segment of segments) {
@@ -286,7 +286,7 @@ export class HashIndex implements KeyOrder {
     const start = entries.keyStart(right);
     const end = start + entries.keyLength(right);
     const order = entries.compareKey(left, entries.keyBuffer(right), start, end);
-    return order === 0 ? entries.shelfOf(left) - entries.shelfOf(right) : order;
+    return order === 0 ? entries.partitionOf(left) - entries.partitionOf(right) : order;
   }
 
   /** Throws if the order, positions or accounting are wrong. Returns the references in order. For tests. */
@@ -307,8 +307,8 @@ export class HashIndex implements KeyOrder {
     }
     assertInvariant(bytes === this.#segmentBytes, "the bytes of segments are counted wrong");
     assertInvariant(references.length === this.#size, "the size of the index is wrong");
-    for (const [shelf, size] of this.#sizes.entries()) {
-      const there = references.filter((ref) => this.#entries.shelfOf(ref) === shelf).length;
+    for (const [partition, size] of this.#sizes.entries()) {
+      const there = references.filter((ref) => this.#entries.partitionOf(ref) === partition).length;
       assertInvariant(there === size, "the size of a database is wrong");
     }
     return references;

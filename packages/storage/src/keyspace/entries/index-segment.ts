@@ -134,13 +134,13 @@ export class IndexSegment {
   }
 
   /** Returns a bitmap of the shelves with entries here. No branch depends on an entry, so the CPU overlaps the cache misses. */
-  shelves(entries: { shelfOf(reference: number): number }): number {
+  partitions(entries: { partitionOf(reference: number): number }): number {
     const slots = this.slots;
-    let shelves = 0;
+    let partitions = 0;
     for (let at = 1; at < slots.length; at += 2) {
-      if (slots[at] !== 0) shelves |= 1 << entries.shelfOf(slots[at]);
+      if (slots[at] !== 0) partitions |= 1 << entries.partitionOf(slots[at]);
     }
-    return shelves;
+    return partitions;
   }
 
   /** Removes, in order, the entries for which `mayGo` returns true. The caller must rebuild the segment afterwards. */

@@ -57,7 +57,7 @@ export class SnapshotWriter implements KeyspaceSnapshot {
     this.#epoch = options.epoch;
     this.#onEnd = options.onEnd;
     this.#entryCount = options.store.index.size;
-    this.#databases = options.store.entries.databasesOfShelves();
+    this.#databases = options.store.entries.databaseOfPartition();
     this.#queueStart(options.version);
   }
 
@@ -157,7 +157,7 @@ export class SnapshotWriter implements KeyspaceSnapshot {
     const entries = this.store.entries;
     const header = this.#header;
     const expireAtMs = entries.expireAtMs(ref);
-    const database = kindBitsOf(this.#databases[entries.shelfOf(ref)]);
+    const database = kindBitsOf(this.#databases[entries.partitionOf(ref)]);
     header[OFFSET_TYPE] = entries.typeByte(ref);
     header.writeUInt32LE(entries.keyLength(ref), OFFSET_KEY_LENGTH);
     header.writeUInt32LE(entries.valueLength(ref), OFFSET_VALUE_LENGTH);

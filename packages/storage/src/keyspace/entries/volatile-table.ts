@@ -7,7 +7,7 @@
  * scan reads memory sequentially and touches only entries that are due. Pages are added and dropped individually, so the table is never
  * copied.
  */
-import { SHELVES } from "./entry-layout.ts";
+import { PARTITIONS } from "./entry-layout.ts";
 import type { EntryStore } from "./entry-store.ts";
 import { assertInvariant } from "./errors.ts";
 
@@ -30,7 +30,7 @@ export class VolatileTable {
   readonly #pages: Page[] = [];
   #count = 0;
   /** The number of volatile keys on each shelf. */
-  readonly #counts: number[] = Array.from({ length: SHELVES }, () => 0);
+  readonly #counts: number[] = Array.from({ length: PARTITIONS }, () => 0);
   #rotation = 0;
 
   constructor(entries: EntryStore) {
@@ -42,7 +42,7 @@ export class VolatileTable {
   }
 
   countOf(database: number): number {
-    return this.#counts[this.#entries.shelfOfDatabase(database)];
+    return this.#counts[this.#entries.partitionOfDatabase(database)];
   }
 
   get usedBytes(): number {
@@ -59,7 +59,7 @@ export class VolatileTable {
       });
     }
     this.#count += 1;
-    this.#counts[this.#entries.shelfOf(reference)] += 1;
+    this.#counts[this.#entries.partitionOf(reference)] += 1;
     this.set(place, reference, expireAtMs);
     this.#entries.setVolatilePlace(reference, place);
   }
@@ -76,7 +76,7 @@ export class VolatileTable {
     const last = this.#count - 1;
     this.#count = last;
     const to = this.#pages[place >>> PAGE_SHIFT];
-    this.#counts[this.#entries.shelfOf(to.references[place & PAGE_MASK])] -= 1;
+    this.#counts[this.#entries.partitionOf(to.references[place & PAGE_MASK])] -= 1;
     if (place !== last) {
       const from = this.#pages[last >>> PAGE_SHIFT];
       const reference = from.references[last & PAGE_MASK];

@@ -18,7 +18,7 @@ import {
 import { EXTERNAL_OVERHEAD_BYTES, type ExternalValues } from "./external-values.ts";
 
 /** A value that has grown is likely to grow again, so it gets its length divided by this as spare capacity. */
-const GROWTH_ROOM_PART = 8;
+const GROWTH_SLACK_DIVISOR = 8;
 
 export class WideEntries {
   readonly #arena: Arena;
@@ -147,7 +147,7 @@ export class WideEntries {
       return 0;
     }
     const grows = valueLength > oldLength && oldLength > 0;
-    const room = grows ? Math.floor(valueLength / GROWTH_ROOM_PART) : 0;
+    const room = grows ? Math.floor(valueLength / GROWTH_SLACK_DIVISOR) : 0;
     const id = this.#external.allocate(valueLength + room);
     old.copy(this.#external.buffers[id], 0, 0, Math.min(oldLength, valueLength));
     return id;

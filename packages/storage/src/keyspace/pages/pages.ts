@@ -7,7 +7,7 @@
  *   | next number 48 bits | ( page 48 bits | height ) ... |
  */
 import type { ArenaOptions } from "../entries/arena.ts";
-import { SHELVES } from "../entries/entry-layout.ts";
+import { PARTITIONS } from "../entries/entry-layout.ts";
 import { assertInvariant } from "../entries/errors.ts";
 import type { Hasher } from "../entries/hash.ts";
 import { LiveEntries } from "../entries/live-entries.ts";
@@ -28,7 +28,7 @@ export function calendarPage(database: number): number {
 }
 
 export function isCalendarPage(id: number): boolean {
-  return id > FIRST_CALENDAR_PAGE - SHELVES;
+  return id > FIRST_CALENDAR_PAGE - PARTITIONS;
 }
 
 /** The size of a deleted tree's record in the metadata page. */

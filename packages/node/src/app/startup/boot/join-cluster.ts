@@ -6,7 +6,12 @@
 import type { FileSystem } from "@ferrite/storage";
 import type { Logger } from "pino";
 import type { LiveCredentials } from "../../../platform/tls/live-credentials.ts";
-import { foundersOf, hasSeeds, placesOfOthers, seeksOthers } from "../../../config/founders.ts";
+import {
+  foundersOf,
+  hasSeeds,
+  discoveryAddresses,
+  hasPeersOrSeeds,
+} from "../../../config/founders.ts";
 import type { HostPort } from "../../../config/host-port.ts";
 import type { NodeConfig } from "../../../config/node-config.ts";
 import { SeedFinder } from "../../../cluster/discovery/seed-finder.ts";
@@ -164,12 +169,14 @@ async function formed(
   options: JoinClusterOptions,
   known: Genesis | null,
 ): Promise<Genesis> {
-  if (known !== null || !seeksOthers(options.config)) return await network.form();
-  const room = await options.waiting(() => network.formationProblem ?? "the node is starting");
+  if (known !== null || !hasPeersOrSeeds(options.config)) return await network.form();
+  const probeServer = await options.waiting(
+    () => network.formationProblem ?? "the node is starting",
+  );
   try {
     return await network.form();
   } finally {
-    await room.close();
+    await probeServer.close();
   }
 }
 
@@ -178,7 +185,7 @@ async function listenAddress(options: JoinClusterOptions): Promise<HostPort> {
   const { config, logger } = options;
   const port = config.peerPort ?? 0;
   if (options.credentials === null) return { host: config.peerBind ?? "127.0.0.1", port };
-  const others = placesOfOthers(config);
+  const others = discoveryAddresses(config);
   const { host, warning } = await peerListenAddress(config.peerBind, config.peerAnnounce, others);
   if (warning !== null) logger.warn({ listening: host }, warning);
   return { host, port };

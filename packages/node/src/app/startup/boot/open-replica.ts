@@ -7,7 +7,7 @@ import type { Logger } from "pino";
 import type { TrackedSnapshots } from "../../../security/encryption-at-rest/tracked-snapshots.ts";
 import type { CommandTable } from "../../../engine/commands/registry/table.ts";
 import type { NodeConfig } from "../../../config/node-config.ts";
-import { seeksOthers } from "../../../config/founders.ts";
+import { hasPeersOrSeeds } from "../../../config/founders.ts";
 import { PEER_FRAME_OVERHEAD_BYTES } from "../../../config/table/cluster-settings.ts";
 import { ContinuousClock, machineTime } from "../../../platform/os/continuous-clock.ts";
 import type { Genesis, NodeIdentity } from "../../../engine/membership/member.ts";
@@ -17,7 +17,7 @@ import {
   type RepairState,
   type GroupDisk,
 } from "../../../cluster/disk-repair/group-disk.ts";
-import { repairPlaces } from "../../../cluster/disk-repair/places.ts";
+import { repairPaths } from "../../../cluster/disk-repair/places.ts";
 import {
   DEFAULT_REPLICA_LIMITS,
   initialConfiguration,
@@ -35,13 +35,13 @@ import type { ClusterLinks } from "./join-cluster.ts";
 import { keyspaceSeed } from "../identity/identity.ts";
 import type { DelayListener } from "./delays.ts";
 import { ReplicaSignals } from "./replica-signals.ts";
-import { processorMsOfProcess, Standstills } from "./standstills.ts";
+import { processCpuMs, StallLogger } from "./standstills.ts";
 import type { StartProgress } from "./start-progress.ts";
 import { sha1 } from "../../../platform/os/sha1.ts";
 import type { NodeSafeMode } from "../safe-mode/node-safe-mode.ts";
 import { collectGarbage } from "../../../platform/os/full-gc.ts";
 import { memoryLimit } from "../../../platform/os/memory-limit.ts";
-import { replayLeft } from "../../../cluster/replica/backlog/replay-left.ts";
+import { replayOlderLog } from "../../../cluster/replica/backlog/replay-left.ts";
 import { restoreSnapshot } from "../../../cluster/replica/snapshots/snapshot-installer.ts";
 import type { SafeMode } from "../../../cluster/replica/safe-mode/safe-mode.ts";
 
@@ -114,7 +114,7 @@ export async function openReplica(options: OpenReplicaOptions): Promise<RunningR
     {
       fileSystem: options.fileSystem,
       dataDirectory: config.dataDir,
-      places: repairPlaces({ ...config, ...genesis, encryption: options.encryption }),
+      places: repairPaths({ ...config, ...genesis, encryption: options.encryption }),
       // The size to which a running node trims its log cache.
       heldBytes: config.logCacheBytesMax / 2,
       mayRepair: config.repairDamagedDisk,
@@ -182,11 +182,11 @@ export async function openReplica(options: OpenReplicaOptions): Promise<RunningR
 
 function createTicker({ config, logger }: OpenReplicaOptions, failStop: FailStop): Ticker {
   const runningMs = (): number => performance.now();
-  const standstills = new Standstills({
+  const standstills = new StallLogger({
     logger,
     electionTimeoutMs: config.electionTimeoutMs,
     monotonicMs: runningMs,
-    processorMs: processorMsOfProcess,
+    processorMs: processCpuMs,
   });
   return new Ticker({
     tickMs: DEFAULT_REPLICA_LIMITS.tickMs,
@@ -201,7 +201,7 @@ function createTicker({ config, logger }: OpenReplicaOptions, failStop: FailStop
 
 /** Whether other nodes may have the data that this one has lost. */
 function hasPeers({ config, genesis, identity }: OpenReplicaOptions): boolean {
-  return seeksOthers(config) || genesis.members.some(({ id }) => id !== identity.id);
+  return hasPeersOrSeeds(config) || genesis.members.some(({ id }) => id !== identity.id);
 }
 
 function createMachine(
@@ -359,7 +359,7 @@ async function loadState(
   }
   if (left === undefined) return;
   progress.begins("applying the older part of the log");
-  await promisify(replayLeft)(left, machine, {
+  await promisify(replayOlderLog)(left, machine, {
     safeMode,
     tail: entries,
     logCursor: (index, termAt) => writer.cursor(index, termAt),

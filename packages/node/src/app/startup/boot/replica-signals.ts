@@ -1,6 +1,6 @@
 /** Logs the replica's events and forwards them to listeners. */
 import type { SnapshotMeta } from "@ferrite/raft";
-import { keepSpareRoom, type FileSystem, type Shortage } from "@ferrite/storage";
+import { reserveSpareSpace, type FileSystem, type Shortage } from "@ferrite/storage";
 import type { Logger } from "pino";
 import type { StateVerdict } from "../../../engine/commands/views/state-checks-view.ts";
 import { LogLimiter } from "../../../platform/logging/log-limiter.ts";
@@ -38,7 +38,7 @@ export class ReplicaSignals implements ReplicaEvents {
   readonly #monotonicMs: () => number;
   readonly #giveBackLimiter = new LogLimiter(GIVE_BACK_LOG_INTERVAL_MS);
   readonly #onFailed: (error: Error) => void;
-  readonly #keepSpareRoom: () => void;
+  readonly #reserveSpareSpace: () => void;
   /** Marks the data directory as diverged before the node stops. */
   readonly #onDiverged: (error: ReplicaError) => void;
   #replica: Replica | null = null;
@@ -55,9 +55,9 @@ export class ReplicaSignals implements ReplicaEvents {
     this.#logger = options.logger;
     this.#monotonicMs = options.monotonicMs;
     this.#onFailed = options.onFailed;
-    this.#keepSpareRoom = () => {
+    this.#reserveSpareSpace = () => {
       try {
-        keepSpareRoom(options.fileSystem, options.dataDirectory);
+        reserveSpareSpace(options.fileSystem, options.dataDirectory);
       } catch (error) {
         this.#logger.error(
           { err: error },
@@ -131,7 +131,7 @@ export class ReplicaSignals implements ReplicaEvents {
       return;
     }
     this.#logger.warn({}, "the disk has free space again; writes are accepted");
-    this.#keepSpareRoom();
+    this.#reserveSpareSpace();
   }
 
   diskStalled(stalled: boolean): void {
@@ -164,7 +164,7 @@ export class ReplicaSignals implements ReplicaEvents {
     this.#logger.warn({ suspendedMs: Math.round(suspendedMs) }, text);
   }
 
-  stateJudged({ outcome, index, members }: StateVerdict): void {
+  statesCompared({ outcome, index, members }: StateVerdict): void {
     const facts = { outcome, index, members };
     // An unreachable member is no evidence of divergence.
     const level = outcome === "incomplete" ? "warn" : "error";

@@ -11,7 +11,7 @@ const BY_MACHINE =
   "the event loop stalled because the operating system did not run the process: check for CPU " +
   "throttling, swapping or a paused VM";
 
-export interface StandstillsOptions {
+export interface StallLoggerOptions {
   readonly logger: Pick<Logger, "warn">;
   /** Stalls of at least half this time are logged, because followers then begin to check on the leader. */
   readonly electionTimeoutMs: number;
@@ -20,12 +20,12 @@ export interface StandstillsOptions {
   readonly processorMs: () => number;
 }
 
-export class Standstills {
-  readonly #options: StandstillsOptions;
+export class StallLogger {
+  readonly #options: StallLoggerOptions;
   readonly #limiter = new LogLimiter(LOG_INTERVAL_MS);
   #processorMs: number;
 
-  constructor(options: StandstillsOptions) {
+  constructor(options: StallLoggerOptions) {
     this.#options = options;
     this.#processorMs = options.processorMs();
   }
@@ -44,7 +44,7 @@ export class Standstills {
   }
 }
 
-export function processorMsOfProcess(): number {
+export function processCpuMs(): number {
   const { user, system } = process.cpuUsage();
   return (user + system) / 1000;
 }

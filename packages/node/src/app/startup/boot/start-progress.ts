@@ -11,7 +11,7 @@ const LOOK_INTERVAL_MS = 100;
 /** A long step is logged at this interval. */
 const LOG_INTERVAL_MS = 5_000;
 /** The minimum interval between `onProgress` calls within a step. */
-const TELL_INTERVAL_MS = 1_000;
+const NOTIFY_INTERVAL_MS = 1_000;
 
 export interface StartProgressPorts {
   readonly logger: Logger;
@@ -26,12 +26,12 @@ export class StartProgress {
   #step: string | null = "starting";
   #share: string = "";
   #loggedAtMs: number;
-  #toldAtMs: number;
+  #notifiedAtMs: number;
 
   constructor(ports: StartProgressPorts) {
     this.#ports = ports;
     this.#loggedAtMs = ports.monotonicMs();
-    this.#toldAtMs = this.#loggedAtMs;
+    this.#notifiedAtMs = this.#loggedAtMs;
   }
 
   /** The current step and its percentage, or null once the local steps are finished. */
@@ -44,7 +44,7 @@ export class StartProgress {
     if (this.#step === null) return;
     this.#step = step;
     this.#share = "";
-    this.#tell();
+    this.#notify();
   }
 
   /** Reports the progress of the current step, in any unit. */
@@ -53,7 +53,7 @@ export class StartProgress {
     const percent = total === 0 ? 100 : Math.floor((100 * done) / total);
     this.#share = `: ${percent} %`;
     const nowMs = this.#ports.monotonicMs();
-    if (nowMs - this.#toldAtMs >= TELL_INTERVAL_MS) this.#tell();
+    if (nowMs - this.#notifiedAtMs >= NOTIFY_INTERVAL_MS) this.#notify();
     if (nowMs - this.#loggedAtMs < LOG_INTERVAL_MS) return;
     this.#loggedAtMs = nowMs;
     this.#ports.logger.info({ step: this.#step, percent, done, total }, "still starting");
@@ -62,11 +62,11 @@ export class StartProgress {
   ends(): void {
     if (this.#step === null) return;
     this.#step = null;
-    this.#tell();
+    this.#notify();
   }
 
-  #tell(): void {
-    this.#toldAtMs = this.#ports.monotonicMs();
+  #notify(): void {
+    this.#notifiedAtMs = this.#ports.monotonicMs();
     this.#ports.onProgress(this.problem);
   }
 }

@@ -1,5 +1,5 @@
 /** Checks that the peer settings match the cluster in the data directory. */
-import { seeksOthers } from "../../../config/founders.ts";
+import { hasPeersOrSeeds } from "../../../config/founders.ts";
 import type { NodeConfig } from "../../../config/node-config.ts";
 import type { Genesis } from "../../../engine/membership/member.ts";
 import { StartError } from "../errors.ts";
@@ -22,7 +22,7 @@ export interface Recovered {
  * StartError WRONG_CLUSTER
  */
 export function checkGenesisFits(node: StartingNode): void {
-  if (!node.hasPeerCertificates) checkOthersAreSought(node);
+  if (!node.hasPeerCertificates) requirePeerSettings(node);
 }
 
 /**
@@ -32,10 +32,10 @@ export function checkGenesisFits(node: StartingNode): void {
  */
 export function checkRecoveredFits(node: StartingNode, { isAlone, isRestored }: Recovered): void {
   if (isAlone) {
-    if (isFoundedAlone(node) && !isRestored) checkNobodyIsSought(node);
+    if (isFoundedAlone(node) && !isRestored) rejectPeerSettings(node);
     return;
   }
-  checkOthersAreSought(node);
+  requirePeerSettings(node);
   if (node.hasPeerCertificates) return;
   throw new StartError(
     "WRONG_CLUSTER",
@@ -45,9 +45,9 @@ export function checkRecoveredFits(node: StartingNode, { isAlone, isRestored }: 
 }
 
 /** A node that founded its cluster alone needs no peer settings, even after others have joined. */
-function checkOthersAreSought(node: StartingNode): void {
+function requirePeerSettings(node: StartingNode): void {
   const { config, genesis } = node;
-  if (seeksOthers(config) || isFoundedAlone(node)) return;
+  if (hasPeersOrSeeds(config) || isFoundedAlone(node)) return;
   throw new StartError(
     "WRONG_CLUSTER",
     `${config.dataDir} holds a node of the cluster of ${namesOf(genesis.members)}, but neither peers nor seeds are set. Set one of them ` +
@@ -55,8 +55,8 @@ function checkOthersAreSought(node: StartingNode): void {
   );
 }
 
-function checkNobodyIsSought({ config }: StartingNode): void {
-  if (!seeksOthers(config)) return;
+function rejectPeerSettings({ config }: StartingNode): void {
+  if (!hasPeersOrSeeds(config)) return;
   const { peers } = config;
   const [setting, others] =
     peers.length > 0 ? ["peers", `peers names ${namesOf(peers)}`] : ["seeds", "seeds are set"];

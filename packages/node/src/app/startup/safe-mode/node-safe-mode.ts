@@ -2,7 +2,10 @@
 import { setTimeout as pause } from "node:timers/promises";
 import type { FileSystem } from "@ferrite/storage";
 import type { Logger } from "pino";
-import { placeText, type LogPlace } from "../../../cluster/replica/safe-mode/log-place.ts";
+import {
+  positionText,
+  type CommandPosition,
+} from "../../../cluster/replica/safe-mode/log-place.ts";
 import type { LogRest } from "../../../cluster/replica/safe-mode/logged-command.ts";
 import { REPLY_AGE_MS_MAX, SafeMode } from "../../../cluster/replica/safe-mode/safe-mode.ts";
 import type { SkipVote } from "../../../cluster/replica/safe-mode/skip-votes.ts";
@@ -101,7 +104,7 @@ export class NodeSafeMode {
   async #hold(safeMode: SafeMode, command: LogRest, machine: StateMachine): Promise<void> {
     const { config, links, logger } = this.#options;
     const { place, name, user } = command;
-    const facts = { index: place.index, position: placeText(place), user, command: name };
+    const facts = { index: place.index, position: positionText(place), user, command: name };
     const notice = noticeOf(command, true);
     const audit = await this.#options.openAudit();
     let closePorts: (() => Promise<void>) | undefined;
@@ -185,19 +188,19 @@ export class NodeSafeMode {
       this.#fileFailed(error);
       return false;
     }
-    this.#options.logger.warn({ position: placeText(changed) }, VOTE_MESSAGES[changed.state]);
+    this.#options.logger.warn({ position: positionText(changed) }, VOTE_MESSAGES[changed.state]);
     this.#record(changed.state, changed, {});
     return true;
   }
 
-  #record(action: string, place: LogPlace, details: Partial<AuditEvent>): void {
+  #record(action: string, place: CommandPosition, details: Partial<AuditEvent>): void {
     this.audit!.record({
       category: "node",
       action: `safe-mode.${action}`,
       severity: "alert",
       outcome: "success",
       index: place.index,
-      after: `position ${placeText(place)}`,
+      after: `position ${positionText(place)}`,
       ...details,
     });
   }
@@ -215,5 +218,5 @@ export class NodeSafeMode {
 function noticeOf({ place, name, user }: LogRest, namesUser: boolean): string {
   const what = name?.replace("|", " ").toUpperCase() ?? "an internal write";
   const whose = user === null || !namesUser ? "" : ` of user ${user.replaceAll(/[^ -~]/g, "?")}`;
-  return `safe mode at ${placeText(place)}: this node died repeatedly in ${what}${whose}, log index ${place.index}`;
+  return `safe mode at ${positionText(place)}: this node died repeatedly in ${what}${whose}, log index ${place.index}`;
 }

@@ -6,7 +6,10 @@ import { randomUUID } from "node:crypto";
 import { constants, open, rename, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
-import { placeText, type LogPlace } from "../../../cluster/replica/safe-mode/log-place.ts";
+import {
+  positionText,
+  type CommandPosition,
+} from "../../../cluster/replica/safe-mode/log-place.ts";
 
 export const POLL_INTERVAL_MS = 50;
 const MESSAGE_BYTES_MAX = 4096;
@@ -17,7 +20,7 @@ type FileName = "notice" | "request" | "reply";
 export interface OperatorRequest {
   readonly id: string;
   readonly action: "skip" | "retry";
-  readonly place: LogPlace;
+  readonly place: CommandPosition;
   /** The operating system user. */
   readonly uid: number;
 }
@@ -34,7 +37,7 @@ export async function requestInSafeMode(
   timeoutMs: number,
 ): Promise<string | null> {
   const id = randomUUID();
-  await writeMessage(dataDir, "request", `${id} ${action} ${placeText(place)}`);
+  await writeMessage(dataDir, "request", `${id} ${action} ${positionText(place)}`);
   for (const endMs = performance.now() + timeoutMs; performance.now() < endMs;) {
     await pause(POLL_INTERVAL_MS);
     const reply = await read(dataDir, "reply");

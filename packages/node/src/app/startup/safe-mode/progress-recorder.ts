@@ -9,7 +9,10 @@ import {
   afterRestart,
   type ApplyProgress,
 } from "../../../cluster/replica/safe-mode/apply-progress.ts";
-import { comparePlaces, type LogPlace } from "../../../cluster/replica/safe-mode/log-place.ts";
+import {
+  comparePositions,
+  type CommandPosition,
+} from "../../../cluster/replica/safe-mode/log-place.ts";
 import type { CommandObserver } from "../../../engine/state-machine/state-machine.ts";
 import { SMALL_THREAD_LIMITS } from "../../../platform/os/thread-memory.ts";
 import {
@@ -103,9 +106,11 @@ export class ProgressRecorder implements CommandObserver, BusyThread {
     if (this.#cells[MARKED] === 1) this.#writeNow();
   }
 
-  hasFinished(place: LogPlace): boolean {
+  hasFinished(place: CommandPosition): boolean {
     const current = { index: this.#entry[INDEX], command: this.#cells[STEP] >> 1 };
-    return comparePlaces(place, current) <= 0 || comparePlaces(place, this.atStart.finished) <= 0;
+    return (
+      comparePositions(place, current) <= 0 || comparePositions(place, this.atStart.finished) <= 0
+    );
   }
 
   /** A command that has thrown a fatal error stays recorded as running. */

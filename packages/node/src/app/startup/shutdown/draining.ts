@@ -60,7 +60,7 @@ export class Draining {
 }
 
 /** Call after the clients have disconnected. Returns false if some elements popped for them may not have been returned. */
-export async function elementsGoBack(
+export async function waitForReturnedElements(
   replica: Pick<Replica, "mayOweElements"> & {
     readonly service: Pick<Replica["service"], "writeRefusal">;
   },

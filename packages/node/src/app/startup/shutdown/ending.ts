@@ -8,7 +8,7 @@ import type { Logger } from "pino";
 import type { Draining } from "./draining.ts";
 import { UnclosedError } from "../errors.ts";
 import type { Parts } from "./parts.ts";
-import type { EndingView } from "../../../engine/commands/views/ending-view.ts";
+import type { ShutdownView } from "../../../engine/commands/views/ending-view.ts";
 
 /**
  * After a failure, the node counts as stopped after this time even if a component hangs, because its disk may be the
@@ -16,7 +16,7 @@ import type { EndingView } from "../../../engine/commands/views/ending-view.ts";
  */
 const FAILED_CLOSE_TIMEOUT_MS = 25_000;
 
-export interface EndingParts {
+export interface NodeShutdownOptions {
   readonly parts: Parts;
   readonly draining: Draining;
   readonly logger: Logger;
@@ -24,15 +24,15 @@ export interface EndingParts {
   readonly delayMs: number;
 }
 
-export class NodeEnding {
-  readonly #parts: EndingParts;
+export class NodeShutdown {
+  readonly #parts: NodeShutdownOptions;
   readonly #ended = Promise.withResolvers<Error | null>();
   /** Resolving this cuts the delay short. */
   readonly #hurried = Promise.withResolvers<void>();
   #closing: Promise<void> | null = null;
   #cause: Error | null = null;
 
-  constructor(parts: EndingParts) {
+  constructor(parts: NodeShutdownOptions) {
     this.#parts = parts;
   }
 
@@ -84,8 +84,8 @@ export class NodeEnding {
   }
 }
 
-export interface AskedEndingParts {
-  readonly ending: Pick<NodeEnding, "stop">;
+export interface ShutdownCommandOptions {
+  readonly ending: Pick<NodeShutdown, "stop">;
   readonly draining: Pick<Draining, "drain" | "isDrained">;
   readonly delayMs: number;
 }
@@ -100,11 +100,11 @@ interface Delay {
  * The SHUTDOWN command. During `shutdown-delay-ms` the node is drained but keeps serving, and SHUTDOWN ABORT restores
  * its previous state. After the delay, the shutdown cannot be cancelled.
  */
-export class AskedEnding implements EndingView {
-  readonly #parts: AskedEndingParts;
+export class ShutdownCommand implements ShutdownView {
+  readonly #parts: ShutdownCommandOptions;
   #delay: Delay | null = null;
 
-  constructor(parts: AskedEndingParts) {
+  constructor(parts: ShutdownCommandOptions) {
     this.#parts = parts;
   }
 

@@ -12,7 +12,7 @@ import { StartError } from "../errors.ts";
 const ORIGINS = 2;
 
 /** The number of clients that the limit allows, excluding reserved slots. */
-function placesWithin(openFilesMax: number, { maxClientsReserved }: NodeConfig): number {
+function clientSlotsWithin(openFilesMax: number, { maxClientsReserved }: NodeConfig): number {
   return openFilesMax - OPEN_FILES_RESERVED - ORIGINS * maxClientsReserved;
 }
 
@@ -26,9 +26,9 @@ export function withinOpenFiles(
   logger: Logger,
 ): NodeConfig {
   if (openFilesMax === null) return config;
-  const places = placesWithin(openFilesMax, config);
-  if (config.maxClients <= places) return config;
-  if (places < 1) {
+  const slots = clientSlotsWithin(openFilesMax, config);
+  if (config.maxClients <= slots) return config;
+  if (slots < 1) {
     throw new StartError(
       "TOO_FEW_OPEN_FILES",
       `This process may have ${openFilesMax} open files, and a node needs ${OPEN_FILES_RESERVED} for itself and one for each ` +
@@ -36,26 +36,26 @@ export function withinOpenFiles(
     );
   }
   logger.warn(
-    { maxclients: config.maxClients, openFilesMax, clients: places },
-    `maxclients is reduced to ${places} because of the open file limit. Raise the limit (ulimit ` +
+    { maxclients: config.maxClients, openFilesMax, clients: slots },
+    `maxclients is reduced to ${slots} because of the open file limit. Raise the limit (ulimit ` +
       "-n) to allow more clients",
   );
-  return { ...config, maxClients: places };
+  return { ...config, maxClients: slots };
 }
 
 /** The CONFIG SET error if the client limits exceed the open file limit, or null. */
-export function placesProblem(next: NodeConfig, openFilesMax: number | null): string | null {
+export function clientLimitProblem(next: NodeConfig, openFilesMax: number | null): string | null {
   if (openFilesMax === null) return null;
-  const places = placesWithin(openFilesMax, next);
-  if (next.maxClients <= places) return null;
-  return `The operating system is not able to handle the specified number of clients, try with ${Math.max(0, places)}`;
+  const slots = clientSlotsWithin(openFilesMax, next);
+  if (next.maxClients <= slots) return null;
+  return `The operating system is not able to handle the specified number of clients, try with ${Math.max(0, slots)}`;
 }
 
 /** The connection limit of each HTTP port. The ports share the file descriptors that `maxclients` leaves. */
-export function httpPlaces(config: NodeConfig, openFilesMax: number | null): number {
+export function httpConnectionLimit(config: NodeConfig, openFilesMax: number | null): number {
   if (openFilesMax === null) return config.httpConnectionsMax;
   const ports = config.answersPort === null ? 1 : 2;
-  const files = Math.floor((placesWithin(openFilesMax, config) - config.maxClients) / ports);
-  const places = files - 2 * HTTP_LIMITS.spareConnectionsMax;
-  return Math.min(config.httpConnectionsMax, Math.max(places, HTTP_LIMITS.connectionsMin));
+  const files = Math.floor((clientSlotsWithin(openFilesMax, config) - config.maxClients) / ports);
+  const slots = files - 2 * HTTP_LIMITS.spareConnectionsMax;
+  return Math.min(config.httpConnectionsMax, Math.max(slots, HTTP_LIMITS.connectionsMin));
 }

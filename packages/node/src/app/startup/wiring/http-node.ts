@@ -1,15 +1,15 @@
 /** Connects the HTTP API to the components of a running node. */
-import type { AnswersView } from "../../../search/semantic-cache/answers-view.ts";
+import type { SemanticCacheView } from "../../../search/semantic-cache/answers-view.ts";
 import type { AtRestService } from "../../../security/encryption-at-rest/at-rest-service.ts";
 import type { AuditService } from "../../../security/audit/audit-service.ts";
 import type { NodeConfig } from "../../../config/node-config.ts";
-import type { AnswerCounts } from "../../../server/http/semantic-cache/answer-counts.ts";
-import { AnswerService } from "../../../server/http/semantic-cache/answer-service.ts";
+import type { SemanticCacheCounts } from "../../../server/http/semantic-cache/answer-counts.ts";
+import { SemanticCacheService } from "../../../server/http/semantic-cache/answer-service.ts";
 import type { DrainControl, HttpNode, ReloadedFiles } from "../../../server/http/api/http-node.ts";
-import type { TokenBook } from "../../../server/http/tokens/token-book.ts";
+import type { TokenRegistry } from "../../../server/http/tokens/token-book.ts";
 import type { Replica } from "../../../cluster/replica/replica.ts";
 import type { RespServer } from "../../../server/redis/server.ts";
-import type { SessionBook } from "../../../server/http/console/session-book.ts";
+import type { ConsoleSessions } from "../../../server/http/console/session-book.ts";
 import { semanticCacheBackend } from "./semantic-cache-backend.ts";
 import { consoleBackend } from "./console-backend.ts";
 import type { Draining } from "../shutdown/draining.ts";
@@ -22,11 +22,11 @@ export interface HttpNodeParts {
   readonly audit: AuditService;
   readonly certificates: NodeCertificates;
   readonly atRest: AtRestService | null;
-  readonly tokens: TokenBook;
+  readonly tokens: TokenRegistry;
   readonly draining: Draining;
-  readonly sessions: SessionBook;
-  readonly answers: AnswersView;
-  readonly answerCounts: AnswerCounts;
+  readonly sessions: ConsoleSessions;
+  readonly answers: SemanticCacheView;
+  readonly answerCounts: SemanticCacheCounts;
 }
 
 export function httpNode(parts: HttpNodeParts): HttpNode {
@@ -39,7 +39,7 @@ export function httpNode(parts: HttpNodeParts): HttpNode {
     takeSnapshot: (done) => replica.snapshots.ask(done),
     reloadFiles: () => reloadFiles(parts),
     drain: drainControl(parts),
-    answers: new AnswerService({
+    answers: new SemanticCacheService({
       view: parts.answers,
       backend: semanticCacheBackend(server),
       nowMs: () => server.nowMs(),

@@ -60,7 +60,7 @@ export async function startAudit(start: AuditedStart): Promise<AuditService> {
 }
 
 /** Buffers peer rejections until the audit log opens, which requires the cluster ID. */
-export class HeldRefusals {
+export class BufferedPeerRejections {
   #trail: Pick<AuditTrail, "record"> | null = null;
   #held: PeerRefusal[] = [];
   /** The number of old rejections dropped from the full buffer. */

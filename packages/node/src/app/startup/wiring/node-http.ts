@@ -5,17 +5,20 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Logger } from "pino";
 import { hasEvictable } from "../../../engine/commands/memory-refusals.ts";
-import type { AnswersFacts, AnswersView } from "../../../search/semantic-cache/answers-view.ts";
+import type {
+  SemanticCacheFacts,
+  SemanticCacheView,
+} from "../../../search/semantic-cache/answers-view.ts";
 import type { AtRestService } from "../../../security/encryption-at-rest/at-rest-service.ts";
 import type { AuditService } from "../../../security/audit/audit-service.ts";
 import type { NodeConfig } from "../../../config/node-config.ts";
 import type { Settings } from "../../../config/settings.ts";
 import type { HandleRequest } from "../../../server/http/api/api-server.ts";
-import { AnswerCounts } from "../../../server/http/semantic-cache/answer-counts.ts";
+import { SemanticCacheCounts } from "../../../server/http/semantic-cache/answer-counts.ts";
 import { noRefusals } from "../../../server/http/counters.ts";
 import type { HttpServerHandle } from "../../../server/http/listener.ts";
 import { HTTP_LIMITS } from "../../../server/http/limits.ts";
-import { TokenBook } from "../../../server/http/tokens/token-book.ts";
+import { TokenRegistry } from "../../../server/http/tokens/token-book.ts";
 import { tokenFileProblem } from "../../../server/http/tokens/token-file.ts";
 import type {
   GossipMetricsSource,
@@ -25,7 +28,7 @@ import type {
 import type { Readiness } from "../../../cluster/replica/readiness.ts";
 import type { ShardMetricsSource } from "../../../diagnostics/metrics/shard-metrics.ts";
 import type { RespServer } from "../../../server/redis/server.ts";
-import { httpPlaces } from "./client-places.ts";
+import { httpConnectionLimit } from "./client-places.ts";
 import { httpTls } from "./client-tls.ts";
 import type { Draining } from "../shutdown/draining.ts";
 import { diskSpace } from "../../../platform/os/disk-space.ts";
@@ -35,7 +38,7 @@ import type { NodeAccess } from "./node-access.ts";
 import type { NodeCertificates } from "./node-certificates.ts";
 import type { RunningReplica } from "../boot/open-replica.ts";
 import type { StartProgress } from "../boot/start-progress.ts";
-import type { PlacesOptions } from "../../../server/http/connection-places.ts";
+import type { ConnectionSlotsOptions } from "../../../server/http/connection-places.ts";
 
 /** Serves health probes on `http-port` during startup. Does nothing unless the port is fixed. */
 export async function waitingServer(parts: {
@@ -63,14 +66,14 @@ export async function waitingServer(parts: {
 const PROBES_AFTER_MS = 1_000;
 
 /** Serves health probes while `work` is pending, if it takes long. */
-export async function answeringMeanwhile<T>(
+export async function withStartupProbes<T>(
   work: Promise<T>,
   ports: { readonly open: () => Promise<{ close(): Promise<void> }>; readonly logger: Logger },
 ): Promise<T> {
-  let room: Promise<{ close(): Promise<void> } | null> = Promise.resolve(null);
+  let probeServer: Promise<{ close(): Promise<void> } | null> = Promise.resolve(null);
   const timer = setTimeout(() => {
     // Only a warning: the real server needs the same port soon, and then fails the start with the cause.
-    room = ports.open().catch((error: unknown) => {
+    probeServer = ports.open().catch((error: unknown) => {
       ports.logger.warn(
         { err: error },
         "health probes are not served while the node reads its data from disk",
@@ -82,7 +85,7 @@ export async function answeringMeanwhile<T>(
     return await work;
   } finally {
     clearTimeout(timer);
-    await (await room)?.close();
+    await (await probeServer)?.close();
   }
 }
 
@@ -104,7 +107,7 @@ export async function startHttp(parts: {
   readonly draining: Draining;
   readonly progress: StartProgress;
   readonly openFilesMax: number | null;
-  readonly answers: AnswersView & AnswersFacts;
+  readonly answers: SemanticCacheView & SemanticCacheFacts;
   readonly logger: Logger;
 }): Promise<HttpServerHandle | null> {
   const { config, settings, view, running, server, access, audit, logger } = parts;
@@ -116,7 +119,7 @@ export async function startHttp(parts: {
   ]);
   const onError = (error: Error): void => logger.error({ err: error }, "an HTTP request failed");
   const monotonicNowMs = (): number => performance.now();
-  const tokens = await TokenBook.open({
+  const tokens = await TokenRegistry.open({
     settings: () => settings.current(),
     audit,
     logger,
@@ -128,17 +131,17 @@ export async function startHttp(parts: {
   });
   const refusals = noRefusals();
   const places = {
-    countMax: () => httpPlaces(settings.current(), parts.openFilesMax),
+    countMax: () => httpConnectionLimit(settings.current(), parts.openFilesMax),
     isLeaving: () =>
       parts.draining.isDraining || parts.draining.isDrained || parts.readiness.isCutOff(),
     onRefusal: () => void refusals.connections++,
   };
-  const answerCounts = new AnswerCounts();
+  const answerCounts = new SemanticCacheCounts();
   const createHandler = async (): Promise<HandleRequest> => {
     const { loadApiModules } = await import("../../../server/http/load-api-modules.ts");
     const { createApi } = await loadApiModules();
-    const { SessionBook } = await import("../../../server/http/console/session-book.ts");
-    const sessions = new SessionBook(view.nodeId, monotonicNowMs);
+    const { ConsoleSessions } = await import("../../../server/http/console/session-book.ts");
+    const sessions = new ConsoleSessions(view.nodeId, monotonicNowMs);
     return await createApi({
       node: httpNode({ ...parts, replica: running.replica, tokens, sessions, answerCounts }),
       gate: {
@@ -223,9 +226,9 @@ export interface FerrocachePortParts {
   readonly view: LiveReplicaView;
   readonly running: RunningReplica;
   readonly certificates: NodeCertificates;
-  readonly answers: AnswersView;
-  readonly answerCounts: AnswerCounts;
-  readonly places: PlacesOptions;
+  readonly answers: SemanticCacheView;
+  readonly answerCounts: SemanticCacheCounts;
+  readonly places: ConnectionSlotsOptions;
   readonly loadApi: () => Promise<HandleRequest>;
   readonly onError: (error: Error) => void;
 }

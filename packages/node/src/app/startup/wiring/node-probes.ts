@@ -2,7 +2,7 @@
 import { randomBytes } from "node:crypto";
 import { lookup } from "node:dns/promises";
 import { isIP } from "node:net";
-import { restingHeartbeatInterval } from "@ferrite/raft";
+import { idleHeartbeatInterval } from "@ferrite/raft";
 import type { Logger } from "pino";
 import { parseHostPort } from "../../../config/host-port.ts";
 import type { NodeConfig } from "../../../config/node-config.ts";
@@ -40,7 +40,7 @@ export async function startProbes(parts: {
       announce: config.gossipAnnounce,
       announceHost: parseHostPort(links.address)?.host ?? links.listenHost,
       linkQuietMs:
-        LINK_QUIET_HEARTBEATS * restingHeartbeatInterval(heartbeatIntervalMs, electionTimeoutMs),
+        LINK_QUIET_HEARTBEATS * idleHeartbeatInterval(heartbeatIntervalMs, electionTimeoutMs),
       leaderSilenceMsMin: electionTimeoutMs * ELECTION_TIMEOUT_PART,
     },
     {

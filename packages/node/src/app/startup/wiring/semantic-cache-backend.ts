@@ -1,12 +1,12 @@
 /** Runs semantic cache requests as ordinary clients of the RESP server, so that the same rules apply to them. */
 import { Verdict } from "@ferrite/acl";
 import { scopedUser } from "../../../security/authorization/scoped-user.ts";
-import { ANSWER_PREFIX } from "../../../search/semantic-cache/answer-place.ts";
+import { CACHE_KEY_PREFIX } from "../../../search/semantic-cache/answer-place.ts";
 import { needsConfirmation } from "../../../engine/commands/arguments/consistency-levels.ts";
-import type { AnswerIndex } from "../../../search/semantic-cache/answer-index.ts";
-import type { AnswerParts } from "../../../server/http/semantic-cache/answer-parts.ts";
+import type { SemanticCacheIndex } from "../../../search/semantic-cache/answer-index.ts";
+import type { CacheShardHandler } from "../../../server/http/semantic-cache/answer-parts.ts";
 import {
-  ANSWERS_CALL,
+  SEMANTIC_CACHE_CALL,
   type SemanticCacheBackend,
 } from "../../../server/http/semantic-cache/semantic-cache-backend.ts";
 import { HttpError } from "../../../server/http/http-error.ts";
@@ -15,16 +15,16 @@ import { APPLICATIONS_LEVEL, PACKED_ANSWERS_LEVEL } from "../../../engine/featur
 import type { RespServer } from "../../../server/redis/server.ts";
 import { consoleBackend } from "./console-backend.ts";
 
-const READS = [`%R~${ANSWER_PREFIX}*`, "+get"];
+const READS = [`%R~${CACHE_KEY_PREFIX}*`, "+get"];
 /**
  * The ACL rules of each scope. Reading and writing use separate key permissions, so combined scopes grant exactly their
  * union.
  */
 const RULES: Readonly<Record<TokenScope, readonly string[]>> = {
   read: READS,
-  write: [`%W~${ANSWER_PREFIX}*`, "+set", "+del"],
+  write: [`%W~${CACHE_KEY_PREFIX}*`, "+set", "+del"],
   // Administrators invalidate entries and list the most frequent questions.
-  admin: [...READS, `%W~${ANSWER_PREFIX}*`, "+del"],
+  admin: [...READS, `%W~${CACHE_KEY_PREFIX}*`, "+del"],
 };
 
 export function semanticCacheBackend(server: RespServer): SemanticCacheBackend {
@@ -43,7 +43,7 @@ export function semanticCacheBackend(server: RespServer): SemanticCacheBackend {
       client.conditions = conditions;
       if (rights.kind === "scopes") {
         const rules = [...rights.scopes].flatMap((scope) => RULES[scope]);
-        client.lendRights(
+        client.grantRights(
           scopedUser(server.access.catalogue, `token:${name}`, rules),
           server.guard.users(),
         );
@@ -87,11 +87,11 @@ export function semanticCacheBackend(server: RespServer): SemanticCacheBackend {
 }
 
 /** Every node serves the semantic cache requests of other shards, also without an HTTP port. The first request loads the handler. */
-export function serveAnswerParts(server: RespServer, index: AnswerIndex): void {
-  let parts: Promise<AnswerParts> | null = null;
-  server.shards.calls.serve(ANSWERS_CALL, (body, reply) => {
+export function serveAnswerParts(server: RespServer, index: SemanticCacheIndex): void {
+  let parts: Promise<CacheShardHandler> | null = null;
+  server.shards.calls.serve(SEMANTIC_CACHE_CALL, (body, reply) => {
     parts ??= import("../../../server/http/semantic-cache/answer-parts.ts").then(
-      (module) => new module.AnswerParts(index, semanticCacheBackend(server), server.shards),
+      (module) => new module.CacheShardHandler(index, semanticCacheBackend(server), server.shards),
     );
     parts
       .then((handler) => handler.handle(body))

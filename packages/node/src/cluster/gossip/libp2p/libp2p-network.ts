@@ -105,15 +105,15 @@ export class Libp2pNetwork implements GossipNetwork {
       pubsub,
       gate,
       topic: nameOf("facts"),
-      onHearing: (key) => events.onNeighbour(key),
+      onSubscribed: (key) => events.onNeighbour(key),
     });
     traffic.onFlood = (key) => {
-      gate.punish(key);
+      gate.ban(key);
       this.#connections.end(key);
     };
     for (const topic of GOSSIP_TOPICS) {
       pubsub.topicValidators.set(nameOf(topic), (_, message) =>
-        this.#judge(topic, message, events)
+        this.#validate(topic, message, events)
           ? TopicValidatorResult.Accept
           : TopicValidatorResult.Ignore,
       );
@@ -153,7 +153,7 @@ export class Libp2pNetwork implements GossipNetwork {
     await this.#parts.node.stop();
   }
 
-  #judge(topic: GossipTopic, message: Message, events: NetworkEvents): boolean {
+  #validate(topic: GossipTopic, message: Message, events: NetworkEvents): boolean {
     if (message.type !== "signed") return false;
     const author = keyOf(message.from);
     if (!this.#parts.gate.isSpeaker(author)) return false;

@@ -10,12 +10,12 @@ export class MemberGate implements ConnectionGater {
   strangersRefused = 0;
   #speakers: ReadonlySet<string> = new Set();
   /** The end of each ban, by key. */
-  readonly #punished = new Map<string, number>();
+  readonly #bannedUntilMs = new Map<string, number>();
 
   follow(speakers: ReadonlySet<string>): void {
     this.#speakers = speakers;
-    for (const key of this.#punished.keys()) {
-      if (!speakers.has(key)) this.#punished.delete(key);
+    for (const key of this.#bannedUntilMs.keys()) {
+      if (!speakers.has(key)) this.#bannedUntilMs.delete(key);
     }
   }
 
@@ -23,12 +23,12 @@ export class MemberGate implements ConnectionGater {
     return key !== null && this.#speakers.has(key);
   }
 
-  punish(key: string): void {
-    this.#punished.set(key, performance.now() + FLOOD_PENALTY_MS);
+  ban(key: string): void {
+    this.#bannedUntilMs.set(key, performance.now() + FLOOD_PENALTY_MS);
   }
 
-  isPunished(key: string): boolean {
-    return (this.#punished.get(key) ?? 0) > performance.now();
+  isBanned(key: string): boolean {
+    return (this.#bannedUntilMs.get(key) ?? 0) > performance.now();
   }
 
   // These are arrow functions, because libp2p calls them without `this`.
@@ -42,6 +42,6 @@ export class MemberGate implements ConnectionGater {
 
   #admits(peer: PeerId): boolean {
     const key = keyOf(peer);
-    return this.isSpeaker(key) && !this.isPunished(key);
+    return this.isSpeaker(key) && !this.isBanned(key);
   }
 }

@@ -14,20 +14,20 @@ import type { MemberGate } from "./member-gate.ts";
 import { keyOf, peerOf } from "./peer-keys.ts";
 
 /** The time that a connected neighbor has to subscribe. */
-const DEAF_MS = 3000;
+const SUBSCRIBE_TIMEOUT_MS = 3000;
 const DIAL_TIMEOUT_MS = 3000;
 const REDIAL_MS_MIN = 200;
 const REDIAL_MS_MAX = 10_000;
 /** The check intervals while a subscription is pending, and otherwise. */
-const LOOK_SOON_MS = 50;
-const LOOK_MS = 5000;
+const PENDING_CHECK_INTERVAL_MS = 50;
+const CHECK_INTERVAL_MS = 5000;
 
 interface Watched {
   neighbour: Neighbour;
   readonly peer: PeerId;
-  isHearing: boolean;
+  isSubscribed: boolean;
   /** Since when the neighbor has been connected but not subscribed, or null. */
-  deafSinceMs: number | null;
+  unsubscribedSinceMs: number | null;
   isDialing: boolean;
   dialAtMs: number;
   redialMs: number;
@@ -39,7 +39,7 @@ export interface ConnectionParts {
   readonly gate: MemberGate;
   /** A topic to which every neighbor subscribes. */
   readonly topic: string;
-  onHearing(key: string): void;
+  onSubscribed(key: string): void;
 }
 
 export class NeighbourConnections {
@@ -51,12 +51,12 @@ export class NeighbourConnections {
 
   constructor(parts: ConnectionParts) {
     this.#parts = parts;
-    parts.node.addEventListener("connection:open", () => this.#lookIn(0));
-    parts.node.addEventListener("connection:close", () => this.#lookIn(0));
+    parts.node.addEventListener("connection:open", () => this.#checkIn(0));
+    parts.node.addEventListener("connection:close", () => this.#checkIn(0));
   }
 
   get hearing(): number {
-    return [...this.#watched.values()].filter(({ isHearing }) => isHearing).length;
+    return [...this.#watched.values()].filter(({ isSubscribed }) => isSubscribed).length;
   }
 
   follow(neighbours: readonly Neighbour[]): void {
@@ -66,13 +66,13 @@ export class NeighbourConnections {
       this.#watched.delete(key);
       if (neighbour.isDialed) this.end(key);
     }
-    this.#endStrangers();
+    this.#closeNonMembers();
     for (const neighbour of neighbours) {
       const known = this.#watched.get(neighbour.key);
       if (known === undefined) this.#watched.set(neighbour.key, newlyWatched(neighbour));
       else known.neighbour = neighbour;
     }
-    this.#lookIn(0);
+    this.#checkIn(0);
   }
 
   /** Aborts instead of closing gracefully, so that the peer cannot delay it. */
@@ -88,7 +88,7 @@ export class NeighbourConnections {
   }
 
   /** The gate rejects only new connections, so existing ones of former members are closed here. */
-  #endStrangers(): void {
+  #closeNonMembers(): void {
     const { node, gate } = this.#parts;
     for (const connection of node.getConnections()) {
       if (gate.isSpeaker(keyOf(connection.remotePeer))) continue;
@@ -96,52 +96,53 @@ export class NeighbourConnections {
     }
   }
 
-  #lookIn(delayMs: number): void {
+  #checkIn(delayMs: number): void {
     if (this.#closing.signal.aborted) return;
     if (this.#timer !== null) clearTimeout(this.#timer);
-    this.#timer = setTimeout(() => this.#look(), delayMs);
+    this.#timer = setTimeout(() => this.#check(), delayMs);
   }
 
-  #look(): void {
+  #check(): void {
     const { pubsub, topic } = this.#parts;
     const nowMs = performance.now();
     const subscribed = new Set(pubsub.getSubscribers(topic).map(String));
-    let nextMs = LOOK_MS;
+    let nextMs = CHECK_INTERVAL_MS;
     for (const watched of this.#watched.values()) {
       const id = String(watched.peer);
-      const isHearing = subscribed.has(id) && pubsub.streamsOutbound.has(id);
-      nextMs = Math.min(nextMs, this.#lookAt(watched, isHearing, nowMs));
+      const isSubscribed = subscribed.has(id) && pubsub.streamsOutbound.has(id);
+      nextMs = Math.min(nextMs, this.#checkNeighbour(watched, isSubscribed, nowMs));
     }
-    this.#lookIn(nextMs);
+    this.#checkIn(nextMs);
   }
 
   /** Returns the delay until the next check. */
-  #lookAt(watched: Watched, isHearing: boolean, nowMs: number): number {
+  #checkNeighbour(watched: Watched, isSubscribed: boolean, nowMs: number): number {
     const { neighbour, peer } = watched;
     const isConnected = this.#parts.node.getConnections(peer).length > 0;
-    const isNews = isConnected && isHearing && !watched.isHearing;
-    watched.isHearing = isConnected && isHearing;
-    if (watched.isHearing) {
-      watched.deafSinceMs = null;
+    const isNew = isConnected && isSubscribed && !watched.isSubscribed;
+    watched.isSubscribed = isConnected && isSubscribed;
+    if (watched.isSubscribed) {
+      watched.unsubscribedSinceMs = null;
       watched.redialMs = REDIAL_MS_MIN;
-      if (isNews) this.#parts.onHearing(neighbour.key);
-      return LOOK_MS;
+      if (isNew) this.#parts.onSubscribed(neighbour.key);
+      return CHECK_INTERVAL_MS;
     }
     if (!isConnected) {
-      watched.deafSinceMs = null;
-      return neighbour.isDialed ? this.#dialWhenDue(watched, nowMs) : LOOK_MS;
+      watched.unsubscribedSinceMs = null;
+      return neighbour.isDialed ? this.#dialWhenDue(watched, nowMs) : CHECK_INTERVAL_MS;
     }
-    watched.deafSinceMs ??= nowMs;
-    if (nowMs - watched.deafSinceMs > DEAF_MS) {
+    watched.unsubscribedSinceMs ??= nowMs;
+    if (nowMs - watched.unsubscribedSinceMs > SUBSCRIBE_TIMEOUT_MS) {
       this.deafEnded++;
-      watched.deafSinceMs = null;
+      watched.unsubscribedSinceMs = null;
       this.end(neighbour.key);
     }
-    return LOOK_SOON_MS;
+    return PENDING_CHECK_INTERVAL_MS;
   }
 
   #dialWhenDue(watched: Watched, nowMs: number): number {
-    if (watched.isDialing || this.#parts.gate.isPunished(watched.neighbour.key)) return LOOK_MS;
+    if (watched.isDialing || this.#parts.gate.isBanned(watched.neighbour.key))
+      return CHECK_INTERVAL_MS;
     if (nowMs < watched.dialAtMs) return watched.dialAtMs - nowMs;
     watched.isDialing = true;
     void this.#dial(watched).finally(() => {
@@ -149,9 +150,9 @@ export class NeighbourConnections {
       // Jitter keeps members that lost the same neighbor from redialing at the same time.
       watched.dialAtMs = performance.now() + watched.redialMs * (0.5 + Math.random() / 2);
       watched.redialMs = Math.min(watched.redialMs * 2, REDIAL_MS_MAX);
-      this.#lookIn(0);
+      this.#checkIn(0);
     });
-    return LOOK_MS;
+    return CHECK_INTERVAL_MS;
   }
 
   /** Never rejects. An unreachable neighbor is dialed again later. */
@@ -170,8 +171,8 @@ function newlyWatched(neighbour: Neighbour): Watched {
   return {
     neighbour,
     peer: peerOf(neighbour.key),
-    isHearing: false,
-    deafSinceMs: null,
+    isSubscribed: false,
+    unsubscribedSinceMs: null,
     isDialing: false,
     dialAtMs: 0,
     redialMs: REDIAL_MS_MIN,

@@ -10,14 +10,14 @@ export class NeighbourTraffic {
   bytesReceived = 0;
   floodsEnded = 0;
   onFlood: (key: string) => void = () => undefined;
-  readonly #allowances = new Map<
+  readonly #rateLimits = new Map<
     string,
     { readonly messages: TokenBucket; readonly bytes: TokenBucket }
   >();
 
   follow(speakers: ReadonlySet<string>): void {
-    for (const key of this.#allowances.keys()) {
-      if (!speakers.has(key)) this.#allowances.delete(key);
+    for (const key of this.#rateLimits.keys()) {
+      if (!speakers.has(key)) this.#rateLimits.delete(key);
     }
   }
 
@@ -26,18 +26,18 @@ export class NeighbourTraffic {
     const key = keyOf(from);
     if (key === null) return false;
     const nowMs = performance.now();
-    const allowance = this.#allowances.get(key) ?? {
+    const rateLimit = this.#rateLimits.get(key) ?? {
       messages: new TokenBucket(NEIGHBOUR_MESSAGES, nowMs),
       bytes: new TokenBucket(NEIGHBOUR_BYTES, nowMs),
     };
-    this.#allowances.set(key, allowance);
+    this.#rateLimits.set(key, rateLimit);
     this.messagesReceived += messages;
     this.bytesReceived += bytes;
     // An RPC with only control data counts as one message.
     const isWithin =
-      allowance.messages.take(Math.max(messages, 1), nowMs) && allowance.bytes.take(bytes, nowMs);
+      rateLimit.messages.take(Math.max(messages, 1), nowMs) && rateLimit.bytes.take(bytes, nowMs);
     if (isWithin) return true;
-    this.#allowances.delete(key);
+    this.#rateLimits.delete(key);
     this.floodsEnded++;
     this.onFlood(key);
     return false;

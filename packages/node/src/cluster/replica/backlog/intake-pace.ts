@@ -5,17 +5,17 @@
  */
 import type { AppendResponse, Index, Message } from "@ferrite/raft";
 
-export interface IntakePacePorts {
+export interface AppendBackpressurePorts {
   readonly unappliedBytesMax: number;
   unappliedBytes(): number;
   commitIndex(): Index;
 }
 
-export class IntakePace {
-  readonly #ports: IntakePacePorts;
+export class AppendBackpressure {
+  readonly #ports: AppendBackpressurePorts;
   #held: AppendResponse | null = null;
 
-  constructor(ports: IntakePacePorts) {
+  constructor(ports: AppendBackpressurePorts) {
     this.#ports = ports;
   }
 

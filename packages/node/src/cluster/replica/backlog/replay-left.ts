@@ -22,7 +22,7 @@ export interface ReplayPorts
 }
 
 /** `machine` must hold the state of the snapshot. */
-export function replayLeft(
+export function replayOlderLog(
   { ends }: LeftEntries,
   machine: StateMachine,
   ports: ReplayPorts,

@@ -7,7 +7,10 @@ import type { AwaitedRead, ReadCommand } from "../../../engine/commands/command.
 import { nameIn } from "../../../engine/commands/arguments/database.ts";
 import { UNBLOCKED } from "../../../engine/commands/error-texts.ts";
 import type { Argv } from "../../../engine/resp/argv.ts";
-import { SERVED_AT_ONCE_MIN, type ApplyPace } from "../../../engine/state-machine/apply-pace.ts";
+import {
+  SERVED_AT_ONCE_MIN,
+  type ApplyTimeSlice,
+} from "../../../engine/state-machine/apply-pace.ts";
 import { asBuffer } from "../../../engine/state-machine/batch.ts";
 import type { AwaitedReads } from "../../../engine/state-machine/key-changes.ts";
 import { ReleasingMap } from "../../../engine/state-machine/releasing-map.ts";
@@ -110,7 +113,7 @@ export class BlockedReads implements AwaitedReads {
     for (const key of this.#byKey.keys()) this.#ready.add(key);
   }
 
-  serve(pace: ApplyPace | null): boolean {
+  serve(pace: ApplyTimeSlice | null): boolean {
     const wasInterrupted = this.#serving !== null;
     const serving = (this.#serving ??= this.#serveReady());
     for (let count = 1; serving.next().done !== true; count++) {

@@ -29,7 +29,7 @@ export class BlockedWrite implements WriteClient, BlockedWriteRequest {
   readonly #owner: BlockedWriteOwner;
   /** Its ID in the wait queues, or null while it is not queued. */
   waiterId: number | null = null;
-  /** When it leaves the queue to run again; see `WaitingPlace.retryAfterMs`. */
+  /** When it leaves the queue to run again; see `WaitTarget.retryAfterMs`. */
   retryAtMs: number = Infinity;
   /** A claim is in flight. */
   isClaiming = false;
@@ -89,14 +89,14 @@ export class BlockedWrite implements WriteClient, BlockedWriteRequest {
   writeApplied(index: number): void {
     this.#finish();
     if (!this.hasLeft) this.client.writeApplied(index);
-    this.#tellEnd(false);
+    this.#notifyEnd(false);
   }
 
   writeFailed(errorText: string): void {
     this.#finish();
     this.isUnknown = errorText.startsWith("UNKNOWNOUTCOME");
     if (!this.hasLeft) this.client.writeFailed(errorText);
-    this.#tellEnd(false);
+    this.#notifyEnd(false);
   }
 
   // ---- Cancellation -------------------------------------------------------------------------------------------
@@ -127,7 +127,7 @@ export class BlockedWrite implements WriteClient, BlockedWriteRequest {
 
   /** The cancellation has failed so far. The client gets its reply now and does not wait for the retry. */
   endFailed(errorText: string): void {
-    if (this.ending === "withdrawn") this.#tellEnd(true);
+    if (this.ending === "withdrawn") this.#notifyEnd(true);
     else this.writeFailed(errorText);
     this.hasLeft = true;
   }
@@ -137,17 +137,17 @@ export class BlockedWrite implements WriteClient, BlockedWriteRequest {
     const { client, ending } = this;
     if (ending === null || this.isOver) return;
     this.#finish();
-    if (this.hasLeft) return this.#tellEnd(false);
+    if (this.hasLeft) return this.#notifyEnd(false);
     if (ending === "error") client.writeFailed(UNBLOCKED);
     else if (ending === "timeout") {
       client.replyForWrite().nullArray();
       client.writeApplied(index);
     }
-    this.#tellEnd(true);
+    this.#notifyEnd(true);
   }
 
   /** Calls back at most once, because the write may still be served after its cancellation has failed. */
-  #tellEnd(hasEnded: boolean): void {
+  #notifyEnd(hasEnded: boolean): void {
     const onEnd = this.#onEnd;
     this.#onEnd = null;
     onEnd?.(hasEnded);

@@ -41,7 +41,7 @@ export interface BlockedWritesPorts extends GiveBackPorts {
   /** Submits a write, and returns an error reply if it is rejected. `aclRevision` defaults to the current one. */
   submit(bytes: Buffer, userId: number, client: WriteClient, aclRevision?: number): string | null;
   /** Pushes the commit index to another node whose blocked clients are affected. `nodeKey` has the form of `ownKey`. */
-  tellCommit(nodeKey: string): void;
+  sendCommit(nodeKey: string): void;
 }
 
 /** The interval between scans for orphaned waiters of this node. */
@@ -55,7 +55,7 @@ const MAY_BE_SERVED =
 export class BlockedWrites implements WaitingListener, BlockedWriteOwner {
   readonly giveBacks: GiveBacks;
   readonly #ports: BlockedWritesPorts;
-  readonly #coming: ComingKeys = new ComingKeys();
+  readonly #coming: UncommittedPushes = new UncommittedPushes();
   /** The queued writes, by waiter ID. */
   readonly #inLine = new ReleasingMap<number, BlockedWrite>();
   /** Failed submissions to retry at the next tick. */
@@ -174,7 +174,7 @@ export class BlockedWrites implements WaitingListener, BlockedWriteOwner {
   /** Undefined if the waiter belongs to another node or its client is gone. */
   #writeOf(waiter: Waiter): BlockedWrite | undefined {
     if (waiter.node === this.#ports.ownKey()) return this.#inLine.get(waiter.id);
-    this.#ports.tellCommit(waiter.node);
+    this.#ports.sendCommit(waiter.node);
     return undefined;
   }
 
@@ -325,7 +325,7 @@ const RECORD_BYTES_MAX = 4096;
  * Finds the keys to which uncommitted entries in the local log add elements, so that a blocked client can claim without waiting for the
  * commit. This is safe because the claim follows the entry in the log, and finds nothing if the entry is discarded.
  */
-export class ComingKeys {
+export class UncommittedPushes {
   readonly #reader: BatchReader = new BatchReader();
   readonly #argv: Argv = new Argv();
 

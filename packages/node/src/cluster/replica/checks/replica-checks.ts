@@ -40,7 +40,7 @@ export function newStateChecks(
       members: () => votersOf(replica),
       submit: (bytes, userId, client) => around.submit(bytes, userId, client),
       alarm: (alarm) => replica.members.alarm(alarm),
-      judged: (verdict) => ports.events.stateJudged?.(verdict),
+      judged: (verdict) => ports.events.statesCompared?.(verdict),
       // Deferred, because the replica must not stop in the middle of apply.
       diverged: (text) => ports.defer(() => around.fail(new ReplicaError("STATE_DIVERGED", text))),
     },

@@ -19,7 +19,7 @@ import {
 } from "../../../engine/state-machine/internal-writes.ts";
 import type { StateMachine } from "../../../engine/state-machine/state-machine.ts";
 import type { WriteClient } from "../../../engine/state-machine/write-client.ts";
-import { BUSY, judgeStates, type StateVoters } from "./state-verdict.ts";
+import { BUSY, compareStates, type StateVoters } from "./state-verdict.ts";
 import type {
   StateReport,
   StateVerdict,
@@ -64,7 +64,7 @@ interface OpenCheck {
   readonly index: Index;
   readonly reports: Map<NodeId, StateReport>;
   readonly endsAtMs: number;
-  isTold: boolean;
+  isReported: boolean;
 }
 
 export class StateChecks implements StateChecksView {
@@ -122,7 +122,7 @@ export class StateChecks implements StateChecksView {
     const nowMs = this.#ports.monotonicMs();
     this.#writeAlarms();
     const open = this.#open;
-    if (open !== null && !open.isTold && nowMs >= open.endsAtMs) this.#tell(open);
+    if (open !== null && !open.isReported && nowMs >= open.endsAtMs) this.#tell(open);
     if (this.#intervalMs === 0) return;
     if (this.#doubtedIndex !== null) this.#askInDoubt(nowMs);
     if (nowMs < this.#nextAtMs) return;
@@ -160,7 +160,7 @@ export class StateChecks implements StateChecksView {
   }
 
   #askInDoubt(nowMs: number): void {
-    const isOneOpen = this.#open?.isTold === false;
+    const isOneOpen = this.#open?.isReported === false;
     if (isOneOpen || nowMs < this.#doubtsAgainAtMs || !this.#ports.isCaughtUp()) return;
     this.#doubtsAgainAtMs = nowMs + DOUBT_INTERVAL_MS;
     this.check(() => undefined);
@@ -172,7 +172,7 @@ export class StateChecks implements StateChecksView {
 
   #begin(id: string, index: Index): void {
     const nowMs = this.#ports.monotonicMs();
-    if (this.#open !== null && !this.#open.isTold) this.#tell(this.#open);
+    if (this.#open !== null && !this.#open.isReported) this.#tell(this.#open);
     if (this.#walk !== null) {
       this.#walk.hash.cancel();
       this.#walk = null;
@@ -189,10 +189,10 @@ export class StateChecks implements StateChecksView {
       return;
     }
     const endsAtMs = nowMs + STATE_REPORT_TIMEOUT_MS;
-    this.#open = { id, index, reports: new Map(), endsAtMs, isTold: false };
+    this.#open = { id, index, reports: new Map(), endsAtMs, isReported: false };
     const state = this.#ports.machine();
     if (state.keyspace.isWalked) this.#report(BUSY);
-    else this.#walk = { hash: beginStateHash(state.keyspace), rest: state.restHash() };
+    else this.#walk = { hash: beginStateHash(state.keyspace), rest: state.metadataHash() };
   }
 
   #report(report: StateReport): void {
@@ -204,7 +204,7 @@ export class StateChecks implements StateChecksView {
 
   #reported(open: OpenCheck, origin: NodeId, report: StateReport): void {
     open.reports.set(origin, report);
-    const verdict = judgeStates(
+    const verdict = compareStates(
       { checkId: open.id, index: open.index },
       open.reports,
       this.#ports.members(),
@@ -231,16 +231,16 @@ export class StateChecks implements StateChecksView {
     const known = this.#ports.machine().members.alarms();
     for (const [nodeId, text] of this.#alarms) {
       const isRaised = known.some((alarm) => alarm.kind === STATE_ALARM && alarm.nodeId === nodeId);
-      const isNews = (text !== null) !== isRaised;
-      if (!isNews || this.#ports.alarm({ kind: STATE_ALARM, nodeId, text }))
+      const isChange = (text !== null) !== isRaised;
+      if (!isChange || this.#ports.alarm({ kind: STATE_ALARM, nodeId, text }))
         this.#alarms.delete(nodeId);
     }
   }
 
   #tell(open: OpenCheck): void {
-    open.isTold = true;
+    open.isReported = true;
     const check = { checkId: open.id, index: open.index };
-    const verdict = judgeStates(check, open.reports, this.#ports.members());
+    const verdict = compareStates(check, open.reports, this.#ports.members());
     this.#verdict = verdict;
     this.#ports.judged(verdict);
     for (const done of this.#waiting.get(open.id) ?? []) done(verdict);

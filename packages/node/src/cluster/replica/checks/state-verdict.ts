@@ -18,7 +18,7 @@ export interface StateVoters {
   readonly others: readonly NodeId[];
 }
 
-export function judgeStates(
+export function compareStates(
   check: { readonly checkId: string; readonly index: number },
   reports: ReadonlyMap<NodeId, StateReport>,
   { voters, others }: StateVoters,

@@ -10,7 +10,7 @@
  */
 import type { Index, Term } from "@ferrite/raft";
 import type { LogWrite, LogWriter, Vote } from "@ferrite/storage";
-import type { DiskAnswers } from "../../../engine/commands/views/disk-facts.ts";
+import type { DiskStallFacts } from "../../../engine/commands/views/disk-facts.ts";
 import type { ReplicaLimits } from "../options.ts";
 
 export interface DiskWatchOptions {
@@ -120,7 +120,7 @@ export class DiskWatch implements LogWriter {
     return this.#isStalled;
   }
 
-  get answers(): DiskAnswers {
+  get answers(): DiskStallFacts {
     return { stalledMs: this.#isStalled ? this.#waitedMs() : null, stalls: this.#stalls };
   }
 

@@ -276,9 +276,9 @@ class IndexRatio {
   }
 }
 
-const TELL_INTERVAL_MS = 500;
+const REPORT_INTERVAL_MS = 500;
 /** How long a reported limit stays valid. */
-const HEARD_MS = 2000;
+const REPORT_VALID_MS = 2000;
 /** A member reports its limit once it uses this share of it. */
 const NEAR = 0.9;
 
@@ -290,7 +290,7 @@ export class MemoryLimits {
   /** Bytes; 0: this node has no limit. */
   own: number;
   readonly #told: Map<NodeId, { readonly bytes: number; readonly untilMs: number }> = new Map();
-  #nextTellMs = 0;
+  #nextReportMs = 0;
 
   constructor(own: number) {
     this.own = own;
@@ -307,13 +307,13 @@ export class MemoryLimits {
   }
 
   heard(from: NodeId, bytes: number, nowMs: number): void {
-    this.#told.set(from, { bytes, untilMs: nowMs + HEARD_MS });
+    this.#told.set(from, { bytes, untilMs: nowMs + REPORT_VALID_MS });
   }
 
   /** Whether to report the limit now. */
   isDue(usedBytes: number, nowMs: number): boolean {
-    if (this.own === 0 || usedBytes < this.own * NEAR || nowMs < this.#nextTellMs) return false;
-    this.#nextTellMs = nowMs + TELL_INTERVAL_MS;
+    if (this.own === 0 || usedBytes < this.own * NEAR || nowMs < this.#nextReportMs) return false;
+    this.#nextReportMs = nowMs + REPORT_INTERVAL_MS;
     return true;
   }
 }

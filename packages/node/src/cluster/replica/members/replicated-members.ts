@@ -71,7 +71,7 @@ export class ReplicatedMembers implements MembershipControl {
       appliedIndex: () => ports.machine().appliedIndex,
     });
     this.#followers.saw(this.table.change);
-    this.#tellPriorities();
+    this.#updatePriorities();
   }
 
   get table(): MembersTable {
@@ -156,12 +156,12 @@ export class ReplicatedMembers implements MembershipControl {
 
   changed(): void {
     this.#followers.saw(this.table.change);
-    this.#tellPriorities();
+    this.#updatePriorities();
     for (const listener of this.#listeners) listener();
   }
 
   /** The core uses the priorities for leadership transfers and elections. */
-  #tellPriorities(): void {
+  #updatePriorities(): void {
     const priorities = this.table.all().map(({ record }) => [record.id, record.priority] as const);
     this.#ports.core.setPriorities(new Map(priorities));
   }

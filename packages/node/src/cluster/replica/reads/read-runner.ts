@@ -10,7 +10,7 @@ import type {
 import type { Reader } from "../write-path.ts";
 import type { DocumentSearchView } from "../../../engine/commands/views/document-search-view.ts";
 import type { ElementSearchView } from "../../../engine/commands/views/element-search-view.ts";
-import type { WaitingLine } from "../../../engine/commands/waiting-line.ts";
+import type { WaitQueues } from "../../../engine/commands/waiting-line.ts";
 import { withDatabase } from "../../../engine/commands/arguments/database.ts";
 import { readCommandRecord } from "../../../engine/state-machine/command-record.ts";
 import type { Argv } from "../../../engine/resp/argv.ts";
@@ -31,9 +31,9 @@ class ReadContext implements KeyContext {
   slots: SlotOwnership;
   budget: Budget;
   nowMs = 0;
-  leavesNoTrace = false;
+  skipsTouch = false;
   lookups: LookupCounters = { hits: 0, misses: 0 };
-  line: WaitingLine | undefined = undefined;
+  line: WaitQueues | undefined = undefined;
   elements: ElementSearchView | undefined = undefined;
   documents: DocumentSearchView | undefined = undefined;
   reader: Reader | undefined = undefined;
@@ -53,7 +53,7 @@ class ReadContext implements KeyContext {
 }
 
 /** Blocked reads consume nothing, so they need no queue order. */
-class ReadLine implements WaitingLine {
+class ReadLine implements WaitQueues {
   hasJoined = false;
 
   isTaken(): boolean {
@@ -101,7 +101,7 @@ export class ReadRunner {
     context.argv = argv;
     context.reply = reply;
     context.nowMs = nowMs;
-    context.leavesNoTrace = reader.noTouch;
+    context.skipsTouch = reader.noTouch;
     context.reader = reader;
     const output = reply instanceof RespReply ? reply : null;
     const mark = output?.mark() ?? 0;
@@ -156,7 +156,7 @@ export class ReadRunner {
     context.argv = this.#awaitedArgv;
     context.reply = reply;
     context.nowMs = nowMs;
-    context.leavesNoTrace = reader.noTouch;
+    context.skipsTouch = reader.noTouch;
     return withDatabase(keyspace, reader.database, () => command.waits!.serve(context));
   }
 }

@@ -15,13 +15,13 @@ import {
 } from "../../../engine/state-machine/internal-writes.ts";
 import type { StateMachine } from "../../../engine/state-machine/state-machine.ts";
 import { isTransaction } from "../../../engine/state-machine/transaction-record.ts";
-import type { LogPlace } from "./log-place.ts";
+import type { CommandPosition } from "./log-place.ts";
 
 const SKIPPED = encodeInternalWrite(InternalWrite.Skipped, []);
 
 /** Describes a logged command and the writes after it. It omits the arguments, which may be secret. */
 export interface LogRest {
-  readonly place: LogPlace;
+  readonly place: CommandPosition;
   /** The command's name, or null for an internal write. */
   readonly name: string | null;
   /** The user's name as a byte string. Null for a node's own write or a deleted user. */

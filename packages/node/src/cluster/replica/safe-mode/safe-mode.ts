@@ -3,7 +3,7 @@ import type { Entry, NodeId } from "@ferrite/raft";
 import type { RecoveredLog } from "@ferrite/storage";
 import type { StateMachine } from "../../../engine/state-machine/state-machine.ts";
 import type { ApplyProgress } from "./apply-progress.ts";
-import { comparePlaces, placeText, type LogPlace } from "./log-place.ts";
+import { comparePositions, positionText, type CommandPosition } from "./log-place.ts";
 import { describeCommand, type LogRest } from "./logged-command.ts";
 import {
   SKIP_VOTES_MAX,
@@ -28,7 +28,7 @@ export interface SafeModePorts extends Omit<SkipVotesPorts, "progress"> {
   monotonicMs(): number;
   machine(): StateMachine;
   /** Whether this process or an earlier one has finished the command. */
-  hasFinished(place: LogPlace): boolean;
+  hasFinished(place: CommandPosition): boolean;
   /** The node has entered safe mode. Call `tick` until `isHolding` is false, and then `resume`. */
   entered(command: LogRest, resume: (error: Error | null) => void): void;
 }
@@ -109,7 +109,7 @@ export class SafeMode {
 
   receive(from: NodeId, message: SkipMessage): void {
     const hold = this.#hold;
-    if (hold !== null && comparePlaces(message, hold.command.place) === 0) {
+    if (hold !== null && comparePositions(message, hold.command.place) === 0) {
       hold.replies.set(from, { state: message.state, atMs: this.#ports.monotonicMs() });
     }
     this.votes.receive(from, message);
@@ -132,11 +132,11 @@ export class SafeMode {
   }
 
   /** Carries out an operator's request. Returns why it is refused, or null. A skip is then put to the vote. */
-  request(action: "skip" | "retry", place: LogPlace): string | null {
+  request(action: "skip" | "retry", place: CommandPosition): string | null {
     const hold = this.#hold;
     if (hold === null) return "this node is not in safe mode";
-    if (comparePlaces(place, hold.command.place) !== 0) {
-      return `this node is stopped at ${placeText(hold.command.place)}, not at ${placeText(place)}`;
+    if (comparePositions(place, hold.command.place) !== 0) {
+      return `this node is stopped at ${positionText(hold.command.place)}, not at ${positionText(place)}`;
     }
     const state = this.votes.stateOf(place);
     if (state === "voted" || state === "skipped") {
@@ -180,7 +180,7 @@ export class SafeMode {
     });
   }
 
-  #progress(place: LogPlace): ReturnType<SkipVotesPorts["progress"]> {
+  #progress(place: CommandPosition): ReturnType<SkipVotesPorts["progress"]> {
     const { appliedIndex, isWithinEntry } = this.#ports.machine();
     if (appliedIndex >= place.index || this.#ports.hasFinished(place)) return "applied";
     const hold = this.#hold;
@@ -193,7 +193,7 @@ export class SafeMode {
     return command.lastTimeMs - command.timeMs > this.#ports.lateWriteMsMax;
   }
 
-  #suspectIn({ index, term }: Entry): LogPlace | undefined {
+  #suspectIn({ index, term }: Entry): CommandPosition | undefined {
     const suspect = this.#suspect;
     if (suspect === null || suspect.index !== index || suspect.term !== term) return undefined;
     return this.votes.stateOf(suspect) === "skipped" ? undefined : suspect;
@@ -201,7 +201,7 @@ export class SafeMode {
 
   #release({ command }: Hold): void {
     const suspect = this.#suspect;
-    if (suspect !== null && comparePlaces(suspect, command.place) === 0) this.#suspect = null;
+    if (suspect !== null && comparePositions(suspect, command.place) === 0) this.#suspect = null;
     this.#hold = null;
   }
 

@@ -9,13 +9,13 @@
  * late or repeated, and any member may crash at any time.
  */
 import type { Entry, NodeId } from "@ferrite/raft";
-import { comparePlaces, placeText, type LogPlace } from "./log-place.ts";
+import { comparePositions, positionText, type CommandPosition } from "./log-place.ts";
 import { withoutCommand } from "./logged-command.ts";
 
 /** Votes are kept for the life of a data directory. Each takes an operator's command. */
 export const SKIP_VOTES_MAX = 1000;
 
-export interface SkipVote extends LogPlace {
+export interface SkipVote extends CommandPosition {
   readonly state: "voted" | "skipped" | "refused";
   /** The members just before the entry. A later member cannot get past the entry unless one of these has. */
   readonly members: readonly NodeId[];
@@ -35,7 +35,7 @@ export interface SkipVotesPorts {
   save(votes: readonly SkipVote[], changed: SkipVote): boolean;
   send(to: NodeId, message: SkipMessage): void;
   /** Null while the command's entry is partly applied: it is too late to change the entry, and too early to refuse. */
-  progress(place: LogPlace): "pending" | "applied" | null;
+  progress(place: CommandPosition): "pending" | "applied" | null;
 }
 
 export class SkipVotes {
@@ -53,7 +53,7 @@ export class SkipVotes {
     return this.#votes;
   }
 
-  stateOf(place: LogPlace): SkipState | null {
+  stateOf(place: CommandPosition): SkipState | null {
     return this.#find(place)?.state ?? this.#ports.progress(place);
   }
 
@@ -62,14 +62,14 @@ export class SkipVotes {
   }
 
   /** Votes or refuses, unless this node has done so before. */
-  vote({ index, command }: LogPlace, members: readonly NodeId[]): void {
+  vote({ index, command }: CommandPosition, members: readonly NodeId[]): void {
     const state = this.stateOf({ index, command });
     if (state === "applied") this.#store({ index, command, members, state: "refused" });
     if (state === "pending") this.#store({ index, command, members, state: "voted" });
   }
 
   /** Asks the members for their states. */
-  ask(place: LogPlace, members: readonly NodeId[]): void {
+  ask(place: CommandPosition, members: readonly NodeId[]): void {
     for (const id of members) if (id !== this.#ports.nodeId) this.#send(id, place, members, true);
   }
 
@@ -95,21 +95,21 @@ export class SkipVotes {
   }
 
   #count(vote: SkipVote, voter: NodeId): void {
-    const voters = this.#voters.get(placeText(vote)) ?? new Set([this.#ports.nodeId]);
-    this.#voters.set(placeText(vote), voters.add(voter));
+    const voters = this.#voters.get(positionText(vote)) ?? new Set([this.#ports.nodeId]);
+    this.#voters.set(positionText(vote), voters.add(voter));
     if (vote.members.every((id) => voters.has(id))) this.#store({ ...vote, state: "skipped" });
   }
 
-  #find(place: LogPlace): SkipVote | undefined {
-    return this.#votes.find((vote) => comparePlaces(vote, place) === 0);
+  #find(place: CommandPosition): SkipVote | undefined {
+    return this.#votes.find((vote) => comparePositions(vote, place) === 0);
   }
 
   #store(vote: SkipVote): void {
-    const votes = [...this.#votes.filter((other) => comparePlaces(other, vote) !== 0), vote];
+    const votes = [...this.#votes.filter((other) => comparePositions(other, vote) !== 0), vote];
     if (votes.length <= SKIP_VOTES_MAX && this.#ports.save(votes, vote)) this.#votes = votes;
   }
 
-  #send(to: NodeId, place: LogPlace, members: readonly NodeId[], wantsReply: boolean): void {
+  #send(to: NodeId, place: CommandPosition, members: readonly NodeId[], wantsReply: boolean): void {
     const { index, command } = place;
     const state = this.stateOf(place);
     if (state === null) return;

@@ -7,23 +7,23 @@ export interface TakenSnapshot {
   readonly keys: number;
 }
 
-export type SnapshotAnswer =
+export type SnapshotCallback =
   | { readonly ok: true; readonly snapshot: TakenSnapshot }
   | { readonly ok: false; readonly errorText: string };
 
 interface Question {
   readonly minimumIndex: Index;
-  readonly done: (answer: SnapshotAnswer) => void;
+  readonly done: (answer: SnapshotCallback) => void;
 }
 
-export class AskedSnapshots {
+export class SnapshotRequests {
   #waiting: readonly Question[] = [];
 
   get isWaiting(): boolean {
     return this.#waiting.length > 0;
   }
 
-  add(minimumIndex: Index, done: (answer: SnapshotAnswer) => void): void {
+  add(minimumIndex: Index, done: (answer: SnapshotCallback) => void): void {
     this.#waiting = [...this.#waiting, { minimumIndex, done }];
   }
 

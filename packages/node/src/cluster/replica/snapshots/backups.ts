@@ -5,7 +5,7 @@
 import type { Entry, Index, SnapshotMeta } from "@ferrite/raft";
 import { encodeEntries, type SnapshotStore } from "@ferrite/storage";
 import type { BackupReader, BackupsView } from "../../../engine/commands/views/backups-view.ts";
-import type { SnapshotAnswer } from "./asked-snapshots.ts";
+import type { SnapshotCallback } from "./asked-snapshots.ts";
 
 /** Each backup may pin a separate file as large as the whole data set. */
 export const BACKUPS_MAX = 4;
@@ -36,8 +36,8 @@ export interface BackupsPorts {
   confirm(done: (errorText: string | null) => void): void;
   /** See RaftCoreApi. */
   appliedEntries(after: Index, bytesMax: number): readonly Entry[] | null;
-  /** See SnapshotKeeper.ask. */
-  take(done: (answer: SnapshotAnswer) => void): void;
+  /** See SnapshotManager.ask. */
+  take(done: (answer: SnapshotCallback) => void): void;
 }
 
 export class Backups implements BackupsView {

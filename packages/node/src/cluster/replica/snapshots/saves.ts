@@ -1,11 +1,11 @@
 /** Snapshot requests from commands such as SAVE, and the statistics for INFO. */
 import type { SaveFacts, SavesView } from "../../../engine/commands/views/saves-view.ts";
-import type { SnapshotAnswer } from "./asked-snapshots.ts";
+import type { SnapshotCallback } from "./asked-snapshots.ts";
 
 export interface SavesPorts {
   monotonicMs(): number;
-  /** See SnapshotKeeper.ask. */
-  ask(done: (answer: SnapshotAnswer) => void): void;
+  /** See SnapshotManager.ask. */
+  ask(done: (answer: SnapshotCallback) => void): void;
 }
 
 export class Saves implements SavesView {

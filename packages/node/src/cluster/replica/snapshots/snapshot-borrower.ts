@@ -1,6 +1,6 @@
 /** Fetches the chunks that the leader announces from the follower that serves the snapshot (snapshot-sources.ts). */
 import type { NodeId, SnapshotChunk } from "@ferrite/raft";
-import type { LentChunk, PeerPayload } from "../transport.ts";
+import type { DelegatedChunk, PeerPayload } from "../transport.ts";
 
 /** The limit on outstanding chunk requests. Beyond it the oldest is dropped, and the leader announces it again. */
 export const WANTED_MAX = 16;
@@ -9,7 +9,7 @@ const ASK_AGAIN_TIMEOUTS = 0.5;
 
 type Bytes = Extract<PeerPayload, { readonly kind: "chunkBytes" }>;
 
-export interface SnapshotBorrowerPorts {
+export interface SnapshotFetcherPorts {
   readonly electionTimeoutMs: number;
   monotonicMs(): number;
   send(to: NodeId, payload: PeerPayload): boolean;
@@ -17,20 +17,20 @@ export interface SnapshotBorrowerPorts {
   received(chunk: SnapshotChunk): void;
 }
 
-export class SnapshotBorrower {
-  readonly #ports: SnapshotBorrowerPorts;
+export class SnapshotFetcher {
+  readonly #ports: SnapshotFetcherPorts;
   /** By request ID, oldest first. */
-  readonly #wanted: Map<number, { readonly chunk: LentChunk; readonly askedAtMs: number }> =
+  readonly #wanted: Map<number, { readonly chunk: DelegatedChunk; readonly askedAtMs: number }> =
     new Map();
   #nextRequestId: number;
 
-  constructor(ports: SnapshotBorrowerPorts, firstRequestId: number) {
+  constructor(ports: SnapshotFetcherPorts, firstRequestId: number) {
     this.#ports = ports;
     this.#nextRequestId = firstRequestId;
   }
 
   /** Handles the leader's announcement of a chunk. */
-  announced(chunk: LentChunk): void {
+  announced(chunk: DelegatedChunk): void {
     const nowMs = this.#ports.monotonicMs();
     const known = [...this.#wanted].find(([, wanted]) => isSame(wanted.chunk, chunk));
     const askedAgoMs = nowMs - (known?.[1].askedAtMs ?? -Infinity);
@@ -67,7 +67,7 @@ export class SnapshotBorrower {
   }
 }
 
-function isSame(one: LentChunk, other: LentChunk): boolean {
+function isSame(one: DelegatedChunk, other: DelegatedChunk): boolean {
   return (
     one.term === other.term &&
     one.from === other.from &&

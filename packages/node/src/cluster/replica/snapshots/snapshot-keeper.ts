@@ -10,23 +10,23 @@ import type {
 } from "@ferrite/raft";
 import type { LogRetention } from "../backlog/log-retention.ts";
 import type { ReplicaLimits, ReplicaOptions, ReplicaPorts } from "../options.ts";
-import { AskedSnapshots, type SnapshotAnswer } from "./asked-snapshots.ts";
+import { SnapshotRequests, type SnapshotCallback } from "./asked-snapshots.ts";
 import { Backups } from "./backups.ts";
 import { Saves } from "./saves.ts";
 import { SnapshotInstaller } from "./snapshot-installer.ts";
-import { SnapshotLoans } from "./snapshot-loans.ts";
+import { DelegatedSnapshots } from "./snapshot-loans.ts";
 import { SnapshotTaker } from "./snapshot-taker.ts";
 import { isSnapshotDue, snapshotTurn, type SnapshotTurn } from "./snapshot-turns.ts";
 import { ReplicaError } from "../../../engine/state-machine/errors.ts";
 import type { StateMachine } from "../../../engine/state-machine/state-machine.ts";
-import type { SnapshotLoan } from "../transport.ts";
+import type { DelegationMessage } from "../transport.ts";
 
 /** After a failure the next attempt waits this long. */
 const RETRY_MS = 5000;
 /** The delay before a snapshot that could not be stored is requested again. */
 const RECEIVE_AGAIN_MS = 1000;
 
-export interface SnapshotKeeperOptions {
+export interface SnapshotManagerOptions {
   readonly core: RaftCoreApi;
   readonly ports: ReplicaPorts;
   readonly retention: LogRetention;
@@ -39,7 +39,7 @@ export interface SnapshotKeeperOptions {
   onRestored(meta: SnapshotMeta, machine: StateMachine): void;
   /** Delivers a chunk fetched from a follower as if the leader had sent it. */
   onChunk(chunk: SnapshotChunk): void;
-  /** See AppliedSide. */
+  /** See AppliedState. */
   readonly entries: {
     readonly isWithinEntry: boolean;
     readonly reachedIndex: Index;
@@ -59,23 +59,23 @@ export interface SnapshotKeeperOptions {
   schedule(): void;
 }
 
-export class SnapshotKeeper {
+export class SnapshotManager {
   readonly backups: Backups;
   readonly saves: Saves;
   readonly #core: RaftCoreApi;
   readonly #ports: ReplicaPorts;
   readonly #retention: LogRetention;
   readonly #limits: ReplicaLimits;
-  readonly #entries: SnapshotKeeperOptions["entries"];
+  readonly #entries: SnapshotManagerOptions["entries"];
   readonly #endOtherWalks: () => void;
   readonly #schedule: () => void;
   readonly #machine: () => StateMachine;
   readonly #installer: SnapshotInstaller;
-  readonly #loans: SnapshotLoans;
+  readonly #delegations: DelegatedSnapshots;
   #latest: SnapshotMeta | null;
   /** The number of keys in the latest snapshot. Null if an earlier process took it. */
   #latestKeys: number | null = null;
-  readonly #asked = new AskedSnapshots();
+  readonly #asked = new SnapshotRequests();
   #taker: SnapshotTaker | null = null;
   /** A snapshot was requested in the middle of an entry, and starts in the next round. */
   #takesSoon = false;
@@ -89,7 +89,7 @@ export class SnapshotKeeper {
   /** A snapshot whose transfer failed, and when to request it again. */
   #askAgain: { readonly meta: SnapshotMeta; readonly atMs: number } | null = null;
 
-  constructor(options: SnapshotKeeperOptions) {
+  constructor(options: SnapshotManagerOptions) {
     this.#core = options.core;
     this.#ports = options.ports;
     this.#retention = options.retention;
@@ -140,7 +140,7 @@ export class SnapshotKeeper {
       },
       take: (done) => this.ask(done),
     });
-    this.#loans = new SnapshotLoans({
+    this.#delegations = new DelegatedSnapshots({
       core: options.core,
       store: snapshots,
       incarnation: replica.incarnation,
@@ -171,7 +171,7 @@ export class SnapshotKeeper {
 
   /** The snapshot bytes that this node has served to others. */
   get sentBytes(): number {
-    return this.#sentBytes + this.#loans.lentBytes;
+    return this.#sentBytes + this.#delegations.servedBytes;
   }
 
   /** The number of snapshots taken since startup. */
@@ -206,7 +206,7 @@ export class SnapshotKeeper {
   }
 
   tick(): void {
-    this.#loans.tick();
+    this.#delegations.tick();
     this.backups.tick();
   }
 
@@ -219,7 +219,7 @@ export class SnapshotKeeper {
   }
 
   /** Calls `done` once: when a snapshot with everything applied so far is durable, or with an error. */
-  ask(done: (answer: SnapshotAnswer) => void): void {
+  ask(done: (answer: SnapshotCallback) => void): void {
     const index = this.#entries.reachedIndex;
     const latest = this.#latest;
     if (latest !== null && latest.index >= index) {
@@ -236,7 +236,7 @@ export class SnapshotKeeper {
     // The following entries must be on disk, because those only in memory may be evicted before the transfer finishes.
     const minimumIndex = Math.max(wanted.minimumIndex, this.#retention.removedIndex);
     const mayTake = this.latestIndex < minimumIndex;
-    this.#loans.find({ to, minimumIndex, mayTake }, (lent) => {
+    this.#delegations.find({ to, minimumIndex, mayTake }, (lent) => {
       if (lent === null) return this.#provideOwn(to, minimumIndex);
       this.#core.snapshotAvailable(to, lent.meta, lent.source);
       this.#schedule();
@@ -246,7 +246,7 @@ export class SnapshotKeeper {
   /** Sends a chunk of this node's snapshot, or announces a chunk that a follower serves. */
   sendChunk(chunk: SnapshotChunk, send: (filled: SnapshotChunk) => void): void {
     const source = chunk.source ?? null;
-    if (source !== null) return this.#loans.announce({ ...chunk, source });
+    if (source !== null) return this.#delegations.announce({ ...chunk, source });
     const range = { offsetBytes: chunk.offsetBytes, lengthBytes: chunk.lengthBytes };
     this.#ports.snapshots.read(chunk.meta, range, (error, data) => {
       if (error === null && data.length === chunk.lengthBytes) {
@@ -262,16 +262,16 @@ export class SnapshotKeeper {
   }
 
   /** Handles a message of a follower-served transfer. */
-  receiveLoan(from: NodeId, payload: SnapshotLoan): void {
-    this.#loans.receive(from, payload);
+  receiveDelegation(from: NodeId, payload: DelegationMessage): void {
+    this.#delegations.receive(from, payload);
   }
 
   disconnected(peer: NodeId): void {
-    this.#loans.disconnected(peer);
+    this.#delegations.disconnected(peer);
   }
 
   leaderChanged(): void {
-    this.#loans.leaderChanged();
+    this.#delegations.leaderChanged();
   }
 
   receive(chunk: SnapshotChunk): void {

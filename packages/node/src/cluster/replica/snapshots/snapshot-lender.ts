@@ -18,7 +18,7 @@ const NOTHING: Uint8Array = new Uint8Array(0);
 type Ask = Extract<PeerPayload, { readonly kind: "snapshotAsk" }>;
 type Read = Extract<PeerPayload, { readonly kind: "chunkRead" }>;
 
-export interface SnapshotLenderPorts {
+export interface SnapshotServerPorts {
   readonly incarnation: number;
   readonly store: Pick<SnapshotStore, "read">;
   /** The newest snapshot of this node. */
@@ -30,19 +30,19 @@ export interface SnapshotLenderPorts {
   send(to: NodeId, payload: PeerPayload): boolean;
 }
 
-export class SnapshotLender {
-  readonly #ports: SnapshotLenderPorts;
+export class SnapshotServer {
+  readonly #ports: SnapshotServerPorts;
   readonly #offered: Map<Index, SnapshotMeta> = new Map();
   #reading = 0;
-  #lentBytes = 0;
+  #servedBytes = 0;
 
-  constructor(ports: SnapshotLenderPorts) {
+  constructor(ports: SnapshotServerPorts) {
     this.#ports = ports;
   }
 
   /** The bytes served to other nodes. */
-  get lentBytes(): number {
-    return this.#lentBytes;
+  get servedBytes(): number {
+    return this.#servedBytes;
   }
 
   /** Replies to the leader's request for a snapshot. */
@@ -80,7 +80,7 @@ export class SnapshotLender {
 
   #answer(to: NodeId, { requestId }: Read, data: Uint8Array): void {
     if (this.#ports.send(to, { kind: "chunkBytes", requestId, data }))
-      this.#lentBytes += data.length;
+      this.#servedBytes += data.length;
   }
 
   #remember(meta: SnapshotMeta): void {

@@ -4,12 +4,16 @@
  */
 import type { Index, NodeId, RaftCoreApi, SnapshotChunk, SnapshotMeta } from "@ferrite/raft";
 import type { SnapshotStore } from "@ferrite/storage";
-import { SnapshotBorrower } from "./snapshot-borrower.ts";
-import { SnapshotLender } from "./snapshot-lender.ts";
-import { SnapshotSources, type LentSnapshot, type WantedLoan } from "./snapshot-sources.ts";
-import type { LentChunk, PeerPayload, SnapshotLoan } from "../transport.ts";
+import { SnapshotFetcher } from "./snapshot-borrower.ts";
+import { SnapshotServer } from "./snapshot-lender.ts";
+import {
+  SnapshotSources,
+  type DelegatedSnapshot,
+  type WantedDelegation,
+} from "./snapshot-sources.ts";
+import type { DelegatedChunk, PeerPayload, DelegationMessage } from "../transport.ts";
 
-export interface SnapshotLoansPorts {
+export interface DelegatedSnapshotsPorts {
   readonly core: RaftCoreApi;
   readonly store: Pick<SnapshotStore, "read">;
   readonly incarnation: number;
@@ -30,45 +34,45 @@ export interface SnapshotLoansPorts {
   received(chunk: SnapshotChunk): void;
 }
 
-export class SnapshotLoans {
+export class DelegatedSnapshots {
   readonly #core: RaftCoreApi;
   readonly #sources: SnapshotSources;
-  readonly #lender: SnapshotLender;
-  readonly #borrower: SnapshotBorrower;
+  readonly #server: SnapshotServer;
+  readonly #fetcher: SnapshotFetcher;
 
-  constructor(ports: SnapshotLoansPorts) {
+  constructor(ports: DelegatedSnapshotsPorts) {
     this.#core = ports.core;
     this.#sources = new SnapshotSources(ports, ports.firstRequestId);
-    this.#lender = new SnapshotLender(ports);
-    this.#borrower = new SnapshotBorrower(ports, ports.firstRequestId);
+    this.#server = new SnapshotServer(ports);
+    this.#fetcher = new SnapshotFetcher(ports, ports.firstRequestId);
   }
 
-  get lentBytes(): number {
-    return this.#lender.lentBytes;
+  get servedBytes(): number {
+    return this.#server.servedBytes;
   }
 
   /** Leader only. Finds a follower that can serve a snapshot. */
-  find(wanted: WantedLoan, done: (lent: LentSnapshot | null) => void): void {
+  find(wanted: WantedDelegation, done: (lent: DelegatedSnapshot | null) => void): void {
     this.#sources.find(wanted, done);
   }
 
   /** Leader only. Announces a chunk of a follower's snapshot to its receiver. */
-  announce(chunk: LentChunk): void {
+  announce(chunk: DelegatedChunk): void {
     if (!this.#sources.announce(chunk)) this.#core.snapshotUnavailable(chunk.to);
   }
 
-  receive(from: NodeId, payload: SnapshotLoan): void {
+  receive(from: NodeId, payload: DelegationMessage): void {
     switch (payload.kind) {
       case "snapshotAsk":
-        return this.#lender.asked(from, payload);
+        return this.#server.asked(from, payload);
       case "snapshotOffer":
         return this.#sources.answered(from, payload);
       case "chunkNotice":
-        return this.#borrower.announced(payload.chunk);
+        return this.#fetcher.announced(payload.chunk);
       case "chunkRead":
-        return this.#lender.read(from, payload);
+        return this.#server.read(from, payload);
       case "chunkBytes":
-        return this.#borrower.answered(from, payload);
+        return this.#fetcher.answered(from, payload);
     }
   }
 
@@ -77,7 +81,7 @@ export class SnapshotLoans {
   }
 
   disconnected(peer: NodeId): void {
-    this.#borrower.disconnected(peer);
+    this.#fetcher.disconnected(peer);
     for (const to of this.#sources.disconnected(peer)) this.#core.snapshotUnavailable(to);
   }
 

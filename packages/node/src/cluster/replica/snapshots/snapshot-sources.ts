@@ -10,7 +10,7 @@
  * leader has announced. If no follower can serve one, or the transfer stalls, the leader sends its own.
  */
 import type { Index, NodeId, RaftCoreApi, SnapshotMeta, SnapshotSource } from "@ferrite/raft";
-import type { LentChunk, PeerPayload, SnapshotOffer } from "../transport.ts";
+import type { DelegatedChunk, PeerPayload, SnapshotOffer } from "../transport.ts";
 
 /** The `_TIMEOUTS` constants are in election timeouts. A follower that does not reply within this time counts as having no snapshot. */
 const ANSWER_TIMEOUTS = 2;
@@ -40,9 +40,9 @@ export interface SnapshotSourcesPorts {
 }
 
 /** The receiver, the minimum index, and whether the source may take a new snapshot. */
-export type WantedLoan = Pick<Ask, "to" | "minimumIndex" | "mayTake">;
+export type WantedDelegation = Pick<Ask, "to" | "minimumIndex" | "mayTake">;
 
-export interface LentSnapshot {
+export interface DelegatedSnapshot {
   readonly meta: SnapshotMeta;
   readonly source: SnapshotSource;
 }
@@ -52,7 +52,7 @@ type Ask = Extract<PeerPayload, { readonly kind: "snapshotAsk" }>;
 interface Question {
   readonly ask: Ask;
   readonly asked: NodeId;
-  readonly done: (lent: LentSnapshot | null) => void;
+  readonly done: (lent: DelegatedSnapshot | null) => void;
   /** The deadline for taking the snapshot. */
   readonly endMs: number;
   deadlineMs: number;
@@ -60,7 +60,7 @@ interface Question {
   askAgainAtMs: number;
 }
 
-interface Loan {
+interface Delegation {
   readonly source: SnapshotSource;
   readonly index: Index;
   /** All bytes before this offset have been announced at least once. */
@@ -74,7 +74,7 @@ export class SnapshotSources {
   readonly #ports: SnapshotSourcesPorts;
   /** By receiver. */
   readonly #questions: Map<NodeId, Question> = new Map();
-  readonly #loans: Map<NodeId, Loan> = new Map();
+  readonly #delegations: Map<NodeId, Delegation> = new Map();
   /** The receiver and source pairs that have failed, and until when they are avoided. */
   readonly #avoided: Map<string, number> = new Map();
   #nextRequestId: number;
@@ -88,10 +88,10 @@ export class SnapshotSources {
    * Finds a follower to serve a snapshot. `done` is called once, at the latest on the next `find` for the same receiver, unless this node
    * loses leadership first.
    */
-  find(wanted: WantedLoan, done: (lent: LentSnapshot | null) => void): void {
+  find(wanted: WantedDelegation, done: (lent: DelegatedSnapshot | null) => void): void {
     const { to } = wanted;
     this.#end(to, null);
-    this.#loans.delete(to);
+    this.#delegations.delete(to);
     const asked = this.#choose(to);
     const ask = { kind: "snapshotAsk", requestId: this.#nextRequestId++, ...wanted } as const;
     if (asked === null || !this.#ports.send(asked, ask)) return done(null);
@@ -116,7 +116,7 @@ export class SnapshotSources {
       const source = { node: asked, incarnation };
       const movedAtMs = this.#ports.monotonicMs();
       const times = { movedAtMs, announcedAtMs: movedAtMs };
-      this.#loans.set(to, { source, index: meta.index, announcedBytes: 0, ...times });
+      this.#delegations.set(to, { source, index: meta.index, announcedBytes: 0, ...times });
       this.#end(to, { meta, source });
     } else if (offer.state === "beingTaken" && this.#canBeFollowed(offer.index, ask)) {
       question.askAgainAtMs = this.#inTimeouts(ASK_AGAIN_TIMEOUTS);
@@ -136,11 +136,11 @@ export class SnapshotSources {
   }
 
   /** Announces a chunk to the receiver. Returns false if the transfer has stalled and the source must be dropped. */
-  announce(chunk: LentChunk): boolean {
-    const loan = this.#loans.get(chunk.to);
-    if (loan !== undefined && isOf(loan, chunk) && !this.#isMoving(loan, chunk)) {
-      this.#avoid(chunk.to, loan.source.node);
-      this.#loans.delete(chunk.to);
+  announce(chunk: DelegatedChunk): boolean {
+    const delegation = this.#delegations.get(chunk.to);
+    if (delegation !== undefined && isOf(delegation, chunk) && !this.#isMoving(delegation, chunk)) {
+      this.#avoid(chunk.to, delegation.source.node);
+      this.#delegations.delete(chunk.to);
       return false;
     }
     // A lost notice is repeated later.
@@ -168,14 +168,14 @@ export class SnapshotSources {
     for (const [to, question] of this.#questions) {
       if (question.asked === peer) this.#end(to, null);
     }
-    const left = [...this.#loans].filter(([, { source }]) => source.node === peer);
-    for (const [to] of left) this.#loans.delete(to);
+    const left = [...this.#delegations].filter(([, { source }]) => source.node === peer);
+    for (const [to] of left) this.#delegations.delete(to);
     return left.map(([to]) => to);
   }
 
   leaderChanged(): void {
     this.#questions.clear();
-    this.#loans.clear();
+    this.#delegations.clear();
     this.#avoided.clear();
   }
 
@@ -185,36 +185,41 @@ export class SnapshotSources {
     if (!ports.lendsSnapshots(to)) return null;
     const nowMs = ports.monotonicMs();
     const followers = ports.core.status().progress;
-    for (const receiver of this.#loans.keys()) {
-      if (followers.get(receiver)?.state !== "snapshot") this.#loans.delete(receiver);
+    for (const receiver of this.#delegations.keys()) {
+      if (followers.get(receiver)?.state !== "snapshot") this.#delegations.delete(receiver);
     }
-    let best: { readonly id: NodeId; readonly loans: number; readonly matchIndex: Index } | null =
-      null;
+    let best: {
+      readonly id: NodeId;
+      readonly delegations: number;
+      readonly matchIndex: Index;
+    } | null = null;
     for (const [id, { state, active, matchIndex }] of followers) {
       if (id === to || state === "snapshot" || !active) continue;
       if (!ports.connected(id) || !ports.lendsSnapshots(id)) continue;
       if (this.#isAvoided(to, id, nowMs)) continue;
-      const loans = [...this.#loans.values()].filter(({ source }) => source.node === id).length;
+      const delegations = [...this.#delegations.values()].filter(
+        ({ source }) => source.node === id,
+      ).length;
       const isBetter =
         best === null ||
-        loans < best.loans ||
-        (loans === best.loans && matchIndex > best.matchIndex);
-      if (isBetter) best = { id, loans, matchIndex };
+        delegations < best.delegations ||
+        (delegations === best.delegations && matchIndex > best.matchIndex);
+      if (isBetter) best = { id, delegations, matchIndex };
     }
     return best?.id ?? null;
   }
 
-  #isMoving(loan: Loan, { offsetBytes, lengthBytes, meta }: LentChunk): boolean {
+  #isMoving(delegation: Delegation, { offsetBytes, lengthBytes, meta }: DelegatedChunk): boolean {
     const { electionTimeoutMs } = this.#ports;
     const nowMs = this.#ports.monotonicMs();
     const endBytes = offsetBytes + lengthBytes;
-    const wasAbsent = nowMs - loan.announcedAtMs > ABSENT_TIMEOUTS * electionTimeoutMs;
-    if (endBytes > loan.announcedBytes || wasAbsent) loan.movedAtMs = nowMs;
-    loan.announcedBytes = Math.max(loan.announcedBytes, endBytes);
-    loan.announcedAtMs = nowMs;
+    const wasAbsent = nowMs - delegation.announcedAtMs > ABSENT_TIMEOUTS * electionTimeoutMs;
+    if (endBytes > delegation.announcedBytes || wasAbsent) delegation.movedAtMs = nowMs;
+    delegation.announcedBytes = Math.max(delegation.announcedBytes, endBytes);
+    delegation.announcedAtMs = nowMs;
     const restoringMs =
-      loan.announcedBytes < meta.sizeBytes ? 0 : meta.sizeBytes / RESTORED_BYTES_PER_MS_MIN;
-    return nowMs - loan.movedAtMs <= PATIENCE_TIMEOUTS * electionTimeoutMs + restoringMs;
+      delegation.announcedBytes < meta.sizeBytes ? 0 : meta.sizeBytes / RESTORED_BYTES_PER_MS_MIN;
+    return nowMs - delegation.movedAtMs <= PATIENCE_TIMEOUTS * electionTimeoutMs + restoringMs;
   }
 
   #avoid(to: NodeId, source: NodeId): void {
@@ -229,17 +234,17 @@ export class SnapshotSources {
     return nowMs < (this.#avoided.get(`${to} ${source}`) ?? -Infinity);
   }
 
-  #end(to: NodeId, lent: LentSnapshot | null): void {
+  #end(to: NodeId, lent: DelegatedSnapshot | null): void {
     const question = this.#questions.get(to);
     this.#questions.delete(to);
     question?.done(lent);
   }
 }
 
-function isOf(loan: Loan, { meta, source }: LentChunk): boolean {
+function isOf(delegation: Delegation, { meta, source }: DelegatedChunk): boolean {
   return (
-    loan.index === meta.index &&
-    loan.source.node === source.node &&
-    loan.source.incarnation === source.incarnation
+    delegation.index === meta.index &&
+    delegation.source.node === source.node &&
+    delegation.source.incarnation === source.incarnation
   );
 }

@@ -23,7 +23,7 @@ export interface FreshnessPorts {
   /** This node is the only member, so no other node can change the users. */
   isAlone(): boolean;
   /** A leader is known, so any staleness is due to a missing confirmation or to this node's own lag, such as a full disk. */
-  hearsLeader(): boolean;
+  knowsLeader(): boolean;
   /** The first shard must confirm the users too. */
   needsFirstShard?(): boolean;
   /** Runs soon, after the I/O that is ready now. */
@@ -116,7 +116,7 @@ export class Freshness {
 
   /** The users are stale, and would not be without the time spent in slow commands. */
   #isDelayed(): boolean {
-    if (this.stalenessMs < this.#maxStalenessMs || !this.#ports.hearsLeader()) return false;
+    if (this.stalenessMs < this.#maxStalenessMs || !this.#ports.knowsLeader()) return false;
     const ageMs = this.#ports.monotonicMs() - this.#confirmed.askedAtMs;
     const busyMs = this.#ports.busyMs() - this.#confirmed.busyMs;
     return ageMs >= this.#maxStalenessMs && ageMs - busyMs < this.#maxStalenessMs;
@@ -181,7 +181,7 @@ function refusalText(stalenessMs: number, ports: FreshnessPorts): string {
     ports.needsFirstShard?.() === true
       ? "has had no confirmation from the first shard"
       : "hears the leader, but has not been confirmed up to date";
-  const what = ports.hearsLeader()
+  const what = ports.knowsLeader()
     ? `${unconfirmed} ${since}`
     : `has had no contact with a majority of the cluster ${since}`;
   return `CLUSTERDOWN this node ${what}, so its ACL state may be stale (acl-max-staleness-ms)`;

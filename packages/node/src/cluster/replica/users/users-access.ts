@@ -103,7 +103,7 @@ export class UsersAccess implements AccessState {
           return ports.confirm(done);
         },
         isAlone: () => ports.isAlone() && this.shared?.isSecondary !== true,
-        hearsLeader: () => ports.core.leader() !== null,
+        knowsLeader: () => ports.core.leader() !== null,
         needsFirstShard: () => this.shared?.needsFirstShard === true,
         defer: (run) => ports.defer(run),
       },

@@ -11,12 +11,12 @@ import type { ServiceState } from "../service-state.ts";
 import type { SessionVerdict } from "../../../engine/state-machine/sessions.ts";
 import type { ApplyListener } from "../../../engine/state-machine/apply-listener.ts";
 import type { WaitingListener } from "../../../engine/state-machine/waiting-listener.ts";
-import type { AwaitedReads, KeyHearer } from "../../../engine/state-machine/key-changes.ts";
+import type { AwaitedReads, KeyChangeListener } from "../../../engine/state-machine/key-changes.ts";
 import type { StateMachine } from "../../../engine/state-machine/state-machine.ts";
 import type { WriteClient } from "../../../engine/state-machine/write-client.ts";
 import type { SafeMode } from "../safe-mode/safe-mode.ts";
 
-export interface AppliedSidePorts {
+export interface AppliedStatePorts {
   readonly core: RaftCoreApi;
   readonly clock: LogicalClock;
   readonly proposals: Proposals;
@@ -44,15 +44,15 @@ export interface AppliedSidePorts {
   plan(): void;
 }
 
-export class AppliedSide {
-  readonly #ports: AppliedSidePorts;
+export class AppliedState {
+  readonly #ports: AppliedStatePorts;
   readonly #queue: ApplyQueue;
   readonly #listener: ApplyListener;
   #machine: StateMachine;
   /** The index of this process's newest write applied in this round, or 0. */
   #ownIndex = 0;
 
-  constructor(machine: StateMachine, ports: AppliedSidePorts) {
+  constructor(machine: StateMachine, ports: AppliedStatePorts) {
     this.#machine = machine;
     this.#ports = ports;
     this.#queue = new ApplyQueue(ports.safeMode);
@@ -77,8 +77,8 @@ export class AppliedSide {
   }
 
   /** The listener carries over to later state machines. */
-  set keyHearer(hearer: KeyHearer) {
-    this.#machine.changes.hearer = hearer;
+  set keyChangeListener(changeListener: KeyChangeListener) {
+    this.#machine.changes.changeListener = changeListener;
   }
 
   /** The blocked reads carry over to later state machines. */
@@ -154,7 +154,7 @@ export class AppliedSide {
     this.#ports.service.lacksKeys = true;
     this.#queue.clear();
     keyspace.clear();
-    changes.hearer?.stateReplaced();
+    changes.changeListener?.stateReplaced();
   }
 
   /** Replaces the state and the log with a received snapshot that is durable and restored. */

@@ -1,7 +1,7 @@
 /** Committed entries that wait to be applied. Each round applies a bounded amount, so that the event loop stays responsive. */
 import type { Entry, Index } from "@ferrite/raft";
 import type { ApplyListener } from "../../../engine/state-machine/apply-listener.ts";
-import type { ApplyPace } from "../../../engine/state-machine/apply-pace.ts";
+import type { ApplyTimeSlice } from "../../../engine/state-machine/apply-pace.ts";
 import type { StateMachine } from "../../../engine/state-machine/state-machine.ts";
 import type { SafeMode } from "../safe-mode/safe-mode.ts";
 import { mayChangeUsers } from "../users/pending-changes.ts";
@@ -23,7 +23,7 @@ const RECORDS_UNWATCHED = 4;
 /** The clock is checked after each of the first commands of a round, so that pipelined slow ones run one per round. */
 const FIRST_RECORDS_WATCHED = 16;
 
-export class ApplyQueue implements ApplyPace {
+export class ApplyQueue implements ApplyTimeSlice {
   /** The data size of the unapplied entries. */
   waitingBytes = 0;
   #passedBytes = 0;
@@ -116,7 +116,7 @@ export class ApplyQueue implements ApplyPace {
     this.#at = 0;
   }
 
-  #applyNext(machine: StateMachine, listener: ApplyListener, pace: ApplyPace | null): void {
+  #applyNext(machine: StateMachine, listener: ApplyListener, pace: ApplyTimeSlice | null): void {
     const stored = this.#entries[this.#at];
     const entry = this.#safeMode === undefined ? stored : this.#safeMode.admit(stored);
     this.isHeld = entry === null;

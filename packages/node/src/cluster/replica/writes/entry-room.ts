@@ -24,7 +24,7 @@ interface Appended {
 
 type Machine = Pick<StateMachine, "keyspace" | "appliedIndex" | "refusesWhenFull">;
 
-export class EntryRoom {
+export class CapacityCheck {
   readonly #machine: () => Machine;
   #unknownUpTo = 0;
   /** The unapplied entries that this leader has appended, oldest first. */

@@ -15,7 +15,7 @@ import {
 } from "../../../engine/state-machine/batch.ts";
 import type { EntryPool } from "../../../engine/state-machine/entry-pool.ts";
 import { CommitPush, type CommitPushPorts } from "./commit-push.ts";
-import { EntryRoom } from "./entry-room.ts";
+import { CapacityCheck } from "./entry-room.ts";
 import { ExpiryCycle, UserExpiryCycle } from "./expiry-cycle.ts";
 import { ForwardedWrites } from "./forwarding.ts";
 import type { LogicalClock } from "../logical-clock.ts";
@@ -50,7 +50,7 @@ export class EntryWriter {
   readonly #nodeKeys: Map<NodeId, string> = new Map();
   readonly #forwarded: ForwardedWrites;
   readonly #commitPush: CommitPush;
-  readonly #room: EntryRoom;
+  readonly #room: CapacityCheck;
   readonly #waiting: WaitingWrites;
   /** Whether the leader scans for expired keys. */
   expiresActively = true;
@@ -63,7 +63,7 @@ export class EntryWriter {
     this.#ports = ports;
     this.ownKey = keyOf(ports.nodeId);
     this.#commitPush = new CommitPush({ ...ports, push: () => ports.core.pushCommit() });
-    this.#room = new EntryRoom(() => ports.machine());
+    this.#room = new CapacityCheck(() => ports.machine());
     this.#waiting = new WaitingWrites({
       holds: (sizeBytes) => ports.holds(sizeBytes, this.#room.appendedSizeBytes),
       take: (from, batch) => this.#take(from, batch),
@@ -96,16 +96,16 @@ export class EntryWriter {
   }
 
   /** Leader only. Pushes the commit index to nodes whose clients wait for it, and to all nodes for a potentially slow entry. */
-  tellWaiting(): void {
+  sendCommitToWaiting(): void {
     const { core } = this.#ports;
-    this.#forwarded.tellWaiting(core.commitIndex());
+    this.#forwarded.sendCommitToWaiting(core.commitIndex());
     if (this.#longIndex === 0) return;
     core.pushCommit();
     if (core.commitIndex() >= this.#longIndex) this.#longIndex = 0;
   }
 
   /** Leader only. Pushes the commit index if no append will carry it. Returns true if another round is needed. */
-  tellCommit(): boolean {
+  sendCommit(): boolean {
     const { core } = this.#ports;
     return core.role() === "leader" && this.#commitPush.check(core.commitIndex(), core.lastIndex());
   }

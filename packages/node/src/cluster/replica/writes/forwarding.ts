@@ -48,7 +48,7 @@ export class ForwardedWrites {
   }
 
   /** Pushes the commit index to the nodes whose clients are waiting. */
-  tellWaiting(commitIndex: number): void {
+  sendCommitToWaiting(commitIndex: number): void {
     for (const [node, index] of this.#awaited) {
       this.#target.hurry(node);
       if (commitIndex >= index) this.#awaited.delete(node);

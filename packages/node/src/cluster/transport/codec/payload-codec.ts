@@ -3,7 +3,7 @@
  * of every write, so they are encoded by hand. The body of a forward is the sealed batch. `LAYOUTS` defines all others.
  */
 import type { NodeId } from "@ferrite/raft";
-import type { LeadershipWish } from "../../../engine/commands/views/leadership-control.ts";
+import type { LeadershipOperation } from "../../../engine/commands/views/leadership-control.ts";
 import { PROBE_SECRET_BYTES, type ProbeKey } from "../../../engine/membership/probe-links.ts";
 import { PeerError } from "../errors.ts";
 import type { PeerPayload } from "../../replica/transport.ts";
@@ -33,7 +33,7 @@ const WISH_KIND = enumeration(["transfer", "stepDown", "cancel"]);
 const NO_TARGET: NodeId = "00000000-0000-0000-0000-000000000000";
 
 /** kind u8 | has target u8 | target, 16 bytes (zero without one) */
-const WISH: Field<LeadershipWish> = {
+const WISH: Field<LeadershipOperation> = {
   size: () => 2 + NODE_ID_BYTES,
   write(writer, wish) {
     const target = wish.kind === "transfer" ? wish.target : null;
@@ -81,7 +81,7 @@ const LAYOUTS: Layouts = {
   appliedAnswer: [FrameKind.AppliedAnswer, { index: COUNT }],
   leadershipAsk: [FrameKind.LeadershipAsk, { requestId: COUNT, timeoutMs: COUNT, wish: WISH }],
   leadershipAnswer: [
-    FrameKind.LeadershipAnswer,
+    FrameKind.LeadershipResponse,
     {
       requestId: COUNT,
       answer: enumeration(["accepted", "notLeader", "nobody", "underWay", "nothing"]),
@@ -105,7 +105,7 @@ const LAYOUTS: Layouts = {
   messages: [FrameKind.Messages, { requestId: COUNT, bytes: REMAINING_BYTES }],
   receivers: [FrameKind.Receivers, { requestId: COUNT, bytes: REMAINING_BYTES }],
   subscriptionsAsk: [FrameKind.SubscriptionsAsk, { requestId: COUNT, bytes: REMAINING_BYTES }],
-  subscriptionsTell: [FrameKind.SubscriptionsTell, { requestId: COUNT, bytes: REMAINING_BYTES }],
+  subscriptionsTell: [FrameKind.SubscriptionsReply, { requestId: COUNT, bytes: REMAINING_BYTES }],
   wallClock: [FrameKind.WallClock, { wallMs: COUNT }],
   skipState: [
     FrameKind.SkipState,

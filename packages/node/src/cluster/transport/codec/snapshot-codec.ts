@@ -8,7 +8,7 @@
  *   configuration   4 x count u16 | 16 bytes per id
  */
 import type { Configuration, NodeId, SnapshotChunk, SnapshotMeta } from "@ferrite/raft";
-import type { LentChunk, SnapshotOffer } from "../../replica/transport.ts";
+import type { DelegatedChunk, SnapshotOffer } from "../../replica/transport.ts";
 import { PeerError } from "../errors.ts";
 import { NODE_ID, enumeration, type Field } from "./fields.ts";
 import type { LinkEnds } from "./frame.ts";
@@ -71,7 +71,7 @@ function readChunkHead(reader: FrameReader, { from, to }: LinkEnds, term: number
 
 // ---- Follower-served snapshots ----------------------------------------------------------------------------------
 
-export const ANNOUNCED_CHUNK: Field<LentChunk> = {
+export const ANNOUNCED_CHUNK: Field<DelegatedChunk> = {
   size: (chunk) => NODE_ID.size(chunk.source.node) + 8 + chunkHeadBytes(chunk),
   write(writer, chunk) {
     writer.nodeId(chunk.source.node);

@@ -23,17 +23,17 @@ export interface LinkTarget {
   readonly id: NodeId | null;
   readonly addresses: KnownAddresses;
   /** Whether the peer is configured but unknown to the cluster. */
-  readonly isStranger: boolean;
+  readonly isUnknownPeer: boolean;
 }
 
-const NOBODY: LinkedMembers = { members: [], welcome: [], removed: [], featureLevel: 0 };
+const NO_MEMBERS: LinkedMembers = { members: [], welcome: [], removed: [], featureLevel: 0 };
 
 export class DialTargets {
   readonly #self: NodeIdentity;
   readonly #configured: ReadonlyMap<string, string>;
   /** The founders and the nodes found at the seeds. The value is the node ID of one that claimed membership. */
   readonly #found: Map<string, NodeId | null>;
-  #linked: LinkedMembers = NOBODY;
+  #linked: LinkedMembers = NO_MEMBERS;
   #byName: ReadonlyMap<string, Member> = new Map();
   #byId: ReadonlyMap<NodeId, Member> = new Map();
   #removed: ReadonlySet<NodeId> = new Set();
@@ -68,7 +68,7 @@ export class DialTargets {
 
   /** Uses the founders as the members until the replica supplies the table. */
   begin(genesis: Genesis): void {
-    this.set({ ...NOBODY, members: genesis.members, isBehind: true });
+    this.set({ ...NO_MEMBERS, members: genesis.members, isBehind: true });
   }
 
   set(linked: LinkedMembers): void {
@@ -102,12 +102,12 @@ export class DialTargets {
    * @param id its node ID, if it claims to be a member
    */
   find(name: string, id: NodeId | null): boolean {
-    const isNews = !this.#trusted.has(name);
-    if (id === null && !isNews) return false;
+    const isChange = !this.#trusted.has(name);
+    if (id === null && !isChange) return false;
     if (!this.#found.has(name) && this.#found.size >= TRUSTED_MAX) return false;
     this.#found.set(name, id);
     this.#trusted = this.#namesTrusted();
-    return isNews;
+    return isChange;
   }
 
   named(name: string): Member | undefined {
@@ -146,7 +146,7 @@ export class DialTargets {
           configured: this.#configured.get(name) ?? null,
           others: member === undefined ? vouched : [member.peerAddress, ...vouched],
         },
-        isStranger: isFormed && member === undefined && vouched.length === 0,
+        isUnknownPeer: isFormed && member === undefined && vouched.length === 0,
       };
     });
   }

@@ -34,7 +34,7 @@ export class PeerDialer {
   readonly name: string;
   readonly addresses: DialAddresses;
   /** A peer that is configured but unknown to the cluster is dialed much less often. */
-  isStranger = false;
+  isUnknownPeer = false;
   readonly #gate: PeerGate;
   readonly #services: LinkServices & { random(): number };
   readonly #handlers: DialerHandlers;
@@ -260,6 +260,6 @@ export class PeerDialer {
   #delayMsAfter(failures: number): number {
     const { limits } = this.#services;
     const delayMs = reconnectDelayMs(failures, limits, this.#services.random());
-    return this.isStranger ? delayMs * limits.strangerDelayFactor : delayMs;
+    return this.isUnknownPeer ? delayMs * limits.unknownPeerDelayFactor : delayMs;
   }
 }

@@ -10,8 +10,8 @@ import type { SecureContext, SecureContextOptions, TLSSocket } from "node:tls";
 import type { X509Certificate } from "node:crypto";
 import { certificateNames } from "../../../platform/tls/certificate-names.ts";
 import type { LiveCredentials } from "../../../platform/tls/live-credentials.ts";
-import { judgePresented } from "../../../platform/tls/presented-chain.ts";
-import { tlsObjection } from "../../../platform/tls/tls-verdict.ts";
+import { checkPresented } from "../../../platform/tls/presented-chain.ts";
+import { opensslVerifyError } from "../../../platform/tls/tls-verdict.ts";
 import { fingerprintOf } from "../connection-refusal.ts";
 import type { ConnectionRefusal } from "../connection-refusal.ts";
 import { IdentityBindings } from "./identity-bindings.ts";
@@ -109,7 +109,7 @@ export class PeerGate {
   /** Verifies the peer's chain. Call it right after the handshake, before any I/O. */
   judge(socket: TLSSocket): Judgement {
     const credentials = this.#credentials.current();
-    const { chain, refusal } = judgePresented(socket, (each) =>
+    const { chain, refusal } = checkPresented(socket, (each) =>
       credentials.verify(each, "both", this.#clock.nowMs()),
     );
     const peer = chain[0] ?? null;
@@ -121,7 +121,7 @@ export class PeerGate {
       return refused(peer, "tlsVersion", "Peers speak TLS 1.3 only.");
     }
     if (refusal !== null) return refused(peer, refusal.reason, refusal.text);
-    const objection = tlsObjection(socket);
+    const objection = opensslVerifyError(socket);
     if (objection !== null) {
       return refused(peer, "untrusted", `TLS rejects the certificate (${objection}).`);
     }

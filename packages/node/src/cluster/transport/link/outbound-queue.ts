@@ -126,7 +126,7 @@ export class OutboundQueue {
   drain(done: () => void): void {
     this.#onDrained = done;
     this.release();
-    this.#tellDrained();
+    this.#notifyDrained();
   }
 
   /** Discards the ordered lane, including the rest of a partly sent frame. The link must close afterwards. */
@@ -196,7 +196,7 @@ export class OutboundQueue {
       }
       this.#write(parts, bytes, finished);
     }
-    this.#tellDrained();
+    this.#notifyDrained();
   }
 
   /** Pooled data always follows a header, so a write of one part has nothing to release. */
@@ -222,7 +222,7 @@ export class OutboundQueue {
     socket.uncork();
   }
 
-  #tellDrained(): void {
+  #notifyDrained(): void {
     const done = this.#onDrained;
     if (done !== null && this.#lane.bytes === 0) {
       this.#onDrained = null;

@@ -4,7 +4,7 @@
  */
 import type { NodeId } from "@ferrite/raft";
 import type { JoinRequest } from "../../../engine/membership/membership-ports.ts";
-import { judgeHello, refusalOfIdentity } from "./hello-check.ts";
+import { checkHello, refusalOfIdentity } from "./hello-check.ts";
 import type { HelloContext, HelloVerdict } from "./hello-check.ts";
 import { claimsMembership } from "../codec/hello.ts";
 import type { Hello } from "../codec/hello.ts";
@@ -106,10 +106,10 @@ export class Admission {
   }
 
   #judge(link: PeerLink, hello: Hello): HelloVerdict {
-    return judgeHello(hello, this.contextOf(link, hello));
+    return checkHello(hello, this.contextOf(link, hello));
   }
 
-  /** The local state that `judgeHello` needs. */
+  /** The local state that `checkHello` needs. */
   contextOf(link: PeerLink, hello: Hello): HelloContext {
     const { self, options, tokenHash, table } = this.#owner;
     const formation = this.#owner.formation();
@@ -147,7 +147,7 @@ export class Admission {
         this.refuse(link, hello.name, verdict.refusal);
         return;
       case "asking":
-        this.#hearAsking(link, hello);
+        this.#reportJoinRequest(link, hello);
         return;
       case "member":
         this.#admit(link, hello);
@@ -207,7 +207,7 @@ export class Admission {
   #openedDialed(link: PeerLink, hello: Hello, peer: PeerState): void {
     this.#owner.services.counters.linksOpened++;
     peer.dialer.opened(link);
-    peer.toldRefused = false;
+    peer.reportedRefused = false;
     this.#peers.answers(peer, hello.nodeId);
   }
 
@@ -238,7 +238,7 @@ export class Admission {
   }
 
   /** Reports a join request, and keeps the link open for the response. */
-  #hearAsking(link: PeerLink, hello: Hello): void {
+  #reportJoinRequest(link: PeerLink, hello: Hello): void {
     const { askingNodesMax } = this.#owner.services.limits;
     const before = this.#asking.get(hello.name);
     if (link.side === "accepted" && before === undefined && this.#asking.size >= askingNodesMax) {

@@ -39,12 +39,12 @@ export type HelloVerdict =
 const MEMBER: HelloVerdict = { kind: "member" };
 const ASKING: HelloVerdict = { kind: "asking" };
 
-export function judgeHello(hello: Hello, context: HelloContext): HelloVerdict {
+export function checkHello(hello: Hello, context: HelloContext): HelloVerdict {
   const refusal = refusalOfIdentity(hello, context);
   if (refusal !== null) return { kind: "refused", refusal };
   return context.clusterId === null
-    ? judgeUnformed(hello, context)
-    : judgeInCluster(hello, context, context.clusterId);
+    ? checkUnformed(hello, context)
+    : checkInCluster(hello, context, context.clusterId);
 }
 
 function refused(reason: Refusal["reason"], text: string): HelloVerdict {
@@ -87,7 +87,7 @@ export function refusalOfIdentity(hello: Hello, context: HelloContext): Refusal 
 }
 
 /** Before bootstrap, accepts trusted peers that already have a cluster or expect the same founders. */
-function judgeUnformed(hello: Hello, context: HelloContext): HelloVerdict {
+function checkUnformed(hello: Hello, context: HelloContext): HelloVerdict {
   if (!context.table.isTrusted(hello.name)) {
     return refused(
       "unknownMember",
@@ -114,7 +114,7 @@ function judgeUnformed(hello: Hello, context: HelloContext): HelloVerdict {
   );
 }
 
-function judgeInCluster(hello: Hello, context: HelloContext, clusterId: string): HelloVerdict {
+function checkInCluster(hello: Hello, context: HelloContext, clusterId: string): HelloVerdict {
   const { table } = context;
   if (hello.genesis !== null && hello.genesis.clusterId !== clusterId) {
     return refused(
@@ -137,10 +137,10 @@ function judgeInCluster(hello: Hello, context: HelloContext, clusterId: string):
         `"${hello.name}" knows none above ${hello.featureLevel}: run version ${context.selfVersion} or a later one there.`,
     );
   }
-  return judgeMember(hello, context, clusterId);
+  return checkMember(hello, context, clusterId);
 }
 
-function judgeMember(hello: Hello, context: HelloContext, clusterId: string): HelloVerdict {
+function checkMember(hello: Hello, context: HelloContext, clusterId: string): HelloVerdict {
   const { table } = context;
   const known = table.withId(hello.nodeId);
   if (known !== undefined) {
@@ -164,7 +164,7 @@ function judgeMember(hello: Hello, context: HelloContext, clusterId: string): He
   }
   // This node's table may be stale, so accept a claim of membership under a proven, trusted name.
   if (claimsMembership(hello)) {
-    return table.isTrusted(hello.name) ? MEMBER : refused("unknownMember", strangerText(hello));
+    return table.isTrusted(hello.name) ? MEMBER : refused("unknownMember", unknownPeerText(hello));
   }
   const isWelcome = registered !== undefined || table.isWelcome(hello.name);
   if (isWelcome || context.hasJoinToken()) return ASKING;
@@ -177,7 +177,7 @@ function judgeMember(hello: Hello, context: HelloContext, clusterId: string): He
   );
 }
 
-function strangerText(hello: Hello): string {
+function unknownPeerText(hello: Hello): string {
   return (
     `"${hello.name}" claims to be a member of this cluster, but no known member has confirmed ` +
     "that: if it is one, name it in peers."

@@ -17,9 +17,9 @@ export interface PeerState {
   /** The previous accepted link while it drains, or null. */
   predecessor: PeerLink | null;
   /** The node ID that was last reported to the replica as connected. Null if none was, or a disconnect was reported since. */
-  toldConnected: NodeId | null;
+  reportedConnected: NodeId | null;
   /** Whether a refused connection has been reported to the replica since the last open link. */
-  toldRefused: boolean;
+  reportedRefused: boolean;
 }
 
 /** All live links with a peer. */
@@ -62,8 +62,8 @@ export class PeerDirectory {
   }
 
   /** Whether any peer that the cluster knows has no open outgoing link. */
-  get isSomebodyMissing(): boolean {
-    return this.all().some(({ dialer }) => !dialer.isStranger && dialer.link?.isOpen !== true);
+  get isPeerUnlinked(): boolean {
+    return this.all().some(({ dialer }) => !dialer.isUnknownPeer && dialer.link?.isOpen !== true);
   }
 
   /** All links with peers. */
@@ -98,22 +98,22 @@ export class PeerDirectory {
   #take(target: LinkTarget, gate: PeerGate): void {
     const known = this.#byName.get(target.name);
     const peer = known ?? this.#make(target, gate);
-    peer.dialer.isStranger = target.isStranger;
-    const isNews = peer.dialer.addresses.setKnown(target.addresses);
+    peer.dialer.isUnknownPeer = target.isUnknownPeer;
+    const isChange = peer.dialer.addresses.setKnown(target.addresses);
     if (peer.id !== target.id) {
       if (peer.id !== null && this.#byId.get(peer.id) === peer) this.#byId.delete(peer.id);
       peer.id = target.id;
     }
     if (peer.id !== null) this.#byId.set(peer.id, peer);
     if (known === undefined) peer.dialer.start();
-    else if (isNews) peer.dialer.dialNow();
+    else if (isChange) peer.dialer.dialNow();
   }
 
   #make({ name, addresses }: LinkTarget, gate: PeerGate): PeerState {
     const dialer = new PeerDialer({ name, addresses, gate }, this.#services, this.#handlers);
     const noLinks = { accepted: null, predecessor: null };
-    const toldNothing = { toldConnected: null, toldRefused: false };
-    const peer: PeerState = { name, id: null, dialer, ...noLinks, ...toldNothing };
+    const nothingReported = { reportedConnected: null, reportedRefused: false };
+    const peer: PeerState = { name, id: null, dialer, ...noLinks, ...nothingReported };
     this.#byName.set(name, peer);
     return peer;
   }

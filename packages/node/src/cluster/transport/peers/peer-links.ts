@@ -40,7 +40,7 @@ export class PeerLinks {
   readonly #peers: PeerDirectory;
   readonly #admission: Admission;
   /** The configured names that have been logged as unknown to the cluster. */
-  readonly #toldStrangers = new Set<string>();
+  readonly #reportedUnknownPeers = new Set<string>();
   #cancelHints: (() => void) | null = null;
   readonly #watch: LinkWatch | null;
   readonly #search: PeerSearch | null;
@@ -127,7 +127,7 @@ export class PeerLinks {
   }
 
   /** Notifies the replica of every peer that is now reachable. */
-  tellAllConnected(): void {
+  reportAllConnected(): void {
     for (const peer of this.#peers.all()) {
       this.#tell(peer);
     }
@@ -159,7 +159,7 @@ export class PeerLinks {
     if (this.#gate === null) return;
     this.#follow();
     this.#admission.review(this.#all());
-    this.#tellStrangers();
+    this.#reportUnknownPeers();
   }
 
   #all(): readonly PeerLink[] {
@@ -178,15 +178,15 @@ export class PeerLinks {
     }
   }
 
-  #tellStrangers(): void {
+  #reportUnknownPeers(): void {
     if (this.#owner.table.isBehind) return;
-    for (const { name, isStranger } of this.#owner.table.targets()) {
-      if (isStranger === this.#toldStrangers.has(name)) continue;
-      if (!isStranger) {
-        this.#toldStrangers.delete(name);
+    for (const { name, isUnknownPeer } of this.#owner.table.targets()) {
+      if (isUnknownPeer === this.#reportedUnknownPeers.has(name)) continue;
+      if (!isUnknownPeer) {
+        this.#reportedUnknownPeers.delete(name);
         continue;
       }
-      this.#toldStrangers.add(name);
+      this.#reportedUnknownPeers.add(name);
       this.#owner.ports.logger.warn(
         { peer: name, clusterId: this.#owner.formation().genesis?.clusterId },
         "A configured peer is not a member of the cluster",
@@ -201,7 +201,7 @@ export class PeerLinks {
         this.#search?.hurry();
       },
       refused: (link, peer, refusal) => {
-        this.#tellRefusal(link, peer, refusal);
+        this.#reportRefusal(link, peer, refusal);
       },
       standingChanged: (peer) => {
         this.#tell(peer);
@@ -234,11 +234,11 @@ export class PeerLinks {
       onSilent: (link) => {
         if (link.side === "accepted") {
           const text = "The other side did not say hello in time.";
-          this.#tellRefusal(link, null, { reason: "handshakeTimeout", text });
+          this.#reportRefusal(link, null, { reason: "handshakeTimeout", text });
         }
       },
       onBroken: (link, refusal) => {
-        this.#tellRefusal(link, link.hello?.name ?? null, refusal);
+        this.#reportRefusal(link, link.hello?.name ?? null, refusal);
       },
       onRefusal: (link, refusal) => {
         this.#onRefusal(link, refusal);
@@ -318,17 +318,17 @@ export class PeerLinks {
       this.refusals.tell(refusal, { side: "dialed", remote, peer: name, certificate });
     }
     // A non-member was already logged once. Keep logging while a member is missing, because this peer may have a newer table.
-    if (!this.#toldStrangers.has(name) || this.#peers.isSomebodyMissing) {
+    if (!this.#reportedUnknownPeers.has(name) || this.#peers.isPeerUnlinked) {
       this.#complain(`dial ${name}`, fields, "A peer cannot be reached");
     }
     if (
       peer !== undefined &&
       isGone &&
       this.#owner.isActive() &&
-      !peer.toldRefused &&
+      !peer.reportedRefused &&
       peer.id !== null
     ) {
-      peer.toldRefused = true;
+      peer.reportedRefused = true;
       this.#owner.events.onDisconnected(peer.id, { refused: true });
     }
   }
@@ -336,9 +336,9 @@ export class PeerLinks {
   /** Notifies the replica when a peer becomes reachable or unreachable, once per change. */
   #tell(peer: PeerState): void {
     const id = this.#usable(peer)?.hello?.nodeId ?? null;
-    const before = peer.toldConnected;
+    const before = peer.reportedConnected;
     if (id === before) return;
-    peer.toldConnected = id;
+    peer.reportedConnected = id;
     if (before !== null) {
       this.#owner.services.counters.linksLost++;
       this.#owner.events.onDisconnected(before, { refused: false });
@@ -374,7 +374,7 @@ export class PeerLinks {
   /** Closes a link whose certificate is no longer valid. No further payload is sent or accepted. */
   #endLink(link: PeerLink, refusal: ConnectionRefusal): void {
     if (link.side === "accepted" && link.isEnding) return;
-    this.#tellRefusal(link, link.hello?.name ?? this.#peers.ofLink(link)?.name ?? null, refusal);
+    this.#reportRefusal(link, link.hello?.name ?? this.#peers.ofLink(link)?.name ?? null, refusal);
     const { text } = refusal;
     if (link.side === "accepted") {
       link.refuse({ reason: "wrongCertificate", text });
@@ -383,7 +383,7 @@ export class PeerLinks {
     }
   }
 
-  #tellRefusal(
+  #reportRefusal(
     link: PeerLink,
     peer: string | null,
     refusal: Pick<PeerRefusal, "reason" | "text">,

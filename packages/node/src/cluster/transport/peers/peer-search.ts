@@ -94,7 +94,7 @@ export class PeerSearch {
 
   #plan(): void {
     if (this.#isStopped) return;
-    if (!this.#isSomebodyMissing()) {
+    if (!this.#isPeerUnlinked()) {
       this.#rounds = 0;
       return;
     }
@@ -175,9 +175,9 @@ export class PeerSearch {
     if (claimsMembership(hello)) formation.hear(hello);
     if (!this.#isWanted(hello)) return;
     const { table } = this.#owner;
-    const isNews = table.find(hello.name, claimsMembership(hello) ? hello.nodeId : null);
+    const isChange = table.find(hello.name, claimsMembership(hello) ? hello.nodeId : null);
     const vouches = claimsMembership(hello) && hello.members !== null;
-    if ((vouches && table.vouch(hello.name, hello.members)) || isNews) this.#parts.follow();
+    if ((vouches && table.vouch(hello.name, hello.members)) || isChange) this.#parts.follow();
     this.#peers.named(hello.name)?.dialer.foundAt(address);
   }
 
@@ -209,8 +209,8 @@ export class PeerSearch {
     return claimsMembership(hello) || this.#owner.table.named(hello.name) !== undefined;
   }
 
-  #isSomebodyMissing(): boolean {
-    return this.#owner.isOutside() || this.#peers.isSomebodyMissing;
+  #isPeerUnlinked(): boolean {
+    return this.#owner.isOutside() || this.#peers.isPeerUnlinked;
   }
 
   /**

@@ -4,18 +4,18 @@
  */
 import { compareBytes, copyBytes } from "@ferrite/storage";
 
-const ROOM_BYTES = 256;
+const INITIAL_BYTES = 256;
 /** V8 allocates a typed array of this size cheaply. */
-const ROOM_STRINGS = 8;
+const INITIAL_STRINGS = 8;
 
 export class ByteStrings {
   count = 0;
   /** `buffer[start, end)` is the string that `seek` selected. */
-  buffer: Buffer = Buffer.allocUnsafe(ROOM_BYTES);
+  buffer: Buffer = Buffer.allocUnsafe(INITIAL_BYTES);
   start = 0;
   end = 0;
   /** The offset of each string, followed by the offset for the next one. */
-  #starts = new Float64Array(ROOM_STRINGS);
+  #starts = new Float64Array(INITIAL_STRINGS);
 
   add(bytes: Uint8Array, start: number, end: number): void {
     const at = this.#starts[this.count];
@@ -36,9 +36,9 @@ export class ByteStrings {
   }
 
   /** Selects the string with this index. */
-  seek(place: number): this {
-    this.start = this.#starts[place];
-    this.end = this.#starts[place + 1];
+  seek(index: number): this {
+    this.start = this.#starts[index];
+    this.end = this.#starts[index + 1];
     return this;
   }
 
@@ -57,8 +57,8 @@ export class ByteStrings {
   }
 
   handTo(sink: { bulkRange(buffer: Buffer, start: number, end: number): void }): void {
-    for (let place = 0; place < this.count; place++) {
-      sink.bulkRange(this.buffer, this.#starts[place], this.#starts[place + 1]);
+    for (let index = 0; index < this.count; index++) {
+      sink.bulkRange(this.buffer, this.#starts[index], this.#starts[index + 1]);
     }
   }
 }

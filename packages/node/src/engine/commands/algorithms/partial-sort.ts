@@ -40,8 +40,8 @@ class PartialSort<Item> {
     let end = behind;
     while (start < this.#part.to && end > this.#part.from) {
       if (end - start <= INSERTED_MAX) return this.#insertEach(start, end);
-      this.#swap(start, this.#divider(start, end));
-      const { below, above } = this.#divide(start, end);
+      this.#swap(start, this.#pivot(start, end));
+      const { below, above } = this.#partition(start, end);
       if (below < above) {
         this.sort(start, start + below);
         start = end - above;
@@ -53,7 +53,7 @@ class PartialSort<Item> {
   }
 
   /** Partitions around the first element. Returns the number of smaller and of greater elements. */
-  #divide(start: number, end: number): { readonly below: number; readonly above: number } {
+  #partition(start: number, end: number): { readonly below: number; readonly above: number } {
     // Elements equal to the pivot collect at both ends, and move to the middle afterwards.
     let equalBelow = start + 1;
     let low = start + 1;
@@ -87,7 +87,7 @@ class PartialSort<Item> {
     }
   }
 
-  #divider(start: number, end: number): number {
+  #pivot(start: number, end: number): number {
     const count = end - start;
     const middle = start + Math.floor(count / 2);
     if (count <= SINGLE_MAX) return middle;

@@ -110,7 +110,7 @@ export class BloomFilter {
   constructor(value: SketchValue) {
     this.value = value;
     addEffort(this.partCount);
-    for (let left = this.partCount; left > 1; left--) this.#newest = this.#behind(this.#newest);
+    for (let left = this.partCount; left > 1; left--) this.#newest = this.#nextPart(this.#newest);
   }
 
   static at(keyspace: KeyspaceApi, ref: EntryRef): BloomFilter {
@@ -171,7 +171,7 @@ export class BloomFilter {
     let at = HEADER_BYTES;
     for (let left = this.partCount; left > 0; left--) {
       parts.push(readPart(view, at));
-      at = this.#behind(at);
+      at = this.#nextPart(at);
     }
     return parts;
   }
@@ -211,12 +211,12 @@ export class BloomFilter {
         return { at: at + PART_HEADER_BYTES + inPart, bytesLeft: bytes - inPart };
       }
       before += bytes;
-      at = this.#behind(at);
+      at = this.#nextPart(at);
     }
     return null;
   }
 
-  #behind(part: number): number {
+  #nextPart(part: number): number {
     return part + PART_HEADER_BYTES + this.value.view.getUint32(part + PART_BYTES_AT, true);
   }
 
@@ -246,7 +246,7 @@ export class BloomFilter {
     let at = HEADER_BYTES;
     for (let left = this.partCount; left > 0; left--) {
       if (this.#covers(at, false)) return true;
-      at = this.#behind(at);
+      at = this.#nextPart(at);
     }
     return false;
   }

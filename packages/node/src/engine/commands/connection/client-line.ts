@@ -64,7 +64,7 @@ function clientFlags(client: ClientView): string {
     ["t", tracking !== null],
     ["R", tracking?.isRedirectBroken === true],
     ["B", tracking?.isBroadcast === true],
-    ["d", transaction.isOvertaken],
+    ["d", transaction.hasWatchedKeyChanged],
     ["e", client.noEvict],
     ["T", client.noTouch],
   ];

@@ -5,7 +5,7 @@ import type { Argv } from "../../resp/argv.ts";
 import type { Reply } from "../../resp/reply.ts";
 import { parseInteger } from "../arguments/integer.ts";
 import { quotedArgument } from "../registry/refusal.ts";
-import { secretsBehindAuth } from "../secret-arguments.ts";
+import { secretsAfterAuth } from "../secret-arguments.ts";
 import { awaitLogin, type LoginOutcome } from "./auth.ts";
 import type { Login } from "../views/access-view.ts";
 import { INVALID_CLIENT_NAME, isPrintable } from "./client-identity.ts";
@@ -48,7 +48,7 @@ export const hello: EdgeCommand = edge("hello", "connection", {
       ),
     ),
   ],
-  secretsOf: secretsBehindAuth,
+  secretsOf: secretsAfterAuth,
   history: [["6.2.0", "The protocol version became optional."]],
   run(context: LaterContext) {
     const { argv, reply } = context;

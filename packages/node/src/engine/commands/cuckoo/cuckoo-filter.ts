@@ -264,25 +264,25 @@ export class CuckooFilter {
     const { bytes } = this.value;
     const { bucketSize, iterations } = this.settings;
     const moved: number[] = [];
-    let homeless = this.#fingerprint;
+    let displaced = this.#fingerprint;
     let bucket = this.#bucket;
     for (let step = 0; step < iterations; step++) {
       const slot = this.#slotOf(part, bucket) + (step % bucketSize);
       const evicted = bytes[slot];
-      bytes[slot] = homeless;
-      homeless = evicted;
+      bytes[slot] = displaced;
+      displaced = evicted;
       moved.push(slot);
-      bucket = otherBucket(bucket, homeless);
+      bucket = otherBucket(bucket, displaced);
       const free = this.#findInBucket(EMPTY, this.#slotOf(part, bucket));
       if (free >= 0) {
-        bytes[free] = homeless;
+        bytes[free] = displaced;
         return true;
       }
     }
     for (const slot of moved.toReversed()) {
       const settled = bytes[slot];
-      bytes[slot] = homeless;
-      homeless = settled;
+      bytes[slot] = displaced;
+      displaced = settled;
     }
     return false;
   }

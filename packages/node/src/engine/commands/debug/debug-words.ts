@@ -126,6 +126,6 @@ function runSleep({ argv, reply, server }: LaterContext): void {
   if (seconds > SLEEP_SECONDS_MAX) {
     return reply.error(`ERR DEBUG SLEEP takes up to ${SLEEP_SECONDS_MAX} seconds`);
   }
-  if (seconds > 0) server.standStill(seconds * 1000);
+  if (seconds > 0) server.blockProcess(seconds * 1000);
   return reply.ok();
 }

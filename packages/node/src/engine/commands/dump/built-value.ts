@@ -8,7 +8,7 @@ import { SEEK_NS } from "../costs.ts";
 import { MEMBER_BYTES } from "../combination-costs.ts";
 
 /** Stores the collected members as one type. */
-interface Making {
+interface CollectionBuilder {
   /** Builds the value in bulk. Returns false if there are too few members for that. */
   build(): boolean;
   /** The fallback: creates the value, which then receives the members through `add`. */
@@ -18,20 +18,20 @@ interface Making {
 
 export class BuiltValue extends RestoredValue {
   readonly #members: MemberList = this.keyspace.sets.memberList();
-  #making: Making | null = null;
+  #builder: CollectionBuilder | null = null;
 
   override end(): boolean {
     const members = this.#members;
-    if (this.#making !== null) {
-      if (this.#making.build()) return true;
-      this.#making.begin();
-      for (let place = 0; place < members.count; place++) this.#making.add(members.seek(place));
+    if (this.#builder !== null) {
+      if (this.#builder.build()) return true;
+      this.#builder.begin();
+      for (let place = 0; place < members.count; place++) this.#builder.add(members.seek(place));
     }
     return super.end();
   }
 
   override set(): void {
-    this.#making = {
+    this.#builder = {
       build: () => this.keyspace.sets.build(this.key, this.#members, this.nowMs),
       begin: () => super.set(),
       add: (member) => this.putMember(member),
@@ -44,7 +44,7 @@ export class BuiltValue extends RestoredValue {
   }
 
   override sortedSet(): void {
-    this.#making = {
+    this.#builder = {
       build: () => this.keyspace.sortedSets.build(this.key, this.#members, this.nowMs),
       begin: () => super.sortedSet(),
       add: (member) => this.putScored(member, member.score),
@@ -57,7 +57,7 @@ export class BuiltValue extends RestoredValue {
   }
 
   override hash(): void {
-    this.#making = {
+    this.#builder = {
       build: () => this.keyspace.hashes.build(this.key, this.#members, this.nowMs),
       begin: () => super.hash(),
       add: (field) => this.putField(field, field.value, field.score),

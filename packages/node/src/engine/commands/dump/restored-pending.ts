@@ -14,19 +14,19 @@ export class RestoredPending {
   readonly #times: number[] = [];
   readonly #deliveries: number[] = [];
   /** Null while the IDs ascend, as in every payload that a server writes. Lookups then use binary search. */
-  #places: Map<string, number> | null = null;
-  #nextPlace = 0;
+  #indexById: Map<string, number> | null = null;
+  #nextIndex = 0;
 
   /** Returns false for a duplicate ID. */
   add({ id, deliveredAtMs, deliveries }: StreamPending): boolean {
     const count = this.#times.length;
-    if (this.#places === null && count > 0 && this.#compare(id, count - 1) <= 0) {
-      this.#places = new Map(this.#times.map((_, place) => [this.#textAt(place), place]));
+    if (this.#indexById === null && count > 0 && this.#compare(id, count - 1) <= 0) {
+      this.#indexById = new Map(this.#times.map((_, index) => [this.#textAt(index), index]));
     }
-    if (this.#places !== null) {
+    if (this.#indexById !== null) {
       const text = id.toString("latin1");
-      if (this.#places.has(text)) return false;
-      this.#places.set(text, count);
+      if (this.#indexById.has(text)) return false;
+      this.#indexById.set(text, count);
     }
     const at = count * ID_BYTES;
     if (at === this.#ids.length) this.#ids = Buffer.concat([this.#ids], 2 * at);
@@ -39,40 +39,40 @@ export class RestoredPending {
 
   /** Returns false if there is no such entry, or it is already claimed. */
   claim(id: Buffer): boolean {
-    const place = this.#find(id);
-    if (place < 0 || this.#deliveries[place] === CLAIMED) return false;
-    this.deliveredAtMs = this.#times[place];
-    this.deliveries = this.#deliveries[place];
-    this.#deliveries[place] = CLAIMED;
-    this.#nextPlace = place + 1;
+    const index = this.#find(id);
+    if (index < 0 || this.#deliveries[index] === CLAIMED) return false;
+    this.deliveredAtMs = this.#times[index];
+    this.deliveries = this.#deliveries[index];
+    this.#deliveries[index] = CLAIMED;
+    this.#nextIndex = index + 1;
     this.unclaimed -= 1;
     return true;
   }
 
   #find(id: Buffer): number {
-    if (this.#places !== null) return this.#places.get(id.toString("latin1")) ?? -1;
+    if (this.#indexById !== null) return this.#indexById.get(id.toString("latin1")) ?? -1;
     let low = 0;
     let high = this.#times.length;
     // A consumer usually has runs of adjacent entries.
-    for (let place = Math.min(this.#nextPlace, high - 1); low < high; place = (low + high) >>> 1) {
-      const order = this.#compare(id, place);
-      if (order === 0) return place;
-      if (order < 0) high = place;
-      else low = place + 1;
+    for (let index = Math.min(this.#nextIndex, high - 1); low < high; index = (low + high) >>> 1) {
+      const order = this.#compare(id, index);
+      if (order === 0) return index;
+      if (order < 0) high = index;
+      else low = index + 1;
     }
     return -1;
   }
 
-  #compare(id: Buffer, place: number): number {
+  #compare(id: Buffer, index: number): number {
     const ids = this.#ids;
     for (let at = 0; at < ID_BYTES; at += 1) {
-      const order = id[at] - ids[place * ID_BYTES + at];
+      const order = id[at] - ids[index * ID_BYTES + at];
       if (order !== 0) return order;
     }
     return 0;
   }
 
-  #textAt(place: number): string {
-    return this.#ids.toString("latin1", place * ID_BYTES, (place + 1) * ID_BYTES);
+  #textAt(index: number): string {
+    return this.#ids.toString("latin1", index * ID_BYTES, (index + 1) * ID_BYTES);
   }
 }

@@ -6,9 +6,9 @@ export type Fact = readonly [
   value: string | number | boolean | readonly string[] | null,
 ];
 
-/** `pairsBehind` is the number of further pairs that the caller writes afterwards. */
-export function replyFacts(reply: Reply, facts: readonly Fact[], pairsBehind = 0): void {
-  reply.map(facts.length + pairsBehind);
+/** `extraPairs` is the number of further pairs that the caller writes afterwards. */
+export function replyFacts(reply: Reply, facts: readonly Fact[], extraPairs = 0): void {
+  reply.map(facts.length + extraPairs);
   for (const [name, value] of facts) {
     reply.bulkText(name);
     if (value === null) reply.nullBulk();

@@ -51,7 +51,7 @@ const objectIdletime: ReadCommand = read("object|idletime", "generic", {
   keySpecs: [keyAt(2, "RO")],
   arguments: [KEY],
   tips: ["nondeterministic_output"],
-  tellsOfNode: true,
+  isNodeSpecific: true,
   cost: basicCost,
   run(context) {
     const { keyspace, nowMs, reply } = context;
@@ -81,7 +81,7 @@ const objectFreq: ReadCommand = read("object|freq", "generic", {
   keySpecs: [keyAt(2, "RO")],
   arguments: [KEY],
   tips: ["nondeterministic_output"],
-  tellsOfNode: true,
+  isNodeSpecific: true,
   cost: basicCost,
   run(context) {
     const { keyspace, nowMs, reply } = context;

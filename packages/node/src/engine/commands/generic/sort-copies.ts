@@ -22,19 +22,19 @@ const NOTHING: Found = { buffer: Buffer.alloc(0), start: 0, end: 0 };
 export class SortCopies {
   readonly strings: ByteStrings = new ByteStrings();
   readonly #budget: KeyContext["budget"];
-  #roomBytes: number;
+  #bytesLeft: number;
 
   constructor({ featureLevel = FEATURE_LEVEL_MAX, budget }: KeyContext) {
     this.#budget = budget;
-    this.#roomBytes =
+    this.#bytesLeft =
       budget !== undefined || featureLevel < SORT_COPIES_LEVEL ? Infinity : SORT_COPIES_BYTES_MAX;
   }
 
   /** Copies a value, or an empty string for a missing one. Returns false if that exceeds the limit. */
   add(found: Found | null): boolean {
     const { buffer, start, end } = found ?? NOTHING;
-    this.#roomBytes -= COPY_OVERHEAD_BYTES + end - start;
-    if (this.#roomBytes < 0) return false;
+    this.#bytesLeft -= COPY_OVERHEAD_BYTES + end - start;
+    if (this.#bytesLeft < 0) return false;
     // The copies are compared or stored, and their buffer doubles as it grows.
     this.#budget?.require((end - start) * 4 * READ_NS, (COPY_OVERHEAD_BYTES + end - start) * 3);
     addEffort(LOOKUP_STEPS);

@@ -35,8 +35,8 @@ export function sortElements(context: KeyContext, write: WriteContext | null): v
   const { gets, destination } = options;
   if (write === null || destination === 0) {
     reply.array(wanted.length * Math.max(gets.length, 1));
-    for (const place of wanted) {
-      const element = elements.seek(place);
+    for (const index of wanted) {
+      const element = elements.seek(index);
       if (gets.length === 0) answer(reply, element);
       for (const get of gets) answer(reply, get.find(context, element));
     }
@@ -54,10 +54,10 @@ function answer(reply: KeyContext["reply"], found: Found | null): void {
   else reply.bulkRange(found.buffer, found.start, found.end);
 }
 
-function copyElements(elements: ByteStrings, places: Uint32Array): ByteStrings {
+function copyElements(elements: ByteStrings, indexes: Uint32Array): ByteStrings {
   const copies = new ByteStrings();
-  for (const place of places) {
-    const { buffer, start, end } = elements.seek(place);
+  for (const index of indexes) {
+    const { buffer, start, end } = elements.seek(index);
     copies.add(buffer, start, end);
   }
   return copies;
@@ -67,12 +67,12 @@ function copyElements(elements: ByteStrings, places: Uint32Array): ByteStrings {
 function copyNamed(
   context: KeyContext,
   elements: ByteStrings,
-  places: Uint32Array,
+  indexes: Uint32Array,
   gets: readonly SortPattern[],
 ): ByteStrings | null {
   const copies = new SortCopies(context);
-  for (const place of places) {
-    const element = elements.seek(place);
+  for (const index of indexes) {
+    const element = elements.seek(index);
     for (const get of gets) if (!copies.add(get.find(context, element))) return null;
   }
   return copies.strings;

@@ -42,15 +42,15 @@ export function inSortOrder(
   // A set's order is arbitrary, so it must not reach a stored list or a script whose writes may depend on it.
   const isKept = destination !== 0 || isForScript(context);
   const isUnordered = isSet && isUnsorted && isKept;
-  const places = new Uint32Array(elements.count).map((_, place) => place);
-  if (isUnsorted && !isUnordered) return isDescending && !isSet ? places.toReversed() : places;
+  const indexes = new Uint32Array(elements.count).map((_, index) => index);
+  if (isUnsorted && !isUnordered) return isDescending && !isSet ? indexes.toReversed() : indexes;
   const compare =
     isUnordered || isAlphabetic
       ? byText(context, elements, isUnordered ? null : by)
       : byNumber(context, elements, by);
   if (typeof compare === "string") return compare;
   const sign = isDescending ? -1 : 1;
-  return places.toSorted((left, right) => sign * compare(left, right) || left - right);
+  return indexes.toSorted((left, right) => sign * compare(left, right) || left - right);
 }
 
 function isForScript({ isInScript = false, featureLevel = 0 }: KeyContext): boolean {
@@ -64,13 +64,13 @@ function byNumber(
   by: SortPattern | null,
 ): Compare | string {
   const weights = new Float64Array(elements.count);
-  for (let place = 0; place < elements.count; place++) {
-    const element = elements.seek(place);
+  for (let index = 0; index < elements.count; index++) {
+    const element = elements.seek(index);
     const text = by === null ? element : by.find(context, element);
     if (text !== null && by !== null)
       context.budget?.require((text.end - text.start) * 4 * READ_NS, 0);
-    if (text !== null) weights[place] = sortWeight(text);
-    if (Number.isNaN(weights[place])) return NO_NUMBER;
+    if (text !== null) weights[index] = sortWeight(text);
+    if (Number.isNaN(weights[index])) return NO_NUMBER;
   }
   return (left, right) =>
     weights[left] === weights[right]
@@ -87,9 +87,9 @@ function byText(
   if (by === null) return (left, right) => elements.compare(left, right);
   const copies = new SortCopies(context);
   const isThere = new Uint8Array(elements.count);
-  for (let place = 0; place < elements.count; place++) {
-    const text = by.find(context, elements.seek(place));
-    isThere[place] = Number(text !== null);
+  for (let index = 0; index < elements.count; index++) {
+    const text = by.find(context, elements.seek(index));
+    isThere[index] = Number(text !== null);
     if (!copies.add(text)) return TOO_MUCH_TO_COPY;
   }
   const texts = copies.strings;

@@ -6,7 +6,7 @@ import { SearchArguments } from "./search-arguments.ts";
 import { shapeOf, type SearchForm } from "./search-request.ts";
 
 const SEARCH_NS = 20_000;
-/** For each member of the searched cells: its distance, and its `FoundPlace` if it matches. */
+/** For each member of the searched cells: its distance, and its `GeoMatch` if it matches. */
 const CANDIDATE_NS = 1500;
 const CANDIDATE_BYTES = 128;
 /** For each distance or coordinate in the reply. */

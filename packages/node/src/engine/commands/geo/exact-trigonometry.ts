@@ -42,7 +42,7 @@ export function asin(sine: number): number {
   const square = (1 - sine) / 2;
   const root = Math.sqrt(square);
   const rootSquare = root * root;
-  const lack = square - rootSquare - productRest(root, root, rootSquare);
+  const lack = square - rootSquare - productError(root, root, rootSquare);
   const missing = 2 * arcOf(root, lack / (2 * root));
   const arc = QUARTER - missing;
   return arc + (QUARTER - arc - missing + QUARTER_LOW - 2 * rest[0]);
@@ -67,7 +67,7 @@ function turned(angle: number, quarters: number): number {
   const behind = turns * QUARTER_LOW;
   const small = part - behind;
   const smallLow =
-    part - small - behind - productRest(turns, QUARTER_LOW, behind) - turns * QUARTER_LOWEST;
+    part - small - behind - productError(turns, QUARTER_LOW, behind) - turns * QUARTER_LOWEST;
   const value =
     (quadrant & 1) === 0 ? sineOfSmall(small, smallLow) : cosineOfSmall(small, smallLow);
   return quadrant < 2 ? value : -value;
@@ -75,7 +75,7 @@ function turned(angle: number, quarters: number): number {
 
 function sineOfSmall(x: number, xLow: number): number {
   const z = x * x;
-  const zLow = productRest(x, x, z) + 2 * x * xLow;
+  const zLow = productError(x, x, z) + 2 * x * xLow;
   // Terms beyond the fifth power are small enough for a single double.
   const tail =
     z *
@@ -94,14 +94,14 @@ function sineOfSmall(x: number, xLow: number): number {
   const third = SINE_3 + z * fifth;
   const thirdLow = lowOfSum(SINE_3, SINE_3_LOW, z, zLow, fifth, fifthLow, third);
   const factor = z * third;
-  const factorLow = productRest(z, third, factor) + z * thirdLow + zLow * third;
+  const factorLow = productError(z, third, factor) + z * thirdLow + zLow * third;
   const sum = x + x * factor;
   return rounded(sum, lowOfSum(x, xLow, x, xLow, factor, factorLow, sum));
 }
 
 function cosineOfSmall(x: number, xLow: number): number {
   const z = x * x;
-  const zLow = productRest(x, x, z) + 2 * x * xLow;
+  const zLow = productError(x, x, z) + 2 * x * xLow;
   const tail =
     z *
     (1 / 40_320 +
@@ -136,7 +136,7 @@ function lowOfSum(
   sum: number,
 ): number {
   const product = b * c;
-  return product - (sum - a) + (productRest(b, c, product) + b * cLow + bLow * c + aLow);
+  return product - (sum - a) + (productError(b, c, product) + b * cLow + bLow * c + aLow);
 }
 
 function rounded(sum: number, low: number): number {
@@ -146,7 +146,7 @@ function rounded(sum: number, low: number): number {
 }
 
 /** Returns the rounding error of `product`, which is `a * b` (Dekker). */
-function productRest(a: number, b: number, product: number): number {
+function productError(a: number, b: number, product: number): number {
   const aParts = SPLITTER * a;
   const aHigh = aParts - (aParts - a);
   const aLow = a - aHigh;

@@ -12,27 +12,27 @@ import type { KeyContext } from "../command.ts";
  * The range points into the keyspace and is valid until that changes. There may be millions of matches, so none owns
  * another object.
  */
-export interface FoundPlace extends ByteRange {
+export interface GeoMatch extends ByteRange {
   readonly score: number;
   readonly distanceMeters: number;
 }
 
 /** The effort of computing a member's distance and sorting it. */
-const PLACE_STEPS = 48;
+const CANDIDATE_STEPS = 48;
 
 /** Returns the matches, sorted and limited as requested. */
-export function findPlaces(
+export function findGeoMatches(
   context: KeyContext,
   ref: EntryRef,
   shape: SearchShape,
   { count, order, takesAny }: SearchRequest,
-): readonly FoundPlace[] {
-  const found = placesWithin(context, ref, shape, takesAny ? count : Infinity);
+): readonly GeoMatch[] {
+  const found = matchesWithin(context, ref, shape, takesAny ? count : Infinity);
   const wanted = count === 0 ? found.length : Math.min(count, found.length);
   // COUNT without an order means the nearest members, unless ANY is given.
   if (order !== "none" || (count > 0 && !takesAny)) {
     const sign = order === "farthest" ? -1 : 1;
-    const compare = (left: FoundPlace, right: FoundPlace): number =>
+    const compare = (left: GeoMatch, right: GeoMatch): number =>
       sign * (left.distanceMeters - right.distanceMeters);
     if (wanted === found.length) found.sort(compare);
     else partialSort(found, compare, { from: 0, to: wanted });
@@ -54,21 +54,21 @@ export function candidateRanges(
     .filter(({ from, to }) => to > from);
 }
 
-function placesWithin(
+function matchesWithin(
   { keyspace, budget }: KeyContext,
   ref: EntryRef,
   shape: SearchShape,
   enough: number,
-): FoundPlace[] {
-  const found: FoundPlace[] = [];
+): GeoMatch[] {
+  const found: GeoMatch[] = [];
   for (const { from, to } of candidateRanges(keyspace, ref, shape)) {
     const walk = keyspace.sortedSets.walk(ref, from, to - from, false);
     while (walk.next()) {
-      addEffort(PLACE_STEPS);
+      addEffort(CANDIDATE_STEPS);
       const { buffer, start, end, score } = walk;
       const distanceMeters = distanceWithin(shape, positionOf(score));
       if (Number.isNaN(distanceMeters)) {
-        if (enough < Infinity) budget?.require(PLACE_STEPS * EFFORT_NS, 0);
+        if (enough < Infinity) budget?.require(CANDIDATE_STEPS * EFFORT_NS, 0);
         continue;
       }
       found.push({ buffer, start, end, score, distanceMeters });

@@ -4,7 +4,7 @@ import { arg, block, KEY, keyAt, oneOf, optional, read, word, write } from "../b
 import type { ReadCommand, WriteCommand } from "../command.ts";
 import { searchCost } from "./costs.ts";
 import type { SearchForm } from "./search-request.ts";
-import { searchPlaces } from "./search.ts";
+import { runGeoSearch } from "./search.ts";
 
 const GEORADIUS_FORM: SearchForm = { kind: "radius", mayStore: true };
 
@@ -57,7 +57,7 @@ export const georadius: WriteCommand = write("georadius", "geo", {
   replacedBy: "`GEOSEARCH` and `GEOSEARCHSTORE` with the `BYRADIUS` argument",
   grows: "byCopies",
   cost: searchCost(GEORADIUS_FORM),
-  run: (context) => searchPlaces(context, GEORADIUS_FORM, context),
+  run: (context) => runGeoSearch(context, GEORADIUS_FORM, context),
 });
 
 const GEORADIUS_RO_FORM: SearchForm = { kind: "radius", mayStore: false };
@@ -93,7 +93,7 @@ export const georadiusRo: ReadCommand = read("georadius_ro", "geo", {
   deprecatedSince: "6.2.0",
   replacedBy: "`GEOSEARCH` with the `BYRADIUS` argument",
   cost: searchCost(GEORADIUS_RO_FORM),
-  run: (context) => searchPlaces(context, GEORADIUS_RO_FORM),
+  run: (context) => runGeoSearch(context, GEORADIUS_RO_FORM),
 });
 
 const GEORADIUSBYMEMBER_FORM: SearchForm = { kind: "radiusbymember", mayStore: true };
@@ -138,7 +138,7 @@ export const georadiusbymember: WriteCommand = write("georadiusbymember", "geo",
   replacedBy: "`GEOSEARCH` and `GEOSEARCHSTORE` with the `BYRADIUS` and `FROMMEMBER` arguments",
   grows: "byCopies",
   cost: searchCost(GEORADIUSBYMEMBER_FORM),
-  run: (context) => searchPlaces(context, GEORADIUSBYMEMBER_FORM, context),
+  run: (context) => runGeoSearch(context, GEORADIUSBYMEMBER_FORM, context),
 });
 
 const GEORADIUSBYMEMBER_RO_FORM: SearchForm = { kind: "radiusbymember", mayStore: false };
@@ -167,5 +167,5 @@ export const georadiusbymemberRo: ReadCommand = read("georadiusbymember_ro", "ge
   deprecatedSince: "6.2.0",
   replacedBy: "`GEOSEARCH` with the `BYRADIUS` and `FROMMEMBER` arguments",
   cost: searchCost(GEORADIUSBYMEMBER_RO_FORM),
-  run: (context) => searchPlaces(context, GEORADIUSBYMEMBER_RO_FORM),
+  run: (context) => runGeoSearch(context, GEORADIUSBYMEMBER_RO_FORM),
 });

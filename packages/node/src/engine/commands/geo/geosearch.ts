@@ -4,7 +4,7 @@ import { arg, block, KEY, keyAt, oneOf, optional, read, word, write } from "../b
 import type { ReadCommand, WriteCommand } from "../command.ts";
 import { searchCost } from "./costs.ts";
 import type { SearchForm } from "./search-request.ts";
-import { searchPlaces } from "./search.ts";
+import { runGeoSearch } from "./search.ts";
 
 const GEOSEARCH_FORM: SearchForm = { kind: "search", mayStore: false };
 
@@ -45,7 +45,7 @@ export const geosearch: ReadCommand = read("geosearch", "geo", {
   ],
   history: [["7.0.0", "Units can be in upper case."]],
   cost: searchCost(GEOSEARCH_FORM),
-  run: (context) => searchPlaces(context, GEOSEARCH_FORM),
+  run: (context) => runGeoSearch(context, GEOSEARCH_FORM),
 });
 
 const GEOSEARCHSTORE_FORM: SearchForm = { kind: "searchstore", mayStore: true };
@@ -88,5 +88,5 @@ export const geosearchstore: WriteCommand = write("geosearchstore", "geo", {
   history: [["7.0.0", "Units can be in upper case."]],
   grows: "byCopies",
   cost: searchCost(GEOSEARCHSTORE_FORM),
-  run: (context) => searchPlaces(context, GEOSEARCHSTORE_FORM, context),
+  run: (context) => runGeoSearch(context, GEOSEARCHSTORE_FORM, context),
 });

@@ -48,7 +48,7 @@ export class SearchArguments {
   /** Parses the positional arguments of GEORADIUS and GEORADIUSBYMEMBER. */
   #readFixed(): Refusal {
     const { kind } = this.#form;
-    if (kind === "radius") return this.#readPlace(2) ?? this.#readRadius(4);
+    if (kind === "radius") return this.#readCoordinates(2) ?? this.#readRadius(4);
     if (kind !== "radiusbymember" || this.#ref === 0) return null;
     return this.#readMember(2) ?? this.#readRadius(3);
   }
@@ -64,7 +64,7 @@ export class SearchArguments {
       else if (argv.isWord(index, "ASC")) request.order = "nearest";
       else if (argv.isWord(index, "DESC")) request.order = "farthest";
       else {
-        const more = this.#argumentsBehind(index);
+        const more = this.#optionArity(index);
         const refusal = more === null ? SYNTAX_ERROR : this.#readLongOption(index);
         if (refusal !== null) return refusal;
         index += more ?? 0;
@@ -74,7 +74,7 @@ export class SearchArguments {
   }
 
   /** Returns the number of arguments of the option at `index`, or null if the command accepts no such option there. */
-  #argumentsBehind(index: number): number | null {
+  #optionArity(index: number): number | null {
     const argv = this.#argv;
     const { kind, mayStore } = this.#form;
     const { centerIs, size } = this.#request;
@@ -94,7 +94,7 @@ export class SearchArguments {
     const argv = this.#argv;
     if (argv.isWord(index, "COUNT")) return this.#readCount(index + 1);
     if (argv.isWord(index, "FROMMEMBER")) return this.#readMember(index + 1);
-    if (argv.isWord(index, "FROMLONLAT")) return this.#readPlace(index + 1);
+    if (argv.isWord(index, "FROMLONLAT")) return this.#readCoordinates(index + 1);
     if (argv.isWord(index, "BYRADIUS")) return this.#readRadius(index + 1);
     if (argv.isWord(index, "BYBOX")) return this.#readBox(index + 1);
     this.#request.storesDistance = argv.isWord(index, "STOREDIST");
@@ -119,7 +119,7 @@ export class SearchArguments {
     return null;
   }
 
-  #readPlace(index: number): Refusal {
+  #readCoordinates(index: number): Refusal {
     const place = readPosition(this.#argv, index);
     if (typeof place === "string") return place;
     this.#request.centerIs = "place";

@@ -33,18 +33,19 @@ export function circle(center: Position, radiusMeters: number): SearchShape {
 }
 
 /** Returns the distance from the centre, or NaN for a position outside the shape. */
-export function distanceWithin(shape: SearchShape, place: Position): number {
+export function distanceWithin(shape: SearchShape, position: Position): number {
   const { center, isBox, widthMeters, heightMeters } = shape;
   if (isBox) {
-    const beside = { longitude: center.longitude, latitude: place.latitude };
-    const above = { longitude: place.longitude, latitude: center.latitude };
+    const beside = { longitude: center.longitude, latitude: position.latitude };
+    const above = { longitude: position.longitude, latitude: center.latitude };
     const isInside =
-      distanceMeters(place, above) <= heightMeters && distanceMeters(place, beside) <= widthMeters;
-    return isInside ? distanceMeters(center, place) : NaN;
+      distanceMeters(position, above) <= heightMeters &&
+      distanceMeters(position, beside) <= widthMeters;
+    return isInside ? distanceMeters(center, position) : NaN;
   }
-  const rough = roughDistanceMeters(center, place);
+  const rough = roughDistanceMeters(center, position);
   if (rough > widthMeters * (1 + ROUGH_PART) + ROUGH_METERS) return NaN;
-  const distance = distanceMeters(center, place);
+  const distance = distanceMeters(center, position);
   return distance > widthMeters ? NaN : distance;
 }
 

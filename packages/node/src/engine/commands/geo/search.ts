@@ -6,13 +6,13 @@ import { findOfTypeToRead, OTHER_TYPE } from "../lookup.ts";
 import { storeMembers } from "../sorted-set/store-members.ts";
 import { positionOf } from "./cells.ts";
 import { DISTANCE_DIGITS } from "./distance.ts";
-import { findPlaces, type FoundPlace } from "./found-places.ts";
+import { findGeoMatches, type GeoMatch } from "./found-places.ts";
 import { replyPosition } from "./position-reply.ts";
 import { SearchArguments } from "./search-arguments.ts";
 import { shapeOf, type SearchForm, type SearchRequest } from "./search-request.ts";
 
 /** Runs GEOSEARCH, GEORADIUS and their variants. Storing the result requires `write`. */
-export function searchPlaces(
+export function runGeoSearch(
   context: KeyContext,
   form: SearchForm,
   write: WriteContext | null = null,
@@ -27,19 +27,19 @@ export function searchPlaces(
   }
   const { center, size, target } = request;
   const isKnown = ref !== 0 && center !== null && size !== null;
-  const found = isKnown ? findPlaces(context, ref, shapeOf(center, size), request) : [];
+  const found = isKnown ? findGeoMatches(context, ref, shapeOf(center, size), request) : [];
   const unitMeters = size?.unitMeters ?? 1;
-  if (write === null || target === 0) replyPlaces(reply, found, { ...request, unitMeters });
+  if (write === null || target === 0) replyGeoMatches(reply, found, { ...request, unitMeters });
   else {
     const event = form.kind === "searchstore" ? "geosearchstore" : "georadiusstore";
-    storeMembers(write, target, event, listPlaces(write, found, { ...request, unitMeters }));
+    storeMembers(write, target, event, listGeoMatches(write, found, { ...request, unitMeters }));
   }
 }
 
-type Answer = SearchRequest & { readonly unitMeters: number };
+type ReplyOptions = SearchRequest & { readonly unitMeters: number };
 
-function replyPlaces(reply: Reply, found: readonly FoundPlace[], answer: Answer): void {
-  const { withDistance, withHash, withPosition, unitMeters } = answer;
+function replyGeoMatches(reply: Reply, found: readonly GeoMatch[], options: ReplyOptions): void {
+  const { withDistance, withHash, withPosition, unitMeters } = options;
   const details = Number(withDistance) + Number(withHash) + Number(withPosition);
   reply.array(found.length);
   for (const { buffer, start, end, score, distanceMeters } of found) {
@@ -51,8 +51,12 @@ function replyPlaces(reply: Reply, found: readonly FoundPlace[], answer: Answer)
   }
 }
 
-function listPlaces(context: KeyContext, found: readonly FoundPlace[], answer: Answer): MemberList {
-  const { storesDistance, unitMeters } = answer;
+function listGeoMatches(
+  context: KeyContext,
+  found: readonly GeoMatch[],
+  options: ReplyOptions,
+): MemberList {
+  const { storesDistance, unitMeters } = options;
   const list = context.keyspace.sets.memberList();
   for (const place of found) {
     // The estimate assumes members of average length.

@@ -6,7 +6,7 @@ import { KeyEvent } from "../key-event.ts";
 import { invalidExpireTime, NOT_AN_INTEGER } from "../error-texts.ts";
 import type { ExpiryForm } from "../arguments/expire-time.ts";
 import { parseInteger } from "../arguments/integer.ts";
-import { tellRemoval } from "../removal-events.ts";
+import { reportElementRemoval } from "../removal-events.ts";
 import { forEachNamedField } from "./named-fields.ts";
 import { openHashToWrite } from "./open-hash.ts";
 
@@ -54,7 +54,7 @@ export function expireFields(context: WriteContext, form: ExpiryForm, commandNam
       wrongCount: "ERR Parameter `numFields` should be greater than 0",
     },
   );
-  if (removed > 0) tellRemoval(context, 1, KeyEvent.Hash, "hdel", hashes.isMissing);
+  if (removed > 0) reportElementRemoval(context, 1, KeyEvent.Hash, "hdel", hashes.isMissing);
   else if (changed > 0) context.changed(1, KeyEvent.Hash, "hexpire");
 }
 

@@ -7,7 +7,7 @@ import type { WriteCommand, WriteContext } from "../command.ts";
 import { costPerArgument, SEEK_NS, seekCost } from "../costs.ts";
 import { NOT_A_FLOAT, NOT_AN_INTEGER } from "../error-texts.ts";
 import { KeyEvent } from "../key-event.ts";
-import { tellRemoval } from "../removal-events.ts";
+import { reportElementRemoval } from "../removal-events.ts";
 import { EXTENDED_ZERO, readExtended } from "../string/extended-float-text.ts";
 import { addExtended, formatHuman, isInfinite } from "../string/extended-float.ts";
 import { readNamedFields } from "./named-fields.ts";
@@ -97,7 +97,8 @@ export const hdel: WriteCommand = write("hdel", "hash", {
     for (let index = 2; index < argv.count; index++) {
       if (keyspace.hashes.delete(argv.buffer, argv.starts[index], argv.ends[index])) removed++;
     }
-    if (removed > 0) tellRemoval(context, 1, KeyEvent.Hash, "hdel", keyspace.hashes.isMissing);
+    if (removed > 0)
+      reportElementRemoval(context, 1, KeyEvent.Hash, "hdel", keyspace.hashes.isMissing);
     reply.integer(removed);
   },
 });
@@ -130,7 +131,8 @@ export const hgetdel: WriteCommand = write("hgetdel", "hash", {
       replyValueOf(context, index);
       if (keyspace.hashes.delete(argv.buffer, argv.starts[index], argv.ends[index])) removed++;
     }
-    if (removed > 0) tellRemoval(context, 1, KeyEvent.Hash, "hdel", keyspace.hashes.isMissing);
+    if (removed > 0)
+      reportElementRemoval(context, 1, KeyEvent.Hash, "hdel", keyspace.hashes.isMissing);
   },
 });
 

@@ -3,7 +3,7 @@ import { ArgumentRange } from "../arguments/argument-range.ts";
 import { arg, block, KEY, keyAt, multiple, oneOf, optional, word, write } from "../builders.ts";
 import type { WriteCommand } from "../command.ts";
 import { KeyEvent } from "../key-event.ts";
-import { tellRemoval } from "../removal-events.ts";
+import { reportElementRemoval } from "../removal-events.ts";
 import { readFieldOptions, type FieldSyntax } from "./field-options.ts";
 import { openHashToWrite, replyValueOf } from "./open-hash.ts";
 import { costPerArgument, SEEK_NS } from "../costs.ts";
@@ -58,7 +58,7 @@ export const hgetex: WriteCommand = write("hgetex", "hash", {
       }
     }
     if (changed > 0) context.changed(1, KeyEvent.Hash, hasWord ? "hpersist" : "hexpire");
-    if (removed > 0) tellRemoval(context, 1, KeyEvent.Hash, "hdel", hashes.isMissing);
+    if (removed > 0) reportElementRemoval(context, 1, KeyEvent.Hash, "hdel", hashes.isMissing);
   },
 });
 

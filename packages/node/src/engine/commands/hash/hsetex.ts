@@ -3,7 +3,7 @@ import { ArgumentRange } from "../arguments/argument-range.ts";
 import { arg, block, KEY, keyAt, multiple, oneOf, optional, word, write } from "../builders.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
 import { KeyEvent } from "../key-event.ts";
-import { tellRemoval } from "../removal-events.ts";
+import { reportElementRemoval } from "../removal-events.ts";
 import { readFieldOptions, type FieldOptions, type FieldSyntax } from "./field-options.ts";
 import { openHashToWrite } from "./open-hash.ts";
 import { costPerArgument, SEEK_NS } from "../costs.ts";
@@ -59,7 +59,7 @@ export const hsetex: WriteCommand = write("hsetex", "hash", {
       for (let index = first; index < end; index += 2) {
         hashes.delete(argv.buffer, argv.starts[index], argv.ends[index]);
       }
-      tellRemoval(context, 1, KeyEvent.Hash, "hdel", hashes.isMissing);
+      reportElementRemoval(context, 1, KeyEvent.Hash, "hdel", hashes.isMissing);
     } else if (deadlineMs !== null) context.changed(1, KeyEvent.Hash, "hexpire");
     reply.integer(1);
   },

@@ -4,7 +4,7 @@ import { ArgumentRange } from "../arguments/argument-range.ts";
 import type { KeyContext, WriteContext } from "../command.ts";
 import { KeyEvent } from "../key-event.ts";
 import { findOfType, findOfTypeToRead, OTHER_TYPE } from "../lookup.ts";
-import { tellRemoval } from "../removal-events.ts";
+import { reportElementRemoval } from "../removal-events.ts";
 
 const key = new ArgumentRange();
 
@@ -22,7 +22,7 @@ export function openHashToWrite(context: WriteContext): boolean {
   if (ref === OTHER_TYPE) return false;
   const { hashes } = context.keyspace;
   const expired = hashes.edit(key.set(context.argv, 1), ref, context.nowMs);
-  if (expired > 0) tellRemoval(context, 1, KeyEvent.Hash, "hexpired", hashes.isMissing);
+  if (expired > 0) reportElementRemoval(context, 1, KeyEvent.Hash, "hexpired", hashes.isMissing);
   return true;
 }
 

@@ -6,7 +6,7 @@ import { costPerArgument, registersCost, SEEK_NS } from "../costs.ts";
 import { KeyEvent } from "../key-event.ts";
 import { findString, findStringToRead } from "../string/value.ts";
 import { readRegister, writeRegister } from "./dense-registers.ts";
-import { DAMAGED, RAISED } from "./draft.ts";
+import { CORRUPT_VALUE, RAISED } from "./draft.ts";
 import { hashElement, rankOf, registerOf } from "./element-hash.ts";
 import { estimateFrom } from "./estimate.ts";
 import { CORRUPTED, HEADER_BYTES, REGISTERS, STALE, STALE_AT } from "./layout.ts";
@@ -14,7 +14,7 @@ import { storeDraft, takeDraft } from "./shared-draft.ts";
 import {
   countRegisters,
   isDense,
-  keptEstimate,
+  cachedEstimate,
   mergeRegisters,
   NOT_A_HYPERLOGLOG,
   requireHyperLogLog,
@@ -69,11 +69,11 @@ function addToDraft(context: WriteContext, ref: number): void {
   const { argv, reply } = context;
   const draft = takeDraft(context, ref);
   let isChanged = ref === 0;
-  let isDamaged = draft === null;
-  for (let index = 2; index < argv.count && !isDamaged; index++) {
+  let isCorrupt = draft === null;
+  for (let index = 2; index < argv.count && !isCorrupt; index++) {
     const hashed = hashElement(argv.buffer, argv.starts[index], argv.ends[index]);
     const outcome = draft!.raise(registerOf(hashed), rankOf(hashed));
-    isDamaged = outcome === DAMAGED;
+    isCorrupt = outcome === CORRUPT_VALUE;
     isChanged ||= outcome === RAISED;
   }
   if (isChanged) {
@@ -82,7 +82,7 @@ function addToDraft(context: WriteContext, ref: number): void {
     storeDraft(context, 1, ref);
     context.changed(1, KeyEvent.String, "pfadd");
   }
-  if (isDamaged) reply.error(CORRUPTED);
+  if (isCorrupt) reply.error(CORRUPTED);
   else reply.integer(isChanged ? 1 : 0);
 }
 
@@ -127,7 +127,7 @@ function countOne(context: KeyContext): void {
     reply.integer(0);
     return;
   }
-  const kept = keptEstimate(context, ref);
+  const kept = cachedEstimate(context, ref);
   if (kept !== null) {
     reply.integer(kept);
     return;

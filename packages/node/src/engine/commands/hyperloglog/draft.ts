@@ -27,8 +27,8 @@ import {
 
 export const RAISED = 1;
 export const NOT_RAISED = 0;
-export const DAMAGED = -1;
-export type Outcome = typeof RAISED | typeof NOT_RAISED | typeof DAMAGED;
+export const CORRUPT_VALUE = -1;
+export type Outcome = typeof RAISED | typeof NOT_RAISED | typeof CORRUPT_VALUE;
 
 /** How many runs are checked for merging, starting at the one before the change. */
 const JOINED_RUNS_MAX = 5;
@@ -106,7 +106,7 @@ export class HyperLogLogDraft {
   }
 
   #promote(index: number, rank: number): Outcome {
-    return this.makeDense() ? this.#raiseDense(index, rank) : DAMAGED;
+    return this.makeDense() ? this.#raiseDense(index, rank) : CORRUPT_VALUE;
   }
 
   #raiseSparse(index: number, rank: number): Outcome {
@@ -129,7 +129,7 @@ export class HyperLogLogDraft {
       run += runBytes(bytes[run]);
       first += length;
     }
-    if (run >= this.length) return DAMAGED;
+    if (run >= this.length) return CORRUPT_VALUE;
     if (before === NONE && run !== HEADER_BYTES) {
       // The register is in the cached run, but merging needs the run before it, so search from the start.
       this.#forgetRun();

@@ -44,7 +44,7 @@ export function isDense({ keyspace }: KeyContext, ref: EntryRef): boolean {
 }
 
 /** Returns the cached estimate, or null if it is stale. */
-export function keptEstimate({ keyspace }: KeyContext, ref: EntryRef): number | bigint | null {
+export function cachedEstimate({ keyspace }: KeyContext, ref: EntryRef): number | bigint | null {
   const buffer = keyspace.valueBuffer(ref);
   const start = keyspace.valueStart(ref);
   if ((buffer[start + STALE_AT] & STALE) !== 0) return null;

@@ -7,7 +7,7 @@ import { seekCost } from "../costs.ts";
 import { NO_SUCH_KEY, NOT_AN_INTEGER, SYNTAX_ERROR } from "../error-texts.ts";
 import { KeyEvent } from "../key-event.ts";
 import { findOfType, OTHER_TYPE } from "../lookup.ts";
-import { tellRemoval } from "../removal-events.ts";
+import { reportElementRemoval } from "../removal-events.ts";
 import { listSearchCost, listTrimCost } from "./costs.ts";
 import { integerArgument, rankOf, spanOf } from "./ranks.ts";
 
@@ -129,7 +129,7 @@ export const lrem: WriteCommand = write("lrem", "list", {
     const limit = count === 0 ? Infinity : Math.abs(count);
     const length = keyspace.lists.length(ref);
     const removed = keyspace.lists.removeEqual(ref, element, limit, count < 0);
-    if (removed > 0) tellRemoval(context, 1, KeyEvent.List, "lrem", removed === length);
+    if (removed > 0) reportElementRemoval(context, 1, KeyEvent.List, "lrem", removed === length);
     reply.integer(removed);
   },
 });
@@ -161,7 +161,7 @@ export const ltrim: WriteCommand = write("ltrim", "list", {
       const { first, count } = spanOf(start, stop, length);
       if (count === 0) lists.remove(ref, 0, length);
       else lists.remove(lists.remove(ref, first + count, length - first - count), 0, first);
-      tellRemoval(context, 1, KeyEvent.List, "ltrim", count === 0);
+      reportElementRemoval(context, 1, KeyEvent.List, "ltrim", count === 0);
     }
     reply.ok();
   },

@@ -3,7 +3,7 @@ import { ValueType, type EntryRef, type ListSide } from "@ferrite/storage";
 import type { WriteContext } from "../command.ts";
 import { KeyEvent } from "../key-event.ts";
 import { findOfType, OTHER_TYPE } from "../lookup.ts";
-import { tellRemoval } from "../removal-events.ts";
+import { reportElementRemoval } from "../removal-events.ts";
 import { popEvent, pushEvent } from "./ranks.ts";
 
 const NO_BYTES = Buffer.alloc(0);
@@ -26,7 +26,13 @@ export function moveElement(context: WriteContext, from: ListSide, to: ListSide)
   const staysAsItIs = source === destination && (from === to || length === 1);
   if (!staysAsItIs) move(context, source, from, to);
   context.changed(2, KeyEvent.List, pushEvent(to));
-  tellRemoval(context, 1, KeyEvent.List, popEvent(from), length === 1 && source !== destination);
+  reportElementRemoval(
+    context,
+    1,
+    KeyEvent.List,
+    popEvent(from),
+    length === 1 && source !== destination,
+  );
 }
 
 function move(context: WriteContext, source: EntryRef, from: ListSide, to: ListSide): void {

@@ -18,7 +18,7 @@ import { basicCost, multiPopCost, popCost, WALK_NS } from "../costs.ts";
 import { KeyEvent } from "../key-event.ts";
 import { findOfType, OTHER_TYPE } from "../lookup.ts";
 import { wrongArityText } from "../registry/refusal.ts";
-import { tellRemoval } from "../removal-events.ts";
+import { reportElementRemoval } from "../removal-events.ts";
 import { secondsArgument } from "../timeout.ts";
 import { LIST_QUEUE } from "../waiting-line.ts";
 import { popOrWait } from "../waiting-pops.ts";
@@ -74,7 +74,7 @@ function popElements(context: WriteContext, side: ListSide): void {
   if (isCounted) reply.array(taken);
   if (taken === 0) return;
   lists.take(ref, side, taken, reply);
-  tellRemoval(context, 1, KeyEvent.List, popEvent(side), taken === length);
+  reportElementRemoval(context, 1, KeyEvent.List, popEvent(side), taken === length);
 }
 
 /** BLPOP and BRPOP: `key [key ...] timeout` */
@@ -104,7 +104,7 @@ function popPair(context: WriteContext, index: number, ref: EntryRef, side: List
   reply.array(2);
   reply.bulkRange(argv.buffer, argv.starts[index], argv.ends[index]);
   keyspace.lists.take(ref, side, 1, reply);
-  tellRemoval(context, index, KeyEvent.List, popEvent(side), isLast);
+  reportElementRemoval(context, index, KeyEvent.List, popEvent(side), isLast);
 }
 
 /** Takes elements from the list that is argument `index`. */
@@ -121,7 +121,7 @@ function popSeveral(
   reply.bulkRange(argv.buffer, argv.starts[index], argv.ends[index]);
   reply.array(count);
   keyspace.lists.take(ref, options.side, count, reply);
-  tellRemoval(context, index, KeyEvent.List, popEvent(options.side), count === length);
+  reportElementRemoval(context, index, KeyEvent.List, popEvent(options.side), count === length);
 }
 
 /** LPOP key [count] */

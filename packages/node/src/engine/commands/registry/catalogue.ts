@@ -2,7 +2,7 @@
 import type { CommandCatalogue, CommandEntry } from "@ferrite/acl";
 import { ACL_CATEGORIES, type CommandSpec } from "../command.ts";
 import { levelInRules } from "./command-level.ts";
-import { FORESEEN_COMMANDS, type ForeseenCommand } from "./foreseen-commands.ts";
+import { UNSUPPORTED_COMMANDS, type UnsupportedCommand } from "./foreseen-commands.ts";
 import type { CommandTable } from "./table.ts";
 
 /** A catalogue that also maps a command to its number. */
@@ -34,7 +34,7 @@ export function commandCatalogue(table: CommandTable): NumberedCatalogue {
     enter({
       name,
       categories: categories.split(" "),
-      subcommands: foreseenSubcommandsOf(name).map(([sub, its]) => foresee(sub, its)),
+      subcommands: unsupportedSubcommandsOf(name).map(([sub, its]) => foresee(sub, its)),
       isNoAuth: false,
       isForeseen: true,
     });
@@ -42,13 +42,13 @@ export function commandCatalogue(table: CommandTable): NumberedCatalogue {
     if (spec.kind !== "container") return number(spec, []);
     const subcommands = [
       ...spec.subcommands.map((subcommand) => number(subcommand, [])),
-      ...foreseenSubcommandsOf(spec.name).map(([name, categories]) => foresee(name, categories)),
+      ...unsupportedSubcommandsOf(spec.name).map(([name, categories]) => foresee(name, categories)),
     ];
     const entry = number(spec, subcommands);
     if (spec.bare !== undefined) ids.set(spec.bare, entry.id);
     return entry;
   });
-  for (const [name, categories] of FORESEEN_COMMANDS) {
+  for (const [name, categories] of UNSUPPORTED_COMMANDS) {
     if (!name.includes("|")) commands.push(foresee(name, categories));
   }
   return {
@@ -64,6 +64,6 @@ export function commandCatalogue(table: CommandTable): NumberedCatalogue {
   };
 }
 
-function foreseenSubcommandsOf(container: string): readonly ForeseenCommand[] {
-  return FORESEEN_COMMANDS.filter(([name]) => name.startsWith(`${container}|`));
+function unsupportedSubcommandsOf(container: string): readonly UnsupportedCommand[] {
+  return UNSUPPORTED_COMMANDS.filter(([name]) => name.startsWith(`${container}|`));
 }

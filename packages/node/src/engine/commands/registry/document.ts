@@ -1,6 +1,10 @@
 /** Generates docs/reference/commands.md from the command table. */
 import type { CommandGroup, CommandSpec } from "../command.ts";
-import { FORESEEN_BY_GROUP, FORESEEN_COMMANDS, type ForeseenCommand } from "./foreseen-commands.ts";
+import {
+  UNSUPPORTED_BY_GROUP,
+  UNSUPPORTED_COMMANDS,
+  type UnsupportedCommand,
+} from "./foreseen-commands.ts";
 import type { CommandTable } from "./table.ts";
 
 const GROUP_TITLES: Readonly<Record<CommandGroup, string>> = {
@@ -66,7 +70,7 @@ export function commandsMarkdown(table: CommandTable): string {
     const ofGroup = known.filter((command) => command.group === group);
     if (group === "ferrite")
       return section(group, "| Command | Description |", ofGroup.map(ownRow));
-    const absent = (FORESEEN_BY_GROUP[group] ?? []).filter(isWhole).map(absentRow);
+    const absent = (UNSUPPORTED_BY_GROUP[group] ?? []).filter(isWhole).map(absentRow);
     const likeness = LIKENESS[group] ?? "Redis 7.0";
     return section(group, `| Command | Description | ${likeness} |`, [
       ...ofGroup.map(redisRow),
@@ -84,9 +88,9 @@ function callable(command: CommandSpec): readonly CommandSpec[] {
 }
 
 /** A container that is unsupported as a whole gets one row, and its subcommands get none. */
-function isWhole([name]: ForeseenCommand): boolean {
+function isWhole([name]: UnsupportedCommand): boolean {
   const [container] = name.split("|");
-  return name === container || !FORESEEN_COMMANDS.some(([other]) => other === container);
+  return name === container || !UNSUPPORTED_COMMANDS.some(([other]) => other === container);
 }
 
 function ownRow({ name, summary }: CommandSpec): Row {
@@ -99,7 +103,7 @@ function redisRow({ name, summary, differs, since, group }: CommandSpec): Row {
   return { name, cells: [summary, differs === undefined ? same : `**differs**: ${differs}`] };
 }
 
-function absentRow([name, , refused]: ForeseenCommand): Row {
+function absentRow([name, , refused]: UnsupportedCommand): Row {
   return { name, cells: ["", `**refused**: ${refused}`] };
 }
 

@@ -4,7 +4,7 @@
  */
 import type { CommandGroup } from "../command.ts";
 
-export type ForeseenCommand = readonly [name: string, categories: string, refused: string];
+export type UnsupportedCommand = readonly [name: string, categories: string, refused: string];
 
 const OTHER_RESHARDING = "slots move as a whole, by `ferrite shard` or `CLUSTER MIGRATESLOTS`";
 const MAP_IN_LOG = "the slot map is kept in the Raft log, and epochs rise by themselves";
@@ -16,8 +16,8 @@ const OTHER_WAY = "`ferrite export` and `ferrite import` take keys from one serv
 const OTHER_FAILOVER = "`FAILOVER` hands leadership over";
 const GOSSIP = "`FERRITE.GOSSIP` tells who reaches whom";
 
-export const FORESEEN_BY_GROUP: Readonly<
-  Partial<Record<CommandGroup, readonly ForeseenCommand[]>>
+export const UNSUPPORTED_BY_GROUP: Readonly<
+  Partial<Record<CommandGroup, readonly UnsupportedCommand[]>>
 > = {
   generic: [["migrate", "keyspace write slow dangerous", OTHER_WAY]],
   server: [
@@ -46,6 +46,8 @@ export const FORESEEN_BY_GROUP: Readonly<
   ],
 };
 
-export const FORESEEN_COMMANDS: readonly ForeseenCommand[] = Object.values(FORESEEN_BY_GROUP)
+export const UNSUPPORTED_COMMANDS: readonly UnsupportedCommand[] = Object.values(
+  UNSUPPORTED_BY_GROUP,
+)
   .flat()
   .toSorted(([a], [b]) => (a < b ? -1 : 1));

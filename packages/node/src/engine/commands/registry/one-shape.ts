@@ -31,7 +31,7 @@ export function inOneShape(spec: CommandSpec): CommandSpec {
     runInScript: given.runInScript,
     needsLevel: given.needsLevel,
     scriptsNeedLevel: given.scriptsNeedLevel,
-    tellsOfNode: given.tellsOfNode,
+    isNodeSpecific: given.isNodeSpecific,
     mayReplicate: given.mayReplicate,
     wasNotForScripts: given.wasNotForScripts,
     keySpecs: given.keySpecs,

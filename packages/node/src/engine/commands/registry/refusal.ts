@@ -4,14 +4,14 @@
  */
 import type { Argv } from "../../resp/argv.ts";
 import type { CommandSpec } from "../command.ts";
-import { FORESEEN_COMMANDS } from "./foreseen-commands.ts";
+import { UNSUPPORTED_COMMANDS } from "./foreseen-commands.ts";
 
 /** The most bytes of a request that an error quotes. */
 const QUOTED_BYTES_MAX = 128;
 
 const ONLY_BASIC_SEARCH =
   "the search commands of Ferrite are FT.CREATE, FT.SEARCH, FT.INFO, FT.DROPINDEX and FT._LIST";
-const REASONS = new Map(FORESEEN_COMMANDS.map(([name, , reason]) => [name, reason]));
+const REASONS = new Map(UNSUPPORTED_COMMANDS.map(([name, , reason]) => [name, reason]));
 
 /** "ERR unknown command 'foo', with args beginning with: 'a' 'b' " */
 export function unknownCommandText(argv: Argv): string {

@@ -8,7 +8,7 @@ export function isForScripts(
 ): command is Exclude<RunnableCommand, TransactionCommand> {
   // Blocking pops are allowed, although COMMAND still shows their `noscript` flag from Redis 7.0.
   if (featureLevel >= REDIS_8_LEVEL && isBlockingPop(command)) return true;
-  if (command.flags.includes("noscript") || command.tellsOfNode === true) return false;
+  if (command.flags.includes("noscript") || command.isNodeSpecific === true) return false;
   if (command.kind === "edge") return command.runInScript !== undefined;
   return command.kind !== "transaction";
 }

@@ -7,7 +7,7 @@ import { parseInteger } from "../arguments/integer.ts";
 import type { KeyContext, ReadRun, WriteContext } from "../command.ts";
 import { scriptCost } from "../costs.ts";
 import { NOT_AN_INTEGER } from "../error-texts.ts";
-import type { Script, ScriptAsker } from "../views/scripts-view.ts";
+import type { Script, ScriptRequester } from "../views/scripts-view.ts";
 import { NO_WRITES } from "./script-flags.ts";
 
 /** Parses `numkeys` (argument 2). Returns -1 after an error reply. */
@@ -89,7 +89,7 @@ function isLast(buffer: Uint8Array, start: number): boolean {
 /** A read must not mark the script as used, because the cache's eviction order is replicated state. */
 function readRun(
   script: Script | undefined,
-  { userId, outlet }: ScriptAsker,
+  { userId, outlet }: ScriptRequester,
   notANumber = NOT_AN_INTEGER,
 ): ReadRun | null {
   if (script === undefined) return null;
@@ -104,31 +104,31 @@ function readRun(
 }
 
 /** Only a shebang line can declare `no-writes`, so other scripts skip the cache lookup. */
-export function textAsRead(argv: Argv, asker: ScriptAsker): ReadRun | null {
+export function textAsRead(argv: Argv, asker: ScriptRequester): ReadRun | null {
   const { buffer, starts } = argv;
   const [, start] = starts;
   if (buffer[start] !== HASH_MARK || buffer[start + 1] !== EXCLAMATION_MARK) return null;
   return readRun(unlessItWrites(asker.scripts.cache.byText(argv.latin1(1))), asker);
 }
 
-export function textOnlyRead(argv: Argv, asker: ScriptAsker): ReadRun | null {
+export function textOnlyRead(argv: Argv, asker: ScriptRequester): ReadRun | null {
   return readRun(asker.scripts.cache.byText(argv.latin1(1)), asker);
 }
 
-export function hashAsRead(argv: Argv, asker: ScriptAsker): ReadRun | null {
+export function hashAsRead(argv: Argv, asker: ScriptRequester): ReadRun | null {
   return readRun(unlessItWrites(asker.scripts.cache.byHash(hashOf(argv, 1))), asker);
 }
 
-export function hashOnlyRead(argv: Argv, asker: ScriptAsker): ReadRun | null {
+export function hashOnlyRead(argv: Argv, asker: ScriptRequester): ReadRun | null {
   return readRun(asker.scripts.cache.byHash(hashOf(argv, 1)), asker);
 }
 
-export function functionAsRead(argv: Argv, asker: ScriptAsker): ReadRun | null {
+export function functionAsRead(argv: Argv, asker: ScriptRequester): ReadRun | null {
   const found = asker.scripts.libraries.functionNamed(argv.latin1(1));
   return readRun(unlessItWrites(found), asker, NOT_A_COUNT);
 }
 
-export function functionOnlyRead(argv: Argv, asker: ScriptAsker): ReadRun | null {
+export function functionOnlyRead(argv: Argv, asker: ScriptRequester): ReadRun | null {
   const found = asker.scripts.libraries.functionNamed(argv.latin1(1));
   return readRun(found, asker, NOT_A_COUNT);
 }

@@ -5,7 +5,7 @@
 import { ValueType, type EntryRef, type KeyspaceApi, type SetReader } from "@ferrite/storage";
 import type { KeyContext } from "../command.ts";
 import { findOfTypeToRead, OTHER_TYPE } from "../lookup.ts";
-import { FIRST_OWN_PLACE, OWN_READERS_MAX, setHas, WALKED_PLACE } from "../set-readers.ts";
+import { FIRST_OWN_READER, OWN_READERS_MAX, setHas, ITERATION_READER } from "../set-readers.ts";
 
 /** The sets at the key arguments `[first, behind)`, with 0 for a missing key. Returns null after a WRONGTYPE reply. */
 function findSets(context: KeyContext, first: number, behind: number): EntryRef[] | null {
@@ -28,12 +28,12 @@ class OtherSets {
     this.#keyspace = keyspace;
     this.readers = refs
       .slice(0, OWN_READERS_MAX)
-      .map((ref, at) => keyspace.sets.open(ref, FIRST_OWN_PLACE + at));
+      .map((ref, at) => keyspace.sets.open(ref, FIRST_OWN_READER + at));
     this.#rest = refs.slice(OWN_READERS_MAX);
   }
 
   /** Whether any of the sets contains (`has`) or lacks (`!has`) the current member of `asked`. */
-  anyAnswers(has: boolean, asked: SetReader): boolean {
+  anyMatches(has: boolean, asked: SetReader): boolean {
     for (const set of this.readers) if (set.hasThatOf(asked) === has) return true;
     for (const ref of this.#rest) if (setHas(this.#keyspace, ref, asked) === has) return true;
     return false;
@@ -54,14 +54,14 @@ export function intersect(
     .map((ref) => ({ ref, length: keyspace.sets.open(ref).length }))
     .toSorted((a, b) => a.length - b.length)
     .map(({ ref }) => ref);
-  const smallest = keyspace.sets.open(shortest, WALKED_PLACE);
+  const smallest = keyspace.sets.open(shortest, ITERATION_READER);
   const others = new OtherSets(keyspace, longer);
   if (longer.length === 1 && smallest.share(others.readers[0])) {
     while (smallest.nextShared() && take(smallest) !== false);
     return true;
   }
   while (smallest.next()) {
-    if (!others.anyAnswers(false, smallest) && take(smallest) === false) break;
+    if (!others.anyMatches(false, smallest) && take(smallest) === false) break;
   }
   return true;
 }
@@ -73,10 +73,10 @@ export function subtract(
 ): boolean {
   const refs = findSets(context, first, context.argv.count);
   if (refs === null) return false;
-  const minuend = context.keyspace.sets.open(refs[0], WALKED_PLACE);
+  const minuend = context.keyspace.sets.open(refs[0], ITERATION_READER);
   const others = new OtherSets(context.keyspace, refs.slice(1));
   while (minuend.next()) {
-    if (!others.anyAnswers(true, minuend)) take(minuend);
+    if (!others.anyMatches(true, minuend)) take(minuend);
   }
   return true;
 }
@@ -98,7 +98,7 @@ export function walkAll(
   const refs = findSets(context, first, context.argv.count);
   if (refs === null) return false;
   for (const ref of refs) {
-    const set = context.keyspace.sets.open(ref, WALKED_PLACE);
+    const set = context.keyspace.sets.open(ref, ITERATION_READER);
     while (set.next()) take(set);
   }
   return true;

@@ -10,7 +10,7 @@ import { SYNTAX_ERROR } from "../error-texts.ts";
 import { KeyEvent } from "../key-event.ts";
 import { findOfType, OTHER_TYPE } from "../lookup.ts";
 import { drawRanks, randomRank } from "../random-ranks.ts";
-import { tellRemoval } from "../removal-events.ts";
+import { reportElementRemoval } from "../removal-events.ts";
 import { openSetToWrite, replyMembers } from "./open-set.ts";
 
 /** SADD key member [member ...] */
@@ -58,7 +58,8 @@ export const srem: WriteCommand = write("srem", "set", {
     for (let index = 2; index < argv.count; index++) {
       if (keyspace.sets.delete(argv.buffer, argv.starts[index], argv.ends[index])) removed++;
     }
-    if (removed > 0) tellRemoval(context, 1, KeyEvent.Set, "srem", keyspace.sets.isMissing);
+    if (removed > 0)
+      reportElementRemoval(context, 1, KeyEvent.Set, "srem", keyspace.sets.isMissing);
     reply.integer(removed);
   },
 });
@@ -90,7 +91,7 @@ export const spop: WriteCommand = write("spop", "set", {
       return;
     }
     context.keyspace.sets.deleteAt(randomRank(context, length), reply);
-    tellRemoval(context, 1, KeyEvent.Set, "spop", context.keyspace.sets.isMissing);
+    reportElementRemoval(context, 1, KeyEvent.Set, "spop", context.keyspace.sets.isMissing);
   },
 });
 
@@ -112,7 +113,7 @@ function popSeveral(context: WriteContext): void {
   if (count === length) {
     replyMembers(context, set);
     keyspace.remove(argv.buffer, argv.starts[1], argv.ends[1], context.nowMs);
-    if (length > 0) tellRemoval(context, 1, KeyEvent.Set, "spop", true);
+    if (length > 0) reportElementRemoval(context, 1, KeyEvent.Set, "spop", true);
     return;
   }
   reply.set(count);
@@ -122,7 +123,7 @@ function popSeveral(context: WriteContext): void {
     keyspace.sets.deleteAt(rank - removed, reply);
     removed++;
   });
-  if (count > 0) tellRemoval(context, 1, KeyEvent.Set, "spop", false);
+  if (count > 0) reportElementRemoval(context, 1, KeyEvent.Set, "spop", false);
 }
 
 /** SMOVE source destination member */
@@ -157,7 +158,7 @@ export const smove: WriteCommand = write("smove", "set", {
       reply.integer(0);
       return;
     }
-    tellRemoval(context, 1, KeyEvent.Set, "srem", sets.isMissing);
+    reportElementRemoval(context, 1, KeyEvent.Set, "srem", sets.isMissing);
     // The removal may have moved the destination's entry, so look it up again.
     const { buffer, start, end } = destination.set(argv, 2);
     sets.edit(destination, keyspace.find(buffer, start, end, nowMs), nowMs);

@@ -20,7 +20,7 @@ export class SketchValue {
   constructor(keyspace: KeyspaceApi, ref: EntryRef) {
     this.#keyspace = keyspace;
     this.#ref = ref;
-    this.#look();
+    this.#refreshViews();
   }
 
   get length(): number {
@@ -33,10 +33,10 @@ export class SketchValue {
     if (length !== this.length) addCopyEffort(Math.abs(length - this.length));
     this.#isOpen = true;
     this.#ref = this.#keyspace.sketches.resize(this.#ref, length);
-    this.#look();
+    this.#refreshViews();
   }
 
-  #look(): void {
+  #refreshViews(): void {
     const { buffer, byteOffset } = this.#keyspace.valueBuffer(this.#ref);
     const start = byteOffset + this.#keyspace.valueStart(this.#ref);
     const length = this.#keyspace.valueLength(this.#ref);

@@ -6,7 +6,7 @@ import type { WriteCommand } from "../command.ts";
 import { costPerArgument, SEEK_NS, seekCost } from "../costs.ts";
 import { KeyEvent } from "../key-event.ts";
 import { findOfType, OTHER_TYPE } from "../lookup.ts";
-import { tellRemoval } from "../removal-events.ts";
+import { reportElementRemoval } from "../removal-events.ts";
 import { addMembers } from "./add-members.ts";
 
 /** ZADD key [NX | XX] [GT | LT] [CH] [INCR] score member [score member ...] */
@@ -74,7 +74,7 @@ export const zrem: WriteCommand = write("zrem", "sorted-set", {
       ref = sortedSets.removeFound(ref);
       removed++;
     }
-    if (removed > 0) tellRemoval(context, 1, KeyEvent.SortedSet, "zrem", ref === 0);
+    if (removed > 0) reportElementRemoval(context, 1, KeyEvent.SortedSet, "zrem", ref === 0);
     reply.integer(removed);
   },
 });

@@ -1,7 +1,7 @@
 /** Assigns a new or existing pending entry to a consumer. Argument 1 of the command is the stream. */
 import { addCounters, type Counter, type StreamId } from "@ferrite/storage";
 import type { WriteContext } from "../command.ts";
-import { seeConsumer } from "./see-consumer.ts";
+import { touchConsumer } from "./see-consumer.ts";
 
 export interface Claim {
   /** The index of the consumer argument. */
@@ -20,7 +20,7 @@ export function claimEntry(
   before: Counter,
 ): void {
   const { group } = context.keyspace.streams;
-  seeConsumer(context, 1, claim.consumer);
+  touchConsumer(context, 1, claim.consumer);
   const deliveries = claim.deliveries ?? addCounters(before, claim.keepsCount ? 0 : 1);
   group.deliver(id, group.consumer.number, claim.deliveredAtMs, deliveries);
 }

@@ -7,7 +7,7 @@ import type { WriteContext } from "../command.ts";
 import { IdList } from "./id-list.ts";
 import { closeGroup } from "./open-stream.ts";
 import type { ReadOptions } from "./read-options.ts";
-import { seeConsumer } from "./see-consumer.ts";
+import { touchConsumer } from "./see-consumer.ts";
 import { countRead } from "./stream-lag.ts";
 import { replyDelivered, replyEntry, replyForwards } from "./reply-entry.ts";
 
@@ -47,7 +47,7 @@ export function deliverNew(
   const ids = new IdList();
   do ids.add(range.entry.id);
   while (ids.count < options.most && range.next());
-  seeConsumer(context, keyIndex, options.group + 1, !options.isAcknowledged);
+  touchConsumer(context, keyIndex, options.group + 1, !options.isAcknowledged);
   const consumer = group.consumer.number;
   for (let place = 0; place < ids.count; place += 1) {
     const id = ids.at(place);
@@ -68,7 +68,7 @@ export function deliverAgain(
   const { streams } = context.keyspace;
   const { group } = streams;
   const ids = new IdList();
-  seeConsumer(context, keyIndex, options.group + 1, false);
+  touchConsumer(context, keyIndex, options.group + 1, false);
   const consumer = group.consumer.number;
   let isMore = from.increment();
   while (isMore && ids.count < options.most && group.seekOwned(consumer, from)) {
@@ -113,7 +113,7 @@ export function claimIdle(
     if (ids.count === options.most) break;
     const id = candidates.at(index);
     if (!streams.has(id)) continue;
-    if (ids.count === 0) seeConsumer(context, keyIndex, options.group + 1);
+    if (ids.count === 0) touchConsumer(context, keyIndex, options.group + 1);
     group.findPending(id);
     const { deliveries } = group.pending;
     ids.add(id);

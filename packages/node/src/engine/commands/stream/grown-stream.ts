@@ -37,7 +37,7 @@ function textOf(id: StreamId | typeof LAST_ENTRY): string {
  * Replies to a request from `awaitedStream` once the stream has had a later entry, even a deleted one. For `+`, the
  * stream must not be empty. Returns whether it replied.
  */
-export function serveGrownStream(context: KeyContext): boolean {
+export function serveBlockedRead(context: KeyContext): boolean {
   const { keyspace, reply } = context;
   const options = readOptions(context, false)!;
   const keyIndex = options.keysFrom;

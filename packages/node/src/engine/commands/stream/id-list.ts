@@ -2,13 +2,13 @@
 import { StreamId } from "@ferrite/storage";
 
 const ID_BYTES = 16;
-const ROOM = 8;
+const INITIAL_CAPACITY = 8;
 
 const shown = new StreamId();
 
 export class IdList {
   count = 0;
-  #buffer: Buffer = Buffer.allocUnsafe(ROOM * ID_BYTES);
+  #buffer: Buffer = Buffer.allocUnsafe(INITIAL_CAPACITY * ID_BYTES);
 
   add(id: StreamId): void {
     const at = this.count * ID_BYTES;

@@ -7,7 +7,7 @@ import { REDIS_7_2 } from "../../resp/redis-versions.ts";
  * Finds or creates the consumer of argument `index` in the open group, and updates its times. `key` is the stream's
  * argument. As in Redis, a change to a group does not count as a change of the key.
  */
-export function seeConsumer(
+export function touchConsumer(
   context: WriteContext,
   key: number,
   index: number,
@@ -27,6 +27,6 @@ export function seeConsumer(
 /** Since Redis 7.2, an attempt to read or claim creates the consumer and resets its idle time. Returns whether the group has changed. */
 export function noteAttempt(context: WriteContext, key: number, index: number): boolean {
   if (context.redisVersion < REDIS_7_2) return false;
-  seeConsumer(context, key, index, false);
+  touchConsumer(context, key, index, false);
   return true;
 }

@@ -7,7 +7,7 @@ import { deliverNew, replyDelivery } from "./group-delivery.ts";
 import { closeGroup, openGroup, openStream, noGroup } from "./open-stream.ts";
 import { readOptions } from "./read-options.ts";
 import { replyKeys } from "./reply-streams.ts";
-import { seeConsumer } from "./see-consumer.ts";
+import { touchConsumer } from "./see-consumer.ts";
 import { REDIS_7_2 } from "../../resp/redis-versions.ts";
 import { OTHER_TYPE } from "../lookup.ts";
 
@@ -45,7 +45,7 @@ export function serveConsumer(context: WriteContext, index: number): void {
   }
   const delivery = deliverNew(context, options, index);
   if (delivery === null) {
-    seeConsumer(context, index, options.group + 1);
+    touchConsumer(context, index, options.group + 1);
     closeGroup(context, options.group);
   }
   replyKeys(context, [{ keyIndex: index }], () => {

@@ -63,8 +63,8 @@ const COUNT_READ_MAX = 576_460_752_303_423_487n;
 /** Redis allocates memory for COUNT IDs up front, and returns an error if that fails. */
 const COUNT_MAX = 2 ** 40;
 /** The number of pending entries examined per unit of COUNT. */
-const LOOKS = 10;
-const LOOK_STEPS = 512;
+const ATTEMPTS_FACTOR = 10;
+const ATTEMPT_STEPS = 512;
 
 const from = new StreamId();
 
@@ -108,11 +108,11 @@ function claimIdle(context: WriteContext, options: Options & { readonly minIdleM
     keepsCount: options.isJustId,
   };
   let isMore = true;
-  for (let looks = options.count * LOOKS; looks > 0 && isMore; looks -= 1) {
+  for (let attempts = options.count * ATTEMPTS_FACTOR; attempts > 0 && isMore; attempts -= 1) {
     if (claimed.count + deleted.count === options.count) break;
     isMore = group.seekPending(from);
     if (!isMore) break;
-    addEffort(LOOK_STEPS);
+    addEffort(ATTEMPT_STEPS);
     from.copyOf(group.pendingId);
     if (!streams.has(from)) {
       group.acknowledge(from);

@@ -18,7 +18,7 @@ import {
 } from "./group-arguments.ts";
 import { closeGroup, openGroup } from "./open-stream.ts";
 import { parseId, readEdge } from "./parse-stream-id.ts";
-import { seeConsumer } from "./see-consumer.ts";
+import { touchConsumer } from "./see-consumer.ts";
 
 /** XGROUP CREATE key groupname <id | $> [MKSTREAM] [ENTRIESREAD entries_read] */
 const xgroupCreate: WriteCommand = write("xgroup|create", "stream", {
@@ -155,7 +155,7 @@ const xgroupCreateconsumer: WriteCommand = write("xgroup|createconsumer", "strea
     const name = new ArgumentRange().set(argv, 4);
     const isThere = group.findConsumer(name);
     if (!isThere) {
-      seeConsumer(context, 2, 4, false);
+      touchConsumer(context, 2, 4, false);
       closeGroup(context, 3);
     }
     reply.integer(isThere ? 0 : 1);

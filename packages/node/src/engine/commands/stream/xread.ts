@@ -9,7 +9,7 @@ import { parseId } from "./parse-stream-id.ts";
 import {
   awaitedStream,
   LAST_ENTRY,
-  serveGrownStream,
+  serveBlockedRead,
   readBeforeLastEntry,
 } from "./grown-stream.ts";
 import { readOptions, readTimeoutMsOf, type ReadOptions } from "./read-options.ts";
@@ -69,7 +69,7 @@ export const xread: ReadCommand = read("xread", "stream", {
   waits: {
     timeoutMsOf: (argv) => readTimeoutMsOf(argv, false),
     awaited: awaitedStreams,
-    serve: serveGrownStream,
+    serve: serveBlockedRead,
   },
 });
 

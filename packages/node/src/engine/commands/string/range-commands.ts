@@ -153,7 +153,6 @@ export const append: WriteCommand = write("append", "string", {
   },
 });
 
-
 /** Replies with the bytes between the inclusive offsets in arguments 2 and 3. Negative offsets count from the end. */
 function getRange(context: KeyContext): void {
   const { argv, keyspace, reply } = context;

@@ -189,7 +189,6 @@ export const msetex: WriteCommand = write("msetex", "string", {
   },
 });
 
-
 /** Stores the key-value pairs from argument 1 on, without expiry. */
 function storePairs(context: WriteContext): void {
   const { argv, keyspace, nowMs } = context;

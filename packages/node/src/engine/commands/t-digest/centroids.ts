@@ -19,7 +19,7 @@ export interface Centroids {
 }
 
 /** Sorts the centroids and merges neighbours in place, as far as `compression` allows. Returns the new count. */
-function joinNeighbours(means: Float64Array, weights: Float64Array, compression: number): number {
+function mergeNeighbours(means: Float64Array, weights: Float64Array, compression: number): number {
   sortNodes(means, weights);
   const total = weights.reduce((sum, weight) => sum + weight, 0);
   if (total <= 1) return means.length;
@@ -43,18 +43,18 @@ function joinNeighbours(means: Float64Array, weights: Float64Array, compression:
 }
 
 /**
- * Like `joinNeighbours`, but halves the compression until at most `countMax` centroids remain. A compression of 1 needs
+ * Like `mergeNeighbours`, but halves the compression until at most `countMax` centroids remain. A compression of 1 needs
  * this from about 10^11 values on.
  */
-export function joinWithin(
+export function mergeWithin(
   means: Float64Array,
   weights: Float64Array,
   compression: number,
   countMax: number,
 ): number {
-  let count = joinNeighbours(means, weights, compression);
+  let count = mergeNeighbours(means, weights, compression);
   for (let coarser = compression / 2; count > countMax && coarser > 0; coarser /= 2) {
-    count = joinNeighbours(means.subarray(0, count), weights.subarray(0, count), coarser);
+    count = mergeNeighbours(means.subarray(0, count), weights.subarray(0, count), coarser);
   }
   return count;
 }

@@ -10,17 +10,17 @@ import type { EntryRef } from "@ferrite/storage";
 import { FEATURE_LEVEL_MAX, SKETCH_ARITHMETIC_LEVEL } from "../../feature-level.ts";
 import type { KeyContext } from "../command.ts";
 import { SKETCH_BYTES_MAX, SketchValue } from "../sketch/sketch-value.ts";
-import { joinWithin, type Centroids } from "./centroids.ts";
+import { mergeWithin, type Centroids } from "./centroids.ts";
 
 const FORM = 1;
 const COMPRESSION_AT = 8;
 const MIN_AT = 16;
 const MAX_AT = 24;
-const JOINED_AT = 32;
-const OTHERS_AT = 36;
-const JOINED_WEIGHT_AT = 40;
-const OTHERS_WEIGHT_AT = 48;
-const JOINTS_AT = 56;
+const MERGED_AT = 32;
+const UNMERGED_AT = 36;
+const MERGED_WEIGHT_AT = 40;
+const UNMERGED_WEIGHT_AT = 48;
+const COMPRESSIONS_AT = 56;
 const HEADER_BYTES = 64;
 const NODE_BYTES = 16;
 /** Larger counts are not exact as doubles. */
@@ -89,28 +89,28 @@ export class Digest {
   }
 
   get joined(): number {
-    return this.#value.view.getUint32(JOINED_AT, true);
+    return this.#value.view.getUint32(MERGED_AT, true);
   }
 
   get others(): number {
-    return this.#value.view.getUint32(OTHERS_AT, true);
+    return this.#value.view.getUint32(UNMERGED_AT, true);
   }
 
-  get joinedWeight(): number {
-    return this.#value.view.getFloat64(JOINED_WEIGHT_AT, true);
+  get mergedWeight(): number {
+    return this.#value.view.getFloat64(MERGED_WEIGHT_AT, true);
   }
 
-  get othersWeight(): number {
-    return this.#value.view.getFloat64(OTHERS_WEIGHT_AT, true);
+  get unmergedWeight(): number {
+    return this.#value.view.getFloat64(UNMERGED_WEIGHT_AT, true);
   }
 
   /** The number of compressions so far. */
-  get joints(): number {
-    return this.#value.view.getFloat64(JOINTS_AT, true);
+  get compressions(): number {
+    return this.#value.view.getFloat64(COMPRESSIONS_AT, true);
   }
 
   get weight(): number {
-    return this.joinedWeight + this.othersWeight;
+    return this.mergedWeight + this.unmergedWeight;
   }
 
   reset(): void {
@@ -118,9 +118,10 @@ export class Digest {
     const { view } = this.#value;
     view.setFloat64(MIN_AT, Infinity, true);
     view.setFloat64(MAX_AT, -Infinity, true);
-    view.setUint32(JOINED_AT, 0, true);
-    view.setUint32(OTHERS_AT, 0, true);
-    for (const at of [JOINED_WEIGHT_AT, OTHERS_WEIGHT_AT, JOINTS_AT]) view.setFloat64(at, 0, true);
+    view.setUint32(MERGED_AT, 0, true);
+    view.setUint32(UNMERGED_AT, 0, true);
+    for (const at of [MERGED_WEIGHT_AT, UNMERGED_WEIGHT_AT, COMPRESSIONS_AT])
+      view.setFloat64(at, 0, true);
   }
 
   /** Returns false if the total weight would overflow. */
@@ -132,8 +133,8 @@ export class Digest {
     const at = HEADER_BYTES + (this.joined + this.others) * NODE_BYTES;
     view.setFloat64(at, mean, true);
     view.setFloat64(at + 8, weight, true);
-    view.setUint32(OTHERS_AT, this.others + 1, true);
-    view.setFloat64(OTHERS_WEIGHT_AT, this.othersWeight + weight, true);
+    view.setUint32(UNMERGED_AT, this.others + 1, true);
+    view.setFloat64(UNMERGED_WEIGHT_AT, this.unmergedWeight + weight, true);
     if (mean < this.min) view.setFloat64(MIN_AT, mean, true);
     if (mean > this.max) view.setFloat64(MAX_AT, mean, true);
     return true;
@@ -165,11 +166,11 @@ export class Digest {
       view.setFloat64(at, 0, true);
       view.setFloat64(at + 8, 0, true);
     }
-    view.setUint32(JOINED_AT, count, true);
-    view.setUint32(OTHERS_AT, 0, true);
-    view.setFloat64(JOINED_WEIGHT_AT, totalWeight, true);
-    view.setFloat64(OTHERS_WEIGHT_AT, 0, true);
-    view.setFloat64(JOINTS_AT, this.joints + 1, true);
+    view.setUint32(MERGED_AT, count, true);
+    view.setUint32(UNMERGED_AT, 0, true);
+    view.setFloat64(MERGED_WEIGHT_AT, totalWeight, true);
+    view.setFloat64(UNMERGED_WEIGHT_AT, 0, true);
+    view.setFloat64(COMPRESSIONS_AT, this.compressions + 1, true);
   }
 
   /** Returns the compressed centroids without changing the digest. */
@@ -193,7 +194,7 @@ export class Digest {
     }
     const count = this.#isJoined(countMax)
       ? nodes
-      : joinWithin(means, weights, this.compression, countMax);
+      : mergeWithin(means, weights, this.compression, countMax);
     return { means, weights, count, totalWeight: this.weight, min, max, unit };
   }
 

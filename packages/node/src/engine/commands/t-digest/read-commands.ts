@@ -31,10 +31,10 @@ export const tdigestInfo: ReadCommand = read("tdigest.info", "probabilistic", {
       ["Capacity", digest.capacity],
       ["Merged nodes", digest.joined],
       ["Unmerged nodes", digest.others],
-      ["Merged weight", digest.joinedWeight],
-      ["Unmerged weight", digest.othersWeight],
+      ["Merged weight", digest.mergedWeight],
+      ["Unmerged weight", digest.unmergedWeight],
       ["Observations", digest.weight],
-      ["Total compressions", digest.joints],
+      ["Total compressions", digest.compressions],
       ["Memory usage", DIGEST_BYTES + NODE_BYTES * digest.capacity],
     ];
     reply.map(facts.length);

@@ -285,7 +285,6 @@ export const topkInfo: ReadCommand = read("topk.info", "probabilistic", {
   },
 });
 
-
 /** Returns null after an error reply. */
 function requireTopK(context: KeyContext, find: typeof findOfType = findOfTypeToRead): TopK | null {
   const ref = find(context, 1, ValueType.TopK);

@@ -53,7 +53,7 @@ const DEPTH_AT = 12;
 const DECAY_AT = 16;
 const HEADER_BYTES = 24;
 const COUNTER_BYTES = 8;
-const PLACE_BYTES = 16;
+const SLOT_BYTES = 16;
 const COUNT_AT = 4;
 const ITEM_AT = 8;
 const LENGTH_AT = 12;
@@ -68,7 +68,7 @@ export interface TopKSettings {
   readonly decay: number;
 }
 
-type Dice = Pick<WriteContext, "random" | "featureLevel">;
+type RandomSource = Pick<WriteContext, "random" | "featureLevel">;
 
 interface CountedItem {
   readonly item: Uint8Array;
@@ -96,7 +96,7 @@ export class TopK {
 
   /** Creates a sketch at the key of argument 1. Returns false if it would be too large. */
   static make(context: WriteContext, { k, width, depth, decay }: TopKSettings): boolean {
-    const length = HEADER_BYTES + width * depth * COUNTER_BYTES + k * PLACE_BYTES;
+    const length = HEADER_BYTES + width * depth * COUNTER_BYTES + k * SLOT_BYTES;
     if (!(length <= SKETCH_BYTES_MAX)) return false;
     const { view } = makeSketch(context, ValueType.TopK, length);
     view.setUint8(0, FORM);
@@ -113,15 +113,15 @@ export class TopK {
   }
 
   /** Adds `increment` to an item's count, and returns the expelled item, if any. The caller has checked `hasRoomFor`. */
-  add(item: Uint8Array, increment: number, dice: Dice): Uint8Array | null {
+  add(item: Uint8Array, increment: number, source: RandomSource): Uint8Array | null {
     this.value.open();
     const fingerprint = murmurHash2(item, 0, item.length, FINGERPRINT_SEED);
     const least = this.#countAt(this.#heapAt);
-    const count = this.#countUp(item, fingerprint, increment, dice);
+    const count = this.#countUp(item, fingerprint, increment, source);
     if (count < least) return null;
     const place = this.#placeOf(item, fingerprint);
     if (place < 0) return this.#replaceLeast(item, fingerprint, count);
-    this.value.view.setUint32(this.#heapAt + place * PLACE_BYTES + COUNT_AT, count, true);
+    this.value.view.setUint32(this.#heapAt + place * SLOT_BYTES + COUNT_AT, count, true);
     this.#sink(place);
     return null;
   }
@@ -148,7 +148,7 @@ export class TopK {
   list(): readonly CountedItem[] {
     const items: CountedItem[] = [];
     for (let place = 0; place < this.settings.k; place++) {
-      const at = this.#heapAt + place * PLACE_BYTES;
+      const at = this.#heapAt + place * SLOT_BYTES;
       const count = this.#countAt(at);
       if (count > 0) items.push({ item: this.#itemAt(at), count });
     }
@@ -173,7 +173,7 @@ export class TopK {
   }
 
   /** Returns the item's largest counter after the update. */
-  #countUp(item: Uint8Array, fingerprint: number, increment: number, dice: Dice): number {
+  #countUp(item: Uint8Array, fingerprint: number, increment: number, source: RandomSource): number {
     const { view } = this.value;
     let most = 0;
     for (let row = 0; row < this.settings.depth; row++) {
@@ -181,7 +181,7 @@ export class TopK {
       const isOwn = view.getUint32(at, true) === fingerprint;
       const old = this.#countAt(at);
       if (!isOwn && old > 0) {
-        const left = this.#wearDown(at, old, increment, dice);
+        const left = this.#decay(at, old, increment, source);
         if (left === 0) continue;
         view.setUint32(at + COUNT_AT, left, true);
       } else {
@@ -194,18 +194,18 @@ export class TopK {
   }
 
   /** Decays another item's counter. Returns the rest of the increment if the counter reaches 0, and otherwise 0. */
-  #wearDown(at: number, count: number, increment: number, dice: Dice): number {
+  #decay(at: number, count: number, increment: number, source: RandomSource): number {
     let rest = count;
     for (let left = increment; left > 0; left--) {
       const chance = power(this.settings.decay, rest);
-      if (left > 1 && dice.featureLevel >= SKETCH_ARITHMETIC_LEVEL) {
+      if (left > 1 && source.featureLevel >= SKETCH_ARITHMETIC_LEVEL) {
         // One random number per unit of an increment of 100,000 would block all nodes for 40 ms per item.
         addEffort(16);
-        left -= failuresBefore(chance, left, dice.random());
+        left -= failuresBefore(chance, left, source.random());
         if (left > 0) rest--;
       } else {
         addEffort(4);
-        if (dice.random() < chance) rest--;
+        if (source.random() < chance) rest--;
       }
       if (rest === 0) return left;
     }
@@ -217,7 +217,7 @@ export class TopK {
     const { view } = this.value;
     addEffort(this.settings.k >>> 3);
     for (let place = this.settings.k - 1; place >= 0; place--) {
-      const at = this.#heapAt + place * PLACE_BYTES;
+      const at = this.#heapAt + place * SLOT_BYTES;
       if (view.getUint32(at, true) !== fingerprint) continue;
       if (view.getUint32(at + LENGTH_AT, true) !== item.length + 1) continue;
       if (this.#itemAt(at).every((byte, index) => byte === item[index])) return place;
@@ -247,8 +247,8 @@ export class TopK {
     const { bytes, view } = this.value;
     const gap = view.getUint32(place + ITEM_AT, true);
     bytes.copyWithin(gap, gap + length);
-    const heapEnd = this.#heapAt + this.settings.k * PLACE_BYTES;
-    for (let at = this.#heapAt; at < heapEnd; at += PLACE_BYTES) {
+    const heapEnd = this.#heapAt + this.settings.k * SLOT_BYTES;
+    for (let at = this.#heapAt; at < heapEnd; at += SLOT_BYTES) {
       const start = view.getUint32(at + ITEM_AT, true);
       if (start > gap) view.setUint32(at + ITEM_AT, start - length, true);
     }
@@ -257,7 +257,7 @@ export class TopK {
   /** Equal counts are swapped only in the first step, as in RedisBloom. This decides which of them is expelled first. */
   #sink(from: number): void {
     const { k } = this.settings;
-    const countOf = (place: number): number => this.#countAt(this.#heapAt + place * PLACE_BYTES);
+    const countOf = (place: number): number => this.#countAt(this.#heapAt + place * SLOT_BYTES);
     let place = from;
     while (2 * place + 1 < k) {
       let child = 2 * place + 1;
@@ -271,9 +271,9 @@ export class TopK {
 
   #swap(one: number, other: number): void {
     const { bytes } = this.value;
-    const [first, second] = [one, other].map((place) => this.#heapAt + place * PLACE_BYTES);
-    const kept = bytes.slice(first, first + PLACE_BYTES);
-    bytes.copyWithin(first, second, second + PLACE_BYTES);
+    const [first, second] = [one, other].map((place) => this.#heapAt + place * SLOT_BYTES);
+    const kept = bytes.slice(first, first + SLOT_BYTES);
+    bytes.copyWithin(first, second, second + SLOT_BYTES);
     bytes.set(kept, second);
   }
 }

@@ -1,14 +1,14 @@
 /** The commands on single elements of a vector set, apart from VADD. */
 import { Quantization } from "@ferrite/storage";
 import { VECTOR_SETS_LEVEL } from "../../feature-level.ts";
-import { readKeptVector } from "../../rdb/kept-vector.ts";
+import { readStoredVector } from "../../rdb/kept-vector.ts";
 import { shortDecimal } from "../../resp/short-decimal.ts";
 import { ArgumentRange } from "../arguments/argument-range.ts";
 import { arg, KEY, optional, read, word, write } from "../builders.ts";
 import type { KeyContext, ReadCommand, WriteCommand } from "../command.ts";
 import { costPerArgument, SEEK_NS, seekCost } from "../costs.ts";
 import { KeyEvent } from "../key-event.ts";
-import { tellRemoval } from "../removal-events.ts";
+import { reportElementRemoval } from "../removal-events.ts";
 import { CHANGED_KEY, READ_KEY, REDUCED_KEY } from "../sketch/key-specs.ts";
 import {
   findElement,
@@ -65,7 +65,7 @@ export const vemb: ReadCommand = read("vemb", "vector-set", {
 
 function replyNumbers({ keyspace, reply }: KeyContext): void {
   const numbers = new Float32Array(keyspace.vectorSets.dimensions);
-  readKeptVector(keyspace.vectorSets, numbers);
+  readStoredVector(keyspace.vectorSets, numbers);
   reply.array(numbers.length);
   for (const number of numbers) reply.decimal(shortDecimal(number));
 }
@@ -149,7 +149,8 @@ export const vrem: WriteCommand = write("vrem", "vector-set", {
     const { vectorSets } = keyspace;
     const isRemoved =
       found === "open" && vectorSets.delete(argv.buffer, argv.starts[2], argv.ends[2]);
-    if (isRemoved) tellRemoval(context, 1, KeyEvent.Module, "vrem", vectorSets.count === 0);
+    if (isRemoved)
+      reportElementRemoval(context, 1, KeyEvent.Module, "vrem", vectorSets.count === 0);
     reply.boolean(isRemoved);
   },
 });

@@ -1,6 +1,6 @@
 /** Builds an HNSW graph for export. Ferrite stores none in the value, but Redis cannot load a vector set without one. */
 import { Quantization, type VectorSets } from "@ferrite/storage";
-import { KeptProducts } from "../../vectors/kept-products.ts";
+import { StoredProducts } from "../../vectors/kept-products.ts";
 import { LayeredGraph, type Distances } from "../../vectors/layered-graph.ts";
 import { differingBits } from "./vector-distance.ts";
 
@@ -11,7 +11,7 @@ const FLOAT_BYTES = 4;
 const BYTE_MAX = 127;
 
 export class VectorSetLinker {
-  readonly #products = new KeptProducts();
+  readonly #products = new StoredProducts();
 
   /**
    * Links the elements of the open set in batches, and yields the number linked so far. The set must not change
@@ -31,7 +31,7 @@ export class VectorSetLinker {
 /** Distances between elements, which are identified by rank. */
 class ElementDistances implements Distances {
   readonly count: number;
-  readonly #products: KeptProducts;
+  readonly #products: StoredProducts;
   readonly #quantization: Quantization;
   readonly #vectorBytes: number;
   readonly #buffers: Buffer[] = [];
@@ -40,7 +40,7 @@ class ElementDistances implements Distances {
   #from: Uint8Array = new Uint8Array(0);
   #range = 0;
 
-  constructor(sets: VectorSets, products: KeptProducts) {
+  constructor(sets: VectorSets, products: StoredProducts) {
     this.count = sets.count;
     this.#products = products;
     this.#quantization = sets.quantization;

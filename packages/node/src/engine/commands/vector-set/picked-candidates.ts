@@ -1,7 +1,7 @@
 /** Chooses the candidate elements for VSIM and VLINKS. */
 import { Quantization } from "@ferrite/storage";
 import type { KeyContext } from "../command.ts";
-import type { ElementQuestion } from "../views/element-search-view.ts";
+import type { ElementQuery } from "../views/element-search-view.ts";
 import { matchesFilter } from "./nearest-elements.ts";
 import { COST_MAX, scanCost } from "./scan-cost.ts";
 import type { SearchOptions } from "./search-options.ts";
@@ -26,7 +26,7 @@ export function pickCandidates(
   const { argv, elements, keyspace, reply } = context;
   const { vectorSets } = keyspace;
   const cost = scanCost(vectorSets, filter !== null);
-  const question = (): ElementQuestion => ({
+  const question = (): ElementQuery => ({
     key: Buffer.from(argv.bytes(1)),
     // Binary elements are scored against the query's sign bits, whose neighbours often differ from those of its exact
     // values.

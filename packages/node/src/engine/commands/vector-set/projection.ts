@@ -3,13 +3,13 @@
  * negated if `i & j` has an odd number of bits set, divided by the square root of the input dimension.
  */
 import { addEffort } from "../effort.ts";
-import type { SentVector } from "./sent-vector.ts";
+import type { RequestVector } from "./sent-vector.ts";
 
 const FLOAT_BYTES = 4;
 let sums = new Float64Array(0);
 
 /** Replaces the vector by its projection to `dimensions` components. */
-export function project(vector: SentVector, dimensions: number): void {
+export function project(vector: RequestVector, dimensions: number): void {
   const { length } = vector.numbers;
   const size = 2 ** Math.ceil(Math.log2(length));
   addEffort(size + dimensions);

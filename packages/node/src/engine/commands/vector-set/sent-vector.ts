@@ -8,11 +8,11 @@ export const INVALID_VECTOR = "ERR invalid vector specification";
 const FLOAT_BYTES = 4;
 
 /** An instance is reused across requests, so its contents are valid only until the next `read`. */
-export class SentVector {
+export class RequestVector {
   numbers: Float32Array = new Float32Array(0);
   /** The index of the argument after the vector. */
   next = 0;
-  #room: Float32Array = new Float32Array(0);
+  #storage: Float32Array = new Float32Array(0);
 
   /** Parses the vector that starts at argument `index`. Returns false if it is invalid or not finite. */
   read(argv: Argv, index: number): boolean {
@@ -23,8 +23,8 @@ export class SentVector {
 
   /** Changes the dimension. The contents are undefined afterwards. */
   resize(dimensions: number): Float32Array {
-    if (dimensions > this.#room.length) this.#room = new Float32Array(dimensions);
-    this.numbers = this.#room.subarray(0, dimensions);
+    if (dimensions > this.#storage.length) this.#storage = new Float32Array(dimensions);
+    this.numbers = this.#storage.subarray(0, dimensions);
     return this.numbers;
   }
 

@@ -19,7 +19,7 @@ import {
   LINKS_MIN,
 } from "./limits.ts";
 import { project } from "./projection.ts";
-import { INVALID_VECTOR, SentVector } from "./sent-vector.ts";
+import { INVALID_VECTOR, RequestVector } from "./sent-vector.ts";
 import { VectorCode } from "./vector-code.ts";
 import { vectorCost } from "./scan-cost.ts";
 
@@ -55,7 +55,7 @@ const FIRST = 2;
 const key = new ArgumentRange();
 const name = new ArgumentRange();
 const attribute = new ArgumentRange();
-const vector = new SentVector();
+const vector = new RequestVector();
 const code = new VectorCode();
 
 function runVadd(context: WriteContext): void {

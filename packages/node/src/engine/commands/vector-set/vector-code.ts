@@ -13,7 +13,7 @@ export class VectorCode implements StoredVector {
   bytes: Uint8Array = new Uint8Array(0);
   norm = 1;
   range = 0;
-  #room: Uint8Array = new Uint8Array(0);
+  #storage: Uint8Array = new Uint8Array(0);
 
   /** Normalizes `numbers` in place to unit length, unless all are 0. */
   encode(numbers: Float32Array, form: VectorForm): this {
@@ -36,8 +36,8 @@ export class VectorCode implements StoredVector {
 
   /** A separate buffer is always aligned for floats. */
   #resize(length: number): Uint8Array {
-    if (length > this.#room.length) this.#room = new Uint8Array(length);
-    this.bytes = this.#room.subarray(0, length);
+    if (length > this.#storage.length) this.#storage = new Uint8Array(length);
+    this.bytes = this.#storage.subarray(0, length);
     return this.bytes;
   }
 }

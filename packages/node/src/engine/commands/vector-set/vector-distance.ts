@@ -3,14 +3,14 @@
  * Redis, it is computed from the stored vectors, with exact integers and with floats rounded in the same order.
  */
 import { Quantization, type VectorSets } from "@ferrite/storage";
-import { KeptProducts } from "../../vectors/kept-products.ts";
+import { StoredProducts } from "../../vectors/kept-products.ts";
 import type { VectorCode } from "./vector-code.ts";
 
 const { fround } = Math;
 const BYTE_MAX = 127;
 const FLOAT_BYTES = 4;
 /** Adjacent vectors are copied into the memory of `products` in batches of about one page. */
-const BROUGHT_BYTES = 8000;
+const COPIED_BYTES = 8000;
 /** The population count of each byte value. */
 const ONES: Uint8Array = Uint8Array.from({ length: 256 }, (_, byte) => {
   let ones = 0;
@@ -18,7 +18,7 @@ const ONES: Uint8Array = Uint8Array.from({ length: 256 }, (_, byte) => {
   return ones;
 });
 
-const products = new KeptProducts();
+const products = new StoredProducts();
 /** Instances share `products` and are numbered. `user` is the one whose query and vectors it holds. */
 let users = 0;
 let user = 0;
@@ -57,7 +57,7 @@ export class VectorDistance {
       vectorStart < this.#start ||
       vectorEnd > this.#end
     ) {
-      this.#bring(buffer, vectorStart, vectorEnd);
+      this.#copyRows(buffer, vectorStart, vectorEnd);
     }
     const offset = vectorStart - this.#start;
     const length = vectorEnd - vectorStart;
@@ -65,12 +65,12 @@ export class VectorDistance {
     return fround(1 - products.ofFloats(offset, length / FLOAT_BYTES));
   }
 
-  #bring(buffer: Buffer, start: number, vectorEnd: number): void {
+  #copyRows(buffer: Buffer, start: number, vectorEnd: number): void {
     if (user !== this.#number) products.setQuery(this.#bytes);
     user = this.#number;
     this.#buffer = buffer;
     this.#start = start;
-    this.#end = Math.max(vectorEnd, Math.min(start + BROUGHT_BYTES, buffer.length));
+    this.#end = Math.max(vectorEnd, Math.min(start + COPIED_BYTES, buffer.length));
     buffer.copy(products.rows, 0, start, this.#end);
   }
 

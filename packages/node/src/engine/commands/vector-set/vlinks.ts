@@ -1,5 +1,5 @@
 import { VECTOR_SETS_LEVEL } from "../../feature-level.ts";
-import { readKeptVector } from "../../rdb/kept-vector.ts";
+import { readStoredVector } from "../../rdb/kept-vector.ts";
 import { arg, KEY, optional, read, word } from "../builders.ts";
 import type { KeyContext, ReadCommand } from "../command.ts";
 import { wrongArityText } from "../registry/refusal.ts";
@@ -56,7 +56,7 @@ function runVlinks(context: KeyContext): void {
     code.copy(sets.buffer, sets.vectorStart, sets.vectorEnd, sets.range),
   );
   const vector = new Float32Array(sets.dimensions);
-  readKeptVector(sets, vector);
+  readStoredVector(sets, vector);
   direction.encode(vector, sets);
   // The lowest HNSW layer has 2 * M links per element, and the search also finds the element itself.
   const wanted = { count: 2 * sets.links + 1, distanceMax: Infinity, filter: null };

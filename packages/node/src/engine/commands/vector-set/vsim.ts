@@ -1,5 +1,5 @@
 import { VECTOR_SETS_LEVEL } from "../../feature-level.ts";
-import { readKeptVector } from "../../rdb/kept-vector.ts";
+import { readStoredVector } from "../../rdb/kept-vector.ts";
 import { arg, KEY, oneOf, optional, read, word } from "../builders.ts";
 import type { KeyContext, ReadCommand } from "../command.ts";
 import { READ_KEY } from "../sketch/key-specs.ts";
@@ -9,7 +9,7 @@ import { nearestOf, nearestOfAll } from "./nearest-elements.ts";
 import { pickCandidates } from "./picked-candidates.ts";
 import { project } from "./projection.ts";
 import { readSearchOptions, type SearchOptions } from "./search-options.ts";
-import { INVALID_VECTOR, SentVector } from "./sent-vector.ts";
+import { INVALID_VECTOR, RequestVector } from "./sent-vector.ts";
 import { shortDecimal } from "../../resp/short-decimal.ts";
 import { inputProblem } from "./vadd.ts";
 import { VectorCode } from "./vector-code.ts";
@@ -72,7 +72,7 @@ export const vsim: ReadCommand = read("vsim", "vector-set", {
   searches: true,
 });
 
-const vector = new SentVector();
+const vector = new RequestVector();
 const code = new VectorCode();
 
 /** Reads the query into `vector`. Returns an error text or null. */
@@ -81,7 +81,7 @@ function readVector(context: KeyContext): string | null {
   const { vectorSets } = keyspace;
   if (argv.isWord(2, "ELE")) {
     if (!findElement(context, 3)) return "ERR element not found in set";
-    readKeptVector(vectorSets, vector.resize(vectorSets.dimensions));
+    readStoredVector(vectorSets, vector.resize(vectorSets.dimensions));
     vector.next = 4;
     return null;
   }

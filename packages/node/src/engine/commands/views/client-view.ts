@@ -98,7 +98,7 @@ export interface ClientView {
    * The broadest kind of invalidation that the client has ever been the target of, directly or by REDIRECT. The
    * tracking code sets it.
    */
-  toldOf: "nothing" | "keys" | "prefixes";
+  notifiedOf: "nothing" | "keys" | "prefixes";
   /** Closes the connection. With `afterReply`, pending replies are sent first. */
   close(afterReply: boolean): void;
   /** Marks the client as authenticated as `user` (security/authorization/login.ts). */

@@ -2,7 +2,7 @@
 import type { VectorSets } from "@ferrite/storage";
 
 /** A VSIM query. It must not be modified after it is handed over. */
-export interface ElementQuestion {
+export interface ElementQuery {
   readonly key: Buffer;
   readonly vector: Float32Array;
   /** The number of results wanted. */
@@ -29,6 +29,6 @@ export interface ElementSearchView {
   candidates(
     sets: VectorSets,
     scanCost: number,
-    question: () => ElementQuestion,
+    question: () => ElementQuery,
   ): Iterable<number> | "all" | "later";
 }

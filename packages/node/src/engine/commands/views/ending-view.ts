@@ -1,5 +1,5 @@
 /** Lets SHUTDOWN stop the node. */
-export interface EndingView {
+export interface ShutdownView {
   /**
    * The node keeps serving for `shutdown-delay-ms`, unless `isNow`. `cancelled` is called if the shutdown does not
    * happen.
@@ -10,7 +10,7 @@ export interface EndingView {
 }
 
 /** For a server that runs without a node. */
-export const NEVER_ENDING: EndingView = {
+export const NO_SHUTDOWN: ShutdownView = {
   begin: (_how, cancelled) => cancelled(),
   cancel: () => false,
 };

@@ -6,13 +6,13 @@ import type { NodeId } from "@ferrite/raft";
  * - `stepDown`: the leader steps down at once.
  * - `cancel`: aborts a transfer in progress.
  */
-export type LeadershipWish =
+export type LeadershipOperation =
   | { readonly kind: "transfer"; readonly target: NodeId | null }
   | { readonly kind: "stepDown" }
   | { readonly kind: "cancel" };
 
 /** The leader's response to a request. */
-export type LeadershipAnswer =
+export type LeadershipResponse =
   | "accepted"
   /** The node that received the request is not the leader. */
   | "notLeader"
@@ -24,7 +24,7 @@ export type LeadershipAnswer =
   | "nothing";
 
 /** "timeout": no leader responded in time. "stays": the request was accepted, but the leader has not changed. */
-export type LeadershipOutcome = LeadershipAnswer | "timeout" | "stays";
+export type LeadershipOutcome = LeadershipResponse | "timeout" | "stays";
 
 export interface LeadershipControl {
   /**
@@ -32,7 +32,7 @@ export interface LeadershipControl {
    * "accepted" is reported only when another node leads. A transfer is retried until the timeout.
    */
   ask(
-    wish: LeadershipWish,
+    wish: LeadershipOperation,
     options: { readonly until: "accepted" | "moved"; readonly timeoutMs: number },
     done: (outcome: LeadershipOutcome) => void,
   ): void;

@@ -13,7 +13,7 @@ export interface ScriptCaller {
   readonly keyspace: KeyspaceApi;
   readonly nowMs: number;
   random(): number;
-  readonly leavesNoTrace?: boolean;
+  readonly skipsTouch?: boolean;
   readonly lookups?: { hits: number; misses: number } | undefined;
   /** See `KeyContext`. Absent if the script cannot write, so that other members need not reproduce its result. */
   readonly featureLevel?: number;
@@ -49,7 +49,7 @@ export interface AudienceView {
 export type ScriptLogLevel = "debug" | "verbose" | "notice" | "warning";
 
 /** The user that requests a script, and the outlet for its events. */
-export interface ScriptAsker {
+export interface ScriptRequester {
   readonly userId: number;
   readonly scripts: ScriptsView;
   readonly outlet: ScriptOutlet | null;

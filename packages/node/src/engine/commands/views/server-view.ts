@@ -2,7 +2,7 @@
 import type { AccessView } from "./access-view.ts";
 import type { AtRestView } from "./at-rest-view.ts";
 import type { AuditView } from "./audit-log-view.ts";
-import type { EndingView } from "./ending-view.ts";
+import type { ShutdownView } from "./ending-view.ts";
 import type { CertificatesView } from "./certificates-view.ts";
 import type { CheckupView } from "./checkup-view.ts";
 import type { ReplicaView } from "./replica-view.ts";
@@ -133,11 +133,11 @@ export interface ServerView {
   readonly settings: SettingsView;
   readonly replica: ReplicaView;
   readonly shards: ShardsView;
-  readonly ending: EndingView;
+  readonly ending: ShutdownView;
   /** Logs why MODULE LOAD failed. Its error text is fixed for compatibility, and refers to the log. */
   explainModules(): void;
   /** Blocks the whole process (DEBUG SLEEP). */
-  standStill(milliseconds: number): void;
+  blockProcess(milliseconds: number): void;
   /** Returns cryptographically secure random bytes. */
   randomBytes(count: number): Buffer;
   readonly sha1: Sha1;

@@ -5,7 +5,7 @@ export interface TransactionView {
   readonly queuedBytes: number;
   readonly watchedKeyCount: number;
   /** Whether a watched key has changed, so that the next transaction will not run. */
-  readonly isOvertaken: boolean;
+  readonly hasWatchedKeyChanged: boolean;
   /** Watches a key, whose bytes are copied. Returns an error text if that exceeds a limit, or null. */
   watch(key: Uint8Array, database: number): string | null;
   unwatch(): void;

@@ -27,7 +27,7 @@ export type ThreadStatus = "suspended" | "running" | "normal" | "dead";
 
 const NO_FUNCTION = nativeFunction(() => NOTHING);
 /** The stack slots and frames kept between scripts. */
-const KEPT_PLACES = 256;
+const KEPT_STACK_SLOTS = 256;
 const KEPT_FRAMES = 32;
 const PLACE_BYTES = 8;
 const FRAME_BYTES = 100;
@@ -130,10 +130,10 @@ export class LuaThread extends LuaObject {
     this.close(0);
     this.depth = 0;
     const { stack, frames } = this;
-    if (stack.length > KEPT_PLACES) stack.length = KEPT_PLACES;
+    if (stack.length > KEPT_STACK_SLOTS) stack.length = KEPT_STACK_SLOTS;
     for (let at = Math.min(this.#used, stack.length) - 1; at >= 0; at--) stack[at] = undefined;
     this.#used = 0;
-    while (stack.length < KEPT_PLACES) stack.push(undefined);
+    while (stack.length < KEPT_STACK_SLOTS) stack.push(undefined);
     if (frames.length > KEPT_FRAMES) frames.length = KEPT_FRAMES;
     while (frames.length < KEPT_FRAMES) frames.push(createFrame());
   }

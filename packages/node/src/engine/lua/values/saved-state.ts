@@ -7,8 +7,8 @@ import { LuaTable } from "./table.ts";
 import { LuaObject, SCRIPT_IDENTITIES, type LuaValue } from "./value.ts";
 
 /** The overhead of an object, in slots of one value each. */
-const OBJECT_PLACES = 16;
-const BYTES_PER_PLACE = 8;
+const OBJECT_SLOTS = 16;
+const BYTES_PER_SLOT = 8;
 
 /**
  * Returns a function that restores the state. Returns null if the state exceeds `placesMax` slots or contains something
@@ -24,7 +24,7 @@ export function saveState(
   const reached = new Set<LuaObject>();
   let places = 0;
   const reach = (value: LuaValue): void => {
-    if (typeof value === "string") places += value.length / BYTES_PER_PLACE;
+    if (typeof value === "string") places += value.length / BYTES_PER_SLOT;
     else if (value instanceof LuaObject && !isOfRuntime(value)) reached.add(value);
   };
   for (const each of functions) reach(each);
@@ -52,6 +52,6 @@ function isOfRuntime({ identity }: LuaObject): boolean {
 }
 
 function placesOf(value: LuaObject): number {
-  if (value instanceof LuaTable) return OBJECT_PLACES + value.arraySize + 3 * value.hashSize;
-  return value instanceof LuaFunction ? OBJECT_PLACES + value.upvalues.length : 0;
+  if (value instanceof LuaTable) return OBJECT_SLOTS + value.arraySize + 3 * value.hashSize;
+  return value instanceof LuaFunction ? OBJECT_SLOTS + value.upvalues.length : 0;
 }

@@ -18,7 +18,7 @@ const NO_ELEMENTS: LuaValue[] = [];
 /** Chain entries that can be traversed free of charge. */
 const FREE_PASSES = 16;
 /** Empty slots that can be skipped, and key bytes that can be compared, free of charge. */
-const FREE_PLACES = 64;
+const FREE_SKIPPED_SLOTS = 64;
 const FREE_KEY_BYTES = 256;
 const ARRAY_BITS_MAX = 26;
 const MAX_INT = 2 ** 31 - 1;
@@ -175,7 +175,7 @@ export class LuaTable extends LuaObject {
     while (at < size && array[at] === undefined) at++;
     if (at >= size) while (at < end && entries[at - size + 1] === undefined) at += ENTRY;
     // An emptied table keeps its slots, and skipping them is work.
-    if (at - position > FREE_PLACES) spendWork((at - position) >>> 3);
+    if (at - position > FREE_SKIPPED_SLOTS) spendWork((at - position) >>> 3);
     if (at >= end) return -1;
     if (at >= size) this.#cursor = at - size;
     return at;

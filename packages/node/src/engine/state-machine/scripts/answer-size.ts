@@ -7,7 +7,7 @@ import { hashString } from "../../lua/values/string-hash.ts";
 import { DEPTH_MAX } from "./value-answer.ts";
 
 /** A script can exceed this only by referencing a value more than once. */
-export const ANSWER_BYTES_MAX: number = 512 * 1024 * 1024;
+export const REPLY_BYTES_MAX: number = 512 * 1024 * 1024;
 /** Overheads besides the bytes of strings, weighted by the time that they take to encode. */
 const VALUE_BYTES = 16;
 const LIST_BYTES = 128;
@@ -19,9 +19,9 @@ const field = (name: string): Field => [name, hashString(name)];
 const [ERR, OK, DOUBLE, BIG_NUMBER] = ["err", "ok", "double", "big_number"].map(field);
 const [MAP, SET, VERBATIM] = ["map", "set", "verbatim_string"].map(field);
 
-/** Counting stops above `ANSWER_BYTES_MAX`. */
-export function answerBytes(value: LuaValue): number {
-  return ANSWER_BYTES_MAX - roomBehind(value, ANSWER_BYTES_MAX, 0);
+/** Counting stops above `REPLY_BYTES_MAX`. */
+export function replyBytes(value: LuaValue): number {
+  return REPLY_BYTES_MAX - roomBehind(value, REPLY_BYTES_MAX, 0);
 }
 
 /** Returns `roomBytes` minus the size of the value, and stops counting once that is negative. */

@@ -30,7 +30,7 @@ interface Open {
 /** The steps charged for each value in a command's reply. */
 const VALUE_STEPS = 8;
 
-export class CommandAnswer implements Reply {
+export class LuaReply implements Reply {
   protocol: 2 | 3 = 2;
   redisVersion: number = REDIS_7_0;
   value: LuaValue = undefined;

@@ -28,44 +28,44 @@ const TOO_MUCH = `ERR the code of all libraries can have ${LIBRARY_BYTES_MAX} by
 
 export class Libraries implements LibrariesView {
   readonly #engine: LibraryEngine;
-  #shelf = new Shelf();
+  #stored = new Stored();
 
   constructor(engine: LibraryEngine) {
     this.#engine = engine;
   }
 
   get all(): readonly Library[] {
-    return [...this.#shelf.libraries.values()];
+    return [...this.#stored.libraries.values()];
   }
 
   get isEmpty(): boolean {
-    return this.#shelf.libraries.size === 0;
+    return this.#stored.libraries.size === 0;
   }
 
   get memoryBytes(): number {
-    return this.#shelf.memoryBytes;
+    return this.#stored.memoryBytes;
   }
 
   functionNamed(name: string): ScriptFunction | undefined {
-    return this.#shelf.functionNamed(name);
+    return this.#stored.functionNamed(name);
   }
 
   load(code: string, mayReplace: boolean, budget?: BudgetView): Library | string {
-    return this.#loadInto(this.#shelf, code, mayReplace, budget);
+    return this.#loadInto(this.#stored, code, mayReplace, budget);
   }
 
   restore(codes: readonly string[], policy: RestorePolicy, budget?: BudgetView): string | null {
-    const restored = new Shelf();
+    const restored = new Stored();
     for (const code of codes) {
       const library = this.#loadInto(restored, code, false, budget);
       if (typeof library === "string") return library;
     }
     if (policy === "flush") {
-      this.#shelf = restored;
+      this.#stored = restored;
       return null;
     }
-    const joined = new Shelf();
-    for (const library of this.#shelf.libraries.values()) {
+    const joined = new Stored();
+    for (const library of this.#stored.libraries.values()) {
       if (!restored.libraries.has(library.name)) joined.put(library);
       else if (policy === "append") return `ERR Library ${library.name} already exists`;
     }
@@ -74,18 +74,18 @@ export class Libraries implements LibrariesView {
       if (error !== null) return error;
       joined.put(library);
     }
-    this.#shelf = joined;
+    this.#stored = joined;
     return null;
   }
 
   delete(name: string): boolean {
-    const library = this.#shelf.libraries.get(name);
-    if (library !== undefined) this.#shelf.remove(library);
+    const library = this.#stored.libraries.get(name);
+    if (library !== undefined) this.#stored.remove(library);
     return library !== undefined;
   }
 
   clear(): void {
-    this.#shelf = new Shelf();
+    this.#stored = new Stored();
   }
 
   record(): readonly LibraryRecord[] {
@@ -97,7 +97,7 @@ export class Libraries implements LibrariesView {
 
   /** @throws RangeError if a record is malformed */
   restoreRecord(records: readonly LibraryRecord[]): void {
-    const restored = new Shelf();
+    const restored = new Stored();
     for (const { code: bytes, functions } of records) {
       if (!(bytes instanceof Uint8Array) || !Array.isArray(functions)) {
         throw new RangeError("a library is none");
@@ -113,7 +113,7 @@ export class Libraries implements LibrariesView {
       const loaded = new LibraryCode(facts.code, this.#engine);
       restored.put(libraryOf(facts.name, code, loaded, registered));
     }
-    this.#shelf = restored;
+    this.#stored = restored;
   }
 
   /** The input to the state hash. */
@@ -124,7 +124,7 @@ export class Libraries implements LibrariesView {
   }
 
   #loadInto(
-    shelf: Shelf,
+    stored: Stored,
     text: string,
     mayReplace: boolean,
     budget?: BudgetView,
@@ -134,7 +134,7 @@ export class Libraries implements LibrariesView {
     const { name, engine, code } = facts;
     if (!isName(name)) return `ERR ${WRONG_NAME}`;
     if (engine.toLowerCase() !== "lua") return `ERR Engine '${engine}' not found`;
-    const former = shelf.libraries.get(name);
+    const former = stored.libraries.get(name);
     if (former !== undefined && !mayReplace) return `ERR Library '${name}' already exists`;
     if (budget !== undefined && text.length > LIBRARY_BYTES_MAX) return TOO_MUCH;
     chargeCode(budget, text, libraryBytes(text));
@@ -143,10 +143,10 @@ export class Libraries implements LibrariesView {
     if (typeof registered === "string") return registered;
     if (registered.length === 0) return "ERR No functions registered";
     const library = libraryOf(name, text, loaded, registered);
-    const error = shelf.refusal(library, former);
+    const error = stored.refusal(library, former);
     if (error !== null) return error;
-    if (former !== undefined) shelf.remove(former);
-    shelf.put(library);
+    if (former !== undefined) stored.remove(former);
+    stored.put(library);
     return library;
   }
 }
@@ -162,7 +162,7 @@ function libraryOf(
   return { name, code, functions: made };
 }
 
-class Shelf {
+class Stored {
   readonly libraries = new Map<string, Library>();
   /** By their names in lower case. */
   readonly #functions = new Map<string, ScriptFunction>();

@@ -16,10 +16,10 @@ import {
 } from "../../lua/index.ts";
 import type { Argv } from "../../resp/argv.ts";
 import { byteString } from "../../resp/byte-strings.ts";
-import { ANSWER_BYTES_MAX, answerBytes } from "./answer-size.ts";
+import { REPLY_BYTES_MAX, replyBytes } from "./answer-size.ts";
 import { isCountedError } from "./command-answer.ts";
 import type { ScriptCommands } from "./script-commands.ts";
-import { answerValue } from "./value-answer.ts";
+import { replyWithValue } from "./value-answer.ts";
 import { scriptAbort, ScriptBudget } from "./script-budget.ts";
 import type { Budget } from "../budget/budget.ts";
 import { READ_NS } from "../../commands/costs.ts";
@@ -64,9 +64,9 @@ export class Runner {
         script?.start();
         return values();
       });
-      const bytes = answerBytes(outcome);
+      const bytes = replyBytes(outcome);
       if (script !== null) chargeResult(script.budget, bytes);
-      if (bytes <= ANSWER_BYTES_MAX) answerValue(reply, outcome, commands.answer.protocol);
+      if (bytes <= REPLY_BYTES_MAX) replyWithValue(reply, outcome, commands.answer.protocol);
       else reply.error(`${TOO_LARGE} script: ${running.name}`);
     } catch (error) {
       if (!(error instanceof LuaError)) throw error;

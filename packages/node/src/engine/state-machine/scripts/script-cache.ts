@@ -29,8 +29,8 @@ export interface ScriptCacheRecord {
 export class ScriptCache implements ScriptCacheView {
   readonly #engine: ScriptEngine;
   readonly #byText = new Map<string, ScriptText>();
-  readonly #evaluated = new Shelf();
-  readonly #loaded = new Shelf();
+  readonly #evaluated = new Stored();
+  readonly #loaded = new Stored();
 
   constructor(engine: ScriptEngine) {
     this.#engine = engine;
@@ -89,7 +89,7 @@ export class ScriptCache implements ScriptCacheView {
   /** @throws RangeError if the record is malformed */
   restore({ evaluated, loaded }: ScriptCacheRecord): void {
     this.clear();
-    for (const [texts, shelf] of [
+    for (const [texts, stored] of [
       [evaluated, this.#evaluated],
       [loaded, this.#loaded],
     ] as const) {
@@ -99,7 +99,7 @@ export class ScriptCache implements ScriptCacheView {
         const facts = readScript(text);
         if (typeof facts === "string") throw new RangeError(facts);
         const hash = this.#engine.sha1(bytes).toString("hex");
-        this.#keep(new ScriptText({ text, hash }, facts, this.#engine), shelf);
+        this.#keep(new ScriptText({ text, hash }, facts, this.#engine), stored);
       }
     }
   }
@@ -128,9 +128,9 @@ export class ScriptCache implements ScriptCacheView {
     return script;
   }
 
-  #keep(script: ScriptText, shelf: Shelf): void {
+  #keep(script: ScriptText, stored: Stored): void {
     this.#byText.set(script.text, script);
-    shelf.add(script);
+    stored.add(script);
   }
 
   #hasRoomToLoad(text: string): boolean {
@@ -154,7 +154,7 @@ const TOO_LONG = `ERR a script can have ${SCRIPT_BYTES_MAX} bytes`;
 const TOO_MANY = `ERR no more than ${LOADED_SCRIPTS_MAX} scripts of ${LOADED_BYTES_MAX} bytes together can be loaded: SCRIPT FLUSH forgets all`;
 
 /** Scripts by their hash, in order. */
-class Shelf {
+class Stored {
   readonly scripts = new Map<string, ScriptText>();
   bytes = 0;
   memoryBytes = 0;

@@ -41,7 +41,7 @@ import type { Computations } from "../../commands/computations.ts";
 import type { KeyChanges } from "../key-changes.ts";
 import type { WriteCheck } from "../write-check.ts";
 import type { WriteLookup } from "../write-client.ts";
-import { CommandAnswer } from "./command-answer.ts";
+import { LuaReply } from "./command-answer.ts";
 import { legacySteps, legacyWork } from "./legacy-charges.ts";
 import { levelInScripts } from "../../commands/registry/command-level.ts";
 import { scriptAbort, type ScriptBudget } from "./script-budget.ts";
@@ -98,7 +98,7 @@ export function redisVersionOf(caller: ScriptCaller): number {
 }
 
 export class ScriptCommands {
-  readonly answer: CommandAnswer = new CommandAnswer();
+  readonly answer: LuaReply = new LuaReply();
   readonly #parts: ScriptCommandsParts;
   readonly #context: NestedContext;
   #user: User | undefined;
@@ -388,7 +388,7 @@ class NestedContext implements ScriptContext {
   featureLevel = 0;
   outlet: ScriptOutlet | null = null;
   audience: AudienceView | null = null;
-  leavesNoTrace = false;
+  skipsTouch = false;
   lookups: LookupCounters = { hits: 0, misses: 0 };
   readonly #settings: ScriptCommandsParts["settings"];
   readonly #changes: KeyChanges;
@@ -418,7 +418,7 @@ class NestedContext implements ScriptContext {
     this.keyspace = caller.keyspace;
     this.nowMs = caller.nowMs;
     this.featureLevel = caller.featureLevel ?? FEATURE_LEVEL_MAX;
-    this.leavesNoTrace = caller.leavesNoTrace === true;
+    this.skipsTouch = caller.skipsTouch === true;
     this.lookups = caller.lookups ?? { hits: 0, misses: 0 };
   }
 

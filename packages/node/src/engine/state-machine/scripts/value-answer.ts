@@ -16,7 +16,7 @@ const short = Buffer.allocUnsafeSlow(SHORT_BYTES_MAX);
 const INT64_MIN = -(2n ** 63n);
 
 /** `protocol` is the version selected by `redis.setresp`, which determines how booleans are converted. */
-export function answerValue(reply: Reply, value: LuaValue, protocol: 2 | 3, depth = 0): void {
+export function replyWithValue(reply: Reply, value: LuaValue, protocol: 2 | 3, depth = 0): void {
   if (typeof value === "string") answerText(reply, value);
   else if (typeof value === "number") answerNumber(reply, value);
   else if (typeof value === "boolean") answerBoolean(reply, value, protocol);
@@ -25,7 +25,7 @@ export function answerValue(reply: Reply, value: LuaValue, protocol: 2 | 3, dept
   else if (!answerSpecial(reply, value, protocol, depth)) {
     const length = listLength(value);
     reply.array(length);
-    for (let at = 1; at <= length; at++) answerValue(reply, value.get(at), protocol, depth + 1);
+    for (let at = 1; at <= length; at++) replyWithValue(reply, value.get(at), protocol, depth + 1);
   }
 }
 
@@ -96,8 +96,8 @@ function answerEntries(reply: Reply, table: LuaTable, protocol: 2 | 3, depth: nu
   if (entries === map) reply.map(all.length);
   else reply.set(all.length);
   for (const [key, value] of all) {
-    answerValue(reply, key, protocol, depth + 1);
-    if (entries === map) answerValue(reply, value, protocol, depth + 1);
+    replyWithValue(reply, key, protocol, depth + 1);
+    if (entries === map) replyWithValue(reply, value, protocol, depth + 1);
   }
   return true;
 }

@@ -1,5 +1,5 @@
 /** Files are named `audit-<sequence of the first record>.jsonl`, so that a record's file can be found without opening any. */
-export interface TrailFile {
+export interface AuditFile {
   readonly name: string;
   readonly firstSequence: number;
 }
@@ -11,7 +11,7 @@ export function fileName(firstSequence: number): string {
 }
 
 /** Selects the audit files among `names`, oldest first. */
-export function trailFiles(names: readonly string[]): TrailFile[] {
+export function auditFiles(names: readonly string[]): AuditFile[] {
   return names
     .flatMap((name) => {
       const digits = NAME.exec(name)?.[1];

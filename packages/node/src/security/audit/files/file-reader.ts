@@ -2,7 +2,7 @@
 import { LINE_BYTES_MAX, PAGE_BYTES_MAX } from "../limits.ts";
 import { sequenceOfLine } from "../record.ts";
 import type { AuditFile, AuditFileSystem } from "./audit-file-system.ts";
-import { trailFiles } from "./file-names.ts";
+import { auditFiles } from "./file-names.ts";
 
 const NEWLINE = 0x0a;
 
@@ -17,7 +17,7 @@ export class FileReader {
 
   /** Returns up to `count` lines, with newlines, after sequence `after`. Only the first line may exceed PAGE_BYTES_MAX. */
   async above(after: number, count: number): Promise<Buffer[]> {
-    const files = trailFiles(await this.#fileSystem.list(this.#directory));
+    const files = auditFiles(await this.#fileSystem.list(this.#directory));
     const lines: Buffer[] = [];
     let bytes = 0;
     for (const [at, { name }] of files.entries()) {

@@ -13,7 +13,7 @@ import {
   RETRY_DELAY_MS_MIN,
 } from "../limits.ts";
 import type { AuditFile, AuditFileSystem } from "./audit-file-system.ts";
-import { fileName, trailFiles } from "./file-names.ts";
+import { fileName, auditFiles } from "./file-names.ts";
 
 export interface FileSinkOptions {
   readonly directory: string;
@@ -301,7 +301,7 @@ export class FileSink {
 
   async #retain(): Promise<void> {
     const { directory, keepFiles } = this.#options;
-    const files = trailFiles(await this.#fileSystem.list(directory));
+    const files = auditFiles(await this.#fileSystem.list(directory));
     for (const { name } of files.slice(0, Math.max(0, files.length - keepFiles))) {
       if (name === this.#file?.name) continue;
       await this.#fileSystem.remove(`${directory}/${name}`);

@@ -7,7 +7,7 @@ import { LINE_BYTES_MAX } from "../limits.ts";
 import { readChainFields, sequenceOfLine, splitLine } from "../record.ts";
 import type { ChainStart } from "../chain.ts";
 import type { AuditFile, AuditFileSystem } from "./audit-file-system.ts";
-import { trailFiles } from "./file-names.ts";
+import { auditFiles } from "./file-names.ts";
 
 export type Recovered =
   | { readonly kind: "empty" }
@@ -31,12 +31,12 @@ export type Recovered =
 const TAIL_BYTES: number = 2 * LINE_BYTES_MAX;
 const NEWLINE = 0x0a;
 
-export async function recoverTrail(
+export async function recoverAuditLog(
   fileSystem: AuditFileSystem,
   directory: string,
   key: ChainKey | null,
 ): Promise<Recovered> {
-  const files = trailFiles(await fileSystem.list(directory));
+  const files = auditFiles(await fileSystem.list(directory));
   const floor = files.at(-1)?.firstSequence ?? 0;
   let tornBytes = 0;
   for (const { name } of files.toReversed()) {

@@ -14,7 +14,7 @@ export interface HttpTarget {
 
 /** Statuses that reject a batch permanently. All other failures are retried. */
 const REFUSALS: ReadonlySet<number> = new Set([400, 413, 422]);
-const ANSWER_BYTES_MAX: number = 64 * 1024;
+const REPLY_BYTES_MAX: number = 64 * 1024;
 
 /**
  * Checks a target before anything depends on it. Credentials belong in the header: those in an URL end up in logs.
@@ -94,7 +94,7 @@ async function beginningOf(answer: IncomingMessage): Promise<string> {
   for await (const chunk of answer as AsyncIterable<Buffer>) {
     chunks.push(chunk);
     bytes += chunk.length;
-    if (bytes > ANSWER_BYTES_MAX) break;
+    if (bytes > REPLY_BYTES_MAX) break;
   }
   return Buffer.concat(chunks).toString("utf8");
 }

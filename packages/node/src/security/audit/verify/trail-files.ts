@@ -2,7 +2,7 @@
 import { readdir, stat } from "node:fs/promises";
 import { basename, join } from "node:path";
 import { AuditError } from "../errors.ts";
-import { trailFiles } from "../files/file-names.ts";
+import { auditFiles } from "../files/file-names.ts";
 import { readChainFields } from "../record.ts";
 import { linesOf } from "./line-source.ts";
 
@@ -10,11 +10,11 @@ import { linesOf } from "./line-source.ts";
  * A directory stands for all files of a trail in it; files are taken in the order of the sequence in their names.
  * @throws AuditError notATrail
  */
-export async function findTrailFiles(paths: readonly string[]): Promise<string[]> {
+export async function findAuditFiles(paths: readonly string[]): Promise<string[]> {
   const found: string[] = [];
   for (const path of paths) found.push(...(await filesAt(path)));
   const bySequence = new Map(
-    trailFiles(found.map((path) => basename(path))).map((file) => [file.name, file.firstSequence]),
+    auditFiles(found.map((path) => basename(path))).map((file) => [file.name, file.firstSequence]),
   );
   const place = (path: string): number => bySequence.get(basename(path)) ?? -1;
   return found.toSorted((left, right) => place(left) - place(right));
@@ -28,7 +28,7 @@ async function filesAt(path: string): Promise<string[]> {
     throw new AuditError("notATrail", `${path}: ${reasonOf(error)}`, { cause: error });
   }
   if (!isDirectory) return [path];
-  const names = trailFiles(await readdir(path)).map((file) => join(path, file.name));
+  const names = auditFiles(await readdir(path)).map((file) => join(path, file.name));
   if (names.length === 0) {
     throw new AuditError("notATrail", `${path}: there are no audit files (audit-*.jsonl) in it`);
   }
@@ -36,7 +36,7 @@ async function filesAt(path: string): Promise<string[]> {
 }
 
 /** The id of the node whose trail this says to be, by its first record; null when it has none. */
-export async function nodeOfTrail(files: readonly string[]): Promise<string | null> {
+export async function nodeOfAuditLog(files: readonly string[]): Promise<string | null> {
   for (const file of files) {
     for await (const { bytes } of linesOf(file)) {
       const fields = bytes === null ? null : readChainFields(bytes);

@@ -9,7 +9,7 @@ export interface VerifyOptions extends ChainCheckOptions {
 }
 
 /** @throws the system's error when a file can not be read */
-export async function verifyTrail(options: VerifyOptions): Promise<VerificationReport> {
+export async function verifyAuditLog(options: VerifyOptions): Promise<VerificationReport> {
   const check = new ChainCheck(options);
   const problem = (await firstProblem(options.files, check)) ?? check.finish();
   return {

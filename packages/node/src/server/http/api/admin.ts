@@ -32,7 +32,7 @@ export const snapshotRoute: HttpRoute = route({
     keys: z.int(),
   }),
   refusals: { 500: "The snapshot could not be written." },
-  answerTimeoutMs: SNAPSHOT_TIMEOUT_MS,
+  responseTimeoutMs: SNAPSHOT_TIMEOUT_MS,
   run: async ({ node }) => {
     const { meta, keys } = await takeSnapshot(node, (reason) => reason);
     const { index, term, sizeBytes } = meta;
@@ -53,7 +53,7 @@ export const compactRoute: HttpRoute = route({
     wal_sequence: z.int().describe("Log index up to which the log was compacted."),
   }),
   refusals: { 500: "The snapshot could not be written." },
-  answerTimeoutMs: SNAPSHOT_TIMEOUT_MS,
+  responseTimeoutMs: SNAPSHOT_TIMEOUT_MS,
   run: async ({ node }) => {
     const { meta, keys } = await takeSnapshot(node, () => "compaction failed");
     return { status: "ok", entries_snapshotted: keys, wal_sequence: meta.index } as const;

@@ -3,12 +3,12 @@
  * path.
  */
 import { z } from "zod";
-import { placePrefix } from "../../../search/semantic-cache/answer-place.ts";
-import type { PlaceFacts } from "../../../search/semantic-cache/answers-view.ts";
+import { namespacePrefix } from "../../../search/semantic-cache/answer-place.ts";
+import type { NamespaceFacts } from "../../../search/semantic-cache/answers-view.ts";
 import type { UsedKey } from "../semantic-cache/answer-uses.ts";
-import { placeName, SHOWN_PLACES_MAX } from "../semantic-cache/used-answers.ts";
+import { namespaceName, SHOWN_NAMESPACES_MAX } from "../semantic-cache/used-answers.ts";
 import { FERROCACHE_STATS_PATH } from "../semantic-cache/stats-path.ts";
-import { askerOf } from "./answers.ts";
+import { cacheCallerOf } from "./answers.ts";
 import type { Caller } from "./caller.ts";
 import type { HttpNode } from "./http-node.ts";
 import { route, type HttpRoute } from "./route.ts";
@@ -63,7 +63,7 @@ const STATS = z.object({
     .describe("Counters since the node started."),
 });
 
-export const answersStatsRoute: HttpRoute = route({
+export const cacheStatsRoute: HttpRoute = route({
   method: "GET",
   path: FERROCACHE_STATS_PATH,
   summary: "Get semantic cache statistics for this node",
@@ -78,7 +78,7 @@ export const answersStatsRoute: HttpRoute = route({
 async function stats(node: HttpNode, caller: Caller): Promise<z.infer<typeof STATS>> {
   const { answers, server } = node;
   const { counts } = answers;
-  const { count, places } = await answers.census(askerOf(caller), SHOWN_PLACES_MAX);
+  const { count, places } = await answers.census(cacheCallerOf(caller), SHOWN_NAMESPACES_MAX);
   const dimensions = new Set(places.map((place) => place.dimensions));
   const [dimension = null] = dimensions.size === 1 ? dimensions : [];
   const queries = counts.hits + counts.misses;
@@ -86,7 +86,7 @@ async function stats(node: HttpNode, caller: Caller): Promise<z.infer<typeof STA
     entry_count: count,
     wal_path: node.dataDirectory,
     hnsw: { max_nb_connection: 0, ef_construction: 0, ef_search: 0, dimension },
-    namespaces: namespacesOf(places, answers.uses.byPlace()),
+    namespaces: namespacesOf(places, answers.uses.byNamespace()),
     counters: {
       queries_total: queries,
       queries_hit: counts.hits,
@@ -105,12 +105,12 @@ async function stats(node: HttpNode, caller: Caller): Promise<z.infer<typeof STA
 }
 
 function namespacesOf(
-  places: readonly PlaceFacts[],
+  places: readonly NamespaceFacts[],
   uses: ReadonlyMap<string, readonly UsedKey[]>,
 ): z.infer<typeof STATS>["namespaces"] {
-  const named = Map.groupBy(places, ({ place }) => placeName(place));
+  const named = Map.groupBy(places, ({ place }) => namespaceName(place));
   const described = Array.from(named, ([name, ofName]) => {
-    const used = ofName.flatMap(({ place }) => uses.get(placePrefix(place)) ?? []);
+    const used = ofName.flatMap(({ place }) => uses.get(namespacePrefix(place)) ?? []);
     const facts = {
       entry_count: ofName.reduce((sum, { count }) => sum + count, 0),
       dimension: ofName[0].dimensions,

@@ -1,17 +1,17 @@
 /** The semantic cache routes, with ferrocache's requests and responses. */
 import { z } from "zod";
-import { answerEvents } from "../semantic-cache/answer-events.ts";
+import { cacheEntryEvents } from "../semantic-cache/answer-events.ts";
 import {
   readNeighbourhood,
-  readNewAnswer,
+  readNewCacheEntry,
   readQuestion,
   RESPONSE_BYTES_MAX,
 } from "../semantic-cache/answer-requests.ts";
 import type { Hit } from "../semantic-cache/answer-service.ts";
-import type { Asker } from "../semantic-cache/semantic-cache-backend.ts";
+import type { CacheCaller } from "../semantic-cache/semantic-cache-backend.ts";
 import { NAME_BYTES_MAX } from "../semantic-cache/request-fields.ts";
 import { parseBody } from "../semantic-cache/parse-body.ts";
-import { usedAnswers } from "../semantic-cache/used-answers.ts";
+import { usedCacheEntries } from "../semantic-cache/used-answers.ts";
 import { HttpError } from "../http-error.ts";
 import { HTTP_LIMITS } from "../limits.ts";
 import type { Caller } from "./caller.ts";
@@ -39,7 +39,7 @@ const INVALIDATION_TIMEOUT_MS = 3_600_000;
 const UNPROCESSABLE = "A field is missing, is misspelt or has the wrong type.";
 const SHARED = {
   runsCommands: true,
-  bodyBytesMax: HTTP_LIMITS.answerBodyBytesMax,
+  bodyBytesMax: HTTP_LIMITS.cacheBodyBytesMax,
   query: QUERY,
 } as const;
 
@@ -81,18 +81,18 @@ export const queryRoute: HttpRoute = route({
   hasEvents: true,
   refusals: { 422: UNPROCESSABLE, 504: "The request timed out." },
   run: async ({ node, caller, body }) => {
-    const hit = await node.answers.find(askerOf(caller), body);
+    const hit = await node.answers.find(cacheCallerOf(caller), body);
     const scope = body.places.length > 1 && hit !== null ? { scope: scopeOf(hit) } : {};
     if (!body.isStreamed) return hit === null ? MISS : { ...described(hit), ...scope };
-    if (hit === null) return new EventBytes(answerEvents({ hit: false }, null));
+    if (hit === null) return new EventBytes(cacheEntryEvents({ hit: false }, null));
     const { response: _, ...facts } = described(hit);
-    return new EventBytes(answerEvents({ ...facts, ...scope }, hit.answer));
+    return new EventBytes(cacheEntryEvents({ ...facts, ...scope }, hit.answer));
   },
 });
 
 const MISS = new JsonBytes(Buffer.from('{"hit":false}'));
 
-export const insertAnswerRoute: HttpRoute = route({
+export const insertCacheEntryRoute: HttpRoute = route({
   ...SHARED,
   method: "POST",
   path: "/insert",
@@ -118,7 +118,7 @@ export const insertAnswerRoute: HttpRoute = route({
         .describe("The chunks in which the response was streamed."),
     }),
     parse: parseBody,
-    read: readNewAnswer,
+    read: readNewCacheEntry,
   },
   answer: z.object({ id: z.string(), status: z.literal("ok") }),
   refusals: {
@@ -127,12 +127,12 @@ export const insertAnswerRoute: HttpRoute = route({
     507: "There is not enough memory for the entry.",
   },
   run: async ({ node, caller, body }) => {
-    const id = await node.answers.insert(askerOf(caller), body);
+    const id = await node.answers.insert(cacheCallerOf(caller), body);
     return { id, status: "ok" } as const;
   },
 });
 
-export const deleteAnswerRoute: HttpRoute = route({
+export const deleteCacheEntryRoute: HttpRoute = route({
   ...SHARED,
   method: "DELETE",
   path: "/entry/:uuid",
@@ -150,7 +150,7 @@ export const deleteAnswerRoute: HttpRoute = route({
   run: async ({ node, caller, parameters }) => {
     const { uuid = "" } = parameters;
     if (uuid.trim() === "") throw new HttpError(400, "uuid is required");
-    if (await node.answers.remove(askerOf(caller), uuid)) return { deleted: true } as const;
+    if (await node.answers.remove(cacheCallerOf(caller), uuid)) return { deleted: true } as const;
     throw new HttpError(404, "entry not found");
   },
 });
@@ -181,9 +181,9 @@ export const invalidateRoute: HttpRoute = route({
     422: UNPROCESSABLE,
     504: "The request timed out; the entries may or may not have been deleted.",
   },
-  answerTimeoutMs: INVALIDATION_TIMEOUT_MS,
+  responseTimeoutMs: INVALIDATION_TIMEOUT_MS,
   run: async ({ node, caller, body }) => {
-    const uuids = await node.answers.invalidate(askerOf(caller), body);
+    const uuids = await node.answers.invalidate(cacheCallerOf(caller), body);
     return new JsonBytes(await invalidatedJson(uuids));
   },
 });
@@ -213,11 +213,11 @@ export const entryStatsRoute: HttpRoute = route({
     ),
   }),
   run: async ({ node, caller }) => ({
-    namespaces: await usedAnswers(node.answers, askerOf(caller)),
+    namespaces: await usedCacheEntries(node.answers, cacheCallerOf(caller)),
   }),
 });
 
-export function askerOf({ client, session, rights, from }: Caller): Asker {
+export function cacheCallerOf({ client, session, rights, from }: Caller): CacheCaller {
   if (rights === null) throw new Error("invariant: only a login comes without rights");
   return { name: session === null ? client.name : (session.tokenName ?? ""), rights, from };
 }

@@ -21,7 +21,7 @@ import { readBody } from "./read-body.ts";
 import { inputProblem, jsonProblem, parsedBody, utf8Body } from "./request-problem.ts";
 import type { HttpRoute } from "./route.ts";
 import { ROUTES } from "./routes.ts";
-import { toldAnswer, toldError, type Told } from "./told.ts";
+import { resultResponse, errorResponse, type EncodedResponse } from "./told.ts";
 
 declare module "fastify" {
   interface FastifyContextConfig {
@@ -55,7 +55,8 @@ const callers = new WeakMap<FastifyRequest, Caller>();
 
 export async function createApi(options: ApiOptions): Promise<HandleRequest> {
   const { node, onError } = options;
-  const fail = (error: Error, reply: FastifyReply): void => send(reply, toldError(error, onError));
+  const fail = (error: Error, reply: FastifyReply): void =>
+    send(reply, errorResponse(error, onError));
   const gate = new Gate(options.gate);
   const server = fastify({
     logger: false,
@@ -123,7 +124,7 @@ function addRoute(server: FastifyInstance, route: HttpRoute, node: HttpNode): vo
       ...(body === undefined ? {} : { body }),
     },
     handler: async (request, reply) => {
-      const { headers, body } = toldAnswer(await run(route, { request, reply, node }));
+      const { headers, body } = resultResponse(await run(route, { request, reply, node }));
       return reply.headers(headers).send(body);
     },
   });
@@ -143,7 +144,7 @@ async function run(
 ): Promise<unknown> {
   const { request, reply, node } = around;
   const caller = callers.get(request)!;
-  if (route.answerTimeoutMs !== undefined) request.raw.socket.setTimeout(route.answerTimeoutMs);
+  if (route.responseTimeoutMs !== undefined) request.raw.socket.setTimeout(route.responseTimeoutMs);
   const call = {
     node,
     caller,
@@ -206,6 +207,6 @@ function checkWith(schema: ZodType) {
   };
 }
 
-function send(reply: FastifyReply, { status, headers, body }: Told): void {
+function send(reply: FastifyReply, { status, headers, body }: EncodedResponse): void {
   void reply.code(status).headers(headers).send(body);
 }

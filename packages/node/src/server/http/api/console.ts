@@ -99,7 +99,7 @@ export const commandRoute: HttpRoute = route({
     409: "The previous command is still running.",
     504: "The command timed out.",
   },
-  answerTimeoutMs: ANSWER_TIMEOUT_MS,
+  responseTimeoutMs: ANSWER_TIMEOUT_MS,
   run: async ({ node, caller, body: { line } }) => {
     const client = caller.session?.client ?? null;
     if (client === null) {

@@ -9,7 +9,7 @@ import type { HttpNode } from "./http-node.ts";
 import { readBody } from "./read-body.ts";
 import { parsedBody } from "./request-problem.ts";
 import type { BodyByHand, HttpRoute } from "./route.ts";
-import { toldAnswer, toldError, type Told } from "./told.ts";
+import { resultResponse, errorResponse, type EncodedResponse } from "./told.ts";
 
 export interface DirectRoutesOptions {
   readonly gate: Gate;
@@ -47,11 +47,11 @@ export class DirectRoutes {
     request: IncomingMessage,
     response: ServerResponse,
   ): Promise<void> {
-    let told: Told | null;
+    let told: EncodedResponse | null;
     try {
       told = await this.#run(route, request, response);
     } catch (error) {
-      told = toldError(error as Error, this.#options.onError);
+      told = errorResponse(error as Error, this.#options.onError);
     }
     if (told === null) return;
     const { status, headers, body } = told;
@@ -64,7 +64,7 @@ export class DirectRoutes {
     route: DirectRoute,
     request: IncomingMessage,
     response: ServerResponse,
-  ): Promise<Told | null> {
+  ): Promise<EncodedResponse | null> {
     const { gate, node } = this.#options;
     const caller = await gate.admit(request, response, route);
     const bytes = await readBody(request, bodyBytesMax(route));
@@ -79,7 +79,7 @@ export class DirectRoutes {
       setHeader: (name, value) => void response.setHeader(name, value),
       onGone: (listener) => void response.once("close", listener),
     });
-    return toldAnswer(answer);
+    return resultResponse(answer);
   }
 }
 

@@ -20,13 +20,17 @@ import {
   isLocalOrigin,
   originOfAddress,
 } from "../../../security/authentication/client-origin.ts";
-import { hostOf, tcpEnds, type ClientEnds } from "../../../security/authentication/client-ends.ts";
+import {
+  hostOf,
+  tcpEndpoints,
+  type ClientEndpoints,
+} from "../../../security/authentication/client-ends.ts";
 import { admission, DEFAULT_USER_NAME } from "../../../security/authentication/protected-mode.ts";
 import { keepConnection } from "../connection-places.ts";
 import type { HttpRefusals } from "../counters.ts";
 import { digestOf, type Token, type TokenRights } from "../tokens/token.ts";
 import { passwordProof, type Proof } from "../console/login.ts";
-import type { SessionBook } from "../console/session-book.ts";
+import type { ConsoleSessions } from "../console/session-book.ts";
 import type { Caller } from "./caller.ts";
 import { HttpError } from "../http-error.ts";
 import { FixedWindowCounter } from "../../../platform/os/fixed-window-counter.ts";
@@ -34,7 +38,7 @@ import type { RouteRights } from "./route.ts";
 import { TokenGuesses, type GuessesOptions } from "./token-guesses.ts";
 
 export interface GateOptions extends GuessesOptions {
-  readonly sessions: SessionBook;
+  readonly sessions: ConsoleSessions;
   readonly access: Pick<AccessView, "users" | "refusalOf">;
   readonly audit: Pick<AuditTrail, "record">;
   /** Counters that the gate increments. */
@@ -53,7 +57,7 @@ export class Gate {
   readonly #rate = new FixedWindowCounter();
   readonly #guesses: TokenGuesses;
   /** Caches the addresses of keep-alive connections. */
-  readonly #ends = new WeakMap<Socket, ClientEnds & { readonly of: string | undefined }>();
+  readonly #ends = new WeakMap<Socket, ClientEndpoints & { readonly of: string | undefined }>();
 
   constructor(options: GateOptions) {
     this.#options = options;
@@ -70,7 +74,7 @@ export class Gate {
     const ends = this.#endsOf(socket);
     if (ends === null) throw new HttpError(400, "the client has disconnected");
     const tls = socket instanceof TLSSocket ? { certificate: null } : null;
-    const stranger: Caller = {
+    const anonymous: Caller = {
       client: auditEnds(ends, tls),
       request: requestOf(incoming, route),
       // Requests through a local proxy count as remote, so that password and token guessing is throttled.
@@ -83,13 +87,13 @@ export class Gate {
       session: null,
     };
     if (isOfForeignPage(headers)) {
-      throw this.#denied("foreignPage", stranger, "cross-origin requests are not allowed");
+      throw this.#denied("foreignPage", anonymous, "cross-origin requests are not allowed");
     }
     const isLogin = route?.path === LOGIN_PATH;
     const caller =
       !isLogin && this.#showsSession(headers)
-        ? await this.#sessionOf(incoming, stranger)
-        : await this.#proven(incoming, ends, { stranger, isLogin });
+        ? await this.#sessionOf(incoming, anonymous)
+        : await this.#proven(incoming, ends, { anonymous, isLogin });
     if (caller.rights !== null) keepConnection(response);
     if (route !== null && caller.rights !== null) this.#checkRights(caller.rights, route, caller);
     if (route?.runsCommands === true) return caller;
@@ -108,11 +112,11 @@ export class Gate {
   }
 
   /** Returns null if the client has disconnected. */
-  #endsOf(socket: Socket): ClientEnds | null {
+  #endsOf(socket: Socket): ClientEndpoints | null {
     const { remoteAddress } = socket;
     const known = this.#ends.get(socket);
     if (known !== undefined && known.of === remoteAddress) return known;
-    const ends = tcpEnds(socket);
+    const ends = tcpEndpoints(socket);
     if (ends !== null) this.#ends.set(socket, { ...ends, of: remoteAddress });
     return ends;
   }
@@ -123,11 +127,11 @@ export class Gate {
   }
 
   /** Browsers send the cookie automatically, so the request must come from the console's own page. */
-  async #sessionOf({ headers, method }: IncomingMessage, stranger: Caller): Promise<Caller> {
+  async #sessionOf({ headers, method }: IncomingMessage, anonymous: Caller): Promise<Caller> {
     if (!isOfOwnPage(headers, method)) {
       throw this.#denied(
         "foreignPage",
-        stranger,
+        anonymous,
         "only the console's own page may use its session",
       );
     }
@@ -140,68 +144,72 @@ export class Gate {
       const forget = { "set-cookie": sessions.close(session) };
       throw new HttpError(401, "the session has ended", forget);
     }
-    return { ...stranger, client: session.auditClient(stranger.client), session, rights };
+    return { ...anonymous, client: session.auditClient(anonymous.client), session, rights };
   }
 
   async #proven(
     incoming: IncomingMessage,
-    ends: ClientEnds,
-    { stranger, isLogin }: { readonly stranger: Caller; readonly isLogin: boolean },
+    ends: ClientEndpoints,
+    { anonymous, isLogin }: { readonly anonymous: Caller; readonly isLogin: boolean },
   ): Promise<Caller> {
     const password = isLogin ? passwordProof(incoming.headers.authorization) : null;
-    if (password !== null) return { ...stranger, proof: password };
+    if (password !== null) return { ...anonymous, proof: password };
     const isOpen = !this.#options.tokens.isConfigured;
-    const token = isOpen ? null : await this.#tokenOf(incoming, ends, stranger);
-    if (isOpen) this.#checkLocal(incoming, ends, stranger);
+    const token = isOpen ? null : await this.#tokenOf(incoming, ends, anonymous);
+    if (isOpen) this.#checkLocal(incoming, ends, anonymous);
     const rights = token?.rights ?? ({ kind: "user", user: DEFAULT_USER_NAME } as const);
     const user = rights.kind === "user" ? rights.user : null;
     const proof: Proof = token === null ? { kind: "here" } : { kind: "token", token };
-    const client = { ...stranger.client, name: token?.name ?? "", user };
-    return { ...stranger, client, rights, proof };
+    const client = { ...anonymous.client, name: token?.name ?? "", user };
+    return { ...anonymous, client, rights, proof };
   }
 
-  async #tokenOf(incoming: IncomingMessage, ends: ClientEnds, stranger: Caller): Promise<Token> {
+  async #tokenOf(
+    incoming: IncomingMessage,
+    ends: ClientEndpoints,
+    anonymous: Caller,
+  ): Promise<Token> {
     const shown = BEARER.exec(incoming.headers.authorization ?? "")?.[1];
-    if (shown === undefined) throw this.#unauthorized(stranger, "no token");
+    if (shown === undefined) throw this.#unauthorized(anonymous, "no token");
     const { tokens } = this.#options;
     const { socket } = incoming;
     const digest = digestOf(shown.trimEnd());
     // Refresh before the throttle, which counts a pending attempt as a failure, and many may arrive at once.
     await tokens.refresh();
-    const token = isLocalOrigin(stranger.from.ends.origin)
+    const token = isLocalOrigin(anonymous.from.ends.origin)
       ? tokens.find(digest)
       : (this.#guesses.ofLogin(digest, socket) ??
-        (await this.#guessed(digest, socket, { ends, stranger })));
-    if (token === null) throw this.#unauthorized(stranger, "no such token");
+        (await this.#guessed(digest, socket, { ends, anonymous })));
+    if (token === null) throw this.#unauthorized(anonymous, "no such token");
     return token;
   }
 
   async #guessed(
     digest: Buffer,
     socket: Socket,
-    { ends, stranger }: { readonly ends: ClientEnds; readonly stranger: Caller },
+    { ends, anonymous }: { readonly ends: ClientEndpoints; readonly anonymous: Caller },
   ): Promise<Token | null> {
     const judgement = await this.#guesses.judge(digest, socket, addressGroup(hostOf(ends.address)));
     if (judgement.kind === "judged") return judgement.token;
     this.#options.refusals.throttled++;
     const seconds = Math.max(Math.ceil(judgement.retryAfterMs / 1000), 1);
-    this.#recordRefusal(stranger, "throttled");
+    this.#recordRefusal(anonymous, "throttled");
     const text = `too many wrong tokens, try again in ${seconds} s`;
     throw new HttpError(429, text, { "retry-after": String(seconds) });
   }
 
   /** With no token configured, admits only local clients that RESP would admit without a password. */
-  #checkLocal({ headers }: IncomingMessage, { origin }: ClientEnds, stranger: Caller): void {
+  #checkLocal({ headers }: IncomingMessage, { origin }: ClientEndpoints, anonymous: Caller): void {
     if (!isLocalOrigin(origin) || !isMeantForThisMachine(headers)) {
       const text =
         "no token is set, so only local clients that use the host name localhost are served; " +
         "set auth-token or auth-token-file";
-      throw this.#denied("token", stranger, text);
+      throw this.#denied("token", anonymous, text);
     }
     // Always checks as if in protected mode: turning that off opens the RESP port, not this one.
     if (admission(origin, this.#options.access.users(), true) === "implicitDefault") return;
     const reason = "the default user needs a password, and no token is set";
-    throw this.#unauthorized(stranger, reason, `${reason}; set auth-token or auth-token-file`);
+    throw this.#unauthorized(anonymous, reason, `${reason}; set auth-token or auth-token-file`);
   }
 
   #checkRights(

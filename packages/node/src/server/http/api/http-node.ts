@@ -2,10 +2,10 @@
 import type { CredentialHealth } from "../../../platform/tls/live-credentials.ts";
 import type { ServerView } from "../../../engine/commands/views/server-view.ts";
 import type { AuditService } from "../../../security/audit/audit-service.ts";
-import type { AnswerService } from "../semantic-cache/answer-service.ts";
+import type { SemanticCacheService } from "../semantic-cache/answer-service.ts";
 import type { ConsoleBackend } from "../console/console-backend.ts";
-import type { SessionBook } from "../console/session-book.ts";
-import type { SnapshotAnswer } from "../../../cluster/replica/snapshots/asked-snapshots.ts";
+import type { ConsoleSessions } from "../console/session-book.ts";
+import type { SnapshotCallback } from "../../../cluster/replica/snapshots/asked-snapshots.ts";
 
 export interface ReloadedFiles {
   readonly certificates: readonly {
@@ -23,19 +23,19 @@ export interface HttpNode {
   readonly dataDirectory: string;
   /** Snapshots taken since the node started. */
   snapshotsTaken(): number;
-  /** See SnapshotKeeper.ask. */
-  takeSnapshot(done: (answer: SnapshotAnswer) => void): void;
+  /** See SnapshotManager.ask. */
+  takeSnapshot(done: (answer: SnapshotCallback) => void): void;
   /** Reloads certificates, keys and tokens from their files. */
   reloadFiles(): Promise<ReloadedFiles>;
   readonly drain: DrainControl;
   readonly console: Console;
-  readonly answers: AnswerService;
+  readonly answers: SemanticCacheService;
 }
 
 /** The services behind console sessions. */
 export interface Console {
   readonly backend: ConsoleBackend;
-  readonly sessions: SessionBook;
+  readonly sessions: ConsoleSessions;
 }
 
 /** A draining node reports that it is not ready and gives up leadership if it can, but still serves its clients. */

@@ -1,7 +1,7 @@
 /** Checks request bodies and turns problems into error messages for the client. */
 import { isUtf8 } from "node:buffer";
 import type { ZodError } from "zod";
-import { AnswersError } from "../../../search/semantic-cache/errors.ts";
+import { SemanticCacheError } from "../../../search/semantic-cache/errors.ts";
 import { HttpError } from "../http-error.ts";
 import { spellingProblem } from "./field-spelling.ts";
 import { jsonErrorPosition } from "./json-error.ts";
@@ -23,7 +23,7 @@ export function inputProblem({ issues }: ZodError): HttpError {
 export function requestProblem(error: Error): HttpError | null {
   if (error instanceof HttpError) return error;
   // A temporary condition, such as too many searches or an index that is still being built.
-  if (error instanceof AnswersError) {
+  if (error instanceof SemanticCacheError) {
     return new HttpError(503, error.message, { "retry-after": "1" });
   }
   const { code, statusCode = 500 } = error as Error & {

@@ -84,7 +84,7 @@ export interface RouteDefinition<Query, Body, Answer> extends RouteRights {
   /** Status codes specific to this route, with their descriptions. */
   readonly refusals?: Readonly<Record<number, string>>;
   /** The connection is closed if the response takes longer. Default: the idle timeout. */
-  readonly answerTimeoutMs?: number;
+  readonly responseTimeoutMs?: number;
   run(call: Call<Query, Body>): Given<Answer> | Promise<Given<Answer>>;
 }
 

@@ -1,12 +1,12 @@
 /** The list of all routes, from which the server, the OpenAPI document and the tests work. */
 import {
-  deleteAnswerRoute,
+  deleteCacheEntryRoute,
   entryStatsRoute,
-  insertAnswerRoute,
+  insertCacheEntryRoute,
   invalidateRoute,
   queryRoute,
 } from "./answers.ts";
-import { answersStatsRoute } from "./answers-stats.ts";
+import { cacheStatsRoute } from "./answers-stats.ts";
 import { auditRoute } from "./audit.ts";
 import { clusterStatusRoute } from "./cluster-status.ts";
 import { clientsRoute } from "./clients.ts";
@@ -24,7 +24,7 @@ import type { HttpRoute } from "./route.ts";
 import { statsRoute } from "./stats.ts";
 import { thresholdReportRoute } from "./threshold-report.ts";
 
-const ASKED_AND_STEERED: readonly HttpRoute[] = [
+const API_ROUTES: readonly HttpRoute[] = [
   clusterStatusRoute,
   statsRoute,
   clientsRoute,
@@ -37,16 +37,16 @@ const ASKED_AND_STEERED: readonly HttpRoute[] = [
   logLevelRoute,
   setLogLevelRoute,
   queryRoute,
-  insertAnswerRoute,
-  deleteAnswerRoute,
+  insertCacheEntryRoute,
+  deleteCacheEntryRoute,
   invalidateRoute,
   entryStatsRoute,
   thresholdReportRoute,
-  answersStatsRoute,
+  cacheStatsRoute,
   loginRoute,
   sessionRoute,
   commandRoute,
   logoutRoute,
 ];
 
-export const ROUTES: readonly HttpRoute[] = [...ASKED_AND_STEERED, openApiRoute(ASKED_AND_STEERED)];
+export const ROUTES: readonly HttpRoute[] = [...API_ROUTES, openApiRoute(API_ROUTES)];

@@ -1,13 +1,13 @@
 /** The route that suggests a similarity threshold from an application's own queries and entries. */
 import { z } from "zod";
-import type { AnswerPlace } from "../../../search/semantic-cache/answer-place.ts";
+import type { CacheNamespace } from "../../../search/semantic-cache/answer-place.ts";
 import { placeOf } from "../semantic-cache/answer-requests.ts";
 import { NAME_BYTES_MAX } from "../semantic-cache/request-fields.ts";
 import { thresholdReport } from "../semantic-cache/threshold-report.ts";
 import { SUGGESTED_FROM } from "../semantic-cache/threshold-suggestion.ts";
 import { HttpError } from "../http-error.ts";
 import { HTTP_LIMITS } from "../limits.ts";
-import { askerOf } from "./answers.ts";
+import { cacheCallerOf } from "./answers.ts";
 import { route, type HttpRoute } from "./route.ts";
 
 const COUNT = z.int().min(0);
@@ -35,7 +35,7 @@ export const thresholdReportRoute: HttpRoute = route({
   summary: "Suggest a similarity threshold",
   description:
     "Based on the queries that this node has received since it started, in the " +
-    `${HTTP_LIMITS.askedPlacesMax} most recently queried namespaces, and on a sample of stored ` +
+    `${HTTP_LIMITS.queriedNamespacesMax} most recently queried namespaces, and on a sample of stored ` +
     "entries.",
   scopes: ["admin"],
   command: "get",
@@ -77,13 +77,14 @@ export const thresholdReportRoute: HttpRoute = route({
         }),
       )
       .readonly()
-      .describe(`The ${HTTP_LIMITS.shownAskedPlacesMax} most frequently queried namespaces.`),
+      .describe(`The ${HTTP_LIMITS.reportedNamespacesMax} most frequently queried namespaces.`),
   }),
-  run: ({ node, caller, query }) => thresholdReport(node.answers, askerOf(caller), placeIn(query)),
+  run: ({ node, caller, query }) =>
+    thresholdReport(node.answers, cacheCallerOf(caller), placeIn(query)),
 });
 
 /** Returns null if the query names no namespace. */
-function placeIn(query: z.infer<typeof QUERY>): AnswerPlace | null {
+function placeIn(query: z.infer<typeof QUERY>): CacheNamespace | null {
   const place = placeOf(query);
   if (place.model !== "") return place;
   if (place.scope === "" && place.conversation === "") return null;

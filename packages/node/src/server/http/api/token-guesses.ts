@@ -11,17 +11,17 @@
 import type { Socket } from "node:net";
 import type { AuthThrottle } from "../../../security/authentication/auth-throttle.ts";
 import { HTTP_LIMITS } from "../limits.ts";
-import type { TokenBook } from "../tokens/token-book.ts";
+import type { TokenRegistry } from "../tokens/token-book.ts";
 import type { Token } from "../tokens/token.ts";
 
 export interface GuessesOptions {
-  readonly tokens: TokenBook;
+  readonly tokens: TokenRegistry;
   readonly throttle: AuthThrottle;
   readonly monotonicNowMs: () => number;
   readonly sleep: (ms: number) => Promise<void>;
 }
 
-export type Judgement =
+export type GuessOutcome =
   /** `token` is null for an unknown token. */
   | { readonly kind: "judged"; readonly token: Token | null }
   | { readonly kind: "refused"; readonly retryAfterMs: number };
@@ -46,7 +46,7 @@ export class TokenGuesses {
   }
 
   /** `address` comes from `addressGroup`. */
-  async judge(digest: Buffer, socket: Socket, address: string): Promise<Judgement> {
+  async judge(digest: Buffer, socket: Socket, address: string): Promise<GuessOutcome> {
     const { tokens, throttle, monotonicNowMs, sleep } = this.#options;
     const name = digest.toString("base64");
     const counted = this.#wrong.has(name) ? `${address} again` : address;

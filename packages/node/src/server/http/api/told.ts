@@ -3,7 +3,7 @@ import { HttpError } from "../http-error.ts";
 import { requestProblem } from "./request-problem.ts";
 import { EventBytes, JsonBytes } from "./route.ts";
 
-export interface Told {
+export interface EncodedResponse {
   readonly status: number;
   readonly headers: Readonly<Record<string, string>>;
   readonly body: string | Buffer;
@@ -16,7 +16,7 @@ const HEADERS = {
 } as const;
 const EVENT_HEADERS = { ...HEADERS, "content-type": "text/event-stream; charset=utf-8" } as const;
 
-export function toldAnswer(answer: unknown): Told {
+export function resultResponse(answer: unknown): EncodedResponse {
   if (answer instanceof EventBytes) {
     return { status: 200, headers: EVENT_HEADERS, body: answer.bytes };
   }
@@ -25,7 +25,7 @@ export function toldAnswer(answer: unknown): Told {
 }
 
 /** Calls `onError` if the error is a bug. */
-export function toldError(error: Error, onError: (error: Error) => void): Told {
+export function errorResponse(error: Error, onError: (error: Error) => void): EncodedResponse {
   const problem = requestProblem(error);
   if (problem === null) onError(error);
   const { statusCode, message, headers } = problem ?? new HttpError(500, "internal error");

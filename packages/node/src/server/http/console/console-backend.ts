@@ -1,11 +1,11 @@
 /** How a console session becomes a RESP client. The wiring layer implements it. */
 import type { ClientView } from "../../../engine/commands/views/client-view.ts";
-import type { ClientEnds } from "../../../security/authentication/client-ends.ts";
-import type { InnerStream } from "./inner-stream.ts";
+import type { ClientEndpoints } from "../../../security/authentication/client-ends.ts";
+import type { InProcessStream } from "./inner-stream.ts";
 
 export interface Visitor {
   /** The addresses of the browser's connection. */
-  readonly ends: ClientEnds;
+  readonly ends: ClientEndpoints;
   readonly isTls: boolean;
   /** Whether the session may act as a passwordless default user, where a client from that address could. */
   readonly mayBeDefault: boolean;
@@ -13,7 +13,7 @@ export interface Visitor {
 
 export interface ConsoleBackend {
   /** Admits the client by the usual rules. On refusal, writes the reason to the stream, closes it and returns null. */
-  enter(stream: InnerStream, visitor: Visitor): ClientView | null;
+  enter(stream: InProcessStream, visitor: Visitor): ClientView | null;
   /** Logs in a client whose token acts as `user`. Returns an error text or null. */
   logIn(client: ClientView, user: string): string | null;
 }

@@ -1,7 +1,7 @@
 /** The in-process RESP client of a console session. It runs one command at a time. */
 import { encodeRequest } from "../../../engine/resp/multibulk.ts";
 import { HttpError } from "../http-error.ts";
-import { InnerConnection } from "./inner-connection.ts";
+import { InProcessConnection } from "./inner-connection.ts";
 import type { ReplyValue } from "../../../engine/resp/reply-reader.ts";
 
 /** Longer replies are truncated. */
@@ -11,7 +11,7 @@ export const COMMAND_TIMEOUT_MS = 30_000;
 
 const GONE = "the node has closed this connection: log in again";
 
-export class InnerClient extends InnerConnection {
+export class ConsoleClient extends InProcessConnection {
   readonly #onUnasked: (reply: ReplyValue) => void;
 
   /** `onUnasked` receives replies that belong to no request. */

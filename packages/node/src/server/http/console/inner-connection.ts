@@ -1,10 +1,10 @@
 /** The base of RESP clients inside this process. The server treats them like clients on a socket, so all its checks apply. */
 import { ReplyReader, type ReplyValue } from "../../../engine/resp/reply-reader.ts";
 import type { HttpError } from "../http-error.ts";
-import { InnerStream } from "./inner-stream.ts";
+import { InProcessStream } from "./inner-stream.ts";
 
-export abstract class InnerConnection {
-  readonly stream: InnerStream;
+export abstract class InProcessConnection {
+  readonly stream: InProcessStream;
   /** Requests without a reply, oldest first. */
   protected readonly pending: PromiseWithResolvers<ReplyValue>[] = [];
 
@@ -15,7 +15,7 @@ export abstract class InnerConnection {
       request?.resolve(reply);
       this.onReply(reply, request !== undefined);
     });
-    this.stream = new InnerStream((bytes) => reader.feed(bytes));
+    this.stream = new InProcessStream((bytes) => reader.feed(bytes));
     this.stream.on("close", () => {
       for (const { reject } of this.pending.splice(0)) reject(lost());
     });

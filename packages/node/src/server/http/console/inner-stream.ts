@@ -1,7 +1,7 @@
 /** A stand-in for the socket of an in-process client. */
 import { EventEmitter } from "node:events";
 
-export class InnerStream extends EventEmitter {
+export class InProcessStream extends EventEmitter {
   /** The client consumes every write immediately. */
   readonly writableLength = 0;
   readonly #onBytes: (bytes: Buffer) => void;

@@ -1,7 +1,7 @@
 /** Turns a browser's credentials into a console session. */
 import type { ConsoleBackend, Visitor } from "./console-backend.ts";
 import { HttpError } from "../http-error.ts";
-import { InnerClient } from "./inner-client.ts";
+import { ConsoleClient } from "./inner-client.ts";
 import { ConsoleSession, type SessionClient } from "./session.ts";
 import type { Token } from "../tokens/token.ts";
 
@@ -60,7 +60,7 @@ export async function logIn(
 
 function enter(backend: ConsoleBackend, visitor: Visitor): SessionClient {
   const refusals: string[] = [];
-  const inner = new InnerClient((said) => {
+  const inner = new ConsoleClient((said) => {
     if (said.kind === "error") refusals.push(said.text);
   });
   const view = backend.enter(inner.stream, visitor);

@@ -21,7 +21,7 @@ interface Entry {
   readonly idle: NodeJS.Timeout;
 }
 
-export class SessionBook {
+export class ConsoleSessions {
   readonly #cookieName: string;
   readonly #nowMs: () => number;
   /** Keyed by digest, least recently used first. */

@@ -5,13 +5,13 @@
 import type { AuditClient } from "../../../security/audit/audit-trail.ts";
 import { auditClient } from "../../../security/audit/audit-client.ts";
 import type { ClientView } from "../../../engine/commands/views/client-view.ts";
-import type { TokenBook } from "../tokens/token-book.ts";
+import type { TokenRegistry } from "../tokens/token-book.ts";
 import type { Token, TokenRights } from "../tokens/token.ts";
-import type { InnerClient } from "./inner-client.ts";
+import type { ConsoleClient } from "./inner-client.ts";
 
 export interface SessionClient {
   readonly view: ClientView;
-  readonly inner: InnerClient;
+  readonly inner: ConsoleClient;
 }
 
 export class ConsoleSession {
@@ -30,7 +30,7 @@ export class ConsoleSession {
   }
 
   /** The current rights, or null if the session has ended. */
-  rights(tokens: Pick<TokenBook, "find">): TokenRights | null {
+  rights(tokens: Pick<TokenRegistry, "find">): TokenRights | null {
     const token = this.#token === null ? null : tokens.find(this.#token.digest);
     if (this.#token !== null && token === null) return null;
     if (this.client === null) return token?.rights ?? null;
@@ -40,8 +40,8 @@ export class ConsoleSession {
   }
 
   /** The session's identity for the audit log. */
-  auditClient(stranger: AuditClient): AuditClient {
+  auditClient(anonymous: AuditClient): AuditClient {
     if (this.client !== null) return auditClient(this.client.view);
-    return { ...stranger, name: this.tokenName ?? "" };
+    return { ...anonymous, name: this.tokenName ?? "" };
   }
 }

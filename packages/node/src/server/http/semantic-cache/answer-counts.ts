@@ -1,8 +1,8 @@
 /** This node's semantic cache counters since its start. */
-import type { Answer } from "../../../search/semantic-cache/answer-record.ts";
+import type { CacheEntry } from "../../../search/semantic-cache/answer-record.ts";
 import { DurationCounts } from "../../../platform/os/duration-counts.ts";
 
-export class AnswerCounts {
+export class SemanticCacheCounts {
   hits = 0;
   misses = 0;
   /** Hits by question text. */
@@ -17,7 +17,7 @@ export class AnswerCounts {
   readonly queryDurations: DurationCounts = new DurationCounts();
   readonly insertDurations: DurationCounts = new DurationCounts();
 
-  found(hit: { readonly isExact: boolean; readonly answer: Answer } | null): void {
+  found(hit: { readonly isExact: boolean; readonly answer: CacheEntry } | null): void {
     if (hit === null) {
       this.misses++;
       return;

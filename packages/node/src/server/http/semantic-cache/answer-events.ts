@@ -9,18 +9,18 @@
  *
  *     data: [DONE]
  */
-import type { Answer } from "../../../search/semantic-cache/answer-record.ts";
+import type { CacheEntry } from "../../../search/semantic-cache/answer-record.ts";
 
 const END = "data: [DONE]\n\n";
 
 /** `facts` is the first event: all fields but the text. `answer` is null for a miss. */
-export function answerEvents(facts: object, answer: Answer | null): Buffer {
+export function cacheEntryEvents(facts: object, answer: CacheEntry | null): Buffer {
   const parts = answer === null ? [] : partsOf(answer);
   const events = [facts, ...parts.map((part) => ({ part }))];
   return Buffer.from(events.map((event) => `data: ${JSON.stringify(event)}\n\n`).join("") + END);
 }
 
-function partsOf({ answer, partEnds }: Answer): readonly string[] {
+function partsOf({ answer, partEnds }: CacheEntry): readonly string[] {
   if (partEnds.length === 0) return [answer];
   const bytes = Buffer.from(answer);
   return partEnds.map((end, at) => bytes.toString("utf8", at === 0 ? 0 : partEnds[at - 1], end));

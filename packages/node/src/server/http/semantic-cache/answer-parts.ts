@@ -5,17 +5,17 @@
  */
 import { shardPart, UNAVAILABLE } from "../../../cluster/shards/all-shards-query.ts";
 import type { CallOutcome, ShardsView } from "../../../engine/commands/views/shards-view.ts";
-import type { AnswerIndex } from "../../../search/semantic-cache/answer-index.ts";
-import { NOBODYS_ID, type AnswerPlace } from "../../../search/semantic-cache/answer-place.ts";
+import type { SemanticCacheIndex } from "../../../search/semantic-cache/answer-index.ts";
+import { NIL_ENTRY_ID, type CacheNamespace } from "../../../search/semantic-cache/answer-place.ts";
 import {
-  PLACES_LOOKED_AT_MAX,
-  type PlaceFacts,
+  SCANNED_NAMESPACES_MAX,
+  type NamespaceFacts,
 } from "../../../search/semantic-cache/answers-view.ts";
-import { AnswersError } from "../../../search/semantic-cache/errors.ts";
+import { SemanticCacheError } from "../../../search/semantic-cache/errors.ts";
 import { rounded, SIMILARITY_STEPS } from "../../../search/semantic-cache/similarity.ts";
 import { HttpError } from "../http-error.ts";
 import { CommandClients } from "./command-clients.ts";
-import type { Asker, SemanticCacheBackend } from "./semantic-cache-backend.ts";
+import type { CacheCaller, SemanticCacheBackend } from "./semantic-cache-backend.ts";
 import {
   embeddingBytes,
   embeddingFrom,
@@ -28,14 +28,14 @@ import {
 /** How many entries a shard names in one reply to an invalidation: about 2 MB. */
 export const NAMED_IDS_MAX = 50_000;
 
-export class AnswerParts {
-  readonly #index: AnswerIndex;
+export class CacheShardHandler {
+  readonly #index: SemanticCacheIndex;
   readonly #backend: SemanticCacheBackend;
   readonly #shards: Pick<ShardsView, "slots">;
   readonly #clients: CommandClients;
 
   constructor(
-    index: AnswerIndex,
+    index: SemanticCacheIndex,
     backend: SemanticCacheBackend,
     shards: Pick<ShardsView, "slots">,
   ) {
@@ -57,7 +57,7 @@ export class AnswerParts {
       if (error instanceof HttpError) {
         return { ok: true, body: { status: error.statusCode, text: error.message } };
       }
-      if (!(error instanceof AnswersError)) throw error;
+      if (!(error instanceof SemanticCacheError)) throw error;
       return refusal(`${error.code === "CLOSED" ? "CLUSTERDOWN" : "TRYAGAIN"} ${error.message}`);
     }
   }
@@ -102,8 +102,9 @@ export class AnswerParts {
       case "byId":
         return index.byId(query.id);
       case "census": {
-        const places: PlaceFacts[] = [];
-        for (const facts of index.places()) if (places.push(facts) === PLACES_LOOKED_AT_MAX) break;
+        const places: NamespaceFacts[] = [];
+        for (const facts of index.places())
+          if (places.push(facts) === SCANNED_NAMESPACES_MAX) break;
         return { count: index.count, places };
       }
       case "samples":
@@ -119,13 +120,13 @@ export class AnswerParts {
     );
   }
 
-  #dimensions(place: AnswerPlace, wanted: number): number | null {
+  #dimensions(place: CacheNamespace, wanted: number): number | null {
     return this.#index.memberOf(place, wanted) === null ? this.#index.dimensionsOf(place) : wanted;
   }
 
   async #run({ asker: sent, commands }: Commands): Promise<CallOutcome> {
     const { rights } = sent;
-    const asker: Asker = {
+    const asker: CacheCaller = {
       ...sent,
       rights:
         typeof rights === "string"
@@ -148,7 +149,7 @@ export class AnswerParts {
 /** False for writes, and for the read that only tests a permission. */
 function readsData(request: IndexQuery | Commands): boolean {
   if (request.op !== "commands") return true;
-  return request.commands.some(([name, key]) => name === "GET" && !key.endsWith(NOBODYS_ID));
+  return request.commands.some(([name, key]) => name === "GET" && !key.endsWith(NIL_ENTRY_ID));
 }
 
 function refusal(errorText: string): CallOutcome {

@@ -2,8 +2,8 @@
  * Validates the bodies of semantic cache requests. The order, limits and messages of the checks are ferrocache's:
  * presence and types of all fields first (422), then the embedding, the model and the rest (400).
  */
-import type { AnswerPlace } from "../../../search/semantic-cache/answer-place.ts";
-import { DIMENSIONS_MAX, type Answer } from "../../../search/semantic-cache/answer-record.ts";
+import type { CacheNamespace } from "../../../search/semantic-cache/answer-place.ts";
+import { DIMENSIONS_MAX, type CacheEntry } from "../../../search/semantic-cache/answer-record.ts";
 import { squaredLength } from "../../../search/semantic-cache/similarity.ts";
 import { HttpError } from "../http-error.ts";
 import {
@@ -23,7 +23,7 @@ export const RESPONSE_BYTES_MAX = 102_400;
 
 export interface Question {
   /** The namespaces to search, in order. */
-  readonly places: readonly AnswerPlace[];
+  readonly places: readonly CacheNamespace[];
   readonly embedding: Float32Array;
   readonly similarityMin: number;
   /** If empty, the query matches by embedding only. */
@@ -32,15 +32,15 @@ export interface Question {
   readonly isStreamed: boolean;
 }
 
-export interface NewAnswer {
-  readonly place: AnswerPlace;
-  readonly answer: Answer;
+export interface NewCacheEntry {
+  readonly place: CacheNamespace;
+  readonly answer: CacheEntry;
   /** Null for no expiry. */
   readonly ttlSeconds: number | null;
 }
 
 export interface Neighbourhood {
-  readonly place: AnswerPlace;
+  readonly place: CacheNamespace;
   readonly embedding: Float32Array;
   readonly similarityMin: number;
 }
@@ -59,7 +59,7 @@ export function readQuestion(body: unknown): Question {
   return { places, embedding, similarityMin, text, isStreamed };
 }
 
-export function readNewAnswer(body: unknown): NewAnswer {
+export function readNewCacheEntry(body: unknown): NewCacheEntry {
   const fields = fieldsOf(body);
   const numbers = numbersField(fields, "embedding");
   const answer = textField(fields, "response");
@@ -93,7 +93,7 @@ export function readNeighbourhood(body: unknown): Neighbourhood {
   return { place, embedding, similarityMin };
 }
 
-export function placeOf(fields: Fields): AnswerPlace {
+export function placeOf(fields: Fields): CacheNamespace {
   return {
     // A missing model is reported like an empty one, after any error in the embedding.
     model: fields["model_id"] === undefined ? "" : nameField(fields, "model_id"),
@@ -104,7 +104,7 @@ export function placeOf(fields: Fields): AnswerPlace {
 
 function embeddingOf(
   numbers: readonly number[] | Float32Array,
-  { model }: AnswerPlace,
+  { model }: CacheNamespace,
 ): Float32Array {
   if (numbers.length === 0) throw new HttpError(400, "embedding must not be empty");
   if (numbers.length > DIMENSIONS_MAX) {

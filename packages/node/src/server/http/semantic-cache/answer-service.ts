@@ -11,33 +11,33 @@
  * (sharded-answers.ts).
  */
 import {
-  answerKey,
-  NOBODYS_ID,
-  splitAnswerKey,
-  type AnswerPlace,
+  cacheEntryKey,
+  NIL_ENTRY_ID,
+  splitCacheEntryKey,
+  type CacheNamespace,
 } from "../../../search/semantic-cache/answer-place.ts";
 import {
   readAnswer,
-  writeAnswer,
-  type Answer,
+  writeCacheEntry,
+  type CacheEntry,
 } from "../../../search/semantic-cache/answer-record.ts";
 import {
-  PLACES_LOOKED_AT_MAX,
-  type AnswersView,
-  type FoundAnswer,
-  type PlaceFacts,
+  SCANNED_NAMESPACES_MAX,
+  type SemanticCacheView,
+  type FoundCacheEntry,
+  type NamespaceFacts,
 } from "../../../search/semantic-cache/answers-view.ts";
-import { AnswersError } from "../../../search/semantic-cache/errors.ts";
+import { SemanticCacheError } from "../../../search/semantic-cache/errors.ts";
 import { cosine, rounded, SIMILARITY_STEPS } from "../../../search/semantic-cache/similarity.ts";
 import { eventLoop, type EventLoop } from "../../../platform/os/event-loop.ts";
 import type { ReplyValue } from "../../../engine/resp/reply-reader.ts";
 import type { WriteCondition } from "../../../engine/state-machine/conditional-write.ts";
 import { HttpError } from "../http-error.ts";
-import type { AnswerCounts } from "./answer-counts.ts";
-import type { Neighbourhood, NewAnswer, Question } from "./answer-requests.ts";
-import { AnswerUses } from "./answer-uses.ts";
-import type { SemanticCacheBackend, Asker } from "./semantic-cache-backend.ts";
-import { AskedPlaces, type Nearness } from "./asked-places.ts";
+import type { SemanticCacheCounts } from "./answer-counts.ts";
+import type { Neighbourhood, NewCacheEntry, Question } from "./answer-requests.ts";
+import { CacheEntryUses } from "./answer-uses.ts";
+import type { SemanticCacheBackend, CacheCaller } from "./semantic-cache-backend.ts";
+import { QueriedNamespaces, type Nearness } from "./asked-places.ts";
 import {
   CHANGING_TOO_QUICKLY,
   DimensionAgreement,
@@ -45,7 +45,7 @@ import {
 } from "./dimension-agreement.ts";
 import { CommandClients } from "./command-clients.ts";
 import { isLostToAclChange, withoutError } from "./reply-errors.ts";
-import type { ShardedAnswers } from "./sharded-answers.ts";
+import type { ShardedCache } from "./sharded-answers.ts";
 import { TimeOrderedIds } from "./time-ordered-id.ts";
 
 /** Keys per DEL of an invalidation, so that applying one does not block other clients for long. */
@@ -57,11 +57,11 @@ const CANDIDATES = 3;
 
 export interface Hit {
   readonly id: string;
-  readonly answer: Answer;
+  readonly answer: CacheEntry;
   readonly similarity: number;
   /** True for a match by question text. */
   readonly isExact: boolean;
-  readonly place: AnswerPlace;
+  readonly place: CacheNamespace;
 }
 
 /** The result of searching one namespace. */
@@ -69,31 +69,38 @@ interface Look extends Nearness {
   readonly hit: Hit | null;
 }
 
-export interface AnswerServiceParts {
-  readonly view: AnswersView;
+export interface SemanticCacheServiceParts {
+  readonly view: SemanticCacheView;
   readonly backend: SemanticCacheBackend;
   readonly nowMs: () => number;
-  readonly counts: AnswerCounts;
+  readonly counts: SemanticCacheCounts;
   /** Tests replace the event loop. */
   readonly loop?: EventLoop;
   /** The source of version 4 UUIDs for the random part of IDs; tests replace it. */
   readonly newUuid?: () => string;
 }
 
-export class AnswerService {
-  readonly uses: AnswerUses = new AnswerUses();
-  readonly asked: AskedPlaces = new AskedPlaces();
-  readonly counts: AnswerCounts;
-  readonly #view: AnswersView;
+export class SemanticCacheService {
+  readonly uses: CacheEntryUses = new CacheEntryUses();
+  readonly asked: QueriedNamespaces = new QueriedNamespaces();
+  readonly counts: SemanticCacheCounts;
+  readonly #view: SemanticCacheView;
   readonly #backend: SemanticCacheBackend;
   readonly #nowMs: () => number;
   readonly #loop: EventLoop;
   readonly #clients: CommandClients;
   readonly #ids: TimeOrderedIds;
   readonly #dimensions: DimensionAgreement;
-  #shardedAnswers: Promise<ShardedAnswers> | null = null;
+  #shardedCache: Promise<ShardedCache> | null = null;
 
-  constructor({ view, backend, nowMs, counts, loop = eventLoop, newUuid }: AnswerServiceParts) {
+  constructor({
+    view,
+    backend,
+    nowMs,
+    counts,
+    loop = eventLoop,
+    newUuid,
+  }: SemanticCacheServiceParts) {
     this.counts = counts;
     this.#view = view;
     this.#backend = backend;
@@ -105,7 +112,7 @@ export class AnswerService {
   }
 
   /** Resolves to null if no entry is similar enough. */
-  async find(asker: Asker, question: Question): Promise<Hit | null> {
+  async find(asker: CacheCaller, question: Question): Promise<Hit | null> {
     const sinceMs = performance.now();
     const { confirmsReads } = this.#backend;
     // A hit can be stale too: the index may lack a newer entry for the same text, or a nearer one. Shards confirm their own parts.
@@ -126,12 +133,12 @@ export class AnswerService {
   }
 
   /** Resolves to the entry's ID once it is committed. */
-  async insert(asker: Asker, { place, answer, ttlSeconds }: NewAnswer): Promise<string> {
+  async insert(asker: CacheCaller, { place, answer, ttlSeconds }: NewCacheEntry): Promise<string> {
     const sinceMs = performance.now();
     const id = this.#ids.next();
     const expiry = ttlSeconds === null ? [] : ["PX", String(Math.max(ttlSeconds * 1000, 1))];
-    const record = writeAnswer(answer, this.#backend.mayPack());
-    const words = ["SET", answerKey(place, id), record, ...expiry] as const;
+    const record = writeCacheEntry(answer, this.#backend.mayPack());
+    const words = ["SET", cacheEntryKey(place, id), record, ...expiry] as const;
     const insert = async (condition: WriteCondition | null): Promise<boolean> =>
       (await this.#write(asker, words, condition)).kind !== "nil";
     const dimensions = answer.embedding.length;
@@ -151,7 +158,7 @@ export class AnswerService {
   }
 
   /** Resolves to false if no entry has this ID. */
-  async remove(asker: Asker, id: string): Promise<boolean> {
+  async remove(asker: CacheCaller, id: string): Promise<boolean> {
     const sharded = this.#sharded;
     let key = sharded === null ? this.#view.byId(id) : await (await sharded).byId(id);
     if (key === null && sharded === null) {
@@ -166,7 +173,7 @@ export class AnswerService {
   }
 
   /** Deletes all entries within the threshold, in the whole cluster. Resolves to their IDs. */
-  async invalidate(asker: Asker, wanted: Neighbourhood): Promise<readonly string[]> {
+  async invalidate(asker: CacheCaller, wanted: Neighbourhood): Promise<readonly string[]> {
     if (this.#sharded !== null)
       return await this.#invalidateInShards(await this.#sharded, asker, wanted);
     const { place, embedding, similarityMin } = wanted;
@@ -184,7 +191,7 @@ export class AnswerService {
       for (const { id } of found) ids.push(id);
     }
     // A caller without delete permission gets an error even if nothing matches.
-    if (ids.length === 0) await this.#delete(asker, [answerKey(place, NOBODYS_ID)]);
+    if (ids.length === 0) await this.#delete(asker, [cacheEntryKey(place, NIL_ENTRY_ID)]);
     else await this.#backend.spread();
     if (problem !== null) throw problem;
     return ids;
@@ -192,8 +199,8 @@ export class AnswerService {
 
   /** Each shard names a limited number of entries at a time, so the search is repeated until all have named their last. */
   async #invalidateInShards(
-    shards: ShardedAnswers,
-    asker: Asker,
+    shards: ShardedCache,
+    asker: CacheCaller,
     wanted: Neighbourhood,
   ): Promise<readonly string[]> {
     const ids: string[] = [];
@@ -201,7 +208,7 @@ export class AnswerService {
     for (let hasMore = true; hasMore;) {
       const near = await shards.within(wanted);
       if (ids.length === 0) problem = dimensionProblem(near.dimensions, wanted.embedding.length);
-      const found = near.ids.map((id) => ({ id, key: answerKey(wanted.place, id) }));
+      const found = near.ids.map((id) => ({ id, key: cacheEntryKey(wanted.place, id) }));
       for (let at = 0; at < found.length; at += DELETED_AT_ONCE_MAX) {
         const part = found.slice(at, at + DELETED_AT_ONCE_MAX);
         await this.#invalidatePart(asker, part, ids.length);
@@ -209,7 +216,7 @@ export class AnswerService {
       }
       hasMore = near.hasMore;
     }
-    if (ids.length === 0) await this.#delete(asker, [answerKey(wanted.place, NOBODYS_ID)]);
+    if (ids.length === 0) await this.#delete(asker, [cacheEntryKey(wanted.place, NIL_ENTRY_ID)]);
     if (problem !== null) throw problem;
     return ids;
   }
@@ -219,8 +226,8 @@ export class AnswerService {
    * index keeps apart. Any later insert must have one of them.
    */
   async #insertInShards(
-    shards: ShardedAnswers,
-    place: AnswerPlace,
+    shards: ShardedCache,
+    place: CacheNamespace,
     dimensions: number,
     insert: (condition: null) => Promise<boolean>,
   ): Promise<HttpError | null> {
@@ -233,8 +240,8 @@ export class AnswerService {
 
   /** `before` is the number already deleted, for the error message. */
   async #invalidatePart(
-    asker: Asker,
-    found: readonly Pick<FoundAnswer, "key">[],
+    asker: CacheCaller,
+    found: readonly Pick<FoundCacheEntry, "key">[],
     before: number,
   ): Promise<void> {
     if (found.length === 0) return;
@@ -249,13 +256,16 @@ export class AnswerService {
   }
 
   /**
-   * The total entry count, and the namespaces that the caller may read, largest first. Only the `PLACES_LOOKED_AT_MAX`
+   * The total entry count, and the namespaces that the caller may read, largest first. Only the `SCANNED_NAMESPACES_MAX`
    * largest are considered.
    */
-  async census(asker: Asker, countMax: number): Promise<{ count: number; places: PlaceFacts[] }> {
+  async census(
+    asker: CacheCaller,
+    countMax: number,
+  ): Promise<{ count: number; places: NamespaceFacts[] }> {
     const all = await this.#sharded?.then((shards) => shards.census());
-    const found: PlaceFacts[] = [];
-    let left = PLACES_LOOKED_AT_MAX;
+    const found: NamespaceFacts[] = [];
+    let left = SCANNED_NAMESPACES_MAX;
     for (const facts of all?.places ?? this.#view.places()) {
       if (found.length === countMax || left === 0) break;
       left--;
@@ -265,19 +275,20 @@ export class AnswerService {
   }
 
   /** Checks without recording a denial. */
-  mayRead({ rights }: Asker, place: AnswerPlace): boolean {
+  mayRead({ rights }: CacheCaller, place: CacheNamespace): boolean {
     return (
-      rights.kind === "scopes" || this.#backend.mayRead(rights.user, answerKey(place, NOBODYS_ID))
+      rights.kind === "scopes" ||
+      this.#backend.mayRead(rights.user, cacheEntryKey(place, NIL_ENTRY_ID))
     );
   }
 
   /** @throws HttpError, and audits the denial, if the caller may not read the namespace */
-  async checkRead(asker: Asker, place: AnswerPlace): Promise<void> {
-    await this.read(asker, answerKey(place, NOBODYS_ID));
+  async checkRead(asker: CacheCaller, place: CacheNamespace): Promise<void> {
+    await this.read(asker, cacheEntryKey(place, NIL_ENTRY_ID));
   }
 
-  /** See `AnswersView.nearestOthers`. */
-  nearestOthers(places: readonly AnswerPlace[]): Promise<readonly number[]> {
+  /** See `SemanticCacheView.nearestOthers`. */
+  nearestOthers(places: readonly CacheNamespace[]): Promise<readonly number[]> {
     return (
       this.#sharded?.then((shards) => shards.nearestOthers(places)) ??
       this.#view.nearestOthers(places)
@@ -285,7 +296,7 @@ export class AnswerService {
   }
 
   /** The entry at `key`, or null if there is no valid one. @throws HttpError if the caller may not read it */
-  async read(asker: Asker, key: string): Promise<Answer | null> {
+  async read(asker: CacheCaller, key: string): Promise<CacheEntry | null> {
     const reply = await (this.#sharded?.then((shards) => shards.runOne(asker, ["GET", key])) ??
       this.#clients.of(asker, "reads").ask(["GET", key]));
     // The key holds another type.
@@ -296,7 +307,7 @@ export class AnswerService {
   }
 
   /** Searches the namespaces in order, up to the first hit. */
-  async #lookAround(asker: Asker, question: Question): Promise<readonly Look[]> {
+  async #lookAround(asker: CacheCaller, question: Question): Promise<readonly Look[]> {
     const looks: Look[] = [];
     for (const place of question.places) {
       if (hitOf(looks) === null) looks.push(await this.#findIn(place, asker, question));
@@ -319,7 +330,7 @@ export class AnswerService {
     });
   }
 
-  async #findIn(place: AnswerPlace, asker: Asker, question: Question): Promise<Look> {
+  async #findIn(place: CacheNamespace, asker: CacheCaller, question: Question): Promise<Look> {
     if (this.#sharded !== null)
       return await this.#findInShards(await this.#sharded, place, asker, question);
     const wasLate = this.#backend.isCatchingUp();
@@ -336,9 +347,9 @@ export class AnswerService {
 
   /** An entry may be deleted between the search and its read. Then the shards search again. */
   async #findInShards(
-    shards: ShardedAnswers,
-    place: AnswerPlace,
-    asker: Asker,
+    shards: ShardedCache,
+    place: CacheNamespace,
+    asker: CacheCaller,
     question: Question,
   ): Promise<Look> {
     const { embedding, similarityMin } = question;
@@ -364,7 +375,7 @@ export class AnswerService {
     throw new HttpError(503, CHANGING_TOO_QUICKLY);
   }
 
-  async #look(place: AnswerPlace, asker: Asker, question: Question): Promise<Look> {
+  async #look(place: CacheNamespace, asker: CacheCaller, question: Question): Promise<Look> {
     const { text, embedding, similarityMin } = question;
     const isAsked = text.trim() !== "";
     // Waits for the index, or an entry that is still being indexed could be missed in favour of a merely similar one.
@@ -399,25 +410,25 @@ export class AnswerService {
    * Resolves to null once the index is complete. A timeout is returned, not thrown, so that an exact match already
    * indexed can still be served.
    */
-  async #lateness(): Promise<AnswersError | null> {
+  async #lateness(): Promise<SemanticCacheError | null> {
     try {
       await this.#view.ready();
       return null;
     } catch (error) {
-      if (error instanceof AnswersError && error.code === "STILL_READING") return error;
+      if (error instanceof SemanticCacheError && error.code === "STILL_READING") return error;
       throw error;
     }
   }
 
-  async #take(asker: Asker, key: string): Promise<Pick<Hit, "id" | "answer"> | null> {
+  async #take(asker: CacheCaller, key: string): Promise<Pick<Hit, "id" | "answer"> | null> {
     const answer = await this.read(asker, key);
-    const id = splitAnswerKey(key)?.id;
+    const id = splitCacheEntryKey(key)?.id;
     if (answer === null || id === undefined) return null;
     this.uses.add(key, this.#nowMs());
     return { id, answer };
   }
 
-  async #delete(asker: Asker, keys: readonly string[]): Promise<number> {
+  async #delete(asker: CacheCaller, keys: readonly string[]): Promise<number> {
     const [first, ...others] = keys;
     // One DEL cannot name keys of several slots.
     const replies = await (this.#sharded?.then((shards) =>
@@ -434,7 +445,7 @@ export class AnswerService {
 
   /** The reply is "nil" if the condition no longer holds. */
   async #write(
-    asker: Asker,
+    asker: CacheCaller,
     words: readonly [command: string, key: string, ...(string | Uint8Array)[]],
     condition: WriteCondition | null = null,
   ): Promise<ReplyValue> {
@@ -449,11 +460,11 @@ export class AnswerService {
   }
 
   /** Null in an unsharded cluster, which never loads that module. */
-  get #sharded(): Promise<ShardedAnswers> | null {
+  get #sharded(): Promise<ShardedCache> | null {
     const { shards, isLocal } = this.#backend;
     if (shards?.isSharded !== true) return null;
-    return (this.#shardedAnswers ??= import("./sharded-answers.ts").then(
-      ({ ShardedAnswers }) => new ShardedAnswers(shards, () => isLocal?.() === true),
+    return (this.#shardedCache ??= import("./sharded-answers.ts").then(
+      ({ ShardedCache }) => new ShardedCache(shards, () => isLocal?.() === true),
     ));
   }
 

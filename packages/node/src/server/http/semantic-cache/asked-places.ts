@@ -2,7 +2,10 @@
  * Per-namespace histograms of how near queries came to stored entries since the node started. Nothing else of a query
  * is kept.
  */
-import { placePrefix, type AnswerPlace } from "../../../search/semantic-cache/answer-place.ts";
+import {
+  namespacePrefix,
+  type CacheNamespace,
+} from "../../../search/semantic-cache/answer-place.ts";
 import { ReleasingMap } from "../../../engine/state-machine/releasing-map.ts";
 import { HTTP_LIMITS } from "../limits.ts";
 
@@ -56,8 +59,8 @@ export interface Nearness {
   readonly similarity: number | null;
 }
 
-export class AskedPlace {
-  readonly place: AnswerPlace;
+export class NamespaceStats {
+  readonly place: CacheNamespace;
   /** Hits by embedding. */
   readonly hits: SimilarityCounts = new SimilarityCounts();
   readonly misses: SimilarityCounts = new SimilarityCounts();
@@ -66,7 +69,7 @@ export class AskedPlace {
   /** The lowest threshold of any query. */
   leastThreshold = 1;
 
-  constructor(place: AnswerPlace) {
+  constructor(place: CacheNamespace) {
     this.place = place;
   }
 
@@ -75,28 +78,28 @@ export class AskedPlace {
   }
 }
 
-export class AskedPlaces {
+export class QueriedNamespaces {
   /** By key prefix, least recently queried first. */
-  readonly #places = new ReleasingMap<string, AskedPlace>();
+  readonly #places = new ReleasingMap<string, NamespaceStats>();
 
-  add(place: AnswerPlace, threshold: number, { outcome, similarity }: Nearness): void {
-    const prefix = placePrefix(place);
-    const asked = this.#places.get(prefix) ?? new AskedPlace(place);
+  add(place: CacheNamespace, threshold: number, { outcome, similarity }: Nearness): void {
+    const prefix = namespacePrefix(place);
+    const asked = this.#places.get(prefix) ?? new NamespaceStats(place);
     this.#places.delete(prefix);
     this.#places.set(prefix, asked);
     const counts = { hit: asked.hits, miss: asked.misses, sameText: asked.sameText }[outcome];
     counts.add(similarity);
     asked.leastThreshold = Math.min(asked.leastThreshold, threshold);
-    if (this.#places.size <= HTTP_LIMITS.askedPlacesMax) return;
+    if (this.#places.size <= HTTP_LIMITS.queriedNamespacesMax) return;
     const [oldest] = this.#places.keys();
     this.#places.delete(oldest);
   }
 
-  of(place: AnswerPlace): AskedPlace {
-    return this.#places.get(placePrefix(place)) ?? new AskedPlace(place);
+  of(place: CacheNamespace): NamespaceStats {
+    return this.#places.get(namespacePrefix(place)) ?? new NamespaceStats(place);
   }
 
-  all(): readonly AskedPlace[] {
+  all(): readonly NamespaceStats[] {
     return [...this.#places.values()];
   }
 }

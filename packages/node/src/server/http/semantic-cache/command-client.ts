@@ -5,7 +5,7 @@ import type {
   WriteConditions,
 } from "../../../engine/state-machine/conditional-write.ts";
 import { ReleasingMap } from "../../../engine/state-machine/releasing-map.ts";
-import { InnerConnection } from "../console/inner-connection.ts";
+import { InProcessConnection } from "../console/inner-connection.ts";
 import type { ReplyValue } from "../../../engine/resp/reply-reader.ts";
 import { HttpError } from "../http-error.ts";
 
@@ -21,7 +21,7 @@ const LOST: Readonly<Record<Use, readonly [status: number, text: string]>> = {
 /** The kind of commands that a client runs. */
 export type Use = "reads" | "writes";
 
-export class CommandClient extends InnerConnection {
+export class CommandClient extends InProcessConnection {
   readonly #conditions = new ReleasingMap<string, WriteCondition>();
   #isLeaving = false;
 

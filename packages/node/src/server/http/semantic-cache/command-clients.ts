@@ -2,10 +2,10 @@
  * The pool of in-process clients. Each token and address gets two, because a read waits for earlier writes of its own
  * client to commit.
  */
-import { eventLoop, type EventLoop, type PlannedCall } from "../../../platform/os/event-loop.ts";
+import { eventLoop, type EventLoop, type LoopTimer } from "../../../platform/os/event-loop.ts";
 import { hostOf } from "../../../security/authentication/client-ends.ts";
 import { ReleasingMap } from "../../../engine/state-machine/releasing-map.ts";
-import type { SemanticCacheBackend, Asker } from "./semantic-cache-backend.ts";
+import type { SemanticCacheBackend, CacheCaller } from "./semantic-cache-backend.ts";
 import { CommandClient, type Use } from "./command-client.ts";
 
 export const COMMAND_CLIENT_LIMITS = {
@@ -23,7 +23,7 @@ type Backend = Pick<SemanticCacheBackend, "enter" | "clientsMax">;
 
 interface Entry {
   readonly client: CommandClient;
-  readonly idle: PlannedCall;
+  readonly idle: LoopTimer;
 }
 
 export class CommandClients {
@@ -38,7 +38,7 @@ export class CommandClients {
   }
 
   /** @throws HttpError if the node refuses the client */
-  of(asker: Asker, use: Use): CommandClient {
+  of(asker: CacheCaller, use: Use): CommandClient {
     const key = keyOf(asker, use);
     const entry = this.#entries.get(key);
     if (entry === undefined || entry.client.isGone) {
@@ -51,7 +51,7 @@ export class CommandClients {
     return entry.client;
   }
 
-  #enter(asker: Asker, use: Use): CommandClient {
+  #enter(asker: CacheCaller, use: Use): CommandClient {
     const key = keyOf(asker, use);
     const client = new CommandClient(use);
     const refusal = this.#backend.enter(client.stream, asker, client.conditions);
@@ -79,7 +79,7 @@ export class CommandClients {
 }
 
 /** The key includes the rights, so that a changed token gets a new client. */
-function keyOf({ name, rights, from }: Asker, use: Use): string {
+function keyOf({ name, rights, from }: CacheCaller, use: Use): string {
   const who = rights.kind === "user" ? `user ${rights.user}` : [...rights.scopes].join();
   return `${use} ${from.isTls} ${hostOf(from.ends.address)} ${name} ${who}`;
 }

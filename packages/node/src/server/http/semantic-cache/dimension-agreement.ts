@@ -12,11 +12,11 @@
  * index keeps them apart.
  */
 import {
-  answerKey,
-  NOBODYS_ID,
-  type AnswerPlace,
+  cacheEntryKey,
+  NIL_ENTRY_ID,
+  type CacheNamespace,
 } from "../../../search/semantic-cache/answer-place.ts";
-import type { AnswersView } from "../../../search/semantic-cache/answers-view.ts";
+import type { SemanticCacheView } from "../../../search/semantic-cache/answers-view.ts";
 import { encodeRequest } from "../../../engine/resp/multibulk.ts";
 import type { WriteCondition } from "../../../engine/state-machine/conditional-write.ts";
 import { HttpError } from "../http-error.ts";
@@ -26,28 +26,28 @@ import type { SemanticCacheBackend } from "./semantic-cache-backend.ts";
 const ATTEMPTS_MAX = 16;
 /** Attempts that depend on an existing entry, which is preferred because it writes no mark. */
 const MEMBER_ATTEMPTS_MAX = 2;
-const BEGUN = NOBODYS_ID;
-const CONTINUED = `${NOBODYS_ID}-continued`;
+const BEGUN = NIL_ENTRY_ID;
+const CONTINUED = `${NIL_ENTRY_ID}-continued`;
 
 export const CHANGING_TOO_QUICKLY =
   "entries in this namespace are changing too quickly; try again in a moment";
 
 export class DimensionAgreement {
-  readonly #view: AnswersView;
+  readonly #view: SemanticCacheView;
   readonly #backend: Pick<SemanticCacheBackend, "keyChanges">;
 
-  constructor(view: AnswersView, backend: Pick<SemanticCacheBackend, "keyChanges">) {
+  constructor(view: SemanticCacheView, backend: Pick<SemanticCacheBackend, "keyChanges">) {
     this.#view = view;
     this.#backend = backend;
   }
 
-  problem(place: AnswerPlace, dimensions: number): HttpError | null {
+  problem(place: CacheNamespace, dimensions: number): HttpError | null {
     return dimensionProblem(this.#view.dimensionsOf(place), dimensions);
   }
 
   /** Retries `insert` until its condition holds. Resolves to a dimension error, or null. */
   async insert(
-    place: AnswerPlace,
+    place: CacheNamespace,
     dimensions: number,
     insert: (condition: WriteCondition | null) => Promise<boolean>,
   ): Promise<HttpError | null> {
@@ -83,10 +83,10 @@ function whileThereIs(member: string, changes: number): WriteCondition {
   return { keys: [Buffer.from(member, "latin1")], wasThere: true, changes, before: [] };
 }
 
-function marking(place: AnswerPlace, mark: string, changes: number): WriteCondition {
-  const name = answerKey(place, mark);
+function marking(place: CacheNamespace, mark: string, changes: number): WriteCondition {
+  const name = cacheEntryKey(place, mark);
   const before = [encodeRequest(["SET", name, ""]), encodeRequest(["DEL", name])];
   const watched = mark === BEGUN ? [BEGUN, CONTINUED] : [BEGUN];
-  const keys = watched.map((id) => Buffer.from(answerKey(place, id)));
+  const keys = watched.map((id) => Buffer.from(cacheEntryKey(place, id)));
   return { keys, wasThere: false, changes, before };
 }

@@ -61,9 +61,9 @@ export class NumberList {
       // Negative: the complement of the position after the parsed numbers. Otherwise the position of a number for the
       // fallback.
       const stop = read === null ? at - start : this.#readMany(read, at - start);
-      at = stop < 0 ? start + ~stop : this.#readOne(bytes, skipBlanks(bytes, start + stop));
+      at = stop < 0 ? start + ~stop : this.#readOne(bytes, skipWhitespace(bytes, start + stop));
       if (at < 0) return;
-      at = skipBlanks(bytes, at);
+      at = skipWhitespace(bytes, at);
       const sign = bytes[at++];
       if (sign === LIST_ENDS) this.end = at;
       if (sign !== COMMA) return;
@@ -110,7 +110,7 @@ function compile(): { readonly buffer: ArrayBuffer; readonly read: Functions["re
 }
 
 /** The position of the first byte at or after `from` that is not white space. */
-export function skipBlanks(bytes: Buffer, from: number): number {
+export function skipWhitespace(bytes: Buffer, from: number): number {
   let at = from;
   while (bytes[at] <= 0x20 && isBlank(bytes[at])) at++;
   return at;

@@ -6,11 +6,11 @@
  *
  * Anything unexpected goes to JSON.parse as a whole, which decides what is valid.
  */
-import { NumberList, skipBlanks } from "./number-list.ts";
+import { NumberList, skipWhitespace } from "./number-list.ts";
 
 const NAME = '"embedding"';
 /** The placeholder for the numbers. If it does not turn up in the top-level field, the list belonged to something else. */
-const PLACE_TEXT = "1e-300";
+const PLACEHOLDER_TEXT = "1e-300";
 const PLACE = 1e-300;
 
 const COLON = 0x3a;
@@ -27,7 +27,7 @@ export function parseBody(bytes: Buffer): unknown {
   if (end < 0) return JSON.parse(bytes.toString());
   const embedding = numbers.take();
   const before = bytes.toString("utf8", 0, start - 1);
-  const body: unknown = JSON.parse(before + PLACE_TEXT + bytes.toString("utf8", end));
+  const body: unknown = JSON.parse(before + PLACEHOLDER_TEXT + bytes.toString("utf8", end));
   const fields = (typeof body === "object" ? body : null) as Record<string, unknown> | null;
   if (fields?.["embedding"] !== PLACE) return JSON.parse(bytes.toString());
   fields["embedding"] = embedding;
@@ -36,8 +36,8 @@ export function parseBody(bytes: Buffer): unknown {
 
 /** The position after the `: [` that follows a name, or -1. */
 function listStart(bytes: Buffer, from: number): number {
-  const colonAt = skipBlanks(bytes, from);
+  const colonAt = skipWhitespace(bytes, from);
   if (bytes[colonAt] !== COLON) return -1;
-  const listAt = skipBlanks(bytes, colonAt + 1);
+  const listAt = skipWhitespace(bytes, colonAt + 1);
   return bytes[listAt] === LIST_BEGINS ? listAt + 1 : -1;
 }

@@ -1,7 +1,7 @@
 /** Maps RESP errors to HTTP errors. */
 import type { ReplyValue } from "../../../engine/resp/reply-reader.ts";
 import { HttpError } from "../http-error.ts";
-import type { Asker } from "./semantic-cache-backend.ts";
+import type { CacheCaller } from "./semantic-cache-backend.ts";
 
 const STATUS: Readonly<Record<string, number>> = {
   NOPERM: 403,
@@ -20,7 +20,7 @@ const NOT_APPLIED = "before the command was applied; it was not applied";
  * The log knows only users. A scoped token is not one, so any ACL change looks like its removal, and the write can be
  * repeated.
  */
-export function isLostToAclChange({ rights }: Asker, reply: ReplyValue): boolean {
+export function isLostToAclChange({ rights }: CacheCaller, reply: ReplyValue): boolean {
   return rights.kind === "scopes" && reply.kind === "error" && reply.text.includes(NOT_APPLIED);
 }
 

@@ -1,16 +1,16 @@
 /** How semantic cache requests become RESP clients. The wiring layer implements it. */
 import type { Visitor } from "../console/console-backend.ts";
-import type { InnerStream } from "../console/inner-stream.ts";
+import type { InProcessStream } from "../console/inner-stream.ts";
 import type { ShardsView } from "../../../engine/commands/views/shards-view.ts";
 import type { WriteConditions } from "../../../engine/state-machine/conditional-write.ts";
 import type { HttpError } from "../http-error.ts";
 import type { TokenRights } from "../tokens/token.ts";
 
 /** The kind of the requests between shards. */
-export const ANSWERS_CALL = "semantic-cache";
+export const SEMANTIC_CACHE_CALL = "semantic-cache";
 
 /** The caller, as authenticated by the gate. */
-export interface Asker {
+export interface CacheCaller {
   /** The token's name; empty without a token. */
   readonly name: string;
   readonly rights: TokenRights;
@@ -22,7 +22,7 @@ export interface SemanticCacheBackend {
    * Admits a client that acts as the caller's user, or with only the rights of the token's scopes. Returns null, or the
    * error for the caller. `conditions` holds the conditions of its writes by key.
    */
-  enter(stream: InnerStream, asker: Asker, conditions: WriteConditions): HttpError | null;
+  enter(stream: InProcessStream, asker: CacheCaller, conditions: WriteConditions): HttpError | null;
   /** `maxclients`, which these clients count towards. */
   clientsMax(): number;
   /** The number of key changes that this node has applied. Null if some member cannot evaluate conditions. */

@@ -1,23 +1,23 @@
 /** The requests of the semantic cache between shards, and their replies. */
 import { z } from "zod";
 import { DIMENSIONS_MAX } from "../../../search/semantic-cache/answer-record.ts";
-import type { AnswerPlace } from "../../../search/semantic-cache/answer-place.ts";
-import type { PlaceFacts } from "../../../search/semantic-cache/answers-view.ts";
+import type { CacheNamespace } from "../../../search/semantic-cache/answer-place.ts";
+import type { NamespaceFacts } from "../../../search/semantic-cache/answers-view.ts";
 import type { ReplyValue } from "../../../engine/resp/reply-reader.ts";
 import { TOKEN_SCOPES, type TokenScope } from "../tokens/token.ts";
-import type { Asker } from "./semantic-cache-backend.ts";
+import type { CacheCaller } from "./semantic-cache-backend.ts";
 
 export type Words = readonly [command: string, key: string, ...(string | Uint8Array)[]];
 
 /** An embedding travels as the bytes of its 32-bit floats. */
 interface Search {
-  readonly place: AnswerPlace;
+  readonly place: CacheNamespace;
   readonly embedding: Uint8Array;
   readonly similarityMin: number;
 }
 
 export interface SentSample {
-  readonly place: AnswerPlace;
+  readonly place: CacheNamespace;
   readonly embedding: Uint8Array;
   readonly text: number;
   readonly question: number;
@@ -26,15 +26,19 @@ export interface SentSample {
 export type IndexQuery =
   | (Search & { readonly op: "look"; readonly text: string })
   | (Search & { readonly op: "within" })
-  | { readonly op: "dimensions"; readonly place: AnswerPlace; readonly dimensions: number }
+  | { readonly op: "dimensions"; readonly place: CacheNamespace; readonly dimensions: number }
   | { readonly op: "byId"; readonly id: string }
   | { readonly op: "census" }
-  | { readonly op: "samples"; readonly places: readonly AnswerPlace[]; readonly shardCount: number }
+  | {
+      readonly op: "samples";
+      readonly places: readonly CacheNamespace[];
+      readonly shardCount: number;
+    }
   | { readonly op: "others"; readonly samples: readonly SentSample[] };
 
 export interface Commands {
   readonly op: "commands";
-  readonly asker: Omit<Asker, "rights"> & {
+  readonly asker: Omit<CacheCaller, "rights"> & {
     /** A user's name, or the scopes of a token. */
     readonly rights: string | readonly TokenScope[];
   };
@@ -57,7 +61,7 @@ export interface Replies {
   within: { ids: string[]; hasMore: boolean; dimensions: number | null };
   dimensions: number | null;
   byId: string | null;
-  census: { count: number; places: PlaceFacts[] };
+  census: { count: number; places: NamespaceFacts[] };
   samples: SentSample[];
   others: readonly (number | null)[];
   commands: ReplyValue[] | { status: number; text: string };

@@ -13,11 +13,14 @@ import {
 import type { CallOutcome, ShardsView } from "../../../engine/commands/views/shards-view.ts";
 import type { ReplyValue } from "../../../engine/resp/reply-reader.ts";
 import { slotOf } from "../../../engine/shards/slots.ts";
-import { placePrefix, type AnswerPlace } from "../../../search/semantic-cache/answer-place.ts";
+import {
+  namespacePrefix,
+  type CacheNamespace,
+} from "../../../search/semantic-cache/answer-place.ts";
 import { HttpError } from "../http-error.ts";
 import type { Neighbourhood, Question } from "./answer-requests.ts";
 import { isLostToAclChange } from "./reply-errors.ts";
-import { ANSWERS_CALL, type Asker } from "./semantic-cache-backend.ts";
+import { SEMANTIC_CACHE_CALL, type CacheCaller } from "./semantic-cache-backend.ts";
 import {
   embeddingBytes,
   REPLIES,
@@ -33,7 +36,7 @@ const WITHIN_TIMEOUT_MS = 600_000;
 const RETRY_DELAY_MS = 25;
 
 /** Every method throws an HttpError if a shard that it needs is unavailable. */
-export class ShardedAnswers {
+export class ShardedCache {
   readonly #shards: ShardsView;
   readonly #isLocal: () => boolean;
 
@@ -43,7 +46,7 @@ export class ShardedAnswers {
   }
 
   /** The newest entry with the same text, or else the nearest one. */
-  async look(place: AnswerPlace, question: Question): Promise<Replies["look"]> {
+  async look(place: CacheNamespace, question: Question): Promise<Replies["look"]> {
     const { text, similarityMin } = question;
     const embedding = embeddingBytes(question.embedding);
     const query = { op: "look", place, text, embedding, similarityMin } as const;
@@ -69,7 +72,7 @@ export class ShardedAnswers {
     };
   }
 
-  async dimensions(place: AnswerPlace, dimensions: number): Promise<number | null> {
+  async dimensions(place: CacheNamespace, dimensions: number): Promise<number | null> {
     return agreed(await this.#gather({ op: "dimensions", place, dimensions }), dimensions);
   }
 
@@ -80,13 +83,13 @@ export class ShardedAnswers {
   async census(): Promise<Replies["census"]> {
     const parts = await this.#gather({ op: "census" }, this.#isLocal());
     const all = parts.flatMap(({ places }) => places);
-    const byPrefix = Map.groupBy(all, ({ place }) => placePrefix(place));
+    const byPrefix = Map.groupBy(all, ({ place }) => namespacePrefix(place));
     const places = Array.from(byPrefix.values(), (same) => ({ ...same[0], count: sumOf(same) }));
     return { count: sumOf(parts), places: places.sort((one, other) => other.count - one.count) };
   }
 
-  /** See AnswersView. Every shard supplies samples, and every shard is searched for each of them. */
-  async nearestOthers(places: readonly AnswerPlace[]): Promise<readonly number[]> {
+  /** See SemanticCacheView. Every shard supplies samples, and every shard is searched for each of them. */
+  async nearestOthers(places: readonly CacheNamespace[]): Promise<readonly number[]> {
     const { shards } = this.#shards.slots.record!.map;
     const shardCount = shards.filter(({ slots }) => slots.length > 0).length;
     const samples = (await this.#gather({ op: "samples", places, shardCount })).flat();
@@ -96,12 +99,12 @@ export class ShardedAnswers {
     return Array.from({ length }, (_, at) => best(at)).filter(Number.isFinite);
   }
 
-  async runOne(asker: Asker, words: Words): Promise<ReplyValue> {
+  async runOne(asker: CacheCaller, words: Words): Promise<ReplyValue> {
     return (await this.run(asker, [words]))[0];
   }
 
   /** Runs each command as the caller on the shard that owns its key. The replies are unordered. */
-  async run(asker: Asker, commands: readonly Words[]): Promise<ReplyValue[]> {
+  async run(asker: CacheCaller, commands: readonly Words[]): Promise<ReplyValue[]> {
     const deadlineMs = performance.now() + QUERY_RETRY_MS;
     const replies: ReplyValue[] = [];
     for (let left = commands; ; await sleep(RETRY_DELAY_MS)) {
@@ -126,7 +129,7 @@ export class ShardedAnswers {
   /** Null: nothing was changed, and the commands may be sent again. */
   async #runOn(
     shardId: number,
-    { name, rights, from }: Asker,
+    { name, rights, from }: CacheCaller,
     commands: readonly Words[],
     isLastTry: boolean,
   ): Promise<readonly ReplyValue[] | null> {
@@ -137,7 +140,7 @@ export class ShardedAnswers {
     };
     const request = { op: "commands", asker, commands } as const;
     const body: ShardMessage = { request, isLocal: this.#isLocal() };
-    const call = { kind: ANSWERS_CALL, body, timeoutMs: CALL_TIMEOUT_MS };
+    const call = { kind: SEMANTIC_CACHE_CALL, body, timeoutMs: CALL_TIMEOUT_MS };
     const outcome = await new Promise<CallOutcome>((resolve) => {
       this.#shards.calls.call(shardId, call, resolve);
     });
@@ -163,7 +166,11 @@ export class ShardedAnswers {
     const body: ShardMessage = { request, isLocal };
     const timeoutMs = request.op === "within" ? WITHIN_TIMEOUT_MS : CALL_TIMEOUT_MS;
     const outcome = await new Promise<QueryOutcome>((resolve) => {
-      queryAllShards(queryPorts(this.#shards), { kind: ANSWERS_CALL, body, timeoutMs }, resolve);
+      queryAllShards(
+        queryPorts(this.#shards),
+        { kind: SEMANTIC_CACHE_CALL, body, timeoutMs },
+        resolve,
+      );
     });
     if (!outcome.ok) throw new HttpError(503, outcome.errorText);
     return outcome.parts.map((part) => checked<Op>(request.op, part.body));
@@ -179,7 +186,7 @@ function checked<Op extends keyof Replies>(op: Op, body: unknown): Replies[Op] {
 }
 
 /** A redirected command has not run. This node's map will soon name the new owner. */
-function mayRepeat(asker: Asker, reply: ReplyValue): boolean {
+function mayRepeat(asker: CacheCaller, reply: ReplyValue): boolean {
   const isMoved = reply.kind === "error" && reply.text.startsWith("MOVED ");
   return isMoved || isLostToAclChange(asker, reply);
 }

@@ -1,9 +1,9 @@
 /** Builds the threshold report: how near queries came to entries, and how near entries are to each other. */
-import type { AnswerPlace } from "../../../search/semantic-cache/answer-place.ts";
+import type { CacheNamespace } from "../../../search/semantic-cache/answer-place.ts";
 import { HTTP_LIMITS } from "../limits.ts";
-import type { AnswerService } from "./answer-service.ts";
-import type { Asker } from "./semantic-cache-backend.ts";
-import { AskedPlace, SimilarityCounts, type SimilarityCount } from "./asked-places.ts";
+import type { SemanticCacheService } from "./answer-service.ts";
+import type { CacheCaller } from "./semantic-cache-backend.ts";
+import { NamespaceStats, SimilarityCounts, type SimilarityCount } from "./asked-places.ts";
 import { suggestion, THRESHOLDS, type Suggestion } from "./threshold-suggestion.ts";
 
 interface Distribution {
@@ -34,9 +34,9 @@ export interface ThresholdReport {
 
 /** A null `place` selects all namespaces that the caller may read. @throws HttpError if the caller may not read `place` */
 export async function thresholdReport(
-  service: AnswerService,
-  asker: Asker,
-  place: AnswerPlace | null,
+  service: SemanticCacheService,
+  asker: CacheCaller,
+  place: CacheNamespace | null,
 ): Promise<ThresholdReport> {
   if (place !== null) await service.checkRead(asker, place);
   const places =
@@ -45,7 +45,7 @@ export async function thresholdReport(
       : [service.asked.of(place)];
   const stored =
     place === null
-      ? (await service.census(asker, HTTP_LIMITS.comparedPlacesMax)).places.map(
+      ? (await service.census(asker, HTTP_LIMITS.comparedNamespacesMax)).places.map(
           (facts) => facts.place,
         )
       : [place];
@@ -68,8 +68,8 @@ export async function thresholdReport(
   };
 }
 
-function sumOf(places: readonly AskedPlace[]): AskedPlace {
-  const sum = new AskedPlace({ model: "", scope: "", conversation: "" });
+function sumOf(places: readonly NamespaceStats[]): NamespaceStats {
+  const sum = new NamespaceStats({ model: "", scope: "", conversation: "" });
   for (const { place, hits, misses, sameText, leastThreshold } of places) {
     sum.hits.addAll(hits);
     sum.sameText.addAll(sameText);
@@ -84,11 +84,11 @@ function distribution(counts: SimilarityCounts): Distribution {
   return { count: counts.total, by_similarity: counts.list() };
 }
 
-function mostAsked(places: readonly AskedPlace[]): ThresholdReport["places"] {
+function mostAsked(places: readonly NamespaceStats[]): ThresholdReport["places"] {
   return places
     .filter(({ queries }) => queries > 0)
     .toSorted((one, other) => other.queries - one.queries)
-    .slice(0, HTTP_LIMITS.shownAskedPlacesMax)
+    .slice(0, HTTP_LIMITS.reportedNamespacesMax)
     .map(({ place, queries, hits, sameText }) => ({
       model_id: place.model,
       cache_scope: place.scope,

@@ -2,7 +2,7 @@
  * Suggests a similarity threshold. Each stored entry answers a distinct question. So the share of entries with another
  * entry within a threshold estimates the share of new questions that would get a wrong response.
  */
-import type { AskedPlace, SimilarityCounts } from "./asked-places.ts";
+import type { NamespaceStats, SimilarityCounts } from "./asked-places.ts";
 
 export interface Suggestion {
   /** Null if there is no suggestion; `reason` says why. */
@@ -21,7 +21,7 @@ export const SUGGESTED_FROM = {
 const WRONG_SHARE_MAX = 0.02;
 
 /** `near` holds each sampled entry's similarity to its nearest other entry. */
-export function suggestion(asked: AskedPlace, near: SimilarityCounts): Suggestion {
+export function suggestion(asked: NamespaceStats, near: SimilarityCounts): Suggestion {
   const queries = asked.hits.atLeast(0) + asked.misses.atLeast(0);
   if (queries < SUGGESTED_FROM.queries || near.total < SUGGESTED_FROM.answers) {
     const known = `${queries} queries since startup and ${near.total} stored entries could be compared`;
@@ -39,7 +39,7 @@ export function suggestion(asked: AskedPlace, near: SimilarityCounts): Suggestio
   return { threshold, reason: reasonFor(threshold, asked, near) };
 }
 
-function reasonFor(threshold: number, asked: AskedPlace, near: SimilarityCounts): string {
+function reasonFor(threshold: number, asked: NamespaceStats, near: SimilarityCounts): string {
   const { hits, misses, leastThreshold } = asked;
   const wouldBe = hits.atLeast(threshold) + misses.atLeast(threshold);
   const sentences = [

@@ -1,35 +1,40 @@
 /** Lists the most used entries per namespace, in ferrocache's format. */
 import {
-  placePrefix,
-  readAnswerKey,
-  type AnswerPlace,
+  namespacePrefix,
+  readCacheEntryKey,
+  type CacheNamespace,
 } from "../../../search/semantic-cache/answer-place.ts";
-import type { AnswerService } from "./answer-service.ts";
+import type { SemanticCacheService } from "./answer-service.ts";
 import type { UsedKey } from "./answer-uses.ts";
-import type { Asker } from "./semantic-cache-backend.ts";
+import type { CacheCaller } from "./semantic-cache-backend.ts";
 
-export const SHOWN_ANSWERS_MAX = 10;
-export const SHOWN_PLACES_MAX = 1000;
+export const SHOWN_CACHE_ENTRIES_MAX = 10;
+export const SHOWN_NAMESPACES_MAX = 1000;
 const PREVIEW_CHARACTERS = 50;
 
-export interface UsedAnswer {
+export interface UsedCacheEntry {
   readonly uuid: string;
   readonly access_count: number;
   readonly last_accessed_at: number;
   readonly query_text_preview: string;
 }
 
-type Namespaces = Record<string, { readonly top_entries: readonly UsedAnswer[] }>;
+type Namespaces = Record<string, { readonly top_entries: readonly UsedCacheEntry[] }>;
 
-export async function usedAnswers(service: AnswerService, asker: Asker): Promise<Namespaces> {
-  const uses = service.uses.byPlace();
-  const places = (await service.census(asker, SHOWN_PLACES_MAX)).places.map((facts) => facts.place);
-  const named = Map.groupBy(places, placeName);
+export async function usedCacheEntries(
+  service: SemanticCacheService,
+  asker: CacheCaller,
+): Promise<Namespaces> {
+  const uses = service.uses.byNamespace();
+  const places = (await service.census(asker, SHOWN_NAMESPACES_MAX)).places.map(
+    (facts) => facts.place,
+  );
+  const named = Map.groupBy(places, namespaceName);
   const shown = Array.from(named, async ([name, ofName]) => {
     const most = ofName
-      .flatMap((place) => uses.get(placePrefix(place)) ?? [])
+      .flatMap((place) => uses.get(namespacePrefix(place)) ?? [])
       .toSorted(([, one], [, other]) => other.count - one.count)
-      .slice(0, SHOWN_ANSWERS_MAX);
+      .slice(0, SHOWN_CACHE_ENTRIES_MAX);
     const answers = await Promise.all(most.map((used) => described(service, asker, used)));
     return [name, { top_entries: answers.filter((answer) => answer !== null) }] as const;
   });
@@ -37,14 +42,14 @@ export async function usedAnswers(service: AnswerService, asker: Asker): Promise
 }
 
 async function described(
-  service: AnswerService,
-  asker: Asker,
+  service: SemanticCacheService,
+  asker: CacheCaller,
   [key, { count, lastAtMs }]: UsedKey,
-): Promise<UsedAnswer | null> {
+): Promise<UsedCacheEntry | null> {
   const answer = await service.read(asker, key);
   if (answer === null) return null;
   return {
-    uuid: readAnswerKey(key)!.id,
+    uuid: readCacheEntryKey(key)!.id,
     access_count: count,
     last_accessed_at: Math.floor(lastAtMs / 1000),
     query_text_preview: previewOf(answer.question),
@@ -62,7 +67,7 @@ function previewOf(question: string): string {
  * ferrocache's name for a namespace. It is for display only: two namespaces may share a name, and are then listed
  * together.
  */
-export function placeName({ model, scope, conversation }: AnswerPlace): string {
+export function namespaceName({ model, scope, conversation }: CacheNamespace): string {
   const ofScope = scope === "" ? model : `${model}::${scope}`;
   return conversation === "" ? ofScope : `${ofScope}::conv_${conversation}`;
 }

@@ -18,15 +18,15 @@ const READING_MS_MAX = 1000;
 
 export type TokenSettings = Pick<NodeConfig, "authToken" | "authTokenFile">;
 
-export interface TokenBookOptions {
+export interface TokenRegistryOptions {
   readonly settings: () => TokenSettings;
   readonly audit: Pick<AuditTrail, "record">;
   readonly logger: ServerLogger;
   readonly monotonicNowMs: () => number;
 }
 
-export class TokenBook {
-  readonly #options: TokenBookOptions;
+export class TokenRegistry {
+  readonly #options: TokenRegistryOptions;
   #ofFile: readonly Token[] = [];
   #filed = new TokenSet([]);
   #ofSetting: { readonly text: string; readonly token: Token } | null = null;
@@ -36,13 +36,13 @@ export class TokenBook {
   /** The last valid file. */
   #file: TokenFile | null = null;
 
-  private constructor(options: TokenBookOptions) {
+  private constructor(options: TokenRegistryOptions) {
     this.#options = options;
   }
 
   /** @throws TextFileError or TokenFileError for an invalid file, which prevents the start */
-  static async open(options: TokenBookOptions): Promise<TokenBook> {
-    const book = new TokenBook(options);
+  static async open(options: TokenRegistryOptions): Promise<TokenRegistry> {
+    const book = new TokenRegistry(options);
     const { authTokenFile } = options.settings();
     if (authTokenFile !== null) book.#adopt(await book.#read(authTokenFile));
     return book;

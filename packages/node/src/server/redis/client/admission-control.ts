@@ -10,20 +10,20 @@ import type { RunnableCommand } from "../../../engine/commands/command.ts";
 import { LOADING } from "../../../engine/commands/error-texts.ts";
 import type { NodeConfig } from "../../../config/node-config.ts";
 import { PreAuthRegistry } from "../../../security/authentication/pre-auth-registry.ts";
-import { ReservedPlaces } from "../../../security/authentication/reserved-places.ts";
+import { ReservedSlots } from "../../../security/authentication/reserved-places.ts";
 import {
   admission,
   PROTECTED_MODE_REFUSAL,
   type Admission,
 } from "../../../security/authentication/protected-mode.ts";
-import { placeOf, type ClientEnds } from "../../../security/authentication/client-ends.ts";
+import { placeOf, type ClientEndpoints } from "../../../security/authentication/client-ends.ts";
 import type { ClientTls } from "../../../platform/tls/client-tls.ts";
 import type { ClientOrigin, ClientView } from "../../../engine/commands/views/client-view.ts";
 import type { ServerCounters } from "../../../engine/commands/views/server-view.ts";
 
 /** A connection that has not been accepted yet. */
 export interface Newcomer {
-  readonly ends: ClientEnds;
+  readonly ends: ClientEndpoints;
   /** Null for a connection without TLS. */
   readonly tls: ClientTls | null;
   /** Whether the client has already authenticated, as by a certificate. Protected mode and unauthenticated limits then do not apply. */
@@ -32,7 +32,7 @@ export interface Newcomer {
 
 /** An accepted client. */
 export interface Guest extends ClientView {
-  /** Whether the client connected beyond maxclients, and may therefore only administer the node (ReservedPlaces). */
+  /** Whether the client connected beyond maxclients, and may therefore only administer the node (ReservedSlots). */
   hasReservedPlace: boolean;
   /** Whether the client waits for a slow command (AUTH, SAVE), as opposed to a blocking one. */
   readonly waitsInCommand: boolean;
@@ -79,7 +79,7 @@ const PROTECTED_SO_FAR: Refusal = {
   text: LOADING,
   reason: "it is not known yet whether a user has a password",
 };
-const TOO_MANY_STRANGERS: Refusal = {
+const TOO_MANY_UNAUTHENTICATED: Refusal = {
   kind: "unauthenticated-limit",
   text: "ERR max number of clients that have not logged in reached",
   reason: "unauthenticated-clients-max or unauthenticated-clients-per-address-max is reached",
@@ -88,13 +88,13 @@ const TOO_MANY_STRANGERS: Refusal = {
 export class AdmissionControl {
   readonly #parts: AdmissionControlParts;
   readonly #strangers: PreAuthRegistry;
-  readonly #reserved: ReservedPlaces;
+  readonly #reserved: ReservedSlots;
   /** By id; see `mayBeGone`. */
   readonly #maybeGone = new Map<number, Guest>();
 
   constructor(parts: AdmissionControlParts) {
     this.#parts = parts;
-    this.#reserved = new ReservedPlaces(() => parts.config().maxClientsReserved);
+    this.#reserved = new ReservedSlots(() => parts.config().maxClientsReserved);
     this.#strangers = new PreAuthRegistry(() => {
       const config = parts.config();
       return {
@@ -125,7 +125,7 @@ export class AdmissionControl {
   }
 
   /** Whether to reject a TLS client before its handshake, when it cannot receive an error. `handshakes` counts those in progress. */
-  isFull(ends: ClientEnds, handshakes: number): boolean {
+  isFull(ends: ClientEndpoints, handshakes: number): boolean {
     this.#makeRoom(ends, handshakes);
     if (this.#ordinary() + handshakes < this.#parts.config().maxClients) return false;
     if (this.#reserved.mayShakeHands(ends.origin, this.#parts.nowMs())) return false;
@@ -220,7 +220,7 @@ export class AdmissionControl {
   }
 
   /** If the new connection has reached a limit, closes the half-closed clients that count towards it. */
-  #makeRoom(ends: ClientEnds, handshakes: number): void {
+  #makeRoom(ends: ClientEndpoints, handshakes: number): void {
     if (this.#maybeGone.size === 0) return;
     const isFull = this.#ordinary() + handshakes >= this.#parts.config().maxClients;
     if (!isFull && this.#strangers.refusal(placeOf(ends)) === null) return;
@@ -263,6 +263,8 @@ export class AdmissionControl {
     const begins = this.admission(ends.origin);
     if (begins === "refuse") return this.#isLoading() ? PROTECTED_SO_FAR : PROTECTED_MODE;
     const mustLogIn = begins === "unauthenticated";
-    return mustLogIn && this.#strangers.refusal(placeOf(ends)) !== null ? TOO_MANY_STRANGERS : null;
+    return mustLogIn && this.#strangers.refusal(placeOf(ends)) !== null
+      ? TOO_MANY_UNAUTHENTICATED
+      : null;
   }
 }

@@ -70,7 +70,7 @@ export abstract class ClientState implements ClientView {
   conditions: WriteConditions | null = null;
   subscriptions: ClientSubscriptions | null = null;
   tracking: ClientTracking | null = null;
-  toldOf: ClientView["toldOf"] = "nothing";
+  notifiedOf: ClientView["notifiedOf"] = "nothing";
   /** The reply to which the running command writes. */
   currentReply: Reply = SILENT;
   /** While a request runs whose reply has an earlier place in the output (dispatch/paused-requests.ts). */
@@ -122,7 +122,7 @@ export abstract class ClientState implements ClientView {
   }
 
   /** See ClientAccess.lend. */
-  lendRights(rights: User, users: UserTable): void {
+  grantRights(rights: User, users: UserTable): void {
     this.access.lend(rights, users);
     this.decoder.authenticated = true;
   }

@@ -25,12 +25,12 @@ import { Output } from "../output/output.ts";
 import { ReplyUptake } from "../output/reply-uptake.ts";
 import { ScriptGrowth } from "./script-growth.ts";
 import { outputBytesMax } from "../output/soft-output-limit.ts";
-import type { ToldClient } from "../output/invalidation-order.ts";
+import type { NotifiedClient } from "../output/invalidation-order.ts";
 
 /** Cancels a blocking write. The client gets its reply if it was served first, and is closed otherwise. It may be called repeatedly. */
 export type Withdraw = (mayBeGone: boolean) => void;
 
-export abstract class ClientStream extends ClientState implements Guest, ToldClient {
+export abstract class ClientStream extends ClientState implements Guest, NotifiedClient {
   readonly host: ConnectionHost;
   readonly sentinel: SentinelPort | null;
   /** The commands available on the client's port. */
@@ -83,7 +83,7 @@ export abstract class ClientStream extends ClientState implements Guest, ToldCli
       maySend: () => this.#maySend(),
       taken: () => this.#onTaken(),
       // An invalidation must not be delayed, because other clients are about to see the new value.
-      joinsEnd: () => this.#mayLeave() && this.toldOf === "nothing",
+      joinsEnd: () => this.#mayLeave() && this.notifiedOf === "nothing",
     });
     super(
       identity,
@@ -181,8 +181,8 @@ export abstract class ClientStream extends ClientState implements Guest, ToldCli
     this.host.admissionControl.review(this);
   }
 
-  override lendRights(rights: User, users: UserTable): void {
-    super.lendRights(rights, users);
+  override grantRights(rights: User, users: UserTable): void {
+    super.grantRights(rights, users);
     this.host.admissionControl.review(this);
   }
 
@@ -239,8 +239,8 @@ export abstract class ClientStream extends ClientState implements Guest, ToldCli
     this.settle();
   }
 
-  /** See ToldClient. */
-  sendTold(): void {
+  /** See NotifiedClient. */
+  sendNotifications(): void {
     if (this.isGone) return;
     this.output.send();
     this.host.markDirty(this);
@@ -257,7 +257,8 @@ export abstract class ClientStream extends ClientState implements Guest, ToldCli
   beforeAnswer(): void {
     const { host, output } = this;
     if (!this.#needsGate()) return output.placePushed();
-    if (this.toldOf === "prefixes" && !host.tracking.tellGatheredEarly()) output.overtakeGates();
+    if (this.notifiedOf === "prefixes" && !host.tracking.flushNotificationsEarly())
+      output.overtakeGates();
     output.placePushed();
     host.markGated(this);
   }
@@ -267,8 +268,8 @@ export abstract class ClientStream extends ClientState implements Guest, ToldCli
    * batched into one message per commit.
    */
   #needsGate(): boolean {
-    if (this.toldOf === "nothing" || this.protocol === 2) return false;
-    return this.toldOf === "keys" || !this.answersPlainWrite;
+    if (this.notifiedOf === "nothing" || this.protocol === 2) return false;
+    return this.notifiedOf === "keys" || !this.answersPlainWrite;
   }
 
   get isMonitor(): boolean {

@@ -12,7 +12,7 @@ import type { DecoderLimits } from "../../../engine/resp/limits.ts";
 import type { ServerClock } from "../clock.ts";
 import type { AdmissionControl } from "./admission-control.ts";
 import type { FlushedClient } from "../output/flush-round.ts";
-import type { ToldClient } from "../output/invalidation-order.ts";
+import type { NotifiedClient } from "../output/invalidation-order.ts";
 import type { ClientView } from "../../../engine/commands/views/client-view.ts";
 import type { ServerView } from "../../../engine/commands/views/server-view.ts";
 import type { KeyEvents } from "../key-events.ts";
@@ -67,11 +67,11 @@ export interface ConnectionHost {
   /** Schedules a flush, for replies that were produced outside the connection's own read event. */
   markDirty(client: FlushedClient): void;
   /** Like `markDirty`, but the client is flushed before all others. */
-  markFirst(client: ToldClient): void;
+  markFirst(client: NotifiedClient): void;
   /** Like `markDirty`, but with low priority, because more broadcast messages may follow soon. */
   markListener(client: FlushedClient): void;
   /** Holds the client's next reply until all invalidations queued by the end of that reply have been sent. */
-  markGated(client: ToldClient): void;
+  markGated(client: NotifiedClient): void;
   /** Flushes the clients marked by `markFirst`. Returns false if some remain, in which case nothing else may be sent. */
   flushFirst(): boolean;
   /** See FlushRound.isBehind. */

@@ -65,7 +65,7 @@ export class Connection extends ClientStream implements WriteClient, TurnTaker {
   #decoding = false;
   #protocolErrorText: string | null = null;
   /** The number of bytes being decoded directly from the shared read buffer. */
-  #lentBytes = 0;
+  #servedBytes = 0;
   #late: LateCommand | null = null;
   #scriptOutput: ScriptOutput | null = null;
 
@@ -134,7 +134,7 @@ export class Connection extends ClientStream implements WriteClient, TurnTaker {
 
   /** The received bytes that are not yet processed, including the running request. */
   queryBufferBytes(): number {
-    return this.#lentBytes + this.input.length + this.#pipeline.deferredBytes;
+    return this.#servedBytes + this.input.length + this.#pipeline.deferredBytes;
   }
 
   protected get nothingPending(): boolean {
@@ -203,9 +203,9 @@ export class Connection extends ClientStream implements WriteClient, TurnTaker {
     this.receivedBytes += length;
     this.lastInteractionAtMs = this.host.clock.nowMs();
     if (this.input.length === 0 && this.#stall === Stall.None) {
-      this.#lentBytes = length;
+      this.#servedBytes = length;
       const position = this.#decode(bytes, 0, length);
-      this.#lentBytes = 0;
+      this.#servedBytes = 0;
       if (position < length) {
         this.input.append(bytes, { from: position, to: length }, this.decoder.requiredBytes);
       }

@@ -3,7 +3,7 @@
  * using its cache, or wait for messages and elements that go to other nodes.
  */
 
-export interface CutOffPorts {
+export interface PartitionedClientsPorts {
   nowMs(): number;
   /** Whether the node rejects all requests, so that clients lose nothing by being disconnected. */
   isCutOff(): boolean;
@@ -15,13 +15,13 @@ export interface CutOffPorts {
   closeConnections(): void;
 }
 
-export class CutOffClients {
-  readonly #ports: CutOffPorts;
+export class PartitionedClients {
+  readonly #ports: PartitionedClientsPorts;
   #servesReads = true;
   /** When the partition was detected or clients were last closed for it. Null if the node is not partitioned. */
   #sinceMs: number | null = null;
 
-  constructor(ports: CutOffPorts) {
+  constructor(ports: PartitionedClientsPorts) {
     this.#ports = ports;
   }
 

@@ -155,7 +155,7 @@ class BlockedAnswer implements BlockedClient {
     if (this.#isOver || this.#isPaused) return;
     this.#isOver = true;
     const client = this.#client;
-    this.#tellTime();
+    this.#recordDuration();
     if (client.errorCount !== this.#errorsBefore) {
       client.host.statistics.of(this.#command).failedCalls++;
     }
@@ -164,7 +164,7 @@ class BlockedAnswer implements BlockedClient {
   }
 
   /** Records the execution time, excluding the time spent blocked. */
-  #tellTime(): void {
+  #recordDuration(): void {
     const { watch } = this.#client.host;
     if (this.#ranArgv !== null) {
       watch.ran(this.#command, this.#ranArgv, this.#client, this.#startedMs);

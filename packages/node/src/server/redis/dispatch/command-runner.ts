@@ -25,7 +25,7 @@ import type { ClientStream } from "../client/client-stream.ts";
 import { commandThrew } from "./command-defect.ts";
 import type { ConnectionHost } from "../client/connection-host.ts";
 import type { ServerView } from "../../../engine/commands/views/server-view.ts";
-import { trailRefusal } from "./trail-refusal.ts";
+import { auditRefusal } from "./trail-refusal.ts";
 import { lateRedirection } from "./slot-routing.ts";
 
 /** An edge command's view of its connection. Each connection reuses one instance for all commands. */
@@ -104,7 +104,7 @@ export function refusalFor(
   if (denial !== null) return denial;
   const tooEarly = host.levels.refusal(command);
   if (tooEarly !== null) return tooEarly;
-  const blocked = trailRefusal(command, client);
+  const blocked = auditRefusal(command, client);
   if (blocked !== null) return blocked;
   return command.kind === "write" && command.flags.includes("denyoom") ? memoryRefusal(host) : null;
 }

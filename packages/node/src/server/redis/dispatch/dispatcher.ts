@@ -235,7 +235,7 @@ export class Dispatcher {
 
   #deferOrReject(command: RunnableCommand, argv: Argv, refusal: string, sizeBytes: number): number {
     const client = this.#client;
-    const turn = client.host.guard.secondChance(command, refusal, sizeBytes);
+    const turn = client.host.guard.retryAfterRefusal(command, refusal, sizeBytes);
     if (turn === null) return this.#reject(command, argv, refusal);
     void turn.finally(client.holdRequest());
     return DEFERRED;

@@ -6,7 +6,7 @@ import { CORRECTIONS_LEVEL } from "../../../engine/feature-level.ts";
 import {
   withAudience,
   withoutMemory,
-  type HeardChannel,
+  type SubscribedChannel,
 } from "../../../engine/state-machine/command-record.ts";
 import type { ClientStream } from "../client/client-stream.ts";
 import { outOfMemory, runCommand, type ConnectionContext } from "./command-runner.ts";
@@ -47,7 +47,7 @@ export class ScriptHandler {
     const asRead = pipeline.isEmpty ? command.asRead!(argv, this.#scriptOutput) : null;
     if (asRead === null) {
       const lacksMemory = outOfMemory(client.host) !== null;
-      const channels = this.#heardChannels(argv);
+      const channels = this.#subscribedChannels(argv);
       if (!lacksMemory && channels.length === 0) return null;
       if (command.grows !== undefined) pipeline.expectGrowth(command, argv);
       const request = encodeMultibulk(argv);
@@ -63,12 +63,12 @@ export class ScriptHandler {
   }
 
   /** Finds the arguments that name channels with local subscribers, so that PUBLISH in the script can return their number. */
-  #heardChannels(argv: Argv): readonly HeardChannel[] {
+  #subscribedChannels(argv: Argv): readonly SubscribedChannel[] {
     const { pubsub, replica } = this.#parts.client.host.view;
     if (KINDS.every((kind) => pubsub.size(kind) === 0)) return [];
     // Members of the previous release cannot read such a record.
     if (replica.membership.featureLevel() < CORRECTIONS_LEVEL) return [];
-    const heard: HeardChannel[] = [];
+    const heard: SubscribedChannel[] = [];
     const affordable = Math.floor(COMPARISONS_MAX / Math.max(pubsub.size("pattern"), 1));
     const end = Math.min(argv.count, FIRST_ARGUMENT + Math.min(CHANNEL_ARGUMENTS_MAX, affordable));
     for (let argument = FIRST_ARGUMENT; argument < end; argument++) {

@@ -1,6 +1,6 @@
 import type { User, Verdict } from "@ferrite/acl";
 import type {
-  ScriptAsker,
+  ScriptRequester,
   ScriptLogLevel,
   ScriptOutlet,
   ScriptsView,
@@ -16,15 +16,15 @@ import { REDIS_7_2 } from "../../../engine/resp/redis-versions.ts";
 /** The most characters of a script's log message. */
 const LOGGED_TEXT_MAX = 1024;
 /** The most denials per script that reach ACL LOG and the audit log. Further ones are only counted, as a script can cause millions. */
-const DENIALS_TOLD_MAX = 16;
+const DENIALS_REPORTED_MAX = 16;
 const LEVELS = { debug: "debug", verbose: "debug", notice: "info", warning: "warn" } as const;
 
 /** Supplies the user of a client's scripts, and handles their side effects: log messages, publications and statistics. */
-export class ScriptOutput implements ScriptAsker, ScriptOutlet {
+export class ScriptOutput implements ScriptRequester, ScriptOutlet {
   readonly outlet: ScriptOutlet = this;
   readonly #client: ClientStream;
   /** The audited commands of the running script, and whether each was recorded as successful. */
-  readonly #inTrail: Map<RunnableCommand, boolean> = new Map();
+  readonly #auditedCommands: Map<RunnableCommand, boolean> = new Map();
   /** The arguments of the running script. */
   #callerArgv: Argv | null = null;
   #keyCount = 0;
@@ -48,7 +48,7 @@ export class ScriptOutput implements ScriptAsker, ScriptOutlet {
 
   began(argv: Argv, keyCount: number): void {
     // V8 makes a new table even for an empty one.
-    if (this.#inTrail.size > 0) this.#inTrail.clear();
+    if (this.#auditedCommands.size > 0) this.#auditedCommands.clear();
     this.#callerArgv = argv;
     this.#keyCount = keyCount;
     this.#denials = 0;
@@ -66,7 +66,7 @@ export class ScriptOutput implements ScriptAsker, ScriptOutlet {
       if (this.#client.redisVersion >= REDIS_7_2) tracking.ran(this.#client, command, argv);
       else tracking.scriptHasRead(this.#client, this.#callerArgv!, this.#keyCount);
     }
-    if (audited.has(command) && this.#isNews(command, errorText === null)) {
+    if (audited.has(command) && this.#isChange(command, errorText === null)) {
       countRun(this.#client, command);
       if (errorText !== null) recordFailure(this.#client, command, codeOf(errorText));
     } else view.counters.commandsProcessed++;
@@ -80,10 +80,10 @@ export class ScriptOutput implements ScriptAsker, ScriptOutlet {
   }
 
   /** A script can repeat a command thousands of times. Only the first call is audited, and the first success if that call failed. */
-  #isNews(command: RunnableCommand, isDone: boolean): boolean {
-    const wasDone = this.#inTrail.get(command);
+  #isChange(command: RunnableCommand, isDone: boolean): boolean {
+    const wasDone = this.#auditedCommands.get(command);
     if (wasDone === true || wasDone === isDone) return false;
-    this.#inTrail.set(command, isDone);
+    this.#auditedCommands.set(command, isDone);
     return true;
   }
 
@@ -96,7 +96,7 @@ export class ScriptOutput implements ScriptAsker, ScriptOutlet {
 
   denied(argv: Argv, user: User, verdict: Verdict, text: string): void {
     const { guard, table } = this.#client.host;
-    const command = this.#denials++ < DENIALS_TOLD_MAX ? table.own.lookup(argv) : null;
+    const command = this.#denials++ < DENIALS_REPORTED_MAX ? table.own.lookup(argv) : null;
     if (command === null) guard.countDenial(verdict);
     else guard.deniedInScript({ verdict, command, user, text }, argv, this.#client);
   }

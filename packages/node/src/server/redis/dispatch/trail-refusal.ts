@@ -11,7 +11,7 @@ export function runsScript(command: RunnableCommand): boolean {
  * Returns the error, or null. A script's commands are known only when it runs on all nodes, which is too late to reject it for one node's
  * failure. So a script is judged by the commands that its user may run.
  */
-export function trailRefusal(command: RunnableCommand, client: ClientStream): string | null {
+export function auditRefusal(command: RunnableCommand, client: ClientStream): string | null {
   const { audit, audited, guard } = client.host;
   if (audited.has(command)) return audit.refusal();
   const refusal = runsScript(command) ? audit.refusal() : null;

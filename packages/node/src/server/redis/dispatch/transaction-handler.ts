@@ -11,7 +11,7 @@ import type { ClientStream } from "../client/client-stream.ts";
 import { isConfirmed, letsWritesPass, memoryRefusal, outOfMemory } from "./command-runner.ts";
 import { Deferred } from "./deferred-queue.ts";
 import { isGathered, notInTransaction } from "./gathered-read.ts";
-import { runsScript, trailRefusal } from "./trail-refusal.ts";
+import { runsScript, auditRefusal } from "./trail-refusal.ts";
 import { PAUSED, TAKEN } from "./outcomes.ts";
 import { neverWrites } from "./never-writes.ts";
 import type { Pipeline } from "./pipeline.ts";
@@ -152,8 +152,8 @@ export class TransactionHandler {
       if (typeof database === "number") this.#selected = database;
     }
     if (isConfirmed(command)) transaction.hasReads = true;
-    if (host.audited.has(command)) transaction.forTrail = command;
-    else if (runsScript(command)) transaction.forTrail ??= command;
+    if (host.audited.has(command)) transaction.auditedCommand = command;
+    else if (runsScript(command)) transaction.auditedCommand ??= command;
     pipeline.answerSimple("QUEUED");
     return TAKEN;
   }
@@ -162,8 +162,8 @@ export class TransactionHandler {
     const { client, transaction, pipeline } = this.#parts;
     const { host } = client;
     if (transaction.isFailed) return this.#endWithout(command, argv, FAILED_BEFORE);
-    if (transaction.isOvertaken) return this.#endWithout(command, argv, null);
-    const blocked = transaction.forTrail && trailRefusal(transaction.forTrail, client);
+    if (transaction.hasWatchedKeyChanged) return this.#endWithout(command, argv, null);
+    const blocked = transaction.auditedCommand && auditRefusal(transaction.auditedCommand, client);
     if (blocked !== null) return this.#refuse(command, argv, blocked);
     if (transaction.hasWrites) return this.#submit(command, argv);
     const looksAtKeys = transaction.hasReads || transaction.isWatching;

@@ -10,9 +10,9 @@ import type { ClientTls } from "../../../platform/tls/client-tls.ts";
 import type { NodeConfig } from "../../../config/node-config.ts";
 import {
   refuseSocket,
-  tcpEnds,
-  unixEnds,
-  type ClientEnds,
+  tcpEndpoints,
+  unixEndpoints,
+  type ClientEndpoints,
 } from "../../../security/authentication/client-ends.ts";
 import type { ByteStream } from "../sockets/byte-stream.ts";
 import { ClientReader } from "../sockets/client-reader.ts";
@@ -110,7 +110,7 @@ export class Acceptor {
   }
 
   /** Applies admission control to a client on an arbitrary stream. Returns null after sending an error if it is rejected. */
-  admit(stream: ByteStream, ends: ClientEnds, manner?: Manner): Connection | null {
+  admit(stream: ByteStream, ends: ClientEndpoints, manner?: Manner): Connection | null {
     const refusal = this.#refusalOf(ends, manner?.hasNamedItself);
     if (refusal === null) return this.attach(stream, ends, manner);
     stream.write(refusal, () => stream.destroy());
@@ -118,7 +118,7 @@ export class Acceptor {
   }
 
   /** Serves a client over any stream of bytes. */
-  attach(stream: ByteStream, ends: ClientEnds, manner?: Manner): Connection {
+  attach(stream: ByteStream, ends: ClientEndpoints, manner?: Manner): Connection {
     const connection = this.#serve(stream, ends, manner);
     this.#reader.readByEvents(stream, connection);
     return connection;
@@ -126,7 +126,7 @@ export class Acceptor {
 
   #accept(accepted: Socket, kind: ListenerKind): void {
     const unixPath = this.#host.config().unixSocket ?? "";
-    const ends = kind === "unix" ? unixEnds(unixPath) : tcpEnds(accepted);
+    const ends = kind === "unix" ? unixEndpoints(unixPath) : tcpEndpoints(accepted);
     // A client that is gone already has no address.
     if (ends === null) {
       this.#host.view.counters.connectionsReceived++;
@@ -139,7 +139,7 @@ export class Acceptor {
   }
 
   /** Counts a connection without TLS. Returns the error to send before closing it, or null to accept it. */
-  #refusalOf(ends: ClientEnds, hasNamedItself = false): Buffer | null {
+  #refusalOf(ends: ClientEndpoints, hasNamedItself = false): Buffer | null {
     this.#host.view.counters.connectionsReceived++;
     const newcomer = { ends, tls: null, hasNamedItself };
     return this.#host.admissionControl.refuse(newcomer);
@@ -166,7 +166,7 @@ export class Acceptor {
 
   #serve(
     stream: ByteStream,
-    ends: ClientEnds,
+    ends: ClientEndpoints,
     { tls = null, mayBeDefault = true, isOverHttp = false }: Manner = {},
   ): Connection {
     const identity = {

@@ -10,14 +10,14 @@ import type { TLSSocket } from "node:tls";
 import type { X509Certificate } from "node:crypto";
 import type { CredentialChange, LiveCredentials } from "../../../platform/tls/live-credentials.ts";
 import type { CertificateRefusal } from "../../../platform/tls/live-credentials.ts";
-import { judgePresented } from "../../../platform/tls/presented-chain.ts";
-import { tlsObjection } from "../../../platform/tls/tls-verdict.ts";
+import { checkPresented } from "../../../platform/tls/presented-chain.ts";
+import { opensslVerifyError } from "../../../platform/tls/tls-verdict.ts";
 import type { NodeConfig } from "../../../config/node-config.ts";
 import { CertificateReview } from "../tls/certificate-review.ts";
 import {
   refuseSocket,
-  tcpEnds,
-  type ClientEnds,
+  tcpEndpoints,
+  type ClientEndpoints,
 } from "../../../security/authentication/client-ends.ts";
 import { clientCertificate, type ClientTls } from "../../../platform/tls/client-tls.ts";
 import { REVIEW_SLICE_MS, TLS_HANDSHAKES_MAX, TLS_HANDSHAKES_PER_ADDRESS_MAX } from "../limits.ts";
@@ -44,12 +44,16 @@ export interface TlsListenerParts<T extends TlsConnection> {
   readonly nowMs: () => number;
   readonly connections: () => Iterable<T>;
   /** Whether a new TCP connection may start a handshake. `handshakes` counts those in progress. */
-  readonly mayBegin: (ends: ClientEnds, handshakes: number) => boolean;
+  readonly mayBegin: (ends: ClientEndpoints, handshakes: number) => boolean;
   /** Returns a promise that the handshake must wait for, or null. */
   readonly turn: () => Promise<void> | null;
   /** Called with a client that passed verification. */
-  readonly onClient: (socket: TLSSocket, ends: ClientEnds, tls: ClientTls) => void;
-  readonly onFailed: (failure: HandshakeFailure, ends: ClientEnds, tls: ClientTls | null) => void;
+  readonly onClient: (socket: TLSSocket, ends: ClientEndpoints, tls: ClientTls) => void;
+  readonly onFailed: (
+    failure: HandshakeFailure,
+    ends: ClientEndpoints,
+    tls: ClientTls | null,
+  ) => void;
   /** Called when the certificate of an open connection is no longer valid. */
   readonly onRefused: (connection: T, refusal: CertificateRefusal) => void;
 }
@@ -143,7 +147,7 @@ export class TlsListener<T extends TlsConnection> {
   }
 
   #accept(socket: Socket): void {
-    const ends = tcpEnds(socket);
+    const ends = tcpEndpoints(socket);
     if (ends === null || !this.#parts.mayBegin(ends, this.#handshakes.count)) {
       socket.destroy();
       return;
@@ -152,9 +156,9 @@ export class TlsListener<T extends TlsConnection> {
   }
 
   /** Verifies the certificate again after the handshake, which also covers resumed sessions. */
-  #admit(socket: TLSSocket, ends: ClientEnds): void {
+  #admit(socket: TLSSocket, ends: ClientEndpoints): void {
     socket.disableRenegotiation();
-    const judged = judgePresented(socket, (each) => this.#refusalOf(each));
+    const judged = checkPresented(socket, (each) => this.#refusalOf(each));
     const { chain } = judged;
     const refusal = judged.refusal ?? distrust(socket, chain);
     const tls = { certificate: chain.length === 0 ? null : clientCertificate(chain) };
@@ -177,7 +181,7 @@ export class TlsListener<T extends TlsConnection> {
 
 /** Returns a verification error that OpenSSL reported but left for this code to enforce. */
 function distrust(socket: TLSSocket, chain: readonly X509Certificate[]): CertificateRefusal | null {
-  const objection = chain.length === 0 ? null : tlsObjection(socket);
+  const objection = chain.length === 0 ? null : opensslVerifyError(socket);
   if (objection === null) return null;
   return { reason: "untrusted", text: `it was not verified (${objection})` };
 }

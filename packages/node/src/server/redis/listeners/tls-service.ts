@@ -10,7 +10,10 @@ import type {
 } from "../../../platform/tls/live-credentials.ts";
 import type { NodeConfig } from "../../../config/node-config.ts";
 import { LogLimiter } from "../../../platform/logging/log-limiter.ts";
-import { refuseSocket, type ClientEnds } from "../../../security/authentication/client-ends.ts";
+import {
+  refuseSocket,
+  type ClientEndpoints,
+} from "../../../security/authentication/client-ends.ts";
 import type { ClientTls } from "../../../platform/tls/client-tls.ts";
 import type { Connection } from "../connection/connection.ts";
 import type { AdmissionControl } from "../client/admission-control.ts";
@@ -37,7 +40,7 @@ export interface TlsServiceHost {
   readonly nowMs: () => number;
   readonly connections: () => ReadonlyMap<number, Connection>;
   /** Creates the connection for an accepted client. */
-  readonly serve: (socket: TLSSocket, ends: ClientEnds, tls: ClientTls) => Connection;
+  readonly serve: (socket: TLSSocket, ends: ClientEndpoints, tls: ClientTls) => Connection;
 }
 
 export class TlsService {
@@ -88,13 +91,13 @@ export class TlsService {
     }
   }
 
-  #mayBegin(ends: ClientEnds, handshakes: number): boolean {
+  #mayBegin(ends: ClientEndpoints, handshakes: number): boolean {
     const { counters, admissionControl } = this.#host;
     counters.connectionsReceived++;
     return !admissionControl.isFull(ends, handshakes);
   }
 
-  #onClient(socket: TLSSocket, ends: ClientEnds, tls: ClientTls): void {
+  #onClient(socket: TLSSocket, ends: ClientEndpoints, tls: ClientTls): void {
     const { statistics, admissionControl, serve } = this.#host;
     statistics.handshakes++;
     const { certificate } = tls;
@@ -107,7 +110,7 @@ export class TlsService {
   }
 
   /** A client that disconnects during the handshake is not audited, because load balancer health checks do exactly that. */
-  #onFailed(failure: HandshakeFailure, ends: ClientEnds, tls: ClientTls | null): void {
+  #onFailed(failure: HandshakeFailure, ends: ClientEndpoints, tls: ClientTls | null): void {
     const { statistics, logger, audit, nowMs } = this.#host;
     const { reason, text } = failure;
     statistics.countFailure(reason);

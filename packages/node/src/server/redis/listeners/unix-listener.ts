@@ -5,7 +5,7 @@
 import { chmodSync, unlinkSync } from "node:fs";
 import { createServer } from "node:net";
 import type { Server, Socket } from "node:net";
-import { socketPlace } from "../../../platform/os/socket-file.ts";
+import { socketPathState } from "../../../platform/os/socket-file.ts";
 import { ServerError } from "../errors.ts";
 import type { ServerLogger } from "../../../platform/logging/server-logger.ts";
 
@@ -57,7 +57,7 @@ export class UnixListener {
   /** Removes a stale socket. */
   async #makeWay(): Promise<void> {
     const { path } = this.#options;
-    const place = await socketPlace(path);
+    const place = await socketPathState(path);
     if (place === "free") return;
     if (place !== "left") throw failed(path, place.problem);
     unlinkSync(path);

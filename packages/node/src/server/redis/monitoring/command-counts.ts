@@ -2,7 +2,7 @@
 import type { CommandStatistic } from "../../../engine/commands/views/server-view.ts";
 import type { LatencyDistribution } from "../../../engine/commands/views/watching-view.ts";
 import { RecentWork } from "../queued-work.ts";
-import { BRIEF_COMMANDS } from "./brief-commands.ts";
+import { FAST_COMMANDS } from "./brief-commands.ts";
 import { LatencyHistogram } from "./latency-histogram.ts";
 
 /** A command that repeats within this time has not stalled the cluster, so its next call is assumed to be similar. */
@@ -24,7 +24,7 @@ export class CommandCounts implements CommandStatistic {
 
   constructor(name: string) {
     this.name = name;
-    this.isBrief = BRIEF_COMMANDS.has(name);
+    this.isBrief = FAST_COMMANDS.has(name);
   }
 
   get microseconds(): number {

@@ -7,7 +7,7 @@ import type { ClientView } from "../../../engine/commands/views/client-view.ts";
 import type { NodeConfig } from "../../../config/node-config.ts";
 import type { DurationCounts } from "../../../platform/os/duration-counts.ts";
 import type { Argv } from "../../../engine/resp/argv.ts";
-import { BRIEF_REQUEST_BYTES_MAX } from "./brief-commands.ts";
+import { FAST_REQUEST_BYTES_MAX } from "./brief-commands.ts";
 import type { CommandCounts } from "./command-counts.ts";
 import { execRequest } from "./exec-spelling.ts";
 import { LatencyEvents } from "./latency-events.ts";
@@ -64,7 +64,7 @@ export class CommandWatch {
     return (
       !counts.isBrief ||
       (counts.calls & (TIMED_CALLS_INTERVAL - 1)) === 0 ||
-      requestBytes > BRIEF_REQUEST_BYTES_MAX ||
+      requestBytes > FAST_REQUEST_BYTES_MAX ||
       this.#timesAll
     );
   }

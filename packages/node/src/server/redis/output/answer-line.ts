@@ -10,7 +10,7 @@ import type { Reply } from "../../../engine/resp/reply.ts";
 import { encodeReply } from "../../../engine/resp/encoded-reply.ts";
 
 /** A placeholder for a pending reply. */
-export interface HeldAnswer {
+export interface HeldReply {
   readonly protocol: 2 | 3;
   /** The size of the request, which stays in memory until it has its reply. */
   readonly requestBytes: number;
@@ -18,10 +18,10 @@ export interface HeldAnswer {
   bytes: Buffer | null;
 }
 
-const GATE: HeldAnswer = { protocol: 2, requestBytes: 0, bytes: null };
+const GATE: HeldReply = { protocol: 2, requestBytes: 0, bytes: null };
 
-export class AnswerLine {
-  #places: (Buffer | HeldAnswer)[] = [];
+export class ReplyQueue {
+  #places: (Buffer | HeldReply)[] = [];
   /** Push messages that are sent before everything in `#places`. */
   #ahead: Uint8Array[] = [];
   /** Whether a pending reply may use RESP2. */
@@ -68,9 +68,9 @@ export class AnswerLine {
   }
 
   /** Adds a placeholder after the unsent replies in `before`. */
-  hold(before: Buffer, protocol: 2 | 3, requestBytes: number): HeldAnswer {
+  hold(before: Buffer, protocol: 2 | 3, requestBytes: number): HeldReply {
     this.append(before);
-    const place: HeldAnswer = { protocol, requestBytes, bytes: null };
+    const place: HeldReply = { protocol, requestBytes, bytes: null };
     this.#places.push(place);
     this.#hasResp2 = protocol === 2 || (this.#hasResp2 && this.openCount > 0);
     this.openCount++;
@@ -79,18 +79,18 @@ export class AnswerLine {
   }
 
   /** Whether this placeholder is the only element in the queue. */
-  isOnly(place: HeldAnswer): boolean {
+  isOnly(place: HeldReply): boolean {
     return this.#places.length === 1 && this.#places[0] === place && this.#ahead.length === 0;
   }
 
-  answer(place: HeldAnswer, write: (reply: Reply) => void): void {
+  answer(place: HeldReply, write: (reply: Reply) => void): void {
     this.#close(place);
     place.bytes = encodeReply(place.protocol, write);
     this.sizeBytes += place.bytes.length;
   }
 
   /** Removes the only placeholder, so that its reply can be written directly to the output buffer. */
-  leave(place: HeldAnswer): void {
+  leave(place: HeldReply): void {
     this.#close(place);
     this.#places.length = 0;
   }
@@ -118,7 +118,7 @@ export class AnswerLine {
     this.sizeBytes = 0;
   }
 
-  #close({ requestBytes }: HeldAnswer): void {
+  #close({ requestBytes }: HeldReply): void {
     this.openCount--;
     this.openRequestBytes -= requestBytes;
   }

@@ -7,7 +7,7 @@
  * Writing to thousands of clients takes longer than heartbeats can wait. Such a round continues in later iterations and is "behind" until
  * it ends. Meanwhile, work that would produce more output waits (see "Fairness" in packages/node/src/server/redis/DESIGN.md).
  */
-import { InvalidationOrder, type ToldClient } from "./invalidation-order.ts";
+import { InvalidationOrder, type NotifiedClient } from "./invalidation-order.ts";
 
 export interface FlushedClient {
   /** Whether the client is in the list of clients to flush. */
@@ -69,13 +69,13 @@ export class FlushRound {
     this.#schedule();
   }
 
-  addFirst(client: ToldClient): void {
+  addFirst(client: NotifiedClient): void {
     this.#first.told(client);
     this.#schedule();
   }
 
   /** See `InvalidationOrder.answers`. */
-  addGated(client: ToldClient): void {
+  addGated(client: NotifiedClient): void {
     this.#first.answers(client);
     this.#schedule();
   }

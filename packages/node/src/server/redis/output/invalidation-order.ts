@@ -6,9 +6,9 @@
  *   other    told a, told b | +OK, told c, new c       then gate after gate, as they were closed
  */
 
-export interface ToldClient {
+export interface NotifiedClient {
   /** Sends the output before the first gate. It processes no requests, because another client's command may be running. */
-  sendTold(): void;
+  sendNotifications(): void;
   /** Holds back all further replies. */
   closeGate(): void;
   /** Opens the oldest gate. Returns true if an invalidation may have been waiting behind it. */
@@ -16,9 +16,9 @@ export interface ToldClient {
 }
 
 export class InvalidationOrder {
-  readonly #told = new Set<ToldClient>();
+  readonly #told = new Set<NotifiedClient>();
   /** One element per gate. Those before `#openedCount` are open. */
-  readonly #gated: ToldClient[] = [];
+  readonly #gated: NotifiedClient[] = [];
   #openedCount = 0;
 
   /** Whether nothing constrains the order of output. */
@@ -26,14 +26,14 @@ export class InvalidationOrder {
     return this.#told.size === 0 && this.#gated.length === 0;
   }
 
-  told(client: ToldClient): void {
+  told(client: NotifiedClient): void {
     this.#told.add(client);
   }
 
   /**
    * Called before a reply to a client that may get invalidations. Consecutive replies share a gate, so a pipeline needs no extra writes.
    */
-  answers(client: ToldClient): void {
+  answers(client: NotifiedClient): void {
     if (this.#gated.at(-1) === client) return;
     this.#gated.push(client);
     client.closeGate();
@@ -44,7 +44,7 @@ export class InvalidationOrder {
     for (const client of this.#told) {
       // Delete it first, because sending may add it again.
       this.#told.delete(client);
-      client.sendTold();
+      client.sendNotifications();
       if (performance.now() >= untilMs) return;
     }
     const gated = this.#gated;
@@ -52,7 +52,7 @@ export class InvalidationOrder {
       const client = gated[this.#openedCount++];
       if (this.#openedCount === gated.length) gated.length = this.#openedCount = 0;
       if (!client.openGate()) continue;
-      client.sendTold();
+      client.sendNotifications();
       if (performance.now() >= untilMs) return;
     }
   }

@@ -4,7 +4,7 @@
  */
 import type { ChunkPool } from "../../../engine/resp/chunk-pool.ts";
 import type { Reply } from "../../../engine/resp/reply.ts";
-import { AnswerLine, type HeldAnswer } from "./answer-line.ts";
+import { ReplyQueue, type HeldReply } from "./answer-line.ts";
 import type { ByteStream } from "../sockets/byte-stream.ts";
 import { CountingReply } from "./counting-reply.ts";
 import { writeLast } from "../sockets/last-write.ts";
@@ -51,8 +51,8 @@ export class Output {
   /** The size of `#pushed` at which the output limit is checked again. */
   #pushedLookBytes = PUSHED_STEP_BYTES;
   /** Output that precedes the contents of `reply`. */
-  readonly #line = new AnswerLine();
-  #isToldBehindGate = false;
+  readonly #line = new ReplyQueue();
+  #hasPushBehindGate = false;
   #overtakesGates = false;
 
   constructor(options: OutputOptions) {
@@ -82,7 +82,7 @@ export class Output {
     return this.#sending !== null && this.reply.pendingBytes > 0;
   }
 
-  /** The number of replies that are still pending in the `AnswerLine`. */
+  /** The number of replies that are still pending in the `ReplyQueue`. */
   get heldAnswers(): number {
     return this.#line.openCount;
   }
@@ -93,14 +93,14 @@ export class Output {
   }
 
   /** Reserves the position of a reply that comes later. Call it only between two replies. */
-  hold(requestBytes: number): HeldAnswer {
+  hold(requestBytes: number): HeldReply {
     this.placePushed();
     const { reply } = this;
     return this.#line.hold(reply.takePending(), reply.protocol, requestBytes);
   }
 
   /** Supplies a held reply. */
-  answerHeld(place: HeldAnswer, write: (reply: Reply) => void): void {
+  answerHeld(place: HeldReply, write: (reply: Reply) => void): void {
     if (!this.#line.isOnly(place) || this.reply.pendingBytes > 0) {
       this.#line.answer(place, write);
       return;
@@ -109,7 +109,7 @@ export class Output {
     write(this.reply);
   }
 
-  /** See ToldClient. Call it only between two replies. */
+  /** See NotifiedClient. Call it only between two replies. */
   closeGate(): void {
     const { reply } = this;
     if (reply.pendingBytes > 0) {
@@ -120,12 +120,12 @@ export class Output {
     this.#line.closeGate();
   }
 
-  /** See ToldClient. */
+  /** See NotifiedClient. */
   openGate(): boolean {
-    const isTold = this.#isToldBehindGate;
+    const isReported = this.#hasPushBehindGate;
     this.#line.openGate();
-    if (this.#line.gateCount === 0) this.#isToldBehindGate = this.#overtakesGates = false;
-    return isTold;
+    if (this.#line.gateCount === 0) this.#hasPushBehindGate = this.#overtakesGates = false;
+    return isReported;
   }
 
   /** Lets invalidations overtake the gates, because the next reply may show changes whose invalidations are still batched. */
@@ -140,7 +140,7 @@ export class Output {
   tell(message: Uint8Array): void {
     const { protocol, hasOverflowed } = this.reply;
     const line = this.#line;
-    if (line.gateCount > 0) this.#isToldBehindGate = true;
+    if (line.gateCount > 0) this.#hasPushBehindGate = true;
     const overtakes = this.#overtakesGates || line.openCount > 0;
     if (overtakes && protocol === 3 && !hasOverflowed) line.overtake(message);
     this.push(message);

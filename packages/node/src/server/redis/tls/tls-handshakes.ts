@@ -11,12 +11,16 @@
 import type { Socket } from "node:net";
 import { createServer } from "node:tls";
 import type { Server, TLSSocket, TlsOptions } from "node:tls";
-import { HandshakePace } from "../../../security/authentication/handshake-pace.ts";
+import { HandshakeThrottle } from "../../../security/authentication/handshake-pace.ts";
 import {
   PreAuthRegistry,
   type PreAuthLimits,
 } from "../../../security/authentication/pre-auth-registry.ts";
-import { placeOf, tcpEnds, type ClientEnds } from "../../../security/authentication/client-ends.ts";
+import {
+  placeOf,
+  tcpEndpoints,
+  type ClientEndpoints,
+} from "../../../security/authentication/client-ends.ts";
 import { handshakeFailure, type HandshakeFailure } from "./tls-failure.ts";
 
 export interface HandshakeParts {
@@ -24,9 +28,9 @@ export interface HandshakeParts {
   readonly limits: () => PreAuthLimits;
   readonly nowMs: () => number;
   /** Called when the handshake is complete, before any application data has been read. */
-  readonly onSecure: (socket: TLSSocket, ends: ClientEnds) => void;
+  readonly onSecure: (socket: TLSSocket, ends: ClientEndpoints) => void;
   /** The connection is closed, or will be. */
-  readonly onFailed: (failure: HandshakeFailure, ends: ClientEnds) => void;
+  readonly onFailed: (failure: HandshakeFailure, ends: ClientEndpoints) => void;
 }
 
 /** The longest timeout that Node.js accepts. Its default of two minutes would preempt a longer limit, which `closeOverdue` enforces. */
@@ -35,13 +39,13 @@ const TIMER_MS_MAX = 2 ** 31 - 1;
 interface Handshake {
   readonly id: number;
   readonly socket: Socket;
-  readonly ends: ClientEnds;
+  readonly ends: ClientEndpoints;
 }
 
 export class TlsHandshakes {
   readonly #parts: HandshakeParts;
   readonly #registry: PreAuthRegistry;
-  readonly #pace = new HandshakePace();
+  readonly #pace = new HandshakeThrottle();
   /** Keyed by the remote and local addresses, which identify a connection. */
   readonly #inProgress = new Map<string, Handshake>();
   readonly #ids = new Map<number, Handshake>();
@@ -68,7 +72,7 @@ export class TlsHandshakes {
   }
 
   /** Takes over a connection that was accepted, which may be paused. While it waits for `turn` it counts as in progress. */
-  begin(socket: Socket, ends: ClientEnds, turn: Promise<void> | null = null): void {
+  begin(socket: Socket, ends: ClientEndpoints, turn: Promise<void> | null = null): void {
     if (this.#server === null || this.#registry.refusal(placeOf(ends)) !== null) {
       socket.destroy();
       const text = "too many handshakes are in progress";
@@ -137,7 +141,7 @@ export class TlsHandshakes {
   }
 
   #of(socket: TLSSocket): Handshake | null {
-    const ends = tcpEnds(socket);
+    const ends = tcpEndpoints(socket);
     return ends === null ? null : (this.#inProgress.get(keyOf(ends)) ?? null);
   }
 
@@ -161,6 +165,6 @@ export class TlsHandshakes {
   }
 }
 
-function keyOf({ address, localAddress }: ClientEnds): string {
+function keyOf({ address, localAddress }: ClientEndpoints): string {
   return `${address} ${localAddress}`;
 }

@@ -31,12 +31,12 @@ export class Transaction implements TransactionView {
   needsMemory = false;
   changesConnection = false;
   /** A queued command that must be audited, or else a script, which may run such a command. */
-  forTrail: RunnableCommand | null = null;
+  auditedCommand: RunnableCommand | null = null;
   /** Whether all queued commands are brief. */
   isBrief = true;
   readonly #watchedKeys: WatchedKeys;
   readonly #limits: TransactionLimits;
-  readonly #watch: Watch = { keys: [], isOvertaken: false };
+  readonly #watch: Watch = { keys: [], hasWatchedKeyChanged: false };
   #watchedBytes = 0;
   #bytes: Buffer = EMPTY;
   #used = TRANSACTION_HEADER_BYTES;
@@ -65,8 +65,8 @@ export class Transaction implements TransactionView {
     return this.#watch.keys.length > 0;
   }
 
-  get isOvertaken(): boolean {
-    return this.#watch.isOvertaken;
+  get hasWatchedKeyChanged(): boolean {
+    return this.#watch.hasWatchedKeyChanged;
   }
 
   /** Whether time alone has changed the existence of a watched key. */
@@ -117,7 +117,7 @@ export class Transaction implements TransactionView {
   }
 
   watch(key: Uint8Array, database: number): string | null {
-    if (this.#watch.isOvertaken) return null;
+    if (this.#watch.hasWatchedKeyChanged) return null;
     const { transactionBytesMax, watchedKeysMax } = this.#limits;
     const bytes = key.length + WATCHED_KEY_HEADER_BYTES;
     if (this.#watch.keys.length >= watchedKeysMax) {
@@ -131,7 +131,7 @@ export class Transaction implements TransactionView {
 
   unwatch(): void {
     if (this.isWatching) this.#watchedKeys.remove(this.#watch);
-    this.#watch.isOvertaken = false;
+    this.#watch.hasWatchedKeyChanged = false;
     this.#watchedBytes = 0;
   }
 
@@ -144,7 +144,7 @@ export class Transaction implements TransactionView {
     this.hasReads = false;
     this.needsMemory = false;
     this.changesConnection = false;
-    this.forTrail = null;
+    this.auditedCommand = null;
     this.isBrief = true;
     this.#used = TRANSACTION_HEADER_BYTES;
     this.#count = 0;

@@ -24,7 +24,7 @@ export interface WatchedKey {
 export interface Watch {
   keys: WatchedKey[];
   /** Whether one of the keys has changed. `keys` is then empty. */
-  isOvertaken: boolean;
+  hasWatchedKeyChanged: boolean;
 }
 
 export interface WatchedState {
@@ -114,7 +114,7 @@ export class WatchedKeys implements KeyListener {
   }
 
   #overtake(watch: Watch): void {
-    watch.isOvertaken = true;
+    watch.hasWatchedKeyChanged = true;
     this.remove(watch);
   }
 

@@ -45,7 +45,7 @@ function measureOnce(size: number, seed: number): Convergence {
   const [first] = cluster.members;
   if (first === undefined) throw new Error("a cluster has members");
   first.facts = factsOf(first.name, first.facts.appliedIndex + 1);
-  first.agent.sayFacts(first.facts);
+  first.agent.publishFacts(first.facts);
   return {
     size,
     formedMs,

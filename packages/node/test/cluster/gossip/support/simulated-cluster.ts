@@ -62,7 +62,7 @@ export class SimulatedCluster {
       {
         clock: this.clock,
         random: this.#random,
-        wantFacts: () => agent.sayFacts(member.facts),
+        wantFacts: () => agent.publishFacts(member.facts),
         changed: () => undefined,
       },
     );

@@ -10,7 +10,7 @@ import {
 } from "@ferrite/acl";
 import { AclLog } from "../../../../src/security/authorization/acl-log.ts";
 import type {
-  AccessJudgement,
+  AccessCheckResult,
   AccessView,
 } from "../../../../src/engine/commands/views/access-view.ts";
 import {
@@ -45,7 +45,7 @@ export class AclWorld {
   saveError: string | null = null;
   saves = 0;
   file: FileRead = { ok: true, lines: [] };
-  judgement: AccessJudgement = { kind: "judged", verdict: Verdict.Allowed, denied: null };
+  judgement: AccessCheckResult = { kind: "judged", verdict: Verdict.Allowed, denied: null };
   /** The arguments of the last `judge` call. */
   judged: { user: User; words: readonly string[] } | null = null;
   /** Whether a deferred reply is waiting for `resume`. */

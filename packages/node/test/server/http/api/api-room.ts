@@ -5,12 +5,15 @@ import type { AddressInfo } from "node:net";
 import { AuditOff } from "../../../../src/security/audit/audit-off.ts";
 import type { AuditEvent } from "../../../../src/security/audit/audit-trail.ts";
 import { createApi, type HandleRequest } from "../../../../src/server/http/api/api-server.ts";
-import { AnswerCounts } from "../../../../src/server/http/semantic-cache/answer-counts.ts";
-import { AnswerService } from "../../../../src/server/http/semantic-cache/answer-service.ts";
+import { SemanticCacheCounts } from "../../../../src/server/http/semantic-cache/answer-counts.ts";
+import { SemanticCacheService } from "../../../../src/server/http/semantic-cache/answer-service.ts";
 import { noRefusals, type HttpRefusals } from "../../../../src/server/http/counters.ts";
-import { SessionBook } from "../../../../src/server/http/console/session-book.ts";
+import { ConsoleSessions } from "../../../../src/server/http/console/session-book.ts";
 import { HTTP_LIMITS } from "../../../../src/server/http/limits.ts";
-import { TokenBook, type TokenSettings } from "../../../../src/server/http/tokens/token-book.ts";
+import {
+  TokenRegistry,
+  type TokenSettings,
+} from "../../../../src/server/http/tokens/token-book.ts";
 import { semanticCacheBackend } from "../../../../src/app/startup/wiring/semantic-cache-backend.ts";
 import { consoleBackend } from "../../../../src/app/startup/wiring/console-backend.ts";
 import {
@@ -18,7 +21,7 @@ import {
   THROTTLE_SETTINGS_DEFAULT,
 } from "../../../../src/security/authentication/auth-throttle.ts";
 import { collectingLogger } from "../../redis/support/test-logger.ts";
-import { ScannedAnswers } from "../semantic-cache/scanned-answers.ts";
+import { ScannedCache } from "../semantic-cache/scanned-answers.ts";
 import { openTestServer, type TestServer } from "../../redis/support/test-server.ts";
 
 class CollectingAudit extends AuditOff {
@@ -41,7 +44,7 @@ export interface AskOptions {
   readonly body?: string | Buffer;
 }
 
-export class ApiRoom {
+export class ApiFixture {
   /** The client address that the server sees. */
   address = "127.0.0.1";
   /** The clock of the throttle, the rate limit and the token file. */
@@ -54,19 +57,19 @@ export class ApiRoom {
   readonly warnings: string[] = [];
   /** The error that a read confirmation returns, or null. */
   confirmation: string | null = null;
-  answers!: ScannedAnswers;
-  readonly answerCounts: AnswerCounts = new AnswerCounts();
+  answers!: ScannedCache;
+  readonly answerCounts: SemanticCacheCounts = new SemanticCacheCounts();
   handle!: HandleRequest;
   resp!: TestServer;
-  tokens!: TokenBook;
+  tokens!: TokenRegistry;
   #http!: Server;
 
   private constructor(settings: Partial<TokenSettings>) {
     this.settings = { authToken: "", authTokenFile: null, ...settings };
   }
 
-  static async open(settings: Partial<TokenSettings> = {}): Promise<ApiRoom> {
-    const room = new ApiRoom(settings);
+  static async open(settings: Partial<TokenSettings> = {}): Promise<ApiFixture> {
+    const room = new ApiFixture(settings);
     try {
       await room.#open();
     } catch (error) {
@@ -80,7 +83,7 @@ export class ApiRoom {
     const { audit } = this;
     const monotonicNowMs = (): number => this.nowMs;
     this.resp = await openTestServer();
-    this.tokens = await TokenBook.open({
+    this.tokens = await TokenRegistry.open({
       settings: () => this.settings,
       audit,
       logger: collectingLogger(this.warnings),
@@ -88,8 +91,8 @@ export class ApiRoom {
     });
     const { replica } = this.resp;
     replica.confirmRead = (done) => void setImmediate(() => done(this.confirmation));
-    this.answers = new ScannedAnswers(replica);
-    const sessions = new SessionBook("0123456789", monotonicNowMs);
+    this.answers = new ScannedCache(replica);
+    const sessions = new ConsoleSessions("0123456789", monotonicNowMs);
     this.handle = await createApi({
       node: {
         server: this.resp.server,
@@ -98,7 +101,7 @@ export class ApiRoom {
         snapshotsTaken: () => 0,
         takeSnapshot: (done) => done({ ok: false, errorText: "the disk is full" }),
         reloadFiles: () => Promise.resolve({ certificates: [], refusals: [] }),
-        answers: new AnswerService({
+        answers: new SemanticCacheService({
           view: this.answers,
           backend: semanticCacheBackend(this.resp.server),
           nowMs: () => this.resp.clock.nowMs(),

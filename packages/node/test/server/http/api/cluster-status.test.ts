@@ -5,7 +5,7 @@ import {
   UNWATCHED,
   type MemberHealth,
 } from "../../../../src/engine/commands/views/liveness-view.ts";
-import { ApiRoom } from "./api-room.ts";
+import { ApiFixture } from "./api-room.ts";
 
 const OTHER: MemberView = {
   id: "00000000-0000-4000-8000-000000000002",
@@ -19,7 +19,7 @@ const OTHER: MemberView = {
   clientAddress: "10.0.0.2:6379",
 };
 
-let room: ApiRoom;
+let room: ApiFixture;
 afterEach(() => room.close());
 
 it.each<[MemberHealth, boolean, string]>([
@@ -29,7 +29,7 @@ it.each<[MemberHealth, boolean, string]>([
   ["unknown", true, "alive"],
   ["unknown", false, "suspected"],
 ])("who is %s to pings, with a link: %s, is %s", async (health, connected, status) => {
-  room = await ApiRoom.open();
+  room = await ApiFixture.open();
   const { replica } = room.resp;
   replica.extraMembers = [{ ...OTHER, connected }];
   replica.liveness = { address: null, of: () => ({ ...UNWATCHED, health, phi: 1.5 }) };

@@ -4,15 +4,15 @@ import { connect } from "node:net";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { HTTP_LIMITS } from "../../../../src/server/http/limits.ts";
 import { newAnswer, question, type Fields } from "../semantic-cache/answers-room.ts";
-import { ApiRoom } from "./api-room.ts";
+import { ApiFixture } from "./api-room.ts";
 
 const TOKEN = "token-of-the-test-0123456789";
 const READER = "token-of-a-reader-0123456789";
 const JSON_TYPE = { "content-type": "application/json" };
 
-let room: ApiRoom;
+let room: ApiFixture;
 beforeAll(async () => {
-  room = await ApiRoom.open({ authToken: TOKEN });
+  room = await ApiFixture.open({ authToken: TOKEN });
 });
 afterAll(() => room.close());
 
@@ -70,7 +70,7 @@ it("so are refusals", async () => {
   );
   expect((await both("/query", "")).status).toBe(422);
   expect((await both("/query", question(), { "content-type": "text/plain" })).status).toBe(415);
-  const large = "x".repeat(HTTP_LIMITS.answerBodyBytesMax);
+  const large = "x".repeat(HTTP_LIMITS.cacheBodyBytesMax);
   expect((await both("/insert", newAnswer({ more: large }))).status).toBe(413);
   const stranger = await both("/query", question(), JSON_TYPE, READER);
   expect(stranger).toMatchObject({ status: 401, headers: { connection: "close" } });

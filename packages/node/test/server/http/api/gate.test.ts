@@ -6,13 +6,13 @@ import { afterEach, describe, expect, it } from "vitest";
 import { HTTP_LIMITS } from "../../../../src/server/http/limits.ts";
 import { httpMetrics } from "../../../../src/diagnostics/metrics/server-metrics.ts";
 import { registerMetrics } from "../../../../src/diagnostics/metrics/metric.ts";
-import { ApiRoom } from "./api-room.ts";
+import { ApiFixture } from "./api-room.ts";
 
 const ELSEWHERE = "203.0.113.7";
 const TOKEN = "right-token-0123456789";
 const UNAUTHORIZED = [401, { error: "unauthorized" }];
 
-let room: ApiRoom;
+let room: ApiFixture;
 afterEach(() => room.close());
 
 /** With a Host that fetch does not let anybody choose. */
@@ -34,7 +34,7 @@ function setUser(name: string, ...rules: readonly string[]): void {
 
 describe("without any token in the settings", () => {
   it("this machine is answered as the default user, as long as that needs no password", async () => {
-    room = await ApiRoom.open();
+    room = await ApiFixture.open();
     expect((await room.ask("/stats"))[0]).toBe(200);
     setUser("default", "-info");
     expect(await room.ask("/stats")).toEqual([
@@ -49,7 +49,7 @@ describe("without any token in the settings", () => {
   });
 
   it("nobody from elsewhere is, also with protected mode off, and whatever token it shows", async () => {
-    room = await ApiRoom.open();
+    room = await ApiFixture.open();
     room.resp.change({ protectedMode: false });
     room.address = ELSEWHERE;
     for (const token of [undefined, "", TOKEN]) {
@@ -60,7 +60,7 @@ describe("without any token in the settings", () => {
   });
 
   it("neither a page whose name leads here nor who comes through a proxy counts as this machine", async () => {
-    room = await ApiRoom.open();
+    room = await ApiFixture.open();
     for (const host of ["localhost:8080", "ferrite.localhost", "127.0.0.1", "[::1]:8080"]) {
       expect(await statusFor({ host })).toBe(200);
     }
@@ -79,7 +79,7 @@ describe("without any token in the settings", () => {
   });
 
   it("nothing is done that only an administrator may while the users are not known", async () => {
-    room = await ApiRoom.open();
+    room = await ApiFixture.open();
     room.resp.access.state.refusal = "LOADING Redis is loading the dataset in memory";
     expect((await room.ask("/cluster/status"))[0]).toBe(200);
     expect(await room.ask("/admin/drain", { method: "POST" })).toEqual([
@@ -91,7 +91,7 @@ describe("without any token in the settings", () => {
 
 describe("a token", () => {
   it("is wanted from everybody once there is one, this machine included", async () => {
-    room = await ApiRoom.open({ authToken: TOKEN });
+    room = await ApiFixture.open({ authToken: TOKEN });
     expect(await room.ask("/stats")).toEqual(UNAUTHORIZED);
     expect(await room.ask("/stats", { token: `${TOKEN}x` })).toEqual(UNAUTHORIZED);
     expect(await room.ask("/stats", { headers: { authorization: `Basic ${TOKEN}` } })).toEqual(
@@ -108,7 +108,7 @@ describe("a token", () => {
   });
 
   it("counts from the moment in which the setting is changed, and not longer", async () => {
-    room = await ApiRoom.open({ authToken: TOKEN });
+    room = await ApiFixture.open({ authToken: TOKEN });
     expect((await room.ask("/stats", { token: TOKEN }))[0]).toBe(200);
     room.settings.authToken = "next-token-0123456789";
     expect((await room.ask("/stats", { token: TOKEN }))[0]).toBe(401);
@@ -116,7 +116,7 @@ describe("a token", () => {
   });
 
   it("is in no record of the trail; what it did and was refused is, with its name", async () => {
-    room = await ApiRoom.open({ authToken: TOKEN });
+    room = await ApiFixture.open({ authToken: TOKEN });
     await room.ask("/stats", { token: "wrong-token-0123456789" });
     await room.ask("/admin/drain", { method: "POST", token: TOKEN });
     await room.ask("/admin/snapshot", { method: "POST", token: TOKEN });
@@ -133,7 +133,7 @@ describe("a token", () => {
   });
 
   it("is slowed down when it is guessed at from elsewhere, as passwords are", async () => {
-    room = await ApiRoom.open({ authToken: TOKEN });
+    room = await ApiFixture.open({ authToken: TOKEN });
     room.address = ELSEWHERE;
     for (let guess = 0; guess < 25; guess++) await room.ask("/stats", { token: `guess-${guess}` });
     expect(room.waits.length).toBeGreaterThan(0);
@@ -148,7 +148,7 @@ describe("a token", () => {
   });
 
   it("is slowed down when it is guessed at through a proxy on this machine, and not from here", async () => {
-    room = await ApiRoom.open({ authToken: TOKEN });
+    room = await ApiFixture.open({ authToken: TOKEN });
     for (const proxied of [{}, { "x-forwarded-for": ELSEWHERE }]) {
       expect(room.waits).toEqual([]);
       for (let guess = 0; guess < 25; guess++)
@@ -158,7 +158,7 @@ describe("a token", () => {
   });
 
   it("keeps a connection where strangers lose theirs", async () => {
-    room = await ApiRoom.open({ authToken: TOKEN });
+    room = await ApiFixture.open({ authToken: TOKEN });
     const url = `http://127.0.0.1:${room.port}`;
     const agent = new Agent({ keepAlive: true, maxFreeSockets: HTTP_LIMITS.connectionsMin });
     const ask = async (path: string, token: string, own?: false): Promise<string | undefined> => {
@@ -176,7 +176,7 @@ describe("a token", () => {
   });
 
   it("changes nothing while the trail can not be written and has to be", async () => {
-    room = await ApiRoom.open({ authToken: TOKEN });
+    room = await ApiFixture.open({ authToken: TOKEN });
     room.audit.blocked = "NOAUDIT the disk is full";
     expect(await room.ask("/admin/drain", { method: "POST", token: TOKEN })).toEqual([
       503,
@@ -188,7 +188,7 @@ describe("a token", () => {
 
 describe("a web page of another origin", () => {
   it("is refused, with a token and without, before anything is looked at", async () => {
-    room = await ApiRoom.open();
+    room = await ApiFixture.open();
     const own = `http://127.0.0.1:${room.port}`;
     expect((await room.ask("/stats", { headers: { origin: own } }))[0]).toBe(200);
     for (const origin of ["http://evil.example", "null", `http://127.0.0.1:${room.port + 1}`]) {
@@ -203,7 +203,7 @@ describe("a web page of another origin", () => {
 });
 
 it("every refusal is counted by its reason, without who it was", async () => {
-  room = await ApiRoom.open({ authToken: TOKEN });
+  room = await ApiFixture.open({ authToken: TOKEN });
   await room.ask("/stats", { headers: { origin: "http://evil.example" } });
   for (const token of ["", "wrong-1", "wrong-2"]) await room.ask("/stats", { token });
   const registry = new Registry();
@@ -219,7 +219,7 @@ it("every refusal is counted by its reason, without who it was", async () => {
 
 describe("limits", () => {
   it("a token may ask so often in a second, and again in the next", async () => {
-    room = await ApiRoom.open({ authToken: TOKEN });
+    room = await ApiFixture.open({ authToken: TOKEN });
     const { requestsPerSecondMax } = HTTP_LIMITS;
     const statuses: number[] = [];
     for (let count = 0; count <= requestsPerSecondMax; count++) {
@@ -233,7 +233,7 @@ describe("limits", () => {
   });
 
   it("a body may be so long, and has to be JSON that says it is", async () => {
-    room = await ApiRoom.open();
+    room = await ApiFixture.open();
     const headers = { "content-type": "application/json" };
     const body = JSON.stringify({ target: "n".repeat(HTTP_LIMITS.bodyBytesMax) });
     const post = { method: "POST", headers } as const;

@@ -4,12 +4,12 @@ import { z } from "zod";
 import { spellingProblem } from "../../../../src/server/http/api/field-spelling.ts";
 import { jsonErrorPosition } from "../../../../src/server/http/api/json-error.ts";
 import { ROUTES } from "../../../../src/server/http/api/routes.ts";
-import { AnswersRoom } from "../semantic-cache/answers-room.ts";
-import { ApiRoom } from "./api-room.ts";
+import { SemanticCacheClient } from "../semantic-cache/answers-room.ts";
+import { ApiFixture } from "./api-room.ts";
 
-let client: AnswersRoom;
+let client: SemanticCacheClient;
 beforeAll(async () => {
-  client = new AnswersRoom(await ApiRoom.open());
+  client = new SemanticCacheClient(await ApiFixture.open());
 });
 afterAll(() => client.room.close());
 

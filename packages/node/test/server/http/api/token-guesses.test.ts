@@ -2,15 +2,15 @@
 import { Agent, request } from "node:http";
 import { afterEach, beforeEach, expect, it } from "vitest";
 import { HTTP_LIMITS } from "../../../../src/server/http/limits.ts";
-import { ApiRoom } from "./api-room.ts";
+import { ApiFixture } from "./api-room.ts";
 
 const TOKEN = "right-token-0123456789";
 const OLD = "old-token-0123456789";
 
-let room: ApiRoom;
+let room: ApiFixture;
 let connections: Agent[];
 beforeEach(async () => {
-  room = await ApiRoom.open({ authToken: TOKEN });
+  room = await ApiFixture.open({ authToken: TOKEN });
   room.address = "203.0.113.7";
   connections = [];
 });

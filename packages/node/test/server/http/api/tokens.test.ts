@@ -6,7 +6,7 @@ import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { TOKEN_FILE_AGE_MS_MAX } from "../../../../src/server/http/tokens/token-book.ts";
 import { parseTokens, TOKEN_FILE_LIMITS } from "../../../../src/server/http/tokens/token-file.ts";
 import { digestOf } from "../../../../src/server/http/tokens/token.ts";
-import { ApiRoom } from "./api-room.ts";
+import { ApiFixture } from "./api-room.ts";
 
 const READER = "token-of-the-reader";
 const ADMIN = "token-of-the-admin";
@@ -19,7 +19,7 @@ shop      user=shop    ${SHOP}
 
 let directory: string;
 let file: string;
-let room: ApiRoom | null = null;
+let room: ApiFixture | null = null;
 
 beforeEach(() => {
   directory = mkdtempSync(join(tmpdir(), "ferrite-tokens-"));
@@ -31,9 +31,9 @@ afterEach(async () => {
   rmSync(directory, { recursive: true, force: true });
 });
 
-async function open(content: string | Buffer): Promise<ApiRoom> {
+async function open(content: string | Buffer): Promise<ApiFixture> {
   write(content);
-  room = await ApiRoom.open({ authTokenFile: file });
+  room = await ApiFixture.open({ authTokenFile: file });
   return room;
 }
 
@@ -86,7 +86,7 @@ describe("a file of tokens", () => {
 
   it("that is named while the node runs is told too", async () => {
     write(FILE);
-    room = await ApiRoom.open({ authToken: ADMIN });
+    room = await ApiFixture.open({ authToken: ADMIN });
     room.settings.authTokenFile = file;
     await room.tokens.look();
     expect(await status("/stats", READER)).toBe(200);
@@ -157,15 +157,15 @@ describe("a file of tokens", () => {
   it("stops the start when others may write it, or it is not there", async () => {
     write(FILE);
     chmodSync(file, 0o620);
-    await expect(ApiRoom.open({ authTokenFile: file })).rejects.toThrow("chmod 600");
+    await expect(ApiFixture.open({ authTokenFile: file })).rejects.toThrow("chmod 600");
     rmSync(file);
-    await expect(ApiRoom.open({ authTokenFile: file })).rejects.toThrow("does not exist");
+    await expect(ApiFixture.open({ authTokenFile: file })).rejects.toThrow("does not exist");
   });
 
   it("that everybody may read is used, with a warning", async () => {
     write(FILE);
     chmodSync(file, 0o644);
-    room = await ApiRoom.open({ authTokenFile: file });
+    room = await ApiFixture.open({ authTokenFile: file });
     expect(room.warnings).toEqual([expect.stringContaining("chmod 600")]);
   });
 });
@@ -193,9 +193,9 @@ it.each([
 it("is so long at most", async () => {
   const { bytesMax } = TOKEN_FILE_LIMITS;
   write(FILE.padEnd(bytesMax, " "));
-  room = await ApiRoom.open({ authTokenFile: file });
+  room = await ApiFixture.open({ authTokenFile: file });
   write(FILE.padEnd(bytesMax + 1, " "));
-  await expect(ApiRoom.open({ authTokenFile: file })).rejects.toThrow(
+  await expect(ApiFixture.open({ authTokenFile: file })).rejects.toThrow(
     /^auth-token-file .*262144 bytes/,
   );
 });

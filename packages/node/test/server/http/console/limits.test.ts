@@ -2,20 +2,23 @@
 import { afterEach, beforeEach, expect, it, vi } from "vitest";
 import {
   COMMAND_TIMEOUT_MS,
-  InnerClient,
+  ConsoleClient,
 } from "../../../../src/server/http/console/inner-client.ts";
 import { ConsoleSession } from "../../../../src/server/http/console/session.ts";
-import { SESSION_LIMITS, SessionBook } from "../../../../src/server/http/console/session-book.ts";
+import {
+  SESSION_LIMITS,
+  ConsoleSessions,
+} from "../../../../src/server/http/console/session-book.ts";
 
 beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());
 
-function openOne(book: SessionBook): { readonly cookie: string } {
+function openOne(book: ConsoleSessions): { readonly cookie: string } {
   return { cookie: book.open(new ConsoleSession({ token: null, client: null }), true) };
 }
 
 it("the session that was used longest ago makes room for one more", () => {
-  const book = new SessionBook("0123456789", () => 0);
+  const book = new ConsoleSessions("0123456789", () => 0);
   const cookies = Array.from({ length: SESSION_LIMITS.sessionsMax }, () => openOne(book));
   expect(book.find(cookies[0])).not.toBeNull();
   const last = openOne(book);
@@ -28,7 +31,7 @@ it("the session that was used longest ago makes room for one more", () => {
 
 it("a session ends when nobody asks, and after its time in any case", () => {
   let nowMs = 0;
-  const book = new SessionBook("0123456789", () => nowMs);
+  const book = new ConsoleSessions("0123456789", () => nowMs);
   const idle = openOne(book);
   vi.advanceTimersByTime(SESSION_LIMITS.idleMs - 1);
   expect(book.find(idle)).not.toBeNull();
@@ -42,7 +45,7 @@ it("a session ends when nobody asks, and after its time in any case", () => {
 });
 
 it("one command at a time; who gets no answer is told, and the late answer is nobody else's", async () => {
-  const client = new InnerClient(() => undefined);
+  const client = new ConsoleClient(() => undefined);
   const words = [Buffer.from("WAIT"), Buffer.from("1"), Buffer.from("0")];
   const waiting = client.ask(words).catch((error: unknown) => error);
   await expect(client.ask([Buffer.from("PING")])).rejects.toMatchObject({ statusCode: 409 });

@@ -4,16 +4,16 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, describe, expect, it } from "vitest";
 import { TOKEN_FILE_AGE_MS_MAX } from "../../../../src/server/http/tokens/token-book.ts";
-import { ApiRoom } from "../api/api-room.ts";
+import { ApiFixture } from "../api/api-room.ts";
 
 const ROOT = "the-token-of-the-settings";
 const PASSWORD = "a-password-that-is-long";
 
-let room: ApiRoom;
+let room: ApiFixture;
 afterEach(() => room.close());
 
-async function open(settings: Parameters<typeof ApiRoom.open>[0] = {}): Promise<void> {
-  room = await ApiRoom.open(settings);
+async function open(settings: Parameters<typeof ApiFixture.open>[0] = {}): Promise<void> {
+  room = await ApiFixture.open(settings);
 }
 
 function basic(user: string, password: string): string {

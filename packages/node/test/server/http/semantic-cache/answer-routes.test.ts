@@ -1,21 +1,21 @@
 /** The routes for answers of language models say what ferrocache says, and do right where that does not. */
 import { Socket } from "node:net";
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
-import { answerKey } from "../../../../src/search/semantic-cache/answer-place.ts";
-import { AnswersError } from "../../../../src/search/semantic-cache/errors.ts";
+import { cacheEntryKey } from "../../../../src/search/semantic-cache/answer-place.ts";
+import { SemanticCacheError } from "../../../../src/search/semantic-cache/errors.ts";
 import { DELETED_AT_ONCE_MAX } from "../../../../src/server/http/semantic-cache/answer-service.ts";
-import { answerBytes } from "../../../search/semantic-cache/book.ts";
+import { replyBytes } from "../../../search/semantic-cache/book.ts";
 import { until } from "../../redis/support/until.ts";
-import { ApiRoom } from "../api/api-room.ts";
-import { AnswersRoom, newAnswer } from "./answers-room.ts";
+import { ApiFixture } from "../api/api-room.ts";
+import { SemanticCacheClient, newAnswer } from "./answers-room.ts";
 
 const MISS = '200 {"hit":false}';
 
-let room: ApiRoom;
-let client: AnswersRoom;
+let room: ApiFixture;
+let client: SemanticCacheClient;
 beforeEach(async () => {
-  room = await ApiRoom.open();
-  client = new AnswersRoom(room);
+  room = await ApiFixture.open();
+  client = new SemanticCacheClient(room);
 });
 afterEach(() => room.close());
 
@@ -47,7 +47,7 @@ describe("/query", () => {
   it("gives no near answer for one of the same text that is still being taken in", async () => {
     await client.insert({ query_text: "Is it waterproof?" });
     const id = await client.insert({ embedding: [0, 1] });
-    room.answers.hidden.add(answerKey({ model: "m", scope: "", conversation: "" }, id));
+    room.answers.hidden.add(cacheEntryKey({ model: "m", scope: "", conversation: "" }, id));
     expect(await client.query({ query_text: "How do I return it?" })).toBe(
       hit(id, '"similarity":1,"exact_match":true'),
     );
@@ -74,7 +74,7 @@ describe("/query", () => {
 
   it("gives what it knows to the same text while it is still reading, and finds no meaning yet", async () => {
     await client.insert({ response: "known" });
-    const late = new AnswersError("STILL_READING", "this node is still reading its answers");
+    const late = new SemanticCacheError("STILL_READING", "this node is still reading its answers");
     room.answers.ready = () => Promise.reject(late);
     const same = { query_text: "how do I return it?" };
     expect(await client.query(same)).toContain('"response":"known"');
@@ -241,7 +241,7 @@ describe("/insert", () => {
       const model = `level-${level}`;
       const id = await client.insert({ embedding, model_id: model });
       expect(await client.query({ embedding, model_id: model, threshold: 1 })).toContain(id);
-      const key = Buffer.from(answerKey({ model, scope: "", conversation: "" }, id));
+      const key = Buffer.from(cacheEntryKey({ model, scope: "", conversation: "" }, id));
       const entry = keyspace.find(key, 0, key.length, nowMs);
       return keyspace.valueBuffer(entry)[keyspace.valueStart(entry)];
     };
@@ -376,9 +376,9 @@ describe("an invalidation of more answers than one command deletes", () => {
 
   beforeEach(() => {
     const { keyspace, nowMs } = room.resp.replica;
-    const value = answerBytes([1, 0]);
+    const value = replyBytes([1, 0]);
     for (let id = 0; id < count; id++) {
-      const key = Buffer.from(answerKey({ model: "m", scope: "", conversation: "" }, `${id}`));
+      const key = Buffer.from(cacheEntryKey({ model: "m", scope: "", conversation: "" }, `${id}`));
       keyspace.setString(
         { buffer: key, start: 0, end: key.length },
         { buffer: value, start: 0, end: value.length },

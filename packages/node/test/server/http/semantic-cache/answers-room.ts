@@ -1,20 +1,20 @@
 /** A client of the ferrocache-compatible API. It returns the status and raw body, for byte-exact comparison. */
-import type { ApiRoom, AskOptions } from "../api/api-room.ts";
+import type { ApiFixture, AskOptions } from "../api/api-room.ts";
 
 export type Fields = Readonly<Record<string, unknown>>;
 
-export class AnswersRoom {
-  readonly room: ApiRoom;
+export class SemanticCacheClient {
+  readonly room: ApiFixture;
   readonly #token: string | undefined;
 
-  constructor(room: ApiRoom, token?: string) {
+  constructor(room: ApiFixture, token?: string) {
     this.room = room;
     this.#token = token;
   }
 
   /** Returns a client with another token. */
-  as(token: string): AnswersRoom {
-    return new AnswersRoom(this.room, token);
+  as(token: string): SemanticCacheClient {
+    return new SemanticCacheClient(this.room, token);
   }
 
   /** Returns the status and body, as in "200 {...}". */

@@ -3,18 +3,18 @@ import { connect } from "node:net";
 import { gzipSync } from "node:zlib";
 import { once } from "node:events";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { answerKey } from "../../../../src/search/semantic-cache/answer-place.ts";
+import { cacheEntryKey } from "../../../../src/search/semantic-cache/answer-place.ts";
 import { RESPONSE_BYTES_MAX } from "../../../../src/server/http/semantic-cache/answer-requests.ts";
 import { NAME_BYTES_MAX } from "../../../../src/server/http/semantic-cache/request-fields.ts";
 import { HTTP_LIMITS } from "../../../../src/server/http/limits.ts";
-import { ApiRoom } from "../api/api-room.ts";
-import { AnswersRoom, newAnswer, question, type Fields } from "./answers-room.ts";
+import { ApiFixture } from "../api/api-room.ts";
+import { SemanticCacheClient, newAnswer, question, type Fields } from "./answers-room.ts";
 
-let room: ApiRoom;
-let client: AnswersRoom;
+let room: ApiFixture;
+let client: SemanticCacheClient;
 beforeAll(async () => {
-  room = await ApiRoom.open();
-  client = new AnswersRoom(room);
+  room = await ApiFixture.open();
+  client = new SemanticCacheClient(room);
 });
 afterAll(() => room.close());
 
@@ -133,9 +133,9 @@ describe.each(ROUTES)("%s", (path, good) => {
   });
 
   it("refuses a body that is too large", async () => {
-    const body = JSON.stringify({ ...good, more: "x".repeat(HTTP_LIMITS.answerBodyBytesMax) });
+    const body = JSON.stringify({ ...good, more: "x".repeat(HTTP_LIMITS.cacheBodyBytesMax) });
     expect(await client.send(path, body)).toBe(
-      error(413, `the body has more than ${HTTP_LIMITS.answerBodyBytesMax} bytes`),
+      error(413, `the body has more than ${HTTP_LIMITS.cacheBodyBytesMax} bytes`),
     );
   });
 });
@@ -199,7 +199,7 @@ describe("/insert", () => {
       const place = { model_id: name, cache_scope: name, conversation_id: name };
       await client.insert({ ...place, response: name });
       expect(await client.query(place)).toContain(`"response":${JSON.stringify(name)}`);
-      const key = answerKey({ model: name, scope: name, conversation: name }, "");
+      const key = cacheEntryKey({ model: name, scope: name, conversation: name }, "");
       expect(key.split(":")).toHaveLength(5);
     }
     expect(room.answers.places()).toHaveLength(names.length);

@@ -1,6 +1,6 @@
 /** Clients without a socket that many requests share. */
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
-import type { Asker } from "../../../../src/server/http/semantic-cache/semantic-cache-backend.ts";
+import type { CacheCaller } from "../../../../src/server/http/semantic-cache/semantic-cache-backend.ts";
 import {
   COMMAND_CLIENT_LIMITS,
   CommandClients,
@@ -17,7 +17,7 @@ beforeEach(async () => {
 });
 afterEach(() => vi.useRealTimers());
 
-function asker(name: string): Asker {
+function asker(name: string): CacheCaller {
   const ends = { address: "127.0.0.1:5", localAddress: "127.0.0.1:6", origin: "loopback" } as const;
   return { name, rights: { kind: "user", user: "default" }, from: { ends, isTls: false } };
 }

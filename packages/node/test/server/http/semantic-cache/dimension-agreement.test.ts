@@ -1,7 +1,7 @@
 /** A place has one number of dimensions, also while the index is behind. */
 import { expect, it } from "vitest";
 import { DimensionAgreement } from "../../../../src/server/http/semantic-cache/dimension-agreement.ts";
-import { Book } from "../../../search/semantic-cache/book.ts";
+import { IndexedCache } from "../../../search/semantic-cache/book.ts";
 import { countedLoop } from "../../../platform/os/counted-loops.ts";
 
 const place = { model: "m", scope: "begun", conversation: "" };
@@ -10,7 +10,7 @@ const elsewhere = { ...place, scope: "other" };
 for (let others = 0; others < 6; others++) {
   it(`refuses others when the place was begun behind ${others} answers that are not looked at yet`, async () => {
     // One key at a time.
-    const book = new Book({ limits: { sliceMs: 1 }, loop: countedLoop(1) });
+    const book = new IndexedCache({ limits: { sliceMs: 1 }, loop: countedLoop(1) });
     const agreement = new DimensionAgreement(book.index, { keyChanges: () => 0 });
     await book.index.ready();
     for (let at = 0; at < others; at++) book.write(elsewhere, `other-${at}`, [1, 0]);

@@ -3,15 +3,15 @@ import { afterEach, beforeEach, expect, it } from "vitest";
 import type { HttpServerHandle } from "../../../../src/server/http/listener.ts";
 import { startFerrocacheServer } from "../../../../src/server/http/ferrocache-server.ts";
 import { createFerrocacheRegistry } from "../../../../src/diagnostics/metrics/ferrocache-metrics.ts";
-import { ApiRoom } from "../api/api-room.ts";
-import { AnswersRoom } from "./answers-room.ts";
+import { ApiFixture } from "../api/api-room.ts";
+import { SemanticCacheClient } from "./answers-room.ts";
 
 const TOKEN = "a-token-of-ferrocache";
 
-let room: ApiRoom;
+let room: ApiFixture;
 let server: HttpServerHandle;
 beforeEach(async () => {
-  room = await ApiRoom.open({ authToken: TOKEN });
+  room = await ApiFixture.open({ authToken: TOKEN });
   const entryCount = (): number => room.answers.count;
   const members = [{ connected: true }, { connected: false }];
   server = await startFerrocacheServer({
@@ -27,7 +27,7 @@ beforeEach(async () => {
     }),
     loadApi: () => Promise.resolve(room.handle),
   });
-  const client = new AnswersRoom(room, TOKEN);
+  const client = new SemanticCacheClient(room, TOKEN);
   const id = await client.insert({ tokens: 50, latency_ms: 1500, cache_scope: "shop" });
   await client.insert({ embedding: [0, 1] });
   await client.query({ cache_scope: "shop" });

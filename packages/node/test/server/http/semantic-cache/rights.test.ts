@@ -4,8 +4,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { HTTP_LIMITS } from "../../../../src/server/http/limits.ts";
-import { ApiRoom } from "../api/api-room.ts";
-import { AnswersRoom, newAnswer, question } from "./answers-room.ts";
+import { ApiFixture } from "../api/api-room.ts";
+import { SemanticCacheClient, newAnswer, question } from "./answers-room.ts";
 
 const TOKENS = {
   root: "token-of-the-settings-01",
@@ -22,14 +22,14 @@ shop user=shop ${TOKENS.shop}
 const ELSEWHERE = "203.0.113.7";
 
 let directory: string;
-let room: ApiRoom;
-let root: AnswersRoom;
+let room: ApiFixture;
+let root: SemanticCacheClient;
 beforeEach(async () => {
   directory = mkdtempSync(join(tmpdir(), "ferrite-answers-"));
   const authTokenFile = join(directory, "tokens");
   writeFileSync(authTokenFile, FILE, { mode: 0o600 });
-  room = await ApiRoom.open({ authToken: TOKENS.root, authTokenFile });
-  root = new AnswersRoom(room, TOKENS.root);
+  room = await ApiFixture.open({ authToken: TOKENS.root, authTokenFile });
+  root = new SemanticCacheClient(room, TOKENS.root);
 });
 afterEach(async () => {
   await room.close();
@@ -41,7 +41,7 @@ function setUser(name: string, ...rules: readonly string[]): void {
   if (!outcome.ok) throw new Error(outcome.errorText);
 }
 
-async function statuses(client: AnswersRoom, id: string): Promise<readonly string[]> {
+async function statuses(client: SemanticCacheClient, id: string): Promise<readonly string[]> {
   const near = { embedding: [0, 1], threshold: 1, model_id: "m" };
   const answers = [
     await client.query(),

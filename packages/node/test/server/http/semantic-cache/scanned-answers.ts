@@ -1,27 +1,30 @@
 /** A reference semantic cache index that scans every key for each query. */
 import { ValueType, type KeyspaceApi } from "@ferrite/storage";
 import {
-  placePrefix,
-  readAnswerKey,
-  type AnswerPlace,
+  namespacePrefix,
+  readCacheEntryKey,
+  type CacheNamespace,
 } from "../../../../src/search/semantic-cache/answer-place.ts";
-import { readAnswer, type Answer } from "../../../../src/search/semantic-cache/answer-record.ts";
+import {
+  readAnswer,
+  type CacheEntry,
+} from "../../../../src/search/semantic-cache/answer-record.ts";
 import type {
-  AnswersView,
-  FoundAnswer,
-  PlaceFacts,
-  PlaceMember,
+  SemanticCacheView,
+  FoundCacheEntry,
+  NamespaceFacts,
+  NamespaceMember,
 } from "../../../../src/search/semantic-cache/answers-view.ts";
 import { plainQuestion } from "../../../../src/search/semantic-cache/question.ts";
 
 interface Stored {
   readonly key: string;
   readonly id: string;
-  readonly place: AnswerPlace;
-  readonly answer: Answer;
+  readonly place: CacheNamespace;
+  readonly answer: CacheEntry;
 }
 
-export class ScannedAnswers implements AnswersView {
+export class ScannedCache implements SemanticCacheView {
   readonly #state: { readonly keyspace: KeyspaceApi; readonly nowMs: number };
   /** Keys that stay invisible until `ready` is called, as if written at another node. */
   hidden: Set<string> = new Set();
@@ -37,18 +40,18 @@ export class ScannedAnswers implements AnswersView {
   }
 
   async nearest(
-    place: AnswerPlace,
+    place: CacheNamespace,
     embedding: Float32Array,
     count: number,
-  ): Promise<readonly FoundAnswer[]> {
+  ): Promise<readonly FoundCacheEntry[]> {
     return (await this.within(place, embedding, -1)).slice(0, count);
   }
 
   within(
-    place: AnswerPlace,
+    place: CacheNamespace,
     embedding: Float32Array,
     similarityMin: number,
-  ): Promise<readonly FoundAnswer[]> {
+  ): Promise<readonly FoundCacheEntry[]> {
     const found = this.#in(place)
       .filter(({ answer }) => answer.embedding.length === embedding.length)
       .map(({ key, id, answer }) => ({ key, id, similarity: cosine(embedding, answer.embedding) }))
@@ -57,7 +60,7 @@ export class ScannedAnswers implements AnswersView {
     return Promise.resolve(found);
   }
 
-  nearestOthers(places: readonly AnswerPlace[]): Promise<readonly number[]> {
+  nearestOthers(places: readonly CacheNamespace[]): Promise<readonly number[]> {
     const found = places.flatMap((place) => {
       const all = this.#in(place).map(({ answer }) => answer);
       return all.map((own) => {
@@ -71,7 +74,7 @@ export class ScannedAnswers implements AnswersView {
     return Promise.resolve(found.filter((similarity) => similarity > -Infinity));
   }
 
-  toQuestion(place: AnswerPlace, question: string): string | null {
+  toQuestion(place: CacheNamespace, question: string): string | null {
     const same = this.#in(place).filter(
       ({ answer }) => plainQuestion(answer.question) === plainQuestion(question),
     );
@@ -82,11 +85,11 @@ export class ScannedAnswers implements AnswersView {
     return this.#all().find((stored) => stored.id === id)?.key ?? null;
   }
 
-  dimensionsOf(place: AnswerPlace): number | null {
+  dimensionsOf(place: CacheNamespace): number | null {
     return this.#in(place).at(0)?.answer.embedding.length ?? null;
   }
 
-  memberOf(place: AnswerPlace, dimensions: number): PlaceMember | null {
+  memberOf(place: CacheNamespace, dimensions: number): NamespaceMember | null {
     const members = this.#in(place).filter(({ answer }) => answer.embedding.length === dimensions);
     return members.length === 0 ? null : { key: members[0].key, isLiving: true };
   }
@@ -95,8 +98,8 @@ export class ScannedAnswers implements AnswersView {
     return this.hidden.size === 0;
   }
 
-  places(): readonly PlaceFacts[] {
-    const places = Map.groupBy(this.#all(), ({ place }) => placePrefix(place));
+  places(): readonly NamespaceFacts[] {
+    const places = Map.groupBy(this.#all(), ({ place }) => namespacePrefix(place));
     return Array.from(places.values(), (stored) => {
       const [{ place, answer }] = stored;
       return { place, count: stored.length, dimensions: answer.embedding.length };
@@ -107,8 +110,8 @@ export class ScannedAnswers implements AnswersView {
     return this.#all().length;
   }
 
-  #in(place: AnswerPlace): readonly Stored[] {
-    const prefix = placePrefix(place);
+  #in(place: CacheNamespace): readonly Stored[] {
+    const prefix = namespacePrefix(place);
     return this.#all().filter(({ key }) => key.startsWith(prefix));
   }
 
@@ -120,7 +123,7 @@ export class ScannedAnswers implements AnswersView {
       const key = Buffer.from(
         keyspace.keyBuffer(ref).subarray(start, start + keyspace.keyLength(ref)),
       ).toString("latin1");
-      const names = readAnswerKey(key);
+      const names = readCacheEntryKey(key);
       if (names === null || this.hidden.has(key) || keyspace.type(ref) !== ValueType.String) return;
       const at = keyspace.valueStart(ref);
       const value = keyspace.valueBuffer(ref).subarray(at, at + keyspace.valueLength(ref));

@@ -3,14 +3,14 @@ import { afterEach, beforeEach, expect, it } from "vitest";
 import type { ThresholdReport } from "../../../../src/server/http/semantic-cache/threshold-report.ts";
 import { SUGGESTED_FROM } from "../../../../src/server/http/semantic-cache/threshold-suggestion.ts";
 import { HTTP_LIMITS } from "../../../../src/server/http/limits.ts";
-import { ApiRoom } from "../api/api-room.ts";
-import { AnswersRoom, type Fields } from "./answers-room.ts";
+import { ApiFixture } from "../api/api-room.ts";
+import { SemanticCacheClient, type Fields } from "./answers-room.ts";
 
-let room: ApiRoom;
-let client: AnswersRoom;
+let room: ApiFixture;
+let client: SemanticCacheClient;
 beforeEach(async () => {
-  room = await ApiRoom.open();
-  client = new AnswersRoom(room);
+  room = await ApiFixture.open();
+  client = new SemanticCacheClient(room);
 });
 afterEach(() => room.close());
 
@@ -94,7 +94,7 @@ it("suggests nothing while it knows little, and says how much it wants", async (
 });
 
 it("shows the places that were asked most, and no more than it says", async () => {
-  const shown = HTTP_LIMITS.shownAskedPlacesMax;
+  const shown = HTTP_LIMITS.reportedNamespacesMax;
   for (let place = 0; place <= shown; place++) await client.query({ cache_scope: `${place}` });
   await client.query({ cache_scope: `${shown}` });
   const { places, queries } = await report();
@@ -111,11 +111,11 @@ it("compares answers of the largest places only", async () => {
     compared.push(places.length);
     return nearestOthers(places);
   };
-  for (let place = 0; place <= HTTP_LIMITS.comparedPlacesMax; place++) {
+  for (let place = 0; place <= HTTP_LIMITS.comparedNamespacesMax; place++) {
     await client.insert({ cache_scope: `${place}` });
   }
   await report();
-  expect(compared).toEqual([HTTP_LIMITS.comparedPlacesMax]);
+  expect(compared).toEqual([HTTP_LIMITS.comparedNamespacesMax]);
 });
 
 it("refuses a name that there is not, one without its model, and one that is too long", async () => {

@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
 import {
-  AskedPlace,
-  AskedPlaces,
+  NamespaceStats,
+  QueriedNamespaces,
   SimilarityCounts,
 } from "../../../../src/server/http/semantic-cache/asked-places.ts";
 import { suggestion } from "../../../../src/server/http/semantic-cache/threshold-suggestion.ts";
@@ -17,8 +17,8 @@ function counts(...groups: readonly (readonly [count: number, similarity: number
   return made;
 }
 
-function asked(leastThreshold: number): AskedPlace {
-  const place = new AskedPlace(PLACE);
+function asked(leastThreshold: number): NamespaceStats {
+  const place = new NamespaceStats(PLACE);
   place.leastThreshold = leastThreshold;
   place.hits.addAll(counts([40, 0.95]));
   place.misses.addAll(counts([35, 0.88], [25, 0.5]));
@@ -58,7 +58,7 @@ it("none is named where answers are not told apart, or little is known", () => {
       "compared, at least 100 queries and 100 entries are needed.",
   };
   expect(suggestion(asked(0.9), counts([99, 0.4]))).toEqual(few);
-  const unasked = suggestion(new AskedPlace(PLACE), counts([100, 0.4]));
+  const unasked = suggestion(new NamespaceStats(PLACE), counts([100, 0.4]));
   expect(unasked.reason).toMatch(/too little data: 0 queries/);
 });
 
@@ -71,13 +71,13 @@ it("similarities are counted by hundredths, without errors of rounding", () => {
 });
 
 it("the place that was asked longest ago is forgotten for one more", () => {
-  const places = new AskedPlaces();
+  const places = new QueriedNamespaces();
   const ask = (scope: string): void =>
     places.add({ ...PLACE, scope }, 0.9, { outcome: "miss", similarity: null });
-  for (let at = 0; at < HTTP_LIMITS.askedPlacesMax; at++) ask(`s${at}`);
+  for (let at = 0; at < HTTP_LIMITS.queriedNamespacesMax; at++) ask(`s${at}`);
   ask("s0");
   ask("one more");
-  expect(places.all()).toHaveLength(HTTP_LIMITS.askedPlacesMax);
+  expect(places.all()).toHaveLength(HTTP_LIMITS.queriedNamespacesMax);
   const queries = ["s0", "s1", "s2"].map((scope) => places.of({ ...PLACE, scope }).queries);
   expect(queries).toEqual([2, 0, 1]);
 });

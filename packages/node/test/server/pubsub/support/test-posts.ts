@@ -2,24 +2,24 @@
  * In-memory Pub/Sub transports that deliver in order, one event loop iteration later. Links can break and nodes can
  * pause.
  */
-import type { Post } from "../../../../src/server/pubsub/post.ts";
+import type { PubSubTransport } from "../../../../src/server/pubsub/post.ts";
 import type { MessageWord } from "../../../../src/cluster/replica/transport.ts";
 
-export class TestPost implements Post {
+export class TestPubSubTransport implements PubSubTransport {
   readonly id: string;
   incarnation = 1;
-  receiver: Post["receiver"] = null;
+  receiver: PubSubTransport["receiver"] = null;
   /** The node's applied index. */
   applied = 0;
   /** Callbacks of pending `catchUp` calls. */
   readonly catchUps: ((isSure: boolean) => void)[] = [];
   /** While set, incoming messages are queued. */
   isStill = false;
-  readonly #others: TestPost[];
-  readonly #broken = new Set<TestPost>();
+  readonly #others: TestPubSubTransport[];
+  readonly #broken = new Set<TestPubSubTransport>();
   #inbox: (() => void)[] = [];
 
-  constructor(id: string, others: TestPost[]) {
+  constructor(id: string, others: TestPubSubTransport[]) {
     this.id = id;
     this.#others = others;
   }
@@ -83,7 +83,7 @@ export class TestPost implements Post {
   }
 
   /** Breaks the link, which loses the messages in flight. */
-  breakWith(other: TestPost): void {
+  breakWith(other: TestPubSubTransport): void {
     for (const [one, its] of [
       [this, other],
       [other, this],
@@ -93,16 +93,16 @@ export class TestPost implements Post {
     }
   }
 
-  #hand(receiver: TestPost, word: MessageWord): void {
+  #hand(receiver: TestPubSubTransport, word: MessageWord): void {
     receiver.receiver?.received(this.id, word);
   }
 }
 
 /** Creates connected transports for `count` nodes. */
-export function testPosts(count: number): TestPost[] {
-  const posts: TestPost[] = [];
+export function testTransports(count: number): TestPubSubTransport[] {
+  const posts: TestPubSubTransport[] = [];
   for (let index = 0; index < count; index++) {
-    posts.push(new TestPost(`node-${index}`, posts));
+    posts.push(new TestPubSubTransport(`node-${index}`, posts));
   }
   return posts;
 }

@@ -2,11 +2,11 @@
 import type {
   LeadershipControl,
   LeadershipOutcome,
-  LeadershipWish,
+  LeadershipOperation,
 } from "../../../../src/engine/commands/views/leadership-control.ts";
 
 interface AskedLeadership {
-  readonly wish: LeadershipWish;
+  readonly wish: LeadershipOperation;
   readonly until: "accepted" | "moved";
   readonly timeoutMs: number;
 }
@@ -19,7 +19,7 @@ export class FakeLeadership implements LeadershipControl {
   handingOver = false;
 
   ask(
-    wish: LeadershipWish,
+    wish: LeadershipOperation,
     options: { readonly until: "accepted" | "moved"; readonly timeoutMs: number },
     done: (outcome: LeadershipOutcome) => void,
   ): void {

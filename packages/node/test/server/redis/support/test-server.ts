@@ -13,7 +13,7 @@ import type { EarlyLogins } from "../../../../src/security/authorization/early-l
 import { Readiness } from "../../../../src/cluster/replica/readiness.ts";
 import type { ServerClock } from "../../../../src/server/redis/clock.ts";
 import type { SettingsView } from "../../../../src/engine/commands/views/settings-view.ts";
-import type { Post } from "../../../../src/server/pubsub/post.ts";
+import type { PubSubTransport } from "../../../../src/server/pubsub/post.ts";
 import type { ConnectionLimits } from "../../../../src/server/redis/limits.ts";
 import { RespServer } from "../../../../src/server/redis/server.ts";
 import { FakeReplica } from "./fake-replica.ts";
@@ -37,7 +37,7 @@ export interface TestServerOptions {
   /** Creates the nearest-neighbour index for large vector sets. */
   readonly elementsOf?: (state: FakeReplica) => ElementIndex;
   /** The Pub/Sub transport to other nodes. */
-  readonly messages?: Post;
+  readonly messages?: PubSubTransport;
   readonly shards?: ShardsView;
 }
 
@@ -158,7 +158,7 @@ export async function openTestServer(options: TestServerOptions = {}): Promise<T
     ...(credentials === undefined ? {} : { tls: { credentials, logins: access.certificates } }),
   });
   replica.onRoundDone = () => server.flush();
-  replica.changes.hearer = server.keyEvents;
+  replica.changes.changeListener = server.keyEvents;
   access.state.onUsersChanged(() => server.reviewClients());
   const addresses = await server.start();
   return new TestServer({

@@ -82,7 +82,7 @@ export class TestCredentials implements LiveCredentials {
   }
 }
 
-export class TlsRoom {
+export class TlsFixture {
   readonly authority: CertificatePair;
   readonly credentials: TestCredentials;
 
@@ -92,10 +92,10 @@ export class TlsRoom {
   }
 
   /** Requests client certificates unless `asksClients` is false. */
-  static async create({ asksClients = true } = {}): Promise<TlsRoom> {
+  static async create({ asksClients = true } = {}): Promise<TlsFixture> {
     const authority = await createAuthority();
     const server = await issueNodeCertificate(authority, { name: "node-a" });
-    return new TlsRoom(authority, new TestCredentials(server, asksClients ? [authority] : []));
+    return new TlsFixture(authority, new TestCredentials(server, asksClients ? [authority] : []));
   }
 
   /** Another certificate for the node. */

@@ -6,7 +6,7 @@
  *
  * Each database has its own tree.
  */
-import { DATABASES, SHELVES } from "../../entries/entry-layout.ts";
+import { DATABASES, PARTITIONS } from "../../entries/entry-layout.ts";
 import { KeyspaceError } from "../../entries/errors.ts";
 import type { LiveEntries } from "../../entries/live-entries.ts";
 import type { EntryRef } from "../../entries/ports.ts";
@@ -83,7 +83,7 @@ export class FieldCalendar {
   /** Throws TREE_BROKEN if a tree is corrupt. Returns the number of pages. */
   checkPages(): number {
     let pages = 0;
-    for (let database = 0; database < SHELVES; database += 1) {
+    for (let database = 0; database < PARTITIONS; database += 1) {
       const page = this.#pages.lookup(calendarPage(database));
       if (page === 0) continue;
       const isWhole = this.#pages.live.store.entries.valueLength(page) === TREE_ROOT_BYTES;
@@ -97,7 +97,7 @@ export class FieldCalendar {
 
   /** Throws TREE_BROKEN unless each record names a hash and its earliest deadline. All trees must already be validated. */
   checkListings(earliestOf: (ref: EntryRef) => number): void {
-    for (let database = 0; database < SHELVES; database += 1) {
+    for (let database = 0; database < PARTITIONS; database += 1) {
       this.#checkListings(database, earliestOf);
     }
   }

@@ -15,7 +15,10 @@ import { STREAM_HEAD_BYTES, STREAM_TYPE_BYTE, StreamHead } from "./stream-head.t
 import type { StreamTrees } from "./stream-trees.ts";
 
 /** Returns false if no stream needed repair or one cannot be repaired. The caller must validate everything again afterwards. */
-export function mendStaleStreams({ live, pages }: CollectionEntries, trees: StreamTrees): boolean {
+export function repairStaleStreams(
+  { live, pages }: CollectionEntries,
+  trees: StreamTrees,
+): boolean {
   const { entries, index } = live.store;
   const stale: StreamHead[] = [];
   const unclaimed = allPages(pages);

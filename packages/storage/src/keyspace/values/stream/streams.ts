@@ -6,7 +6,7 @@ import type { ByteRange, EntryRef } from "../../entries/ports.ts";
 import { TreeCursor } from "../../pages/tree-cursor.ts";
 import type { CollectionEntries } from "../collection-entries.ts";
 import type { PagedValue } from "../paged-value.ts";
-import { mendStaleStreams } from "./stale-streams.ts";
+import { repairStaleStreams } from "./stale-streams.ts";
 import { StreamGroup } from "./stream-group.ts";
 import { STREAM_HEAD_BYTES, STREAM_TYPE_BYTE, StreamHead } from "./stream-head.ts";
 import { STREAM_ID_BYTES, type StreamId } from "./stream-id.ts";
@@ -53,8 +53,8 @@ export class Streams {
   }
 
   /** Tries to repair streams after a restore failed validation (stale-streams.ts). Returns false if that does not help. */
-  mendStale(): boolean {
-    return mendStaleStreams(this.#entries, this.#trees);
+  repairStale(): boolean {
+    return repairStaleStreams(this.#entries, this.#trees);
   }
 
   has(id: StreamId): boolean {

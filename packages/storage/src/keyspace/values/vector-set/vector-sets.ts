@@ -29,7 +29,7 @@ const NO_BYTES = Buffer.alloc(0);
 const NO_RANGE: ByteRange = { buffer: NO_BYTES, start: 0, end: 0 };
 
 /** A listener for external indexes. They can discover new elements by their higher IDs, but must be notified of removals. */
-export interface ElementHearer {
+export interface ElementListener {
   /** The element was removed, or its vector was replaced under a new ID. Not called when a whole set is deleted. */
   elementRemoved(uid: number, id: number): void;
   /** The keyspace was cleared, so `uid` values will be reused. */
@@ -37,7 +37,7 @@ export interface ElementHearer {
 }
 
 export class VectorSets implements VectorForm {
-  hearer: ElementHearer | null = null;
+  changeListener: ElementListener | null = null;
   readonly paged: PagedValue;
 
   /** The ID and location of the current element. */
@@ -181,7 +181,7 @@ export class VectorSets implements VectorForm {
       if (attribute === null) kept = this.#copyAttribute();
       if (this.attributeStart < this.attributeEnd) head.attributes -= 1;
       rows.removeFound(head.rows);
-      this.hearer?.elementRemoved(head.uid, this.id);
+      this.changeListener?.elementRemoved(head.uid, this.id);
     }
     if (kept.start < kept.end) head.attributes += 1;
     head.newestId += 1;
@@ -212,7 +212,7 @@ export class VectorSets implements VectorForm {
     const head = this.#head;
     if (this.attributeStart < this.attributeEnd) head.attributes -= 1;
     this.#trees.rows.removeFound(head.rows);
-    this.hearer?.elementRemoved(head.uid, this.id);
+    this.changeListener?.elementRemoved(head.uid, this.id);
     this.#trees.names.delete(head.names, name, start, end);
     head.write(this.#entries.live);
     if (head.rows.count === 0) this.#entries.remove(head.ref);

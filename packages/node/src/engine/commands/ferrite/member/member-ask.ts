@@ -70,7 +70,11 @@ export function readWait(
  * Requests a change and replies with its state once it is accepted, or with `waitMs` once it has finished or timed out.
  * A rejected change is an error.
  */
-export function askChange(context: LaterContext, write: OperatorMemberWrite, waitMs: number): void {
+export function requestMemberChange(
+  context: LaterContext,
+  write: OperatorMemberWrite,
+  waitMs: number,
+): void {
   const { membership } = context.server.replica;
   propose(context, { write, blocks: waitMs > 0 }, (answer, changeId) => {
     const until = waitMs > 0 ? "over" : "accepted";
@@ -86,14 +90,17 @@ export function askChange(context: LaterContext, write: OperatorMemberWrite, wai
 }
 
 /** Runs REMOVE, PROMOTE or DEMOTE: `name [WAIT ms]`. */
-export function askAboutMember(context: LaterContext, kind: "remove" | "promote" | "demote"): void {
+export function runMemberChange(
+  context: LaterContext,
+  kind: "remove" | "promote" | "demote",
+): void {
   const name = readName(context, 2);
   if (name === null) return;
   const options = readOptions(context, { known: { WAIT: "value" }, startAt: 3 });
   if (options === null) return;
   const waitMs = readWait(context, options);
   if (waitMs === null) return;
-  askChange(
+  requestMemberChange(
     context,
     { write: "change", kind, name, newcomer: null, address: null, asLearner: false },
     waitMs,

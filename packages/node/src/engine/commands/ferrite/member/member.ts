@@ -7,8 +7,8 @@ import { NOT_AN_INTEGER } from "../../error-texts.ts";
 import { replyHelp } from "../../registry/help.ts";
 import { replyFacts } from "../facts-reply.ts";
 import {
-  askAboutMember,
-  askChange,
+  runMemberChange,
+  requestMemberChange,
   isName,
   NOT_A_NAME,
   propose,
@@ -85,7 +85,7 @@ const memberAdd: EdgeCommand = edge("ferrite.member|add", "ferrite", {
     const waitMs = readWait(context, options);
     if (waitMs === null) return;
     const asLearner = options.has("LEARNER");
-    askChange(
+    requestMemberChange(
       context,
       { write: "change", kind: "add", name, newcomer: null, address, asLearner },
       waitMs,
@@ -109,7 +109,7 @@ const memberRemove: EdgeCommand = edge("ferrite.member|remove", "ferrite", {
   needsLevel: BASE_LEVEL,
   flags: ["admin", "noscript", "stale"],
   arguments: [arg("name", "string"), optional(arg("milliseconds", "integer", "WAIT"))],
-  run: (context) => askAboutMember(context, "remove"),
+  run: (context) => runMemberChange(context, "remove"),
 });
 
 /**
@@ -138,7 +138,7 @@ const memberReplace: EdgeCommand = edge("ferrite.member|replace", "ferrite", {
     if (newcomer !== null && !isName(newcomer)) return context.reply.error(NOT_A_NAME);
     const waitMs = readWait(context, options);
     if (waitMs === null) return;
-    askChange(
+    requestMemberChange(
       context,
       { write: "change", kind: "replace", name, newcomer, address: null, asLearner: false },
       waitMs,
@@ -156,7 +156,7 @@ const memberPromote: EdgeCommand = edge("ferrite.member|promote", "ferrite", {
   needsLevel: BASE_LEVEL,
   flags: ["admin", "noscript", "stale"],
   arguments: [arg("name", "string"), optional(arg("milliseconds", "integer", "WAIT"))],
-  run: (context) => askAboutMember(context, "promote"),
+  run: (context) => runMemberChange(context, "promote"),
 });
 
 /** FERRITE.MEMBER DEMOTE name [WAIT ms] */
@@ -169,7 +169,7 @@ const memberDemote: EdgeCommand = edge("ferrite.member|demote", "ferrite", {
   needsLevel: BASE_LEVEL,
   flags: ["admin", "noscript", "stale"],
   arguments: [arg("name", "string"), optional(arg("milliseconds", "integer", "WAIT"))],
-  run: (context) => askAboutMember(context, "demote"),
+  run: (context) => runMemberChange(context, "demote"),
 });
 
 const PRIORITY_MAX = 100;
@@ -207,7 +207,7 @@ const memberCancel: EdgeCommand = edge("ferrite.member|cancel", "ferrite", {
   arity: 2,
   needsLevel: BASE_LEVEL,
   flags: ["admin", "noscript", "stale"],
-  run: (context) => askChange(context, { write: "cancel" }, 0),
+  run: (context) => requestMemberChange(context, { write: "cancel" }, 0),
 });
 
 const LINES: readonly string[] = [

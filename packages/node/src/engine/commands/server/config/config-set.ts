@@ -41,7 +41,7 @@ export const configSet: EdgeCommand = edge("config|set", "server", {
       pairs.push([argv.latin1(index), argv.utf8(index + 1)]);
     }
     const blocked = context.server.audit.refusal();
-    if (blocked !== null && !isWayOut(pairs)) return reply.error(blocked);
+    if (blocked !== null && !isAuditPolicyChange(pairs)) return reply.error(blocked);
     const preparing = context.server.settings.prepare(pairs);
     if (preparing !== null) return setPrepared(context, pairs, preparing);
     if (ofCluster(context.server, pairs).length === 0) return finish(context, reply, pairs);
@@ -58,7 +58,9 @@ function setPrepared(context: LaterContext, pairs: Pairs, preparing: Promise<str
   const { server, client } = context;
   const answer = answerLater(context);
   void preparing
-    .then(async (problem) => problem ?? (await agree({ server, client }, ofCluster(server, pairs))))
+    .then(
+      async (problem) => problem ?? (await replicate({ server, client }, ofCluster(server, pairs))),
+    )
     .then((problem) => {
       answer((reply) => {
         if (problem === null || isIncomplete(problem))
@@ -70,7 +72,7 @@ function setPrepared(context: LaterContext, pairs: Pairs, preparing: Promise<str
 }
 
 /** An administrator must be able to change `audit-on-failure` while the audit log is unwritable. */
-function isWayOut(pairs: Pairs): boolean {
+function isAuditPolicyChange(pairs: Pairs): boolean {
   return pairs.every(([name]) => name.toLowerCase() === "audit-on-failure");
 }
 
@@ -93,7 +95,7 @@ function setInCluster(context: LaterContext, pairs: Pairs): void {
   const problem = server.settings.check(pairs);
   if (problem !== null) return finish(context, context.reply, pairs);
   const answer = answerLater(context);
-  void agree({ server, client }, ofCluster(server, pairs)).then((errorText) => {
+  void replicate({ server, client }, ofCluster(server, pairs)).then((errorText) => {
     answer((reply) => {
       if (errorText === null || isIncomplete(errorText))
         finish({ server, client }, reply, pairs, errorText);
@@ -112,13 +114,13 @@ function withoutPassword(pair: Pairs[number]): Pairs[number] {
  * Changes the cluster-wide settings together and then the ACL settings, up to the first failure. A change that reached
  * only some shards does not count as a failure.
  */
-async function agree(
+async function replicate(
   { server, client }: Pick<LaterContext, "server" | "client">,
   pairs: Pairs,
 ): Promise<string | null> {
   const ofUsers = pairs.filter(([name]) => isOfUsers(name));
   let incomplete =
-    ofUsers.length < pairs.length ? await agreeOnSettings({ server, client }, pairs) : null;
+    ofUsers.length < pairs.length ? await replicateSettings({ server, client }, pairs) : null;
   if (incomplete !== null && !isIncomplete(incomplete)) return incomplete;
   for (const [name, value] of ofUsers) {
     const errorText =
@@ -134,7 +136,7 @@ async function agree(
   return incomplete;
 }
 
-async function agreeOnSettings(
+async function replicateSettings(
   { server, client }: Pick<LaterContext, "server" | "client">,
   pairs: Pairs,
 ): Promise<string | null> {

@@ -12,7 +12,7 @@ import {
 import type { KeyContext } from "../../command.ts";
 import { WRONG_TYPE } from "../../error-texts.ts";
 import { findKeyToRead } from "../../lookup.ts";
-import { FIRST_OWN_PLACE, OWN_READERS_MAX, setHas, WALKED_PLACE } from "../../set-readers.ts";
+import { FIRST_OWN_READER, OWN_READERS_MAX, setHas, ITERATION_READER } from "../../set-readers.ts";
 
 export interface ScoredSource {
   readonly length: number;
@@ -44,15 +44,15 @@ export function openSources(
       return null;
     }
     const at = sources.length;
-    if (at >= OWN_READERS_MAX) sources.push(new LaterSource(keyspace, ref, type === ValueType.Set));
+    if (at >= OWN_READERS_MAX) sources.push(new LazySource(keyspace, ref, type === ValueType.Set));
     else if (type === ValueType.SortedSet) sources.push(new SortedSetSource(keyspace, ref));
-    else sources.push(new SetSource(keyspace.sets.open(ref, FIRST_OWN_PLACE + at)));
+    else sources.push(new SetSource(keyspace.sets.open(ref, FIRST_OWN_READER + at)));
   }
   return sources;
 }
 
 /** A source beyond `OWN_READERS_MAX`, which holds a reader only while it is iterated. */
-class LaterSource implements ScoredSource {
+class LazySource implements ScoredSource {
   readonly length: number;
   readonly #keyspace: KeyspaceApi;
   readonly #ref: EntryRef;
@@ -76,7 +76,7 @@ class LaterSource implements ScoredSource {
 
   next(): boolean {
     this.#walked ??= this.#isSet
-      ? new SetSource(this.#keyspace.sets.open(this.#ref, WALKED_PLACE))
+      ? new SetSource(this.#keyspace.sets.open(this.#ref, ITERATION_READER))
       : new SortedSetSource(this.#keyspace, this.#ref);
     if (this.#walked.next()) return true;
     this.#walked = null;

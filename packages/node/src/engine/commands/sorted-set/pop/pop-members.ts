@@ -4,7 +4,7 @@ import { KeyEvent } from "../../key-event.ts";
 import { SYNTAX_ERROR } from "../../error-texts.ts";
 import { parseInteger } from "../../arguments/integer.ts";
 import { findOfType, OTHER_TYPE } from "../../lookup.ts";
-import { tellRemoval } from "../../removal-events.ts";
+import { reportElementRemoval } from "../../removal-events.ts";
 import { replyMembers, type MemberForm } from "../member-reply.ts";
 
 export type PoppedEnd = "lowest" | "highest";
@@ -57,5 +57,5 @@ export function popMembers(
     sortedSets.removeRange(ref, { from, to: from + count });
   }
   const event = isReverse ? "zpopmax" : "zpopmin";
-  tellRemoval(context, index, KeyEvent.SortedSet, event, count === length);
+  reportElementRemoval(context, index, KeyEvent.SortedSet, event, count === length);
 }

@@ -6,7 +6,7 @@ import type { KeyContext, ReadCommand, WriteCommand, WriteContext } from "../../
 import { seekCost } from "../../costs.ts";
 import { KeyEvent } from "../../key-event.ts";
 import { findOfType, findOfTypeToRead, OTHER_TYPE } from "../../lookup.ts";
-import { tellRemoval } from "../../removal-events.ts";
+import { reportElementRemoval } from "../../removal-events.ts";
 import { rangeRemovalCost } from "./costs.ts";
 import { parseNames, parseRanks, parseScores, type FindRange } from "./range-bounds.ts";
 
@@ -35,7 +35,7 @@ function removeRange(context: WriteContext, find: FindRange | string, event: str
   const range = ref === 0 ? { from: 0, to: 0 } : find(keyspace, ref, false);
   if (range.to > range.from) {
     const left = keyspace.sortedSets.removeRange(ref, range);
-    tellRemoval(context, 1, KeyEvent.SortedSet, event, left === 0);
+    reportElementRemoval(context, 1, KeyEvent.SortedSet, event, left === 0);
   }
   reply.integer(Math.max(range.to - range.from, 0));
 }
