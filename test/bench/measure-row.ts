@@ -2,7 +2,7 @@ import type { Measurement, Round, Row, Side } from "./rows/row.ts";
 import type { PeerSet } from "./peers/peer-set.ts";
 import type { BenchSettings } from "./settings.ts";
 import { median } from "./statistics.ts";
-import { PeerSwitch } from "./turns.ts";
+import { PeerSwitch } from "./peer-switch.ts";
 
 export interface RoundResult {
   readonly ours: Measurement;

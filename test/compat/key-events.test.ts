@@ -7,10 +7,10 @@ import { scaled } from "../depth.ts";
 import { Evaluator } from "../../packages/node/test/engine/commands/evaluator.ts";
 import { readReply } from "../../packages/node/test/engine/commands/reply-tree.ts";
 import { CommandGenerator, type Profile } from "./command-generator.ts";
-import { explainKeyEvents } from "./explained-news.ts";
-import { RecordedKeyEvents, type KeyEvents } from "./key-news.ts";
+import { explainKeyEvents } from "./explained-key-events.ts";
+import { RecordedKeyEvents, type KeyEvents } from "./recorded-key-events.ts";
 import { Prng } from "./prng.ts";
-import { RedisKeyEvents } from "./redis-news.ts";
+import { RedisKeyEvents } from "./redis-key-events.ts";
 import { installedVersion, missingRedis, startRedis, type RedisServer } from "./redis-server.ts";
 import { encodeWords } from "./requests.ts";
 

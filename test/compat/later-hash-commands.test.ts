@@ -5,9 +5,9 @@
 import { expect, test } from "vitest";
 import { scaled } from "../depth.ts";
 import { Evaluator } from "../../packages/node/test/engine/commands/evaluator.ts";
-import { RecordedKeyEvents } from "./key-news.ts";
+import { RecordedKeyEvents } from "./recorded-key-events.ts";
 import { Prng } from "./prng.ts";
-import { RedisKeyEvents } from "./redis-news.ts";
+import { RedisKeyEvents } from "./redis-key-events.ts";
 import { missingRedis8, startRedis8 } from "./redis-server.ts";
 import { encodeWords } from "./requests.ts";
 import { TableTarget } from "./table-target.ts";

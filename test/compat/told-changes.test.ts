@@ -7,7 +7,7 @@ import { expect, test } from "vitest";
 import { scaled } from "../depth.ts";
 import { Evaluator } from "../../packages/node/test/engine/commands/evaluator.ts";
 import { CommandGenerator, type Profile } from "./command-generator.ts";
-import { ALL_KEYS, RecordedKeyEvents, type KeyEvents } from "./key-news.ts";
+import { ALL_KEYS, RecordedKeyEvents, type KeyEvents } from "./recorded-key-events.ts";
 import { Prng } from "./prng.ts";
 import { encodeWords } from "./requests.ts";
 

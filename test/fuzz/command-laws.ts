@@ -10,7 +10,7 @@ import { valueDigest } from "../../packages/node/src/engine/commands/debug/conte
 import { Evaluator } from "../../packages/node/test/engine/commands/evaluator.ts";
 import { readReply } from "../../packages/node/test/engine/commands/reply-tree.ts";
 import { CollectedBytes, finish } from "../../packages/storage/test/keyspace/snapshot-taking.ts";
-import { ALL_KEYS, RecordedKeyEvents } from "../compat/key-news.ts";
+import { ALL_KEYS, RecordedKeyEvents } from "../compat/recorded-key-events.ts";
 import { encodeWords } from "../compat/requests.ts";
 import { KEYS } from "./described-requests.ts";
 import { sha1 } from "../../packages/node/src/platform/os/sha1.ts";

@@ -2,7 +2,7 @@ import { expect, it, vi } from "vitest";
 import { MOMENT_MS, REST_MOMENTS } from "../../packages/node/src/platform/os/idle-gc.ts";
 import { measureRow } from "../bench/measure-row.ts";
 import { PeerSet, type PeerName } from "../bench/peers/peer-set.ts";
-import { wakeupRows } from "../bench/rows/handover-rows.ts";
+import { wakeupRows } from "../bench/rows/wakeup-rows.ts";
 import type { Side } from "../bench/rows/row.ts";
 import { fullSettings } from "../bench/settings.ts";
 

@@ -12,7 +12,7 @@ import { parseArgs } from "node:util";
 import { ALL_FAULTS_WITHIN_SEEDS, COMMON_FAULTS, RARE_FAULTS } from "./fault-kinds.ts";
 import { keptSeeds } from "./kept-seeds.ts";
 import { shrink } from "./shrink.ts";
-import { newTally, runInProcesses, type Tally } from "./side-by-side.ts";
+import { newTally, runInProcesses, type Tally } from "./parallel-runs.ts";
 import { CANARIES } from "./world/canary.ts";
 import type { SimulationOptions, SimulationResult } from "./world/simulation.ts";
 import { simulate } from "./world/world.ts";

@@ -2,7 +2,7 @@
 /** The entry point of `ferrite`. It does the work that must happen before the rest of the program is loaded. */
 import { setFlagsFromString } from "node:v8";
 import { releaseProblem } from "./node-release.ts";
-import { reexecWithRuntimeOptions, resetYoungGenerationOption } from "./start/begin-anew.ts";
+import { reexecWithRuntimeOptions, resetYoungGenerationOption } from "./start/reexec.ts";
 import { useCompiledCode } from "./start/compiled-code.ts";
 
 const problem = releaseProblem(process.versions.node);

@@ -17,26 +17,26 @@ import { EntryPool } from "./engine/state-machine/entry-pool.ts";
 
 export { AclLog } from "./security/authorization/acl-log.ts";
 export { createAccess, type Access } from "./security/authorization/create-access.ts";
-export { SemanticCacheIndex } from "./search/semantic-cache/answer-index.ts";
+export { SemanticCacheIndex } from "./search/semantic-cache/cache-index.ts";
 export {
   cacheEntryKey,
   readCacheEntryKey,
   type CacheNamespace,
-} from "./search/semantic-cache/answer-place.ts";
+} from "./search/semantic-cache/cache-namespace.ts";
 export type { SemanticCacheError } from "./search/semantic-cache/errors.ts";
 export { isCurrent } from "./security/encryption-at-rest/disk-files.ts";
 export { TrackedSnapshots } from "./security/encryption-at-rest/tracked-snapshots.ts";
 export { AuditOff } from "./security/audit/audit-off.ts";
 export type { EvictionPolicy } from "./engine/commands/agreed-settings.ts";
 export { commandCatalogue } from "./engine/commands/registry/catalogue.ts";
-export { UNSUPPORTED_COMMANDS } from "./engine/commands/registry/foreseen-commands.ts";
-export { SemanticCacheCounts } from "./server/http/semantic-cache/answer-counts.ts";
+export { UNSUPPORTED_COMMANDS } from "./engine/commands/registry/unsupported-commands.ts";
+export { SemanticCacheCounts } from "./server/http/semantic-cache/cache-counts.ts";
 export {
   readNeighbourhood,
   readNewCacheEntry,
   readQuestion,
-} from "./server/http/semantic-cache/answer-requests.ts";
-export { SemanticCacheService } from "./server/http/semantic-cache/answer-service.ts";
+} from "./server/http/semantic-cache/cache-requests.ts";
+export { SemanticCacheService } from "./server/http/semantic-cache/cache-service.ts";
 export type {
   SemanticCacheBackend,
   CacheCaller,
@@ -76,12 +76,15 @@ export {
   NO_PROGRESS,
   type ApplyProgress,
 } from "./cluster/replica/safe-mode/apply-progress.ts";
-export { comparePositions, type CommandPosition } from "./cluster/replica/safe-mode/log-place.ts";
+export {
+  comparePositions,
+  type CommandPosition,
+} from "./cluster/replica/safe-mode/command-position.ts";
 export { withoutCommand } from "./cluster/replica/safe-mode/logged-command.ts";
 export { SafeMode } from "./cluster/replica/safe-mode/safe-mode.ts";
 export { loadVotes, saveVotes } from "./app/startup/safe-mode/state-files.ts";
 export { BatchReader } from "./engine/state-machine/batch.ts";
-export { replayOlderLog } from "./cluster/replica/backlog/replay-left.ts";
+export { replayOlderLog } from "./cluster/replica/backlog/older-log-replay.ts";
 export { restoreSnapshot } from "./cluster/replica/snapshots/snapshot-installer.ts";
 export { StateMachine } from "./engine/state-machine/state-machine.ts";
 export type { ApplyListener } from "./engine/state-machine/apply-listener.ts";

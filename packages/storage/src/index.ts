@@ -47,7 +47,7 @@ export type { Damage } from "./disk/errors.ts";
 export { lockDataDirectory } from "./disk/files/data-directory.ts";
 export type { DataDirectoryLock } from "./disk/files/data-directory.ts";
 export { writeFileDurably } from "./disk/files/durable-file.ts";
-export { reserveSpareSpace } from "./disk/files/spare-room.ts";
+export { reserveSpareSpace } from "./disk/files/spare-space.ts";
 export type { LogOptions } from "./disk/log/log-options.ts";
 export { NodeFileSystem } from "./disk/files/node-file-system.ts";
 export { WorkerLogWriter, openLog } from "./disk/writer/worker-log-writer.ts";

@@ -1,6 +1,6 @@
 /** The semantic cache load: 50 clients insert entries, and one client queries. */
 import { LatencyHistogram } from "../load/latency-histogram.ts";
-import { HttpConnection, postRequest } from "./http-line.ts";
+import { HttpConnection, postRequest } from "./http-connection.ts";
 import { embeddingAt, type Embeddings } from "./made-embeddings.ts";
 
 const INSERTING_CLIENTS = 50;

@@ -13,7 +13,7 @@ import { parseArgs } from "node:util";
 import { threadTimes } from "../budget/thread-times.ts";
 import { startFerrite } from "../peers/ferrite.ts";
 import { infoField } from "../peers/peer.ts";
-import { untilServersIdle } from "../peers/until-at-rest.ts";
+import { untilServersIdle } from "../peers/until-idle.ts";
 import { askAnswers, insertAnswers, type Hits } from "./answer-load.ts";
 import { answersMetric, httpPortOf } from "./http-port.ts";
 import { makeEmbeddings, type Embeddings } from "./made-embeddings.ts";

@@ -2,7 +2,7 @@
 import { TestCluster } from "../../e2e/harness/cluster.ts";
 import type { Peer } from "../peers/peer.ts";
 import { startReplicatedRedis } from "../peers/redis.ts";
-import { DelayProxy, type Delay } from "./delay-line.ts";
+import { DelayProxy, type Delay } from "./delay-proxy.ts";
 
 export type DistantPeer = Pick<Peer, "ports" | "stop">;
 

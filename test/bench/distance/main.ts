@@ -14,8 +14,8 @@ import type { LoadJob, LoadResult } from "../load/job.ts";
 import { runLoad } from "../load/run-load.ts";
 import { fullSettings } from "../settings.ts";
 import { median } from "../statistics.ts";
-import { PeerSwitch } from "../turns.ts";
-import type { Delay } from "./delay-line.ts";
+import { PeerSwitch } from "../peer-switch.ts";
+import type { Delay } from "./delay-proxy.ts";
 import { startDistantFerrite, startDistantRedis, type DistantPeer } from "./distant-peers.ts";
 import { roundTripMs } from "./round-trip.ts";
 

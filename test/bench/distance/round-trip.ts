@@ -2,7 +2,7 @@
 import { once } from "node:events";
 import { connect, createServer, type AddressInfo } from "node:net";
 import { median } from "../statistics.ts";
-import { DelayProxy, type Delay } from "./delay-line.ts";
+import { DelayProxy, type Delay } from "./delay-proxy.ts";
 
 const TRIPS = 31;
 

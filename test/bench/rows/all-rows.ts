@@ -4,7 +4,7 @@ import { bareRows } from "./bare-rows.ts";
 import { collectionRows } from "./collection-rows.ts";
 import { footprintRows } from "./footprint-rows.ts";
 import { gapRows } from "./gap-rows.ts";
-import { wakeupRows } from "./handover-rows.ts";
+import { wakeupRows } from "./wakeup-rows.ts";
 import { largeValueRows } from "./large-value-rows.ts";
 import { memoryRows } from "./memory-rows.ts";
 import { messageRows } from "./message-rows.ts";

@@ -1,5 +1,5 @@
 /** The SET, GET and BLPOP rows with bare nodes (`bare/node-main.ts`) instead of Ferrite: the upper bound for Node.js. */
-import { blpopRowsOf } from "./handover-rows.ts";
+import { blpopRowsOf } from "./wakeup-rows.ts";
 import { readRowsOf } from "./read-rows.ts";
 import type { Row } from "./row.ts";
 import { setRowsOf } from "./write-rows.ts";

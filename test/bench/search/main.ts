@@ -11,7 +11,7 @@ import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { embeddingAt, makeEmbeddings } from "../answers/made-embeddings.ts";
 import { startSingleFerrite } from "../peers/single-ferrite.ts";
-import { untilServersIdle } from "../peers/until-at-rest.ts";
+import { untilServersIdle } from "../peers/until-idle.ts";
 import { bytesOf, SearchedSet, vsim, type Words } from "../vector-sets/searched-set.ts";
 import { trueNearestTen } from "../vector-sets/true-nearest-ten.ts";
 import { SearchedIndex } from "./searched-index.ts";

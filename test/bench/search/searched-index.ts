@@ -2,7 +2,7 @@
 import { encodeRequest } from "../../../packages/node/src/engine/resp/multibulk.ts";
 import { RawClient } from "../../../packages/node/test/server/redis/support/raw-client.ts";
 import { infoField, waitUntil } from "../peers/peer.ts";
-import { untilServersIdle } from "../peers/until-at-rest.ts";
+import { untilServersIdle } from "../peers/until-idle.ts";
 import { processorMsAt, type Words } from "../vector-sets/searched-set.ts";
 
 const WRITES_AT_ONCE = 500;

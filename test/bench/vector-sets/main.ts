@@ -17,7 +17,7 @@ import { waitUntil } from "../peers/peer.ts";
 import { respCall } from "../peers/resp-call.ts";
 import { ServerProcess } from "../peers/server-process.ts";
 import { startSingleFerrite } from "../peers/single-ferrite.ts";
-import { untilServersIdle } from "../peers/until-at-rest.ts";
+import { untilServersIdle } from "../peers/until-idle.ts";
 import { SearchedSet, type Searches } from "./searched-set.ts";
 import { trueNearestTen } from "./true-nearest-ten.ts";
 

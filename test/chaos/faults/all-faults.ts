@@ -1,6 +1,6 @@
 import { ChaosError } from "../errors.ts";
 import { badDisks } from "./bad-disks.ts";
-import { badLinks } from "./bad-lines.ts";
+import { badLinks } from "./bad-links.ts";
 import { clocks } from "./clocks.ts";
 import { crashes } from "./crashes.ts";
 import { damage } from "./damage.ts";

@@ -1,7 +1,7 @@
 /** One proxied connection between two nodes, with a separate condition for each direction. */
 import { connect, type Socket } from "node:net";
 import type { LinkCondition } from "./link-conditions.ts";
-import { ProxiedStream } from "./passage.ts";
+import { ProxiedStream } from "./proxied-stream.ts";
 
 export interface ProxiedEnds {
   readonly from: number;

@@ -1,5 +1,5 @@
 /** Runs every command on a page of the manual, from top to bottom. */
-import { manualMismatch } from "./broken-word.ts";
+import { manualMismatch } from "./manual-mismatch.ts";
 import type { Answer, Machine } from "./machine.ts";
 import { shownCommands, type ShownCommand } from "./shown-commands.ts";
 

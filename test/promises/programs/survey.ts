@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { devWords, freeClusterPorts, LaunchedFerrite, type Ports } from "../launch.ts";
-import { runReleasedPrograms, type Printed } from "./programs-of-then.ts";
+import { runReleasedPrograms, type Printed } from "./released-programs.ts";
 import type { Surface } from "./surface.ts";
 import { surveyCommandLine } from "./survey-command-line.ts";
 import { surveyExports } from "./survey-exports.ts";

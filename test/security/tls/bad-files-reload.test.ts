@@ -5,7 +5,7 @@
 import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
 import { until } from "../../e2e/harness/cluster.ts";
 import { RespError } from "../../e2e/harness/resp-client.ts";
-import { writeSecret } from "./support/authority-room.ts";
+import { writeSecret } from "./support/test-authority.ts";
 import {
   BAD_FILES,
   putEncryptedPair,

@@ -16,7 +16,7 @@ import {
 } from "../../../packages/node/test/platform/tls/der-maker.ts";
 import { until } from "../../e2e/harness/cluster.ts";
 import type { RespClient, RespValue } from "../../e2e/harness/resp-client.ts";
-import type { ClientFiles } from "./support/authority-room.ts";
+import type { ClientFiles } from "./support/test-authority.ts";
 import { TlsCluster } from "./tls-cluster.ts";
 
 const NODES = [0, 1, 2];

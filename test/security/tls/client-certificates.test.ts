@@ -18,7 +18,7 @@ import { until } from "../../e2e/harness/cluster.ts";
 import { RawClient } from "../../e2e/harness/raw-client.ts";
 import { RespClient } from "../../e2e/harness/resp-client.ts";
 import { REFUSED } from "./support/attempt.ts";
-import type { TestAuthority, ClientFiles } from "./support/authority-room.ts";
+import type { TestAuthority, ClientFiles } from "./support/test-authority.ts";
 import { TlsCluster } from "./tls-cluster.ts";
 
 const NODES = [0, 1, 2];

@@ -9,7 +9,7 @@ import { until } from "../../e2e/harness/cluster.ts";
 import { findProgram, runProgram } from "../../e2e/harness/program.ts";
 import { RawClient } from "../../e2e/harness/raw-client.ts";
 import { attempt } from "./support/attempt.ts";
-import type { ClientFiles } from "./support/authority-room.ts";
+import type { ClientFiles } from "./support/test-authority.ts";
 import { sClient, skipOpenssl, type HandshakeOptions } from "./support/openssl.ts";
 import { TlsCluster } from "./tls-cluster.ts";
 

@@ -24,7 +24,7 @@ import { until } from "../../e2e/harness/cluster.ts";
 import { RawClient } from "../../e2e/harness/raw-client.ts";
 import { RawPeer, helloOf } from "../../e2e/peers/raw-peer.ts";
 import { attempt } from "./support/attempt.ts";
-import type { ClientFiles } from "./support/authority-room.ts";
+import type { ClientFiles } from "./support/test-authority.ts";
 import { sClient, skipOpenssl } from "./support/openssl.ts";
 import { TlsCluster } from "./tls-cluster.ts";
 

@@ -12,7 +12,7 @@ import {
 import { pause, until } from "../../e2e/harness/cluster.ts";
 import { RawClient } from "../../e2e/harness/raw-client.ts";
 import { attempt } from "./support/attempt.ts";
-import { TestAuthority, writeSecret, type ClientFiles } from "./support/authority-room.ts";
+import { TestAuthority, writeSecret, type ClientFiles } from "./support/test-authority.ts";
 import { fingerprintOf, shownBy } from "./support/shown-certificate.ts";
 import { getOverTls, TlsCluster } from "./tls-cluster.ts";
 

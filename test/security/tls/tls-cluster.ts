@@ -12,7 +12,7 @@ import { TestCluster, until, type TestClusterOptions } from "../../e2e/harness/c
 import { freePorts } from "../../e2e/harness/free-ports.ts";
 import { RespClient, RespError, type RespValue } from "../../e2e/harness/resp-client.ts";
 import { attempt } from "./support/attempt.ts";
-import { TestAuthority, writeSecret } from "./support/authority-room.ts";
+import { TestAuthority, writeSecret } from "./support/test-authority.ts";
 import type { Place } from "./support/bad-files.ts";
 import {
   auditRecords,

@@ -1,11 +1,11 @@
 /** Adds the final disk contents to the trace, checks them for plaintext, and tests that bit flips are detected. */
 import { crc32 } from "node:zlib";
-import { undetectedCorruption } from "../invariants/damage-is-told.ts";
+import { undetectedCorruption } from "../invariants/corruption-is-detected.ts";
 import { valuesInTheClear } from "../invariants/nothing-in-the-clear.ts";
 import type { Canary } from "./canary.ts";
 import type { Prng } from "./prng.ts";
 import type { SimNode } from "./sim-node.ts";
-import type { Tracer } from "./telling.ts";
+import type { Tracer } from "./tracer.ts";
 
 export function checkDisks(
   nodes: readonly SimNode[],

@@ -1,5 +1,5 @@
 /** Reads the final values of the clients' keys from one node, after all nodes have converged. */
-import type { FinalValues } from "../oracle/judge.ts";
+import type { FinalValues } from "../oracle/check-record.ts";
 import { COUNTERS } from "./counted-keys.ts";
 import { GROWING_KEYS, itemsOf, textOf } from "./growing-keys.ts";
 import { askNode } from "./node-reader.ts";

@@ -4,7 +4,7 @@ import { ElectionSafety } from "../invariants/election-safety.ts";
 import { LeaderAppendOnly } from "../invariants/leader-append-only.ts";
 import { LeaseCoversCommits } from "../invariants/lease-covers-commits.ts";
 import { LogMatching } from "../invariants/log-matching.ts";
-import { MonotonicReads } from "../invariants/no-way-back.ts";
+import { MonotonicReads } from "../invariants/monotonic-reads.ts";
 import { OneChangeAtATime } from "../invariants/one-change-at-a-time.ts";
 import { SaneIndexes } from "../invariants/sane-indexes.ts";
 import { VotesInBounds } from "../invariants/votes-in-bounds.ts";

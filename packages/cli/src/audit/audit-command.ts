@@ -6,7 +6,7 @@ import { askMembers, findMembers } from "../status/members.ts";
 import { wholeNumber } from "../connection/connection-options.ts";
 import { auditSearch } from "./audit-search.ts";
 import { auditVerify } from "./audit-verify.ts";
-import { AuditLogFollower } from "./followed-trails.ts";
+import { AuditLogFollower } from "./audit-log-follower.ts";
 import { connectionFlags, withNode, type NodeFlags } from "./node-options.ts";
 import { readNewest } from "./read-records.ts";
 import { mergeByTime, recordText, type RecordView } from "./record-view.ts";

@@ -9,7 +9,7 @@ import { CliError } from "../errors.ts";
 import { bytesText } from "../terminal/progress-line.ts";
 import type { World } from "../world.ts";
 import { ArchiveBackups } from "./archive-backups.ts";
-import { backupLocation, type BackupLocation } from "./backup-place.ts";
+import { backupLocation, type BackupLocation } from "./backup-location.ts";
 import { BackupSources } from "./backup-source.ts";
 import { readInterval, repeat, untilStopped } from "./backup-schedule.ts";
 import { KEY_VARIABLE, secretForWriting, type KeyFlags } from "./backup-secret.ts";

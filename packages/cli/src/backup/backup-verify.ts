@@ -6,7 +6,7 @@ import { printable } from "../terminal/table.ts";
 import type { World } from "../world.ts";
 import type { ArchiveSecrets } from "./archive-secrets.ts";
 import { siblingName } from "./backup-names.ts";
-import { readPlace } from "./backup-place.ts";
+import { readPlace } from "./backup-location.ts";
 import type { Restored } from "./restore-source.ts";
 import { SOURCE_HELP, withSourceOptions, type SourceFlags } from "./source-options.ts";
 

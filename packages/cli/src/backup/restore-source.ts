@@ -11,7 +11,7 @@ import { CliError } from "../errors.ts";
 import type { World } from "../world.ts";
 import { ArchiveSecrets } from "./archive-secrets.ts";
 import { namedBackups } from "./backup-names.ts";
-import { backupLocation, readPlace } from "./backup-place.ts";
+import { backupLocation, readPlace } from "./backup-location.ts";
 import type { BackupStore } from "./backup-store.ts";
 import { backupsOfCluster } from "./cluster-choice.ts";
 import { namedParts } from "./log-names.ts";

@@ -2,7 +2,7 @@
 import { openBackup, type BackupHeader, type OpenBackup } from "@ferrite/node/backup";
 import { CliError } from "../errors.ts";
 import { siblingName } from "./backup-names.ts";
-import type { FoundBackup } from "./backup-place.ts";
+import type { FoundBackup } from "./backup-location.ts";
 
 export interface KnownPart {
   readonly header: BackupHeader;

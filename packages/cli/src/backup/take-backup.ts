@@ -5,7 +5,7 @@ import { CliError } from "../errors.ts";
 import { ProgressLine } from "../terminal/progress-line.ts";
 import type { World } from "../world.ts";
 import { backupName, namedBackups, siblingName, type NamedBackup } from "./backup-names.ts";
-import type { BackupLocation } from "./backup-place.ts";
+import type { BackupLocation } from "./backup-location.ts";
 import type { BackupSources } from "./backup-source.ts";
 import type { BackupStore } from "./backup-store.ts";
 import { reportStored, type HeldBackup } from "./held-backup.ts";

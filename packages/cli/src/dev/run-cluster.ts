@@ -26,7 +26,7 @@ import {
   type PlannedNode,
   FURTHER_PORTS,
 } from "./plan.ts";
-import { requireFreeFolderAndPorts } from "./room-check.ts";
+import { requireFreeFolderAndPorts } from "./conflict-check.ts";
 
 /** The polling interval for reporting leader changes. */
 const WATCH_INTERVAL_MS = 1000;

@@ -21,7 +21,7 @@ import type { World } from "../world.ts";
 import { clusterChecks, joinCheck } from "./cluster-checks.ts";
 import { of, type Finding } from "./diagnosis.ts";
 import { answerOf, examineNode, type ExaminedMember } from "./examined-node.ts";
-import { withConnectionOptions } from "./same-way.ts";
+import { withConnectionOptions } from "./suggested-commands.ts";
 import { safeModeCheck } from "./safe-mode-check.ts";
 
 /** Longer than an election takes. */

@@ -1,7 +1,7 @@
 /** `ferrite export`: writes the cluster's keys to an RDB file that Redis can load. */
 import { Command } from "commander";
 import { withConnection, type ConnectionFlags } from "../connection/connection-options.ts";
-import { backupLocation } from "../backup/backup-place.ts";
+import { backupLocation } from "../backup/backup-location.ts";
 import { withSourceOptions, type SourceFlags } from "../backup/source-options.ts";
 import { CliError } from "../errors.ts";
 import { bytesText } from "../terminal/progress-line.ts";

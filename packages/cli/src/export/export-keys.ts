@@ -2,7 +2,7 @@
 import { openBackup, readStateKeys, type StateKey, skippedKeysNoun } from "@ferrite/node/backup";
 import { rdbPieces, type WrittenKey, OLDEST_REDIS } from "@ferrite/node/rdb";
 import { withCliErrors } from "../backup/backup-problem.ts";
-import { readPlace } from "../backup/backup-place.ts";
+import { readPlace } from "../backup/backup-location.ts";
 import { ArchiveSecrets } from "../backup/archive-secrets.ts";
 import type { SourceFlags } from "../backup/source-options.ts";
 import { BackupSources } from "../backup/backup-source.ts";

@@ -5,13 +5,13 @@
 import type { ConnectionFlags } from "../connection/connection-options.ts";
 import type { Requester } from "../connection/node-session.ts";
 import type { OpenSessionOptions } from "../connection/operator-login.ts";
-import { endSession, type RetryingSession } from "../connection/patient-session.ts";
+import { endSession, type RetryingSession } from "../connection/retrying-session.ts";
 import { readFields } from "../connection/reply-fields.ts";
 import { findShards } from "../connection/shard-discovery.ts";
 import { CliError } from "../errors.ts";
 import type { World } from "../world.ts";
 import { DATABASES } from "./limits.ts";
-import { openImportSession } from "./open-patiently.ts";
+import { openImportSession } from "./import-session.ts";
 import { ShardRouter } from "./shard-router.ts";
 
 export class DatabaseSessions {

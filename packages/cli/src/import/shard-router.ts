@@ -3,7 +3,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { hasSlot, slotOf } from "@ferrite/node/slots";
 import type { ConnectionFlags } from "../connection/connection-options.ts";
 import { Requester } from "../connection/node-session.ts";
-import { endSession, RetryingSession } from "../connection/patient-session.ts";
+import { endSession, RetryingSession } from "../connection/retrying-session.ts";
 import { RespError, type RespValue, type Word } from "../connection/resp-value.ts";
 import {
   openShardSession,
@@ -14,7 +14,7 @@ import {
 import { readShardList } from "../connection/shard-list.ts";
 import { CliError } from "../errors.ts";
 import type { World } from "../world.ts";
-import { BYTES } from "./open-patiently.ts";
+import { BYTES } from "./import-session.ts";
 
 /** A node redirects as soon as it has given slots away, and its map names their new owner a little later. */
 const REDIRECT_DELAY_MS = 50;

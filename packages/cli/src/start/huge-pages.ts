@@ -3,7 +3,7 @@
  * miss the TLB; with huge pages, finding one of a million keys takes a third less CPU time.
  *
  * In madvise mode, the kernel provides them on request, and glibc requests them if a tunable is set at process start
- * (begin-anew.ts). Redis advises against them because of copy-on-write after a fork, but a node never forks to save.
+ * (reexec.ts). Redis advises against them because of copy-on-write after a fork, but a node never forks to save.
  */
 import { readFileSync } from "node:fs";
 

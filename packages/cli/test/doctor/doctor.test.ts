@@ -6,7 +6,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, it, onTestFinished } from "vitest";
 import { ensureDevelopmentCertificates } from "../../src/certs/index.ts";
-import { withConnectionOptions } from "../../src/doctor/same-way.ts";
+import { withConnectionOptions } from "../../src/doctor/suggested-commands.ts";
 import { run } from "../../src/program.ts";
 import { FakeWorld } from "../fixtures/fake-world.ts";
 import { OneNode, type Answer } from "../user/one-node.ts";

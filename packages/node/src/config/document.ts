@@ -1,6 +1,6 @@
 /** Generates docs/reference/configuration.md from the table of settings. */
 import { FIXED_SETTINGS, shownFixed } from "./redis/fixed-settings.ts";
-import { IGNORED_DIRECTIVES } from "./redis/idle-directives.ts";
+import { IGNORED_DIRECTIVES } from "./redis/ignored-directives.ts";
 import {
   environmentName,
   listedNames,

@@ -5,7 +5,7 @@
 import type { ConfigProblem } from "./config-error.ts";
 import { didYouMean } from "./did-you-mean.ts";
 import type { RenamedCommand, UserLine } from "./node-config.ts";
-import { RedisOnlyDirectives } from "./redis/leftovers.ts";
+import { RedisOnlyDirectives } from "./redis/redis-only-directives.ts";
 import { SETTINGS, settingNames, type Setting, type SettingField } from "./schema.ts";
 
 export type Origin = "default" | "file" | "environment" | "flag";

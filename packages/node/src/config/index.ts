@@ -10,7 +10,7 @@ export { formatHostPort, parseHostPort, type HostPort } from "./host-port.ts";
 export type { NodeConfig, HostFacts } from "./node-config.ts";
 export { parseConfig, type ParsedConfig } from "./parse-config.ts";
 export { readConfigFile } from "./file/read-config-file.ts";
-export { REDIS_DIRECTIVES } from "./redis/leftovers.ts";
+export { REDIS_DIRECTIVES } from "./redis/redis-only-directives.ts";
 export {
   acceptedNames,
   fieldOfName,

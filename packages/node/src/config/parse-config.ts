@@ -8,7 +8,7 @@ import { foundersOf, hasPeersOrSeeds } from "./founders.ts";
 import type { HostFacts, NodeConfig } from "./node-config.ts";
 import { isNodeName } from "./kinds/network-kinds.ts";
 import { outputBufferFields } from "./output-buffers.ts";
-import { resolvePaths } from "./place-paths.ts";
+import { resolvePaths } from "./resolve-paths.ts";
 import { defaultOf, fieldOfName } from "./schema.ts";
 import { PEER_FRAME_OVERHEAD_BYTES } from "./table/cluster-settings.ts";
 import { collectSettings, type CollectedSettings, type ConfigSources } from "./sources.ts";

@@ -9,7 +9,7 @@ import { rewriteConfigFile } from "./rewrite-config-file.ts";
 import type { OutputBufferLimits } from "./kinds/output-buffer-kind.ts";
 import type { NodeConfig } from "./node-config.ts";
 import { outputBufferFields, outputBufferLimitsOf } from "./output-buffers.ts";
-import { resolvePath, baseDirectoriesFor, type ResolvedPath } from "./place-paths.ts";
+import { resolvePath, baseDirectoriesFor, type ResolvedPath } from "./resolve-paths.ts";
 import { FIXED_SETTINGS, fixedSetting } from "./redis/fixed-settings.ts";
 import { fieldOfName, settingNames, SETTINGS, type Setting, type SettingField } from "./schema.ts";
 import { shownValue } from "./show.ts";

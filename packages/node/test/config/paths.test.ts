@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import type { HostFacts } from "../../src/config/node-config.ts";
-import { PATH_FIELDS } from "../../src/config/place-paths.ts";
+import { PATH_FIELDS } from "../../src/config/resolve-paths.ts";
 import { SETTINGS } from "../../src/config/schema.ts";
 import { configOf, file, flags, HOST, refusalOf } from "./support/given.ts";
 

@@ -23,9 +23,9 @@ import { ReadFreshness } from "./invariants/read-freshness.ts";
 import { RefusedStaysOut } from "./invariants/refused-stays-out.ts";
 import { StateMachineSafety } from "./invariants/state-machine-safety.ts";
 import type { NetworkSetup } from "./network-setup.ts";
-import { damageMaybe, drawMembers, drawPriorities } from "./misfortunes.ts";
+import { damageMaybe, drawMembers, drawPriorities } from "./node-faults.ts";
 import type { Invariant } from "./observer.ts";
-import { CALM, drawFaultRates, type FaultRates } from "./weather.ts";
+import { CALM, drawFaultRates, type FaultRates } from "./fault-rates.ts";
 
 const NAMES = ["a", "b", "c", "d", "e"];
 /** Beyond this many messages in flight, the network drops the oldest. */

@@ -11,7 +11,7 @@ import {
 } from "../../../../packages/node/test/platform/tls/certificate-maker.ts";
 import { sequence } from "../../../../packages/node/test/platform/tls/der-maker.ts";
 import type { Use } from "../tls-cluster.ts";
-import { writeSecret, type TestAuthority } from "./authority-room.ts";
+import { writeSecret, type TestAuthority } from "./test-authority.ts";
 
 /** The certificate and key files of one node for one use. */
 export interface Place {

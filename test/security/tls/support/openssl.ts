@@ -1,7 +1,7 @@
 /** Handshakes with `openssl s_client`, an independent TLS client. */
 import { spawn } from "node:child_process";
 import { findProgram } from "../../../e2e/harness/program.ts";
-import type { ClientFiles } from "./authority-room.ts";
+import type { ClientFiles } from "./test-authority.ts";
 
 const OPENSSL = findProgram("openssl");
 /** With CI=true a missing program is a failure, else the tests are skipped. */

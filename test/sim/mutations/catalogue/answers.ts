@@ -1,12 +1,12 @@
 /** Defects that make the semantic cache return deleted entries, miss existing ones or cross namespaces. */
 import { inAnswers, type Mutation } from "../mutation.ts";
 
-const INDEX = "packages/node/src/search/semantic-cache/answer-index.ts";
+const INDEX = "packages/node/src/search/semantic-cache/cache-index.ts";
 const FEEDER = "packages/node/src/search/semantic-cache/vector-feeder.ts";
 const FOLLOWER = "packages/node/src/search/follower/key-follower.ts";
-const SEARCH = "packages/node/src/search/semantic-cache/answer-search.ts";
-const PLACE = "packages/node/src/search/semantic-cache/answer-place.ts";
-const SERVICE = "packages/node/src/server/http/semantic-cache/answer-service.ts";
+const SEARCH = "packages/node/src/search/semantic-cache/cache-search.ts";
+const PLACE = "packages/node/src/search/semantic-cache/cache-namespace.ts";
+const SERVICE = "packages/node/src/server/http/semantic-cache/cache-service.ts";
 
 const SOURCE = "The index says what the keyspace has now, and nothing else";
 

@@ -67,7 +67,7 @@ export const crashLoops: readonly Mutation[] = [
     source: "A skip is not a log entry",
     patches: [
       {
-        file: `${REPLICA}/snapshots/snapshot-keeper.ts`,
+        file: `${REPLICA}/snapshots/snapshot-manager.ts`,
         find: "safeMode?.admitAll(entries) ?? ",
         replace: "",
       },

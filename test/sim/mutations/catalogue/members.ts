@@ -3,7 +3,7 @@ import { inScenario, type Mutation } from "../mutation.ts";
 
 const BOOTSTRAP = "packages/node/src/cluster/transport/bootstrap/bootstrap.ts";
 const HEADER = "packages/node/src/engine/state-machine/state-header.ts";
-const SEATS = "packages/node/src/engine/membership/seats.ts";
+const SEATS = "packages/node/src/engine/membership/member-lists.ts";
 const TABLE = "packages/node/src/engine/membership/members-table.ts";
 const WANTED = "packages/node/src/engine/membership/wanted-configuration.ts";
 

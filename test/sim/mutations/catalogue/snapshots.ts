@@ -4,7 +4,7 @@ import { inFaults, inScenario, type Mutation } from "../mutation.ts";
 const FORMAT = "packages/node/src/engine/state-machine/snapshot-format.ts";
 const FOLLOWER = "packages/raft/src/follower.ts";
 const INSTALLER = "packages/node/src/cluster/replica/snapshots/snapshot-installer.ts";
-const KEEPER = "packages/node/src/cluster/replica/snapshots/snapshot-keeper.ts";
+const KEEPER = "packages/node/src/cluster/replica/snapshots/snapshot-manager.ts";
 const HEADER = "packages/node/src/engine/state-machine/state-header.ts";
 const RECEIVER = "packages/raft/src/snapshot-receiver.ts";
 const SEGMENTED = "packages/storage/src/disk/log/segmented-log.ts";

@@ -6,7 +6,7 @@ const IN_APPLY = "packages/node/src/engine/state-machine/commands-in-apply.ts";
 const PROPOSALS = "packages/node/src/cluster/replica/writes/proposals.ts";
 const SESSIONS = "packages/node/src/engine/state-machine/sessions.ts";
 const CHECK = "packages/node/src/engine/state-machine/write-check.ts";
-const APPLIED = "packages/node/src/cluster/replica/writes/applied-side.ts";
+const APPLIED = "packages/node/src/cluster/replica/writes/applied-state.ts";
 
 export const writes: readonly Mutation[] = [
   {

@@ -13,7 +13,7 @@ import { CommittedEntries } from "../../invariants/committed-entries.ts";
 import { ElectionSafety } from "../../invariants/election-safety.ts";
 import { LeaderAppendOnly } from "../../invariants/leader-append-only.ts";
 import { LogMatching } from "../../invariants/log-matching.ts";
-import { MonotonicReads } from "../../invariants/no-way-back.ts";
+import { MonotonicReads } from "../../invariants/monotonic-reads.ts";
 import { SaneIndexes } from "../../invariants/sane-indexes.ts";
 import { Violation, type Invariant } from "../../invariants/observer.ts";
 import { checkHistory } from "../../oracle/check-history.ts";

@@ -5,10 +5,10 @@
  */
 import { APPLICATIONS_LEVEL } from "@ferrite/node/simulation";
 import { checkAnswers, type AnswerOperation } from "../../../checkers/answers.ts";
-import { MicrotaskRunner } from "../promise-turns.ts";
+import { MicrotaskRunner } from "../microtask-runner.ts";
 import type { SimNode } from "../sim-node.ts";
-import { CacheRequestTracker, type CacheClientsOptions } from "./answer-askings.ts";
-import { KnownCacheEntries } from "./answer-book.ts";
+import { CacheRequestTracker, type CacheClientsOptions } from "./request-tracker.ts";
+import { KnownCacheEntries } from "./known-entries.ts";
 import {
   insertRequest,
   invalidateRequest,

@@ -18,7 +18,7 @@ import {
   placeOf,
   placesAsked,
 } from "./answer-bodies.ts";
-import type { KnownCacheEntries } from "./answer-book.ts";
+import type { KnownCacheEntries } from "./known-entries.ts";
 import type { NodeSemanticCache } from "./node-answers.ts";
 
 export interface CacheResult {

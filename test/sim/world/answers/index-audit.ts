@@ -1,9 +1,9 @@
 /** Checks, after the nodes have converged, that each semantic cache index matches its keyspace exactly. */
 import { readCacheEntryKey } from "@ferrite/node/simulation";
-import type { MicrotaskRunner } from "../promise-turns.ts";
+import type { MicrotaskRunner } from "../microtask-runner.ts";
 import type { SimNode } from "../sim-node.ts";
 import { nameOf, PLACES } from "./answer-bodies.ts";
-import { answerKeysOn } from "./answer-book.ts";
+import { answerKeysOn } from "./known-entries.ts";
 import type { NodeSemanticCache } from "./node-answers.ts";
 
 /** One query per dimension that clients use, because vectors of other dimensions are not compared. */

@@ -10,7 +10,7 @@ import { copyFile, checkFile, type CopyOptions } from "../copy-file.ts";
 import { ImportReport } from "../import-report.ts";
 import { runLibraryCommand } from "../library-writer.ts";
 import { DatabaseSessions } from "../database-sessions.ts";
-import { BYTES } from "../open-patiently.ts";
+import { BYTES } from "../import-session.ts";
 import { ChangeFeed, type ChangedKey } from "./change-feed.ts";
 import { CommandKeys } from "./changed-keys.ts";
 import { ReplicaLink, type ReplicationPosition } from "./replica-link.ts";

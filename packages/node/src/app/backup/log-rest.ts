@@ -1,6 +1,6 @@
 /** Splits a log at a command: returns the entries before it, or describes the discarded remainder. */
 import type { Entry } from "@ferrite/raft";
-import type { CommandPosition } from "../../cluster/replica/safe-mode/log-place.ts";
+import type { CommandPosition } from "../../cluster/replica/safe-mode/command-position.ts";
 import {
   describeCommand,
   openCommands,

@@ -12,7 +12,7 @@ import { Settings } from "../../config/settings.ts";
 import { PRIORITY_DEFAULT } from "../../engine/membership/limits.ts";
 import type { Member } from "../../engine/membership/member.ts";
 import type { MembersSnapshot } from "../../engine/membership/member-schema.ts";
-import { repairPaths } from "../../cluster/disk-repair/places.ts";
+import { repairPaths } from "../../cluster/disk-repair/paths.ts";
 import { SnapshotTaker } from "../../cluster/replica/snapshots/snapshot-taker.ts";
 import { persistGenesis } from "../startup/identity/genesis-file.ts";
 import { persistIdentity } from "../startup/identity/identity.ts";

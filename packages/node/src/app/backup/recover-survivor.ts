@@ -3,7 +3,7 @@ import { lockDataDirectory, NodeFileSystem, type DataDirectoryLock } from "@ferr
 import type { Logger } from "pino";
 import type { NodeConfig } from "../../config/node-config.ts";
 import { isHalfRecovered, recoveredDirectory } from "../startup/identity/half-recovered.ts";
-import { clearUnfinished, finishSwap } from "./exchange.ts";
+import { clearUnfinished, finishSwap } from "./swap-files.ts";
 import type { CommandPosition, LogRest } from "./log-rest.ts";
 import { writeNewCluster } from "./new-cluster.ts";
 import { readSlowRest, readSurvivor, type DiskParts, type Survivor } from "./survivor.ts";

@@ -11,7 +11,7 @@ import type { Logger } from "pino";
 import type { NodeConfig } from "../../config/node-config.ts";
 import { Settings } from "../../config/settings.ts";
 import type { Genesis } from "../../engine/membership/member.ts";
-import { repairPaths } from "../../cluster/disk-repair/places.ts";
+import { repairPaths } from "../../cluster/disk-repair/paths.ts";
 import { initialConfiguration } from "../../cluster/replica/options.ts";
 import { loadGenesis, type GenesisOwner } from "../startup/identity/genesis-file.ts";
 import { storedIdentity } from "../startup/identity/identity.ts";

@@ -2,7 +2,7 @@
  * `rename-command`. It affects only this node's clients; the Raft log, ACL rules and the audit log use the original
  * names.
  */
-import { UNSUPPORTED_COMMANDS } from "../../engine/commands/registry/foreseen-commands.ts";
+import { UNSUPPORTED_COMMANDS } from "../../engine/commands/registry/unsupported-commands.ts";
 import type { CommandTable } from "../../engine/commands/registry/table.ts";
 import { didYouMean } from "../../config/did-you-mean.ts";
 import type { RenamedCommand } from "../../config/node-config.ts";

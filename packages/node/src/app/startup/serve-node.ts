@@ -5,11 +5,11 @@
 import { randomInt } from "node:crypto";
 import type { FileSystem } from "@ferrite/storage";
 import type { Logger } from "pino";
-import { SemanticCacheIndex } from "../../search/semantic-cache/answer-index.ts";
+import { SemanticCacheIndex } from "../../search/semantic-cache/cache-index.ts";
 import type { AtRestService } from "../../security/encryption-at-rest/at-rest-service.ts";
 import type { AuditService } from "../../security/audit/audit-service.ts";
 import { AGREED_FIELDS } from "../../engine/commands/agreed-settings.ts";
-import type { ShutdownView } from "../../engine/commands/views/ending-view.ts";
+import type { ShutdownView } from "../../engine/commands/views/shutdown-view.ts";
 import type { CommandTable } from "../../engine/commands/registry/table.ts";
 import { ElementIndex } from "../../search/vector-set-index/element-index.ts";
 import { startDocumentIndexes } from "./wiring/node-documents.ts";
@@ -28,9 +28,9 @@ import { RECOVERY_POLL_INTERVAL_MS } from "../../security/user-recovery/recovery
 import { systemClock } from "../../server/redis/clock.ts";
 import { serveGatheredReads } from "../../server/redis/dispatch/gathered-read.ts";
 import { RespServer } from "../../server/redis/server.ts";
-import { clientLimitProblem } from "./wiring/client-places.ts";
+import { clientLimitProblem } from "./wiring/client-limits.ts";
 import { clientTls } from "./wiring/client-tls.ts";
-import { CLOCK_NOTICE_INTERVAL_MS, ClockNotice } from "./serving-notice.ts";
+import { CLOCK_NOTICE_INTERVAL_MS, ClockNotice } from "./log-notices.ts";
 import { firstLevelRaised } from "./first-level.ts";
 import { beginSettings } from "./first-settings.ts";
 import { pauseAtDeparture, waitForReturnedElements, type Draining } from "./shutdown/draining.ts";

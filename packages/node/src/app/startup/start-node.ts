@@ -8,7 +8,7 @@ import { createCommandTable } from "../../engine/commands/all-commands.ts";
 import type { NodeConfig } from "../../config/node-config.ts";
 import { Settings } from "../../config/settings.ts";
 import { RepairError } from "../../cluster/disk-repair/errors.ts";
-import { renewalPaths } from "../../cluster/disk-repair/places.ts";
+import { renewalPaths } from "../../cluster/disk-repair/paths.ts";
 import { beginRenewal, finishRenewal } from "../../cluster/disk-repair/renewal.ts";
 import type { NodeHandle, StartNodeOptions } from "./node-handle.ts";
 import { checkSyslogFiles } from "../../security/audit/create-audit-trail.ts";
@@ -18,8 +18,8 @@ import { checkLiveness, LOG_WORKER_REPLY_MS_MAX } from "../../server/http/livene
 import { collectWhenIdle } from "../../platform/os/idle-gc.ts";
 import { openFilesMax } from "../../platform/os/open-files.ts";
 import { makeGlobalsPlain } from "../../platform/os/plain-globals.ts";
-import { ShutdownCommand, NodeShutdown } from "./shutdown/ending.ts";
-import { withinOpenFiles } from "./wiring/client-places.ts";
+import { ShutdownCommand, NodeShutdown } from "./shutdown/node-shutdown.ts";
+import { withinOpenFiles } from "./wiring/client-limits.ts";
 import { Draining } from "./shutdown/draining.ts";
 import { wasRestored } from "./identity/genesis-file.ts";
 import { checkRecoveredFits } from "./identity/settings-fit.ts";
@@ -39,7 +39,7 @@ import { Parts } from "./shutdown/parts.ts";
 import { namesForClients } from "./renamed-commands.ts";
 import { followReplay, StartProgress } from "./boot/start-progress.ts";
 import { serveNode } from "./serve-node.ts";
-import { announceServing } from "./serving-notice.ts";
+import { announceServing } from "./log-notices.ts";
 import { NodeSafeMode } from "./safe-mode/node-safe-mode.ts";
 
 /** The interval for checking whether a single node has applied its log. */

@@ -9,7 +9,7 @@ import {
 import { formatHostPort, type HostPort } from "../../config/host-port.ts";
 import type { ServerLogger } from "../../platform/logging/server-logger.ts";
 import type { ProbeContact, ProbeLinks } from "../../engine/membership/probe-links.ts";
-import { AddressCache } from "./address-book.ts";
+import { AddressCache } from "./address-cache.ts";
 import { BlockedMembers } from "./blocked-members.ts";
 import { BusyNotifier, type BusyThread } from "./busy-notifier.ts";
 import { createProbeCounters, type ProbeCounters } from "./counters.ts";
@@ -17,7 +17,7 @@ import { DatagramPort } from "./datagram-port.ts";
 import { KeyRotation } from "./key-rotation.ts";
 import { KeyRing } from "./key-ring.ts";
 import { MEMBER_DATAGRAMS_PER_SECOND_MAX, TURN_MS } from "./limits.ts";
-import { CheckSchedule } from "./look-times.ts";
+import { CheckSchedule } from "./check-schedule.ts";
 import type { ProbeMessage } from "./message.ts";
 import { FixedWindowCounter } from "../../platform/os/fixed-window-counter.ts";
 import { Prober, type FollowedLeader, type ProberOptions } from "./prober.ts";

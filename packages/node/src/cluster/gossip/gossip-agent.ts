@@ -20,10 +20,10 @@ import type {
   NetworkEvents,
   Neighbour,
 } from "./network.ts";
-import { decodeGossipUpdate, encodeGossipUpdate } from "./news-codec.ts";
-import { isNewer } from "./news.ts";
-import type { Announcement, GossipUpdate, Stamp, Suspicion } from "./news.ts";
-import { intervalsFor } from "./pace.ts";
+import { decodeGossipUpdate, encodeGossipUpdate } from "./update-codec.ts";
+import { isNewer } from "./updates.ts";
+import type { Announcement, GossipUpdate, Stamp, Suspicion } from "./updates.ts";
+import { intervalsFor } from "./intervals.ts";
 import { TrickleTimer, type GossipClock } from "./trickle-timer.ts";
 
 /** Why a member's message was dropped. */

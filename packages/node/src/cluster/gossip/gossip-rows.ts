@@ -7,7 +7,7 @@ import type {
 } from "../../engine/commands/views/gossip-view.ts";
 import type { IntroducedMember } from "../../engine/membership/membership-ports.ts";
 import type { NodeIdentity } from "../../engine/membership/member.ts";
-import { intervalsFor } from "./pace.ts";
+import { intervalsFor } from "./intervals.ts";
 import type { GossipReport } from "./thread-messages.ts";
 
 /** A live member publishes once per interval. One message may be lost, but two in a row rarely are. */

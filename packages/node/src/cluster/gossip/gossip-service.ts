@@ -17,7 +17,7 @@ import type {
 } from "../../engine/membership/membership-ports.ts";
 import type { NodeIdentity } from "../../engine/membership/member.ts";
 import { gossipRows } from "./gossip-rows.ts";
-import type { Suspicion } from "./news.ts";
+import type { Suspicion } from "./updates.ts";
 import type {
   FromGossipThread,
   GossipReport,

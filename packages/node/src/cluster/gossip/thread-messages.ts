@@ -6,7 +6,7 @@ import type { MemberFacts } from "../../engine/commands/views/gossip-view.ts";
 import type { IntroducedMember } from "../../engine/membership/membership-ports.ts";
 import type { DropReason, MemberGossipState } from "./gossip-agent.ts";
 import type { NetworkCounters } from "./network.ts";
-import type { Suspicion } from "./news.ts";
+import type { Suspicion } from "./updates.ts";
 
 export interface GossipThreadData {
   readonly self: { readonly id: string; readonly incarnation: number };

@@ -2,7 +2,7 @@
  * The Trickle timer (RFC 6206). It fires at a random time in the second half of an interval, which doubles while
  * nothing changes and resets after a change. Updates therefore spread quickly, and a stable cluster sends little.
  */
-import type { Intervals } from "./pace.ts";
+import type { Intervals } from "./intervals.ts";
 
 export interface GossipClock {
   /** A monotonic clock. */

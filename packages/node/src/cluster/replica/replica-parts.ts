@@ -5,13 +5,13 @@ import { uuidBytes, uuidText } from "../../engine/state-machine/batch.ts";
 import { NO_POOL, type EntryPool } from "../../engine/state-machine/entry-pool.ts";
 import type { StateMachine } from "../../engine/state-machine/state-machine.ts";
 import type { WriteClient } from "../../engine/state-machine/write-client.ts";
-import { AppliedState } from "./writes/applied-side.ts";
+import { AppliedState } from "./writes/applied-state.ts";
 import { departing } from "../../engine/membership/member-record.ts";
 import { AbsentNodes } from "./blocking/absent-nodes.ts";
 import { BlockedReads } from "./blocking/blocked-reads.ts";
 import { BlockedWrites } from "./blocking/blocked-writes.ts";
 import { ReplicatedAnchors } from "./audit-anchors.ts";
-import { AppendBackpressure } from "./backlog/intake-pace.ts";
+import { AppendBackpressure } from "./backlog/append-backpressure.ts";
 import { LogRetention } from "./backlog/log-retention.ts";
 import { StoredEntries } from "./backlog/stored-entries.ts";
 import { BusyTime } from "./busy-time.ts";
@@ -20,7 +20,7 @@ import { CopyCounts } from "./copy-counts.ts";
 import { DiskStepDowns } from "./disk/disk-step-downs.ts";
 import { DiskWatch, diskWatchOptions } from "./disk/disk-watch.ts";
 import { EntryWriter } from "./writes/entry-writer.ts";
-import { TransferRequests } from "./handovers.ts";
+import { TransferRequests } from "./transfer-requests.ts";
 import { FOLLOWER_LEASES_LEVEL } from "../../engine/feature-level.ts";
 import { FollowerLease } from "./reads/follower-lease.ts";
 import { LeaseGrants } from "./reads/lease-grants.ts";
@@ -28,7 +28,7 @@ import { LeaseReads } from "./reads/lease-reads.ts";
 import { SlowHolders } from "./reads/slow-holders.ts";
 import { LogicalClock } from "./logical-clock.ts";
 import { MajorityClock } from "./majority-clock.ts";
-import { PubSubRelay } from "./message-post.ts";
+import { PubSubRelay } from "./pubsub-relay.ts";
 import {
   raftOptions,
   REQUEST_ID_START_MAX,
@@ -36,7 +36,7 @@ import {
   type ReplicaPorts,
 } from "./options.ts";
 import { Outgoing } from "./outgoing.ts";
-import { PeerMessageRouter } from "./peer-mail.ts";
+import { PeerMessageRouter } from "./peer-message-router.ts";
 import { DurationCounts } from "../../platform/os/duration-counts.ts";
 import { Proposals } from "./writes/proposals.ts";
 import { LinearizableReads } from "./reads/reads.ts";
@@ -48,7 +48,7 @@ import { ReplicatedSettings } from "./settings/replicated-settings.ts";
 import { ReplicatedMembers } from "./members/replicated-members.ts";
 import { Rounds } from "./rounds.ts";
 import { ServiceState } from "./service-state.ts";
-import { SnapshotManager } from "./snapshots/snapshot-keeper.ts";
+import { SnapshotManager } from "./snapshots/snapshot-manager.ts";
 import type { StateChecks } from "./checks/state-checks.ts";
 import type { PeerPayload } from "./transport.ts";
 import { UsersAccess } from "./users/users-access.ts";

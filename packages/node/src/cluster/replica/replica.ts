@@ -24,7 +24,7 @@ import type { KeyChangeListener } from "../../engine/state-machine/key-changes.t
 import type { StateMachine } from "../../engine/state-machine/state-machine.ts";
 import { NO_CHANGE } from "../../engine/state-machine/waiting-writes.ts";
 import type { WriteClient } from "../../engine/state-machine/write-client.ts";
-import type { AppliedState } from "./writes/applied-side.ts";
+import type { AppliedState } from "./writes/applied-state.ts";
 import type { LeaseReads } from "./reads/lease-reads.ts";
 import type { ReplicaLimits, ReplicaOptions, ReplicaPorts } from "./options.ts";
 import type { DurationCounts } from "../../platform/os/duration-counts.ts";
@@ -32,7 +32,7 @@ import type { Proposals } from "./writes/proposals.ts";
 import type { ReadRunner } from "./reads/read-runner.ts";
 import type { LinearizableReads } from "./reads/reads.ts";
 import { InternalClient } from "./internal-client.ts";
-import { isPubSubMessage } from "./message-post.ts";
+import { isPubSubMessage } from "./pubsub-relay.ts";
 import { ReplicaParts } from "./replica-parts.ts";
 import { leaderQuietMs, ticksUntilDue } from "./idle-schedule.ts";
 import type { Rounds } from "./rounds.ts";

@@ -46,7 +46,7 @@ export type PeerPayload =
   | { readonly kind: "appliedQuery"; readonly index: number }
   /** The sender has applied the log up to `index`, or will accept no credentials until it has. */
   | { readonly kind: "appliedAnswer"; readonly index: number }
-  /** Asks the leader for a leadership change, to be attempted for `timeoutMs` (handovers.ts). */
+  /** Asks the leader for a leadership change, to be attempted for `timeoutMs` (transfer-requests.ts). */
   | {
       readonly kind: "leadershipAsk";
       readonly requestId: number;
@@ -105,7 +105,7 @@ export interface MessageWord {
 export type EvictionWord =
   /** To the leader: the sender's maxmemory, which it has nearly reached. */
   | { readonly kind: "memoryLimit"; readonly bytes: number }
-  /** The leader asks how recently or often these keys were used on the receiver (use-question.ts). */
+  /** The leader asks how recently or often these keys were used on the receiver (usage-query.ts). */
   | { readonly kind: "useQuestion"; readonly requestId: number; readonly question: Uint8Array }
   /** `answer` is empty if the query could not be evaluated. */
   | { readonly kind: "useAnswer"; readonly requestId: number; readonly answer: Uint8Array };

@@ -6,7 +6,7 @@ import { Glob } from "@ferrite/acl";
 import { isThere, readTextFileSync, TextFileError } from "../../platform/files/index.ts";
 import { ConfigError } from "../config-error.ts";
 import type { HostFacts } from "../node-config.ts";
-import { resolvePath } from "../place-paths.ts";
+import { resolvePath } from "../resolve-paths.ts";
 import { readLines, type Directive } from "./conf-file.ts";
 import type { ConfigFile, Included } from "./read-directives.ts";
 

@@ -27,7 +27,7 @@ export interface ValueKind<T> {
   readonly quotesWords?: true;
   /** Further lines and sources are appended to the earlier value instead of replacing it. */
   readonly addsUp?: true;
-  /** The value is a file or directory, which place-paths.ts resolves. */
+  /** The value is a file or directory, which resolve-paths.ts resolves. */
   readonly isPath?: true;
   parse(text: string): Parsed<T>;
   print(value: T): string;
@@ -247,7 +247,7 @@ export const percentiles: ValueKind<readonly number[]> = {
   print: (value) => value.join(" "),
 };
 
-/** A file or directory; null when empty. place-paths.ts resolves relative paths and `~`. */
+/** A file or directory; null when empty. resolve-paths.ts resolves relative paths and `~`. */
 export const path: ValueKind<string | null> = {
   label: "path",
   range: "",

@@ -1,5 +1,5 @@
 /** Checks the certificates that a running node uses, or those in the files of a stopped node. */
-import { endsSoon, NOTICE_DAYS, type Validity } from "../../platform/tls/end-notice.ts";
+import { endsSoon, NOTICE_DAYS, type Validity } from "../../platform/tls/expiry-notice.ts";
 import { inspectCredentials } from "../../platform/tls/inspect.ts";
 import type { CredentialHealth, CredentialUse } from "../../platform/tls/live-credentials.ts";
 import type { TlsFiles } from "../../platform/tls/source.ts";

@@ -3,7 +3,7 @@ import type { CheckResult } from "../../engine/commands/views/checkup-view.ts";
 import type { NodeConfig } from "../../config/node-config.ts";
 import { peerTlsFiles } from "../../config/tls-files.ts";
 import { isThisMachine, toSet, type CheckedNode } from "./checked-node.ts";
-import { fileRightChecks } from "./file-rights.ts";
+import { fileRightChecks } from "./permission-checks.ts";
 import { error, good, manual, warning } from "./results.ts";
 import { userChecks } from "./user-checks.ts";
 

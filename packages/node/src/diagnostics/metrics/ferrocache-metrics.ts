@@ -3,7 +3,7 @@
  * omitted, because they contain tenant names and metrics need no authentication.
  */
 import { Registry } from "prom-client";
-import type { SemanticCacheCounts } from "../../server/http/semantic-cache/answer-counts.ts";
+import type { SemanticCacheCounts } from "../../server/http/semantic-cache/cache-counts.ts";
 import { counter, gauge, histogram, registerMetrics } from "./metric.ts";
 
 export interface FerrocacheMetricsSource {

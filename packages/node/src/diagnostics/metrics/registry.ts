@@ -18,7 +18,7 @@ import {
   type SearchMetricsSource,
   type ElementIndexMetricsSource,
 } from "./search-metrics.ts";
-import type { SemanticCacheCounts } from "../../server/http/semantic-cache/answer-counts.ts";
+import type { SemanticCacheCounts } from "../../server/http/semantic-cache/cache-counts.ts";
 import {
   atRestMetrics,
   backupMetrics,

@@ -2,8 +2,8 @@
 import type { Metric } from "prom-client";
 import { gauge, histogram, counter, counterBy } from "./metric.ts";
 import type { DurationCounts } from "../../platform/os/duration-counts.ts";
-import type { SemanticCacheFacts } from "../../search/semantic-cache/answers-view.ts";
-import type { SemanticCacheCounts } from "../../server/http/semantic-cache/answer-counts.ts";
+import type { SemanticCacheFacts } from "../../search/semantic-cache/cache-view.ts";
+import type { SemanticCacheCounts } from "../../server/http/semantic-cache/cache-counts.ts";
 
 export interface SearchMetricsSource {
   readonly indexCount: number;

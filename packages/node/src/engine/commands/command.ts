@@ -20,7 +20,7 @@ import type { ClientView, Unblock } from "./views/client-view.ts";
 import type { DocumentSearchView, SearchReader } from "./views/document-search-view.ts";
 import type { ElementSearchView } from "./views/element-search-view.ts";
 import type { ServerView } from "./views/server-view.ts";
-import type { WaitQueues } from "./waiting-line.ts";
+import type { WaitQueues } from "./wait-queues.ts";
 import type { BudgetView, Cost } from "./views/budget-view.ts";
 import type { SearchIndexes } from "./search-indexes.ts";
 import type { UnnamedKeysView } from "./views/unnamed-keys-view.ts";

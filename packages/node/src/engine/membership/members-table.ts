@@ -30,7 +30,7 @@ import type {
   LeaderMemberWrite,
   PhaseStep,
 } from "./member-writes.ts";
-import { MemberLists } from "./seats.ts";
+import { MemberLists } from "./member-lists.ts";
 import { isFulfilled } from "./wanted-configuration.ts";
 
 /** The members that an applied entry removed. */

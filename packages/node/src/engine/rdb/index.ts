@@ -1,7 +1,7 @@
 /** Redis's value encodings, for readers and writers of RDB files. */
 export { Crc64 } from "./crc64.ts";
 export { undoLzf } from "./lzf.ts";
-export { readStoredVector } from "./kept-vector.ts";
+export { readStoredVector } from "./stored-vector.ts";
 export { hasReducedVectors } from "./vector-set-reader.ts";
 export { RdbValueError } from "./errors.ts";
 export { isRestorableType, restorableValue } from "./restorable-value.ts";

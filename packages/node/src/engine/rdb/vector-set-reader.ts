@@ -10,7 +10,7 @@
  * Version 1 is Ferrite's own. It omits the links, which Redis needs, and the matrix, which is fixed.
  */
 import { RdbValueError } from "./errors.ts";
-import { BYTES } from "./kept-vector.ts";
+import { BYTES } from "./stored-vector.ts";
 import { moduleOf, UNKNOWN_MODULE } from "./module-value.ts";
 import { ValueInput } from "./value-input.ts";
 import type { ValueVisitor } from "./value-visitor.ts";

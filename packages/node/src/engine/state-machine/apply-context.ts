@@ -3,7 +3,7 @@ import type { KeyspaceApi } from "@ferrite/storage";
 import type { LookupCounters, WriteContext } from "../commands/command.ts";
 import type { Computations } from "../commands/computations.ts";
 import type { KeyEvent } from "../commands/key-event.ts";
-import type { WaitQueues } from "../commands/waiting-line.ts";
+import type { WaitQueues } from "../commands/wait-queues.ts";
 import type { ScriptOutlet, ScriptsView } from "../commands/views/scripts-view.ts";
 import { Argv } from "../resp/argv.ts";
 import type { Reply } from "../resp/reply.ts";

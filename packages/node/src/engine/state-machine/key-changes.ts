@@ -1,7 +1,7 @@
 /** Distributes key changes during apply. Commands report each change once, in order, and this module notifies all listeners. */
 import type { KeyObserver } from "@ferrite/storage";
 import { KeyEvent } from "../commands/key-event.ts";
-import type { ApplyTimeSlice } from "./apply-pace.ts";
+import type { ApplyTimeSlice } from "./apply-time-slice.ts";
 import { ChangeStamps } from "./change-stamps.ts";
 
 /** A local listener for key changes, such as WATCH, client-side caching or keyspace notifications. */

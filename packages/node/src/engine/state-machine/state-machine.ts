@@ -41,7 +41,7 @@ import { WriteCheck, type AccessPorts } from "./write-check.ts";
 import type { WriteClient, WriteLookup } from "./write-client.ts";
 import { ApplyContext } from "./apply-context.ts";
 import type { ApplyListener } from "./apply-listener.ts";
-import type { ApplyTimeSlice } from "./apply-pace.ts";
+import type { ApplyTimeSlice } from "./apply-time-slice.ts";
 import type { Sha1 } from "../commands/views/sha1.ts";
 import { Budget, type BudgetParts } from "./budget/budget.ts";
 import { SearchIndexes } from "../commands/search-indexes.ts";

@@ -1,6 +1,6 @@
 import { DATABASES } from "@ferrite/storage";
 import { nameIn } from "../commands/arguments/database.ts";
-import type { WaitTarget } from "../commands/waiting-line.ts";
+import type { WaitTarget } from "../commands/wait-queues.ts";
 import { Argv } from "../resp/argv.ts";
 import { readCommandRecord } from "./command-record.ts";
 

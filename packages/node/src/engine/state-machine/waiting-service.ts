@@ -17,14 +17,14 @@ import {
   SORTED_SET_QUEUE,
   type WaitQueues,
   type WaitTarget,
-} from "../commands/waiting-line.ts";
+} from "../commands/wait-queues.ts";
 import { Argv } from "../resp/argv.ts";
 import { byteString } from "../resp/byte-strings.ts";
 import { encodeRequest } from "../resp/multibulk.ts";
 import { SilentReply } from "../resp/silent-reply.ts";
 import type { ApplyContext } from "./apply-context.ts";
 import type { ApplyListener } from "./apply-listener.ts";
-import { SERVED_AT_ONCE_MIN, type ApplyTimeSlice } from "./apply-pace.ts";
+import { SERVED_AT_ONCE_MIN, type ApplyTimeSlice } from "./apply-time-slice.ts";
 import type { BatchReader } from "./batch.ts";
 import { readCommandRecord } from "./command-record.ts";
 import type { CommandsInApply } from "./commands-in-apply.ts";

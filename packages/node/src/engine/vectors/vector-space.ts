@@ -4,7 +4,7 @@ import type { Neighbour } from "./nearest-few.ts";
 import { Reach } from "./reach.ts";
 import { WORD_BYTES } from "./row-form.ts";
 import { VectorCollection } from "./vector-collection.ts";
-import { vectorScratchFor, type VectorScratch } from "./workbench.ts";
+import { vectorScratchFor, type VectorScratch } from "./vector-scratch.ts";
 
 export type { Neighbour } from "./nearest-few.ts";
 

@@ -2,7 +2,7 @@
 import type { X509Certificate } from "node:crypto";
 import { setImmediate } from "node:timers/promises";
 import { readCertificates, type CertificateFile } from "./certificate-file.ts";
-import type { ChainCache } from "./chain-memory.ts";
+import type { ChainCache } from "./chain-cache.ts";
 import { subjectText, type TrustAnchors } from "./chain.ts";
 import { certificateError, type CertificateProblem } from "./errors.ts";
 import { CERTIFICATES_MAX } from "./limits.ts";

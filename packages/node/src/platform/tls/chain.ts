@@ -13,7 +13,7 @@ import {
   SERVER_AUTH,
   type CertificateContents,
 } from "./certificate-contents.ts";
-import type { ChainCache } from "./chain-memory.ts";
+import type { ChainCache } from "./chain-cache.ts";
 import { CHAIN_LENGTH_MAX, CHAIN_STEPS_MAX, PRESENTED_MAX } from "./limits.ts";
 import type { CertificateRefusal } from "./live-credentials.ts";
 import { subjectOf } from "./name-text.ts";

@@ -1,6 +1,6 @@
 /** Reports an upcoming expiry once per threshold, and the expiry itself once. */
 import type { CredentialEvent, Ending } from "./credential-events.ts";
-import { expiryNoticeMs } from "./end-notice.ts";
+import { expiryNoticeMs } from "./expiry-notice.ts";
 import type { CredentialUse } from "./live-credentials.ts";
 
 export const DAY_MS: number = 24 * 3600 * 1000;

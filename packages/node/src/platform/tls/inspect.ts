@@ -1,7 +1,7 @@
 /** Implements `ferrite certs check`: validates a set of files as a node, a peer and a client would. */
 import type { X509Certificate } from "node:crypto";
 import type { TlsFiles } from "./source.ts";
-import { ChainCache } from "./chain-memory.ts";
+import { ChainCache } from "./chain-cache.ts";
 import { subjectText, verifyChain, type ChainUsage } from "./chain.ts";
 import { CertificateError, type CertificateProblem } from "./errors.ts";
 import type { CertificateRefusal, CredentialUse } from "./live-credentials.ts";

@@ -19,7 +19,7 @@ export const CHAIN_LENGTH_MAX = 10;
 export const PRESENTED_MAX = 32;
 /** The number of issuers tried per verification. Cross-signed CAs create several paths. */
 export const CHAIN_STEPS_MAX = 100;
-/** The capacity of each cache in chain-memory.ts. */
+/** The capacity of each cache in chain-cache.ts. */
 export const REMEMBERED_MAX = 4096;
 export const RSA_KEY_BITS_MIN = 2048;
 /** The number of names per certificate, and the size of one. RFC 5280 allows 64 characters for a common name. */

@@ -72,7 +72,7 @@ export interface CredentialHealth {
   /** Unix ms. */
   readonly validFromMs: number;
   readonly validUntilMs: number;
-  /** It is time to renew: see end-notice.ts. */
+  /** It is time to renew: see expiry-notice.ts. */
   readonly endsSoon: boolean;
   /** The expiry times of the CAs, earliest first, in Unix ms. */
   readonly authoritiesUntilMs: readonly number[];

@@ -3,7 +3,7 @@ import type { KeyObject, X509Certificate } from "node:crypto";
 import { anchorProblems, readAuthorities } from "./authority-files.ts";
 import { comparableNamesOf, isSelfIssued } from "./certificate-contents.ts";
 import { TrustAnchors, verifyChain } from "./chain.ts";
-import type { ChainCache } from "./chain-memory.ts";
+import type { ChainCache } from "./chain-cache.ts";
 import { readCertificates, type CertificateFile } from "./certificate-file.ts";
 import { lastingWarnings, timeDependentWarnings } from "./credential-warnings.ts";
 import { CertificateError, certificateError, type CertificateProblem } from "./errors.ts";

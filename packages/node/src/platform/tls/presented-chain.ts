@@ -16,7 +16,7 @@ import { opensslVerifyError } from "./tls-verdict.ts";
 type Shown = Partial<DetailedPeerCertificate> | null | undefined;
 
 export interface VerifiedChain {
-  /** Leaf first; empty if none was presented. A resumed session has only its leaf (see chain-memory.ts). */
+  /** Leaf first; empty if none was presented. A resumed session has only its leaf (see chain-cache.ts). */
   readonly chain: readonly X509Certificate[];
   readonly refusal: CertificateRefusal | null;
 }

@@ -3,7 +3,7 @@
  * list always rejects every certificate, and open connections are never checked again.
  */
 import type { X509Certificate } from "node:crypto";
-import type { ChainCache } from "./chain-memory.ts";
+import type { ChainCache } from "./chain-cache.ts";
 import type { CertificateRefusal } from "./live-credentials.ts";
 import { subjectOf } from "./name-text.ts";
 import type { RevocationList } from "./revocation-list.ts";

@@ -2,10 +2,10 @@
  * Keeps the credentials of one use in step with their files. It reloads them on file events, periodically and on
  * request, and detects changes by content alone.
  */
-import { ChainCache } from "./chain-memory.ts";
+import { ChainCache } from "./chain-cache.ts";
 import { subjectText } from "./chain.ts";
 import type { CredentialEvent, Ending } from "./credential-events.ts";
-import { endsSoon, NOTICE_DAYS } from "./end-notice.ts";
+import { endsSoon, NOTICE_DAYS } from "./expiry-notice.ts";
 import { CertificateError, mayBeHalfWritten } from "./errors.ts";
 import { ExpiryWatch } from "./expiry-watch.ts";
 import { CHANGE_SETTLES_MS, EXPIRY_CHECK_MS, HALF_WRITTEN_PAUSES_MS } from "./limits.ts";

@@ -3,13 +3,13 @@
  * different question, so treating it as a hit risks a wrong response.
  */
 import type { EventLoop } from "../../platform/os/event-loop.ts";
-import type { CacheNamespace } from "./answer-place.ts";
-import { readAnswer } from "./answer-record.ts";
-import type { CacheSearch } from "./answer-search.ts";
+import type { CacheNamespace } from "./cache-namespace.ts";
+import { readAnswer } from "./entry-record.ts";
+import type { CacheSearch } from "./cache-search.ts";
 import { SemanticCacheError } from "./errors.ts";
 import type { SemanticCacheLimits } from "./limits.ts";
 import { plainQuestionIn, textHash } from "./question.ts";
-import type { StoredCacheEntries } from "./stored-answers.ts";
+import type { StoredCacheEntries } from "./stored-entries.ts";
 
 export interface NearestOthersPorts {
   readonly search: Pick<CacheSearch, "nearest" | "some">;

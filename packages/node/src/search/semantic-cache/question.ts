@@ -1,6 +1,6 @@
 /** Questions match exactly if they differ only in white space, letter case or Unicode composition. */
 import { hash } from "node:crypto";
-import { readQuestion } from "./answer-record.ts";
+import { readQuestion } from "./entry-record.ts";
 
 /** Any white space other than a single space. */
 const OTHER_BLANKS = /\s{2,}|[^\S ]/g;

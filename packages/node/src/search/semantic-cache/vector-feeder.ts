@@ -3,14 +3,14 @@
  * keyspace. Spaces that are being searched go first, smallest first.
  */
 import type { EventLoop } from "../../platform/os/event-loop.ts";
-import { copyEmbedding, DIMENSIONS_MAX } from "./answer-record.ts";
-import type { CacheSpace } from "./answer-spaces.ts";
-import type { CacheEntryTable } from "./answer-table.ts";
+import { copyEmbedding, DIMENSIONS_MAX } from "./entry-record.ts";
+import type { CacheSpace } from "./cache-spaces.ts";
+import type { CacheEntryTable } from "./entry-table.ts";
 import { SemanticCacheError } from "./errors.ts";
 import type { SemanticCacheLimits } from "./limits.ts";
 import { NO_ROW } from "./word-rows.ts";
 import { hasDirection } from "./similarity.ts";
-import type { StoredCacheEntries } from "./stored-answers.ts";
+import type { StoredCacheEntries } from "./stored-entries.ts";
 import type { VectorsThread } from "../worker/vectors-thread.ts";
 
 export interface FeederPorts {

@@ -15,7 +15,7 @@ export const NEAR = {
   bytesMax: 33_554_432,
 } as const;
 
-/** See linking-pace.ts. */
+/** See linking-throttle.ts. */
 export const LINKING = {
   /** More vectors are expected for this long after a change. */
   busyMs: 50,

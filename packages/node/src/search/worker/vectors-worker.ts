@@ -1,6 +1,6 @@
 /** The entry point of a vector thread, started by vectors-thread.ts. */
 import { parentPort } from "node:worker_threads";
-import { LinkingThrottle, OthersLoad } from "./linking-pace.ts";
+import { LinkingThrottle, OthersLoad } from "./linking-throttle.ts";
 import type { VectorReport, VectorRequest } from "./vector-messages.ts";
 import { VectorSpaces } from "./vector-spaces.ts";
 

@@ -1,6 +1,6 @@
 /** A connection as the audit trail records it. */
 import type { AuditClient } from "./audit-trail.ts";
-import type { ClientEndpoints } from "../authentication/client-ends.ts";
+import type { ClientEndpoints } from "../authentication/client-endpoints.ts";
 import type { ClientTls } from "../../platform/tls/client-tls.ts";
 import type { ClientView } from "../../engine/commands/views/client-view.ts";
 

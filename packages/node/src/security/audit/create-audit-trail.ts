@@ -5,7 +5,7 @@ import type { AuditSettings } from "../../config/table/audit-settings.ts";
 import type { ChainIdentity } from "./chain.ts";
 import { SystemAuditClock, type AuditClock } from "./clock.ts";
 import { DiskAuditFileSystem, type AuditFileSystem } from "./files/audit-file-system.ts";
-import { EnabledAuditTrail } from "./kept-trail.ts";
+import { EnabledAuditTrail } from "./enabled-audit-trail.ts";
 import { SINK_TIMEOUT_MS } from "./limits.ts";
 import { OtlpSink } from "./sinks/otlp-sink.ts";
 import type { Receiver } from "./sinks/sink.ts";

@@ -5,5 +5,5 @@ export { AuditError, type AuditErrorCode } from "./errors.ts";
 export { readableText } from "./readable-text.ts";
 export type { Anchor } from "./verify/chain-check.ts";
 export type { Problem, ProblemKind, VerificationReport } from "./verify/findings.ts";
-export { findAuditFiles, nodeOfAuditLog } from "./verify/trail-files.ts";
-export { verifyAuditLog, type VerifyOptions } from "./verify/verify-trail.ts";
+export { findAuditFiles, nodeOfAuditLog } from "./verify/audit-files.ts";
+export { verifyAuditLog, type VerifyOptions } from "./verify/verify-audit-log.ts";

@@ -2,7 +2,7 @@
  * Remembers the readers of the audit log, so that only their first read is recorded. If every read were recorded, a client that
  * follows the log would keep reading records of its own reads.
  */
-import { hostOf } from "../authentication/client-ends.ts";
+import { hostOf } from "../authentication/client-endpoints.ts";
 import type { AuditClient } from "./audit-trail.ts";
 import { READERS_MAX } from "./limits.ts";
 

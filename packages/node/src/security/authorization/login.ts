@@ -11,7 +11,7 @@ import type { LoginAttempt } from "../authentication/authenticator.ts";
 import type { ClientView } from "../../engine/commands/views/client-view.ts";
 import type { AclLogView, Login } from "../../engine/commands/views/access-view.ts";
 import { auditClient } from "../audit/audit-client.ts";
-import { hostOf } from "../authentication/client-ends.ts";
+import { hostOf } from "../authentication/client-endpoints.ts";
 import type { EarlyLogins } from "./early-logins.ts";
 
 const NO_PASSWORD_SET =

@@ -10,9 +10,9 @@ export const HTTP_LIMITS = {
   headerBytesMax: 8192,
   /** The connection limit of a probe-only port, and the minimum for other ports even if file descriptors are scarce. */
   connectionsMin: 256,
-  /** Connections without a slot; see connection-places.ts. */
+  /** Connections without a slot; see connection-slots.ts. */
   spareConnectionsMax: 64,
-  /** Requests per event loop tick; see request-pace.ts. */
+  /** Requests per event loop tick; see request-throttle.ts. */
   requestsPerTickMax: 32,
   /** Input with more lines counts as several requests. */
   pieceLinesMax: 64,

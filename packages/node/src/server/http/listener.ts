@@ -5,12 +5,12 @@ import type { Socket } from "node:net";
 import type { SecureContextOptions } from "node:tls";
 import { fastify, type FastifyInstance, type FastifyReply } from "fastify";
 import type { HostPort } from "../../config/host-port.ts";
-import { sendText } from "./answer.ts";
-import { ConnectionSlots, endsOf, type ConnectionSlotsOptions } from "./connection-places.ts";
+import { sendText } from "./send-text.ts";
+import { ConnectionSlots, endsOf, type ConnectionSlotsOptions } from "./connection-slots.ts";
 import { HTTP_LIMITS } from "./limits.ts";
 import { LOG_WORKER_REPLY_MS_MAX } from "./liveness.ts";
-import { RequestThrottle } from "./request-pace.ts";
-import { HandshakeThrottle } from "../../security/authentication/handshake-pace.ts";
+import { RequestThrottle } from "./request-throttle.ts";
+import { HandshakeThrottle } from "../../security/authentication/handshake-throttle.ts";
 
 /** The certificate for `http-tls`, and notification of its changes. */
 export interface HttpTls {

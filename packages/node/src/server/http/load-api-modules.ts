@@ -5,11 +5,11 @@ import type { createApi } from "./api/api-server.ts";
 /** Modules that take a millisecond or more to load, in dependency order. */
 const STEPS = [
   () => import("./api/gate.ts"),
-  () => import("./semantic-cache/answer-events.ts"),
+  () => import("./semantic-cache/entry-events.ts"),
   () => import("./semantic-cache/parse-body.ts"),
-  () => import("./semantic-cache/used-answers.ts"),
-  () => import("./api/answers.ts"),
-  () => import("./api/answers-stats.ts"),
+  () => import("./semantic-cache/used-entries.ts"),
+  () => import("./api/semantic-cache.ts"),
+  () => import("./api/semantic-cache-stats.ts"),
   () => import("./semantic-cache/threshold-report.ts"),
   () => import("./api/threshold-report.ts"),
   () => import("./api/audit.ts"),

@@ -2,7 +2,7 @@
 import type { FastifyInstance } from "fastify";
 import type { Registry } from "prom-client";
 import type { Readiness, Check } from "../../cluster/replica/readiness.ts";
-import { sendText } from "./answer.ts";
+import { sendText } from "./send-text.ts";
 import { metricsText, SharedScrape } from "./metrics-text.ts";
 import { checkLiveness, LOG_WORKER_REPLY_MS_MAX, type LivenessSource } from "./liveness.ts";
 

@@ -1,5 +1,5 @@
 /** The HTTP server of a node that has no cluster yet or is still loading its data. */
-import { sendText } from "./answer.ts";
+import { sendText } from "./send-text.ts";
 import { formatChecks, addStartupProbe } from "./probes.ts";
 import { createListener, listen, type HttpServerHandle, type ListenOptions } from "./listener.ts";
 

@@ -8,7 +8,7 @@ import type { DueBatches } from "./due-batches.ts";
 import { HELD_BYTES_MAX, HELD_MS_MAX } from "./limits.ts";
 import { readHead } from "./message-batch.ts";
 import { countsOf } from "./outbox.ts";
-import type { PubSubTransport } from "./post.ts";
+import type { PubSubTransport } from "./transport.ts";
 
 interface Held {
   readonly requestId: number;

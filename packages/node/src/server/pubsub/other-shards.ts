@@ -9,7 +9,7 @@ import type { DueBatches } from "./due-batches.ts";
 import { PEER_REPLY_BYTES_PER_MS, SHARD_BATCH_TIMEOUT_MS } from "./limits.ts";
 import { countsOf, Outbox, type OutboxPorts } from "./outbox.ts";
 import { PeerQuestions } from "./peer-questions.ts";
-import { relayWithoutPeers, type PubSubTransport } from "./post.ts";
+import { relayWithoutPeers, type PubSubTransport } from "./transport.ts";
 
 const KIND = "publish";
 

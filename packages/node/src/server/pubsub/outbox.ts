@@ -12,7 +12,7 @@ import {
 } from "./limits.ts";
 import { MessageBatch } from "./message-batch.ts";
 import type { PeerQuestions } from "./peer-questions.ts";
-import type { PubSubTransport } from "./post.ts";
+import type { PubSubTransport } from "./transport.ts";
 
 /** Gets the number of receivers on other nodes. */
 type Done = (receivers: number) => void;

@@ -6,7 +6,7 @@ import type { NodeId } from "@ferrite/raft";
 import type { MessageWord } from "../../cluster/replica/transport.ts";
 import { ReleasingMap } from "../../engine/state-machine/releasing-map.ts";
 import { PEER_REPLY_BYTES_PER_MS, PEER_REPLY_MS_MAX } from "./limits.ts";
-import type { PubSubTransport } from "./post.ts";
+import type { PubSubTransport } from "./transport.ts";
 
 export interface Question {
   readonly kind: "messages" | "subscriptionsAsk";

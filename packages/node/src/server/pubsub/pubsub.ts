@@ -6,7 +6,7 @@ import type { Publication, PubSubView } from "../../engine/commands/views/pubsub
 import type { ShardsView } from "../../engine/commands/views/shards-view.ts";
 import { encodeReply } from "../../engine/resp/encoded-reply.ts";
 import { hasSlot, slotOf, type SlotRanges } from "../../engine/shards/slots.ts";
-import type { MessageReceiver } from "../../cluster/replica/message-post.ts";
+import type { MessageReceiver } from "../../cluster/replica/pubsub-relay.ts";
 import type { MessageWord } from "../../cluster/replica/transport.ts";
 import { Deliveries } from "./deliveries.ts";
 import { DueBatches } from "./due-batches.ts";
@@ -16,9 +16,9 @@ import { emptyBatch } from "./message-batch.ts";
 import { OtherShards } from "./other-shards.ts";
 import { Outbox } from "./outbox.ts";
 import { PeerQuestions } from "./peer-questions.ts";
-import type { PubSubTransport } from "./post.ts";
+import type { PubSubTransport } from "./transport.ts";
 import { Subscriptions } from "./subscriptions.ts";
-import { SubscriptionQuery } from "./survey.ts";
+import { SubscriptionQuery } from "./subscription-query.ts";
 
 /** Counted since the node started. */
 export interface PubSubCounters {

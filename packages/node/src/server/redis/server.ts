@@ -11,7 +11,7 @@ import type { AuditTrail } from "../../security/audit/audit-trail.ts";
 import { auditedCommands } from "../../security/authorization/audited-commands.ts";
 import type { RunnableCommand } from "../../engine/commands/command.ts";
 import type { CertificatesView } from "../../engine/commands/views/certificates-view.ts";
-import { NO_SHUTDOWN, type ShutdownView } from "../../engine/commands/views/ending-view.ts";
+import { NO_SHUTDOWN, type ShutdownView } from "../../engine/commands/views/shutdown-view.ts";
 import { CHECKUP_OFF, type CheckupView } from "../../engine/commands/views/checkup-view.ts";
 import type { CommandTable } from "../../engine/commands/registry/table.ts";
 import type { DocumentIndexes } from "../../search/document-index/document-indexes.ts";
@@ -19,7 +19,7 @@ import type { ElementIndex } from "../../search/vector-set-index/element-index.t
 import type { NodeConfig } from "../../config/node-config.ts";
 import type { ReplicaView } from "../../engine/commands/views/replica-view.ts";
 import { everyInterval } from "../../platform/os/shared-wakes.ts";
-import { relayWithoutPeers } from "../pubsub/post.ts";
+import { relayWithoutPeers } from "../pubsub/transport.ts";
 import type { PubSub } from "../pubsub/pubsub.ts";
 import type { Readiness } from "../../cluster/replica/readiness.ts";
 import type { WritePath } from "../../cluster/replica/write-path.ts";
@@ -27,8 +27,8 @@ import { ChunkPool } from "../../engine/resp/chunk-pool.ts";
 import { DEFAULT_LIMITS } from "../../engine/resp/limits.ts";
 import type { DecoderLimits } from "../../engine/resp/limits.ts";
 import type { ServerClock } from "./clock.ts";
-import type { ClientEndpoints } from "../../security/authentication/client-ends.ts";
-import { PartitionedClients } from "./connection/cut-off-clients.ts";
+import type { ClientEndpoints } from "../../security/authentication/client-endpoints.ts";
+import { PartitionedClients } from "./connection/partitioned-clients.ts";
 import { AdmissionControl } from "./client/admission-control.ts";
 import type { ByteStream } from "./sockets/byte-stream.ts";
 import type { ConnectionHost } from "./client/connection-host.ts";
@@ -41,7 +41,7 @@ import type {
   ServerCounters,
   ServerView,
 } from "../../engine/commands/views/server-view.ts";
-import type { LatencyView, SlowLogView } from "../../engine/commands/views/watching-view.ts";
+import type { LatencyView, SlowLogView } from "../../engine/commands/views/monitoring-view.ts";
 import type { SettingsView } from "../../engine/commands/views/settings-view.ts";
 import { Acceptor, type Manner } from "./listeners/acceptor.ts";
 import { FlushRound } from "./output/flush-round.ts";

@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { NodeFileSystem } from "@ferrite/storage";
 import { expect, it, onTestFinished } from "vitest";
-import { finishSwap } from "../../../src/app/backup/exchange.ts";
+import { finishSwap } from "../../../src/app/backup/swap-files.ts";
 import { isHalfRecovered } from "../../../src/app/startup/identity/half-recovered.ts";
 
 const PARTS = ["genesis.json", "identity.json", "log", "snapshots", "votes"];

@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
 import { CLOCK_OFFSET_MS_MAX } from "../../../src/cluster/replica/majority-clock.ts";
-import { ClockNotice } from "../../../src/app/startup/serving-notice.ts";
+import { ClockNotice } from "../../../src/app/startup/log-notices.ts";
 
 it("tells once that the clocks are apart and which way, and that they agree again", () => {
   const lines: unknown[] = [];

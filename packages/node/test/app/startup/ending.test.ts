@@ -2,7 +2,7 @@
 import { pino, type Logger } from "pino";
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
 import { Draining } from "../../../src/app/startup/shutdown/draining.ts";
-import { NodeShutdown } from "../../../src/app/startup/shutdown/ending.ts";
+import { NodeShutdown } from "../../../src/app/startup/shutdown/node-shutdown.ts";
 import { PART_CLOSE_TIMEOUT_MS, Parts } from "../../../src/app/startup/shutdown/parts.ts";
 
 const DELAY_MS = 2000;

@@ -4,7 +4,7 @@ import { mkdirSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { parseConfig } from "../../../src/config/parse-config.ts";
-import { PATH_FIELDS } from "../../../src/config/place-paths.ts";
+import { PATH_FIELDS } from "../../../src/config/resolve-paths.ts";
 import { SETTINGS } from "../../../src/config/schema.ts";
 import type { NodeHandle } from "../../../src/app/startup/node-handle.ts";
 import { startNode } from "../../../src/app/startup/start-node.ts";

@@ -1,6 +1,6 @@
 /** Where datagrams for a member go, when it has said a name. */
 import { beforeEach, expect, it } from "vitest";
-import { AddressCache } from "../../../src/cluster/failure-detector/address-book.ts";
+import { AddressCache } from "../../../src/cluster/failure-detector/address-cache.ts";
 import { LOOKUP_INTERVAL_MS } from "../../../src/cluster/failure-detector/limits.ts";
 
 let addresses: Record<string, string>;

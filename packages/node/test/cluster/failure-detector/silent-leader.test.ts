@@ -3,7 +3,7 @@
  * rest, and their pings, under virtual time.
  */
 import { expect, it } from "vitest";
-import { CheckSchedule } from "../../../src/cluster/failure-detector/look-times.ts";
+import { CheckSchedule } from "../../../src/cluster/failure-detector/check-schedule.ts";
 import { Prober } from "../../../src/cluster/failure-detector/prober.ts";
 import { TestCluster, type TestNode } from "../replica/cluster.ts";
 

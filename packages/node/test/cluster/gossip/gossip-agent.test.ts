@@ -7,8 +7,8 @@ import {
   type GossipGroup,
   type GossipTopic,
 } from "../../../src/cluster/gossip/network.ts";
-import { encodeGossipUpdate } from "../../../src/cluster/gossip/news-codec.ts";
-import type { GossipUpdate, Stamp } from "../../../src/cluster/gossip/news.ts";
+import { encodeGossipUpdate } from "../../../src/cluster/gossip/update-codec.ts";
+import type { GossipUpdate, Stamp } from "../../../src/cluster/gossip/updates.ts";
 import { factsOf, SimulatedCluster } from "./support/simulated-cluster.ts";
 import { VirtualClock } from "./support/virtual-clock.ts";
 

@@ -3,8 +3,11 @@ import { Packr } from "msgpackr/pack";
 import { describe, expect, it } from "vitest";
 import { PAYLOAD_BYTES_MAX, SUSPECTED_MAX } from "../../../src/cluster/gossip/limits.ts";
 import { GOSSIP_TOPICS } from "../../../src/cluster/gossip/network.ts";
-import { decodeGossipUpdate, encodeGossipUpdate } from "../../../src/cluster/gossip/news-codec.ts";
-import { isNewer, type GossipUpdate } from "../../../src/cluster/gossip/news.ts";
+import {
+  decodeGossipUpdate,
+  encodeGossipUpdate,
+} from "../../../src/cluster/gossip/update-codec.ts";
+import { isNewer, type GossipUpdate } from "../../../src/cluster/gossip/updates.ts";
 import { factsOf } from "./support/simulated-cluster.ts";
 
 const STAMP = { incarnation: 7, sequence: 9 };

@@ -1,6 +1,6 @@
 /** An entry can be applied in several rounds: whoever needs the state of an index gets a whole one. */
 import { describe, expect, it } from "vitest";
-import type { SnapshotCallback } from "../../../src/cluster/replica/snapshots/asked-snapshots.ts";
+import type { SnapshotCallback } from "../../../src/cluster/replica/snapshots/snapshot-requests.ts";
 import { TestCluster, type Pending, type TestNode } from "./cluster.ts";
 
 const COUNTERS = 10;

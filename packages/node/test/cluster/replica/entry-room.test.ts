@@ -1,5 +1,5 @@
 import { beforeEach, describe, expect, it } from "vitest";
-import { CapacityCheck } from "../../../src/cluster/replica/writes/entry-room.ts";
+import { CapacityCheck } from "../../../src/cluster/replica/writes/capacity-check.ts";
 
 const KIBIBYTE = 1024;
 const MAX = 1000 * KIBIBYTE;

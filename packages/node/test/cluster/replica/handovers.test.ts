@@ -1,6 +1,6 @@
 /** Wishes about who leads, asked anywhere (R51): writes are held while leadership moves, never failed. */
 import { describe, expect, it } from "vitest";
-import { QUESTIONS_MAX } from "../../../src/cluster/replica/handovers.ts";
+import { QUESTIONS_MAX } from "../../../src/cluster/replica/transfer-requests.ts";
 import type {
   LeadershipOutcome,
   LeadershipOperation,

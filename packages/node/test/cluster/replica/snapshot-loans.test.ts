@@ -6,11 +6,11 @@ import {
   READ_BYTES_MAX,
   READS_MAX,
   SnapshotServer,
-} from "../../../src/cluster/replica/snapshots/snapshot-lender.ts";
+} from "../../../src/cluster/replica/snapshots/snapshot-server.ts";
 import {
   SnapshotFetcher,
   WANTED_MAX,
-} from "../../../src/cluster/replica/snapshots/snapshot-borrower.ts";
+} from "../../../src/cluster/replica/snapshots/snapshot-fetcher.ts";
 import type { DelegatedChunk, PeerPayload } from "../../../src/cluster/replica/transport.ts";
 import { TestCluster, type TestNode } from "./cluster.ts";
 

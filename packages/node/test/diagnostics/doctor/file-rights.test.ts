@@ -3,7 +3,7 @@ import { chmodSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { basename, join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
-import { fileRightChecks } from "../../../src/diagnostics/doctor/file-rights.ts";
+import { fileRightChecks } from "../../../src/diagnostics/doctor/permission-checks.ts";
 import { readConfigFile } from "../../../src/config/file/read-config-file.ts";
 import type { NodeConfig } from "../../../src/config/node-config.ts";
 import { parseConfig } from "../../../src/config/parse-config.ts";

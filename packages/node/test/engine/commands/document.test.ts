@@ -3,7 +3,7 @@ import { describe, expect, it } from "vitest";
 import { createCommandTable } from "../../../src/engine/commands/all-commands.ts";
 import type { CommandSpec } from "../../../src/engine/commands/command.ts";
 import { commandsMarkdown } from "../../../src/engine/commands/registry/document.ts";
-import { UNSUPPORTED_COMMANDS } from "../../../src/engine/commands/registry/foreseen-commands.ts";
+import { UNSUPPORTED_COMMANDS } from "../../../src/engine/commands/registry/unsupported-commands.ts";
 import { CommandTable } from "../../../src/engine/commands/registry/table.ts";
 
 const PAGE = new URL("../../../../../docs/reference/commands.md", import.meta.url);

@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
 import { nameIn } from "../../../src/engine/commands/arguments/database.ts";
-import { LIST_QUEUE } from "../../../src/engine/commands/waiting-line.ts";
+import { LIST_QUEUE } from "../../../src/engine/commands/wait-queues.ts";
 import { encodeRequest } from "../../../src/engine/resp/multibulk.ts";
 import type { Newcomer } from "../../../src/engine/state-machine/waiter.ts";
 import {

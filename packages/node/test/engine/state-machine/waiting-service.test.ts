@@ -14,7 +14,7 @@ import {
 } from "../../../src/engine/state-machine/batch.ts";
 import { StateMachine } from "../../../src/engine/state-machine/state-machine.ts";
 import type { Waiter } from "../../../src/engine/state-machine/waiter.ts";
-import { SERVED_AT_ONCE_MIN } from "../../../src/engine/state-machine/apply-pace.ts";
+import { SERVED_AT_ONCE_MIN } from "../../../src/engine/state-machine/apply-time-slice.ts";
 import { encodeCancel, encodeClaim } from "../../../src/engine/state-machine/waiting-writes.ts";
 import { mixedNumber } from "../../../src/engine/vectors/mixed-number.ts";
 import { sha1 } from "../../../src/platform/os/sha1.ts";

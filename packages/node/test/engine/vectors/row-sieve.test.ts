@@ -4,7 +4,7 @@ import { scaled } from "../../../../../test/depth.ts";
 import { RowPrefilter } from "../../../src/engine/vectors/graph-walk.ts";
 import { similarityKernel } from "../../../src/engine/vectors/similarity-kernel.ts";
 import { VectorMemory } from "../../../src/engine/vectors/vector-memory.ts";
-import { VectorScratch } from "../../../src/engine/vectors/workbench.ts";
+import { VectorScratch } from "../../../src/engine/vectors/vector-scratch.ts";
 import { cosine } from "./exact-space.ts";
 import { RandomVectors } from "./random-vectors.ts";
 

@@ -1,6 +1,6 @@
 import { X509Certificate } from "node:crypto";
 import { describe, expect, it } from "vitest";
-import { ChainCache } from "../../../src/platform/tls/chain-memory.ts";
+import { ChainCache } from "../../../src/platform/tls/chain-cache.ts";
 import { TrustAnchors, verifyChain, type ChainUsage } from "../../../src/platform/tls/chain.ts";
 import { CHAIN_LENGTH_MAX } from "../../../src/platform/tls/limits.ts";
 import type { CertificateRefusal } from "../../../src/platform/tls/live-credentials.ts";

@@ -1,7 +1,7 @@
 import { X509Certificate } from "node:crypto";
 import { symlinkSync } from "node:fs";
 import { describe, expect, it } from "vitest";
-import { ChainCache } from "../../../src/platform/tls/chain-memory.ts";
+import { ChainCache } from "../../../src/platform/tls/chain-cache.ts";
 import { comparableName } from "../../../src/platform/tls/distinguished-name.ts";
 import { TrustAnchors, verifyChain } from "../../../src/platform/tls/chain.ts";
 import {

@@ -4,7 +4,7 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { X509Certificate } from "node:crypto";
 import { describe, expect, it } from "vitest";
-import { ChainCache } from "../../../src/platform/tls/chain-memory.ts";
+import { ChainCache } from "../../../src/platform/tls/chain-cache.ts";
 import { TrustAnchors, verifyChain } from "../../../src/platform/tls/chain.ts";
 import { RevocationLists } from "../../../src/platform/tls/revocation-lists.ts";
 import { temporaryDirectory } from "../../security/audit/trail-world.ts";

@@ -1,6 +1,6 @@
 import { X509Certificate } from "node:crypto";
 import { describe, expect, it } from "vitest";
-import { ChainCache } from "../../../src/platform/tls/chain-memory.ts";
+import { ChainCache } from "../../../src/platform/tls/chain-cache.ts";
 import { TrustAnchors, verifyChain } from "../../../src/platform/tls/chain.ts";
 import { CertificateError } from "../../../src/platform/tls/errors.ts";
 import { REVOCATION_LISTS_MAX } from "../../../src/platform/tls/limits.ts";

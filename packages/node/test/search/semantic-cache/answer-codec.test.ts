@@ -4,12 +4,12 @@ import {
   cacheEntryKey,
   namespacePrefix,
   readCacheEntryKey,
-} from "../../../src/search/semantic-cache/answer-place.ts";
+} from "../../../src/search/semantic-cache/cache-namespace.ts";
 import {
   readAnswer,
   readQuestion,
   writeCacheEntry,
-} from "../../../src/search/semantic-cache/answer-record.ts";
+} from "../../../src/search/semantic-cache/entry-record.ts";
 
 const name = fc.string({ unit: "grapheme" });
 const place = fc.record({ model: name, scope: name, conversation: name });

@@ -6,13 +6,13 @@ import {
   cacheEntryKey,
   readCacheEntryKey,
   type CacheNamespace,
-} from "../../../src/search/semantic-cache/answer-place.ts";
-import { readAnswer } from "../../../src/search/semantic-cache/answer-record.ts";
+} from "../../../src/search/semantic-cache/cache-namespace.ts";
+import { readAnswer } from "../../../src/search/semantic-cache/entry-record.ts";
 import { plainQuestion } from "../../../src/search/semantic-cache/question.ts";
 import { cosine, hasDirection } from "../../../src/search/semantic-cache/similarity.ts";
 import { byteString } from "../../../src/engine/resp/byte-strings.ts";
 import { until } from "../../server/redis/support/until.ts";
-import { replyBytes, IndexedCache } from "./book.ts";
+import { replyBytes, IndexedCache } from "./indexed-cache.ts";
 import { LocalVectors } from "../worker/local-vectors.ts";
 
 const PLACES: readonly CacheNamespace[] = [

@@ -1,13 +1,13 @@
 import { Registry } from "prom-client";
 import { afterEach, describe, expect, it } from "vitest";
-import type { CacheNamespace } from "../../../src/search/semantic-cache/answer-place.ts";
+import type { CacheNamespace } from "../../../src/search/semantic-cache/cache-namespace.ts";
 import type { LoopTimer } from "../../../src/platform/os/event-loop.ts";
 import { answersMetrics } from "../../../src/diagnostics/metrics/search-metrics.ts";
 import { registerMetrics } from "../../../src/diagnostics/metrics/metric.ts";
 import { RESTARTS } from "../../../src/search/worker/limits.ts";
 import { countedLoop, SlowLoop } from "../../platform/os/counted-loops.ts";
 import { until } from "../../server/redis/support/until.ts";
-import { replyBytes, IndexedCache, type BookOptions } from "./book.ts";
+import { replyBytes, IndexedCache, type BookOptions } from "./indexed-cache.ts";
 import { LocalVectors } from "../worker/local-vectors.ts";
 
 const SHOP: CacheNamespace = { model: "gpt-4", scope: "shop", conversation: "" };

@@ -1,8 +1,11 @@
 /** The table against plain maps, with ids and questions that fall into the same trees, and more of them than its pieces hold. */
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
-import { cacheEntryKey, namespacePrefix } from "../../../src/search/semantic-cache/answer-place.ts";
-import { CacheEntryTable } from "../../../src/search/semantic-cache/answer-table.ts";
+import {
+  cacheEntryKey,
+  namespacePrefix,
+} from "../../../src/search/semantic-cache/cache-namespace.ts";
+import { CacheEntryTable } from "../../../src/search/semantic-cache/entry-table.ts";
 import { RowTrees } from "../../../src/search/semantic-cache/row-trees.ts";
 import { NO_ROW, WordRows } from "../../../src/search/semantic-cache/word-rows.ts";
 

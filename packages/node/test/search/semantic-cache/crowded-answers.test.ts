@@ -4,7 +4,7 @@ import type { SemanticCacheLimits } from "../../../src/search/semantic-cache/lim
 import { LocalVectors } from "../worker/local-vectors.ts";
 import { cosine } from "../../engine/vectors/exact-space.ts";
 import { RandomVectors } from "../../engine/vectors/random-vectors.ts";
-import { IndexedCache } from "./book.ts";
+import { IndexedCache } from "./indexed-cache.ts";
 
 const PLACE = { model: "gpt-4", scope: "", conversation: "" };
 const ASKED = 100;

@@ -1,9 +1,9 @@
 import { afterEach, expect, it } from "vitest";
-import type { CacheNamespace } from "../../../src/search/semantic-cache/answer-place.ts";
-import { writeCacheEntry } from "../../../src/search/semantic-cache/answer-record.ts";
-import { cacheEntryKey } from "../../../src/search/semantic-cache/answer-place.ts";
+import type { CacheNamespace } from "../../../src/search/semantic-cache/cache-namespace.ts";
+import { writeCacheEntry } from "../../../src/search/semantic-cache/entry-record.ts";
+import { cacheEntryKey } from "../../../src/search/semantic-cache/cache-namespace.ts";
 import type { SemanticCacheLimits } from "../../../src/search/semantic-cache/limits.ts";
-import { IndexedCache } from "./book.ts";
+import { IndexedCache } from "./indexed-cache.ts";
 import { LocalVectors } from "../worker/local-vectors.ts";
 
 const SHOP: CacheNamespace = { model: "m", scope: "shop", conversation: "" };

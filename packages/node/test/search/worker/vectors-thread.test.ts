@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { silentLogger } from "../../../src/platform/logging/server-logger.ts";
 import { GATHERED_MS, LINKING } from "../../../src/search/worker/limits.ts";
-import { LinkingThrottle, OthersLoad } from "../../../src/search/worker/linking-pace.ts";
+import { LinkingThrottle, OthersLoad } from "../../../src/search/worker/linking-throttle.ts";
 import { VectorsThread } from "../../../src/search/worker/vectors-thread.ts";
 import { LocalVectors } from "./local-vectors.ts";
 

@@ -4,11 +4,11 @@ import { connect, type Socket } from "node:net";
 import { Duplex } from "node:stream";
 import { connect as connectTls } from "node:tls";
 import { beforeAll, expect, it, onTestFinished } from "vitest";
-import { HANDSHAKES_PER_TURN_MAX } from "../../../src/security/authentication/handshake-pace.ts";
+import { HANDSHAKES_PER_TURN_MAX } from "../../../src/security/authentication/handshake-throttle.ts";
 import { serverContextOptions } from "../../../src/server/redis/tls/tls-context.ts";
 import { FakeNode } from "../../server/http/fakes.ts";
 import { startTestServer, testConfig } from "../../server/redis/support/test-server.ts";
-import { TlsFixture } from "../../server/redis/support/tls-room.ts";
+import { TlsFixture } from "../../server/redis/support/tls-fixture.ts";
 
 const TLS_HANDSHAKE_RECORD = 0x16;
 

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { ReservedSlots } from "../../../src/security/authentication/reserved-places.ts";
+import { ReservedSlots } from "../../../src/security/authentication/reserved-slots.ts";
 
 describe("Places beyond maxclients (limit: maxclients-reserved)", () => {
   it("are so many for this machine, and as many for everybody else", () => {

@@ -4,13 +4,13 @@ import { connect, type Socket } from "node:net";
 import { connect as connectTls } from "node:tls";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { createAuthority, issueNodeCertificate } from "../../../../cli/src/certs/index.ts";
-import { keepConnection } from "../../../src/server/http/connection-places.ts";
+import { keepConnection } from "../../../src/server/http/connection-slots.ts";
 import { HTTP_LIMITS } from "../../../src/server/http/limits.ts";
 import type { HttpServerHandle } from "../../../src/server/http/listener.ts";
 import { serverContextOptions } from "../../../src/server/redis/tls/tls-context.ts";
-import { httpConnectionLimit } from "../../../src/app/startup/wiring/client-places.ts";
+import { httpConnectionLimit } from "../../../src/app/startup/wiring/client-limits.ts";
 import { testConfig } from "../redis/support/test-server.ts";
-import { TestCredentials } from "../redis/support/tls-room.ts";
+import { TestCredentials } from "../redis/support/tls-fixture.ts";
 import { FakeNode } from "./fakes.ts";
 
 const { spareConnectionsMax } = HTTP_LIMITS;

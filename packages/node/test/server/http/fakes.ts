@@ -7,7 +7,7 @@ import { DurationCounts } from "../../../src/platform/os/duration-counts.ts";
 import type { DiskMetricsSource } from "../../../src/diagnostics/metrics/storage-metrics.ts";
 import { TlsStatistics } from "../../../src/server/redis/tls/tls-statistics.ts";
 import { AuditOff } from "../../../src/security/audit/audit-off.ts";
-import { SemanticCacheCounts } from "../../../src/server/http/semantic-cache/answer-counts.ts";
+import { SemanticCacheCounts } from "../../../src/server/http/semantic-cache/cache-counts.ts";
 import { Readiness } from "../../../src/cluster/replica/readiness.ts";
 import { noRefusals } from "../../../src/server/http/counters.ts";
 import {

@@ -7,7 +7,7 @@ import type { CertificatePair } from "../../../../cli/src/certs/index.ts";
 import type { HttpServerHandle } from "../../../src/server/http/listener.ts";
 import { serverContextOptions } from "../../../src/server/redis/tls/tls-context.ts";
 import { testConfig } from "../redis/support/test-server.ts";
-import { TestCredentials } from "../redis/support/tls-room.ts";
+import { TestCredentials } from "../redis/support/tls-fixture.ts";
 import { FakeNode } from "./fakes.ts";
 
 let authority: CertificatePair;

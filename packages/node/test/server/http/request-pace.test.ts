@@ -6,12 +6,12 @@ import { setImmediate as nextTurn } from "node:timers/promises";
 import { connect as connectTls } from "node:tls";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { createAuthority, issueNodeCertificate } from "../../../../cli/src/certs/index.ts";
-import { keepConnection } from "../../../src/server/http/connection-places.ts";
+import { keepConnection } from "../../../src/server/http/connection-slots.ts";
 import { HTTP_LIMITS } from "../../../src/server/http/limits.ts";
 import type { HttpServerHandle } from "../../../src/server/http/listener.ts";
 import { serverContextOptions } from "../../../src/server/redis/tls/tls-context.ts";
 import { testConfig } from "../redis/support/test-server.ts";
-import { TestCredentials } from "../redis/support/tls-room.ts";
+import { TestCredentials } from "../redis/support/tls-fixture.ts";
 import { FakeNode } from "./fakes.ts";
 
 const { requestsPerTickMax, pipelinedRequestsMax } = HTTP_LIMITS;

@@ -7,7 +7,7 @@ import {
   type TestServer,
   type TestServerOptions,
 } from "../redis/support/test-server.ts";
-import { testTransports, type TestPubSubTransport } from "./support/test-posts.ts";
+import { testTransports, type TestPubSubTransport } from "./support/test-transports.ts";
 
 interface Node {
   readonly test: TestServer;

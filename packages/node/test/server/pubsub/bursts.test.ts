@@ -4,11 +4,11 @@ import { expect, it, vi } from "vitest";
 import { Glob } from "@ferrite/acl";
 import { scaled } from "../../../../../test/depth.ts";
 import type { Publication } from "../../../src/engine/commands/views/pubsub-view.ts";
-import { relayWithoutPeers } from "../../../src/server/pubsub/post.ts";
+import { relayWithoutPeers } from "../../../src/server/pubsub/transport.ts";
 import { PUSHED_STEP_BYTES } from "../../../src/server/redis/limits.ts";
 import type { RawClient } from "../redis/support/raw-client.ts";
 import { startTestServer, type TestServer } from "../redis/support/test-server.ts";
-import { TestCredentials, TlsFixture } from "../redis/support/tls-room.ts";
+import { TestCredentials, TlsFixture } from "../redis/support/tls-fixture.ts";
 import { receiveBatch } from "./support/receive-batch.ts";
 
 const CHANNELS = ["a", "ab", "b"];

@@ -8,7 +8,7 @@ import {
 } from "../../../src/server/pubsub/limits.ts";
 import { readMessages } from "../../../src/server/pubsub/message-batch.ts";
 import { PeerQuestions } from "../../../src/server/pubsub/peer-questions.ts";
-import { relayWithoutPeers, type PubSubTransport } from "../../../src/server/pubsub/post.ts";
+import { relayWithoutPeers, type PubSubTransport } from "../../../src/server/pubsub/transport.ts";
 
 function started() {
   const timers: (() => void)[] = [];

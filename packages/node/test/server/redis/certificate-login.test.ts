@@ -2,7 +2,7 @@ import type { ConnectionOptions } from "node:tls";
 import { beforeAll, beforeEach, describe, expect, it } from "vitest";
 import { startTestServer } from "./support/test-server.ts";
 import type { TestServer } from "./support/test-server.ts";
-import { TestCredentials, TlsFixture } from "./support/tls-room.ts";
+import { TestCredentials, TlsFixture } from "./support/tls-fixture.ts";
 
 let room: TlsFixture;
 let alice: ConnectionOptions;

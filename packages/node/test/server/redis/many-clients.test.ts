@@ -3,7 +3,7 @@ import { setImmediate as nextTurn } from "node:timers/promises";
 import { describe, expect, it } from "vitest";
 import { InProcessStream } from "../../../src/server/http/console/inner-stream.ts";
 import { receiveBatch } from "../pubsub/support/receive-batch.ts";
-import { testTransports } from "../pubsub/support/test-posts.ts";
+import { testTransports } from "../pubsub/support/test-transports.ts";
 import { startTestServer, type TestServer } from "./support/test-server.ts";
 import { until } from "./support/until.ts";
 

@@ -3,7 +3,7 @@ import { describe, expect, it } from "vitest";
 import type { NodeConfig } from "../../../src/config/node-config.ts";
 import { request, type RawClient } from "./support/raw-client.ts";
 import { startTestServer } from "./support/test-server.ts";
-import { TlsFixture } from "./support/tls-room.ts";
+import { TlsFixture } from "./support/tls-fixture.ts";
 import { until } from "./support/until.ts";
 
 const MEBIBYTE = 1024 * 1024;

@@ -2,7 +2,7 @@ import { beforeAll, describe, expect, it } from "vitest";
 import { startTestServer } from "./support/test-server.ts";
 import type { TestServer } from "./support/test-server.ts";
 import { request } from "./support/raw-client.ts";
-import { TlsFixture } from "./support/tls-room.ts";
+import { TlsFixture } from "./support/tls-fixture.ts";
 
 const REFUSAL = "-ERR TLS required: plaintext connections are not permitted\r\n";
 let room: TlsFixture;

@@ -2,13 +2,13 @@ import { PassThrough } from "node:stream";
 import type { Socket } from "node:net";
 import { TLSSocket } from "node:tls";
 import { beforeAll, describe, expect, it, vi } from "vitest";
-import type { ClientEndpoints } from "../../../src/security/authentication/client-ends.ts";
+import type { ClientEndpoints } from "../../../src/security/authentication/client-endpoints.ts";
 import {
   TLS_HANDSHAKES_MAX,
   TLS_HANDSHAKES_PER_ADDRESS_MAX,
 } from "../../../src/server/redis/limits.ts";
 import { TlsHandshakes } from "../../../src/server/redis/tls/tls-handshakes.ts";
-import { TlsFixture } from "./support/tls-room.ts";
+import { TlsFixture } from "./support/tls-fixture.ts";
 
 /** The most that tls-handshake-timeout-ms takes. */
 const TIMEOUT_MS_MAX = 600_000;

@@ -7,7 +7,7 @@ import type { CertificatePair } from "../../../../cli/src/certs/index.ts";
 import { RawClient } from "./support/raw-client.ts";
 import { startTestServer } from "./support/test-server.ts";
 import type { TestServer } from "./support/test-server.ts";
-import { fingerprintOf, TestCredentials, TlsFixture } from "./support/tls-room.ts";
+import { fingerprintOf, TestCredentials, TlsFixture } from "./support/tls-fixture.ts";
 import { until } from "./support/until.ts";
 
 let room: TlsFixture;

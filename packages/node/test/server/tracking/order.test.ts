@@ -6,7 +6,7 @@ import { scaled } from "../../../../../test/depth.ts";
 import { InProcessStream } from "../../../src/server/http/console/inner-stream.ts";
 import { LINE_PLACES_MAX } from "../../../src/server/redis/limits.ts";
 import { EARLY_MESSAGES_MAX } from "../../../src/server/tracking/tracking.ts";
-import { testTransports } from "../pubsub/support/test-posts.ts";
+import { testTransports } from "../pubsub/support/test-transports.ts";
 import { startTestServer, type TestServer } from "../redis/support/test-server.ts";
 import { until } from "../redis/support/until.ts";
 

@@ -10,7 +10,7 @@ import { makeDirectoryDurably } from "./durable-directory.ts";
 import { StorageError, systemErrorCode } from "../errors.ts";
 import { describeProcess, settledState } from "./lock-owner.ts";
 import { NodeFileSystem } from "./node-file-system.ts";
-import { withSpareSpace } from "./spare-room.ts";
+import { withSpareSpace } from "./spare-space.ts";
 
 const lockFileName = "lock";
 /** A lock file has one short line. */

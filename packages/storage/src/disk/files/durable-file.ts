@@ -1,6 +1,6 @@
 /** Atomic, durable replacement of small files, such as the identity and genesis files. */
 import type { FileSystem } from "./file-system.ts";
-import { withSpareSpace } from "./spare-room.ts";
+import { withSpareSpace } from "./spare-space.ts";
 
 /**
  * Replaces the file at `path` by writing a temporary file, then fsync, rename and directory fsync. A crash leaves either the old or the

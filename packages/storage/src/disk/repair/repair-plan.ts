@@ -12,15 +12,15 @@ import type { StorageError, Damage } from "../errors.ts";
 import type { FileSystem } from "../files/file-system.ts";
 import { voteFileOptions } from "../log/log-options.ts";
 import type { LogOptions } from "../log/log-options.ts";
-import { scanCorruptLog } from "./log-survey.ts";
-import type { LogScan, Run } from "./log-survey.ts";
+import { scanCorruptLog } from "./log-scan.ts";
+import type { LogScan, Run } from "./log-scan.ts";
 import { readRepairNote } from "./repair-note.ts";
 import type { SnapshotStoreOptions } from "../snapshots/snapshot-loading.ts";
 import type { Vote } from "../ports.ts";
 import { withinOneSegment } from "./repaired-segment.ts";
 import type { KeptLog } from "./repaired-segment.ts";
-import { scanSnapshots } from "./snapshot-survey.ts";
-import type { SnapshotScan } from "./snapshot-survey.ts";
+import { scanSnapshots } from "./snapshot-scan.ts";
+import type { SnapshotScan } from "./snapshot-scan.ts";
 import { laterVote, readVotes } from "../log/vote-file.ts";
 
 /** The locations of one Raft group's files. `log.after` is ignored. */

@@ -17,7 +17,7 @@ import {
   type RepairState,
   type GroupDisk,
 } from "../../../cluster/disk-repair/group-disk.ts";
-import { repairPaths } from "../../../cluster/disk-repair/places.ts";
+import { repairPaths } from "../../../cluster/disk-repair/paths.ts";
 import {
   DEFAULT_REPLICA_LIMITS,
   initialConfiguration,
@@ -35,13 +35,13 @@ import type { ClusterLinks } from "./join-cluster.ts";
 import { keyspaceSeed } from "../identity/identity.ts";
 import type { DelayListener } from "./delays.ts";
 import { ReplicaSignals } from "./replica-signals.ts";
-import { processCpuMs, StallLogger } from "./standstills.ts";
+import { processCpuMs, StallLogger } from "./stall-logger.ts";
 import type { StartProgress } from "./start-progress.ts";
 import { sha1 } from "../../../platform/os/sha1.ts";
 import type { NodeSafeMode } from "../safe-mode/node-safe-mode.ts";
 import { collectGarbage } from "../../../platform/os/full-gc.ts";
 import { memoryLimit } from "../../../platform/os/memory-limit.ts";
-import { replayOlderLog } from "../../../cluster/replica/backlog/replay-left.ts";
+import { replayOlderLog } from "../../../cluster/replica/backlog/older-log-replay.ts";
 import { restoreSnapshot } from "../../../cluster/replica/snapshots/snapshot-installer.ts";
 import type { SafeMode } from "../../../cluster/replica/safe-mode/safe-mode.ts";
 

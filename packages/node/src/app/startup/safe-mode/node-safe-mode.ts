@@ -5,7 +5,7 @@ import type { Logger } from "pino";
 import {
   positionText,
   type CommandPosition,
-} from "../../../cluster/replica/safe-mode/log-place.ts";
+} from "../../../cluster/replica/safe-mode/command-position.ts";
 import type { LogRest } from "../../../cluster/replica/safe-mode/logged-command.ts";
 import { REPLY_AGE_MS_MAX, SafeMode } from "../../../cluster/replica/safe-mode/safe-mode.ts";
 import type { SkipVote } from "../../../cluster/replica/safe-mode/skip-votes.ts";

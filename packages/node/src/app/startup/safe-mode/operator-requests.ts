@@ -9,7 +9,7 @@ import { setTimeout as pause } from "node:timers/promises";
 import {
   positionText,
   type CommandPosition,
-} from "../../../cluster/replica/safe-mode/log-place.ts";
+} from "../../../cluster/replica/safe-mode/command-position.ts";
 
 export const POLL_INTERVAL_MS = 50;
 const MESSAGE_BYTES_MAX = 4096;

@@ -12,7 +12,7 @@ import {
 import {
   comparePositions,
   type CommandPosition,
-} from "../../../cluster/replica/safe-mode/log-place.ts";
+} from "../../../cluster/replica/safe-mode/command-position.ts";
 import type { CommandObserver } from "../../../engine/state-machine/state-machine.ts";
 import { SMALL_THREAD_LIMITS } from "../../../platform/os/thread-memory.ts";
 import {

@@ -1,15 +1,15 @@
 /** Connects the HTTP API to the components of a running node. */
-import type { SemanticCacheView } from "../../../search/semantic-cache/answers-view.ts";
+import type { SemanticCacheView } from "../../../search/semantic-cache/cache-view.ts";
 import type { AtRestService } from "../../../security/encryption-at-rest/at-rest-service.ts";
 import type { AuditService } from "../../../security/audit/audit-service.ts";
 import type { NodeConfig } from "../../../config/node-config.ts";
-import type { SemanticCacheCounts } from "../../../server/http/semantic-cache/answer-counts.ts";
-import { SemanticCacheService } from "../../../server/http/semantic-cache/answer-service.ts";
+import type { SemanticCacheCounts } from "../../../server/http/semantic-cache/cache-counts.ts";
+import { SemanticCacheService } from "../../../server/http/semantic-cache/cache-service.ts";
 import type { DrainControl, HttpNode, ReloadedFiles } from "../../../server/http/api/http-node.ts";
-import type { TokenRegistry } from "../../../server/http/tokens/token-book.ts";
+import type { TokenRegistry } from "../../../server/http/tokens/token-registry.ts";
 import type { Replica } from "../../../cluster/replica/replica.ts";
 import type { RespServer } from "../../../server/redis/server.ts";
-import type { ConsoleSessions } from "../../../server/http/console/session-book.ts";
+import type { ConsoleSessions } from "../../../server/http/console/sessions.ts";
 import { semanticCacheBackend } from "./semantic-cache-backend.ts";
 import { consoleBackend } from "./console-backend.ts";
 import type { Draining } from "../shutdown/draining.ts";

@@ -5,7 +5,7 @@
 import type { AuditEvent, AuditTrail } from "../../../security/audit/audit-trail.ts";
 import { credentialEvent } from "../../../security/audit/certificate-events.ts";
 import type { CredentialEvent } from "../../../platform/tls/credential-events.ts";
-import { endsSoon } from "../../../platform/tls/end-notice.ts";
+import { endsSoon } from "../../../platform/tls/expiry-notice.ts";
 import type {
   CredentialHealth,
   LiveCredentials,

@@ -8,17 +8,17 @@ import { hasEvictable } from "../../../engine/commands/memory-refusals.ts";
 import type {
   SemanticCacheFacts,
   SemanticCacheView,
-} from "../../../search/semantic-cache/answers-view.ts";
+} from "../../../search/semantic-cache/cache-view.ts";
 import type { AtRestService } from "../../../security/encryption-at-rest/at-rest-service.ts";
 import type { AuditService } from "../../../security/audit/audit-service.ts";
 import type { NodeConfig } from "../../../config/node-config.ts";
 import type { Settings } from "../../../config/settings.ts";
 import type { HandleRequest } from "../../../server/http/api/api-server.ts";
-import { SemanticCacheCounts } from "../../../server/http/semantic-cache/answer-counts.ts";
+import { SemanticCacheCounts } from "../../../server/http/semantic-cache/cache-counts.ts";
 import { noRefusals } from "../../../server/http/counters.ts";
 import type { HttpServerHandle } from "../../../server/http/listener.ts";
 import { HTTP_LIMITS } from "../../../server/http/limits.ts";
-import { TokenRegistry } from "../../../server/http/tokens/token-book.ts";
+import { TokenRegistry } from "../../../server/http/tokens/token-registry.ts";
 import { tokenFileProblem } from "../../../server/http/tokens/token-file.ts";
 import type {
   GossipMetricsSource,
@@ -28,7 +28,7 @@ import type {
 import type { Readiness } from "../../../cluster/replica/readiness.ts";
 import type { ShardMetricsSource } from "../../../diagnostics/metrics/shard-metrics.ts";
 import type { RespServer } from "../../../server/redis/server.ts";
-import { httpConnectionLimit } from "./client-places.ts";
+import { httpConnectionLimit } from "./client-limits.ts";
 import { httpTls } from "./client-tls.ts";
 import type { Draining } from "../shutdown/draining.ts";
 import { diskSpace } from "../../../platform/os/disk-space.ts";
@@ -38,7 +38,7 @@ import type { NodeAccess } from "./node-access.ts";
 import type { NodeCertificates } from "./node-certificates.ts";
 import type { RunningReplica } from "../boot/open-replica.ts";
 import type { StartProgress } from "../boot/start-progress.ts";
-import type { ConnectionSlotsOptions } from "../../../server/http/connection-places.ts";
+import type { ConnectionSlotsOptions } from "../../../server/http/connection-slots.ts";
 
 /** Serves health probes on `http-port` during startup. Does nothing unless the port is fixed. */
 export async function waitingServer(parts: {
@@ -140,7 +140,7 @@ export async function startHttp(parts: {
   const createHandler = async (): Promise<HandleRequest> => {
     const { loadApiModules } = await import("../../../server/http/load-api-modules.ts");
     const { createApi } = await loadApiModules();
-    const { ConsoleSessions } = await import("../../../server/http/console/session-book.ts");
+    const { ConsoleSessions } = await import("../../../server/http/console/sessions.ts");
     const sessions = new ConsoleSessions(view.nodeId, monotonicNowMs);
     return await createApi({
       node: httpNode({ ...parts, replica: running.replica, tokens, sessions, answerCounts }),

@@ -1,10 +1,10 @@
 /** Runs semantic cache requests as ordinary clients of the RESP server, so that the same rules apply to them. */
 import { Verdict } from "@ferrite/acl";
 import { scopedUser } from "../../../security/authorization/scoped-user.ts";
-import { CACHE_KEY_PREFIX } from "../../../search/semantic-cache/answer-place.ts";
+import { CACHE_KEY_PREFIX } from "../../../search/semantic-cache/cache-namespace.ts";
 import { needsConfirmation } from "../../../engine/commands/arguments/consistency-levels.ts";
-import type { SemanticCacheIndex } from "../../../search/semantic-cache/answer-index.ts";
-import type { CacheShardHandler } from "../../../server/http/semantic-cache/answer-parts.ts";
+import type { SemanticCacheIndex } from "../../../search/semantic-cache/cache-index.ts";
+import type { CacheShardHandler } from "../../../server/http/semantic-cache/shard-handler.ts";
 import {
   SEMANTIC_CACHE_CALL,
   type SemanticCacheBackend,
@@ -90,7 +90,7 @@ export function semanticCacheBackend(server: RespServer): SemanticCacheBackend {
 export function serveAnswerParts(server: RespServer, index: SemanticCacheIndex): void {
   let parts: Promise<CacheShardHandler> | null = null;
   server.shards.calls.serve(SEMANTIC_CACHE_CALL, (body, reply) => {
-    parts ??= import("../../../server/http/semantic-cache/answer-parts.ts").then(
+    parts ??= import("../../../server/http/semantic-cache/shard-handler.ts").then(
       (module) => new module.CacheShardHandler(index, semanticCacheBackend(server), server.shards),
     );
     parts

@@ -17,7 +17,7 @@ import {
 import type { StateMachine } from "../../../engine/state-machine/state-machine.ts";
 import type { EvictionWord } from "../transport.ts";
 import { Candidates, chooseVictims, goesByUse, type Candidate } from "./candidates.ts";
-import { answerQuestion, isAskedAbout, takeAnswer, writeQuestion } from "./use-question.ts";
+import { answerQuestion, isAskedAbout, takeAnswer, writeQuestion } from "./usage-query.ts";
 
 /** This share of the limit is kept free, up to `FREE_BYTES_MAX`. */
 const FREE_PART = 1 / 32;

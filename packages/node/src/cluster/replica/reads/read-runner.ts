@@ -10,7 +10,7 @@ import type {
 import type { Reader } from "../write-path.ts";
 import type { DocumentSearchView } from "../../../engine/commands/views/document-search-view.ts";
 import type { ElementSearchView } from "../../../engine/commands/views/element-search-view.ts";
-import type { WaitQueues } from "../../../engine/commands/waiting-line.ts";
+import type { WaitQueues } from "../../../engine/commands/wait-queues.ts";
 import { withDatabase } from "../../../engine/commands/arguments/database.ts";
 import { readCommandRecord } from "../../../engine/state-machine/command-record.ts";
 import type { Argv } from "../../../engine/resp/argv.ts";

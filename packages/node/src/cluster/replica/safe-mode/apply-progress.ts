@@ -1,6 +1,6 @@
 /** What a node remembers about apply across restarts: how far it has come, and where it has died. */
 import type { Term } from "@ferrite/raft";
-import { comparePositions, type CommandPosition } from "./log-place.ts";
+import { comparePositions, type CommandPosition } from "./command-position.ts";
 
 /** The term distinguishes the committed entry from a stale one that the disk may hold at the same index. */
 export interface CommittedPlace extends CommandPosition {

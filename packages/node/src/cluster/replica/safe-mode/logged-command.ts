@@ -15,7 +15,7 @@ import {
 } from "../../../engine/state-machine/internal-writes.ts";
 import type { StateMachine } from "../../../engine/state-machine/state-machine.ts";
 import { isTransaction } from "../../../engine/state-machine/transaction-record.ts";
-import type { CommandPosition } from "./log-place.ts";
+import type { CommandPosition } from "./command-position.ts";
 
 const SKIPPED = encodeInternalWrite(InternalWrite.Skipped, []);
 

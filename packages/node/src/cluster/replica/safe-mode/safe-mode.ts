@@ -3,7 +3,7 @@ import type { Entry, NodeId } from "@ferrite/raft";
 import type { RecoveredLog } from "@ferrite/storage";
 import type { StateMachine } from "../../../engine/state-machine/state-machine.ts";
 import type { ApplyProgress } from "./apply-progress.ts";
-import { comparePositions, positionText, type CommandPosition } from "./log-place.ts";
+import { comparePositions, positionText, type CommandPosition } from "./command-position.ts";
 import { describeCommand, type LogRest } from "./logged-command.ts";
 import {
   SKIP_VOTES_MAX,

@@ -9,7 +9,7 @@
  * late or repeated, and any member may crash at any time.
  */
 import type { Entry, NodeId } from "@ferrite/raft";
-import { comparePositions, positionText, type CommandPosition } from "./log-place.ts";
+import { comparePositions, positionText, type CommandPosition } from "./command-position.ts";
 import { withoutCommand } from "./logged-command.ts";
 
 /** Votes are kept for the life of a data directory. Each takes an operator's command. */

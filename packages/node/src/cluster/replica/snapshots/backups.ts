@@ -5,7 +5,7 @@
 import type { Entry, Index, SnapshotMeta } from "@ferrite/raft";
 import { encodeEntries, type SnapshotStore } from "@ferrite/storage";
 import type { BackupReader, BackupsView } from "../../../engine/commands/views/backups-view.ts";
-import type { SnapshotCallback } from "./asked-snapshots.ts";
+import type { SnapshotCallback } from "./snapshot-requests.ts";
 
 /** Each backup may pin a separate file as large as the whole data set. */
 export const BACKUPS_MAX = 4;

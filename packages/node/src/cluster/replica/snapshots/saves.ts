@@ -1,6 +1,6 @@
 /** Snapshot requests from commands such as SAVE, and the statistics for INFO. */
 import type { SaveFacts, SavesView } from "../../../engine/commands/views/saves-view.ts";
-import type { SnapshotCallback } from "./asked-snapshots.ts";
+import type { SnapshotCallback } from "./snapshot-requests.ts";
 
 export interface SavesPorts {
   monotonicMs(): number;

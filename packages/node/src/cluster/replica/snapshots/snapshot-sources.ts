@@ -4,7 +4,7 @@
  *    leader ── snapshotAsk ──▶ source      "can you serve node c a snapshot at index 900 or later? Take one if needed"
  *           ◀─ snapshotOffer ─             "being taken, at 940"; when asked again: "940, 3 MiB"
  *    leader ── chunkNotice ──▶ receiver    each chunk without its data, which the receiver fetches from the source
- *           ◀─ snapshotResponse            (snapshot-borrower.ts, snapshot-lender.ts) and acknowledges as usual
+ *           ◀─ snapshotResponse            (snapshot-fetcher.ts, snapshot-server.ts) and acknowledges as usual
  *
  * After the offer, the Raft core runs the transfer as it would for the leader's own snapshot. A receiver accepts only chunks that its
  * leader has announced. If no follower can serve one, or the transfer stalls, the leader sends its own.

@@ -1,7 +1,7 @@
 /** Committed entries that wait to be applied. Each round applies a bounded amount, so that the event loop stays responsive. */
 import type { Entry, Index } from "@ferrite/raft";
 import type { ApplyListener } from "../../../engine/state-machine/apply-listener.ts";
-import type { ApplyTimeSlice } from "../../../engine/state-machine/apply-pace.ts";
+import type { ApplyTimeSlice } from "../../../engine/state-machine/apply-time-slice.ts";
 import type { StateMachine } from "../../../engine/state-machine/state-machine.ts";
 import type { SafeMode } from "../safe-mode/safe-mode.ts";
 import { mayChangeUsers } from "../users/pending-changes.ts";

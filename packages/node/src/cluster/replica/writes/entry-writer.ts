@@ -15,7 +15,7 @@ import {
 } from "../../../engine/state-machine/batch.ts";
 import type { EntryPool } from "../../../engine/state-machine/entry-pool.ts";
 import { CommitPush, type CommitPushPorts } from "./commit-push.ts";
-import { CapacityCheck } from "./entry-room.ts";
+import { CapacityCheck } from "./capacity-check.ts";
 import { ExpiryCycle, UserExpiryCycle } from "./expiry-cycle.ts";
 import { ForwardedWrites } from "./forwarding.ts";
 import type { LogicalClock } from "../logical-clock.ts";

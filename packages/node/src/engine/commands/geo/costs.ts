@@ -1,7 +1,7 @@
 import { ValueType } from "@ferrite/storage";
 import { addResult } from "../combination-costs.ts";
 import type { Cost } from "../views/budget-view.ts";
-import { candidateRanges } from "./found-places.ts";
+import { candidateRanges } from "./matches.ts";
 import { SearchArguments } from "./search-arguments.ts";
 import { shapeOf, type SearchForm } from "./search-request.ts";
 

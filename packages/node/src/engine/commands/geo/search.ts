@@ -6,7 +6,7 @@ import { findOfTypeToRead, OTHER_TYPE } from "../lookup.ts";
 import { storeMembers } from "../sorted-set/store-members.ts";
 import { positionOf } from "./cells.ts";
 import { DISTANCE_DIGITS } from "./distance.ts";
-import { findGeoMatches, type GeoMatch } from "./found-places.ts";
+import { findGeoMatches, type GeoMatch } from "./matches.ts";
 import { replyPosition } from "./position-reply.ts";
 import { SearchArguments } from "./search-arguments.ts";
 import { shapeOf, type SearchForm, type SearchRequest } from "./search-request.ts";

@@ -7,7 +7,7 @@ import { seekCost } from "../costs.ts";
 import { SYNTAX_ERROR } from "../error-texts.ts";
 import { findOfType, OTHER_TYPE } from "../lookup.ts";
 import { secondsArgument } from "../timeout.ts";
-import { LIST_QUEUE } from "../waiting-line.ts";
+import { LIST_QUEUE } from "../wait-queues.ts";
 import { moveElement } from "./move-element.ts";
 import { sideOf } from "./ranks.ts";
 import { waitsForElements } from "./waits-for-elements.ts";

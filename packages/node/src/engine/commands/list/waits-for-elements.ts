@@ -2,7 +2,7 @@ import { ValueType, type ListSide } from "@ferrite/storage";
 import type { WaitingWrite } from "../command.ts";
 import type { Argv } from "../../resp/argv.ts";
 import { secondsArgument } from "../timeout.ts";
-import { collectionAt, type Pop } from "../waiting-pops.ts";
+import { collectionAt, type Pop } from "../blocking-pops.ts";
 
 /**
  * Builds the blocking hooks of a list command. `timeoutAt` locates the timeout argument. `takenFrom` returns the end at

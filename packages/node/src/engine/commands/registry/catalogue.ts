@@ -2,7 +2,7 @@
 import type { CommandCatalogue, CommandEntry } from "@ferrite/acl";
 import { ACL_CATEGORIES, type CommandSpec } from "../command.ts";
 import { levelInRules } from "./command-level.ts";
-import { UNSUPPORTED_COMMANDS, type UnsupportedCommand } from "./foreseen-commands.ts";
+import { UNSUPPORTED_COMMANDS, type UnsupportedCommand } from "./unsupported-commands.ts";
 import type { CommandTable } from "./table.ts";
 
 /** A catalogue that also maps a command to its number. */

@@ -4,7 +4,7 @@ import {
   UNSUPPORTED_BY_GROUP,
   UNSUPPORTED_COMMANDS,
   type UnsupportedCommand,
-} from "./foreseen-commands.ts";
+} from "./unsupported-commands.ts";
 import type { CommandTable } from "./table.ts";
 
 const GROUP_TITLES: Readonly<Record<CommandGroup, string>> = {

@@ -4,7 +4,7 @@
  */
 import type { Argv } from "../../resp/argv.ts";
 import type { CommandSpec } from "../command.ts";
-import { UNSUPPORTED_COMMANDS } from "./foreseen-commands.ts";
+import { UNSUPPORTED_COMMANDS } from "./unsupported-commands.ts";
 
 /** The most bytes of a request that an error quotes. */
 const QUOTED_BYTES_MAX = 128;

@@ -1,7 +1,7 @@
 /** Assigns a new or existing pending entry to a consumer. Argument 1 of the command is the stream. */
 import { addCounters, type Counter, type StreamId } from "@ferrite/storage";
 import type { WriteContext } from "../command.ts";
-import { touchConsumer } from "./see-consumer.ts";
+import { touchConsumer } from "./touch-consumer.ts";
 
 export interface Claim {
   /** The index of the consumer argument. */

@@ -7,7 +7,7 @@ import type { WriteContext } from "../command.ts";
 import { IdList } from "./id-list.ts";
 import { closeGroup } from "./open-stream.ts";
 import type { ReadOptions } from "./read-options.ts";
-import { touchConsumer } from "./see-consumer.ts";
+import { touchConsumer } from "./touch-consumer.ts";
 import { countRead } from "./stream-lag.ts";
 import { replyDelivered, replyEntry, replyForwards } from "./reply-entry.ts";
 

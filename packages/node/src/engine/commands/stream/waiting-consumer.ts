@@ -2,12 +2,12 @@
 import { StreamId, ValueType } from "@ferrite/storage";
 import { CORRECTIONS_LEVEL } from "../../feature-level.ts";
 import type { WriteContext } from "../command.ts";
-import { collectionAt } from "../waiting-pops.ts";
+import { collectionAt } from "../blocking-pops.ts";
 import { deliverNew, replyDelivery } from "./group-delivery.ts";
 import { closeGroup, openGroup, openStream, noGroup } from "./open-stream.ts";
 import { readOptions } from "./read-options.ts";
 import { replyKeys } from "./reply-streams.ts";
-import { touchConsumer } from "./see-consumer.ts";
+import { touchConsumer } from "./touch-consumer.ts";
 import { REDIS_7_2 } from "../../resp/redis-versions.ts";
 import { OTHER_TYPE } from "../lookup.ts";
 

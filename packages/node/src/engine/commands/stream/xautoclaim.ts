@@ -13,7 +13,7 @@ import { parseRangeStart } from "./parse-stream-id.ts";
 import { replyDelivered } from "./reply-entry.ts";
 import { replyId } from "./stream-id-text.ts";
 import { autoClaimCost } from "./costs.ts";
-import { noteAttempt } from "./see-consumer.ts";
+import { noteAttempt } from "./touch-consumer.ts";
 
 /** XAUTOCLAIM key group consumer min-idle-time start [COUNT count] [JUSTID] */
 export const xautoclaim: WriteCommand = write("xautoclaim", "stream", {

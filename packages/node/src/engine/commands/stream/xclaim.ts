@@ -12,7 +12,7 @@ import { INVALID_ID, readId } from "./parse-stream-id.ts";
 import { replyDelivered } from "./reply-entry.ts";
 import { replyId } from "./stream-id-text.ts";
 import { namedEntriesCost } from "./costs.ts";
-import { noteAttempt } from "./see-consumer.ts";
+import { noteAttempt } from "./touch-consumer.ts";
 
 /** XCLAIM key group consumer min-idle-time id [id ...] [IDLE ms] [TIME unix-time-milliseconds] [RETRYCOUNT count] [FORCE] [JUSTID] [LASTID id] */
 export const xclaim: WriteCommand = write("xclaim", "stream", {

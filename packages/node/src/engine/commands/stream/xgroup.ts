@@ -18,7 +18,7 @@ import {
 } from "./group-arguments.ts";
 import { closeGroup, openGroup } from "./open-stream.ts";
 import { parseId, readEdge } from "./parse-stream-id.ts";
-import { touchConsumer } from "./see-consumer.ts";
+import { touchConsumer } from "./touch-consumer.ts";
 
 /** XGROUP CREATE key groupname <id | $> [MKSTREAM] [ENTRIESREAD entries_read] */
 const xgroupCreate: WriteCommand = write("xgroup|create", "stream", {

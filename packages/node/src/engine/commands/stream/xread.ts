@@ -3,7 +3,7 @@ import { COLLECTIONS_LEVEL, REDIS_8_LEVEL } from "../../feature-level.ts";
 import { arg, block, KEY, multiple, optional, read } from "../builders.ts";
 import type { AwaitedRead, KeyContext, ReadCommand } from "../command.ts";
 import { OTHER_TYPE } from "../lookup.ts";
-import { STREAM_QUEUE } from "../waiting-line.ts";
+import { STREAM_QUEUE } from "../wait-queues.ts";
 import { openStream, openStreamToRead } from "./open-stream.ts";
 import { parseId } from "./parse-stream-id.ts";
 import {
@@ -11,7 +11,7 @@ import {
   LAST_ENTRY,
   serveBlockedRead,
   readBeforeLastEntry,
-} from "./grown-stream.ts";
+} from "./blocked-read.ts";
 import { readOptions, readTimeoutMsOf, type ReadOptions } from "./read-options.ts";
 import { replyForwards } from "./reply-entry.ts";
 import { replyKeys } from "./reply-streams.ts";

@@ -3,7 +3,7 @@ import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
 import { arg, block, KEY, multiple, optional, word, write } from "../builders.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
 import { OTHER_TYPE } from "../lookup.ts";
-import { groupQueue } from "../waiting-line.ts";
+import { groupQueue } from "../wait-queues.ts";
 import {
   deliverAgain,
   deliverNew,
@@ -17,7 +17,7 @@ import { portionOf, readOptions, readTimeoutMsOf, type ReadOptions } from "./rea
 import { replyKeys } from "./reply-streams.ts";
 import { newEntriesFor, serveConsumer } from "./waiting-consumer.ts";
 import { groupReadCost } from "./costs.ts";
-import { noteAttempt } from "./see-consumer.ts";
+import { noteAttempt } from "./touch-consumer.ts";
 import { IdList } from "./id-list.ts";
 import { REDIS_7_4 } from "../../resp/redis-versions.ts";
 

@@ -1,7 +1,7 @@
 /** The commands on single elements of a vector set, apart from VADD. */
 import { Quantization } from "@ferrite/storage";
 import { VECTOR_SETS_LEVEL } from "../../feature-level.ts";
-import { readStoredVector } from "../../rdb/kept-vector.ts";
+import { readStoredVector } from "../../rdb/stored-vector.ts";
 import { shortDecimal } from "../../resp/short-decimal.ts";
 import { ArgumentRange } from "../arguments/argument-range.ts";
 import { arg, KEY, optional, read, word, write } from "../builders.ts";

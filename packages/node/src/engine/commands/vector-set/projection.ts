@@ -3,7 +3,7 @@
  * negated if `i & j` has an odd number of bits set, divided by the square root of the input dimension.
  */
 import { addEffort } from "../effort.ts";
-import type { RequestVector } from "./sent-vector.ts";
+import type { RequestVector } from "./request-vector.ts";
 
 const FLOAT_BYTES = 4;
 let sums = new Float64Array(0);

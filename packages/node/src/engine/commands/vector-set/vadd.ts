@@ -19,7 +19,7 @@ import {
   LINKS_MIN,
 } from "./limits.ts";
 import { project } from "./projection.ts";
-import { INVALID_VECTOR, RequestVector } from "./sent-vector.ts";
+import { INVALID_VECTOR, RequestVector } from "./request-vector.ts";
 import { VectorCode } from "./vector-code.ts";
 import { vectorCost } from "./scan-cost.ts";
 

@@ -1,5 +1,5 @@
 import { VECTOR_SETS_LEVEL } from "../../feature-level.ts";
-import { readStoredVector } from "../../rdb/kept-vector.ts";
+import { readStoredVector } from "../../rdb/stored-vector.ts";
 import { arg, KEY, optional, read, word } from "../builders.ts";
 import type { KeyContext, ReadCommand } from "../command.ts";
 import { wrongArityText } from "../registry/refusal.ts";

@@ -1,5 +1,5 @@
 import { VECTOR_SETS_LEVEL } from "../../feature-level.ts";
-import { readStoredVector } from "../../rdb/kept-vector.ts";
+import { readStoredVector } from "../../rdb/stored-vector.ts";
 import { arg, KEY, oneOf, optional, read, word } from "../builders.ts";
 import type { KeyContext, ReadCommand } from "../command.ts";
 import { READ_KEY } from "../sketch/key-specs.ts";
@@ -9,7 +9,7 @@ import { nearestOf, nearestOfAll } from "./nearest-elements.ts";
 import { pickCandidates } from "./picked-candidates.ts";
 import { project } from "./projection.ts";
 import { readSearchOptions, type SearchOptions } from "./search-options.ts";
-import { INVALID_VECTOR, RequestVector } from "./sent-vector.ts";
+import { INVALID_VECTOR, RequestVector } from "./request-vector.ts";
 import { shortDecimal } from "../../resp/short-decimal.ts";
 import { inputProblem } from "./vadd.ts";
 import { VectorCode } from "./vector-code.ts";

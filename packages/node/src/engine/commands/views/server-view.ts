@@ -2,7 +2,7 @@
 import type { AccessView } from "./access-view.ts";
 import type { AtRestView } from "./at-rest-view.ts";
 import type { AuditView } from "./audit-log-view.ts";
-import type { ShutdownView } from "./ending-view.ts";
+import type { ShutdownView } from "./shutdown-view.ts";
 import type { CertificatesView } from "./certificates-view.ts";
 import type { CheckupView } from "./checkup-view.ts";
 import type { ReplicaView } from "./replica-view.ts";
@@ -17,7 +17,7 @@ import type {
   LatencyDistribution,
   LatencyView,
   SlowLogView,
-} from "./watching-view.ts";
+} from "./monitoring-view.ts";
 import type { Sha1 } from "./sha1.ts";
 
 /** The cumulative counters of INFO. */

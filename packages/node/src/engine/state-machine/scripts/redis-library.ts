@@ -14,7 +14,7 @@ import { parseNumber } from "../../lua/numbers/parse-number.ts";
 import { spendSteps, spendText, spendWork, spendUnderBudget } from "../../lua/values/meter.ts";
 import { LuaTable } from "../../lua/values/table.ts";
 import type { LuaValue } from "../../lua/values/value.ts";
-import { errorTable } from "./command-answer.ts";
+import { errorTable } from "./lua-reply.ts";
 import type { ScriptCommands } from "./script-commands.ts";
 import type { Sha1 } from "../../commands/views/sha1.ts";
 import { REDIS_7_0 } from "../../resp/redis-versions.ts";

@@ -2,7 +2,7 @@
 import { scriptFlag } from "../../commands/scripting/script-flags.ts";
 import { describe } from "../../lua/library/base.ts";
 import { LuaFunction, LuaTable, NOTHING, type LuaCall, type LuaValue } from "../../lua/index.ts";
-import { errorTable } from "./command-answer.ts";
+import { errorTable } from "./lua-reply.ts";
 import { entriesOf } from "./table-entries.ts";
 
 export interface FunctionFacts {

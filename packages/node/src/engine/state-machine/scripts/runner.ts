@@ -16,10 +16,10 @@ import {
 } from "../../lua/index.ts";
 import type { Argv } from "../../resp/argv.ts";
 import { byteString } from "../../resp/byte-strings.ts";
-import { REPLY_BYTES_MAX, replyBytes } from "./answer-size.ts";
-import { isCountedError } from "./command-answer.ts";
+import { REPLY_BYTES_MAX, replyBytes } from "./reply-size.ts";
+import { isCountedError } from "./lua-reply.ts";
 import type { ScriptCommands } from "./script-commands.ts";
-import { replyWithValue } from "./value-answer.ts";
+import { replyWithValue } from "./value-reply.ts";
 import { scriptAbort, ScriptBudget } from "./script-budget.ts";
 import type { Budget } from "../budget/budget.ts";
 import { READ_NS } from "../../commands/costs.ts";

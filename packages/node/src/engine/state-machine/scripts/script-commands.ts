@@ -41,7 +41,7 @@ import type { Computations } from "../../commands/computations.ts";
 import type { KeyChanges } from "../key-changes.ts";
 import type { WriteCheck } from "../write-check.ts";
 import type { WriteLookup } from "../write-client.ts";
-import { LuaReply } from "./command-answer.ts";
+import { LuaReply } from "./lua-reply.ts";
 import { legacySteps, legacyWork } from "./legacy-charges.ts";
 import { levelInScripts } from "../../commands/registry/command-level.ts";
 import { scriptAbort, type ScriptBudget } from "./script-budget.ts";

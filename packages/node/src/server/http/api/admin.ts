@@ -3,7 +3,7 @@
  * transfer.
  */
 import { z } from "zod";
-import type { TakenSnapshot } from "../../../cluster/replica/snapshots/asked-snapshots.ts";
+import type { TakenSnapshot } from "../../../cluster/replica/snapshots/snapshot-requests.ts";
 import { HttpError } from "../http-error.ts";
 import type { HttpNode } from "./http-node.ts";
 import { route, type HttpRoute } from "./route.ts";

@@ -21,7 +21,7 @@ import { readBody } from "./read-body.ts";
 import { inputProblem, jsonProblem, parsedBody, utf8Body } from "./request-problem.ts";
 import type { HttpRoute } from "./route.ts";
 import { ROUTES } from "./routes.ts";
-import { resultResponse, errorResponse, type EncodedResponse } from "./told.ts";
+import { resultResponse, errorResponse, type EncodedResponse } from "./response.ts";
 
 declare module "fastify" {
   interface FastifyContextConfig {

@@ -9,7 +9,7 @@ import type { HttpNode } from "./http-node.ts";
 import { readBody } from "./read-body.ts";
 import { parsedBody } from "./request-problem.ts";
 import type { BodyByHand, HttpRoute } from "./route.ts";
-import { resultResponse, errorResponse, type EncodedResponse } from "./told.ts";
+import { resultResponse, errorResponse, type EncodedResponse } from "./response.ts";
 
 export interface DirectRoutesOptions {
   readonly gate: Gate;

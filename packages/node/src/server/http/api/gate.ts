@@ -24,13 +24,13 @@ import {
   hostOf,
   tcpEndpoints,
   type ClientEndpoints,
-} from "../../../security/authentication/client-ends.ts";
+} from "../../../security/authentication/client-endpoints.ts";
 import { admission, DEFAULT_USER_NAME } from "../../../security/authentication/protected-mode.ts";
-import { keepConnection } from "../connection-places.ts";
+import { keepConnection } from "../connection-slots.ts";
 import type { HttpRefusals } from "../counters.ts";
 import { digestOf, type Token, type TokenRights } from "../tokens/token.ts";
 import { passwordProof, type Proof } from "../console/login.ts";
-import type { ConsoleSessions } from "../console/session-book.ts";
+import type { ConsoleSessions } from "../console/sessions.ts";
 import type { Caller } from "./caller.ts";
 import { HttpError } from "../http-error.ts";
 import { FixedWindowCounter } from "../../../platform/os/fixed-window-counter.ts";

@@ -2,10 +2,10 @@
 import type { CredentialHealth } from "../../../platform/tls/live-credentials.ts";
 import type { ServerView } from "../../../engine/commands/views/server-view.ts";
 import type { AuditService } from "../../../security/audit/audit-service.ts";
-import type { SemanticCacheService } from "../semantic-cache/answer-service.ts";
+import type { SemanticCacheService } from "../semantic-cache/cache-service.ts";
 import type { ConsoleBackend } from "../console/console-backend.ts";
-import type { ConsoleSessions } from "../console/session-book.ts";
-import type { SnapshotCallback } from "../../../cluster/replica/snapshots/asked-snapshots.ts";
+import type { ConsoleSessions } from "../console/sessions.ts";
+import type { SnapshotCallback } from "../../../cluster/replica/snapshots/snapshot-requests.ts";
 
 export interface ReloadedFiles {
   readonly certificates: readonly {

@@ -5,8 +5,8 @@ import {
   insertCacheEntryRoute,
   invalidateRoute,
   queryRoute,
-} from "./answers.ts";
-import { cacheStatsRoute } from "./answers-stats.ts";
+} from "./semantic-cache.ts";
+import { cacheStatsRoute } from "./semantic-cache-stats.ts";
 import { auditRoute } from "./audit.ts";
 import { clusterStatusRoute } from "./cluster-status.ts";
 import { clientsRoute } from "./clients.ts";

@@ -1,13 +1,13 @@
 /** The route that suggests a similarity threshold from an application's own queries and entries. */
 import { z } from "zod";
-import type { CacheNamespace } from "../../../search/semantic-cache/answer-place.ts";
-import { placeOf } from "../semantic-cache/answer-requests.ts";
+import type { CacheNamespace } from "../../../search/semantic-cache/cache-namespace.ts";
+import { placeOf } from "../semantic-cache/cache-requests.ts";
 import { NAME_BYTES_MAX } from "../semantic-cache/request-fields.ts";
 import { thresholdReport } from "../semantic-cache/threshold-report.ts";
 import { SUGGESTED_FROM } from "../semantic-cache/threshold-suggestion.ts";
 import { HttpError } from "../http-error.ts";
 import { HTTP_LIMITS } from "../limits.ts";
-import { cacheCallerOf } from "./answers.ts";
+import { cacheCallerOf } from "./semantic-cache.ts";
 import { route, type HttpRoute } from "./route.ts";
 
 const COUNT = z.int().min(0);

@@ -11,7 +11,7 @@
 import type { Socket } from "node:net";
 import type { AuthThrottle } from "../../../security/authentication/auth-throttle.ts";
 import { HTTP_LIMITS } from "../limits.ts";
-import type { TokenRegistry } from "../tokens/token-book.ts";
+import type { TokenRegistry } from "../tokens/token-registry.ts";
 import type { Token } from "../tokens/token.ts";
 
 export interface GuessesOptions {

@@ -1,6 +1,6 @@
 /** How a console session becomes a RESP client. The wiring layer implements it. */
 import type { ClientView } from "../../../engine/commands/views/client-view.ts";
-import type { ClientEndpoints } from "../../../security/authentication/client-ends.ts";
+import type { ClientEndpoints } from "../../../security/authentication/client-endpoints.ts";
 import type { InProcessStream } from "./inner-stream.ts";
 
 export interface Visitor {

@@ -3,7 +3,7 @@
  * client to commit.
  */
 import { eventLoop, type EventLoop, type LoopTimer } from "../../../platform/os/event-loop.ts";
-import { hostOf } from "../../../security/authentication/client-ends.ts";
+import { hostOf } from "../../../security/authentication/client-endpoints.ts";
 import { ReleasingMap } from "../../../engine/state-machine/releasing-map.ts";
 import type { SemanticCacheBackend, CacheCaller } from "./semantic-cache-backend.ts";
 import { CommandClient, type Use } from "./command-client.ts";

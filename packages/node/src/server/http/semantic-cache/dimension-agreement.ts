@@ -15,8 +15,8 @@ import {
   cacheEntryKey,
   NIL_ENTRY_ID,
   type CacheNamespace,
-} from "../../../search/semantic-cache/answer-place.ts";
-import type { SemanticCacheView } from "../../../search/semantic-cache/answers-view.ts";
+} from "../../../search/semantic-cache/cache-namespace.ts";
+import type { SemanticCacheView } from "../../../search/semantic-cache/cache-view.ts";
 import { encodeRequest } from "../../../engine/resp/multibulk.ts";
 import type { WriteCondition } from "../../../engine/state-machine/conditional-write.ts";
 import { HttpError } from "../http-error.ts";

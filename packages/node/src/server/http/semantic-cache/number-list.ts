@@ -4,7 +4,7 @@
  *
  *   | 0: output position | 1024: the numbers | 65,536: the text, followed by zeros |
  */
-import { DIMENSIONS_MAX } from "../../../search/semantic-cache/answer-record.ts";
+import { DIMENSIONS_MAX } from "../../../search/semantic-cache/entry-record.ts";
 import { PAGE_BYTES, PlainMemory, webAssembly } from "../../../engine/vectors/web-assembly.ts";
 import { numberEnd, readNumber } from "./json-number.ts";
 import { NUMBER_LIST_MODULE } from "./number-list-module.ts";

@@ -1,8 +1,8 @@
 /** The requests of the semantic cache between shards, and their replies. */
 import { z } from "zod";
-import { DIMENSIONS_MAX } from "../../../search/semantic-cache/answer-record.ts";
-import type { CacheNamespace } from "../../../search/semantic-cache/answer-place.ts";
-import type { NamespaceFacts } from "../../../search/semantic-cache/answers-view.ts";
+import { DIMENSIONS_MAX } from "../../../search/semantic-cache/entry-record.ts";
+import type { CacheNamespace } from "../../../search/semantic-cache/cache-namespace.ts";
+import type { NamespaceFacts } from "../../../search/semantic-cache/cache-view.ts";
 import type { ReplyValue } from "../../../engine/resp/reply-reader.ts";
 import { TOKEN_SCOPES, type TokenScope } from "../tokens/token.ts";
 import type { CacheCaller } from "./semantic-cache-backend.ts";

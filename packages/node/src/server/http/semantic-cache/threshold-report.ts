@@ -1,9 +1,9 @@
 /** Builds the threshold report: how near queries came to entries, and how near entries are to each other. */
-import type { CacheNamespace } from "../../../search/semantic-cache/answer-place.ts";
+import type { CacheNamespace } from "../../../search/semantic-cache/cache-namespace.ts";
 import { HTTP_LIMITS } from "../limits.ts";
-import type { SemanticCacheService } from "./answer-service.ts";
+import type { SemanticCacheService } from "./cache-service.ts";
 import type { CacheCaller } from "./semantic-cache-backend.ts";
-import { NamespaceStats, SimilarityCounts, type SimilarityCount } from "./asked-places.ts";
+import { NamespaceStats, SimilarityCounts, type SimilarityCount } from "./queried-namespaces.ts";
 import { suggestion, THRESHOLDS, type Suggestion } from "./threshold-suggestion.ts";
 
 interface Distribution {

@@ -2,7 +2,7 @@
  * Suggests a similarity threshold. Each stored entry answers a distinct question. So the share of entries with another
  * entry within a threshold estimates the share of new questions that would get a wrong response.
  */
-import type { NamespaceStats, SimilarityCounts } from "./asked-places.ts";
+import type { NamespaceStats, SimilarityCounts } from "./queried-namespaces.ts";
 
 export interface Suggestion {
   /** Null if there is no suggestion; `reason` says why. */

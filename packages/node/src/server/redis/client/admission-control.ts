@@ -10,13 +10,16 @@ import type { RunnableCommand } from "../../../engine/commands/command.ts";
 import { LOADING } from "../../../engine/commands/error-texts.ts";
 import type { NodeConfig } from "../../../config/node-config.ts";
 import { PreAuthRegistry } from "../../../security/authentication/pre-auth-registry.ts";
-import { ReservedSlots } from "../../../security/authentication/reserved-places.ts";
+import { ReservedSlots } from "../../../security/authentication/reserved-slots.ts";
 import {
   admission,
   PROTECTED_MODE_REFUSAL,
   type Admission,
 } from "../../../security/authentication/protected-mode.ts";
-import { placeOf, type ClientEndpoints } from "../../../security/authentication/client-ends.ts";
+import {
+  placeOf,
+  type ClientEndpoints,
+} from "../../../security/authentication/client-endpoints.ts";
 import type { ClientTls } from "../../../platform/tls/client-tls.ts";
 import type { ClientOrigin, ClientView } from "../../../engine/commands/views/client-view.ts";
 import type { ServerCounters } from "../../../engine/commands/views/server-view.ts";

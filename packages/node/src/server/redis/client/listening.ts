@@ -2,7 +2,7 @@
 import { PEER_FRAME_OVERHEAD_BYTES } from "../../../config/table/cluster-settings.ts";
 import { ALL_SLOTS, withoutSlots } from "../../../engine/shards/slots.ts";
 import { KeyspaceEvents } from "../../pubsub/keyspace-events.ts";
-import type { PubSubTransport } from "../../pubsub/post.ts";
+import type { PubSubTransport } from "../../pubsub/transport.ts";
 import { PubSub } from "../../pubsub/pubsub.ts";
 import { Tracking } from "../../tracking/tracking.ts";
 import type { ConnectionHost } from "./connection-host.ts";

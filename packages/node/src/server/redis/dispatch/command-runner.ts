@@ -25,7 +25,7 @@ import type { ClientStream } from "../client/client-stream.ts";
 import { commandThrew } from "./command-defect.ts";
 import type { ConnectionHost } from "../client/connection-host.ts";
 import type { ServerView } from "../../../engine/commands/views/server-view.ts";
-import { auditRefusal } from "./trail-refusal.ts";
+import { auditRefusal } from "./audit-refusal.ts";
 import { lateRedirection } from "./slot-routing.ts";
 
 /** An edge command's view of its connection. Each connection reuses one instance for all commands. */

@@ -17,7 +17,7 @@ import type {
 import type { Argv } from "../../../engine/resp/argv.ts";
 import type { Decoder } from "../../../engine/resp/decoder.ts";
 import { encodeMultibulk } from "../../../engine/resp/multibulk.ts";
-import { blockOnRead, blockOnWrite } from "./blocked-answer.ts";
+import { blockOnRead, blockOnWrite } from "./blocking-request.ts";
 import type { ClientStream } from "../client/client-stream.ts";
 import {
   letsWritesPass,
@@ -37,16 +37,16 @@ import type { Pipeline } from "./pipeline.ts";
 import { isAnsweredInPlaintext, looksLikeTls, TLS_REQUIRED } from "../tls/plaintext.ts";
 import type { ReadConfirmation } from "./read-confirmation.ts";
 import { ScriptHandler } from "./script-handler.ts";
-import { runSearch } from "./searching-answer.ts";
+import { runSearch } from "./search-request.ts";
 import { isForSubscribers, subscriberText } from "./subscriber-mode.ts";
 import type { Transaction } from "../transactions/transaction.ts";
 import { TransactionHandler } from "./transaction-handler.ts";
-import { noteHttp, notePlaintext } from "../client/unwelcome.ts";
+import { noteHttp, notePlaintext } from "../client/wrong-protocol.ts";
 import { SHARED, slotOfRequest } from "../../../engine/commands/cluster/request-slot.ts";
 import { SHARED_IN_TRANSACTION } from "../../../engine/state-machine/slot-check.ts";
 import { runSharedWrite } from "./shared-write.ts";
 import { SlotRouter } from "./slot-routing.ts";
-import { runsScript } from "./trail-refusal.ts";
+import { runsScript } from "./audit-refusal.ts";
 
 export interface DispatcherParts {
   readonly client: ClientStream;

@@ -11,7 +11,7 @@ import type { ClientStream } from "../client/client-stream.ts";
 import { isConfirmed, letsWritesPass, memoryRefusal, outOfMemory } from "./command-runner.ts";
 import { Deferred } from "./deferred-queue.ts";
 import { isGathered, notInTransaction } from "./gathered-read.ts";
-import { runsScript, auditRefusal } from "./trail-refusal.ts";
+import { runsScript, auditRefusal } from "./audit-refusal.ts";
 import { PAUSED, TAKEN } from "./outcomes.ts";
 import { neverWrites } from "./never-writes.ts";
 import type { Pipeline } from "./pipeline.ts";

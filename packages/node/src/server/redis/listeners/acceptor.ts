@@ -13,7 +13,7 @@ import {
   tcpEndpoints,
   unixEndpoints,
   type ClientEndpoints,
-} from "../../../security/authentication/client-ends.ts";
+} from "../../../security/authentication/client-endpoints.ts";
 import type { ByteStream } from "../sockets/byte-stream.ts";
 import { ClientReader } from "../sockets/client-reader.ts";
 import type { ConnectedClients } from "../connection/connected-clients.ts";
@@ -23,7 +23,7 @@ import { directSocket } from "../sockets/direct-socket.ts";
 import { Listeners, type ListenerKind } from "./listeners.ts";
 import type { ListenAddress } from "./listener.ts";
 import { TlsService, type TlsServiceOptions } from "./tls-service.ts";
-import { notePlaintext } from "../client/unwelcome.ts";
+import { notePlaintext } from "../client/wrong-protocol.ts";
 
 export interface AcceptorParts {
   readonly host: ConnectionHost;

@@ -18,7 +18,7 @@ import {
   refuseSocket,
   tcpEndpoints,
   type ClientEndpoints,
-} from "../../../security/authentication/client-ends.ts";
+} from "../../../security/authentication/client-endpoints.ts";
 import { clientCertificate, type ClientTls } from "../../../platform/tls/client-tls.ts";
 import { REVIEW_SLICE_MS, TLS_HANDSHAKES_MAX, TLS_HANDSHAKES_PER_ADDRESS_MAX } from "../limits.ts";
 import { Listener } from "./listener.ts";

@@ -13,7 +13,7 @@ import { LogLimiter } from "../../../platform/logging/log-limiter.ts";
 import {
   refuseSocket,
   type ClientEndpoints,
-} from "../../../security/authentication/client-ends.ts";
+} from "../../../security/authentication/client-endpoints.ts";
 import type { ClientTls } from "../../../platform/tls/client-tls.ts";
 import type { Connection } from "../connection/connection.ts";
 import type { AdmissionControl } from "../client/admission-control.ts";

@@ -1,6 +1,6 @@
 /** CLIENT PAUSE: holds the requests of this node's clients until the pause ends. */
 import type { RunnableCommand } from "../../../engine/commands/command.ts";
-import type { ClientPauseView } from "../../../engine/commands/views/watching-view.ts";
+import type { ClientPauseView } from "../../../engine/commands/views/monitoring-view.ts";
 
 /** The longest delay that `setTimeout` accepts. */
 const TIMER_MS_MAX = 2 ** 31 - 1;

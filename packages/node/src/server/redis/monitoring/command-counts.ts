@@ -1,8 +1,8 @@
 /** The per-command statistics of INFO. */
 import type { CommandStatistic } from "../../../engine/commands/views/server-view.ts";
-import type { LatencyDistribution } from "../../../engine/commands/views/watching-view.ts";
+import type { LatencyDistribution } from "../../../engine/commands/views/monitoring-view.ts";
 import { RecentWork } from "../queued-work.ts";
-import { FAST_COMMANDS } from "./brief-commands.ts";
+import { FAST_COMMANDS } from "./fast-commands.ts";
 import { LatencyHistogram } from "./latency-histogram.ts";
 
 /** A command that repeats within this time has not stalled the cluster, so its next call is assumed to be similar. */

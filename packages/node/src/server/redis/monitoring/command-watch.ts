@@ -7,7 +7,7 @@ import type { ClientView } from "../../../engine/commands/views/client-view.ts";
 import type { NodeConfig } from "../../../config/node-config.ts";
 import type { DurationCounts } from "../../../platform/os/duration-counts.ts";
 import type { Argv } from "../../../engine/resp/argv.ts";
-import { FAST_REQUEST_BYTES_MAX } from "./brief-commands.ts";
+import { FAST_REQUEST_BYTES_MAX } from "./fast-commands.ts";
 import type { CommandCounts } from "./command-counts.ts";
 import { execRequest } from "./exec-spelling.ts";
 import { LatencyEvents } from "./latency-events.ts";

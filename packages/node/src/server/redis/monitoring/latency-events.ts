@@ -3,7 +3,7 @@ import type {
   LatencyEvent,
   LatencySample,
   LatencyView,
-} from "../../../engine/commands/views/watching-view.ts";
+} from "../../../engine/commands/views/monitoring-view.ts";
 
 /** The samples kept per event, as in Redis. There is at most one per second. */
 const SAMPLES_MAX = 160;

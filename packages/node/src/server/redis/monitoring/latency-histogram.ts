@@ -6,7 +6,7 @@
  *                 256 ... 511    128 ranges of 2
  *                 512 ... 1023   128 ranges of 4, and so on up to a second
  */
-import type { LatencyDistribution } from "../../../engine/commands/views/watching-view.ts";
+import type { LatencyDistribution } from "../../../engine/commands/views/monitoring-view.ts";
 
 const NANOSECONDS_MAX = 1_000_000_000;
 const RANGE_COUNT = 3072;

@@ -1,5 +1,5 @@
 /** The most recent slow commands (SLOWLOG). */
-import type { SlowCommand, SlowLogView } from "../../../engine/commands/views/watching-view.ts";
+import type { SlowCommand, SlowLogView } from "../../../engine/commands/views/monitoring-view.ts";
 import type { Argv } from "../../../engine/resp/argv.ts";
 
 /** Requests are truncated at the same limits as in Redis. */

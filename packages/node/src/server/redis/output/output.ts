@@ -4,7 +4,7 @@
  */
 import type { ChunkPool } from "../../../engine/resp/chunk-pool.ts";
 import type { Reply } from "../../../engine/resp/reply.ts";
-import { ReplyQueue, type HeldReply } from "./answer-line.ts";
+import { ReplyQueue, type HeldReply } from "./reply-queue.ts";
 import type { ByteStream } from "../sockets/byte-stream.ts";
 import { CountingReply } from "./counting-reply.ts";
 import { writeLast } from "../sockets/last-write.ts";

@@ -11,7 +11,7 @@
 import type { Socket } from "node:net";
 import { createServer } from "node:tls";
 import type { Server, TLSSocket, TlsOptions } from "node:tls";
-import { HandshakeThrottle } from "../../../security/authentication/handshake-pace.ts";
+import { HandshakeThrottle } from "../../../security/authentication/handshake-throttle.ts";
 import {
   PreAuthRegistry,
   type PreAuthLimits,
@@ -20,7 +20,7 @@ import {
   placeOf,
   tcpEndpoints,
   type ClientEndpoints,
-} from "../../../security/authentication/client-ends.ts";
+} from "../../../security/authentication/client-endpoints.ts";
 import { handshakeFailure, type HandshakeFailure } from "./tls-failure.ts";
 
 export interface HandshakeParts {

@@ -5,7 +5,7 @@ import {
   UNWATCHED,
   type MemberHealth,
 } from "../../../../src/engine/commands/views/liveness-view.ts";
-import { ApiFixture } from "./api-room.ts";
+import { ApiFixture } from "./api-fixture.ts";
 
 const OTHER: MemberView = {
   id: "00000000-0000-4000-8000-000000000002",

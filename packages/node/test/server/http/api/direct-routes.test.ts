@@ -3,8 +3,8 @@ import { once } from "node:events";
 import { connect } from "node:net";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { HTTP_LIMITS } from "../../../../src/server/http/limits.ts";
-import { newAnswer, question, type Fields } from "../semantic-cache/answers-room.ts";
-import { ApiFixture } from "./api-room.ts";
+import { newAnswer, question, type Fields } from "../semantic-cache/cache-client.ts";
+import { ApiFixture } from "./api-fixture.ts";
 
 const TOKEN = "token-of-the-test-0123456789";
 const READER = "token-of-a-reader-0123456789";

@@ -6,7 +6,7 @@ import { afterEach, describe, expect, it } from "vitest";
 import { HTTP_LIMITS } from "../../../../src/server/http/limits.ts";
 import { httpMetrics } from "../../../../src/diagnostics/metrics/server-metrics.ts";
 import { registerMetrics } from "../../../../src/diagnostics/metrics/metric.ts";
-import { ApiFixture } from "./api-room.ts";
+import { ApiFixture } from "./api-fixture.ts";
 
 const ELSEWHERE = "203.0.113.7";
 const TOKEN = "right-token-0123456789";

@@ -4,8 +4,8 @@ import { z } from "zod";
 import { spellingProblem } from "../../../../src/server/http/api/field-spelling.ts";
 import { jsonErrorPosition } from "../../../../src/server/http/api/json-error.ts";
 import { ROUTES } from "../../../../src/server/http/api/routes.ts";
-import { SemanticCacheClient } from "../semantic-cache/answers-room.ts";
-import { ApiFixture } from "./api-room.ts";
+import { SemanticCacheClient } from "../semantic-cache/cache-client.ts";
+import { ApiFixture } from "./api-fixture.ts";
 
 let client: SemanticCacheClient;
 beforeAll(async () => {

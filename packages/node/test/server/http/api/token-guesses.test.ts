@@ -2,7 +2,7 @@
 import { Agent, request } from "node:http";
 import { afterEach, beforeEach, expect, it } from "vitest";
 import { HTTP_LIMITS } from "../../../../src/server/http/limits.ts";
-import { ApiFixture } from "./api-room.ts";
+import { ApiFixture } from "./api-fixture.ts";
 
 const TOKEN = "right-token-0123456789";
 const OLD = "old-token-0123456789";

@@ -3,10 +3,10 @@ import { chmodSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { TOKEN_FILE_AGE_MS_MAX } from "../../../../src/server/http/tokens/token-book.ts";
+import { TOKEN_FILE_AGE_MS_MAX } from "../../../../src/server/http/tokens/token-registry.ts";
 import { parseTokens, TOKEN_FILE_LIMITS } from "../../../../src/server/http/tokens/token-file.ts";
 import { digestOf } from "../../../../src/server/http/tokens/token.ts";
-import { ApiFixture } from "./api-room.ts";
+import { ApiFixture } from "./api-fixture.ts";
 
 const READER = "token-of-the-reader";
 const ADMIN = "token-of-the-admin";

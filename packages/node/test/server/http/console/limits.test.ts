@@ -5,10 +5,7 @@ import {
   ConsoleClient,
 } from "../../../../src/server/http/console/inner-client.ts";
 import { ConsoleSession } from "../../../../src/server/http/console/session.ts";
-import {
-  SESSION_LIMITS,
-  ConsoleSessions,
-} from "../../../../src/server/http/console/session-book.ts";
+import { SESSION_LIMITS, ConsoleSessions } from "../../../../src/server/http/console/sessions.ts";
 
 beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());

@@ -3,8 +3,8 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, describe, expect, it } from "vitest";
-import { TOKEN_FILE_AGE_MS_MAX } from "../../../../src/server/http/tokens/token-book.ts";
-import { ApiFixture } from "../api/api-room.ts";
+import { TOKEN_FILE_AGE_MS_MAX } from "../../../../src/server/http/tokens/token-registry.ts";
+import { ApiFixture } from "../api/api-fixture.ts";
 
 const ROOT = "the-token-of-the-settings";
 const PASSWORD = "a-password-that-is-long";

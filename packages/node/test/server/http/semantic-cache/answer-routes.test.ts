@@ -1,13 +1,13 @@
 /** The routes for answers of language models say what ferrocache says, and do right where that does not. */
 import { Socket } from "node:net";
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
-import { cacheEntryKey } from "../../../../src/search/semantic-cache/answer-place.ts";
+import { cacheEntryKey } from "../../../../src/search/semantic-cache/cache-namespace.ts";
 import { SemanticCacheError } from "../../../../src/search/semantic-cache/errors.ts";
-import { DELETED_AT_ONCE_MAX } from "../../../../src/server/http/semantic-cache/answer-service.ts";
-import { replyBytes } from "../../../search/semantic-cache/book.ts";
+import { DELETED_AT_ONCE_MAX } from "../../../../src/server/http/semantic-cache/cache-service.ts";
+import { replyBytes } from "../../../search/semantic-cache/indexed-cache.ts";
 import { until } from "../../redis/support/until.ts";
-import { ApiFixture } from "../api/api-room.ts";
-import { SemanticCacheClient, newAnswer } from "./answers-room.ts";
+import { ApiFixture } from "../api/api-fixture.ts";
+import { SemanticCacheClient, newAnswer } from "./cache-client.ts";
 
 const MISS = '200 {"hit":false}';
 

@@ -3,12 +3,12 @@ import { connect } from "node:net";
 import { gzipSync } from "node:zlib";
 import { once } from "node:events";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { cacheEntryKey } from "../../../../src/search/semantic-cache/answer-place.ts";
-import { RESPONSE_BYTES_MAX } from "../../../../src/server/http/semantic-cache/answer-requests.ts";
+import { cacheEntryKey } from "../../../../src/search/semantic-cache/cache-namespace.ts";
+import { RESPONSE_BYTES_MAX } from "../../../../src/server/http/semantic-cache/cache-requests.ts";
 import { NAME_BYTES_MAX } from "../../../../src/server/http/semantic-cache/request-fields.ts";
 import { HTTP_LIMITS } from "../../../../src/server/http/limits.ts";
-import { ApiFixture } from "../api/api-room.ts";
-import { SemanticCacheClient, newAnswer, question, type Fields } from "./answers-room.ts";
+import { ApiFixture } from "../api/api-fixture.ts";
+import { SemanticCacheClient, newAnswer, question, type Fields } from "./cache-client.ts";
 
 let room: ApiFixture;
 let client: SemanticCacheClient;

@@ -1,7 +1,7 @@
 /** A place has one number of dimensions, also while the index is behind. */
 import { expect, it } from "vitest";
 import { DimensionAgreement } from "../../../../src/server/http/semantic-cache/dimension-agreement.ts";
-import { IndexedCache } from "../../../search/semantic-cache/book.ts";
+import { IndexedCache } from "../../../search/semantic-cache/indexed-cache.ts";
 import { countedLoop } from "../../../platform/os/counted-loops.ts";
 
 const place = { model: "m", scope: "begun", conversation: "" };

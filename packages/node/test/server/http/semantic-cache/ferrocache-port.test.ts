@@ -3,8 +3,8 @@ import { afterEach, beforeEach, expect, it } from "vitest";
 import type { HttpServerHandle } from "../../../../src/server/http/listener.ts";
 import { startFerrocacheServer } from "../../../../src/server/http/ferrocache-server.ts";
 import { createFerrocacheRegistry } from "../../../../src/diagnostics/metrics/ferrocache-metrics.ts";
-import { ApiFixture } from "../api/api-room.ts";
-import { SemanticCacheClient } from "./answers-room.ts";
+import { ApiFixture } from "../api/api-fixture.ts";
+import { SemanticCacheClient } from "./cache-client.ts";
 
 const TOKEN = "a-token-of-ferrocache";
 

@@ -2,7 +2,7 @@
 import { array, assert, constantFrom, double, integer, property, tuple } from "fast-check";
 import { describe, expect, it } from "vitest";
 import { scaled } from "../../../../../../test/depth.ts";
-import { DIMENSIONS_MAX } from "../../../../src/search/semantic-cache/answer-record.ts";
+import { DIMENSIONS_MAX } from "../../../../src/search/semantic-cache/entry-record.ts";
 import { NumberList } from "../../../../src/server/http/semantic-cache/number-list.ts";
 
 const FORMS: readonly ((number: number, digits: number) => string)[] = [

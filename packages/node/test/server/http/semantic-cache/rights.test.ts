@@ -4,8 +4,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { HTTP_LIMITS } from "../../../../src/server/http/limits.ts";
-import { ApiFixture } from "../api/api-room.ts";
-import { SemanticCacheClient, newAnswer, question } from "./answers-room.ts";
+import { ApiFixture } from "../api/api-fixture.ts";
+import { SemanticCacheClient, newAnswer, question } from "./cache-client.ts";
 
 const TOKENS = {
   root: "token-of-the-settings-01",

@@ -4,17 +4,14 @@ import {
   namespacePrefix,
   readCacheEntryKey,
   type CacheNamespace,
-} from "../../../../src/search/semantic-cache/answer-place.ts";
-import {
-  readAnswer,
-  type CacheEntry,
-} from "../../../../src/search/semantic-cache/answer-record.ts";
+} from "../../../../src/search/semantic-cache/cache-namespace.ts";
+import { readAnswer, type CacheEntry } from "../../../../src/search/semantic-cache/entry-record.ts";
 import type {
   SemanticCacheView,
   FoundCacheEntry,
   NamespaceFacts,
   NamespaceMember,
-} from "../../../../src/search/semantic-cache/answers-view.ts";
+} from "../../../../src/search/semantic-cache/cache-view.ts";
 import { plainQuestion } from "../../../../src/search/semantic-cache/question.ts";
 
 interface Stored {

@@ -3,8 +3,8 @@ import { afterEach, beforeEach, expect, it } from "vitest";
 import type { ThresholdReport } from "../../../../src/server/http/semantic-cache/threshold-report.ts";
 import { SUGGESTED_FROM } from "../../../../src/server/http/semantic-cache/threshold-suggestion.ts";
 import { HTTP_LIMITS } from "../../../../src/server/http/limits.ts";
-import { ApiFixture } from "../api/api-room.ts";
-import { SemanticCacheClient, type Fields } from "./answers-room.ts";
+import { ApiFixture } from "../api/api-fixture.ts";
+import { SemanticCacheClient, type Fields } from "./cache-client.ts";
 
 let room: ApiFixture;
 let client: SemanticCacheClient;

@@ -3,7 +3,7 @@ import {
   NamespaceStats,
   QueriedNamespaces,
   SimilarityCounts,
-} from "../../../../src/server/http/semantic-cache/asked-places.ts";
+} from "../../../../src/server/http/semantic-cache/queried-namespaces.ts";
 import { suggestion } from "../../../../src/server/http/semantic-cache/threshold-suggestion.ts";
 import { HTTP_LIMITS } from "../../../../src/server/http/limits.ts";
 

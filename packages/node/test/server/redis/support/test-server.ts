@@ -13,7 +13,7 @@ import type { EarlyLogins } from "../../../../src/security/authorization/early-l
 import { Readiness } from "../../../../src/cluster/replica/readiness.ts";
 import type { ServerClock } from "../../../../src/server/redis/clock.ts";
 import type { SettingsView } from "../../../../src/engine/commands/views/settings-view.ts";
-import type { PubSubTransport } from "../../../../src/server/pubsub/post.ts";
+import type { PubSubTransport } from "../../../../src/server/pubsub/transport.ts";
 import type { ConnectionLimits } from "../../../../src/server/redis/limits.ts";
 import { RespServer } from "../../../../src/server/redis/server.ts";
 import { FakeReplica } from "./fake-replica.ts";

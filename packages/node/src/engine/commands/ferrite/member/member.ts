@@ -15,7 +15,7 @@ import {
   readName,
   readOptions,
   readWait,
-} from "./member-ask.ts";
+} from "./member-change.ts";
 import { replyChange, replyMember } from "./member-reply.ts";
 
 /** FERRITE.MEMBER LIST: reports this node's applied state. */

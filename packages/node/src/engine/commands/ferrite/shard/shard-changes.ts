@@ -5,7 +5,7 @@ import { SHARDS_MAX, type ShardChange } from "../../../shards/slot-map.ts";
 import { answerLater } from "../../acl/answer-later.ts";
 import { arg, multiple, optional, word } from "../../builders.ts";
 import type { CommandArgument, EdgeCommand, LaterContext } from "../../command.ts";
-import { readName, readOptions, USER_GONE } from "../member/member-ask.ts";
+import { readName, readOptions, USER_GONE } from "../member/member-change.ts";
 import { replyMoves } from "./shard-list.ts";
 
 const NOT_AN_ID = `ERR the shard ID must be a whole number from 0 to ${SHARDS_MAX - 1}`;

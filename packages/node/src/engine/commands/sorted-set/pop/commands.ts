@@ -20,8 +20,8 @@ import { multiPopCost, popCost, SEEK_NS, seekCost } from "../../costs.ts";
 import { SYNTAX_ERROR } from "../../error-texts.ts";
 import { findOfType, OTHER_TYPE } from "../../lookup.ts";
 import { secondsArgument } from "../../timeout.ts";
-import { SORTED_SET_QUEUE } from "../../waiting-line.ts";
-import { popOrWait, collectionAt, type Pop } from "../../waiting-pops.ts";
+import { SORTED_SET_QUEUE } from "../../wait-queues.ts";
+import { popOrWait, collectionAt, type Pop } from "../../blocking-pops.ts";
 import { popFromKey, popMembers, type PoppedEnd } from "./pop-members.ts";
 
 /** The blocking behaviour of a sorted set pop. `timeoutAt` gives the index of the timeout argument. */

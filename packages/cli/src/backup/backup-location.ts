@@ -1,0 +1,72 @@
+/** Resolves a backup location: a file, a folder, `s3://bucket/prefix/`, or `-`. */
+import { stat } from "node:fs/promises";
+import { basename, dirname, resolve } from "node:path";
+import { CliError } from "../errors.ts";
+import type { World } from "../world.ts";
+import { namedBackups } from "./backup-names.ts";
+import type { BackupStore } from "./backup-store.ts";
+import { backupsOfCluster } from "./cluster-choice.ts";
+import { FolderStore } from "./folder-store.ts";
+
+const STANDARD_STREAM = "-";
+
+export type BackupLocation =
+  /** Standard output or input. */
+  | { readonly kind: "stream" }
+  /** `name` is null for a folder, in which each backup gets a generated name. */
+  | { readonly kind: "store"; readonly store: BackupStore; readonly name: string | null };
+
+export async function backupLocation(world: World, text: string): Promise<BackupLocation> {
+  if (text === STANDARD_STREAM) return { kind: "stream" };
+  if (text.startsWith("s3://")) {
+    const { s3Location } = await import("./s3/s3-location.ts");
+    return { kind: "store", ...(await s3Location(world, text)) };
+  }
+  const path = resolve(world.workingDirectory, text);
+  const isFolder = text.endsWith("/") || (await isDirectory(path));
+  return isFolder
+    ? { kind: "store", store: new FolderStore(path), name: null }
+    : { kind: "store", store: new FolderStore(dirname(path)), name: basename(path) };
+}
+
+export interface FoundBackup {
+  readonly name: string;
+  readonly pieces: AsyncIterable<Buffer>;
+  /** Null for standard input. */
+  readonly file: { readonly store: BackupStore; readonly name: string } | null;
+}
+
+/** Opens one backup. For a folder, this is the newest backup, without the archived log. @throws CliError */
+export async function readPlace(
+  world: World,
+  path: string,
+  { fromCluster: cluster = null }: { readonly fromCluster?: string | null },
+): Promise<FoundBackup> {
+  const place = await backupLocation(world, path);
+  if (place.kind === "store" && place.name === null) {
+    const { store } = place;
+    const { name } = backupsOfCluster(namedBackups(await store.list()), { path, cluster }).at(-1)!;
+    return { name: store.pathOf(name), pieces: store.read(name), file: { store, name } };
+  }
+  if (cluster !== null) {
+    throw new CliError("badArgument", `--from-cluster needs a folder, and ${path} is not one`);
+  }
+  if (place.kind === "stream") {
+    return { name: "standard input", pieces: toBuffers(world.input.pieces()), file: null };
+  }
+  const file = { store: place.store, name: place.name! };
+  return { name: path, pieces: file.store.read(file.name), file };
+}
+
+async function isDirectory(path: string): Promise<boolean> {
+  try {
+    return (await stat(path)).isDirectory();
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code === "ENOENT") return false;
+    throw error;
+  }
+}
+
+async function* toBuffers(pieces: AsyncIterable<Uint8Array>): AsyncGenerator<Buffer> {
+  for await (const piece of pieces) yield Buffer.from(piece.buffer, piece.byteOffset, piece.length);
+}

@@ -1,0 +1,139 @@
+/**
+ * Shuts a node down once, on request or after an error.
+ *
+ *   request: not ready -> shutdown-delay-ms -> transfer leadership -> finish and close clients -> disk, links
+ *   error:   not ready ------------------------^
+ */
+import type { Logger } from "pino";
+import type { Draining } from "./draining.ts";
+import { UnclosedError } from "../errors.ts";
+import type { Parts } from "./parts.ts";
+import type { ShutdownView } from "../../../engine/commands/views/shutdown-view.ts";
+
+/**
+ * After a failure, the node counts as stopped after this time even if a component hangs, because its disk may be the
+ * cause.
+ */
+const FAILED_CLOSE_TIMEOUT_MS = 25_000;
+
+export interface NodeShutdownOptions {
+  readonly parts: Parts;
+  readonly draining: Draining;
+  readonly logger: Logger;
+  /** How long the node keeps serving after a request to stop. */
+  readonly delayMs: number;
+}
+
+export class NodeShutdown {
+  readonly #parts: NodeShutdownOptions;
+  readonly #ended = Promise.withResolvers<Error | null>();
+  /** Resolving this cuts the delay short. */
+  readonly #hurried = Promise.withResolvers<void>();
+  #closing: Promise<void> | null = null;
+  #cause: Error | null = null;
+
+  constructor(parts: NodeShutdownOptions) {
+    this.#parts = parts;
+  }
+
+  /** Resolves when the node has stopped: with the error that caused the shutdown or occurred during it, or with null. */
+  get ended(): Promise<Error | null> {
+    return this.#ended.promise;
+  }
+
+  /** The error that caused the shutdown, or null if there was none. */
+  get cause(): Error | null {
+    return this.#cause;
+  }
+
+  /** Resolves when everything is closed. Safe to call twice; a call with 0 skips the rest of the delay. */
+  stop(delayMs: number = this.#parts.delayMs): Promise<void> {
+    this.#parts.draining.begin();
+    if (delayMs === 0) this.#hurried.resolve();
+    this.#closing ??= this.#close(delayMs);
+    return this.#closing;
+  }
+
+  /** Shuts down without delay after a fatal error. */
+  fail(error: Error): void {
+    this.#parts.logger.error({ err: error }, "the node is shutting down");
+    this.#cause ??= error;
+    this.#hurried.resolve();
+    this.#parts.draining.begin();
+    this.#closing ??= this.#close(0);
+    setTimeout(() => this.#ended.resolve(error), FAILED_CLOSE_TIMEOUT_MS).unref();
+  }
+
+  async #close(delayMs: number): Promise<void> {
+    if (delayMs > 0) await this.#serveOn(delayMs);
+    const unclosed = await this.#parts.parts.close(this.#parts.logger);
+    this.#ended.resolve(this.#cause ?? (unclosed.length > 0 ? new UnclosedError(unclosed) : null));
+  }
+
+  async #serveOn(delayMs: number): Promise<void> {
+    this.#parts.logger.info(
+      { delayMs },
+      "the node reports not ready and keeps serving until the shutdown delay ends",
+    );
+    let timer: NodeJS.Timeout | undefined;
+    const over = new Promise<void>((resolve) => {
+      timer = setTimeout(resolve, delayMs);
+    });
+    await Promise.race([over, this.#hurried.promise]);
+    clearTimeout(timer);
+  }
+}
+
+export interface ShutdownCommandOptions {
+  readonly ending: Pick<NodeShutdown, "stop">;
+  readonly draining: Pick<Draining, "drain" | "isDrained">;
+  readonly delayMs: number;
+}
+
+interface Delay {
+  readonly timer: NodeJS.Timeout;
+  readonly wasDrained: boolean;
+  readonly cancelled: (() => void)[];
+}
+
+/**
+ * The SHUTDOWN command. During `shutdown-delay-ms` the node is drained but keeps serving, and SHUTDOWN ABORT restores
+ * its previous state. After the delay, the shutdown cannot be cancelled.
+ */
+export class ShutdownCommand implements ShutdownView {
+  readonly #parts: ShutdownCommandOptions;
+  #delay: Delay | null = null;
+
+  constructor(parts: ShutdownCommandOptions) {
+    this.#parts = parts;
+  }
+
+  begin({ isNow }: { readonly isNow: boolean }, cancelled: () => void): void {
+    const { delayMs, draining } = this.#parts;
+    if (isNow || delayMs === 0) return this.#end();
+    if (this.#delay === null) {
+      const wasDrained = draining.isDrained;
+      // The node is already shutting down, so the client just waits for that.
+      if (!draining.drain(true)) return;
+      const timer = setTimeout(() => this.#end(), delayMs);
+      this.#delay = { timer, wasDrained, cancelled: [] };
+    }
+    this.#delay.cancelled.push(cancelled);
+  }
+
+  cancel(): boolean {
+    const delay = this.#delay;
+    if (delay === null || !this.#parts.draining.drain(delay.wasDrained)) return false;
+    clearTimeout(delay.timer);
+    this.#delay = null;
+    for (const cancelled of delay.cancelled) cancelled();
+    return true;
+  }
+
+  /** `stop` never rejects. Components that fail to close are reported through `ended`. */
+  #end(): void {
+    clearTimeout(this.#delay?.timer);
+    this.#delay = null;
+    void this.#parts.ending.stop(0);
+  }
+}

@@ -1,0 +1,419 @@
+/** Coordinates a group's snapshots: when to take one, which node serves one to a follower, and how a received one is installed. */
+import type {
+  Configuration,
+  Index,
+  NodeId,
+  RaftCoreApi,
+  SnapshotChunk,
+  SnapshotMeta,
+  SnapshotWanted,
+} from "@ferrite/raft";
+import type { LogRetention } from "../backlog/log-retention.ts";
+import type { ReplicaLimits, ReplicaOptions, ReplicaPorts } from "../options.ts";
+import { SnapshotRequests, type SnapshotCallback } from "./snapshot-requests.ts";
+import { Backups } from "./backups.ts";
+import { Saves } from "./saves.ts";
+import { SnapshotInstaller } from "./snapshot-installer.ts";
+import { DelegatedSnapshots } from "./delegated-snapshots.ts";
+import { SnapshotTaker } from "./snapshot-taker.ts";
+import { isSnapshotDue, snapshotTurn, type SnapshotTurn } from "./snapshot-turns.ts";
+import { ReplicaError } from "../../../engine/state-machine/errors.ts";
+import type { StateMachine } from "../../../engine/state-machine/state-machine.ts";
+import type { DelegationMessage } from "../transport.ts";
+
+/** After a failure the next attempt waits this long. */
+const RETRY_MS = 5000;
+/** The delay before a snapshot that could not be stored is requested again. */
+const RECEIVE_AGAIN_MS = 1000;
+
+export interface SnapshotManagerOptions {
+  readonly core: RaftCoreApi;
+  readonly ports: ReplicaPorts;
+  readonly retention: LogRetention;
+  readonly replica: Pick<ReplicaOptions, "incarnation" | "limits" | "newMachine">;
+  /** The newest snapshot on disk at startup. */
+  readonly latest: SnapshotMeta | null;
+  readonly firstRequestId: number;
+  /** The current state machine. */
+  machine(): StateMachine;
+  onRestored(meta: SnapshotMeta, machine: StateMachine): void;
+  /** Delivers a chunk fetched from a follower as if the leader had sent it. */
+  onChunk(chunk: SnapshotChunk): void;
+  /** See AppliedState. */
+  readonly entries: {
+    readonly isWithinEntry: boolean;
+    readonly reachedIndex: Index;
+    readonly lacksKeys: boolean;
+    finishEntry(): void;
+    dropKeys(): void;
+  };
+  /** This node's `maxmemory`; 0 means no limit. */
+  maxMemoryBytes(): number;
+  /** Stops the replica with a fatal error. */
+  fail(error: Error): void;
+  /** Aborts any other traversal of the keyspace, such as a state hash. */
+  endOtherWalks(): void;
+  /** See WritePath. */
+  confirmRead(done: (errorText: string | null) => void): void;
+  /** Schedules a round. */
+  schedule(): void;
+}
+
+export class SnapshotManager {
+  readonly backups: Backups;
+  readonly saves: Saves;
+  readonly #core: RaftCoreApi;
+  readonly #ports: ReplicaPorts;
+  readonly #retention: LogRetention;
+  readonly #limits: ReplicaLimits;
+  readonly #entries: SnapshotManagerOptions["entries"];
+  readonly #endOtherWalks: () => void;
+  readonly #schedule: () => void;
+  readonly #machine: () => StateMachine;
+  readonly #installer: SnapshotInstaller;
+  readonly #delegations: DelegatedSnapshots;
+  #latest: SnapshotMeta | null;
+  /** The number of keys in the latest snapshot. Null if an earlier process took it. */
+  #latestKeys: number | null = null;
+  readonly #asked = new SnapshotRequests();
+  #taker: SnapshotTaker | null = null;
+  /** A snapshot was requested in the middle of an entry, and starts in the next round. */
+  #takesSoon = false;
+  #logBytesSince = 0;
+  /** This node's position in the snapshot rotation, cached per configuration. */
+  #turn: (SnapshotTurn & { readonly configuration: Configuration }) | null = null;
+  #waiting: Map<NodeId, number> = new Map();
+  #sentBytes = 0;
+  #takenCount = 0;
+  #retryAtMs = 0;
+  /** A snapshot whose transfer failed, and when to request it again. */
+  #askAgain: { readonly meta: SnapshotMeta; readonly atMs: number } | null = null;
+
+  constructor(options: SnapshotManagerOptions) {
+    this.#core = options.core;
+    this.#ports = options.ports;
+    this.#retention = options.retention;
+    const { replica } = options;
+    this.#limits = replica.limits;
+    this.#latest = options.latest;
+    this.#entries = options.entries;
+    this.#endOtherWalks = () => options.endOtherWalks();
+    this.#schedule = () => options.schedule();
+    this.#machine = () => options.machine();
+    this.#logBytesSince = options.core.logBytes();
+    this.#installer = new SnapshotInstaller(options.ports.snapshots, () => replica.newMachine(), {
+      onStored: (meta, nextOffsetBytes) => {
+        this.#core.snapshotChunkStored(meta, nextOffsetBytes);
+        this.#schedule();
+      },
+      onDurable: (meta) => this.#makeRoom(meta, options.maxMemoryBytes()),
+      onRestored: (meta, machine) => {
+        this.#giveUpTaking();
+        this.#latest = meta;
+        this.#latestKeys = machine.keyspace.size;
+        this.#takesSoon = false;
+        this.#logBytesSince = 0;
+        this.#ports.snapshots.prune(1);
+        options.onRestored(meta, machine);
+        this.#answerAsked(meta);
+      },
+      onFailed: (meta, error) => {
+        if (this.#entries.lacksKeys) return options.fail(nothingToServe(error));
+        this.#askAgain = { meta, atMs: this.#ports.clock.monotonicMs() + RECEIVE_AGAIN_MS };
+        this.#ports.events.snapshotFailed(error);
+      },
+    });
+    const { clock, snapshots, transport } = options.ports;
+    this.saves = new Saves({
+      monotonicMs: () => clock.monotonicMs(),
+      ask: (done) => this.ask(done),
+    });
+    const { safeMode } = options.ports;
+    this.backups = new Backups({
+      store: snapshots,
+      monotonicMs: () => clock.monotonicMs(),
+      confirm: (done) => options.confirmRead(done),
+      appliedEntries: (after, bytesMax) => {
+        options.retention.isArchived = true;
+        const entries = this.#core.appliedEntries(after, bytesMax);
+        return entries && (safeMode?.admitAll(entries) ?? entries);
+      },
+      take: (done) => this.ask(done),
+    });
+    this.#delegations = new DelegatedSnapshots({
+      core: options.core,
+      store: snapshots,
+      incarnation: replica.incarnation,
+      electionTimeoutMs: replica.limits.electionTimeoutMs,
+      firstRequestId: options.firstRequestId,
+      monotonicMs: () => clock.monotonicMs(),
+      connected: (peer) => transport.connected(peer),
+      lendsSnapshots: (peer) => transport.lendsSnapshots(peer),
+      send: (to, payload) => {
+        this.#schedule();
+        return transport.send(to, payload);
+      },
+      latest: () => this.#latest,
+      take: (asker, minimumIndex) => this.#takeFor(asker, minimumIndex),
+      readFailed: (meta, error) => this.#readFailed(meta, error),
+      received: (chunk) => options.onChunk(chunk),
+    });
+  }
+
+  get latestIndex(): number {
+    return this.#latest?.index ?? 0;
+  }
+
+  /** The log size between two snapshots. It is at least the size of the last one, so snapshots are at most half of all disk writes. */
+  get thresholdBytes(): number {
+    return Math.max(this.#limits.snapshotLogBytes, this.#latest?.sizeBytes ?? 0);
+  }
+
+  /** The snapshot bytes that this node has served to others. */
+  get sentBytes(): number {
+    return this.#sentBytes + this.#delegations.servedBytes;
+  }
+
+  /** The number of snapshots taken since startup. */
+  get takenCount(): number {
+    return this.#takenCount;
+  }
+
+  get isTaking(): boolean {
+    return this.#taker !== null;
+  }
+
+  /** Whether a slice can be done in the next round. */
+  get isRunnable(): boolean {
+    return this.#taker?.isRunnable ?? false;
+  }
+
+  logGrew(sizeBytes: number): void {
+    this.#logBytesSince += sizeBytes;
+  }
+
+  /** Once a round: starts a snapshot when it is time, and does a slice of the one that runs. */
+  work(): void {
+    const machine = this.#machine();
+    if (this.#askAgain !== null && this.#ports.clock.monotonicMs() >= this.#askAgain.atMs) {
+      this.#core.snapshotChunkStored(this.#askAgain.meta, 0);
+      this.#askAgain = null;
+    }
+    this.#installer.caughtUp(machine.appliedIndex);
+    // Starting a snapshot is enough work for one round.
+    if (this.#taker !== null) this.#taker.step();
+    else if (this.#isDue(machine)) this.#take();
+  }
+
+  tick(): void {
+    this.#delegations.tick();
+    this.backups.tick();
+  }
+
+  /** Starts a snapshot regardless of the log size, unless one is being taken or received. */
+  takeNow(): void {
+    if (this.#taker !== null || this.#installer.isReceiving) return;
+    if (this.#entries.isWithinEntry) this.#takesSoon = true;
+    else if (this.#machine().appliedIndex > this.latestIndex) this.#take();
+    this.#schedule();
+  }
+
+  /** Calls `done` once: when a snapshot with everything applied so far is durable, or with an error. */
+  ask(done: (answer: SnapshotCallback) => void): void {
+    const index = this.#entries.reachedIndex;
+    const latest = this.#latest;
+    if (latest !== null && latest.index >= index) {
+      const keys = this.#latestKeys ?? this.#machine().keyspace.size;
+      return done({ ok: true, snapshot: { meta: latest, keys } });
+    }
+    this.#asked.add(index, done);
+    this.takeNow();
+  }
+
+  /** Finds a snapshot for a follower that is behind the log, preferably from another follower. */
+  provide(wanted: SnapshotWanted): void {
+    const { to } = wanted;
+    // The following entries must be on disk, because those only in memory may be evicted before the transfer finishes.
+    const minimumIndex = Math.max(wanted.minimumIndex, this.#retention.removedIndex);
+    const mayTake = this.latestIndex < minimumIndex;
+    this.#delegations.find({ to, minimumIndex, mayTake }, (lent) => {
+      if (lent === null) return this.#provideOwn(to, minimumIndex);
+      this.#core.snapshotAvailable(to, lent.meta, lent.source);
+      this.#schedule();
+    });
+  }
+
+  /** Sends a chunk of this node's snapshot, or announces a chunk that a follower serves. */
+  sendChunk(chunk: SnapshotChunk, send: (filled: SnapshotChunk) => void): void {
+    const source = chunk.source ?? null;
+    if (source !== null) return this.#delegations.announce({ ...chunk, source });
+    const range = { offsetBytes: chunk.offsetBytes, lengthBytes: chunk.lengthBytes };
+    this.#ports.snapshots.read(chunk.meta, range, (error, data) => {
+      if (error === null && data.length === chunk.lengthBytes) {
+        this.#sentBytes += data.length;
+        send({ ...chunk, data });
+        return;
+      }
+      // The core then requests another snapshot.
+      this.#core.snapshotUnavailable(chunk.to);
+      if (error !== null) this.#readFailed(chunk.meta, error);
+      this.#schedule();
+    });
+  }
+
+  /** Handles a message of a follower-served transfer. */
+  receiveDelegation(from: NodeId, payload: DelegationMessage): void {
+    this.#delegations.receive(from, payload);
+  }
+
+  disconnected(peer: NodeId): void {
+    this.#delegations.disconnected(peer);
+  }
+
+  leaderChanged(): void {
+    this.#delegations.leaderChanged();
+  }
+
+  receive(chunk: SnapshotChunk): void {
+    // The transfer has restarted anyway. Requesting it again midway would reset the core's offset but not the installer's.
+    if (chunk.offsetBytes === 0) this.#askAgain = null;
+    this.#installer.chunk(chunk);
+  }
+
+  cancel(): void {
+    this.#giveUpTaking();
+    this.#installer.cancel();
+    this.#asked.failed("the node is being stopped");
+  }
+
+  /** Drops the old keys before a snapshot is loaded, if both states together would exceed `maxmemory`. */
+  #makeRoom(received: SnapshotMeta, maxMemoryBytes: number): void {
+    const { keyspace } = this.#machine();
+    // Short keys take much more space in memory than in a file.
+    const comingBytes = Math.max(received.sizeBytes, keyspace.dataBytes);
+    if (maxMemoryBytes === 0 || keyspace.dataBytes + comingBytes <= maxMemoryBytes) return;
+    this.#entries.finishEntry();
+    this.#giveUpTaking();
+    this.#endOtherWalks();
+    this.#latestKeys ??= keyspace.size;
+    this.#entries.dropKeys();
+  }
+
+  #isDue(machine: StateMachine): boolean {
+    // A received snapshot is ahead of the applied index until it has replaced the state.
+    if (machine.appliedIndex <= this.latestIndex) return false;
+    if (this.#installer.isReceiving) return false;
+    if (this.#asked.isWaiting || this.#takesSoon) return true;
+    const due = isSnapshotDue(this.#turnIn(machine.configuration), {
+      latestIndex: this.latestIndex,
+      appliedIndex: machine.appliedIndex,
+      loggedBytes: this.#logBytesSince,
+      thresholdBytes: this.thresholdBytes,
+    });
+    return due && this.#ports.clock.monotonicMs() >= this.#retryAtMs;
+  }
+
+  #turnIn(configuration: Configuration): SnapshotTurn {
+    if (this.#turn?.configuration !== configuration) {
+      const nodeId = this.#core.status().id;
+      this.#turn = { configuration, ...snapshotTurn(configuration, nodeId) };
+    }
+    return this.#turn;
+  }
+
+  #provideOwn(to: NodeId, minimumIndex: Index): void {
+    const latest = this.#latest;
+    if (latest !== null && latest.index >= minimumIndex) {
+      this.#core.snapshotAvailable(to, latest);
+    } else if (this.#machine().appliedIndex < minimumIndex) {
+      // The follower had started on another follower's snapshot, which is ahead of this node's state. The core retries later.
+      this.#core.snapshotUnavailable(to);
+    } else {
+      this.#waiting.set(to, minimumIndex);
+      if (this.#taker === null) this.#take();
+    }
+    this.#schedule();
+  }
+
+  #takeFor(asker: NodeId, minimumIndex: Index): Index | null {
+    const hasFailed = this.#ports.clock.monotonicMs() < this.#retryAtMs;
+    const isBehind = this.#machine().appliedIndex < minimumIndex;
+    if (hasFailed || isBehind || asker !== this.#core.leader()) return null;
+    if (this.#taker === null) this.#entries.finishEntry();
+    this.takeNow();
+    return this.#taker?.index ?? null;
+  }
+
+  /** A read error is not reported if the snapshot has been pruned meanwhile. */
+  #readFailed(meta: SnapshotMeta, error: Error): void {
+    if (meta.index >= this.latestIndex) this.#ports.events.snapshotFailed(error);
+  }
+
+  #take(): void {
+    // Pending requests are completed with the snapshot that is being loaded.
+    if (this.#entries.lacksKeys) return;
+    this.#entries.finishEntry();
+    this.#takesSoon = false;
+    this.#endOtherWalks();
+    this.saves.began();
+    const loggedBefore = this.#logBytesSince;
+    const keys = this.#machine().keyspace.size;
+    this.#taker = new SnapshotTaker(this.#machine(), this.#ports.snapshots, {
+      // Without a round, an idle node would pause for up to 250 ms after every 8 MiB.
+      onRunnable: () => this.#schedule(),
+      onTaken: (meta) => {
+        this.#taker = null;
+        this.#latest = meta;
+        this.#latestKeys = keys;
+        this.#takenCount++;
+        this.saves.written();
+        this.#logBytesSince -= loggedBefore;
+        this.#retention.covered(meta.index);
+        this.#ports.snapshots.prune(1);
+        this.#ports.events.snapshotTaken(meta);
+        this.#answerWaiting();
+        this.#answerAsked(meta);
+        this.#schedule();
+      },
+      onFailed: (error) => {
+        this.#taker = null;
+        this.saves.failed();
+        this.#failed(error);
+      },
+    });
+  }
+
+  #giveUpTaking(): void {
+    this.#taker?.cancel();
+    this.#taker = null;
+    this.saves.givenUp();
+  }
+
+  #answerWaiting(): void {
+    const waiting = this.#waiting;
+    this.#waiting = new Map();
+    for (const [to, minimumIndex] of waiting) this.#provideOwn(to, minimumIndex);
+  }
+
+  #answerAsked(meta: SnapshotMeta): void {
+    this.#asked.taken({ meta, keys: this.#latestKeys ?? 0 });
+  }
+
+  #failed(error: Error): void {
+    this.#retryAtMs = this.#ports.clock.monotonicMs() + RETRY_MS;
+    for (const to of this.#waiting.keys()) this.#core.snapshotUnavailable(to);
+    this.#waiting.clear();
+    this.#asked.failed(`the snapshot could not be written: ${error.message}`);
+    this.#ports.events.snapshotFailed(error);
+    this.#schedule();
+  }
+}
+
+function nothingToServe(cause: Error): ReplicaError {
+  return new ReplicaError(
+    "BAD_SNAPSHOT",
+    `a received snapshot cannot be read (${cause.message}), and the keys in memory were already ` +
+      "discarded for it. Start the node again: nothing was removed from its disk",
+    { cause },
+  );
+}

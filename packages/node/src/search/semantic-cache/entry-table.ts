@@ -1,0 +1,185 @@
+/**
+ * The table of cache entries, without texts or vectors. It takes 64 bytes per entry, outside the JavaScript heap.
+ *
+ *   row, 14 words:   id (4) | space | since | by id (3) | by question (3) | of its space (2)
+ *
+ * The row number also identifies the entry's vector. Rows of deleted entries are reused.
+ */
+import { escapedId, namespacePrefix, type CacheNamespace } from "./cache-namespace.ts";
+import { CacheSpaces, type CacheSpace } from "./cache-spaces.ts";
+import { textHash } from "./question.ts";
+import { compareTexts, ID_WORDS, idHash, RowIds } from "./row-ids.ts";
+import { RowTrees } from "./row-trees.ts";
+import { NO_ROW, WordRows } from "./word-rows.ts";
+
+/** This word is 0 in a free row. */
+const SPACE = ID_WORDS;
+/** The table's `time` when the entry was added. In a free row, the next free row. */
+const SINCE = SPACE + 1;
+const BY_ID = SINCE + 1;
+const BY_QUESTION = BY_ID + 3;
+const OF_SPACE = BY_QUESTION + 3;
+const WORDS = OF_SPACE + 2;
+/** No question has this hash. */
+const NO_QUESTION = 0xffff_ffff;
+
+export class CacheEntryTable {
+  readonly spaces: CacheSpaces = new CacheSpaces();
+  readonly #rows = new WordRows(WORDS);
+  readonly #ids = new RowIds(this.#rows, 0);
+  readonly #byId = new RowTrees(this.#rows, BY_ID, (one, other) =>
+    this.#compare(one, this.spaceOf(other).prefix, this.idOf(other)),
+  );
+  readonly #byQuestion = new RowTrees(this.#rows, BY_QUESTION, (one, other) =>
+    this.#ids.compare(other, one),
+  );
+  readonly #ofSpace = new SpaceRows(this.#rows, OF_SPACE);
+  #count = 0;
+  #firstFree = NO_ROW;
+  /** A logical clock that counts added entries and wraps at 2^32. */
+  #time = 0;
+
+  get count(): number {
+    return this.#count;
+  }
+
+  /** Follows the peak entry count. Excludes namespaces and IDs that are not UUIDs. */
+  get usedBytes(): number {
+    return this.#rows.usedBytes + this.#byId.usedBytes + this.#byQuestion.usedBytes;
+  }
+
+  get time(): number {
+    return this.#time;
+  }
+
+  /** Returns the entry's row, or NO_ROW. `prefix` is the key prefix of its namespace. */
+  find(prefix: string, id: string): number {
+    const row = this.#byId.first(idHash(id), (other) => this.#compare(other, prefix, id) < 0);
+    return row !== NO_ROW && this.#compare(row, prefix, id) === 0 ? row : NO_ROW;
+  }
+
+  /** Adds an entry that is not in the table. `question` comes from `plainQuestion`, or is null if too long. */
+  add(
+    prefix: string,
+    id: string,
+    about: { readonly dimensions: number; readonly question: string | null },
+  ): number {
+    const row = this.#take();
+    this.#time = (this.#time + 1) >>> 0;
+    this.#ids.set(row, id);
+    const space = this.spaces.enter(prefix, about.dimensions);
+    this.#rows.set(row, SPACE, space.number);
+    this.#rows.set(row, SINCE, this.#time);
+    this.#ofSpace.append(space, row);
+    this.#byId.add(row, idHash(id));
+    if (about.question === null) this.#rows.set(row, BY_QUESTION, NO_QUESTION);
+    else this.#byQuestion.add(row, textHash(prefix + about.question));
+    return row;
+  }
+
+  remove(row: number): void {
+    // Must come first: the trees locate the row by its ID and namespace.
+    this.#byId.remove(row);
+    if (this.#rows.get(row, BY_QUESTION) !== NO_QUESTION) this.#byQuestion.remove(row);
+    const space = this.spaceOf(row);
+    this.#ofSpace.remove(space, row);
+    this.spaces.leave(space);
+    this.#ids.forget(row);
+    this.#rows.set(row, SPACE, 0);
+    this.#rows.set(row, SINCE, this.#firstFree);
+    this.#firstFree = row;
+    this.#count--;
+  }
+
+  /** Whether the row holds an entry of `space` that already existed at `time`. */
+  wasThere(row: number, space: CacheSpace, time: number): boolean {
+    const isOfSpace = this.spaces.byNumber(this.#rows.get(row, SPACE)) === space;
+    return isOfSpace && ((time - this.#rows.get(row, SINCE)) | 0) >= 0;
+  }
+
+  /** The next newer entry of the same space, or NO_ROW. */
+  after(row: number): number {
+    return this.#ofSpace.after(row);
+  }
+
+  spaceOf(row: number): CacheSpace {
+    return this.spaces.byNumber(this.#rows.get(row, SPACE))!;
+  }
+
+  idOf(row: number): string {
+    return this.#ids.get(row);
+  }
+
+  keyOf(row: number): string {
+    return this.spaceOf(row).prefix + escapedId(this.idOf(row));
+  }
+
+  /** The rows with this ID, in any namespace. */
+  *byId(id: string): Generator<number> {
+    const trees = this.#byId;
+    for (let row = trees.first(idHash(id)); row !== NO_ROW; row = trees.after(row)) {
+      if (this.idOf(row) === id) yield row;
+    }
+  }
+
+  /** The rows for a question from `plainQuestion`, newest (greatest ID) first. May include hash collisions. */
+  *byQuestion(place: CacheNamespace, question: string): Generator<number> {
+    const trees = this.#byQuestion;
+    const prefix = namespacePrefix(place);
+    const hash = textHash(prefix + question);
+    for (let row = trees.first(hash); row !== NO_ROW; row = trees.after(row)) {
+      if (this.spaceOf(row).prefix === prefix) yield row;
+    }
+  }
+
+  #compare(row: number, prefix: string, id: string): number {
+    return compareTexts(this.spaceOf(row).prefix, prefix) || compareTexts(this.idOf(row), id);
+  }
+
+  #take(): number {
+    this.#count++;
+    const row = this.#firstFree;
+    // If no row is free, all rows up to the count are in use.
+    if (row === NO_ROW) return this.#count;
+    this.#firstFree = this.#rows.get(row, SINCE);
+    return row;
+  }
+}
+
+/**
+ * A doubly linked list of each space's entries, oldest first, stored in the table's rows.
+ *
+ *   words of a row, from `first` on:   next row | row before
+ */
+class SpaceRows {
+  readonly #rows: WordRows;
+  readonly #next: number;
+  readonly #previous: number;
+
+  constructor(rows: WordRows, first: number) {
+    this.#rows = rows;
+    this.#next = first;
+    this.#previous = first + 1;
+  }
+
+  append(space: CacheSpace, row: number): void {
+    this.#rows.set(row, this.#next, NO_ROW);
+    this.#rows.set(row, this.#previous, space.last);
+    if (space.last === NO_ROW) space.first = row;
+    else this.#rows.set(space.last, this.#next, row);
+    space.last = row;
+  }
+
+  remove(space: CacheSpace, row: number): void {
+    const next = this.after(row);
+    const previous = this.#rows.get(row, this.#previous);
+    if (previous === NO_ROW) space.first = next;
+    else this.#rows.set(previous, this.#next, next);
+    if (next === NO_ROW) space.last = previous;
+    else this.#rows.set(next, this.#previous, previous);
+  }
+
+  after(row: number): number {
+    return this.#rows.get(row, this.#next);
+  }
+}

@@ -1,0 +1,106 @@
+/** Reads cache entries from the keyspace. Returned bytes are valid until the keyspace changes. */
+import { ValueType, type EntryRef, type KeyspaceApi } from "@ferrite/storage";
+import type { ShardsView } from "../../engine/commands/views/shards-view.ts";
+import { byteString, writeByteString } from "../../engine/resp/byte-strings.ts";
+import { CACHE_KEY_PREFIX } from "./cache-namespace.ts";
+
+export interface StoredState {
+  /** The keyspace of the current state. */
+  readonly keyspace: KeyspaceApi;
+  logicalNowMs(): number;
+}
+
+/** A lookup at this time also finds expired keys that have not been removed. */
+const NEVER_MS = 0;
+/** Scratch space for key names; longer names are allocated. */
+const NAME = Buffer.alloc(1024);
+/** These events leave the value as it is. */
+const KEEPING: ReadonlySet<string> = new Set(["new", "expire", "persist"]);
+const PREFIX = Buffer.from(CACHE_KEY_PREFIX);
+/** Keys scanned between checks of the clock. */
+const KEYS_AT_ONCE = 64;
+/** If 1% of the keys are entries, a sample of this size misses them with a probability below 1%. */
+const SAMPLED_KEYS = 500;
+
+export class StoredCacheEntries {
+  readonly #state: StoredState;
+  readonly #shards: Pick<ShardsView, "slots"> | undefined;
+
+  constructor(state: StoredState, shards?: Pick<ShardsView, "slots">) {
+    this.#state = state;
+    this.#shards = shards;
+  }
+
+  /** Returns null if the key is missing, has expired, or is in a slot of another shard. */
+  living(key: string): Buffer | null {
+    const slots = this.#shards?.slots;
+    if (slots?.hasHiddenKeys && slots.hides(Buffer.from(key, "latin1"), 0, key.length)) return null;
+    return this.#value(key, this.#state.logicalNowMs());
+  }
+
+  /** Like `living`, but includes hidden and expired keys. The removal of those is reported as a key change. */
+  present(key: string): Buffer | null {
+    return this.#value(key, NEVER_MS);
+  }
+
+  /** Visits some keys with the entry prefix and returns the next cursor, or 0 at the end. */
+  walk(cursor: bigint, visit: (key: string) => void): bigint {
+    const { keyspace } = this.#state;
+    return keyspace.scan(cursor, KEYS_AT_ONCE, NEVER_MS, (ref) => {
+      if (isCacheEntryKey(keyspace, ref)) visit(keyOf(keyspace, ref));
+    });
+  }
+
+  /** Whether a random sample of keys contains an entry. */
+  areMany(random: () => number): boolean {
+    const { keyspace } = this.#state;
+    for (let count = 0; count < SAMPLED_KEYS; count++) {
+      const ref = keyspace.randomKey(random, NEVER_MS);
+      if (ref === 0) return false;
+      if (isCacheEntryKey(keyspace, ref)) return true;
+    }
+    return false;
+  }
+
+  #value(key: string, nowMs: number): Buffer | null {
+    const { keyspace } = this.#state;
+    const name = key.length > NAME.length ? Buffer.from(key, "latin1") : NAME;
+    if (name === NAME) writeByteString(key, NAME, 0);
+    const ref = keyspace.find(name, 0, key.length, nowMs);
+    if (ref === 0 || keyspace.type(ref) !== ValueType.String) return null;
+    const bytes = keyspace.valueBuffer(ref);
+    const at = bytes.byteOffset + keyspace.valueStart(ref);
+    return Buffer.from(bytes.buffer as ArrayBuffer, at, keyspace.valueLength(ref));
+  }
+}
+
+/** The key of a cache entry whose value an event may have changed, or null. */
+export function changedCacheEntryKey(
+  buffer: Uint8Array,
+  start: number,
+  end: number,
+  event: string,
+  database: number,
+): string | null {
+  if (database !== 0 || !mayBeCacheEntryKey(buffer, start, end) || KEEPING.has(event)) return null;
+  return byteString(buffer, start, end);
+}
+
+/** Whether `buffer[start, end)` has the prefix of entry keys. */
+function mayBeCacheEntryKey(buffer: Uint8Array, start: number, end: number): boolean {
+  if (end - start <= PREFIX.length) return false;
+  for (let place = 0; place < PREFIX.length; place++) {
+    if (buffer[start + place] !== PREFIX[place]) return false;
+  }
+  return true;
+}
+
+function isCacheEntryKey(keyspace: KeyspaceApi, ref: EntryRef): boolean {
+  const start = keyspace.keyStart(ref);
+  return mayBeCacheEntryKey(keyspace.keyBuffer(ref), start, start + keyspace.keyLength(ref));
+}
+
+function keyOf(keyspace: KeyspaceApi, ref: EntryRef): string {
+  const start = keyspace.keyStart(ref);
+  return byteString(keyspace.keyBuffer(ref), start, start + keyspace.keyLength(ref));
+}

@@ -1,0 +1,32 @@
+/** The transport of messages to other nodes. */
+import type { PubSubRelay } from "../../cluster/replica/pubsub-relay.ts";
+
+export type PubSubTransport = Pick<
+  PubSubRelay,
+  | "incarnation"
+  | "receiver"
+  | "peers"
+  | "othersCount"
+  | "send"
+  | "flush"
+  | "soon"
+  | "appliedIndex"
+  | "reachedIndex"
+  | "catchUp"
+>;
+
+/** A transport without peers. */
+export function relayWithoutPeers(): PubSubTransport {
+  return {
+    incarnation: 0,
+    receiver: null,
+    peers: () => [],
+    othersCount: () => 0,
+    send: () => false,
+    flush: () => undefined,
+    soon: (run) => run(),
+    appliedIndex: () => 0,
+    reachedIndex: () => 0,
+    catchUp: (done) => done(true),
+  };
+}

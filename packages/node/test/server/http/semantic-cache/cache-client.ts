@@ -1,0 +1,65 @@
+/** A client of the ferrocache-compatible API. It returns the status and raw body, for byte-exact comparison. */
+import type { ApiFixture, AskOptions } from "../api/api-fixture.ts";
+
+export type Fields = Readonly<Record<string, unknown>>;
+
+export class SemanticCacheClient {
+  readonly room: ApiFixture;
+  readonly #token: string | undefined;
+
+  constructor(room: ApiFixture, token?: string) {
+    this.room = room;
+    this.#token = token;
+  }
+
+  /** Returns a client with another token. */
+  as(token: string): SemanticCacheClient {
+    return new SemanticCacheClient(this.room, token);
+  }
+
+  /** Returns the status and body, as in "200 {...}". */
+  async send(
+    request: string,
+    body?: unknown,
+    headers: Readonly<Record<string, string>> = { "content-type": "application/json" },
+  ): Promise<string> {
+    const [method, path] = request.split(" ");
+    const answer = await this.room.fetch(path, {
+      method: method as NonNullable<AskOptions["method"]>,
+      ...(this.#token === undefined ? {} : { token: this.#token }),
+      headers,
+      ...(body === undefined
+        ? {}
+        : {
+            body: typeof body === "string" || Buffer.isBuffer(body) ? body : JSON.stringify(body),
+          }),
+    });
+    return `${answer.status} ${await answer.text()}`;
+  }
+
+  /** Inserts an entry and returns its id. */
+  async insert(fields: Fields = {}): Promise<string> {
+    const answer = await this.send("POST /insert", newAnswer(fields));
+    const id = /^200 \{"id":"([\da-f-]{36})","status":"ok"\}$/.exec(answer)?.[1];
+    if (id === undefined) throw new Error(answer);
+    return id;
+  }
+
+  query(fields: Fields = {}): Promise<string> {
+    return this.send("POST /query", question(fields));
+  }
+}
+
+export function newAnswer(fields: Fields = {}): Fields {
+  return {
+    embedding: [1, 0],
+    response: "Within 30 days.",
+    query_text: "How do I return it?",
+    model_id: "m",
+    ...fields,
+  };
+}
+
+export function question(fields: Fields = {}): Fields {
+  return { embedding: [1, 0], threshold: 0.9, model_id: "m", ...fields };
+}

@@ -1,0 +1,108 @@
+/**
+ * In-memory Pub/Sub transports that deliver in order, one event loop iteration later. Links can break and nodes can
+ * pause.
+ */
+import type { PubSubTransport } from "../../../../src/server/pubsub/transport.ts";
+import type { MessageWord } from "../../../../src/cluster/replica/transport.ts";
+
+export class TestPubSubTransport implements PubSubTransport {
+  readonly id: string;
+  incarnation = 1;
+  receiver: PubSubTransport["receiver"] = null;
+  /** The node's applied index. */
+  applied = 0;
+  /** Callbacks of pending `catchUp` calls. */
+  readonly catchUps: ((isSure: boolean) => void)[] = [];
+  /** While set, incoming messages are queued. */
+  isStill = false;
+  readonly #others: TestPubSubTransport[];
+  readonly #broken = new Set<TestPubSubTransport>();
+  #inbox: (() => void)[] = [];
+
+  constructor(id: string, others: TestPubSubTransport[]) {
+    this.id = id;
+    this.#others = others;
+  }
+
+  peers(): readonly string[] {
+    return this.#others
+      .filter((other) => other !== this && !this.#broken.has(other))
+      .map(({ id }) => id);
+  }
+
+  othersCount(): number {
+    return this.#others.length - 1;
+  }
+
+  send(to: string, word: MessageWord): boolean {
+    const receiver = this.#others.find(({ id }) => id === to);
+    if (receiver === undefined || this.#broken.has(receiver)) return false;
+    // Like a decoded frame, the bytes are a view into a larger buffer.
+    const bytes = Buffer.concat([Buffer.alloc(3), word.bytes]).subarray(3);
+    setImmediate(() => {
+      if (!this.#broken.has(receiver))
+        receiver.take(() => this.#hand(receiver, { ...word, bytes }));
+    });
+    return true;
+  }
+
+  flush(): void {
+    return undefined;
+  }
+
+  soon(run: () => void): void {
+    setImmediate(run);
+  }
+
+  appliedIndex(): number {
+    return this.applied;
+  }
+
+  reachedIndex(): number {
+    return this.applied;
+  }
+
+  catchUp(done: (isSure: boolean) => void): void {
+    this.catchUps.push(done);
+  }
+
+  /** Advances the applied index and completes pending catch-ups. */
+  apply(index: number): void {
+    this.applied = index;
+    for (const done of this.catchUps.splice(0)) done(true);
+  }
+
+  take(run: () => void): void {
+    if (this.isStill) this.#inbox.push(run);
+    else run();
+  }
+
+  goOn(): void {
+    this.isStill = false;
+    for (const run of this.#inbox.splice(0)) run();
+  }
+
+  /** Breaks the link, which loses the messages in flight. */
+  breakWith(other: TestPubSubTransport): void {
+    for (const [one, its] of [
+      [this, other],
+      [other, this],
+    ] as const) {
+      one.#broken.add(its);
+      one.receiver?.disconnected(its.id);
+    }
+  }
+
+  #hand(receiver: TestPubSubTransport, word: MessageWord): void {
+    receiver.receiver?.received(this.id, word);
+  }
+}
+
+/** Creates connected transports for `count` nodes. */
+export function testTransports(count: number): TestPubSubTransport[] {
+  const posts: TestPubSubTransport[] = [];
+  for (let index = 0; index < count; index++) {
+    posts.push(new TestPubSubTransport(`node-${index}`, posts));
+  }
+  return posts;
+}
