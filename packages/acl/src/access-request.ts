@@ -9,7 +9,7 @@ export const KeyAccess = {
   Read: 1,
   Write: 2,
   ReadWrite: 3,
-  /** The keys cannot be determined (S07). No pattern is enough, so the user must have access to all keys. */
+  /** The keys cannot be determined. No pattern is enough, so the user must have access to all keys. */
   Unknown: 4,
   /** Reads every key, as a backup does. It needs a pattern that allows reading all keys. */
   ReadAll: 5,

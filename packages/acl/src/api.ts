@@ -75,7 +75,7 @@ export interface UserTableRecord {
   readonly commands?: KnownCommands;
 }
 
-/** How rules treat commands that a later release adds (S10). */
+/** How rules treat commands that a later release adds. */
 export type NewCommandsPolicy =
   /** `+@all` and category rules grant them immediately. */
   | "allow"

@@ -8,7 +8,7 @@ export class CatalogueIndex {
   readonly catalogue: CommandCatalogue;
   /** By id. */
   readonly entries: readonly CommandEntry[];
-  /** Commands that are granted by name only: new ones under `acl-new-commands deny` (S10). */
+  /** Commands that are granted by name only: new ones under `acl-new-commands deny`. */
   readonly withheld: ReadonlySet<number>;
   readonly #granted = new Map<string, ReadonlySet<number>>();
   readonly #denied = new Map<string, ReadonlySet<number>>();

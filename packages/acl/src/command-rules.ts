@@ -130,7 +130,7 @@ export class CommandRules {
     return mask;
   }
 
-  /** Whether the command is denied by name, which is the only way to deny AUTH, HELLO, QUIT and RESET (S05). */
+  /** Whether the command is denied by name, which is the only way to deny AUTH, HELLO, QUIT and RESET. */
   deniesByName(id: number): boolean {
     for (const rule of this.#rules.toReversed()) {
       if (!this.#covers(rule, id)) continue;
@@ -197,7 +197,7 @@ export class CommandRules {
     });
   }
 
-  /** Whether the rule grants a withheld command by name, which `+@all` does not (S10). */
+  /** Whether the rule grants a withheld command by name, which `+@all` does not. */
   #grantsWithheld(rule: CommandRule): boolean {
     if (rule.kind !== "command" || !rule.isAllowed || this.#index.withheld.size === 0) return false;
     for (const id of this.#index.idsOf(rule.entry)) if (this.#index.withheld.has(id)) return true;

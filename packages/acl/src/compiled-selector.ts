@@ -26,7 +26,7 @@ export class CompiledSelector {
   /** Index of the key or channel that the last denial was about. */
   deniedIndex = 0;
 
-  /** @param isRoot the user's own rules: AUTH, HELLO, QUIT and RESET are allowed there unless denied by name (S05) */
+  /** @param isRoot the user's own rules: AUTH, HELLO, QUIT and RESET are allowed there unless denied by name */
   constructor(definition: SelectorDefinition, index: CatalogueIndex, isRoot: boolean) {
     this.#commands = definition.commands.mask();
     if (isRoot) {

@@ -40,7 +40,7 @@ export function hashPassword(password: Uint8Array, options: HashOptions): Promis
   return hashDigest(fastDigest(password), options);
 }
 
-/** The stored form of a password, given only its SHA-256 (S15). */
+/** The stored form of a password, given only its SHA-256. */
 export async function hashDigest(digest: Uint8Array, options: HashOptions): Promise<string> {
   return formatStoredPassword({ ...options, hash: await stretch(digest, options) });
 }

@@ -128,7 +128,7 @@ class Preparation {
   }
 }
 
-/** The SHA-256 of the password in a `>` or `<` rule, or the digest in a `#` or `!` rule (S15). */
+/** The SHA-256 of the password in a `>` or `<` rule, or the digest in a `#` or `!` rule. */
 function digestOf(rule: string): Buffer {
   const text = rule.slice(1);
   if (rule[0] === "#" || rule[0] === "!") {

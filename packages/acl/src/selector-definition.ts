@@ -163,7 +163,7 @@ export class SelectorDefinition {
 
   #addKeyPattern(rule: string): void {
     if (this.allowsAllKeys) throw refuse(PATTERN_AFTER_ALL_KEYS);
-    // Redis accepts "%R" without "~" as a pattern, and once crashed on it (S06). Require the full syntax.
+    // Redis accepts "%R" without "~" as a pattern, and once crashed on it. Require the full syntax.
     const parts = /^(?:%(?<access>[RW]|RW|WR))?~/i.exec(rule);
     if (parts === null) throw refuse(SYNTAX_ERROR);
     const pattern = this.#checkPattern(rule.slice(parts[0].length));

@@ -1,5 +1,5 @@
 /**
- * The floor is the former end of a log whose tail was lost to corruption (R42, R58).
+ * The floor is the former end of a log whose tail was lost to corruption.
  *
  *      1 ......... intact ......... | x x x x x corrupt x x x x | floor
  *      kept                           lost, and perhaps            (index, term) of the

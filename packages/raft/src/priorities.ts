@@ -10,8 +10,9 @@ export const defaultPriority: number = 50;
 
 /** For each voter with a higher priority, a node waits an extra election timeout divided by this. */
 const RANK_DIVISOR = 4;
-/** The extra election timeouts that a node with priority 0 waits, normally and (below) during fast failover. */
+/** The extra election timeouts that a node with priority 0 waits. */
 const LAST_RESORT_ELECTION_TIMEOUTS = 2;
+/** The same wait during a fast failover: the early election after the failure detector has reported the leader unreachable. */
 const LAST_RESORT_IN_A_HURRY = 0.5;
 
 export function priorityOf(state: RaftState, id: NodeId): number {

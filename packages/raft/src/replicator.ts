@@ -321,7 +321,7 @@ export class Replicator {
   }
 
   /**
-   * The follower lost acknowledged entries to corruption (R42, R58). Entries committed with those acknowledgements stay committed,
+   * The follower lost acknowledged entries to corruption. Entries committed with those acknowledgements stay committed,
    * because the follower votes for no candidate that lacks them. Lowering the match index is safe whatever messages arrive late.
    */
   #lowerMatch(progress: Progress, matchIndex: Index): void {

@@ -3,7 +3,7 @@
  *
  * A node certificate has the node name as a DNS entry, which is its identity among peers, and is valid for server and
  * client authentication. A client certificate is valid for client authentication only, so the peer port never accepts
- * it (S31).
+ * it.
  */
 import { webcrypto } from "node:crypto";
 import * as x509 from "./x509.ts";

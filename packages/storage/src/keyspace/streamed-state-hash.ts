@@ -1,5 +1,5 @@
 /**
- * Computes the state hash incrementally while writes continue (R32), by feeding a snapshot into the hash instead of a file. The result
+ * Computes the state hash incrementally while writes continue, by feeding a snapshot into the hash instead of a file. The result
  * equals `Keyspace.stateHash` at the start of the snapshot.
  */
 import type { KeyspaceSnapshot, SnapshotBytes } from "./api.ts";

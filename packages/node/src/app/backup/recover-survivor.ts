@@ -1,4 +1,4 @@
-/** Disaster recovery after permanent quorum loss: turns one surviving data directory into a new cluster (O09). */
+/** Disaster recovery after permanent quorum loss: turns one surviving data directory into a new cluster. */
 import { lockDataDirectory, NodeFileSystem, type DataDirectoryLock } from "@ferrite/storage";
 import type { Logger } from "pino";
 import type { NodeConfig } from "../../config/node-config.ts";

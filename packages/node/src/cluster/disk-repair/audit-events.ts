@@ -7,7 +7,7 @@ import type { RenewedIdentity } from "./renewal.ts";
 /** The limit on corrupt locations named in one event. The node's log lists all of them. */
 const NAMED_DAMAGES_MAX = 4;
 
-/** Corrupt data was found on disk, and the node continues without it (R42, R58). */
+/** Corrupt data was found on disk, and the node continues without it. */
 export function diskRepaired({ damages, floor }: DamageFacts): AuditEvent {
   const named = damages.slice(0, NAMED_DAMAGES_MAX).map(describe);
   const more = damages.length - named.length;
@@ -24,7 +24,7 @@ export function diskRepaired({ damages, floor }: DamageFacts): AuditEvent {
   };
 }
 
-/** The node's vote was unreadable, so it has taken a new ID (O07). */
+/** The node's vote was unreadable, so it has taken a new ID. */
 export function identityRenewed({ identity, formerIds }: RenewedIdentity): AuditEvent {
   return {
     category: "node",

@@ -1,5 +1,5 @@
 /**
- * A marker in the data directory of a node whose state has diverged from the majority (R32). Its log and votes are still valid, but its
+ * A marker in the data directory of a node whose state has diverged from the majority. Its log and votes are still valid, but its
  * snapshots and its memory must not be used again.
  */
 import { writeFileDurably, type FileSystem } from "@ferrite/storage";

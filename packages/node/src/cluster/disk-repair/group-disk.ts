@@ -1,5 +1,5 @@
 /**
- * Opens a node's log and snapshots, and first repairs corruption if other nodes have the missing data (R42, R58). The former end of the log
+ * Opens a node's log and snapshots, and first repairs corruption if other nodes have the missing data. The former end of the log
  * is the "floor". It is passed to the Raft core at every start, until the log has reached it again.
  *
  *   intact                                   opened
@@ -145,7 +145,7 @@ function stateOf(options: GroupDiskOptions, recovered: RecoveredLog): RepairStat
   return new RepairState(options, { floor: renewNote(fileSystem, places, term), damages });
 }
 
-/** Quarantines a diverged state, which is then fetched from the other nodes. The end of the log becomes the floor (R32). */
+/** Quarantines a diverged state, which is then fetched from the other nodes. The end of the log becomes the floor. */
 function dropDistrustedState(options: GroupDiskOptions): void {
   const { fileSystem, places, logger, dataDirectory, hasPeers } = options;
   if (!isStateDistrusted(fileSystem, dataDirectory)) return;

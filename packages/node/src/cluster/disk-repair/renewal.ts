@@ -1,5 +1,5 @@
 /**
- * Gives a node a new ID when its vote is unreadable (O07, R58), because it could otherwise vote twice in one term. The new ID has made no
+ * Gives a node a new ID when its vote is unreadable, because it could otherwise vote twice in one term. The new ID has made no
  * promises. The node joins as a learner under its old name, catches up, and replaces its old ID in one membership change.
  *
  * A marker file, written first and removed last, makes this crash-safe. Nothing is deleted: the log, snapshots, votes and files encrypted

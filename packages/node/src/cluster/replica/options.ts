@@ -155,7 +155,7 @@ export interface ReplicaEvents {
   leaseSuspended?(holder: NodeId, durationMs: number): void;
   /** The disk has stalled (true) or recovered (false). */
   diskStalled(stalled: boolean): void;
-  /** The members' states were compared (R32). */
+  /** The members' states were compared. */
   statesCompared?(verdict: StateVerdict): void;
   /** The replica has failed, for example on an unreadable entry or a log error. The node must stop. */
   failed(error: Error): void;

@@ -1,6 +1,6 @@
 /**
- * The checks that decide whether this node should receive clients. `/readyz` lists them and PING returns the first failure, so the two
- * always agree.
+ * The checks that decide whether this node should receive clients. `/readyz` lists them all (`checks`) and PING fails if any of
+ * them fails (`refusal`), so the two always agree.
  */
 import type { Shortage } from "@ferrite/storage";
 import type { ReplicaView } from "../../engine/commands/views/replica-view.ts";

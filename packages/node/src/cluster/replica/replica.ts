@@ -477,8 +477,7 @@ export class Replica implements WritePath, TransportEvents {
 
   /**
    * After a restart, the node applies its log again as far as a leader reports it committed. The previous process may have applied entries
-   * that are not even in the local log, so only a read index proves that this one has caught up. Until then, reads could go back in time
-   * (R21).
+   * that are not even in the local log, so only a read index proves that this one has caught up. Until then, reads could go back in time.
    */
   #catchUp(): void {
     const done = (errorText: string | null): void => {

@@ -1,11 +1,9 @@
 /**
- * Delivers ticks to a replica: one at a time while any request is pending, and in bulk after an idle period (a "rest"). Waking a hundred
+ * Delivers ticks to a replica: one at a time while any request is pending, and in bulk after an idle period. Waking a hundred
  * times a second would otherwise be most of an idle node's work.
  *
- *   busy     │ │ │ │ │ │ │ │ │ │ │        one at a time
- *   idle     │ · · · · 5 · · 3 · 2 · ·    the timer is set for the next due tick; a message first delivers the elapsed ticks
- *                      ↑     ↑   ↑
- *                   timer    message
+ * An idle node sets its timer for the next tick at which something is due. Each delivery is followed by a round: one pass of the
+ * replica's loop, which handles all pending input and the resulting Raft `Ready` (rounds.ts).
  *
  * Elapsed ticks are delivered before any other input, or they would count against timers that this input starts. For example, a promise not
  * to vote, made after 100 idle ms, would expire 100 ms early.
@@ -14,8 +12,8 @@ import type { Replica } from "./replica.ts";
 import type { TransportEvents } from "./transport.ts";
 
 /**
- * The longest idle period, which bounds the delay of work scheduled by the clock. Rounds do not extend it, or a node that only serves reads
- * would never reconfirm its ACL state with the leader.
+ * The longest idle period, which bounds the delay of work scheduled by the clock. Client requests do not extend it: only a timer tick
+ * makes a node reconfirm with the leader that its ACLs are current, and a node that serves reads must do that too.
  */
 const IDLE_MS_MAX = 250;
 
@@ -30,7 +28,7 @@ export interface TickerPorts {
 }
 
 export interface Ticking {
-  /** Delivers elapsed ticks. A round follows. */
+  /** Delivers elapsed ticks. The replica then schedules a round. */
   tick(count: number): void;
   /** Delivers elapsed ticks in which nothing was due, ahead of other input. */
   rested(count: number): void;

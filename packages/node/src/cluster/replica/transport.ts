@@ -20,7 +20,7 @@ import type { SkipMessage } from "./safe-mode/skip-votes.ts";
 
 export type PeerPayload =
   | { readonly kind: "raft"; readonly message: Message }
-  /** A sealed batch from the clients' node, for the leader to append (engine/state-machine/batch.ts). */
+  /** A complete batch of writes from the clients' node, for the leader to append (engine/state-machine/batch.ts). */
   | { readonly kind: "forward"; readonly batch: Uint8Array }
   /** The receiver did not append the forwarded batch. */
   | {
@@ -44,7 +44,7 @@ export type PeerPayload =
   | { readonly kind: "settleAnswer"; readonly requestId: number }
   /** The leader asks a member to report when it has applied `index`. */
   | { readonly kind: "appliedQuery"; readonly index: number }
-  /** The sender has applied the log up to `index`, or will accept no credentials until it has. */
+  /** Confirms an ACL change: the sender has applied the log up to `index`, or refuses all clients until it has. */
   | { readonly kind: "appliedAnswer"; readonly index: number }
   /** Asks the leader for a leadership change, to be attempted for `timeoutMs` (transfer-requests.ts). */
   | {
@@ -164,7 +164,7 @@ export interface Transport {
 
 export interface TransportEvents {
   /**
-   * `senderTimeMs` is the sender's logical clock when the frame was written. Byte ranges in the payload belong to the receiver.
+   * `senderTimeMs` is the sender's estimate of the leader's wall clock (logical-clock.ts) when the frame was written. Byte ranges in the payload belong to the receiver.
    */
   onPayload(from: NodeId, payload: PeerPayload, senderTimeMs: number): void;
   onConnected(peer: NodeId): void;

@@ -44,7 +44,7 @@ export interface WritePath {
   /**
    * Adds a write to the current batch. Returns null, or an error reply, in which case the write is definitely not applied. The caller must
    * have authorized the write for `userId` against the current users, in the same synchronous step. If the users change before the write is
-   * applied, apply checks it again and may reply NOPERM (S03).
+   * applied, apply checks it again and may reply NOPERM.
    */
   submit(
     buffer: Buffer,

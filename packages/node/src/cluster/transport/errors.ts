@@ -16,13 +16,13 @@ export type PeerErrorCode =
   | "outOfOrder"
   /** A message cannot be encoded, which is a bug in the caller. */
   | "notEncodable"
-  /** A certificate file can not be used. */
+  /** A certificate file cannot be used. */
   | "tlsFiles"
   /** The peer's certificate is not one of the member it claims to be. */
   | "peerCertificate"
-  /** The peer port can not be opened. */
+  /** The peer port cannot be opened. */
   | "listen"
-  /** A setting can not be used. */
+  /** A setting cannot be used. */
   | "badOption"
   /** The network was stopped while something was waiting for it. */
   | "stopped";

@@ -40,7 +40,7 @@ export interface ListenAddress {
  * @param asked peer-bind, null when it was not set
  * @param announced host:port that the others dial
  * @param others host:port of the others, or names under which they are found
- * @throws PeerError listen when the announced name has no address: nobody could dial it
+ * @throws PeerError listen when the announced name has no address: no peer could dial it
  */
 export async function peerListenAddress(
   asked: string | null,

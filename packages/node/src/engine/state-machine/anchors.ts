@@ -1,6 +1,6 @@
 /**
  * An anchor is the head of a member's audit hash chain, recorded in the replicated state. A rewritten audit log no longer matches its
- * anchor (S50).
+ * anchor.
  */
 import type { Configuration } from "@ferrite/raft";
 import { uuidText } from "./batch.ts";

@@ -97,7 +97,7 @@ export class MembersInApply {
   }
 
   /**
-   * Raises the cluster's feature level (O13).
+   * Raises the cluster's feature level.
    * @throws ReplicaError UNKNOWN_ENTRY if this version does not support the level, as it could misinterpret later entries
    */
   raise(words: readonly string[]): void {

@@ -1,5 +1,5 @@
 /**
- * Replicated sessions, which ensure that a write proposed twice is applied once (R12).
+ * Replicated sessions, which ensure that a write proposed twice is applied once.
  *
  * Each node numbers its batches from 1 within an incarnation. Apply accepts only the next batch in sequence. It rejects duplicates and
  * batches that overtook a predecessor, so a connection's pipeline is neither repeated nor reordered. The first batch of a higher

@@ -19,7 +19,7 @@ export interface Waiter {
   readonly database: number;
   /** The keys as qualified by `nameIn`, in request order. */
   readonly keys: readonly string[];
-  /** The log time at which its node last showed presence while the waiter could not be served yet, or 0. */
+  /** The timestamp of the last entry that the client's node proposed for this waiter's key, or 0. It proves that the node was alive. */
   presentAtMs: number;
 }
 

@@ -1,5 +1,5 @@
 /**
- * Checks in apply that the user is still authorized for a write (S03, R24). The edge is the node that received the request.
+ * Checks in apply that the user is still authorized for a write. The edge is the node that received the request.
  *
  *   edge: checked under revision 7 ──▶ log ──▶ apply: still revision 7, no user expired? ── yes ─▶ run
  *                                                                                        └─ no ──▶ check again, run or NOPERM

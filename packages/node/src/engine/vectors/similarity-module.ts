@@ -1,4 +1,4 @@
-/** `similarity.wat`, assembled by its test: REWRITE=1 writes this file anew. */
+/** `similarity.wat`, assembled by its test: REWRITE=1 regenerates this file. */
 export const SIMILARITY_MODULE: string = [
   "AGFzbQEAAAABJQdgAX8BfWABewF/YAF/AX9gAn9/AGADf39/AGABfwBgAn9/AX8CFgEHdmVjdG9ycwZtZW1vcnkCAQ",
   "GAgAQDCQgAAQIDBAUGBQc1BApzY29yZVJhbmdlAAMLc2NvcmVMaXN0ZWQABQpzaWZ0TGlzdGVkAAYJcmVwZWF0Um93",

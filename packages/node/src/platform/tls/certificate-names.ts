@@ -1,5 +1,5 @@
 /**
- * Reads the names in a certificate from its DER (S30). The text forms of Node.js and OpenSSL are only for display: a
+ * Reads the names in a certificate from its DER. The text forms of Node.js and OpenSSL are only for display: a
  * name can contain commas, zero bytes or `DNS:`, and so imitate other names (CVE-2021-44532, CVE-2021-44533). A
  * certificate with an ambiguous name is rejected as malformed.
  *

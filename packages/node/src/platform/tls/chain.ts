@@ -113,7 +113,7 @@ function checkDates(certificate: X509Certificate, nowMs: number): CertificateRef
 
 /**
  * As in OpenSSL, a missing extension allows every use. Peers ("both") must have it, or any certificate from the CA
- * could connect to the peer port (S31).
+ * could connect to the peer port.
  */
 function checkUsage(
   contents: CertificateContents,

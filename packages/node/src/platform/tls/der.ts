@@ -1,6 +1,6 @@
 /**
  * A strict DER (X.690) reader. The ASN.1 library fails on lists of more than 10,000 elements, and decodes names
- * leniently, which is a security hole (S30).
+ * leniently, which is a security hole.
  *
  *   +-----+----------------------+-----------------+
  *   | tag | length               | content         |

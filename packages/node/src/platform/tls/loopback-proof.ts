@@ -1,6 +1,6 @@
 /**
  * Tests a certificate before it is used, with an in-memory handshake through the same OpenSSL that serves real
- * connections (S33).
+ * connections.
  */
 import type { X509Certificate } from "node:crypto";
 import { duplexPair } from "node:stream";

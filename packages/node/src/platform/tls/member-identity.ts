@@ -37,7 +37,7 @@ export function certificateCovers(certificate: X509Certificate, name: string): b
   return certificate.checkHost(name, options) !== undefined;
 }
 
-/** The identity under which `certificate` may act as the member `name`, or why it may not (S31). */
+/** The identity under which `certificate` may act as the member `name`, or why it may not. */
 export function identityOf(question: IdentityQuestion): MemberIdentity {
   const { certificate, name, allowedSan } = question;
   if (certificateCovers(certificate, name)) return { kind: "known" };

@@ -1,4 +1,4 @@
-/** Subject and issuer as text, for display only (S30). distinguished-name.ts compares names. */
+/** Subject and issuer as text, for display only. distinguished-name.ts compares names. */
 import type { X509Certificate } from "node:crypto";
 
 /** Despite its types, Node.js returns undefined for an empty name, as in SPIFFE certificates. */

@@ -63,7 +63,7 @@ export function ownCertificateProblems(
     add("notYetValid", `${name} ${when}: is this machine's clock right?`);
   }
   const { extendedUsages } = contents;
-  // A missing extension allows every use, but peer certificates must have it (S31).
+  // A missing extension allows every use, but peer certificates must have it.
   const isOpen = extendedUsages === null && source.use !== "peers";
   const missing = USAGES[source.use].filter(([id]) => extendedUsages?.includes(id) !== true);
   if (!isOpen && missing.length > 0) {

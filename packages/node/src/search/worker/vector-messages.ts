@@ -24,7 +24,7 @@ export type VectorSearch =
       /** Vectors far below this similarity are omitted. */
       readonly similarityMin?: number;
     }
-  /** Of the `count` nearest, only those that may be the very nearest. */
+  /** Returns only the vectors among the `count` nearest that may be the nearest of all. */
   | {
       readonly kind: "rivals";
       readonly space: number;

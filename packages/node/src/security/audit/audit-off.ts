@@ -1,4 +1,4 @@
-/** The audit service for `audit no`, which discards all events (F88). */
+/** The audit service for `audit no`, which discards all events. */
 import { NO_HASH } from "./record.ts";
 import type {
   AuditLogView,

@@ -8,7 +8,7 @@ const ENDING_NAMES = {
   revocation_list: "the",
 } as const;
 
-/** The actions: certificate.reloaded, certificate.refused, certificate.expiring, certificate.expired (S33). */
+/** The actions: certificate.reloaded, certificate.refused, certificate.expiring, certificate.expired. */
 export function credentialEvent(event: CredentialEvent): AuditEvent {
   return { category: "certificate", ...factsOf(event) };
 }

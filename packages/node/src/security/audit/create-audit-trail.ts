@@ -29,7 +29,7 @@ export interface CreateAuditTrailOptions extends ChainIdentity {
 
 /**
  * Nothing is opened before `start`.
- * @throws AuditError badSink when a sink's setting can not be used
+ * @throws AuditError badSink when a sink's setting cannot be used
  */
 export function createAuditTrail(options: CreateAuditTrailOptions): AuditService {
   const { settings, nodeId, nodeName, clusterId } = options;

@@ -13,7 +13,7 @@ export interface ChangePosition {
   readonly term?: number;
 }
 
-/** A client has logged in as `user` (S50, F87). */
+/** A client has logged in as `user`. */
 export function authenticationAccepted(
   client: AuditClient,
   user: string,
@@ -30,7 +30,7 @@ export function authenticationAccepted(
   };
 }
 
-/** `user` is the name that was tried. The reason appears only in the audit log, never in the reply (S14). */
+/** `user` is the name that was tried. The reason appears only in the audit log, never in the reply. */
 export function authenticationRefused(
   client: AuditClient,
   attempt: {
@@ -49,7 +49,7 @@ export function authenticationRefused(
   };
 }
 
-/** A request was denied (F92). `kind` is the ACL LOG reason, where "auth" means a command sent before authentication. */
+/** A request was denied. `kind` is the ACL LOG reason, where "auth" means a command sent before authentication. */
 export function commandDenied(
   client: AuditClient,
   denial: {
@@ -81,7 +81,7 @@ export type UsersAction =
   | "applied";
 
 /**
- * An ACL change was made or refused (F94). Rules are redacted here. `before` is absent for a new user, and `after` for a deleted one.
+ * An ACL change was made or refused. Rules are redacted here. `before` is absent for a new user, and `after` for a deleted one.
  * `client` is absent for automatic changes (seeding, expiry) and for events that only report that this node applied a change.
  */
 export function usersChanged(change: {
@@ -177,7 +177,7 @@ function isSecretSetting(name: string): boolean {
   return field === undefined || (SETTINGS[field] as Setting<unknown>).secret === true;
 }
 
-/** A @dangerous or @admin command, such as FLUSHALL, KEYS, SHUTDOWN or CLIENT KILL, was allowed to run (F91). */
+/** A @dangerous or @admin command, such as FLUSHALL, KEYS, SHUTDOWN or CLIENT KILL, was allowed to run. */
 export function dangerousCommand(
   client: AuditClient,
   run: {

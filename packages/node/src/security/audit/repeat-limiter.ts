@@ -1,5 +1,5 @@
 /**
- * Prevents a password guesser from flooding the audit log (S52). In each window, the first few equal failures from an address are
+ * Prevents a password guesser from flooding the audit log. In each window, the first few equal failures from an address are
  * recorded individually. The rest are counted and summarized in one record when the window ends.
  */
 import { LogLimiter } from "../../platform/logging/log-limiter.ts";

@@ -1,5 +1,5 @@
 /**
- * Slows down password guessing (S26). Failures are counted per user and address (against brute force), and per address across all
+ * Slows down password guessing. Failures are counted per user and address (against brute force), and per address across all
  * users (against password spraying). Further attempts wait for a time slot, and are refused if too many are already waiting.
  *
  * The throttle must not lock out legitimate clients or leak information:

@@ -1,7 +1,7 @@
 /** The outcomes of a password check and their error replies. */
 import type { User } from "@ferrite/acl";
 
-/** For internal records only. The error reply never reveals the reason (S14). */
+/** For internal records only. The error reply never reveals the reason. */
 export type RefusalReason =
   | "no-such-user"
   | "disabled"

@@ -135,7 +135,7 @@ export class Authenticator {
     return this.#inFlight.size;
   }
 
-  /** Delays the refusal of an unchecked attempt, so that immediate retries cannot saturate the event loop (S25). */
+  /** Delays the refusal of an unchecked attempt, so that immediate retries cannot saturate the event loop. */
   async #turnedAway(result: AuthenticationResult): Promise<AuthenticationResult> {
     await this.#options.sleep(TURNED_AWAY_PAUSE_MS);
     return this.#counted(result);

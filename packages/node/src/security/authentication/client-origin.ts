@@ -1,5 +1,5 @@
 /**
- * Classifies a connection as local or remote, which determines what it may do before it authenticates (S24).
+ * Classifies a connection as local or remote, which determines what it may do before it authenticates.
  * An unknown origin counts as remote.
  */
 import { isIPv4, isIPv6 } from "node:net";

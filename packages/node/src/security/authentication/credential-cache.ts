@@ -3,7 +3,7 @@
  * under a per-process secret. An entry is useless without the secret, and even with it an attacker must still guess the password.
  *
  * An entry refers to the randomly salted hash that matched and is valid while the user has that hash. Removing the password therefore
- * invalidates the entry (S09), while changes to other users do not.
+ * invalidates the entry, while changes to other users do not.
  */
 import { createHmac, randomBytes } from "node:crypto";
 import type { User } from "@ferrite/acl";

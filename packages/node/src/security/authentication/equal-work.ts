@@ -1,5 +1,5 @@
 /**
- * Makes every failed login cost the same number of iterations (S14). Users can have several passwords, or cheaper hashes from an
+ * Makes every failed login cost the same number of iterations. Users can have several passwords, or cheaper hashes from an
  * older policy, so the time of a refusal could reveal which users exist. All refusals are therefore padded to the cost of the most
  * expensive user, up to a limit.
  */

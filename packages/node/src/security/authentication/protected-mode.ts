@@ -43,7 +43,7 @@ function isOpen(user: User): boolean {
   return user.isEnabled && user.hasNoPassword;
 }
 
-/** Disabled users do not count, nor do those without a password (F70). */
+/** Disabled users do not count, nor do those without a password. */
 function canLogIn(user: User): boolean {
   return user.isEnabled && !user.hasNoPassword && user.passwords.length > 0;
 }

@@ -201,7 +201,7 @@ export class AccessService implements AccessView {
   }
 
   /**
-   * Checks the permission again, because the actor may have lost it while passwords were hashed or a file was read (S03).
+   * Checks the permission again, because the actor may have lost it while passwords were hashed or a file was read.
    * Apply repeats the check only if the users change after this step.
    */
   #actorRefusal(actor: User | undefined, command: string): string | null {

@@ -1,5 +1,5 @@
 /**
- * Certificate authentication (S30). A client with a verified certificate acts as the user that it names, from the first command.
+ * Certificate authentication. A client with a verified certificate acts as the user that it names, from the first command.
  * If that user is unavailable, the client gets an error and is disconnected. It never falls back to the default user.
  */
 import type { User, UserTable } from "@ferrite/acl";
@@ -44,7 +44,7 @@ export interface CertificateLoginParts {
   readonly clientsOf: (name: string) => number;
 }
 
-/** Missing, disabled and expired users get the same error, to prevent user enumeration (S14). */
+/** Missing, disabled and expired users get the same error, to prevent user enumeration. */
 const NO_SUCH_USER =
   "NOAUTH the user of this client's certificate does not exist or may not be used";
 /** The `object` field in ACL LOG. Password logins use AUTH or HELLO there. */

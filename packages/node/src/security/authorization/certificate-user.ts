@@ -1,5 +1,5 @@
 /**
- * Maps a certificate to a user name (S30). The certificate's DER must contain exactly one name of the configured kind.
+ * Maps a certificate to a user name. The certificate's DER must contain exactly one name of the configured kind.
  * An ambiguous certificate is refused, with no fallback to another name or to the default user.
  */
 import type { CertificateNames } from "../../platform/tls/certificate-names.ts";

@@ -1,6 +1,6 @@
 /**
  * Handles AUTH and HELLO logins: verifies the credentials (security/authentication/), sets the client's user, and records the result
- * in ACL LOG and the audit log. A failed attempt leaves the client unchanged (F10).
+ * in ACL LOG and the audit log. A failed attempt leaves the client unchanged.
  */
 import type { User, UserTable } from "@ferrite/acl";
 import type { AuditTrail } from "../audit/audit-trail.ts";

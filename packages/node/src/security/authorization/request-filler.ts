@@ -1,6 +1,6 @@
 /**
  * Describes a request for the ACL check: its command ID, its keys and the access to each. It uses the same key specifications as
- * COMMAND GETKEYS, so that the checked keys are the accessed keys (S01). It allocates nothing for commands with fixed key positions,
+ * COMMAND GETKEYS, so that the checked keys are the accessed keys. It allocates nothing for commands with fixed key positions,
  * which are nearly all commands.
  */
 import { KeyAccess, ALL_DATABASES } from "@ferrite/acl";
@@ -90,7 +90,7 @@ export class AccessRequestFiller {
   }
 
   /**
-   * If the arguments contradict the key specifications (such as an invalid key count, S07), the accessed keys are unknown.
+   * If the arguments contradict the key specifications (such as an invalid key count), the accessed keys are unknown.
    * Only a user with access to all keys may send such a request.
    */
   #search(command: CommandSpec, argv: Argv, request: AccessRequest): void {

@@ -1,4 +1,4 @@
-/** Validates SPIFFE IDs, `spiffe://trust-domain/path` (SPIFFE-ID specification, 2). Node.js does not check certificate URIs (S30). */
+/** Validates SPIFFE IDs, `spiffe://trust-domain/path` (SPIFFE-ID specification, 2). Node.js does not check certificate URIs. */
 
 /** The specification's limit for the whole ID. */
 const ID_BYTES_MAX = 2048;

@@ -1,6 +1,6 @@
 /** Failures of the RESP server as a whole. Errors of single clients are replies, not exceptions. */
 export type ServerErrorCode =
-  /** Another program listens there, or the address can not be used. */
+  /** Another program listens there, or the address cannot be used. */
   | "LISTEN_FAILED"
   /** start() on a server that was started already. */
   | "ALREADY_STARTED";

@@ -23,7 +23,7 @@ async function assembledModule(path: string): Promise<string> {
     .match(/.{1,90}/g)!;
   const constant = `${name.replaceAll("-", "_").toUpperCase()}_MODULE`;
   return [
-    `/** \`${name}.wat\`, assembled by its test: REWRITE=1 writes this file anew. */`,
+    `/** \`${name}.wat\`, assembled by its test: REWRITE=1 regenerates this file. */`,
     `export const ${constant}: string = [`,
     ...lines.map((line) => `  "${line}",`),
     '].join("");',

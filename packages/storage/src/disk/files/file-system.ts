@@ -7,8 +7,8 @@
  * `syncDirectory` has not covered.
  *
  * Errors are Node.js system errors (`code` ENOSPC, EIO, ...). After a failed `sync` the data may be lost, because the kernel's handling
- * of dirty pages is undefined. The caller must never just sync again: after a shortage it rewrites the data, and after any other error
- * it stops the node.
+ * of dirty pages is undefined. The caller must never just sync again: after ENOSPC, EDQUOT, EMFILE or ENFILE (a "shortage") it
+ * rewrites the data, and after any other error it stops the node.
  */
 export interface FileHandle {
   /** Writes all of `bytes` at `position` (no short writes). */

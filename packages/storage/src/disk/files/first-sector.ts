@@ -17,7 +17,7 @@ export function isUnused(sector: Uint8Array): boolean {
   return sector.every((byte) => byte === 0);
 }
 
-/** The identity that the encrypted file at `path` is bound to, or null if it is not encrypted. */
+/** Returns the kind, name, node and cluster that the encryption of the file at `path` authenticates, or null for a plain file. */
 export function encryptedIdentity(sector: Uint8Array, path: string): FileIdentity | null {
   if (sector.length < sectorBytes) {
     return null;

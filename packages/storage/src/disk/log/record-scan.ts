@@ -3,7 +3,7 @@
  *
  *  - clean: only zeros follow the last record;
  *  - torn: a crash interrupted the last write, which was never acknowledged and can be erased;
- *  - corrupt: durable bytes have changed. They are never erased, because they may hold an acknowledged entry (R58).
+ *  - corrupt: durable bytes have changed. They are never erased, because they may hold an acknowledged entry.
  *
  * Each record is synced before the next is written, so an intact later record or a later segment proves that an invalid record was once
  * durable. Without such proof, it is the last record written. Space is filled with durable zeros before use, and a crash leaves each

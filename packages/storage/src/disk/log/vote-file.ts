@@ -1,5 +1,5 @@
 /**
- * A second copy of the term and vote, outside the log, so that log corruption cannot make a node forget its vote (R58).
+ * A second copy of the term and vote, outside the log, so that log corruption cannot make a node forget its vote.
  *
  *    0            512          1024
  *    +------------+------------+

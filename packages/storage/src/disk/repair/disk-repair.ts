@@ -1,5 +1,5 @@
 /**
- * Repairs a corrupt data directory so that it can be opened, without deleting anything (R42, R58). Each step is durable before the
+ * Repairs a corrupt data directory so that it can be opened, without deleting anything. Each step is durable before the
  * next, so that the repair can be restarted or completed after a crash at any point:
  *
  *   1. write the repair note, which records the former end of the log (repair-note.ts)
@@ -163,7 +163,7 @@ function nextQuarantine(fileSystem: FileSystem, directories: readonly string[]):
 }
 
 /**
- * Durably renames corrupt files to `<name>.damaged-<n>`, where n is the number of the repair (R42). They are never read
+ * Durably renames corrupt files to `<name>.damaged-<n>`, where n is the number of the repair. They are never read
  * again, and never deleted while the node still needs data from its peers. Missing files are skipped.
  */
 function quarantineFiles(

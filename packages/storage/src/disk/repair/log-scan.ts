@@ -1,6 +1,6 @@
 /**
- * Salvages what it can from a log that recovery rejects, without modifying it (R42, R58). Recovery stops at the first error, but this
- * survey continues. Intact later records show where the log ended and how the node voted, even though the entries between are lost.
+ * Salvages what it can from a log that recovery rejects, without modifying it. Recovery stops at the first error, but this
+ * scan continues. Intact later records show where the log ended and how the node voted, even though the entries between are lost.
  *
  *      record 1   record 2   record 3   record 4   record 5
  *      | intact  | intact  | corrupt  |  intact  | intact  |
@@ -99,7 +99,7 @@ class Surveyor {
 
   result(segments: readonly number[]): LogScan {
     if (this.#isFirst && this.#damages.length === 0) {
-      // There is no log, although a snapshot shows that one existed.
+      // No segment was found. Only a log that failed to open is scanned, so its entries count as lost.
       this.#lose(null);
     }
     const open = this.#run === null ? null : this.#closed(this.#run);
@@ -122,7 +122,7 @@ class Surveyor {
     const continues = this.#run !== null && this.#run.lastIndex === baseIndex;
     if (!continues) {
       this.#endRun();
-      // When this segment started, the snapshot covered the whole log, so a run can start here.
+      // The snapshot reaches this segment's base index, so a run can start here without a gap.
       if (baseIndex <= this.#after.index) {
         this.#run = newRun({ index: baseIndex, term: baseTerm }, this.#after);
       }

@@ -1,5 +1,5 @@
 /**
- * The repair note durably records the floor, the end of the log before it was corrupted (R58). It is written before the log is modified
+ * The repair note durably records the floor, the end of the log before it was corrupted. It is written before the log is modified
  * and removed when the log reaches the floor again, so that a crash cannot make the node forget both the entries and that it
  * acknowledged them. The format is one line of JSON followed by a line with its CRC-32.
  */

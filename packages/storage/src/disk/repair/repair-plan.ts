@@ -1,5 +1,5 @@
 /**
- * Plans the repair of a corrupt data directory, without modifying it (R42, R58). packages/raft/DESIGN.md has the safety argument. A
+ * Plans the repair of a corrupt data directory, without modifying it. packages/raft/DESIGN.md has the safety argument. A
  * repair needs two facts.
  *
  * The *vote* comes from the newest log record or from the vote file. If it is unknown, no repair is possible.
@@ -58,7 +58,7 @@ export function planRepair(
   const damages = found.length > 0 ? found : [damageOf(cause, places)];
   const plan = { damages, segments: log.segments, damagedSnapshots: snapshots.damagedNames };
   const vote = certainVote(fileSystem, places.log, log);
-  // If opening failed for a reason that the survey cannot find, the survey's results cannot be trusted either.
+  // If opening failed for a reason that the scan cannot find, the scan's results cannot be trusted either.
   const isExplained = found.length > 0 || log.run === null;
   if (vote === null || !isExplained) {
     return { ...plan, kept: null, floor: null };
@@ -80,7 +80,7 @@ function positionOf({ index, term }: LogPosition): LogPosition {
 }
 
 /**
- * Plans for a state that cannot be trusted although the files are intact (R32). It discards the snapshots and entries, but keeps the
+ * Plans for a state that cannot be trusted although the files are intact. It discards the snapshots and entries, but keeps the
  * vote and sets a floor. `damage` describes the problem.
  */
 export function planEmptyLog(

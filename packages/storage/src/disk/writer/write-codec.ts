@@ -25,7 +25,7 @@ export interface PreparedWrite {
   readonly sizeBytes: number;
 }
 
-/** Throws `limitExceeded` when the hard state can not be stored. */
+/** Throws `limitExceeded` when the hard state cannot be stored. */
 export function prepareWrite(write: LogWrite): PreparedWrite {
   const hardState = encodeHardState(write.hardState);
   const sizeBytes = headerBytes + hardState.length + entriesSizeBytes(write.entries);

@@ -9,7 +9,7 @@
  *   HAS_EXPIRY  | expiry in Unix ms, a double       | place in the table of volatile keys |
  *   key bytes, value bytes
  *
- * flags: bit 0 HAS_EXPIRY, bit 1 WIDE, bits 3 to 7 the shelf (see entry-store.ts). Type and encoding are one nibble each.
+ * flags: bit 0 HAS_EXPIRY, bit 1 WIDE, bits 3 to 7 the partition (see entry-store.ts). Type and encoding are one nibble each.
  * An entry is wide when key, value and the longest narrow header do not fit the largest block. Its value then lies in a
  * Buffer of its own (value id), its key in the block, or in a Buffer of its own when it does not fit either (key id,
  * else 0). Whether an entry is wide depends on its lengths only, so equal contents have equal shapes on every node.
@@ -21,7 +21,7 @@ import { BLOCK_BYTES_MAX } from "./size-classes.ts";
 
 export const FLAG_EXPIRY = 1;
 export const FLAG_WIDE = 2;
-/** The flag bits that hold the key's shelf, which maps to its database. Pages of collections are on shelf 0. */
+/** The flag bits that hold the key's partition, which maps to its database. Pages of collections are in partition 0. */
 export const PARTITION_SHIFT = 3;
 export const PARTITION_MASK = 0xf8;
 /** The default number of databases in Redis. */

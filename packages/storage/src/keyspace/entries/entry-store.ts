@@ -35,14 +35,14 @@ export class EntryStore {
   readonly arena: Arena;
   readonly external: ExternalValues = new ExternalValues();
   readonly wide: WideEntries;
-  /** Maps a database to its shelf, the number stored in its entries' flags. SWAPDB changes this mapping instead of the entries. */
+  /** Maps a database to its partition, the number stored in its entries' flags. SWAPDB changes this mapping instead of the entries. */
   readonly #partitions: Uint8Array = Uint8Array.from(
     { length: PARTITIONS },
     (_, database) => database,
   );
-  /** Maps a shelf to its database. */
+  /** Maps a partition to its database. */
   readonly #databases: Uint8Array = Uint8Array.from(this.#partitions);
-  /** The shelf of the selected database, shifted to its position in the flags. */
+  /** The partition of the selected database, shifted to its position in the flags. */
   #partitionFlags = 0;
 
   /** A double and its two words, to read and write expiries without allocation. */
@@ -72,7 +72,7 @@ export class EntryStore {
     return this.#databases[this.partitionOf(ref)];
   }
 
-  /** Unlike its database, an entry's shelf does not change when databases are swapped. */
+  /** Unlike its database, an entry's partition does not change when databases are swapped. */
   partitionOf(ref: number): number {
     return (this.#meta(ref) & PARTITION_MASK) >>> PARTITION_SHIFT;
   }
@@ -85,7 +85,7 @@ export class EntryStore {
     return this.#partitions[database];
   }
 
-  /** Returns a copy of the current mapping from shelf to database. */
+  /** Returns a copy of the current mapping from partition to database. */
   databaseOfPartition(): Uint8Array {
     return this.#databases.slice();
   }

@@ -50,7 +50,7 @@ export class HashIndex implements KeyOrder {
   #depth = DEPTH_MIN;
   #shift = HASH_BITS - DEPTH_MIN;
   #size = 0;
-  /** The number of entries on each shelf. */
+  /** The number of entries in each partition. */
   readonly #sizes: number[] = Array.from({ length: PARTITIONS }, () => 0);
   #segmentBytes = 0;
   /** The expected entries per segment at the end of a bulk load, or 0 outside one. */
@@ -280,7 +280,7 @@ export class HashIndex implements KeyOrder {
     return HASH_END;
   }
 
-  /** Orders entries by key, then by shelf. */
+  /** Orders entries by key, then by partition. */
   compareEntries(left: number, right: number): number {
     const entries = this.#entries;
     const start = entries.keyStart(right);

@@ -133,7 +133,7 @@ export class IndexSegment {
     this.count -= 1;
   }
 
-  /** Returns a bitmap of the shelves with entries here. No branch depends on an entry, so the CPU overlaps the cache misses. */
+  /** Returns a bitmap of the partitions with entries here. No branch depends on an entry, so the CPU overlaps the cache misses. */
   partitions(entries: { partitionOf(reference: number): number }): number {
     const slots = this.slots;
     let partitions = 0;

@@ -43,7 +43,7 @@ export class SnapshotWriter implements KeyspaceSnapshot {
   readonly #epoch: number;
   readonly #onEnd: (outcome: "done" | "cancelled") => void;
   readonly #entryCount: number;
-  /** The mapping from shelf to database at the start of the snapshot. */
+  /** The mapping from partition to database at the start of the snapshot. */
   readonly #databases: Uint8Array;
   #recordCount = 0;
   /** All entries with a lower hash are written. */

@@ -29,7 +29,7 @@ export class VolatileTable {
   readonly #entries: EntryStore;
   readonly #pages: Page[] = [];
   #count = 0;
-  /** The number of volatile keys on each shelf. */
+  /** The number of volatile keys in each partition. */
   readonly #counts: number[] = Array.from({ length: PARTITIONS }, () => 0);
   #rotation = 0;
 

@@ -1,6 +1,6 @@
 /**
  * `identity.json`, the identity of a data directory. The ID is a UUID created with the directory, so an empty disk is
- * always a new node, whatever its name (O05). The incarnation counts starts and is durable before it is used, so that
+ * always a new node, whatever its name. The incarnation counts starts and is durable before it is used, so that
  * writes in flight from an earlier process cannot be mistaken for this one's. The file also records that a log exists.
  * Otherwise a node whose log was deleted would look new and could vote twice in a term.
  * A node whose votes or acknowledgements were lost to corruption can continue under a new ID (`renewIdentity`). Former
@@ -113,7 +113,7 @@ export function loadIdentity(
 /**
  * Durably gives a node with an untrustworthy log a new ID, under which it has cast no vote and acknowledged nothing.
  * The caller must move `log` and `snapshots` away before it opens a replica. The name stays, so the cluster treats the
- * node as a replaced disk (O07). The genesis stays, so the node knows which cluster to join. @throws StartError
+ * node as a replaced disk. The genesis stays, so the node knows which cluster to join. @throws StartError
  * DAMAGED_FILE, or MISSING_FILE if there is no identity
  */
 export function renewIdentity(fileSystem: FileSystem, dataDirectory: string): LoadedIdentity {

@@ -1,5 +1,5 @@
 /**
- * Compares the states of all members at one log position (R32).
+ * Compares the states of all members at one log position.
  *
  *   leader ── "check" ──▶ log ──▶ apply, on every node: hashes the state at that index, in slices
  *   every node ── "report", its hash ──▶ log ──▶ apply, on every node: the same reports, in the same order

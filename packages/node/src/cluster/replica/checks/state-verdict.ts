@@ -1,5 +1,5 @@
 /**
- * Derives a verdict from the members' state hashes (R32). The hash of a majority of the voters is authoritative, the leader has no special
+ * Derives a verdict from the members' state hashes. The hash of a majority of the voters is authoritative, the leader has no special
  * weight, and a missing hash never counts as equal.
  */
 import type { NodeId } from "@ferrite/raft";

@@ -1,5 +1,5 @@
 /**
- * Gives up leadership while this node's disk is stalled, and prevents the node from regaining it (R50).
+ * Gives up leadership while this node's disk is stalled, and prevents the node from regaining it.
  *
  * The leader first tries a transfer to the most up-to-date voter, which disrupts clients least. If that does not succeed within an election
  * timeout, it steps down, provided that another voter has stored more of the log. If none has, the other disks are stalled too, as with

@@ -1,5 +1,5 @@
 /**
- * Detects disk stalls (R50). A hung disk returns no error, so a leader would keep sending heartbeats without being able to persist
+ * Detects disk stalls. A hung disk returns no error, so a leader would keep sending heartbeats without being able to persist
  * anything. This class wraps the log writer and times the oldest pending write.
  *
  * Each tick counts for at most `tickMsMax`. After a process pause (SIGSTOP, suspension), disk completions are merely unread and must not

@@ -79,7 +79,7 @@ export class LeaseReads {
   }
 
   /**
-   * Whether a read in this synchronous step is as fresh as one just confirmed by a quorum (R29). Requests a lease if there is none, for the
+   * Whether a read in this synchronous step is as fresh as one just confirmed by a quorum. Requests a lease if there is none, for the
    * benefit of later reads.
    */
   holds(): boolean {

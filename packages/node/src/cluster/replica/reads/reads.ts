@@ -1,6 +1,6 @@
 /**
  * Linearizable reads with ReadIndex (Raft thesis, section 6.4). All reads that arrive between two rounds share one read index. They run in
- * the same synchronous step that sees the index applied, so nothing can change between confirmation and read (R29).
+ * the same synchronous step that sees the index applied, so nothing can change between confirmation and read.
  */
 import type { ReadState } from "@ferrite/raft";
 

@@ -177,7 +177,7 @@ export class EntryWriter {
     return this.append(builder.seal(NO_ORIGIN));
   }
 
-  /** Like `lead`, for a sealed batch without an origin. */
+  /** Like `lead`, for a complete batch without an origin. */
   append(batch: Buffer): Index | null {
     const result = this.#propose(batch);
     return result.accepted ? result.index : null;

@@ -1,5 +1,5 @@
 /**
- * The bootstrap rule, which ensures that only one cluster is formed (O06). It is pure: hellos go in, and a decision comes out.
+ * The bootstrap rule, which ensures that only one cluster is formed. It is pure: hellos go in, and a decision comes out.
  *
  *   every expected name was heard, none is formed     -> promise the cluster id that follows from (name, node id)s
  *   every expected name promised that same id         -> form it: persist it, then announce it

@@ -12,7 +12,7 @@
  * Integers that may exceed 2^32 (terms, indexes, sequence numbers) are f64, which is exact up to 2^53 and cheaper to write in
  * JavaScript than a 64-bit integer.
  *
- * A frame has no sender or receiver field, so a node cannot impersonate another (S32). The decoder fills in the IDs of the link's two
+ * A frame has no sender or receiver field, so a node cannot impersonate another. The decoder fills in the IDs of the link's two
  * ends, which the certificates and hellos have authenticated.
  */
 import type { NodeId } from "@ferrite/raft";

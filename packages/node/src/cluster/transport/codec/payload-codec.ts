@@ -1,6 +1,6 @@
 /**
  * The wire format of the payloads of an open link. Raft's messages (raft-codec.ts) and forwarded batches are on the path
- * of every write, so they are encoded by hand. The body of a forward is the sealed batch. `LAYOUTS` defines all others.
+ * of every write, so they are encoded by hand. The body of a forward is the batch itself. `LAYOUTS` defines all others.
  */
 import type { NodeId } from "@ferrite/raft";
 import type { LeadershipOperation } from "../../../engine/commands/views/leadership-control.ts";

@@ -55,7 +55,7 @@ const FRAME_KINDS: Readonly<Record<Message["kind"], FrameKind>> = {
 };
 
 /**
- * Length of the message's body. Checks what the format relies on, so that writing can not fail half-way through a
+ * Length of the message's body. Checks what the format relies on, so that writing cannot fail half-way through a
  * frame.
  * @throws PeerError notEncodable
  */

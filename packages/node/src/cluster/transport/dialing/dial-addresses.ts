@@ -1,5 +1,5 @@
 /**
- * The candidate addresses of a peer. Addresses are only hints (O05), because a peer may have moved while this node was down. They are
+ * The candidate addresses of a peer. Addresses are only hints, because a peer may have moved while this node was down. They are
  * tried in this order: the last one that worked, the configured one, the one that the peer announced, the member table's, and those
  * that other members report. The configured address precedes the announced one because it may lead through a proxy.
  */

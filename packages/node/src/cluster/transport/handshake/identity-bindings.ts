@@ -1,5 +1,5 @@
 /**
- * Binds certificate names to members when a `peer-allowed-san` pattern does not identify the member (S31, S32).
+ * Binds certificate names to members when a `peer-allowed-san` pattern does not identify the member.
  *
  * A pattern such as `spiffe://example.org/ferrite/*` accepts every node's certificate, and would let any node impersonate another. The
  * SAN of a member's first link is therefore bound to it, one to one, for the life of this process (trust on first use).

@@ -158,7 +158,7 @@ export class PeerGate {
     return null;
   }
 
-  /** A refusal if the certificate does not belong to the member `name` (S31). */
+  /** A refusal if the certificate does not belong to the member `name`. */
   identityRefusal(certificate: X509Certificate, name: string): ConnectionRefusal | null {
     const identity = this.#identity(certificate, name);
     const text = this.#problemOf(identity, name);

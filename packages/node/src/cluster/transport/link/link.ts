@@ -190,7 +190,7 @@ export class PeerLink implements FrameSink {
 
   /**
    * Queues a frame; `flush` sends it. False when the link is not open, or its queue does not take it (OutboundQueue).
-   * @throws PeerError notEncodable for what the format can not express.
+   * @throws PeerError notEncodable for what the format cannot express.
    */
   send(payload: LinkPayload): boolean {
     if (!this.isOpen) {

@@ -62,7 +62,7 @@ export class OutboundQueue {
 
   /**
    * Queues a payload; `flush` sends it. False when the queue is full, the frame too large, or the same large one waits.
-   * @throws PeerError notEncodable for what the format can not express.
+   * @throws PeerError notEncodable for what the format cannot express.
    */
   send(payload: LinkPayload): boolean {
     const { counters, limits } = this.#services;

@@ -1,5 +1,5 @@
 /**
- * The peer port's listener, which admits only connections with a node certificate from the peer CA (S31).
+ * The peer port's listener, which admits only connections with a node certificate from the peer CA.
  *
  * All connections without an accepted hello share one limit, which bounds the cost of unauthenticated clients.
  */

@@ -1,6 +1,6 @@
 /**
  * Monitors links. It closes those that are stalled or whose certificate has expired or become invalid, and renews those with outdated
- * certificates (S33, S34).
+ * certificates.
  *
  * A rotation alone closes no link, but the link would break when its certificate expires or its CA is dropped. Links are therefore
  * renewed soon after either side gets a new certificate, one at a time and at a random moment. The old link stays until the new one

@@ -24,7 +24,7 @@ export interface SyslogContext {
   readonly digest: string;
 }
 
-/** @throws CertificateError for a file that can not be used; Node's own error when the key is not the certificate's */
+/** @throws CertificateError for a file that cannot be used; Node's own error when the key is not the certificate's */
 export async function readSyslogTls(files: SyslogTlsFiles): Promise<SyslogContext> {
   const { caCertFile, certFile = null, keyFile = null } = files;
   const ca =

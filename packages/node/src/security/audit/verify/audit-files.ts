@@ -1,4 +1,4 @@
-/** Which files make up a trail, in the order of their records. */
+/** Finds the files of an audit log, in the order of their records. */
 import { readdir, stat } from "node:fs/promises";
 import { basename, join } from "node:path";
 import { AuditError } from "../errors.ts";
@@ -7,7 +7,7 @@ import { readChainFields } from "../record.ts";
 import { linesOf } from "./line-source.ts";
 
 /**
- * A directory stands for all files of a trail in it; files are taken in the order of the sequence in their names.
+ * A directory stands for all audit files in it. Files are sorted by the sequence number in their names.
  * @throws AuditError notATrail
  */
 export async function findAuditFiles(paths: readonly string[]): Promise<string[]> {
@@ -35,7 +35,7 @@ async function filesAt(path: string): Promise<string[]> {
   return names;
 }
 
-/** The id of the node whose trail this says to be, by its first record; null when it has none. */
+/** Returns the node ID in the log's first record, or null if there is none. */
 export async function nodeOfAuditLog(files: readonly string[]): Promise<string | null> {
   for (const file of files) {
     for await (const { bytes } of linesOf(file)) {

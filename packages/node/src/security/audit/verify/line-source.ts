@@ -14,7 +14,7 @@ export interface SourceLine {
 
 const NEWLINE = 0x0a;
 
-/** @throws the system's error when a file can not be read */
+/** @throws the system's error when a file cannot be read */
 export async function* linesOf(path: string): AsyncGenerator<SourceLine> {
   let rest: Buffer = Buffer.alloc(0);
   let number = 0;

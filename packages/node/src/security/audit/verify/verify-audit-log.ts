@@ -1,4 +1,4 @@
-/** Verifies the files of one node's trail, from the first record to the last, in constant memory. Needs no node. */
+/** Verifies the files of one node's audit log, from the first record to the last, in constant memory. Needs no node. */
 import { ChainCheck, type ChainCheckOptions } from "./chain-check.ts";
 import type { Problem, VerificationReport } from "./findings.ts";
 import { linesOf } from "./line-source.ts";
@@ -8,7 +8,7 @@ export interface VerifyOptions extends ChainCheckOptions {
   readonly files: readonly string[];
 }
 
-/** @throws the system's error when a file can not be read */
+/** @throws the system's error when a file cannot be read */
 export async function verifyAuditLog(options: VerifyOptions): Promise<VerificationReport> {
   const check = new ChainCheck(options);
   const problem = (await firstProblem(options.files, check)) ?? check.finish();

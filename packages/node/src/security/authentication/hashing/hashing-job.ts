@@ -11,7 +11,7 @@ export interface VerifyJob {
   readonly kind: "verify";
   readonly digest: Uint8Array;
   readonly candidates: readonly StoredPassword[];
-  /** Dummy iterations to run if no candidate matches, so that all refusals take equally long (S14). */
+  /** Dummy iterations to run if no candidate matches, so that all refusals take equally long. */
   readonly paddingIterations: number;
 }
 

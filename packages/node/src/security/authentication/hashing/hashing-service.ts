@@ -1,5 +1,5 @@
 /**
- * Hashes passwords in a dedicated thread behind bounded queues (S25), so that a flood of wrong passwords blocks neither the event loop
+ * Hashes passwords in a dedicated thread behind bounded queues, so that a flood of wrong passwords blocks neither the event loop
  * nor libuv's thread pool, which other file system calls need.
  *
  * The thread drops to the lowest priority only while passwords are being guessed, because at that priority a login takes half a minute

@@ -14,7 +14,7 @@ import type { HttpNode } from "./http-node.ts";
 import { route, type HttpRoute } from "./route.ts";
 
 const COUNT = z.int().min(0);
-/** Counters of ferrocache's partial replication, which are always 0 here. */
+/** Clients of the ferrocache API expect these fields. Ferrite does not count such events, so they are always 0. */
 const NEVER = {
   replication_forwards: 0,
   replication_failures: 0,

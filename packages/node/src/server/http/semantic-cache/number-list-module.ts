@@ -1,4 +1,4 @@
-/** `number-list.wat`, assembled by its test: REWRITE=1 writes this file anew. */
+/** `number-list.wat`, assembled by its test: REWRITE=1 regenerates this file. */
 export const NUMBER_LIST_MODULE: string = [
   "AGFzbQEAAAABCAFgA39/fwF/AhEBBGxpc3QGbWVtb3J5AgEEBAMCAQAHCAEEcmVhZAAACvECAe4CAwR/AXsBfgJAA0",
   "AgASACTw0BIAAtAABBLUYhAyAAIANqIQQgBC8BAEGw3ABHDQEgBEECaiEEIAT9AAQAQTD9D/1xIQcgB0H2AP0P/XD9",

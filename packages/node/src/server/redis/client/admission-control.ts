@@ -1,6 +1,6 @@
 /**
- * Decides which connections are accepted: maxclients and the slots reserved for administrators, protected mode (S24), and the limits on
- * unauthenticated connections (S23). Every rejection gives a reason, is counted and is written to the audit log.
+ * Decides which connections are accepted: maxclients and the slots reserved for administrators, protected mode, and the limits on
+ * unauthenticated connections. Every rejection gives a reason, is counted and is written to the audit log.
  */
 import type { UserTable } from "@ferrite/acl";
 import { auditClient, auditEnds } from "../../../security/audit/audit-client.ts";

@@ -11,7 +11,7 @@ export function notePlaintext(host: ConnectionHost, client: ClientView): void {
   host.audit.record(connectionRefused(auditClient(client), refusal));
 }
 
-/** A browser was tricked into sending an HTTP request here (S22). */
+/** An HTTP request on this port may come from a browser that a web page uses for a cross-protocol attack. */
 export function noteHttp(host: ConnectionHost, client: ClientView): void {
   host.logger.warn(
     { client: client.id, address: client.address },

@@ -56,7 +56,7 @@ export class ConnectedClients {
 
   /**
    * Rechecks every client after a change of users. A client whose user was deleted or lost its rights is closed, after its pending replies
-   * are sent (S09).
+   * are sent.
    */
   review(): void {
     const users = this.#host.guard.users();

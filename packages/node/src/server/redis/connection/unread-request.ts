@@ -1,5 +1,5 @@
 /**
- * Checks a large request by its first arguments (S20, S23), so that memory for the rest is used only if the client may run the command.
+ * Checks a large request by its first arguments, so that memory for the rest is used only if the client may run the command.
  * Errors have the same precedence as for complete requests: unknown command, wrong arity, permission denied.
  */
 import { acceptsCount, wrongArityText } from "../../../engine/commands/registry/refusal.ts";

@@ -1,6 +1,6 @@
 /**
  * RESP over TLS. It listens on tls-bind and tls-port, performs handshakes with the current certificate, and verifies client certificates on
- * connect, on session resumption and again while connected (S33 to S36).
+ * connect, on session resumption and again while connected.
  *
  *   TCP --> door (maxclients) --> handshake --> certificate good? --> served
  */

@@ -14,7 +14,7 @@ import { LatencyEvents } from "./latency-events.ts";
 import { Monitors } from "./monitors.ts";
 import { keptWords, SlowLog } from "./slow-log.ts";
 
-/** Of the brief commands one call in this many is timed; a power of two. */
+/** One in this many calls of the fast commands is timed. It must be a power of two. */
 const TIMED_CALLS_INTERVAL = 64;
 /** With a slow log threshold below this, every call is timed. */
 const FINE_MICROSECONDS = 1000;

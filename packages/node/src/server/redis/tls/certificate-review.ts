@@ -1,5 +1,5 @@
 /**
- * Rechecks the certificates of open connections after CAs or revocation lists have changed (S33, S35). It works in time slices so that
+ * Rechecks the certificates of open connections after CAs or revocation lists have changed. It works in time slices so that
  * clients are served meanwhile, and verifies each distinct certificate once.
  */
 import type { CertificateRefusal } from "../../../platform/tls/live-credentials.ts";

@@ -18,7 +18,7 @@ const HANDSHAKE = 0x16;
 const VERSION_MAJOR = 0x03;
 export const NOT_TLS_HERE = "ERR Protocol error: this port does not use TLS";
 
-/** Whether bytes that are not a valid request begin like a ClientHello (S38). */
+/** Whether bytes that are not a valid request begin like a ClientHello. */
 export function looksLikeTls(buffer: Buffer, at: number, end: number): boolean {
   return end - at >= 2 && buffer[at] === HANDSHAKE && buffer[at + 1] === VERSION_MAJOR;
 }

@@ -1,5 +1,5 @@
 /**
- * The TLS versions, ciphers and session settings for clients (S36), shared by the RESP and HTTP ports.
+ * The TLS versions, ciphers and session settings for clients, shared by the RESP and HTTP ports.
  *
  * Versions below 1.2, renegotiation and compression (off by default in OpenSSL 3) are never enabled. Ciphers without forward secrecy must
  * be configured explicitly.

@@ -1,6 +1,5 @@
 /**
- * Tracks TLS handshakes in progress. Unauthenticated peers start them and each costs a signature, so their number and duration are limited
- * (S23, S36).
+ * Tracks TLS handshakes in progress. Unauthenticated peers start them and each costs a signature, so their number and duration are limited.
  *
  *   begin --> in progress --> onSecure
  *                 '--> failed, overdue, left --> onFailed
