@@ -151,7 +151,7 @@ async function runMany(count: number, from: number): Promise<number> {
     return 0;
   }
   if (values.kept) await runKept(tally);
-  tell(tally, performance.now() - startedMs);
+  notify(tally, performance.now() - startedMs);
   const missing = count < ALL_FAULTS_WITHIN_SEEDS ? [] : missingFaults(tally);
   for (const kind of missing) print(`no seed had this fault: ${kind}`);
   return tally.failed === 0 && missing.length === 0 ? 0 : 1;
@@ -161,7 +161,7 @@ function missingFaults({ faults }: Tally): string[] {
   return [...COMMON_FAULTS, ...RARE_FAULTS].filter((kind) => faults[kind] === undefined);
 }
 
-function tell(tally: Tally, wallMs: number): void {
+function notify(tally: Tally, wallMs: number): void {
   const { virtualMs, cpuMs } = tally;
   const byName = Object.entries(tally.faults).sort(([left], [right]) => left.localeCompare(right));
   for (const [kind, times] of byName) print(`  ${kind}: ${times}`);

@@ -3,7 +3,7 @@
  * has entered a new term and voted for itself (paper, section 5.2).
  */
 import { mayCampaign } from "./learner.ts";
-import { patienceTicks } from "./priorities.ts";
+import { priorityDelayTicks } from "./priorities.ts";
 import { allVoters, voteOutcome } from "./quorum.ts";
 import type { CampaignKind, RoleBehaviour, Transitions } from "./role.ts";
 import type { ProposeResult } from "./core-api.ts";
@@ -48,7 +48,7 @@ export class Candidate implements RoleBehaviour {
 
   tick(): void {
     this.#state.clock.tick();
-    if (!this.#state.clock.isDue(patienceTicks(this.#state))) {
+    if (!this.#state.clock.isDue(priorityDelayTicks(this.#state))) {
       return;
     }
     if (!mayCampaign(this.#state)) {
@@ -59,7 +59,7 @@ export class Candidate implements RoleBehaviour {
   }
 
   ticksUntilDue(): number {
-    return this.#state.clock.ticksUntilDue(patienceTicks(this.#state));
+    return this.#state.clock.ticksUntilDue(priorityDelayTicks(this.#state));
   }
 
   step(message: Message): void {

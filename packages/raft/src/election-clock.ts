@@ -5,9 +5,9 @@
 import type { Prng } from "./prng.ts";
 
 /** After the link to its leader breaks, a node campaigns within 1 to this many ticks, counted from the end of any promise. */
-export const hurriedDelayTicksMax: number = 4;
+export const fastFailoverDelayTicksMax: number = 4;
 /** During fast failover, a node retries an election after [T / this, 2 T / this) ticks instead of [T, 2 T). */
-const HURRIED_DIVISOR = 8;
+const FAST_FAILOVER_DIVISOR = 8;
 /** After granting a pre-vote, a node waits at least this many ticks before it campaigns. */
 const COURTESY_TICKS = 3;
 /** The most election timeouts that a candidate waits for its own vote to become durable. */
@@ -20,7 +20,7 @@ export class ElectionClock {
   #timeoutTicks = 0;
   #leaderSilenceTicks = Infinity;
   /** The remaining ticks of fast failover. The leader is presumed dead, so full timeouts would only prolong the outage. */
-  #hurryTicks = 0;
+  #fastFailoverTicks = 0;
   /** The remaining ticks during which this node neither votes nor campaigns. */
   #promisedTicks: number;
   #ownVoteTimeouts = 1;
@@ -36,7 +36,7 @@ export class ElectionClock {
   tick(): void {
     this.#elapsedTicks += 1;
     this.#leaderSilenceTicks += 1;
-    this.#hurryTicks = Math.max(0, this.#hurryTicks - 1);
+    this.#fastFailoverTicks = Math.max(0, this.#fastFailoverTicks - 1);
     this.#promisedTicks = Math.max(0, this.#promisedTicks - 1);
   }
 
@@ -55,20 +55,20 @@ export class ElectionClock {
     this.#promisedTicks = Math.max(this.#promisedTicks, ticks);
   }
 
-  /** `patienceTicks` is the extra wait that lets higher-priority voters campaign first. */
-  isDue(patienceTicks: number): boolean {
-    return this.#elapsedTicks >= this.#timeoutTicks + patienceTicks;
+  /** `priorityDelayTicks` is the extra wait that lets higher-priority voters campaign first. */
+  isDue(priorityDelayTicks: number): boolean {
+    return this.#elapsedTicks >= this.#timeoutTicks + priorityDelayTicks;
   }
 
-  /** The ticks (at least 1) until `isDue` may be true. The end of fast failover counts too, because it changes `patienceTicks`. */
-  ticksUntilDue(patienceTicks: number): number {
-    const dueTicks = Math.max(1, this.#timeoutTicks + patienceTicks - this.#elapsedTicks);
-    return this.isHurried ? Math.min(dueTicks, this.#hurryTicks) : dueTicks;
+  /** The ticks (at least 1) until `isDue` may be true. The end of fast failover counts too, because it changes `priorityDelayTicks`. */
+  ticksUntilDue(priorityDelayTicks: number): number {
+    const dueTicks = Math.max(1, this.#timeoutTicks + priorityDelayTicks - this.#elapsedTicks);
+    return this.isExpedited ? Math.min(dueTicks, this.#fastFailoverTicks) : dueTicks;
   }
 
   /** Whether fast failover is active, which shortens the timeouts. */
-  get isHurried(): boolean {
-    return this.#hurryTicks > 0;
+  get isExpedited(): boolean {
+    return this.#fastFailoverTicks > 0;
   }
 
   /** Whether a leader was heard within the election timeout, so that an election would be disruptive (thesis, section 4.2.3). */
@@ -79,8 +79,11 @@ export class ElectionClock {
   /** Restarts the timer with a new random timeout. */
   restart(): void {
     const base =
-      this.#hurryTicks > 0
-        ? Math.max(hurriedDelayTicksMax, Math.floor(this.#electionTimeoutTicks / HURRIED_DIVISOR))
+      this.#fastFailoverTicks > 0
+        ? Math.max(
+            fastFailoverDelayTicksMax,
+            Math.floor(this.#electionTimeoutTicks / FAST_FAILOVER_DIVISOR),
+          )
         : this.#electionTimeoutTicks;
     this.#elapsedTicks = 0;
     this.#timeoutTicks = base + this.#prng.below(base);
@@ -102,7 +105,7 @@ export class ElectionClock {
 
   /** Called when a leader becomes known. Ends fast failover. */
   followLeader(): void {
-    this.#hurryTicks = 0;
+    this.#fastFailoverTicks = 0;
     this.#ownVoteTimeouts = 1;
     this.restart();
   }
@@ -119,11 +122,11 @@ export class ElectionClock {
   }
 
   /** Starts fast failover when the leader seems dead: campaign within a few ticks, and retry quickly for one election timeout. */
-  hurry(): void {
+  expedite(): void {
     this.forgetLeader();
-    this.#hurryTicks = this.#electionTimeoutTicks;
+    this.#fastFailoverTicks = this.#electionTimeoutTicks;
     this.#elapsedTicks = 0;
-    this.#timeoutTicks = this.#promisedTicks + 1 + this.#prng.below(hurriedDelayTicksMax);
+    this.#timeoutTicks = this.#promisedTicks + 1 + this.#prng.below(fastFailoverDelayTicksMax);
   }
 
   /** Delays this node's campaign after it has granted a pre-vote, to avoid a split vote. */

@@ -6,7 +6,7 @@ import { ForwardedReads } from "./forwarded-reads.ts";
 import { acceptAppend, acceptHeartbeatCommit, reportDamage } from "./log-acceptor.ts";
 import { followingRole, mayCampaign } from "./learner.ts";
 import { invariant } from "./errors.ts";
-import { patienceTicks } from "./priorities.ts";
+import { priorityDelayTicks } from "./priorities.ts";
 import type { ProposeResult } from "./core-api.ts";
 import type { RoleBehaviour, Transitions } from "./role.ts";
 import { ReorderBuffer } from "./reorder-buffer.ts";
@@ -50,7 +50,7 @@ export class Follower implements RoleBehaviour {
     if (!this.#mayCampaign()) {
       return;
     }
-    if ((clock.isDue(patienceTicks(this.#state)) && !clock.hasPromised) || this.#isAlone()) {
+    if ((clock.isDue(priorityDelayTicks(this.#state)) && !clock.hasPromised) || this.#isAlone()) {
       this.#transitions.campaign("preVote");
     }
   }
@@ -62,7 +62,7 @@ export class Follower implements RoleBehaviour {
       return readsTicks;
     }
     const electionTicks = Math.max(
-      clock.ticksUntilDue(patienceTicks(this.#state)),
+      clock.ticksUntilDue(priorityDelayTicks(this.#state)),
       clock.promisedTicks,
     );
     return this.#isAlone() ? 1 : Math.min(readsTicks, electionTicks);
@@ -120,7 +120,7 @@ export class Follower implements RoleBehaviour {
     }
     this.#state.leader = null;
     this.#reads.failAll();
-    this.#state.clock.hurry();
+    this.#state.clock.expedite();
     this.#transitions.announce();
   }
 
@@ -142,7 +142,7 @@ export class Follower implements RoleBehaviour {
   }
 
   #append(request: AppendRequest): void {
-    this.#hear(request.from);
+    this.#observe(request.from);
     if (this.#receiver.isInstalling()) {
       return;
     }
@@ -164,7 +164,7 @@ export class Follower implements RoleBehaviour {
   }
 
   #heartbeat(heartbeat: Heartbeat): void {
-    this.#hear(heartbeat.from);
+    this.#observe(heartbeat.from);
     this.#early.heartbeat();
     if (!this.#receiver.isInstalling()) {
       const before = this.role;
@@ -194,7 +194,7 @@ export class Follower implements RoleBehaviour {
   }
 
   #snapshotChunk(chunk: SnapshotChunk): void {
-    this.#hear(chunk.from);
+    this.#observe(chunk.from);
     this.#early.clear();
     this.#receiver.receive(chunk);
   }
@@ -205,7 +205,7 @@ export class Follower implements RoleBehaviour {
     }
   }
 
-  #hear(leader: NodeId): void {
+  #observe(leader: NodeId): void {
     const state = this.#state;
     if (state.leader !== leader) {
       invariant(state.leader === null, "twoLeadersInTerm", "two nodes lead the same term");

@@ -107,7 +107,7 @@ export class Leader implements RoleBehaviour {
     if (message.kind === "readIndexRequest") {
       // Learners and nodes outside the current configuration may read too.
       this.#reads.ask({ from: message.from, requestId: message.requestId });
-      this.replicator.hurry(message.from);
+      this.replicator.expedite(message.from);
     }
     const progress = this.replicator.get(message.from);
     if (progress === undefined) {

@@ -41,7 +41,7 @@ export class LeadershipTransfer {
     if (this.#target !== chosen) {
       this.#target = chosen;
       this.#elapsedTicks = 0;
-      this.#replicator.hurry(chosen);
+      this.#replicator.expedite(chosen);
       this.proceed(chosen);
     }
     return true;

@@ -94,7 +94,7 @@ export class LeaderLease {
       return false;
     }
     leaseHolders.add(peer);
-    this.#replicator.hurry(peer);
+    this.#replicator.expedite(peer);
     return true;
   }
 

@@ -70,12 +70,12 @@ export class Outbox {
 
   /** Only the last change before a Ready is reported, and only if it differs from the previous report. */
   roleChanged(change: RoleChange): void {
-    const told = this.#lastRoleChange;
+    const reported = this.#lastRoleChange;
     const same =
-      told !== null &&
-      told.role === change.role &&
-      told.term === change.term &&
-      told.leader === change.leader;
+      reported !== null &&
+      reported.role === change.role &&
+      reported.term === change.term &&
+      reported.leader === change.leader;
     this.#roleChange = same ? null : change;
   }
 

@@ -2,7 +2,7 @@
  * Election priorities. They only decide which node campaigns first and which node a leader transfers leadership to. Safety does not
  * depend on them, so nodes may temporarily disagree about them.
  */
-import { hurriedDelayTicksMax } from "./election-clock.ts";
+import { fastFailoverDelayTicksMax } from "./election-clock.ts";
 import type { RaftState } from "./state.ts";
 import type { NodeId } from "./types.ts";
 
@@ -13,7 +13,7 @@ const RANK_DIVISOR = 4;
 /** The extra election timeouts that a node with priority 0 waits. */
 const LAST_RESORT_ELECTION_TIMEOUTS = 2;
 /** The same wait during a fast failover: the early election after the failure detector has reported the leader unreachable. */
-const LAST_RESORT_IN_A_HURRY = 0.5;
+const LAST_RESORT_FAST_FAILOVER_TIMEOUTS = 0.5;
 
 export function priorityOf(state: RaftState, id: NodeId): number {
   return state.priorities.get(id) ?? defaultPriority;
@@ -23,7 +23,7 @@ export function priorityOf(state: RaftState, id: NodeId): number {
  * The ticks that this node waits beyond its election timeout, so that higher-priority voters campaign first. The wait is finite, so
  * some node always campaigns eventually. It is shorter during fast failover.
  */
-export function patienceTicks(state: RaftState): number {
+export function priorityDelayTicks(state: RaftState): number {
   const { configuration, id, clock, options } = state;
   const own = priorityOf(state, id);
   let rank = 0;
@@ -36,9 +36,11 @@ export function patienceTicks(state: RaftState): number {
     return 0;
   }
   const { electionTimeoutTicks } = options;
-  const perRank = clock.isHurried
-    ? hurriedDelayTicksMax
+  const perRank = clock.isExpedited
+    ? fastFailoverDelayTicksMax
     : Math.ceil(electionTimeoutTicks / RANK_DIVISOR);
-  const timeouts = clock.isHurried ? LAST_RESORT_IN_A_HURRY : LAST_RESORT_ELECTION_TIMEOUTS;
+  const timeouts = clock.isExpedited
+    ? LAST_RESORT_FAST_FAILOVER_TIMEOUTS
+    : LAST_RESORT_ELECTION_TIMEOUTS;
   return rank * perRank + (own === 0 ? Math.ceil(timeouts * electionTimeoutTicks) : 0);
 }

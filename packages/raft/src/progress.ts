@@ -39,7 +39,7 @@ export class Progress {
   /** Whether to send a new commit index without waiting for the next append. */
   commitPushDue = false;
   /** Whether the next flush must send all entries instead of holding them back (spare-followers.ts). */
-  isHurried = false;
+  isExpedited = false;
   /** The highest read round that the follower has confirmed. */
   readRoundConfirmed = 0;
   /** The tick of the latest lease offer that the follower accepted, or 0. */

@@ -148,10 +148,10 @@ export class Replicator {
   }
 
   /** Sends `peer` its held-back entries at the next flush. */
-  hurry(peer: NodeId): void {
+  expedite(peer: NodeId): void {
     const progress = this.#peers.get(peer);
     if (progress !== undefined) {
-      progress.isHurried = true;
+      progress.isExpedited = true;
       this.#due = true;
     }
   }
@@ -160,7 +160,7 @@ export class Replicator {
     for (const progress of this.#peers.values()) {
       if (to === undefined || progress.id === to) {
         progress.commitPushDue = true;
-        this.hurry(progress.id);
+        this.expedite(progress.id);
       }
     }
   }
@@ -187,7 +187,7 @@ export class Replicator {
       if (!this.spare.waits(progress)) {
         this.#fillWindow(progress);
       }
-      progress.isHurried = false;
+      progress.isExpedited = false;
       this.#sendCommit(progress);
     }
   }

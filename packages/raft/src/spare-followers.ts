@@ -42,7 +42,7 @@ export class SpareFollowers {
   /** Whether the follower has unsent entries that should still be held back. */
   waits(follower: Progress): boolean {
     return (
-      !follower.isHurried && follower.nextIndex > this.#overdueIndex && this.#mayWait(follower)
+      !follower.isExpedited && follower.nextIndex > this.#overdueIndex && this.#mayWait(follower)
     );
   }
 

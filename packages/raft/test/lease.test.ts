@@ -306,9 +306,9 @@ describe("a follower that has rested", () => {
   }
 
   test("keeps its promise to the end when it is told first how long it rested, and only then", () => {
-    const rested = new Bench({ id: "a", leases: true }).step(beat);
-    expect(rested.core.ticksUntilDue()).toBeGreaterThan(RESTED_TICKS);
-    expect(votesEarly(rested.tick(RESTED_TICKS).step(beat))).toBe(false);
+    const idled = new Bench({ id: "a", leases: true }).step(beat);
+    expect(idled.core.ticksUntilDue()).toBeGreaterThan(RESTED_TICKS);
+    expect(votesEarly(idled.tick(RESTED_TICKS).step(beat))).toBe(false);
     const toldLate = new Bench({ id: "a", leases: true }).step(beat);
     expect(votesEarly(toldLate.step(beat).tick(RESTED_TICKS))).toBe(true);
   });

@@ -178,7 +178,7 @@ function events(life: ReplicaLife): ConstructorParameters<typeof Replica>[1]["ev
   const { node, options, failed } = life;
   const trace = (line: string): void => options.events.trace(`${node.label} ${line}`);
   // As in production, the node survives these storage errors.
-  const told = (error: Error): void => {
+  const reported = (error: Error): void => {
     if (isDiskFault(error) || error instanceof StorageError) options.events.diskFailed(node, error);
     else failed(error);
   };
@@ -193,8 +193,8 @@ function events(life: ReplicaLife): ConstructorParameters<typeof Replica>[1]["ev
     leaseSuspended: () => options.events.leaseSuspended?.(),
     snapshotTaken: ({ index }) => trace(`took snapshot ${index}`),
     snapshotInstalled: ({ index }) => trace(`installed snapshot ${index}`),
-    snapshotFailed: told,
-    logUnreadable: told,
+    snapshotFailed: reported,
+    logUnreadable: reported,
     diskStalled: (stalled) => trace(`disk ${stalled ? "hangs" : "answers again"}`),
     diskSpace: (lacks) => trace(`disk ${lacks === null ? "has room" : "full"}`),
     failed,

@@ -16,7 +16,7 @@ export class Tracer {
 
   line(line: string): void {
     this.#trace.line(this.#scheduler.nowMs, line);
-    this.#tell(line);
+    this.#notify(line);
   }
 
   delivered(from: string, to: string, payload: PeerPayload, bytes: Buffer): void {
@@ -24,19 +24,19 @@ export class Tracer {
     const receiver = parseInt(to.slice(-2), 16);
     this.#trace.bytes(this.#scheduler.nowMs, sender * 256 + receiver, bytes);
     if (this.#onTrace !== undefined)
-      this.#tell(`${sender}>${receiver} ${describePayload(payload)}`);
+      this.#notify(`${sender}>${receiver} ${describePayload(payload)}`);
   }
 
   applied(member: Member, index: number, sum: number): void {
     this.#trace.event(this.#scheduler.nowMs, index, sum);
-    if (this.#onTrace !== undefined) this.#tell(`${member.name} applied ${index} ${sum}`);
+    if (this.#onTrace !== undefined) this.#notify(`${member.name} applied ${index} ${sum}`);
   }
 
   digest(): string {
     return this.#trace.digest();
   }
 
-  #tell(line: string): void {
+  #notify(line: string): void {
     this.#onTrace?.(`${this.#scheduler.nowMs.toFixed(3)} ${line}`);
   }
 }

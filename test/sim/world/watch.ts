@@ -48,9 +48,9 @@ export class Watch {
     this.#touched.add(node);
   }
 
-  /** Calls `tell` for each invariant. @throws Violation */
-  each(tell: (invariant: Invariant) => void): void {
-    for (const invariant of this.#invariants) tell(invariant);
+  /** Calls `notify` for each invariant. @throws Violation */
+  each(notify: (invariant: Invariant) => void): void {
+    for (const invariant of this.#invariants) notify(invariant);
   }
 
   /** A message has arrived. @throws Violation */

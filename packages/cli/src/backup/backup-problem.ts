@@ -27,9 +27,9 @@ export async function withCliErrors<T>(work: () => Promise<T>): Promise<T> {
 
 /** Describes an error of the data directory or its keys in the same way as `ferrite start`. */
 export function toStartupError(error: unknown, config: NodeConfig): Error {
-  const told = toCliError(error);
-  if (told instanceof CliError) return told;
-  return new CliError("dataDirectory", describeStartFailure(told, config), { cause: error });
+  const reported = toCliError(error);
+  if (reported instanceof CliError) return reported;
+  return new CliError("dataDirectory", describeStartFailure(reported, config), { cause: error });
 }
 
 type Logger = ReturnType<typeof createLogger>;

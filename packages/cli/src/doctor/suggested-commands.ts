@@ -52,8 +52,8 @@ export function withConnectionOptions(line: string, flags: ConnectionFlags): str
     // Only `ferrite.*` commands get the address, because the `config` commands are meant for other nodes.
     .map((part) => part.replace(/^redis-cli(?= ferrite\.)/, redisCli(flags)));
   // A comment may end with a command, which needs the options too.
-  const told = notes.map((note) =>
+  const reported = notes.map((note) =>
     note.replace(/(?<=: )ferrite (?:status|member|user)\b.*$/, (last) => `${last} ${way}`),
   );
-  return [parts.join(" && "), ...told].join("   #");
+  return [parts.join(" && "), ...reported].join("   #");
 }

@@ -54,10 +54,11 @@ const toldOfAWrite: Scenario = {
     });
     const listen = talk(stage, far, (reply) => {
       if (reply.kind !== "list" || numberIn(reply.items[2]) < 0) return;
-      const told = numberIn(reply.items[2]);
-      if (told !== heard.length + 1) stage.problems.push("messages: they are not in their order");
-      heard.push(told);
-      expected.push(told);
+      const reported = numberIn(reply.items[2]);
+      if (reported !== heard.length + 1)
+        stage.problems.push("messages: they are not in their order");
+      heard.push(reported);
+      expected.push(reported);
       read("GET", "k");
     });
     const publish = talk(stage, near, () => undefined);

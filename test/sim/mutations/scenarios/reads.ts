@@ -15,10 +15,10 @@ const deposedLeader: Scenario = {
     stage.write(old);
     stage.until("all the same", () => stage.nodes.every((node) => isCaughtUpWithLeader(node, old)));
     const rest = stage.others(old);
-    let told = false;
+    let reported = false;
     stage.network.rule((from, to, payload) => {
-      if (messageOf(payload)?.kind === "timeoutNow") told = true;
-      return told && to === old.member.id && from !== to ? "hold" : "pass";
+      if (messageOf(payload)?.kind === "timeoutNow") reported = true;
+      return reported && to === old.member.id && from !== to ? "hold" : "pass";
     });
     old.replica!.handOver();
     const next = stage.servingLeader(rest);

@@ -43,11 +43,11 @@ export class IndexAudit {
   async #look(node: SimNode, { index }: NodeSemanticCache): Promise<void> {
     await index.ready();
     const there = answerKeysOn(node);
-    const tell = (what: string): void => {
+    const notify = (what: string): void => {
       this.#problem(`answers, index: that of ${node.label} ${what}`);
     };
     // The index may be larger, because expired entries may not be removed yet.
-    if (index.count < there.length) tell(`knows ${index.count} of ${there.length} answers`);
+    if (index.count < there.length) notify(`knows ${index.count} of ${there.length} answers`);
     for (const place of PLACES) {
       const keys = new Set<string>();
       for (const vector of VECTORS) {
@@ -58,10 +58,10 @@ export class IndexAudit {
         const isHere = nameOf(readCacheEntryKey(key)!.place) === nameOf(place);
         return isHere && left.has(key) && !keys.has(key);
       });
-      if (missing !== undefined) tell(`does not find ${missing}`);
+      if (missing !== undefined) notify(`does not find ${missing}`);
     }
     await index.ready();
     const presentMax = answerKeysOn(node, 0).length;
-    if (index.count > presentMax) tell(`knows ${index.count} answers, and has ${presentMax}`);
+    if (index.count > presentMax) notify(`knows ${index.count} answers, and has ${presentMax}`);
   }
 }

@@ -51,7 +51,7 @@ export class NodeSemanticCache {
     const loop = new LifeLoop(time);
     this.index = new SemanticCacheIndex({
       state,
-      news: server.keyEvents,
+      keyEvents: server.keyEvents,
       logger: QUIET,
       limits: LIMITS,
       startWorker: () => {

@@ -94,7 +94,7 @@ export class CacheRequestTracker {
     scheduler.after(TIMEOUT_MS, () => this.#end(asking));
     const strict = levels.isFixed ? "service" : "linearizable";
     request.ask(node.answers!, prng.pick(ASKERS), isLinearizable ? strict : "session").then(
-      (told) => this.#answered(asking, told),
+      (reported) => this.#answered(asking, reported),
       (error: Error) => this.#refused(asking, error),
     );
   }

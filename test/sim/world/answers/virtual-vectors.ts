@@ -20,7 +20,7 @@ export class VirtualVectors extends EventEmitter {
   readonly #requests: VectorRequest[] = [];
   #isBusy = false;
   #isTidying = false;
-  #toldBytes = 0;
+  #reportedBytes = 0;
   #isOver = false;
 
   constructor(after: LifeTime["after"], prng: Prng) {
@@ -71,7 +71,7 @@ export class VirtualVectors extends EventEmitter {
     } else {
       this.#isTidying = this.#spaces.work();
       const { usedBytes } = this.#spaces;
-      if (!this.#isTidying && usedBytes !== this.#toldBytes) {
+      if (!this.#isTidying && usedBytes !== this.#reportedBytes) {
         this.#report({ kind: "taken", bytes: 0, usedBytes });
       }
     }
@@ -88,7 +88,7 @@ export class VirtualVectors extends EventEmitter {
   }
 
   #report(report: VectorReport): void {
-    this.#toldBytes = this.#spaces.usedBytes;
+    this.#reportedBytes = this.#spaces.usedBytes;
     this.emit("message", report);
   }
 }

@@ -68,7 +68,7 @@ export class SimLinks {
     for (const [otherId, other] of this.#lives) {
       if (other === own || !this.#network.isReachable(nodeId, otherId)) continue;
       if (other.linked?.removed.includes(nodeId) === true) own.tellRemoved(REMOVED_TEXT);
-      else if (!isMember() && isWelcome(other.linked, request.name)) other.hear(request);
+      else if (!isMember() && isWelcome(other.linked, request.name)) other.observe(request);
     }
   }
 }
@@ -102,7 +102,7 @@ class Life implements MemberLinks {
     this.#onRemoved = listener;
   }
 
-  hear(request: JoinRequest): void {
+  observe(request: JoinRequest): void {
     // Simulate the link's latency.
     this.life.schedule.after(1, () => this.#onJoinRequest(request));
   }

@@ -31,7 +31,7 @@ export function findSlowCommand(
   /** Does not advance at the end of a time slice, because the timeout may fire just after the slow command finishes. */
   const running = { index: 0, command: 0 };
   let turnEndMs = 0;
-  const pace = {
+  const throttle = {
     isOver(): boolean {
       ran += 1;
       if (performance.now() > turnEndMs) return true;
@@ -42,7 +42,7 @@ export function findSlowCommand(
   const step = (): void => {
     running.index = entries[at].index;
     running.command = ran + 1;
-    machine.apply(entries[at], replayListener(entries[at], warn), pace);
+    machine.apply(entries[at], replayListener(entries[at], warn), throttle);
     if (machine.isWithinEntry) return;
     at += 1;
     ran = 0;

@@ -105,7 +105,7 @@ export async function serveNode(core: NodeCore, parts: Parts): Promise<ServedNod
     atRest,
     logger,
     clients: () => server.clients(),
-    strangers: () => server.unauthenticatedCount,
+    unauthenticated: () => server.unauthenticatedCount,
     checking: (client, begins) => server.checkingLogin(client, begins),
   });
   parts.add("password hashing", () => access.close());
@@ -132,7 +132,7 @@ export async function serveNode(core: NodeCore, parts: Parts): Promise<ServedNod
     certificateWarnings: () => certificates.warnings(),
   });
   const keyEvents = new KeyEvents();
-  const elements = new ElementIndex({ state: view, news: keyEvents, logger });
+  const elements = new ElementIndex({ state: view, keyEvents: keyEvents, logger });
   parts.add("vector set index", () => elements.close());
   const documents = startDocumentIndexes(running.replica, keyEvents, logger, parts);
   running.replica.searchWith(elements, documents);
@@ -184,7 +184,7 @@ export async function serveNode(core: NodeCore, parts: Parts): Promise<ServedNod
   const answers: SemanticCacheIndex = new SemanticCacheIndex({
     state: view,
     shards: server.shards,
-    news: server.keyEvents,
+    keyEvents: server.keyEvents,
     logger,
   });
   serveAnswerParts(server, answers);

@@ -44,10 +44,10 @@ export class SeedFinder {
     this.#resolver = resolver;
     this.#lookupTimeoutMs = lookupTimeoutMs;
     const { seedsFile } = settings;
-    const tell = (): void => {
+    const notify = (): void => {
       for (const listener of this.#listeners) listener();
     };
-    this.#file = seedsFile === null ? null : new SeedsFile(seedsFile, tell);
+    this.#file = seedsFile === null ? null : new SeedsFile(seedsFile, notify);
   }
 
   /** A description of the current errors, or null. */
@@ -73,7 +73,7 @@ export class SeedFinder {
         `The seeds resolve to more than ${PLACES_MAX} addresses; the rest are ignored.`,
       );
     }
-    this.#tell(problems.filter((problem) => problem !== null));
+    this.#notify(problems.filter((problem) => problem !== null));
     return places.slice(0, PLACES_MAX);
   }
 
@@ -117,7 +117,7 @@ export class SeedFinder {
   }
 
   /** Logs each new problem once, and logs when all are resolved. */
-  #tell(problems: readonly string[]): void {
+  #notify(problems: readonly string[]): void {
     for (const problem of problems) {
       if (!this.#problems.includes(problem))
         this.#logger.warn({ problem }, "a seed does not resolve to any address");

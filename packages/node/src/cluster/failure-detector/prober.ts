@@ -138,7 +138,7 @@ export class Prober {
         this.#asked(member, { nonce, target }, nowMs);
         return;
       default:
-        this.#told(from, { kind, nonce, target });
+        this.#reported(from, { kind, nonce, target });
     }
   }
 
@@ -229,7 +229,7 @@ export class Prober {
     const isLate = member.isLate(nowMs);
     if (isLate) {
       this.#notifyRequesters(member, "unreached");
-      this.#judge(member, nowMs);
+      this.#evaluate(member, nowMs);
     }
     if (nowMs >= member.repeatAtMs && this.#isPressing(member, nowMs)) {
       this.#ping(member, nowMs);
@@ -249,7 +249,7 @@ export class Prober {
     return hasSpoken;
   }
 
-  #judge(member: WatchedMember, nowMs: number): void {
+  #evaluate(member: WatchedMember, nowMs: number): void {
     const sinceMs = member.silentSinceMs ?? nowMs;
     if (this.#isDeaf(member, sinceMs)) return;
     const isAgreed = member.count("unreached") >= this.#agreeingMin();
@@ -337,7 +337,7 @@ export class Prober {
   }
 
   /** Accepts the result of an indirect probe only if it matches a request of the current silence. */
-  #told(
+  #reported(
     from: NodeId,
     answer: {
       readonly kind: "reached" | "unreached";

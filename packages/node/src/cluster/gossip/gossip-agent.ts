@@ -119,7 +119,7 @@ export class GossipAgent implements NetworkEvents {
     this.#network?.follow({ speakers: new Set(authors.keys()), neighbours });
     this.#trickle.setIntervals(intervalsFor(speakers.length + 1));
     if (speakers.length === 0) this.#trickle.stop();
-    else if (isNew) this.#trickle.hurry();
+    else if (isNew) this.#trickle.expedite();
     this.#ports.changed();
   }
 
@@ -144,7 +144,7 @@ export class GossipAgent implements NetworkEvents {
 
   /** Republishes soon, because a new neighbor has missed the earlier messages. */
   onNeighbour(): void {
-    this.#trickle.hurry();
+    this.#trickle.expedite();
   }
 
   onMessage(message: GossipMessage): boolean {
@@ -172,7 +172,7 @@ export class GossipAgent implements NetworkEvents {
     if (update.topic === "facts" && update.facts.name !== author.name) return "untrue";
     author.stamps.set(topic, stamp);
     // A member that is new to this node probably lacks this node's state too.
-    if (author.heard.heardAtMs === null) this.#trickle.hurry();
+    if (author.heard.heardAtMs === null) this.#trickle.expedite();
     const { incarnation } = stamp;
     author.heard = { ...author.heard, heardAtMs: nowMs, incarnation, ...changesOf(update) };
     return null;

@@ -35,7 +35,7 @@ export class TrickleTimer {
   }
 
   /** Resets to the shortest interval, unless that is already running. */
-  hurry(): void {
+  expedite(): void {
     if (this.#cancel !== null && this.#intervalMs <= this.#timing.leastMs) return;
     this.#cancel?.();
     this.#intervalMs = this.#timing.leastMs;

@@ -47,8 +47,8 @@ function pack({ incarnation, sequence }: Stamp, fields: readonly unknown[]): Uin
 function fieldsOf(update: GossipUpdate): readonly unknown[] {
   if (update.topic === "announcements") return [update.announcement];
   if (update.topic === "suspicions") {
-    const told = update.suspicions.slice(0, SUSPECTED_MAX);
-    return [told.map(({ id, incarnation }) => [idBytes(id), incarnation])];
+    const reported = update.suspicions.slice(0, SUSPECTED_MAX);
+    return [reported.map(({ id, incarnation }) => [idBytes(id), incarnation])];
   }
   const { name, version, featureLevel, role, appliedIndex, load, addresses } = update.facts;
   return [

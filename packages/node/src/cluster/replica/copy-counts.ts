@@ -19,7 +19,7 @@ export interface CopyCountsPorts {
   monotonicMs(): number;
   send(to: NodeId, payload: PeerPayload): void;
   /** Sends all entries to every follower now. The leader normally delays appends that the quorum does not need. */
-  hurry(): void;
+  expedite(): void;
 }
 
 export class CopyCounts {
@@ -47,7 +47,7 @@ export class CopyCounts {
     if (core.role() !== "leader") return this.#ask(request, deadlineMs, done);
     const giveUp = this.#waiters.add({ ...request, deadlineMs, done });
     this.check();
-    this.#hurryFor(request);
+    this.#expediteFor(request);
     return giveUp;
   }
 
@@ -85,11 +85,11 @@ export class CopyCounts {
       done: (count) =>
         this.#ports.send(from, { kind: "copiesAnswer", requestId: query.requestId, count }),
     });
-    this.#hurryFor(query);
+    this.#expediteFor(query);
   }
 
-  #hurryFor({ index, wanted }: { readonly index: Index; readonly wanted: number }): void {
-    if (this.count(index) < wanted) this.#ports.hurry();
+  #expediteFor({ index, wanted }: { readonly index: Index; readonly wanted: number }): void {
+    if (this.count(index) < wanted) this.#ports.expedite();
   }
 
   /** Handles the leader's reply. */

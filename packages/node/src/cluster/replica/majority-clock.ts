@@ -20,7 +20,7 @@ export interface MajorityClockPorts {
   members(): readonly NodeId[];
   voters(): readonly NodeId[];
   /** Does nothing if the peer is disconnected or its version lacks this message. */
-  tell(to: NodeId, wallMs: number): void;
+  notify(to: NodeId, wallMs: number): void;
 }
 
 /** A peer's wall clock minus this node's monotonic clock, from its last two reports. A delayed report gives a smaller value. */
@@ -31,7 +31,7 @@ interface ClockReport {
 
 export class MajorityClock implements Clock {
   readonly #ports: MajorityClockPorts;
-  readonly #told = new Map<NodeId, ClockReport>();
+  readonly #reported = new Map<NodeId, ClockReport>();
   /** In local wall-clock time. */
   #comparedAtMs = -Infinity;
   #correctionMs = 0;
@@ -55,13 +55,13 @@ export class MajorityClock implements Clock {
 
   heard(from: NodeId, wallMs: number): void {
     const lastMs = wallMs - this.monotonicMs();
-    this.#told.set(from, { lastMs, beforeMs: this.#told.get(from)?.lastMs ?? lastMs });
+    this.#reported.set(from, { lastMs, beforeMs: this.#reported.get(from)?.lastMs ?? lastMs });
     this.#comparedAtMs = -Infinity;
   }
 
   /** Called for a candidate that requests a vote. It may have just started, and must know the voters' clocks before it leads. */
-  tell(peer: NodeId): void {
-    this.#ports.tell(peer, this.#ports.clock.nowMs());
+  notify(peer: NodeId): void {
+    this.#ports.notify(peer, this.#ports.clock.nowMs());
   }
 
   tick(): void {
@@ -72,15 +72,17 @@ export class MajorityClock implements Clock {
     if (passedMs < REPORT_INTERVAL_MS && !wasSet) return;
     this.#lastBroadcast = now;
     const members = this.#ports.members();
-    for (const id of members) if (id !== nodeId) this.#ports.tell(id, now.wallMs);
-    for (const id of this.#told.keys()) if (!members.includes(id)) this.#told.delete(id);
+    for (const id of members) if (id !== nodeId) this.#ports.notify(id, now.wallMs);
+    for (const id of this.#reported.keys()) if (!members.includes(id)) this.#reported.delete(id);
   }
 
   #compare(wallMs: number): void {
     const monotonicMs = this.monotonicMs();
     const others = this.#ports.voters().flatMap((id) => {
-      const told = this.#told.get(id);
-      return told === undefined ? [] : [Math.max(told.lastMs, told.beforeMs) + monotonicMs];
+      const reported = this.#reported.get(id);
+      return reported === undefined
+        ? []
+        : [Math.max(reported.lastMs, reported.beforeMs) + monotonicMs];
     });
     const clocks = [wallMs, ...others].toSorted((one, other) => one - other);
     const offsetMs = clocks[(clocks.length - 1) >>> 1] - wallMs;

@@ -9,7 +9,7 @@ export interface OutgoingPorts {
   readonly nodeId: NodeId;
   readonly core: RaftCoreApi;
   readonly transport: Transport;
-  readonly pace: AppendBackpressure;
+  readonly throttle: AppendBackpressure;
   readonly safeMode: SafeMode | undefined;
   snapshots(): SnapshotManager;
   /** Schedules a round. */
@@ -48,16 +48,16 @@ export class Outgoing {
 
   /** Sends the acknowledgement that AppendBackpressure has held back, if apply has caught up. */
   releaseHeld(): void {
-    const message = this.#ports.pace.takeDue();
+    const message = this.#ports.throttle.takeDue();
     if (message !== null) this.message(message);
   }
 
   /** Sends messages whose disk write is now durable. Messages to this node itself go straight to the core. */
   release(messages: readonly Message[]): void {
-    const { core, nodeId, pace } = this.#ports;
+    const { core, nodeId, throttle } = this.#ports;
     for (const message of messages) {
       if (message.to !== nodeId) {
-        if (!pace.holds(message)) this.message(message);
+        if (!throttle.holds(message)) this.message(message);
         continue;
       }
       core.step(message);

@@ -139,7 +139,7 @@ export class ReplicaParts {
       clock: ports.clock,
       members: () => [...this.machine.configuration.voters, ...this.machine.configuration.learners],
       voters: () => this.machine.configuration.voters,
-      tell: (to, wallMs) => {
+      notify: (to, wallMs) => {
         if (!ports.transport.comparesClocks(to)) return;
         ports.transport.send(to, { kind: "wallClock", wallMs: Math.max(0, Math.floor(wallMs)) });
       },
@@ -217,7 +217,7 @@ export class ReplicaParts {
     });
     this.outgoing = new Outgoing({
       safeMode: ports.safeMode,
-      pace: new AppendBackpressure({
+      throttle: new AppendBackpressure({
         unappliedBytesMax: Math.min(limits.logCacheBytesMax, limits.inflightBytesMax),
         unappliedBytes: () => this.applied.waitingBytes,
         commitIndex: () => this.core.commitIndex(),
@@ -341,11 +341,11 @@ export class ReplicaParts {
       { nodeId: this.nodeId, core: this.core, monotonicMs, send, plan },
       firstRequestId,
     );
-    const hurry = (): void => {
+    const expedite = (): void => {
       this.core.pushCommit();
       plan();
     };
-    this.copies = new CopyCounts({ core: this.core, monotonicMs, send, hurry }, firstRequestId);
+    this.copies = new CopyCounts({ core: this.core, monotonicMs, send, expedite }, firstRequestId);
     const submit = calls.submit;
     this.access = new UsersAccess(
       {

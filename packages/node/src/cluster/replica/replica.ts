@@ -331,7 +331,7 @@ export class Replica implements WritePath, TransportEvents {
     this.copies.check();
     this.#parts.blockedWrites.tick();
     this.#parts.blockedReads.tick();
-    this.eviction.tell();
+    this.eviction.notify();
     this.leadership.tick();
     if (this.service.isDiskFull) this.#parts.stepDowns.leaveFull(nowMs);
     else if (this.core.role() === "leader") this.#lead(nowMs);
@@ -347,7 +347,7 @@ export class Replica implements WritePath, TransportEvents {
   }
 
   /** Advances time by idle ticks. Nothing was due in them, so only the core needs to count them. */
-  rested(count: number): void {
+  idled(count: number): void {
     if (!this.service.isStopped) this.#count(count);
   }
 
@@ -433,7 +433,7 @@ export class Replica implements WritePath, TransportEvents {
 
   #receiveMessage(from: NodeId, message: Message, senderTimeMs: number): void {
     if (this.#parts.stepDowns.isRefused(message)) return;
-    if (message.kind === "voteRequest") this.#parts.clocks.tell(from);
+    if (message.kind === "voteRequest") this.#parts.clocks.notify(from);
     this.core.step(message);
     if (message.kind === "appendResponse") this.leaseGrants.progressed();
     if (from !== this.core.leader() || message.term !== this.core.term()) return;

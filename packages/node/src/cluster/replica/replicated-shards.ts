@@ -18,7 +18,7 @@ export class ReplicatedShards {
   /** Called between rounds of apply. */
   onChanged: () => void = () => undefined;
   readonly #ports: ReplicatedShardsPorts;
-  #told: ShardRecord | null = null;
+  #reported: ShardRecord | null = null;
 
   constructor(ports: ReplicatedShardsPorts) {
     this.#ports = ports;
@@ -44,9 +44,9 @@ export class ReplicatedShards {
 
   stateAdvanced(): void {
     const { record } = this.#ports.machine().shards;
-    if (record === this.#told) return;
-    const haveSlotsChanged = record?.owned !== this.#told?.owned;
-    this.#told = record;
+    if (record === this.#reported) return;
+    const haveSlotsChanged = record?.owned !== this.#reported?.owned;
+    this.#reported = record;
     this.onChanged();
     if (haveSlotsChanged) this.#ports.wakeReads();
   }

@@ -24,14 +24,14 @@ export interface TickerPorts {
   /** Starts a one-shot timer, and returns a function that cancels it. */
   after(delayMs: number, run: () => void): () => void;
   /** Called when the timer fires, with its lateness. */
-  rang?(lateMs: number): void;
+  fired?(lateMs: number): void;
 }
 
 export interface Ticking {
   /** Delivers elapsed ticks. The replica then schedules a round. */
   tick(count: number): void;
   /** Delivers elapsed ticks in which nothing was due, ahead of other input. */
-  rested(count: number): void;
+  idled(count: number): void;
   /** Reports ticks that are never delivered, because the process was stalled. */
   missed(count: number): void;
   /** The first tick from now at which something is due, from 1. */
@@ -42,7 +42,7 @@ export interface Ticking {
 export function tickingOf(replica: Replica, tick: Ticking["tick"]): Ticking {
   return {
     tick,
-    rested: (count) => replica.rested(count),
+    idled: (count) => replica.idled(count),
     missed: (count) => replica.core.missTicks(count),
     ticksUntilDue: () => replica.ticksUntilDue(),
   };
@@ -53,12 +53,12 @@ export class Ticker {
   readonly #idleTicksMax: number;
   #ticking: Ticking | null = null;
   /** All ticks up to this time have been delivered. */
-  #toldMs = 0;
-  /** The ticks from `#toldMs` until the timer is due. 0 until the round after the last delivery has finished. */
+  #deliveredMs = 0;
+  /** The ticks from `#deliveredMs` until the timer is due. 0 until the round after the last delivery has finished. */
   #dueTicks = 0;
   /** The ticks left in this idle period. */
   #idleTicks = 0;
-  #ringsAtMs = Infinity;
+  #firesAtMs = Infinity;
   #cancel: () => void = () => undefined;
 
   constructor(ports: TickerPorts) {
@@ -69,7 +69,7 @@ export class Ticker {
   /** Delivers the first tick immediately. */
   start(ticking: Ticking): void {
     this.#ticking = ticking;
-    this.#tell(1, this.#ports.runningMs());
+    this.#notify(1, this.#ports.runningMs());
   }
 
   stop(): void {
@@ -110,13 +110,13 @@ export class Ticker {
     if (this.#dueTicks <= 1) return;
     const { tickMs } = this.#ports;
     const nowMs = this.#ports.runningMs();
-    const passedTicks = Math.floor((nowMs - this.#toldMs) / tickMs);
+    const passedTicks = Math.floor((nowMs - this.#deliveredMs) / tickMs);
     if (passedTicks <= 0) return;
     const count = Math.min(passedTicks, this.#dueTicks - 1);
     this.#dueTicks -= count;
     this.#idleTicks -= count;
-    this.#toldMs = passedTicks > count ? nowMs : this.#toldMs + count * tickMs;
-    this.#ticking?.rested(count);
+    this.#deliveredMs = passedTicks > count ? nowMs : this.#deliveredMs + count * tickMs;
+    this.#ticking?.idled(count);
     if (passedTicks > count) this.#ticking?.missed(passedTicks - count);
   }
 
@@ -125,34 +125,34 @@ export class Ticker {
     if (this.#ticking === null || this.#dueTicks === 1) return;
     this.#dueTicks = Math.min(this.#ticking.ticksUntilDue(), this.#idleTicks);
     // A timer that would fire too early is left running, and is set again when it fires.
-    if (this.#dueAtMs() < this.#ringsAtMs) this.#setTimer();
+    if (this.#dueAtMs() < this.#firesAtMs) this.#setTimer();
   }
 
   #dueAtMs(): number {
-    return this.#toldMs + this.#dueTicks * this.#ports.tickMs;
+    return this.#deliveredMs + this.#dueTicks * this.#ports.tickMs;
   }
 
   #setTimer(): void {
     this.#cancel();
-    this.#ringsAtMs = this.#dueAtMs();
-    const delayMs = Math.max(0, this.#ringsAtMs - this.#ports.runningMs());
+    this.#firesAtMs = this.#dueAtMs();
+    const delayMs = Math.max(0, this.#firesAtMs - this.#ports.runningMs());
     this.#cancel = this.#ports.after(delayMs, this.#ring);
   }
 
   readonly #ring = (): void => {
     const nowMs = this.#ports.runningMs();
-    this.#ports.rang?.(nowMs - this.#ringsAtMs);
-    this.#ringsAtMs = Infinity;
+    this.#ports.fired?.(nowMs - this.#firesAtMs);
+    this.#firesAtMs = Infinity;
     const lateTicks = Math.round((nowMs - this.#dueAtMs()) / this.#ports.tickMs);
     // Timers may be a little early.
     if (lateTicks < 0) return this.#setTimer();
     if (lateTicks > 0) this.#ticking?.missed(lateTicks);
-    this.#tell(this.#dueTicks, nowMs);
+    this.#notify(this.#dueTicks, nowMs);
   };
 
   /** `nowMs` must be the time from which the lateness was computed. A pause before a second clock read would go unreported. */
-  #tell(count: number, nowMs: number): void {
-    this.#toldMs = nowMs;
+  #notify(count: number, nowMs: number): void {
+    this.#deliveredMs = nowMs;
     this.#dueTicks = 0;
     this.#idleTicks = this.#idleTicksMax;
     this.#ticking?.tick(count);

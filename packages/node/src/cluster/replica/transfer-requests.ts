@@ -27,7 +27,7 @@ type Answer = Extract<PeerPayload, { readonly kind: "leadershipAnswer" }>;
 
 interface Question {
   readonly requestId: number;
-  readonly wish: LeadershipOperation;
+  readonly operation: LeadershipOperation;
   readonly until: "accepted" | "moved";
   readonly deadlineMs: number;
   readonly done: (outcome: LeadershipOutcome) => void;
@@ -67,7 +67,7 @@ export class TransferRequests implements LeadershipControl {
   }
 
   ask(
-    wish: LeadershipOperation,
+    operation: LeadershipOperation,
     options: { readonly until: "accepted" | "moved"; readonly timeoutMs: number },
     done: (outcome: LeadershipOutcome) => void,
   ): void {
@@ -75,7 +75,7 @@ export class TransferRequests implements LeadershipControl {
     const requestId = this.#nextRequestId++;
     const { until, timeoutMs } = options;
     const deadlineMs = this.#ports.monotonicMs() + timeoutMs;
-    const question = { requestId, wish, until, deadlineMs, done, acceptedBy: null };
+    const question = { requestId, operation, until, deadlineMs, done, acceptedBy: null };
     this.#questions.set(requestId, { ...question, askedAtMs: -Infinity });
     this.#look();
   }
@@ -111,8 +111,8 @@ export class TransferRequests implements LeadershipControl {
       if (question !== undefined) this.#answered(question, from, payload.answer);
       return;
     }
-    const { requestId, wish, timeoutMs } = payload;
-    const answer = this.#take(from, requestId, { wish, timeoutMs });
+    const { requestId, operation, timeoutMs } = payload;
+    const answer = this.#take(from, requestId, { operation, timeoutMs });
     this.#ports.send(from, { kind: "leadershipAnswer", requestId, answer });
   }
 
@@ -137,12 +137,12 @@ export class TransferRequests implements LeadershipControl {
   }
 
   #put(question: Question, leader: NodeId, nodeId: NodeId): void {
-    const { requestId, wish, deadlineMs } = question;
+    const { requestId, operation, deadlineMs } = question;
     const timeoutMs = Math.max(1, Math.floor(deadlineMs - this.#ports.monotonicMs()));
     if (leader === nodeId) {
-      this.#answered(question, nodeId, this.#take(nodeId, requestId, { wish, timeoutMs }));
+      this.#answered(question, nodeId, this.#take(nodeId, requestId, { operation, timeoutMs }));
     } else {
-      this.#ports.send(leader, { kind: "leadershipAsk", requestId, wish, timeoutMs });
+      this.#ports.send(leader, { kind: "leadershipAsk", requestId, operation, timeoutMs });
     }
   }
 
@@ -163,18 +163,21 @@ export class TransferRequests implements LeadershipControl {
   #take(
     from: NodeId,
     requestId: number,
-    { wish, timeoutMs }: { readonly wish: LeadershipOperation; readonly timeoutMs: number },
+    {
+      operation,
+      timeoutMs,
+    }: { readonly operation: LeadershipOperation; readonly timeoutMs: number },
   ): LeadershipResponse {
     const { core } = this.#ports;
     const attempt = this.#attempt;
     if (attempt?.from === from && attempt.requestId === requestId) return "accepted";
     if (core.role() !== "leader") return "notLeader";
-    if (wish.kind === "cancel") return this.#cancel();
-    if (wish.kind === "transfer") {
+    if (operation.kind === "cancel") return this.#cancel();
+    if (operation.kind === "transfer") {
       if (this.isHandingOver()) return "underWay";
-      if (!core.transferLeadership(wish.target ?? undefined)) return "nobody";
+      if (!core.transferLeadership(operation.target ?? undefined)) return "nobody";
       const nowMs = this.#ports.monotonicMs();
-      const { target } = wish;
+      const { target } = operation;
       this.#attempt = { from, requestId, target, deadlineMs: nowMs + timeoutMs, nextAtMs: nowMs };
     } else {
       this.#attempt = null;

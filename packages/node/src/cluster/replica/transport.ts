@@ -50,7 +50,7 @@ export type PeerPayload =
   | {
       readonly kind: "leadershipAsk";
       readonly requestId: number;
-      readonly wish: LeadershipOperation;
+      readonly operation: LeadershipOperation;
       readonly timeoutMs: number;
     }
   | {

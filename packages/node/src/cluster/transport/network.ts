@@ -127,7 +127,7 @@ export class PeerNetwork implements Transport, MemberLinks, GossipIntroductions,
         for (const listener of this.#joinListeners) listener(request);
       },
       heard: ({ nodeId: id, name, gossip }) => {
-        this.#introductions.hear({ id, name }, gossip);
+        this.#introductions.observe({ id, name }, gossip);
       },
       probeKey: (from, key) => {
         this.#probeKeyListener(from, key);

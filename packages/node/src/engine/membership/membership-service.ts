@@ -53,7 +53,7 @@ export class MembershipService {
   readonly #ports: MembershipServicePorts;
   readonly #requests: JoinRequests;
   /** The membership last given to the links, as JSON. */
-  #told = "";
+  #reported = "";
   #announcing = false;
   #announceAtMs = -Infinity;
   #hasReportedRemoval = false;
@@ -105,8 +105,8 @@ export class MembershipService {
       isBehind: !this.#ports.isCaughtUp(),
     };
     const text = JSON.stringify(linked);
-    if (text !== this.#told) {
-      this.#told = text;
+    if (text !== this.#reported) {
+      this.#reported = text;
       links.setMembers(linked);
     }
   }

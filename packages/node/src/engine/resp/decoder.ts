@@ -23,7 +23,7 @@ export interface RequestGate {
    * Returns null to accept the request, or else the error reply. `argv` holds the complete arguments so far; if there
    * are none, the first is too large for a command name. `argumentCount` is the announced total.
    */
-  judge(argv: Argv, argumentCount: number): string | null;
+  evaluate(argv: Argv, argumentCount: number): string | null;
 }
 
 /** The request is incomplete. Call again with the same first byte and more input. */
@@ -197,7 +197,7 @@ export class Decoder {
       this.#suspend(from, state);
       if (this.#needsGateCheck()) {
         if (target !== argv) restoreArguments(target, argv, buffer, from);
-        if (!this.#judge(argv, remaining)) return this.#beginSkipping(state, to);
+        if (!this.#evaluate(argv, remaining)) return this.#beginSkipping(state, to);
       }
       if (target === argv) this.#keepArguments(argv, from);
       return NEED_MORE;
@@ -215,8 +215,8 @@ export class Decoder {
   }
 
   /** Whether the unfinished request may be buffered. The gate is asked once, when the request becomes large. */
-  #judge(argv: Argv, remaining: number): boolean {
-    this.#refusalText = this.gate!.judge(argv, argv.count + remaining);
+  #evaluate(argv: Argv, remaining: number): boolean {
+    this.#refusalText = this.gate!.evaluate(argv, argv.count + remaining);
     this.#isGateChecked = true;
     return this.#refusalText === null;
   }

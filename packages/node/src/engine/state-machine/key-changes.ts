@@ -57,8 +57,8 @@ export interface AwaitedLines extends AwaitedKeys {
 export interface AwaitedReads extends AwaitedKeys {
   /** An awaited key has changed, and some of its blocked readers have not been checked since. */
   readonly hasReady: boolean;
-  /** Returns false if `pace` interrupted it. It must then be called again before anything else is applied. */
-  serve(pace: ApplyTimeSlice | null): boolean;
+  /** Returns false if `throttle` interrupted it. It must then be called again before anything else is applied. */
+  serve(throttle: ApplyTimeSlice | null): boolean;
 }
 
 /** Destroying a consumer group does not count as a change of the key, but must wake the group's blocked consumers. */

@@ -237,10 +237,10 @@ export class StateMachine {
   }
 
   /**
-   * Applies one entry, or as much of it as `pace` allows.
+   * Applies one entry, or as much of it as `throttle` allows.
    * @throws ReplicaError if the entry has a newer format, or corruption that no checksum detected
    */
-  apply(entry: Entry, listener: ApplyListener, pace: ApplyTimeSlice | null = null): void {
+  apply(entry: Entry, listener: ApplyListener, throttle: ApplyTimeSlice | null = null): void {
     if (entry.index !== this.#appliedIndex + 1) {
       throw new ReplicaError(
         "APPLY_ORDER",
@@ -249,7 +249,8 @@ export class StateMachine {
     }
     if (entry.kind === EntryKind.Normal) {
       this.#begun ??= this.#beginBatch(entry, listener);
-      const isDone = this.#begun === null || this.#runCommands(this.#begun, entry, listener, pace);
+      const isDone =
+        this.#begun === null || this.#runCommands(this.#begun, entry, listener, throttle);
       this.#lookahead.clear();
       if (!isDone) return;
       this.#begun = null;
@@ -328,18 +329,18 @@ export class StateMachine {
     return { clients, place, hasCommands: true, ran: 0 };
   }
 
-  /** Returns false if `pace` interrupted the entry. */
+  /** Returns false if `throttle` interrupted the entry. */
   #runCommands(
     begun: BegunEntry,
     entry: Entry,
     listener: ApplyListener,
-    pace: ApplyTimeSlice | null,
+    throttle: ApplyTimeSlice | null,
   ): boolean {
     const reader = this.#reader;
     const { waiting } = this;
     const { clients, place } = begun;
-    if (!begun.hasCommands) return this.#serveWaiting(place, listener, pace);
-    if (begun.ran > 0 && !this.#serveWaiting(place, listener, pace)) return false;
+    if (!begun.hasCommands) return this.#serveWaiting(place, listener, throttle);
+    if (begun.ran > 0 && !this.#serveWaiting(place, listener, throttle)) return false;
     let prefetched = 0;
     while (reader.next()) {
       if (--prefetched <= 0)
@@ -357,8 +358,8 @@ export class StateMachine {
       const joined = waiting.takeJoined();
       if (joined === null) client?.writeApplied(entry.index);
       else client?.writeWaits?.(joined.id);
-      if (!this.#serveWaiting(place, listener, pace)) return false;
-      if (pace !== null && pace.isOver() && begun.ran < reader.count) return false;
+      if (!this.#serveWaiting(place, listener, throttle)) return false;
+      if (throttle !== null && throttle.isOver() && begun.ran < reader.count) return false;
     }
     if (begun.ran !== reader.count) {
       throw unreadableEntry(entry.index, `${begun.ran} of ${reader.count} records`);
@@ -389,11 +390,15 @@ export class StateMachine {
   }
 
   /** Serves blocked clients between records, so they never see part of a transaction or script. Returns false if interrupted. */
-  #serveWaiting(at: ServicePlace, listener: ApplyListener, pace: ApplyTimeSlice | null): boolean {
-    this.waiting.work(at, listener, pace);
+  #serveWaiting(
+    at: ServicePlace,
+    listener: ApplyListener,
+    throttle: ApplyTimeSlice | null,
+  ): boolean {
+    this.waiting.work(at, listener, throttle);
     if (this.waiting.isInterrupted) return false;
     const { reads } = this.changes;
-    return reads === null || !reads.hasReady || reads.serve(pace);
+    return reads === null || !reads.hasReady || reads.serve(throttle);
   }
 
   #placeOf({ index }: Entry): WritePlace {

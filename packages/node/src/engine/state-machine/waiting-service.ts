@@ -162,13 +162,13 @@ export class WaitingService implements WaitQueues, AwaitedLines {
     return this.#serving !== null;
   }
 
-  /** Serves as many waiters as `pace` allows. One record can unblock thousands. */
-  work(at: ServicePlace, listener: ApplyListener, pace: ApplyTimeSlice | null): void {
+  /** Serves as many waiters as `throttle` allows. One record can unblock thousands. */
+  work(at: ServicePlace, listener: ApplyListener, throttle: ApplyTimeSlice | null): void {
     if (this.#serving === null && this.#ready.size === 0) return;
     const serving = (this.#serving ??= this.#serveReady(at, listener));
     for (let count = 1; this.#serving !== null; count++) {
       if (serving.next().done === true) this.#serving = null;
-      else if (count >= SERVED_AT_ONCE_MIN && pace?.isOver() === true) break;
+      else if (count >= SERVED_AT_ONCE_MIN && throttle?.isOver() === true) break;
     }
     this.#parts.keyspace.database = 0;
   }

@@ -19,7 +19,7 @@ export interface AccessPorts {
   /** Returns a table with only the default user. */
   newUsers(): UserTable;
   /** Evaluates the user's rules for a command with these arguments. */
-  judge(user: User, command: CommandSpec, argv: Argv, database: number): Verdict;
+  evaluate(user: User, command: CommandSpec, argv: Argv, database: number): Verdict;
   /** Whether the user may run this command ("acl|setuser", "ferrite.member|add"), with any arguments. */
   mayGive(user: User, command: string): boolean;
   /** Whether the user may run this command on every possible key of database 0 with one of these prefixes. */
@@ -98,7 +98,7 @@ export class WriteCheck {
 
   /** Always evaluates the rules. Scripts need this, because the client's node cannot check their commands. */
   verdict(user: User, command: CommandSpec, argv: Argv): Verdict {
-    return this.#ports.judge(user, command, argv, this.#keyspace.database);
+    return this.#ports.evaluate(user, command, argv, this.#keyspace.database);
   }
 
   /** Like `refusal`, for a change of the users. */

@@ -175,11 +175,11 @@ export class LineOutput {
   }
 
   readonly #reportLost = (): void => {
-    const told = this.#lost;
-    if (told === null) return;
-    this.#add(Buffer.from(this.describeLost(told)), (error) => {
-      const count = (this.#lost?.count ?? 0) - (error === null ? told.count : 0);
-      this.#lost = count === 0 ? null : { ...told, count };
+    const reported = this.#lost;
+    if (reported === null) return;
+    this.#add(Buffer.from(this.describeLost(reported)), (error) => {
+      const count = (this.#lost?.count ?? 0) - (error === null ? reported.count : 0);
+      this.#lost = count === 0 ? null : { ...reported, count };
       if (count > 0) setTimeout(this.#reportLost, REPORT_INTERVAL_MS).unref();
     });
   };

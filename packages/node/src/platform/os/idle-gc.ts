@@ -36,9 +36,9 @@ export class IdleWatch {
   }
 
   isCollectionDue({ utilization, overheadBytes }: Moment): boolean {
-    const isResting =
+    const isIdle =
       utilization < IDLE_UTILIZATION && overheadBytes - this.#lastBytes < IDLE_GROWTH_BYTES;
-    this.#restMoments = isResting ? this.#restMoments + 1 : 0;
+    this.#restMoments = isIdle ? this.#restMoments + 1 : 0;
     this.#lastBytes = overheadBytes;
     this.#leastBytes = Math.min(this.#leastBytes, overheadBytes);
     if (this.#restMoments < REST_MOMENTS) return false;

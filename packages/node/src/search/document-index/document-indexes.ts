@@ -41,7 +41,7 @@ export interface DocumentIndexesOptions {
     /** Announces that the event loop may block, so that peers do not take the pause for a failure. */
     mayBlock(): void;
   };
-  readonly news: KeyEvents;
+  readonly keyEvents: KeyEvents;
   readonly logger: ServerLogger;
   readonly limits?: Partial<DocumentIndexLimits>;
   /** Tests replace the event loop and the thread. */
@@ -238,10 +238,10 @@ export class DocumentIndexes implements DocumentSearchView {
   }
 
   #add(definition: IndexDefinition): FollowedIndex {
-    const { state, news } = this.#options;
+    const { state, keyEvents } = this.#options;
     const { scannedNumbersMax } = this.#limits;
     const index = new FollowedIndex(definition, {
-      news,
+      keyEvents,
       loop: this.#loop,
       limits: this.#limits,
       vectors: { thread: this.#thread, scannedNumbersMax, newSpace: () => ++this.#lastSpace },

@@ -14,7 +14,7 @@ const BEFORE_ALL_TIME_MS = 0;
 const KEYS_PER_STEP = 16;
 
 export interface FollowedIndexPorts {
-  readonly news: KeyEvents;
+  readonly keyEvents: KeyEvents;
   readonly loop: EventLoop;
   readonly limits: DocumentIndexLimits;
   readonly vectors: VectorPorts;
@@ -34,13 +34,13 @@ export class FollowedIndex {
   #walkedKeys = 0;
 
   constructor(definition: IndexDefinition, ports: FollowedIndexPorts) {
-    const { news, loop, limits } = ports;
+    const { keyEvents, loop, limits } = ports;
     this.#ports = ports;
     this.#prefixes = definition.prefixes.map((prefix) => Buffer.from(prefix, "latin1"));
     this.reader = new DocumentReader(definition, limits);
     this.contents = new IndexContents(definition, ports.vectors);
     this.follower = new KeyFollower({
-      news,
+      keyEvents,
       loop,
       sliceMs: limits.sliceMs,
       waitingKeysMax: limits.waitingKeysMax,

@@ -16,7 +16,7 @@ export interface KeyEvents {
 }
 
 export interface FollowerPorts {
-  readonly news: KeyEvents;
+  readonly keyEvents: KeyEvents;
   readonly loop: EventLoop;
   /** Time per event loop tick for reading keys. */
   readonly sliceMs: number;
@@ -84,7 +84,7 @@ export class KeyFollower implements KeyListener {
   begin(): void {
     if (this.#hasBegun || this.#isClosed) return;
     this.#hasBegun = true;
-    this.#ports.news.listen(this);
+    this.#ports.keyEvents.listen(this);
     this.walk();
   }
 
@@ -119,7 +119,7 @@ export class KeyFollower implements KeyListener {
 
   close(): void {
     this.#isClosed = true;
-    this.#ports.news.leave(this);
+    this.#ports.keyEvents.leave(this);
     this.#waiting.clear();
     this.#cursor = null;
     for (const { reject } of this.#waiters.splice(0)) reject(this.#ports.closedError());

@@ -42,7 +42,7 @@ export interface SemanticCacheIndexOptions {
   readonly state: StoredState;
   /** Searches skip keys in hidden slots. Counts include them. */
   readonly shards?: Pick<ShardsView, "slots">;
-  readonly news: KeyEvents;
+  readonly keyEvents: KeyEvents;
   readonly logger: ServerLogger;
   readonly limits?: Partial<SemanticCacheLimits>;
   /** Tests replace the worker and the event loop. */
@@ -83,7 +83,7 @@ export class SemanticCacheIndex implements SemanticCacheView, SemanticCacheFacts
     const parts = { table: () => this.#table, thread: this.#thread, stored: this.#stored };
     this.#feeder = new VectorFeeder({ ...parts, limits, loop });
     this.#follower = new KeyFollower({
-      news: options.news,
+      keyEvents: options.keyEvents,
       loop,
       sliceMs: limits.sliceMs,
       waitingKeysMax: limits.answersMax,

@@ -28,7 +28,7 @@ export type { FoundElements } from "./element-search.ts";
 
 export interface ElementIndexOptions {
   readonly state: StoredState;
-  readonly news: KeyEvents;
+  readonly keyEvents: KeyEvents;
   readonly logger: ServerLogger;
   readonly limits?: Partial<ElementIndexLimits>;
   /** Tests replace the event loop and the worker. */
@@ -68,7 +68,7 @@ export class ElementIndex implements ElementSearchView {
       roomMade: () => this.#sets.plan(),
     });
     const thread = this.#thread;
-    this.#sets = new IndexedSets({ stored, news: options.news, loop, limits, thread });
+    this.#sets = new IndexedSets({ stored, keyEvents: options.keyEvents, loop, limits, thread });
     const { sliceMs, costAtOnceMax } = limits;
     this.#costAtOnceMax = costAtOnceMax;
     const indexed = (question: AskedQuestion): IndexedSet | null => this.#indexed(question);

@@ -64,7 +64,7 @@ export class IndexedSet {
 
 export interface IndexedSetsPorts {
   readonly stored: StoredSets;
-  readonly news: KeyEvents;
+  readonly keyEvents: KeyEvents;
   readonly loop: EventLoop;
   readonly limits: ElementIndexLimits;
   readonly thread: VectorsThread;
@@ -234,9 +234,9 @@ export class IndexedSets {
   }
 
   #newFollower(): KeyFollower {
-    const { news, loop, limits, stored } = this.#ports;
+    const { keyEvents, loop, limits, stored } = this.#ports;
     return new KeyFollower({
-      news,
+      keyEvents,
       loop,
       sliceMs: limits.sliceMs,
       waitingKeysMax: limits.setsMax + 1,

@@ -8,14 +8,14 @@ const owner = parentPort;
 if (owner === null) throw new Error("vectors are kept in a worker thread only");
 
 const spaces = new VectorSpaces();
-const pace = new LinkingThrottle();
+const throttle = new LinkingThrottle();
 const others = new OthersLoad();
 let isTidying = false;
 let changedAtMs = 0;
-let toldBytes = 0;
+let reportedBytes = 0;
 
 const report = (message: VectorReport): void => {
-  toldBytes = spaces.usedBytes;
+  reportedBytes = spaces.usedBytes;
   // oxlint-disable-next-line unicorn/require-post-message-target-origin -- a thread's port has no origin
   owner.postMessage(message);
 };
@@ -25,10 +25,10 @@ const tidy = (): void => {
   const sinceMs = performance.now();
   isTidying = spaces.work();
   if (!isTidying) {
-    if (spaces.usedBytes === toldBytes) return;
+    if (spaces.usedBytes === reportedBytes) return;
     return report({ kind: "taken", bytes: 0, usedBytes: spaces.usedBytes });
   }
-  const pauseMs = pace.pauseMs({
+  const pauseMs = throttle.pauseMs({
     tookMs: performance.now() - sinceMs,
     sinceChangeMs: sinceMs - changedAtMs,
     waitingBytes: spaces.waitingBytes,
@@ -41,7 +41,7 @@ const tidy = (): void => {
 owner.on("message", (request: VectorRequest) => {
   const sinceMs = performance.now();
   report(spaces.handle(request));
-  if (request.kind === "search") pace.searched(performance.now() - sinceMs);
+  if (request.kind === "search") throttle.searched(performance.now() - sinceMs);
   if (request.kind !== "change" && request.kind !== "rows") return;
   changedAtMs = performance.now();
   if (isTidying) return;

@@ -31,7 +31,7 @@ interface PendingClient {
 
 export class PreAuthRegistry {
   readonly #limits: () => PreAuthLimits;
-  readonly #strangers = new Map<number, PendingClient>();
+  readonly #unauthenticated = new Map<number, PendingClient>();
   readonly #perGroup = new Map<string, number>();
   #placesTaken = 0;
 
@@ -42,7 +42,7 @@ export class PreAuthRegistry {
 
   /** Connections that are not logged in. */
   get count(): number {
-    return this.#strangers.size;
+    return this.#unauthenticated.size;
   }
 
   /** Returns the limit that a new connection from `place` would exceed, or null. */
@@ -56,9 +56,9 @@ export class PreAuthRegistry {
 
   /** Registers a client that must log in: a new one, or one that lost its user (RESET, or a new password for the default user). */
   add(id: number, place: ClientPlace, nowMs: number): void {
-    if (this.#strangers.has(id)) return;
+    if (this.#unauthenticated.has(id)) return;
     const group = groupOf(place);
-    this.#strangers.set(id, { group, usedMs: 0, sinceMs: nowMs });
+    this.#unauthenticated.set(id, { group, usedMs: 0, sinceMs: nowMs });
     if (group === null) return;
     this.#placesTaken++;
     this.#perGroup.set(group, (this.#perGroup.get(group) ?? 0) + 1);
@@ -66,9 +66,9 @@ export class PreAuthRegistry {
 
   /** Called when a client logs in or disconnects. */
   remove(id: number): void {
-    const client = this.#strangers.get(id);
+    const client = this.#unauthenticated.get(id);
     if (client === undefined) return;
-    this.#strangers.delete(id);
+    this.#unauthenticated.delete(id);
     const { group } = client;
     if (group === null) return;
     this.#placesTaken--;
@@ -79,14 +79,14 @@ export class PreAuthRegistry {
 
   /** Pauses the deadline while the client's password is queued or being checked, because the node causes that delay. */
   beginCheck(id: number, nowMs: number): void {
-    const client = this.#strangers.get(id);
+    const client = this.#unauthenticated.get(id);
     if (client === undefined || client.sinceMs === null) return;
     client.usedMs += nowMs - client.sinceMs;
     client.sinceMs = null;
   }
 
   endCheck(id: number, nowMs: number): void {
-    const client = this.#strangers.get(id);
+    const client = this.#unauthenticated.get(id);
     if (client !== undefined && client.sinceMs === null) client.sinceMs = nowMs;
   }
 
@@ -95,7 +95,7 @@ export class PreAuthRegistry {
     const { timeoutMs } = this.#limits();
     if (timeoutMs === 0) return [];
     const overdue: number[] = [];
-    for (const [id, { usedMs, sinceMs }] of this.#strangers) {
+    for (const [id, { usedMs, sinceMs }] of this.#unauthenticated) {
       if (sinceMs !== null && usedMs + nowMs - sinceMs >= timeoutMs) overdue.push(id);
     }
     return overdue;

@@ -253,7 +253,7 @@ export class AccessControl {
   /** Records the denial of a command that this client's script called. */
   deniedInScript(denial: Denial, argv: Argv, client: AccessSubject): void {
     this.verdictOn(denial.user, denial.command, argv, client.database);
-    this.#tell(denial, client, "lua");
+    this.#notify(denial, client, "lua");
   }
 
   countDenial(verdict: Verdict): void {
@@ -317,12 +317,12 @@ export class AccessControl {
     const ofCommand = argv === undefined ? null : command.unnamedKeysOf?.(argv);
     const text = isAll ? (ofCommand ?? ALL_KEYS_DENIED) : wording(verdict, command.name);
     const isQueued = client.transaction.queuedCommands >= 0 || wording === lateDenialText;
-    this.#tell({ verdict, command, user, text }, client, isQueued ? "multi" : "toplevel");
+    this.#notify({ verdict, command, user, text }, client, isQueued ? "multi" : "toplevel");
     return text;
   }
 
   /** Records a denial. The denied key or channel comes from the last `verdictOn` call. */
-  #tell(
+  #notify(
     { verdict, command, user, text }: Denial,
     client: AccessSubject,
     context: AclLogEntry["context"],

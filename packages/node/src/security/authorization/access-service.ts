@@ -165,7 +165,7 @@ export class AccessService implements AccessView {
     });
   }
 
-  judge(user: User, words: readonly Buffer[], database = 0): AccessCheckResult {
+  evaluate(user: User, words: readonly Buffer[], database = 0): AccessCheckResult {
     const argv = this.#argv;
     argv.reset(Buffer.concat(words));
     let at = 0;
@@ -189,7 +189,7 @@ export class AccessService implements AccessView {
   }
 
   explain(user: User, words: readonly Buffer[], database = 0): AccessExplained {
-    const judgement = this.judge(user, words, database);
+    const judgement = this.evaluate(user, words, database);
     if (judgement.kind === "notACommand") return judgement;
     const explanation = explainAccess(user, this.#parts.guard.judged);
     return { kind: "explained", explanation, denied: judgement.denied };

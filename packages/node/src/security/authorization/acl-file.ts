@@ -148,14 +148,14 @@ export class AclFile implements AclFileView {
 
   /** Uses the compiler format `/data/acl.conf:3: ...`, so that editors can jump to the line. */
   #describe(errors: readonly AclFileError[]): string {
-    const told = errors.slice(0, ERRORS_REPORTED_MAX).map(({ lineNumber, message: bytes }) => {
+    const reported = errors.slice(0, ERRORS_REPORTED_MAX).map(({ lineNumber, message: bytes }) => {
       const message = Buffer.from(bytes, "latin1").toString("utf8");
       return lineNumber === 0
         ? `${this.path}: ${message}`
         : `${this.path}:${lineNumber}: ${message}`;
     });
-    const rest = errors.length - told.length;
-    return [...told, ...(rest > 0 ? [`and ${rest} more`] : [])].join("; ");
+    const rest = errors.length - reported.length;
+    return [...reported, ...(rest > 0 ? [`and ${rest} more`] : [])].join("; ");
   }
 }
 

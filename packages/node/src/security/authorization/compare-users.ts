@@ -84,7 +84,7 @@ async function compare(
 ): Promise<void> {
   const differences = await compareUsers(parts, users);
   if (Object.values(differences).some((names: readonly string[]) => names.length > 0)) {
-    parts.logger.warn(told(differences), warning);
+    parts.logger.warn(reported(differences), warning);
   }
 }
 
@@ -151,7 +151,7 @@ async function isPasswordOfDefault({
 }
 
 /** Decodes the names from byte strings and truncates each list for the log. */
-function told(differences: UserDifferences): Record<string, readonly string[]> {
+function reported(differences: UserDifferences): Record<string, readonly string[]> {
   return Object.fromEntries(
     Object.entries(differences).map(([kind, names]: [string, readonly string[]]) => {
       const shown = names

@@ -56,13 +56,13 @@ export async function prepareAtRest(boot: AtRestBoot): Promise<PreparedAtRest | 
   forgetKeyVariable(process.env);
   const at = { fileSystem: boot.fileSystem, path };
   if (file === null) {
-    await withPatience(boot, () => probeSource(source()));
+    await withRetries(boot, () => probeSource(source()));
     const { hasPlain } = found;
     return { begin: (context) => createKeyring(boot, { at, context, hasPlain, source }) };
   }
   const stored = boot.storedNodeId();
   if (stored !== null && stored !== file.nodeId) throw foreign(path, `node ${file.nodeId}`);
-  const keyring = await withPatience(boot, () => OpenKeyring.open(at, file, source()));
+  const keyring = await withRetries(boot, () => OpenKeyring.open(at, file, source()));
   return {
     begin: (context) => {
       if (file.nodeId !== context.nodeId) throw foreign(path, `node ${file.nodeId}`);
@@ -84,7 +84,7 @@ async function createKeyring(
   },
 ): Promise<AtRestService> {
   const { at, context, hasPlain, source } = parts;
-  const keyring = await withPatience(boot, () =>
+  const keyring = await withRetries(boot, () =>
     OpenKeyring.create(at, newKeyring(context, hasPlain), source()),
   );
   if (hasPlain) {
@@ -95,16 +95,16 @@ async function createKeyring(
 
 /** Returns a function that creates the key source from the current settings. Each distinct warning is logged only once. */
 function rememberingSource(boot: AtRestBoot): () => KeySource {
-  const told = new Set<string>();
+  const reported = new Set<string>();
   const warn = (message: string): void => {
-    if (told.has(message)) return;
-    told.add(message);
+    if (reported.has(message)) return;
+    reported.add(message);
     boot.logger.warn({}, message);
   };
   return () => configuredSource(boot.config(), warn);
 }
 
-function withPatience<T>(boot: AtRestBoot, run: () => Promise<T>): Promise<T> {
+function withRetries<T>(boot: AtRestBoot, run: () => Promise<T>): Promise<T> {
   return patiently(run, {
     waitMs: boot.config().atRestVaultWaitMs,
     monotonicNowMs: () => performance.now(),

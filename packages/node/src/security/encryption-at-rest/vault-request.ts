@@ -159,10 +159,11 @@ function refusal(ask: VaultRequest, status: number, text: string): AtRestError {
 function errorTextOf(ask: VaultRequest, text: string): string {
   const errors = readJson(text)?.["errors"];
   if (!Array.isArray(errors) || errors.length === 0) return "";
-  const told = errors
+  const reported = errors
     .join("; ")
     .replaceAll(/[^\x20-\x7e]+/g, " ")
     .trim();
-  if (told === "" || [ask.token, ...ask.secrets].some((secret) => told.includes(secret))) return "";
-  return `. It says: ${told.slice(0, ERROR_TEXT_CHARACTERS_MAX)}`;
+  if (reported === "" || [ask.token, ...ask.secrets].some((secret) => reported.includes(secret)))
+    return "";
+  return `. It says: ${reported.slice(0, ERROR_TEXT_CHARACTERS_MAX)}`;
 }

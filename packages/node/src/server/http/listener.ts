@@ -72,7 +72,7 @@ export function createListener(
   if (tls === null) return fastify({ ...shared, http });
   const { handshakeTimeoutMs: handshakeTimeout } = tls;
   const secure = fastify({ ...shared, https: { ...tls.context(), ...http, handshakeTimeout } });
-  paceHandshakes(secure.server, handshakeTimeout);
+  throttleHandshakes(secure.server, handshakeTimeout);
   return secure;
 }
 
@@ -124,13 +124,13 @@ export async function listen(
 }
 
 function limitRequests(server: Server, places: ConnectionSlots): void {
-  const pace = new RequestThrottle();
+  const throttle = new RequestThrottle();
   server.on("connection", (socket: Socket) => places.arrived(socket));
   server.on(server instanceof HttpsServer ? "secureConnection" : "connection", (socket: Socket) =>
-    pace.connected(socket),
+    throttle.connected(socket),
   );
   takeFirst(server, (request, response) => {
-    pace.begun(request, response);
+    throttle.begun(request, response);
     return !places.lets(request, response);
   });
 }
@@ -168,8 +168,8 @@ function addErrorHandling(server: FastifyInstance, onError?: (error: Error) => v
  * Queues TLS handshakes, with a timeout that starts at the TCP connection. Call before adding other connection
  * listeners.
  */
-function paceHandshakes(server: HttpsServer, timeoutMs: number): void {
-  const pace = new HandshakeThrottle();
+function throttleHandshakes(server: HttpsServer, timeoutMs: number): void {
+  const throttle = new HandshakeThrottle();
   const deadlines = new Map<string, NodeJS.Timeout>();
   const [shakeHands] = server.listeners("connection") as ((socket: Socket) => void)[];
   server.off("connection", shakeHands);
@@ -181,7 +181,7 @@ function paceHandshakes(server: HttpsServer, timeoutMs: number): void {
       clearTimeout(deadline);
       if (deadlines.get(ends) === deadline) deadlines.delete(ends);
     });
-    pace.admit(socket, () => shakeHands.call(server, socket));
+    throttle.admit(socket, () => shakeHands.call(server, socket));
   });
   server.on("secureConnection", (socket) => clearTimeout(deadlines.get(endsOf(socket))));
 }

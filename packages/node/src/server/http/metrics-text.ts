@@ -40,21 +40,21 @@ export class SharedScrape {
   readonly #read: () => Promise<string>;
   #next: Promise<Buffer> | null = null;
   /** Resolves after the last collection and its pause. */
-  #rested: Promise<unknown> = Promise.resolve();
+  #idled: Promise<unknown> = Promise.resolve();
 
   constructor(read: () => Promise<string>) {
     this.#read = read;
   }
 
   text(): Promise<Buffer> {
-    this.#next ??= this.#rested.then(() => this.#gather());
+    this.#next ??= this.#idled.then(() => this.#gather());
     return this.#next;
   }
 
   async #gather(): Promise<Buffer> {
     this.#next = null;
     const { promise, resolve } = Promise.withResolvers<unknown>();
-    this.#rested = promise;
+    this.#idled = promise;
     try {
       return Buffer.from(await this.#read());
     } finally {

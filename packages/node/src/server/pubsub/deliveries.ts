@@ -78,11 +78,11 @@ export class Deliveries {
       if (client.protocol === 3) {
         if (!isInThree) write(three, 3, listened, run);
         isInThree = true;
-        client.hear(three.memory, three.start, three.end);
+        client.observe(three.memory, three.start, three.end);
       } else {
         if (!isInTwo) write(two, 2, listened, run);
         isInTwo = true;
-        client.hear(two.memory, two.start, two.end);
+        client.observe(two.memory, two.start, two.end);
       }
     }
   }

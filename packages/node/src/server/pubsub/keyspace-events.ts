@@ -39,10 +39,10 @@ export class KeyspaceEvents {
     const key = Buffer.from(buffer.subarray(start, end));
     const name = Buffer.from(event, "latin1");
     if ((classes & EventChannels.Keyspace) !== 0) {
-      this.#tell(`__keyspace@${database}__:`, key, name);
+      this.#notify(`__keyspace@${database}__:`, key, name);
     }
     if ((classes & EventChannels.Keyevent) !== 0) {
-      this.#tell(`__keyevent@${database}__:`, name, key);
+      this.#notify(`__keyevent@${database}__:`, name, key);
     }
   }
 
@@ -61,7 +61,7 @@ export class KeyspaceEvents {
     return undefined;
   }
 
-  #tell(prefix: string, channel: Buffer, message: Buffer): void {
+  #notify(prefix: string, channel: Buffer, message: Buffer): void {
     this.#deliver({
       isShard: false,
       channel: Buffer.concat([Buffer.from(prefix, "latin1"), channel]),

@@ -231,7 +231,7 @@ export class PubSub implements PubSubView, MessageReceiver {
       case "messages":
         return this.#inbox.received(from, word);
       case "subscriptionsAsk":
-        return this.#tell(from, word);
+        return this.#notify(from, word);
       case "receivers":
       case "subscriptionsTell":
         return this.#questions.answered(from, word);
@@ -249,7 +249,7 @@ export class PubSub implements PubSubView, MessageReceiver {
     this.#otherShards.runMaintenance();
   }
 
-  #tell(from: NodeId, { requestId, bytes }: MessageWord): void {
+  #notify(from: NodeId, { requestId, bytes }: MessageWord): void {
     const { post } = this.#ports;
     const question = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
     post.send(from, {

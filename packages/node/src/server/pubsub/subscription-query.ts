@@ -55,8 +55,8 @@ export class SubscriptionQuery {
       kind: "subscriptionsAsk",
       bytes: Buffer.concat([head, ...writeNames(names)]),
       answered: (bytes) => {
-        const told = Math.min(names.length, Math.floor(bytes.length / NUMBER_BYTES));
-        for (let at = 0; at < told; at++) counts[at] += bytes.readUInt32LE(at * NUMBER_BYTES);
+        const reported = Math.min(names.length, Math.floor(bytes.length / NUMBER_BYTES));
+        for (let at = 0; at < reported; at++) counts[at] += bytes.readUInt32LE(at * NUMBER_BYTES);
       },
       over: () => done(counts),
     });

@@ -33,7 +33,7 @@ export interface ConnectionLimits {
   /** Reply bytes that a client has not read; then decoding pauses until it has (reply-uptake.ts). */
   readonly unreadBytesMax: number;
   /** That pause ends if the client has read nothing for this long. */
-  readonly unreadPatienceMs: number;
+  readonly unreadRepliesMsMax: number;
   /** That pause also ends if the undecoded input exceeds this or `client-query-buffer-limit`. */
   readonly unreadInputBytesMax: number;
   /** Replies that may wait for a client that has never authenticated (a flood of NOAUTH must not fill memory). */
@@ -82,7 +82,7 @@ export const DEFAULT_CONNECTION_LIMITS: ConnectionLimits = {
   pausedInputBytesMax: 1024 * 1024,
   outputChunkBytes: 256 * 1024,
   unreadBytesMax: 32 * 1024 * 1024,
-  unreadPatienceMs: 2_000,
+  unreadRepliesMsMax: 2_000,
   unreadInputBytesMax: 64 * 1024 * 1024,
   unauthenticatedOutputBytesMax: 64 * 1024,
   unauthenticatedInputBytesMax: 1024 * 1024,

@@ -326,7 +326,7 @@ export class RespServer implements ServerView, ConnectionHost {
 
   /** The number of unauthenticated connections. */
   get unauthenticatedCount(): number {
-    return this.admissionControl.strangers;
+    return this.admissionControl.unauthenticated;
   }
 
   /** See ConnectedClients.review: to be called when the users have changed. */

@@ -21,7 +21,7 @@ export class Prefixes {
     return this.#count;
   }
 
-  /** Roughly how many messages `tell` would send. */
+  /** Roughly how many messages `notify` would send. */
   get dueMessages(): number {
     return this.#dueMessages;
   }
@@ -63,7 +63,7 @@ export class Prefixes {
   }
 
   /** Passes each client's pending invalidations to the callback, and clears them. */
-  tell(tell: (client: ClientView, invalidation: Invalidation) => void): void {
+  notify(notify: (client: ClientView, invalidation: Invalidation) => void): void {
     if (this.#withChanges.length === 0) return;
     this.#dueMessages = 0;
     const prefixes = this.#withChanges.toSorted((one, other) => (one.text < other.text ? -1 : 1));
@@ -75,11 +75,11 @@ export class Prefixes {
       const all = new Invalidation(keys.map(([key]) => key));
       for (const client of clients) {
         if (client.tracking?.isNoLoop !== true || !writers.has(client)) {
-          tell(client, all);
+          notify(client, all);
           continue;
         }
         const ofOthers = keys.filter(([, writer]) => writer !== client).map(([key]) => key);
-        if (ofOthers.length > 0) tell(client, new Invalidation(ofOthers));
+        if (ofOthers.length > 0) notify(client, new Invalidation(ofOthers));
       }
     }
   }

@@ -168,7 +168,7 @@ export class Tracking implements TrackingView {
   }
 
   allChanged(): void {
-    for (const client of this.#clients) this.#tell(client, ALL_KEYS);
+    for (const client of this.#clients) this.#notify(client, ALL_KEYS);
     this.#keys.clear();
     this.#overdue.clear();
   }
@@ -180,10 +180,10 @@ export class Tracking implements TrackingView {
   /** Sends all pending broadcast invalidations. Call before output is flushed. */
   flushNotifications(): void {
     this.#earlyMessages = 0;
-    this.#prefixes.tell((client, invalidation) => {
+    this.#prefixes.notify((client, invalidation) => {
       // Key names are data that these clients may no longer be allowed to see, but sending nothing would leave their
       // caches stale.
-      this.#tell(client, this.#ports.knowsUsers() ? invalidation : ALL_KEYS);
+      this.#notify(client, this.#ports.knowsUsers() ? invalidation : ALL_KEYS);
     });
   }
 
@@ -216,7 +216,7 @@ export class Tracking implements TrackingView {
       if (client === undefined || tracking === null || tracking.isBroadcast) continue;
       if (tracking.isNoLoop && client === writer) continue;
       invalidation ??= new Invalidation([key]);
-      this.#tell(client, invalidation);
+      this.#notify(client, invalidation);
     }
   }
 
@@ -225,7 +225,7 @@ export class Tracking implements TrackingView {
     return redirectsTo === 0 ? client : this.#ports.clientById(redirectsTo);
   }
 
-  #tell(client: ClientView, invalidation: Invalidation): void {
+  #notify(client: ClientView, invalidation: Invalidation): void {
     const { tracking } = client;
     if (tracking === null) return;
     const { redirectsTo } = tracking;

@@ -100,10 +100,10 @@ it("a command that throws is told with its index, and what is behind it is appli
     throw new TypeError("planted\n\u001B[2J");
   });
   const machine = emptyState(CLUSTER, CONFIGURATION);
-  const told: string[] = [];
+  const reported: string[] = [];
   const entries = [...LOG, batch(6, [command("INCR", "n"), append("g")])];
-  replay(machine, entries, (text) => told.push(text));
-  expect(told).toEqual([
+  replay(machine, entries, (text) => reported.push(text));
+  expect(reported).toEqual([
     "incr at index 6 threw an exception and may be partly applied (TypeError: planted??[2J): " +
       "this is a defect, please report it",
   ]);

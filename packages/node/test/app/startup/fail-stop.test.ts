@@ -5,16 +5,16 @@ import { FailStop } from "../../../src/app/startup/shutdown/fail-stop.ts";
 const DEFECT = new Error("a broken invariant");
 
 /** A replica that throws at payloads, and notes what else it is told. */
-function faultyReplica(): { told: string[]; events: Parameters<FailStop["events"]>[0] } {
-  const told: string[] = [];
+function faultyReplica(): { reported: string[]; events: Parameters<FailStop["events"]>[0] } {
+  const reported: string[] = [];
   return {
-    told,
+    reported,
     events: {
       onPayload: () => {
         throw DEFECT;
       },
-      onConnected: (peer) => told.push(`connected ${peer}`),
-      onDisconnected: (peer) => told.push(`disconnected ${peer}`),
+      onConnected: (peer) => reported.push(`connected ${peer}`),
+      onDisconnected: (peer) => reported.push(`disconnected ${peer}`),
     },
   };
 }
@@ -48,21 +48,21 @@ describe("a call into the replica that throws", () => {
 
   it("is the last one: neither links, timers nor the disk reach the replica again", () => {
     const failStop = new FailStop(() => undefined);
-    const { told, events } = faultyReplica();
+    const { reported, events } = faultyReplica();
     const { answers, writer } = slowLog();
     const guarded = failStop.events(events);
     const log = failStop.log(writer);
     guarded.onConnected("a");
-    log.submit({ hardState: null, entries: [] }, () => told.push("durable"));
-    log.reset({ index: 1, term: 1 }, () => told.push("reset"));
+    log.submit({ hardState: null, entries: [] }, () => reported.push("durable"));
+    log.reset({ index: 1, term: 1 }, () => reported.push("reset"));
     answers[0]();
     failStop.run(() => {
       throw "not even an Error";
     });
     answers[1]();
     guarded.onDisconnected("a", { refused: false });
-    failStop.run(() => told.push("tick"));
-    expect(told).toEqual(["connected a", "durable"]);
+    failStop.run(() => reported.push("tick"));
+    expect(reported).toEqual(["connected a", "durable"]);
   });
 
   it("leaves calls that do not throw alone", () => {

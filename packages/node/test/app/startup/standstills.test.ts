@@ -15,7 +15,7 @@ function watched(): { lines: object[]; ring(lateMs: number, workedMs: number): v
     ring(lateMs, workedMs) {
       clocks.nowMs += 10 + lateMs;
       clocks.processorMs += workedMs;
-      standstills.rang(lateMs);
+      standstills.fired(lateMs);
     },
   };
 }

@@ -4,23 +4,23 @@ import { StartProgress } from "../../../src/app/startup/boot/start-progress.ts";
 
 function start(): {
   progress: StartProgress;
-  told: (string | null)[];
+  reported: (string | null)[];
   logged: string[];
   readonly pass: (ms: number) => void;
 } {
   let nowMs = 0;
-  const told: (string | null)[] = [];
+  const reported: (string | null)[] = [];
   const logged: string[] = [];
   const progress = new StartProgress({
     logger: pino({ base: null, timestamp: false }, { write: (line) => void logged.push(line) }),
     monotonicMs: () => nowMs,
-    onProgress: (problem) => void told.push(problem),
+    onProgress: (problem) => void reported.push(problem),
   });
-  return { progress, told, logged, pass: (ms) => void (nowMs += ms) };
+  return { progress, reported, logged, pass: (ms) => void (nowMs += ms) };
 }
 
 it("O01 says what a start does and how far it is: at once to who asks, each second to who listens, every 5 s in the log", () => {
-  const { progress, told, logged, pass } = start();
+  const { progress, reported, logged, pass } = start();
   expect(progress.problem).toBe("starting");
   progress.begins("restoring the snapshot");
   for (let done = 0; done <= 100; done++) {
@@ -28,8 +28,8 @@ it("O01 says what a start does and how far it is: at once to who asks, each seco
     pass(100);
   }
   expect(progress.problem).toBe("restoring the snapshot: 50 %");
-  expect(told).toHaveLength(11);
-  expect(told.slice(0, 3)).toEqual([
+  expect(reported).toHaveLength(11);
+  expect(reported.slice(0, 3)).toEqual([
     "restoring the snapshot",
     "restoring the snapshot: 5 %",
     "restoring the snapshot: 10 %",
@@ -47,12 +47,12 @@ it("O01 says what a start does and how far it is: at once to who asks, each seco
 });
 
 it("O01 is over once, whatever comes from other nodes later", () => {
-  const { progress, told } = start();
+  const { progress, reported } = start();
   progress.begins("applying the log");
   progress.ends();
   progress.ends();
   progress.begins("reading the log");
   progress.reached(1, 2);
   expect(progress.problem).toBeNull();
-  expect(told).toEqual(["applying the log", null]);
+  expect(reported).toEqual(["applying the log", null]);
 });

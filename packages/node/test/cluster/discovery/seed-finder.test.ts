@@ -15,10 +15,10 @@ import { DnsServer } from "./dns-server.ts";
 
 let dns: DnsServer;
 let finder: SeedFinder;
-let told: string[];
+let reported: string[];
 beforeEach(async () => {
   dns = await DnsServer.start();
-  told = [];
+  reported = [];
 });
 afterEach(async () => {
   finder.close();
@@ -26,8 +26,8 @@ afterEach(async () => {
 });
 
 function find(seeds: readonly string[], more: Partial<SeedSettings> = {}): SeedFinder {
-  const tell = (fields: unknown, message?: string): void => {
-    told.push(`${message} ${JSON.stringify(fields)}`);
+  const notify = (fields: unknown, message?: string): void => {
+    reported.push(`${message} ${JSON.stringify(fields)}`);
   };
   const settings = {
     seeds: seeds.map((text) => parseSeed(text) as Seed),
@@ -35,7 +35,7 @@ function find(seeds: readonly string[], more: Partial<SeedSettings> = {}): SeedF
     seedsDnsServers: [dns.address],
     ...more,
   };
-  finder = new SeedFinder(settings, { info: tell, warn: tell });
+  finder = new SeedFinder(settings, { info: notify, warn: notify });
   return finder;
 }
 
@@ -65,8 +65,10 @@ describe("Seeds in the settings", () => {
     for (let count = 0; count < 2; count++) {
       expect(await look.look()).toEqual(["127.0.0.2:1"]);
     }
-    expect(told).toHaveLength(1);
-    expect(told[0]).toMatch(/_peer\._tcp\.gone\.test cannot be looked up: .*ENOTFOUND.*full name/);
+    expect(reported).toHaveLength(1);
+    expect(reported[0]).toMatch(
+      /_peer\._tcp\.gone\.test cannot be looked up: .*ENOTFOUND.*full name/,
+    );
     expect(finder.problem).toContain("_peer._tcp.gone.test");
     expect(dns.asked.filter((question) => question === "SRV _peer._tcp.gone.test")).toHaveLength(2);
 
@@ -74,7 +76,7 @@ describe("Seeds in the settings", () => {
     dns.addresses.set("there.test", ["127.0.0.7"]);
     expect(await look.look()).toEqual(["127.0.0.7:1", "127.0.0.7:2"]);
     expect(finder.problem).toBeNull();
-    expect(told[1]).toMatch(/all seeds resolve again/);
+    expect(reported[1]).toMatch(/all seeds resolve again/);
   });
 
   it("are given up when no server answers, without holding up those that do", async () => {

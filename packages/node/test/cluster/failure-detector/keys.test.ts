@@ -40,7 +40,7 @@ describe("the leader", () => {
     });
   });
 
-  const told = (): string[] =>
+  const reported = (): string[] =>
     sent.splice(0).map(({ to, key: { term, serial } }) => {
       return `${to} ${term}.${serial}`;
     });
@@ -48,24 +48,24 @@ describe("the leader", () => {
   it("makes a key for its term and hands it to every member once", () => {
     office.lead(4, ["a", "b"], 0);
     office.lead(4, ["a", "b"], 200);
-    expect(told()).toEqual(["a 4.1", "b 4.1"]);
+    expect(reported()).toEqual(["a 4.1", "b 4.1"]);
     expect(ring.newest).toMatchObject({ term: 4, serial: 1 });
   });
 
   it("sends nothing to a member that does not know what it is", () => {
     sessions.delete("b");
     office.lead(4, ["a", "b"], 0);
-    expect(told()).toEqual(["a 4.1"]);
+    expect(reported()).toEqual(["a 4.1"]);
   });
 
   it("hands it out again to a member that was started anew, and after a while to all", () => {
     office.lead(4, ["a", "b"], 0);
-    told();
+    reported();
     sessions.set("b", "2");
     office.lead(4, ["a", "b"], 200);
-    expect(told()).toEqual(["b 4.1"]);
+    expect(reported()).toEqual(["b 4.1"]);
     office.lead(4, ["a", "b"], KEY_REPEAT_MS);
-    expect(told()).toEqual(["a 4.1"]);
+    expect(reported()).toEqual(["a 4.1"]);
   });
 
   it("makes a new one at an interval, and as soon as somebody has left the cluster", () => {
@@ -74,14 +74,14 @@ describe("the leader", () => {
     office.lead(4, ["a", "b"], KEY_INTERVAL_MS);
     office.lead(4, ["a"], KEY_INTERVAL_MS + 200);
     expect(sent.at(-1)!.key.secret.equals(first)).toBe(false);
-    expect(told()).toEqual(["a 4.1", "b 4.1", "a 4.2", "b 4.2", "a 4.3"]);
+    expect(reported()).toEqual(["a 4.1", "b 4.1", "a 4.2", "b 4.2", "a 4.3"]);
   });
 
   it("begins anew in its next term", () => {
     office.lead(4, ["a"], 0);
     office.leave();
     office.lead(6, ["a"], 200);
-    expect(told()).toEqual(["a 4.1", "a 6.1"]);
+    expect(reported()).toEqual(["a 4.1", "a 6.1"]);
   });
 });
 

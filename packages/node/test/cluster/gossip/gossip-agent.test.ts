@@ -64,7 +64,7 @@ class Ear {
     );
   }
 
-  hear(author: string, topic: GossipTopic, payload: Uint8Array): boolean {
+  observe(author: string, topic: GossipTopic, payload: Uint8Array): boolean {
     return this.agent.onMessage({ author, topic, payload });
   }
 
@@ -73,7 +73,7 @@ class Ear {
     update: GossipUpdate,
     stamp: Stamp = { incarnation: 5, sequence: 5 },
   ): boolean {
-    return this.hear(author, update.topic, encodeGossipUpdate({ stamp, update }));
+    return this.observe(author, update.topic, encodeGossipUpdate({ stamp, update }));
   }
 
   /** Why messages were dropped, without what never was. */
@@ -90,7 +90,7 @@ describe.each(GOSSIP_TOPICS)("a member that lies in its %s", (topic) => {
     const before = ear.agent.heard();
     const good = encodeGossipUpdate({ stamp: { incarnation: 5, sequence: 5 }, update });
     const lies = [new Uint8Array(), Buffer.from("hello"), good.subarray(0, -1), good.subarray(1)];
-    for (const lie of lies) expect(ear.hear(LIAR.key, topic, lie)).toBe(false);
+    for (const lie of lies) expect(ear.observe(LIAR.key, topic, lie)).toBe(false);
     expect(ear.agent.heard()).toEqual(before);
     expect(ear.dropped()).toEqual({ malformed: lies.length });
   });
@@ -111,7 +111,7 @@ describe.each(GOSSIP_TOPICS)("a member that lies in its %s", (topic) => {
     const before = ear.agent.heard();
     const good = encodeGossipUpdate({ stamp: { incarnation: 5, sequence: 5 }, update });
     const long = Buffer.concat([good, Buffer.alloc(PAYLOAD_BYTES_MAX + 1 - good.length)]);
-    expect(ear.hear(LIAR.key, topic, long)).toBe(false);
+    expect(ear.observe(LIAR.key, topic, long)).toBe(false);
     expect(ear.agent.heard()).toEqual(before);
     expect(ear.dropped()).toEqual({ tooLarge: 1 });
   });

@@ -28,16 +28,16 @@ class Links {
     return {
       introduce: (own) => {
         this.said.set(id, own);
-        this.tell();
+        this.notify();
       },
       onIntroduced: (listener) => {
         this.#listeners.set(id, listener);
-        this.tell();
+        this.notify();
       },
     };
   }
 
-  tell(): void {
+  notify(): void {
     for (const [own, listener] of this.#listeners) {
       const others = this.members.filter(({ id }) => id !== own);
       listener(others.map((each) => ({ ...each, introduction: this.said.get(each.id) ?? null })));
@@ -127,7 +127,7 @@ describe("the gossip of a node", () => {
     for (const { service } of [one, two]) service.begin();
     await until(() => links.said.size === 2);
     links.said.set(liar.identity.id, links.said.get(two.identity.id) ?? null);
-    links.tell();
+    links.notify();
     await until(() => one.row(two).state === "alive");
     expect(one.row(liar).state).toBe("unknown");
   });
@@ -148,7 +148,7 @@ describe("the gossip of a node", () => {
     await pause(1500);
     expect(one.warnings).toEqual(["no member can be reached at its gossip address"]);
     links.said.set(id, real);
-    links.tell();
+    links.notify();
     await until(() => one.service.problem === null);
     // What a neighbour says of itself comes behind its connection.
     await until(() => one.row(other).state === "alive");

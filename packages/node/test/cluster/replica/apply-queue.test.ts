@@ -16,12 +16,12 @@ const COMMANDS = 10;
 let ran: number;
 const machine = {
   isWithinEntry: false,
-  apply({ index }: Entry, _listener: ApplyListener, pace: ApplyTimeSlice | null) {
+  apply({ index }: Entry, _listener: ApplyListener, throttle: ApplyTimeSlice | null) {
     do {
       ran++;
       nowMs += 1 / COMMANDS;
       this.isWithinEntry = ran % COMMANDS > 0;
-    } while (!(pace?.isOver() ?? false) && this.isWithinEntry);
+    } while (!(throttle?.isOver() ?? false) && this.isWithinEntry);
     if (!this.isWithinEntry) applied.push(index);
   },
 };

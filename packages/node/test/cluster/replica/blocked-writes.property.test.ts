@@ -117,11 +117,11 @@ it("each is answered once and truly, no job is doubled, and nothing stays behind
       expect(node.replica.mayOweElements).toBe(false);
       expect(world.unblocks.filter((answers) => answers !== 1)).toEqual([]);
       for (const { client, list, end } of world.workers) {
-        const told = jobsIn(client.answer);
-        const untold = world.takeJobs(list).filter((job) => !told.includes(job));
+        const reported = jobsIn(client.answer);
+        const untold = world.takeJobs(list).filter((job) => !reported.includes(job));
         const isCertain = end === null && client.answer?.startsWith("-UNKNOWNOUTCOME") !== true;
         expect(isCertain ? untold : [], `behind ${client.answer}`).toEqual([]);
-        jobs.push(...told, ...untold);
+        jobs.push(...reported, ...untold);
       }
       expect(new Set(jobs).size).toBe(jobs.length);
     }),

@@ -3,11 +3,11 @@ import { ChangeFollowers } from "../../../src/cluster/replica/members/change-fol
 import type { ChangePhase, MemberChange } from "../../../src/engine/membership/member-record.ts";
 
 let followers: ChangeFollowers;
-let told: (string | null)[];
+let reported: (string | null)[];
 
 beforeEach(() => {
   followers = new ChangeFollowers();
-  told = [];
+  reported = [];
 });
 
 function change(id: number, phase: ChangePhase): MemberChange {
@@ -28,7 +28,7 @@ function change(id: number, phase: ChangePhase): MemberChange {
 
 function follow(changeId: number, until: "accepted" | "over", deadlineMs = 1000): () => void {
   const done = (found: MemberChange | null): void =>
-    void told.push(found === null ? null : `${found.id} ${found.phase}`);
+    void reported.push(found === null ? null : `${found.id} ${found.phase}`);
   return followers.add({ changeId, until, deadlineMs, done });
 }
 
@@ -37,40 +37,40 @@ describe("who follows a change", () => {
     followers.saw(change(1, "asked"));
     follow(1, "accepted");
     follow(1, "over");
-    expect(told).toEqual([]);
+    expect(reported).toEqual([]);
     followers.saw(change(1, "waiting"));
     followers.saw(change(1, "catchingUp"));
-    expect(told).toEqual(["1 waiting"]);
+    expect(reported).toEqual(["1 waiting"]);
     followers.saw(change(1, "done"));
     followers.saw(change(1, "done"));
-    expect(told).toEqual(["1 waiting", "1 done"]);
+    expect(reported).toEqual(["1 waiting", "1 done"]);
   });
 
   it("is told at once of one that is over already, and of a refusal also when it waits for the end of it", () => {
     followers.saw(change(1, "refused"));
     follow(1, "accepted");
     follow(1, "over");
-    expect(told).toEqual(["1 refused", "1 refused"]);
+    expect(reported).toEqual(["1 refused", "1 refused"]);
   });
 
   it("is told at its deadline how far it has come", () => {
     followers.saw(change(1, "waiting"));
     follow(1, "over", 500);
     followers.tick(499);
-    expect(told).toEqual([]);
+    expect(reported).toEqual([]);
     followers.tick(500);
     followers.tick(501);
-    expect(told).toEqual(["1 waiting"]);
+    expect(reported).toEqual(["1 waiting"]);
   });
 
   it("is told of one that a snapshot jumped over, as far as it was seen", () => {
     followers.saw(change(1, "catchingUp"));
     follow(1, "over");
     followers.saw(change(3, "asked"));
-    expect(told).toEqual(["1 catchingUp"]);
+    expect(reported).toEqual(["1 catchingUp"]);
     for (let id = 4; id < 40; id++) followers.saw(change(id, "done"));
     follow(2, "over", 10);
-    expect(told).toEqual(["1 catchingUp", null]);
+    expect(reported).toEqual(["1 catchingUp", null]);
   });
 
   it("is told what is known when the node stops, unless it gave up before", () => {
@@ -78,6 +78,6 @@ describe("who follows a change", () => {
     follow(1, "over")();
     follow(1, "over");
     followers.stop();
-    expect(told).toEqual(["1 waiting"]);
+    expect(reported).toEqual(["1 waiting"]);
   });
 });

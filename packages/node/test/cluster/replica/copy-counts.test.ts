@@ -26,7 +26,7 @@ function follower(): {
       core: core as RaftCoreApi,
       monotonicMs: () => time.nowMs,
       send: (_to, payload) => sent.push(payload),
-      hurry: () => undefined,
+      expedite: () => undefined,
     },
     1,
   );
@@ -50,7 +50,7 @@ describe("WAIT on a leader", () => {
         core: core as RaftCoreApi,
         monotonicMs: () => 0,
         send: () => undefined,
-        hurry: () => void hurried++,
+        expedite: () => void hurried++,
       },
       1,
     );

@@ -52,7 +52,7 @@ beforeEach(() => {
     },
     timeMs: () => 1,
     seed: () => 2,
-    hurry: (node) => hurried.push(node),
+    expedite: (node) => hurried.push(node),
   });
 });
 

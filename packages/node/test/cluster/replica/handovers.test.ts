@@ -13,12 +13,12 @@ const CANCEL: LeadershipOperation = { kind: "cancel" };
 function ask(
   cluster: TestCluster,
   node: TestNode,
-  wish: LeadershipOperation,
+  operation: LeadershipOperation,
   options: { until?: "accepted" | "moved"; timeoutMs?: number } = {},
 ): Pending<LeadershipOutcome> {
   const pending: Pending<LeadershipOutcome> = { outcome: null, endedAtMs: 0 };
   const { until = "moved", timeoutMs = 5000 } = options;
-  node.replica.leadership.ask(wish, { until, timeoutMs }, (outcome) => {
+  node.replica.leadership.ask(operation, { until, timeoutMs }, (outcome) => {
     if (pending.outcome !== null) cluster.failures.push("answered twice");
     pending.outcome = outcome;
     pending.endedAtMs = cluster.nowMs;
@@ -104,10 +104,10 @@ describe("a transfer of leadership", () => {
 
   it("is tried again while it does not succeed, given up in time, and costs no write", () => {
     const { cluster, leader, followers } = settled();
-    let told = 0;
+    let reported = 0;
     cluster.drops = (_from, _to, payload) => {
       const isCall = payload.kind === "raft" && payload.message.kind === "timeoutNow";
-      if (isCall) told++;
+      if (isCall) reported++;
       return isCall;
     };
     const pending = ask(cluster, followers[0], TRANSFER, { timeoutMs: 3000 });
@@ -117,7 +117,7 @@ describe("a transfer of leadership", () => {
       cluster.run(100);
     }
     expect(outcomeOf(cluster, pending)).toBe("stays");
-    expect(told).toBeGreaterThan(2);
+    expect(reported).toBeGreaterThan(2);
     expect(cluster.leader()).toBe(leader);
     cluster.runUntil("all are answered", () => writes.every(({ outcome }) => outcome !== null));
     expect(writes.map(({ outcome }) => outcome)).toEqual(

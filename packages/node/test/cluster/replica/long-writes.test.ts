@@ -6,10 +6,11 @@ import { TestCluster } from "./cluster.ts";
 function toldBefore(cluster: TestCluster, mayTakeLong: boolean): number {
   const leader = cluster.leader();
   const index = leader.appliedIndex + 1;
-  const told = new Set<string>();
+  const reported = new Set<string>();
   cluster.drops = (_from, to, payload) => {
     const isChange = payload.kind === "raft" && payload.message.kind === "append";
-    if (isChange && payload.message.commit >= index && leader.appliedIndex < index) told.add(to);
+    if (isChange && payload.message.commit >= index && leader.appliedIndex < index)
+      reported.add(to);
     return false;
   };
   const written = leader.write(0, "SUNIONSTORE", "all", "a", "b");
@@ -17,7 +18,7 @@ function toldBefore(cluster: TestCluster, mayTakeLong: boolean): number {
   cluster.runUntil("the answer", () => written.outcome !== null);
   expect(written.outcome).toBe(":0\r\n");
   cluster.run(100);
-  return told.size;
+  return reported.size;
 }
 
 it.each([3, 5])(

@@ -16,8 +16,8 @@ it("A write that a client calls by another name keeps what its node says before 
   const heard = [{ argument: 3, receivers: 2, shardReceivers: 0 }];
   const marked = (name: string): Buffer[] => {
     const command = encodeWords([name, "return 1", "1", "news"]);
-    const told = withAudience(heard, command);
-    return [withoutMemory(command), told, withoutMemory(told)];
+    const reported = withAudience(heard, command);
+    return [withoutMemory(command), reported, withoutMemory(reported)];
   };
   for (const record of [...marked("run"), ...marked("get")]) {
     writes.submitRecord(record, 0, record.length, {} as never, 0);

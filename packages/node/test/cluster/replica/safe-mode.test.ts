@@ -68,11 +68,11 @@ function start(
     ...given,
   });
   safeMode.holds(entry(1), given.tail ?? [], () => undefined);
-  hear(safeMode, "pending");
+  observe(safeMode, "pending");
   return safeMode;
 }
 
-function hear(safeMode: SafeMode, state: SkipState, from = "peer"): void {
+function observe(safeMode: SafeMode, state: SkipState, from = "peer"): void {
   safeMode.receive(from, { kind: "skipState", ...PLACE, members, state, wantsReply: false });
 }
 
@@ -129,9 +129,9 @@ it("keeps its vote until a member's durable decision arrives", () => {
   const safeMode = start();
   expect(safeMode.request("skip", PLACE)).toBeNull();
   expect(safeMode.request("retry", PLACE)).toContain("already voted");
-  hear(safeMode, "applied");
-  hear(safeMode, "refused", "a later member");
+  observe(safeMode, "applied");
+  observe(safeMode, "refused", "a later member");
   expect(safeMode.admit(entry(1))).toBeNull();
-  hear(safeMode, "refused");
+  observe(safeMode, "refused");
   expect(safeMode.admit(entry(1))).toEqual(entry(1));
 });

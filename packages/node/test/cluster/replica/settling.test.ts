@@ -178,17 +178,17 @@ describe("the leader's answer whether a change is settled", () => {
 
 describe("a member that is asked how far it has applied", () => {
   it("says so as soon as it is that far, to each that asks, once", () => {
-    const told: string[] = [];
-    const reports = new AppliedReports((to, index) => void told.push(`${to} ${index}`));
+    const reported: string[] = [];
+    const reports = new AppliedReports((to, index) => void reported.push(`${to} ${index}`));
     reports.asked("a", 7);
     reports.asked("b", 5);
     reports.check(4);
-    expect(told).toEqual([]);
+    expect(reported).toEqual([]);
     reports.check(6);
-    expect(told).toEqual(["b 6"]);
+    expect(reported).toEqual(["b 6"]);
     reports.check(8);
     reports.check(9);
-    expect(told).toEqual(["b 6", "a 8"]);
+    expect(reported).toEqual(["b 6", "a 8"]);
   });
 });
 

@@ -87,7 +87,7 @@ const BODY: Buffer = (() => {
 })();
 
 let store: StepwiseStore;
-let told: string[];
+let reported: string[];
 let installer: SnapshotInstaller;
 
 function metaAt(index: number): SnapshotMeta {
@@ -119,12 +119,14 @@ function letHappen(count = Infinity): void {
 
 beforeEach(() => {
   store = new StepwiseStore();
-  told = [];
+  reported = [];
   installer = new SnapshotInstaller(store, newMachine, {
-    onStored: (meta, nextOffsetBytes) => told.push(`stored ${meta.index} to ${nextOffsetBytes}`),
+    onStored: (meta, nextOffsetBytes) =>
+      reported.push(`stored ${meta.index} to ${nextOffsetBytes}`),
     onDurable: () => undefined,
-    onRestored: (meta, machine) => told.push(`restored ${meta.index} at ${machine.appliedIndex}`),
-    onFailed: (meta, error) => told.push(`failed ${meta.index}: ${error.message}`),
+    onRestored: (meta, machine) =>
+      reported.push(`restored ${meta.index} at ${machine.appliedIndex}`),
+    onFailed: (meta, error) => reported.push(`failed ${meta.index}: ${error.message}`),
   });
 });
 
@@ -133,7 +135,7 @@ describe("a snapshot that is received", () => {
     installer.chunk(chunk(7, { from: 0, to: 5 }));
     installer.chunk(chunk(7, { from: 5, to: BODY.length }));
     letHappen();
-    expect(told).toEqual(["stored 7 to 5", "restored 7 at 7"]);
+    expect(reported).toEqual(["stored 7 to 5", "restored 7 at 7"]);
   });
 
   it("takes nothing's place any more when the node stops while it is restored", () => {
@@ -141,7 +143,7 @@ describe("a snapshot that is received", () => {
     letHappen(2);
     installer.cancel();
     letHappen();
-    expect(told).toEqual([]);
+    expect(reported).toEqual([]);
   });
 
   it("says so when it can not be written, and is received again from its beginning", () => {
@@ -151,7 +153,7 @@ describe("a snapshot that is received", () => {
     installer.chunk(chunk(7, { from: 5, to: BODY.length }));
     installer.chunk(chunk(7));
     letHappen();
-    expect(told).toEqual(["failed 7: no room", "stored 7 to 0", "restored 7 at 7"]);
+    expect(reported).toEqual(["failed 7: no room", "stored 7 to 0", "restored 7 at 7"]);
   });
 
   it("is given up half received once the log has brought the node as far: it would keep snapshots from being taken", () => {
@@ -163,7 +165,7 @@ describe("a snapshot that is received", () => {
     letHappen();
     installer.chunk(chunk(9));
     letHappen();
-    expect(told).toEqual(["restored 9 at 9"]);
+    expect(reported).toEqual(["restored 9 at 9"]);
   });
 
   it("is not given up any more once its last part is there: the core waits for it", () => {
@@ -171,6 +173,6 @@ describe("a snapshot that is received", () => {
     installer.caughtUp(9);
     expect(installer.isReceiving).toBe(true);
     letHappen();
-    expect(told).toEqual(["restored 7 at 7"]);
+    expect(reported).toEqual(["restored 7 at 7"]);
   });
 });

@@ -185,7 +185,7 @@ describe("a follower that lags behind", () => {
     });
     // What could not be read is told, as it is the newest one there.
     const failures: string[] = [];
-    scene.cluster.failures.push = (...told) => failures.push(...told);
+    scene.cluster.failures.push = (...reported) => failures.push(...reported);
     scene.cluster.heal();
     caughtUp(scene);
     expect(new Set(failures)).toEqual(new Set(["pruned"]));

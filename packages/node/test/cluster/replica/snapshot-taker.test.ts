@@ -79,15 +79,15 @@ describe("a snapshot of many slices", () => {
     const write: SnapshotSink["write"] = (_, onWritten) => waiting.push(() => onWritten(null));
     const store = { create: () => ({ write }) } as unknown as SnapshotStore;
     const keyCount = (2 * UNWRITTEN_BYTES_MAX) / VALUE_BYTES;
-    const told: boolean[] = [];
+    const reported: boolean[] = [];
     const taker: SnapshotTaker = new SnapshotTaker(filledMachine(keyCount), store, {
-      onRunnable: () => told.push(taker.isRunnable),
+      onRunnable: () => reported.push(taker.isRunnable),
       onTaken: () => expect.unreachable(),
       onFailed: (error) => expect.unreachable(error.message),
     });
     for (let step = 0; step < keyCount && taker.isRunnable; step++) taker.step();
-    expect([taker.isRunnable, told]).toEqual([false, []]);
+    expect([taker.isRunnable, reported]).toEqual([false, []]);
     for (const finish of waiting) finish();
-    expect(told).toEqual([true]);
+    expect(reported).toEqual([true]);
   });
 });

@@ -224,7 +224,7 @@ describe("a write that throws", () => {
   it("on all nodes stops none; they compare once a minute at most, and no more when they are equal", () => {
     const cluster = filled(3, { stateCheckIntervalMs: 600_000 });
     const { checks } = cluster.leader().replica;
-    const told = vi.spyOn(cluster.failures, "push").mockReturnValue(0);
+    const reported = vi.spyOn(cluster.failures, "push").mockReturnValue(0);
     const throwEverywhere = (): void => {
       cluster.nodes.forEach(plantDefect);
       cluster.leader().write(0, "SET", "new", "value");
@@ -241,7 +241,7 @@ describe("a write that throws", () => {
     expect(last.index).toBeGreaterThan(index);
     cluster.run(2 * DOUBT_INTERVAL_MS);
     expect(checks.verdict).toBe(last);
-    expect(told.mock.calls.flat()).toEqual(
+    expect(reported.mock.calls.flat()).toEqual(
       Array(18).fill(expect.stringMatching(/^set RangeError/)),
     );
   });

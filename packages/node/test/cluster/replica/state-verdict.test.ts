@@ -3,7 +3,7 @@ import { BUSY, compareStates } from "../../../src/cluster/replica/checks/state-v
 
 const CHECK = { checkId: "c", index: 9 };
 
-function judge(
+function evaluate(
   reports: Readonly<Record<string, string>>,
   voters: readonly string[],
   others: readonly string[] = [],
@@ -34,26 +34,28 @@ describe("the verdict about the members' states (R32)", () => {
     ["nobody could", { a: BUSY, b: BUSY, c: BUSY }, "incomplete a:unknown b:unknown c:unknown"],
     ["no answer at all", {}, "incomplete a:unknown b:unknown c:unknown"],
   ])("%s", (_, reports, expected) => {
-    expect(judge(reports, three)).toBe(expected);
+    expect(evaluate(reports, three)).toBe(expected);
   });
 
   it("does not take the side of one of two", () => {
-    expect(judge({ a: "1", b: "2" }, ["a", "b"])).toBe("undecided a:unknown b:unknown");
-    expect(judge({ a: "1", b: "1" }, ["a", "b"])).toBe("equal a:equal b:equal");
+    expect(evaluate({ a: "1", b: "2" }, ["a", "b"])).toBe("undecided a:unknown b:unknown");
+    expect(evaluate({ a: "1", b: "1" }, ["a", "b"])).toBe("equal a:equal b:equal");
   });
 
   it("compares learners and does not count them", () => {
-    expect(judge({ a: "1", b: "2", c: "2" }, ["a"], ["b", "c"])).toBe(
+    expect(evaluate({ a: "1", b: "2", c: "2" }, ["a"], ["b", "c"])).toBe(
       "different a:equal b:different c:different",
     );
-    expect(judge({ a: "1", c: "1", d: "1" }, three, ["d"])).toBe(
+    expect(evaluate({ a: "1", c: "1", d: "1" }, three, ["d"])).toBe(
       "incomplete a:equal b:unknown c:equal d:equal",
     );
   });
 
   it("needs three of five, and two may be wrong", () => {
     const five = [...three, "d", "e"];
-    expect(judge({ a: "1", b: "1", c: "2", d: "2", e: "1" }, five)).toContain("different a:equal");
-    expect(judge({ a: "1", b: "1", c: "2", d: "2" }, five)).toMatch(/^undecided/);
+    expect(evaluate({ a: "1", b: "1", c: "2", d: "2", e: "1" }, five)).toContain(
+      "different a:equal",
+    );
+    expect(evaluate({ a: "1", b: "1", c: "2", d: "2" }, five)).toMatch(/^undecided/);
   });
 });

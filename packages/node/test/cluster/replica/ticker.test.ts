@@ -7,7 +7,7 @@ const TICK_MS = 10;
 interface Bench {
   readonly ticker: Ticker;
   /** What the replica was told, in order: ticks, and what came between them. */
-  readonly told: (number | string)[];
+  readonly reported: (number | string)[];
   /** How late the timer was, each time. */
   readonly lateMs: number[];
   readonly missed: number[];
@@ -19,7 +19,7 @@ interface Bench {
   pass(ms: number): void;
   /** The process stands still, and its timers with it. */
   freeze(ms: number): void;
-  hear(): void;
+  observe(): void;
   timers(): number;
   /** How often all parts of the replica were told, and not the core alone. */
   rounds(): number;
@@ -32,7 +32,7 @@ function bench(dueTicks = Infinity): Bench {
   let ticks = 0;
   const lateMs: number[] = [];
   const ticker = new Ticker({
-    rang: (ms) => {
+    fired: (ms) => {
       lateMs.push(ms);
       nowMs += self.freezesInRingMs;
       self.freezesInRingMs = 0;
@@ -60,10 +60,10 @@ function bench(dueTicks = Infinity): Bench {
     due.run();
     round();
   };
-  const told: (number | string)[] = [];
+  const reported: (number | string)[] = [];
   const self: Bench = {
     ticker,
-    told,
+    reported,
     lateMs,
     missed: [],
     dueTicks,
@@ -79,11 +79,11 @@ function bench(dueTicks = Infinity): Bench {
     freeze(ms) {
       nowMs += ms;
     },
-    hear() {
+    observe() {
       ticker
         .events({
           onPayload: () => {
-            told.push("heard");
+            reported.push("heard");
             isRoundDue = true;
           },
           onConnected: () => undefined,
@@ -98,11 +98,11 @@ function bench(dueTicks = Infinity): Bench {
   ticker.start({
     tick: (count) => {
       ticks++;
-      told.push(count);
+      reported.push(count);
       isRoundDue = true;
     },
     missed: (count) => void self.missed.push(count),
-    rested: (count) => void told.push(count),
+    idled: (count) => void reported.push(count),
     ticksUntilDue: () => self.dueTicks,
   });
   round();
@@ -113,14 +113,14 @@ describe("the ticks of a replica", () => {
   it("come one by one while something is due with the next", () => {
     const test = bench(1);
     test.pass(50);
-    expect(test.told).toEqual([1, 1, 1, 1, 1, 1]);
+    expect(test.reported).toEqual([1, 1, 1, 1, 1, 1]);
   });
 
   it("tell how late they are, also when a message is heard first", () => {
     const test = bench(5);
     test.pass(70);
     test.freeze(400);
-    test.hear();
+    test.observe();
     test.pass(0);
     expect(test.lateMs).toEqual([0, 370]);
   });
@@ -130,7 +130,7 @@ describe("the ticks of a replica", () => {
     test.pass(50);
     expect(test.missed).toEqual([]);
     test.freeze(400);
-    if (hears) test.hear();
+    if (hears) test.observe();
     test.pass(0);
     expect(test.missed).toEqual([hears ? 36 : 35]);
   });
@@ -146,27 +146,27 @@ describe("the ticks of a replica", () => {
   it("come together when something is due, and at the latest after 250 ms", () => {
     const test = bench(5);
     test.pass(100);
-    expect(test.told).toEqual([1, 5, 5]);
+    expect(test.reported).toEqual([1, 5, 5]);
     test.dueTicks = Infinity;
     test.pass(550);
-    expect(test.told).toEqual([1, 5, 5, 5, 25, 25]);
+    expect(test.reported).toEqual([1, 5, 5, 5, 25, 25]);
     expect(test.timers()).toBe(5);
   });
 
   it("are told before what wakes the replica, and only those that have passed", () => {
     const test = bench();
     test.pass(47);
-    test.hear();
-    test.hear();
+    test.observe();
+    test.observe();
     test.pass(253);
-    expect(test.told).toEqual([1, 4, "heard", "heard", 21]);
+    expect(test.reported).toEqual([1, 4, "heard", "heard", 21]);
   });
 
   it("are told to all parts every 250 ms, however often others wake the replica", () => {
     const test = bench();
     for (let count = 0; count < 100; count++) {
       test.pass(20);
-      test.hear();
+      test.observe();
     }
     expect(test.rounds()).toBe(1 + 8);
     expect(test.timers()).toBe(8);
@@ -176,25 +176,25 @@ describe("the ticks of a replica", () => {
     const test = bench();
     test.pass(32);
     test.dueTicks = 1;
-    test.hear();
+    test.observe();
     test.pass(18);
-    expect(test.told).toEqual([1, 3, "heard", 1, 1]);
+    expect(test.reported).toEqual([1, 3, "heard", 1, 1]);
   });
 
   it("leave the last of a rest to the timer: after a pause of the process others are heard first", () => {
     const test = bench(5);
     test.freeze(60_000);
-    test.hear();
-    expect(test.told).toEqual([1, 4, "heard"]);
+    test.observe();
+    expect(test.reported).toEqual([1, 4, "heard"]);
     test.pass(TICK_MS);
-    expect(test.told).toEqual([1, 4, "heard", 1]);
+    expect(test.reported).toEqual([1, 4, "heard", 1]);
   });
 
   it("end when it is stopped", () => {
     const test = bench(1);
     test.ticker.stop();
     test.pass(100);
-    test.hear();
-    expect(test.told).toEqual([1, "heard"]);
+    test.observe();
+    expect(test.reported).toEqual([1, "heard"]);
   });
 });

@@ -426,13 +426,13 @@ describe("a node that comes back", () => {
     for (let write = 0; write < 60; write++)
       ended(other.write(0, "SET", `k${write}`, "x".repeat(90)));
     const before = away.replica.access.users();
-    const told: unknown[] = [];
-    away.replica.access.onUsersChanged((change, index) => void told.push([change, index]));
+    const reported: unknown[] = [];
+    away.replica.access.onUsersChanged((change, index) => void reported.push([change, index]));
     cluster.heal();
     cluster.settle();
     expect(away.userNames()).toEqual(["bob", "default"]);
     expect(away.replica.access.users()).not.toBe(before);
-    expect(told[0]).toEqual([null, expect.any(Number)]);
+    expect(reported[0]).toEqual([null, expect.any(Number)]);
     const hashes = cluster.nodes.map((node) => node.replica.machine.stateHash());
     expect(new Set(hashes).size).toBe(1);
   });

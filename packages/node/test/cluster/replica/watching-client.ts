@@ -16,9 +16,9 @@ const servers = new WeakMap<Replica, WatchedKeys>();
 function watchedKeysOf({ replica }: TestNode): WatchedKeys {
   const known = servers.get(replica);
   if (known !== undefined) return known;
-  const news = new KeyEvents();
-  const keys = new WatchedKeys(news, replica);
-  replica.listenToKeys(news);
+  const keyEvents = new KeyEvents();
+  const keys = new WatchedKeys(keyEvents, replica);
+  replica.listenToKeys(keyEvents);
   servers.set(replica, keys);
   return keys;
 }

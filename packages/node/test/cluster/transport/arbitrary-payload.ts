@@ -265,7 +265,7 @@ export const anyPayload: fc.Arbitrary<LinkPayload> = fc.oneof(
       kind: fc.constant("leadershipAsk" as const),
       requestId: count,
       timeoutMs: count,
-      wish: fc.oneof(
+      operation: fc.oneof(
         fc.record({
           kind: fc.constant("transfer" as const),
           target: fc.option(fc.uuid()),

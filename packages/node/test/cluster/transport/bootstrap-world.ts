@@ -295,7 +295,7 @@ export class BootstrapWorld {
     if (to.genesis !== null) {
       this.#reportJoinRequest(to, report);
     } else if (to.writing === null && !this.#expectsOthers(to, report)) {
-      to.state.hear(report);
+      to.state.observe(report);
       this.#noteHeard(to.state, report.member);
       this.#decide(to, to.state);
     }

@@ -24,37 +24,37 @@ describe("O06: forming a cluster", () => {
     const state = stateOfA();
     expect(state.decide()).toEqual({ kind: "wait", missing: ["b"], unpromised: [] });
     expect(state.promise).toBeNull();
-    state.hear({ member: b, ...unformed });
+    state.observe({ member: b, ...unformed });
     const genesis = genesisOf("t", [a, b]);
     expect(state.decide()).toEqual({ kind: "wait", missing: [], unpromised: ["b"] });
     expect(state.promise).toBe(genesis.clusterId);
-    state.hear({
+    state.observe({
       member: b,
       promise: genesisOf("t", [a, newB]).clusterId,
       genesis: null,
       members: null,
     });
     expect(state.decide()).toEqual({ kind: "wait", missing: [], unpromised: ["b"] });
-    state.hear({ member: b, promise: genesis.clusterId, genesis: null, members: null });
+    state.observe({ member: b, promise: genesis.clusterId, genesis: null, members: null });
     expect(state.decide()).toEqual({ kind: "form", genesis });
   });
 
   it("is not for a node that is none of the expected ones: it seeks, and promises nothing", () => {
     const state = stateOfA(["b", "c"]);
-    state.hear({ member: b, ...unformed });
-    state.hear({ member: member("c", newB.id), ...unformed });
+    state.observe({ member: b, ...unformed });
+    state.observe({ member: member("c", newB.id), ...unformed });
     expect(state.decide()).toEqual({ kind: "seek" });
     expect(state.promise).toBeNull();
     const genesis = genesisOf("t", [b, member("c", newB.id)]);
-    state.hear({ member: b, promise: null, genesis, members: null });
+    state.observe({ member: b, promise: null, genesis, members: null });
     expect(state.decide()).toMatchObject({ kind: "ask", clusterId: genesis.clusterId });
   });
 
   it("begins anew when a disk changes after a promise, and is not bound any more", () => {
     const state = stateOfA();
-    state.hear({ member: b, ...unformed });
+    state.observe({ member: b, ...unformed });
     state.decide();
-    state.hear({ member: newB, ...unformed });
+    state.observe({ member: newB, ...unformed });
     expect(state.decide()).toEqual({ kind: "reset", changedName: "b" });
     state.reset();
     expect(state.promise).toBeNull();
@@ -63,26 +63,26 @@ describe("O06: forming a cluster", () => {
 
   it("adopts a formed cluster that lists this very disk, whatever was promised", () => {
     const state = stateOfA();
-    state.hear({ member: newB, ...unformed });
+    state.observe({ member: newB, ...unformed });
     state.decide();
     const genesis = genesisOf("t", [a, b]);
-    state.hear({ member: b, promise: genesis.clusterId, genesis, members: null });
+    state.observe({ member: b, promise: genesis.clusterId, genesis, members: null });
     expect(state.decide()).toEqual({ kind: "adopt", genesis });
   });
 
   it("asks to join a cluster that knows its name with another disk, or not at all", () => {
-    const strangers = genesisOf("t", [member("a", newB.id), b]);
+    const unauthenticated = genesisOf("t", [member("a", newB.id), b]);
     const state = stateOfA();
-    state.hear({ member: b, promise: null, genesis: strangers, members: null });
+    state.observe({ member: b, promise: null, genesis: unauthenticated, members: null });
     expect(state.decide()).toEqual({
       kind: "ask",
-      clusterId: strangers.clusterId,
+      clusterId: unauthenticated.clusterId,
       registeredId: newB.id,
       members: ["a", "b"],
       heard: ["b"],
     });
     const without = genesisOf("t", [b]);
-    state.hear({ member: b, promise: null, genesis: without, members: null });
+    state.observe({ member: b, promise: null, genesis: without, members: null });
     expect(state.decide()).toEqual({
       kind: "ask",
       clusterId: without.clusterId,
@@ -97,8 +97,8 @@ describe("O06: forming a cluster", () => {
     const state = stateOfA(["a", "b", "c"]);
     const first = genesisOf("t", [a, b, c]);
     const second = genesisOf("u", [a, b, c]);
-    state.hear({ member: b, promise: null, genesis: first, members: null });
-    state.hear({ member: c, promise: null, genesis: second, members: null });
+    state.observe({ member: b, promise: null, genesis: first, members: null });
+    state.observe({ member: c, promise: null, genesis: second, members: null });
     expect(state.decide()).toEqual({
       kind: "conflict",
       clusterIds: [first.clusterId, second.clusterId].toSorted(),

@@ -55,13 +55,15 @@ describe("the peers of a node", () => {
   });
 
   it("are strangers when only the operator names them and there is a cluster that does not", () => {
-    const strangers = (table: DialTargets): string[] =>
+    const unauthenticated = (table: DialTargets): string[] =>
       table.targets().flatMap(({ name, isUnknownPeer }) => (isUnknownPeer ? [name] : []));
-    expect(strangers(new DialTargets(member("a"), [{ name: "c", address: "c:1" }]))).toEqual([]);
+    expect(unauthenticated(new DialTargets(member("a"), [{ name: "c", address: "c:1" }]))).toEqual(
+      [],
+    );
     const table = tableOf(["a", "b"], ["b", "c"]);
-    expect(strangers(table)).toEqual(["c"]);
+    expect(unauthenticated(table)).toEqual(["c"]);
     table.vouch("b", [hint("c")]);
-    expect(strangers(table)).toEqual([]);
+    expect(unauthenticated(table)).toEqual([]);
   });
 
   it("are not those who were removed, whatever one that left before them has said last", () => {

@@ -14,19 +14,19 @@ function said(digit: string): GossipIntroduction {
 }
 
 function listened(introductions: Introductions): (readonly IntroducedMember[])[] {
-  const told: (readonly IntroducedMember[])[] = [];
-  introductions.listen((members) => told.push(members));
-  return told;
+  const reported: (readonly IntroducedMember[])[] = [];
+  introductions.listen((members) => reported.push(members));
+  return reported;
 }
 
 describe("what members say of their gossip", () => {
   it("is told with every member but the node itself, once when it is the same", () => {
     const introductions = new Introductions(SELF.id);
     introductions.follow([SELF, SECOND, THIRD]);
-    const told = listened(introductions);
-    introductions.hear(SECOND, said("2"));
-    introductions.hear(SECOND, said("2"));
-    expect(told).toEqual([
+    const reported = listened(introductions);
+    introductions.observe(SECOND, said("2"));
+    introductions.observe(SECOND, said("2"));
+    expect(reported).toEqual([
       [
         { ...SECOND, introduction: null },
         { ...THIRD, introduction: null },
@@ -40,7 +40,7 @@ describe("what members say of their gossip", () => {
 
   it("counts for the disk that said it, and not for another one of the name", () => {
     const introductions = new Introductions(SELF.id);
-    introductions.hear({ id: "id-of-before", name: SECOND.name }, said("2"));
+    introductions.observe({ id: "id-of-before", name: SECOND.name }, said("2"));
     introductions.follow([SELF, SECOND]);
     expect(listened(introductions)).toEqual([[{ ...SECOND, introduction: null }]]);
   });
@@ -48,16 +48,16 @@ describe("what members say of their gossip", () => {
   it("goes with a member that is removed", () => {
     const introductions = new Introductions(SELF.id);
     introductions.follow([SELF, SECOND, THIRD]);
-    introductions.hear(SECOND, said("2"));
-    const told = listened(introductions);
+    introductions.observe(SECOND, said("2"));
+    const reported = listened(introductions);
     introductions.follow([SELF, THIRD]);
-    expect(told.at(-1)).toEqual([{ ...THIRD, introduction: null }]);
+    expect(reported.at(-1)).toEqual([{ ...THIRD, introduction: null }]);
   });
 
   it("is kept of so many names and no more", () => {
     const introductions = new Introductions(SELF.id);
     for (let at = 0; at < 300; at++)
-      introductions.hear({ id: `id-${at}`, name: `${at}` }, said("1"));
+      introductions.observe({ id: `id-${at}`, name: `${at}` }, said("1"));
     introductions.follow([
       { id: "id-0", name: "0" },
       { id: "id-299", name: "299" },

@@ -33,13 +33,13 @@ describe("a TLS handshake that failed", () => {
 
 describe("refusals of peers", () => {
   function desk(): {
-    told: PeerRefusal[];
+    reported: PeerRefusal[];
     logged: string[];
     desk: RefusalHandler;
     pass(ms: number): void;
   } {
     let nowMs = 0;
-    const told: PeerRefusal[] = [];
+    const reported: PeerRefusal[] = [];
     const logged: string[] = [];
     const log =
       (level: string) =>
@@ -50,12 +50,12 @@ describe("refusals of peers", () => {
       logger: { debug: log("debug"), info: log("info"), warn: log("warn"), error: log("error") },
       clock: { nowMs: () => nowMs, after: () => () => undefined },
       random: () => 0,
-      onRefused: (refusal) => told.push(refusal),
+      onRefused: (refusal) => reported.push(refusal),
     };
     const pass = (ms: number): void => {
       nowMs += ms;
     };
-    return { told, logged, desk: new RefusalHandler(ports, 1000), pass };
+    return { reported, logged, desk: new RefusalHandler(ports, 1000), pass };
   }
   const from = (remote: string) =>
     ({ side: "accepted", remote, peer: null, certificate: null }) as const;
@@ -63,25 +63,25 @@ describe("refusals of peers", () => {
   it("are all counted, and told once per host, reason and interval (S31)", () => {
     const it = desk();
     for (let port = 1; port <= 50; port++) {
-      it.desk.tell({ reason: "missing", text: "none" }, from(`10.0.0.1:${port}`));
+      it.desk.notify({ reason: "missing", text: "none" }, from(`10.0.0.1:${port}`));
     }
-    it.desk.tell({ reason: "expired", text: "over" }, from("10.0.0.1:60"));
-    it.desk.tell({ reason: "missing", text: "none" }, from("10.0.0.2:1"));
+    it.desk.notify({ reason: "expired", text: "over" }, from("10.0.0.1:60"));
+    it.desk.notify({ reason: "missing", text: "none" }, from("10.0.0.2:1"));
     expect(it.desk.counts.missing).toBe(51);
-    expect(it.told.map(({ reason, remote }) => `${reason} ${remote}`)).toEqual([
+    expect(it.reported.map(({ reason, remote }) => `${reason} ${remote}`)).toEqual([
       "missing 10.0.0.1:1",
       "expired 10.0.0.1:60",
       "missing 10.0.0.2:1",
     ]);
     it.pass(1000);
-    it.desk.tell({ reason: "missing", text: "none" }, from("10.0.0.1:99"));
-    expect(it.told.at(-1)?.suppressed).toBe(49);
+    it.desk.notify({ reason: "missing", text: "none" }, from("10.0.0.1:99"));
+    expect(it.reported.at(-1)?.suppressed).toBe(49);
     expect(it.logged).toHaveLength(4);
   });
 
   it("for this node's own certificate are errors: nobody else will mend them", () => {
     const it = desk();
-    it.desk.tell({ reason: "ownExpired", text: "over" }, from("10.0.0.1:1"));
+    it.desk.notify({ reason: "ownExpired", text: "over" }, from("10.0.0.1:1"));
     expect(it.logged).toEqual(["error ownExpired"]);
   });
 

@@ -28,7 +28,7 @@ export class MemberNode {
   readonly ended: MemberChange[] = [];
   priority = 50;
   anybody = false;
-  #hear: (request: JoinRequest) => void = () => undefined;
+  #observe: (request: JoinRequest) => void = () => undefined;
 
   constructor(cluster: MemberCluster, node: TestNode, name: string) {
     this.#cluster = cluster;
@@ -49,8 +49,8 @@ export class MemberNode {
     return this.node.replica.machine.members;
   }
 
-  hear(request: JoinRequest): void {
-    this.#hear(request);
+  observe(request: JoinRequest): void {
+    this.#observe(request);
   }
 
   /** Starts the service. As in production, a removed node stops. */
@@ -63,7 +63,7 @@ export class MemberNode {
       members: replica.members,
       links: {
         setMembers: (linked) => void (this.linked = linked),
-        onJoinRequest: (listener) => void (this.#hear = listener),
+        onJoinRequest: (listener) => void (this.#observe = listener),
         onRemoved: () => undefined,
         featureLevelOf: (id) => timers.levelOf(this.id, id),
       },
@@ -130,7 +130,7 @@ export class MemberCluster {
       const { priority: _none, ...record } = node.record();
       const request = { ...record, hasJoinToken: false };
       for (const other of this.nodes) {
-        if (other.isUp && other.table.get(other.id) !== undefined) other.hear(request);
+        if (other.isUp && other.table.get(other.id) !== undefined) other.observe(request);
       }
       if (node.table.get(node.id) === undefined) this.timers.after(KNOCK_MS, requestJoin);
     };

@@ -16,7 +16,7 @@ const LARGE = DEFAULT_LIMITS.uncheckedBytesMax;
 class NameGate implements RequestGate {
   readonly asked: string[] = [];
 
-  judge(argv: Argv, argumentCount: number): string | null {
+  evaluate(argv: Argv, argumentCount: number): string | null {
     const words = Array.from({ length: argv.count }, (_, index) => argv.latin1(index).slice(0, 8));
     this.asked.push(`${words.join(" ")} of ${argumentCount}`);
     return argv.count === 0 || words[0].startsWith("x") ? `no ${words[0] ?? "name"}` : null;

@@ -224,7 +224,7 @@ describe("the replicated state machine", () => {
   });
 
   it("tells scripts of MOVE what older members tell them, until all have several databases", () => {
-    const told = [DATABASES_LEVEL - 1, DATABASES_LEVEL].map((level) => {
+    const reported = [DATABASES_LEVEL - 1, DATABASES_LEVEL].map((level) => {
       const target = machine();
       target.members.raise(level, "1.2.3");
       const script = `redis.call('SET', 'k', 1)
@@ -232,7 +232,7 @@ describe("the replicated state machine", () => {
       return answers(target, entry(1, { commands: [["EVAL", script, "0"]] }));
     });
     const wrongCount = "-ERR Wrong number of args calling Redis command from script\r\n";
-    expect(told).toEqual([
+    expect(reported).toEqual([
       `*3\r\n-ERR This Redis command is not allowed from script\r\n${wrongCount}:1\r\n`,
       `*3\r\n:1\r\n${wrongCount}:1\r\n`,
     ]);

@@ -13,20 +13,20 @@ import { ShardState } from "../../../src/engine/shards/shard-state.ts";
 const BEGIN_MS = 1_800_000_000_000;
 
 let nowMs = BEGIN_MS;
-let told: string[] = [];
+let reported: string[] = [];
 let evaluator = new Evaluator({ nowMs: () => nowMs });
 
 beforeEach(() => {
   nowMs = BEGIN_MS;
-  told = [];
+  reported = [];
   evaluator = new Evaluator({ nowMs: () => nowMs });
   evaluator.changes.changeListener = {
     listens: true,
-    keyChanged: (buffer, start, end) => told.push(`changed ${text(buffer, start, end)}`),
+    keyChanged: (buffer, start, end) => reported.push(`changed ${text(buffer, start, end)}`),
     keyEvent: (buffer, start, end, _kind, event) =>
-      told.push(`${event} ${text(buffer, start, end)}`),
-    allChanged: () => told.push("all"),
-    stateReplaced: () => told.push("another state"),
+      reported.push(`${event} ${text(buffer, start, end)}`),
+    allChanged: () => reported.push("all"),
+    stateReplaced: () => reported.push("another state"),
   };
 });
 
@@ -37,7 +37,7 @@ function text(buffer: Uint8Array, start: number, end: number): string {
 /** Runs requests, and forgets what was told of them. */
 function given(...requests: readonly string[]): void {
   run(...requests);
-  told = [];
+  reported = [];
 }
 
 function run(...requests: readonly string[]): void {
@@ -69,10 +69,10 @@ describe("of a key whose time is up", () => {
     given("SET k v PX 10", "SET other v");
     nowMs += 11;
     run("GET k");
-    expect(told).toEqual([]);
+    expect(reported).toEqual([]);
     expect(sweep("k", "other", "never")).toBe(1);
     expect(sweep("k")).toBe(0);
-    expect(told).toEqual(["changed k", "expired k"]);
+    expect(reported).toEqual(["changed k", "expired k"]);
   });
 
   it.each([
@@ -88,7 +88,7 @@ describe("of a key whose time is up", () => {
     nowMs += 11;
     run(request);
     // What leaves it where it is leaves it to the leader.
-    expect(told).toEqual(then === null ? [] : ["changed k", "expired k", ...then]);
+    expect(reported).toEqual(then === null ? [] : ["changed k", "expired k", ...then]);
     expect(sweep("k")).toBe(then === null ? 1 : 0);
   });
 });
@@ -99,7 +99,7 @@ describe("of fields whose time is up", () => {
     given("HSET all a 1 b 2", "HPEXPIRE all 10 FIELDS 2 a b");
     nowMs += 11;
     sweep("some", "all", "some");
-    expect(told).toEqual([
+    expect(reported).toEqual([
       "changed some",
       "hexpired some",
       "changed all",
@@ -112,7 +112,7 @@ describe("of fields whose time is up", () => {
     given("HSET h a 1", "HPEXPIRE h 10 FIELDS 1 a");
     nowMs += 11;
     run("HSET h b 2");
-    expect(told).toEqual(["changed h", "hexpired h", "del h", "new h", "changed h", "hset h"]);
+    expect(reported).toEqual(["changed h", "hexpired h", "del h", "new h", "changed h", "hset h"]);
   });
 });
 
@@ -123,5 +123,5 @@ it("of keys that go because memory is short is told that they were evicted", () 
   const reader = removals(BatchKind.Eviction, "k", "old", "never");
   const options = { policy: "allkeys-lru", timeMs: nowMs, changes } as const;
   expect(applyEviction(keyspace, reader, { ...options, shards: new ShardState() })).toBe(1);
-  expect(told).toEqual(["changed k", "evicted k", "changed old", "expired old"]);
+  expect(reported).toEqual(["changed k", "evicted k", "changed old", "expired old"]);
 });

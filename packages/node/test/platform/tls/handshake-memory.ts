@@ -34,10 +34,10 @@ const COLLECTED_EVERY = 50;
 export async function memoryOfHandshakes(load: HandshakeLoad): Promise<number> {
   const server = start("server", load);
   try {
-    const target = (await told(server)) as Target;
+    const target = (await reported(server)) as Target;
     const clients = start("clients", target);
     try {
-      return (await told(server)) as number;
+      return (await reported(server)) as number;
     } finally {
       clients.kill();
     }
@@ -52,7 +52,7 @@ function start(side: "server" | "clients", options: HandshakeLoad | Target): Chi
   });
 }
 
-async function told(server: ChildProcess): Promise<unknown> {
+async function reported(server: ChildProcess): Promise<unknown> {
   const failed = once(server, "exit").then(() => {
     throw new Error("the server has ended: it did not see the certificates that it was shown");
   });

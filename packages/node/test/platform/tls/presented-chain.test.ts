@@ -47,7 +47,7 @@ describe("What the other side has shown", () => {
 
       const verdicts = (): unknown[] =>
         accepted.map((socket) => {
-          const { chain, refusal } = judge(socket, credentials);
+          const { chain, refusal } = evaluate(socket, credentials);
           const serial = chain[0]?.serialNumber ?? "";
           expect(BigInt(`0x${serial}`)).toBe(client.serial);
           return refusal?.reason ?? null;
@@ -75,7 +75,7 @@ describe("What the other side has shown", () => {
     const socket = connect({ port, host: "127.0.0.1", rejectUnauthorized: false });
     onTestFinished(() => void socket.destroy());
     const [serverSide] = (await accepted) as [TLSSocket];
-    expect(judge(serverSide, credentials).chain).toEqual([]);
+    expect(evaluate(serverSide, credentials).chain).toEqual([]);
     serverSide.destroy();
   });
 
@@ -86,8 +86,8 @@ describe("What the other side has shown", () => {
     const renewed = makeAuthority("Middle", { issuer: world.authority, keys: old.keys });
     const client = makeNode("client", renewed);
     const [first, second] = await shown(credentials, client, [old, renewed], 2);
-    expect(judge(first, credentials)).toMatchObject({ refusal: null, chain: { length: 3 } });
-    expect(judge(second, credentials).refusal).toBeNull();
+    expect(evaluate(first, credentials)).toMatchObject({ refusal: null, chain: { length: 3 } });
+    expect(evaluate(second, credentials).refusal).toBeNull();
     for (const socket of [first, second]) socket.destroy();
   });
 
@@ -103,7 +103,7 @@ describe("What the other side has shown", () => {
   });
 });
 
-function judge(socket: TLSSocket, credentials: LiveCredentials): VerifiedChain {
+function evaluate(socket: TLSSocket, credentials: LiveCredentials): VerifiedChain {
   return checkPresented(socket, (chain) =>
     credentials.current().verify(chain, "client", Date.now()),
   );

@@ -140,8 +140,8 @@ describe("A revocation list that others wrote (S35)", () => {
     const list = makeList(root, { number, nextUpdateMs: Date.now() - 1000 });
     const world = new CredentialWorld(root);
     await world.open("peers", { files: { ...world.files, crlFile: world.write("ca.crl", list) } });
-    const told = world.eventsOf("expired").map(({ ending }) => ending.name);
-    expect(told).toEqual([`revocation list number ${number}`]);
+    const reported = world.eventsOf("expired").map(({ ending }) => ending.name);
+    expect(reported).toEqual([`revocation list number ${number}`]);
     if (hasOpenssl) expect(opensslListNumber(list)).toBe(number);
   });
 

@@ -24,8 +24,8 @@ export class SearchedDocuments extends Asked {
     super({ nowMs: () => clock.nowMs });
     this.clock = clock;
     const { evaluator } = this;
-    const news = new KeyEvents();
-    evaluator.changes.changeListener = news;
+    const keyEvents = new KeyEvents();
+    evaluator.changes.changeListener = keyEvents;
     this.indexes = new DocumentIndexes({
       state: {
         keyspace: evaluator.keyspace,
@@ -33,7 +33,7 @@ export class SearchedDocuments extends Asked {
         ceilingBytes: () => this.ceilingBytes,
         mayBlock: () => undefined,
       },
-      news,
+      keyEvents,
       logger: silentLogger,
       limits,
       loop,

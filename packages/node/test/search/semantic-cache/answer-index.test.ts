@@ -65,9 +65,9 @@ describe("The index of answers", () => {
     const { book, threads } = makeLocal();
     book.write(SHOP, "1", [1, 0]);
     expect(book.index.knownCacheEntries).toBe(0);
-    expect(book.news.listens).toBe(false);
+    expect(book.keyEvents.listens).toBe(false);
     await book.index.ready();
-    expect(book.news.listens).toBe(true);
+    expect(book.keyEvents.listens).toBe(true);
     expect(book.index.knownCacheEntries).toBe(1);
     expect(threads).toHaveLength(1);
   });
@@ -97,7 +97,7 @@ describe("The index of answers", () => {
     const { book } = makeLocal();
     book.run("SET", "other", "value");
     book.index.beginIfMany(Math.random);
-    expect(book.news.listens).toBe(false);
+    expect(book.keyEvents.listens).toBe(false);
     book.write(SHOP, "1", [1, 0]);
     book.index.beginIfMany(Math.random);
     await until(() => book.index.knownCacheEntries === 1);
@@ -268,7 +268,7 @@ describe("The index of answers", () => {
     await book.index.close();
     await expect(search).rejects.toMatchObject({ code: "CLOSED" });
     await expect(book.index.ready()).rejects.toMatchObject({ code: "CLOSED" });
-    expect(book.news.listens).toBe(false);
+    expect(book.keyEvents.listens).toBe(false);
   });
 
   it("is not led astray by an answer that takes the place of another one in its table", async () => {

@@ -24,16 +24,16 @@ export interface BookOptions {
 export class IndexedCache {
   nowMs = 1_700_000_000_000;
   readonly evaluator: Evaluator = new Evaluator({ nowMs: () => this.nowMs });
-  readonly news: KeyEvents = new KeyEvents();
+  readonly keyEvents: KeyEvents = new KeyEvents();
   readonly warnings: string[] = [];
   readonly index: SemanticCacheIndex;
 
   constructor({ limits = {}, ...others }: BookOptions = {}) {
-    this.evaluator.changes.changeListener = this.news;
+    this.evaluator.changes.changeListener = this.keyEvents;
     const note = (_fields: unknown, message: string): void => void this.warnings.push(message);
     this.index = new SemanticCacheIndex({
       state: this,
-      news: this.news,
+      keyEvents: this.keyEvents,
       logger: { ...silentLogger, warn: note, error: note },
       // Send even small namespaces to the worker, unless a test overrides this.
       limits: { nearNumbersMax: 0, ...limits },
@@ -81,7 +81,7 @@ export class IndexedCache {
       );
     }
     evaluator.keyspace.observer = evaluator.changes;
-    if (this.news.listens) this.news.stateReplaced();
+    if (this.keyEvents.listens) this.keyEvents.stateReplaced();
   }
 
   /** Removes expired keys, as the leader would. */

@@ -121,12 +121,12 @@ describe("The index follows the keyspace", () => {
     sets = new SearchedSets({ missingMsMax: 0 });
     for (const remove of [() => sets.run("DEL", "set"), () => sets.replaceState()]) {
       fill(40);
-      expect(sets.news.listens).toBe(false);
+      expect(sets.keyEvents.listens).toBe(false);
       await nearestToRight();
-      expect(sets.news.listens).toBe(true);
+      expect(sets.keyEvents.listens).toBe(true);
       remove();
       await expect.poll(() => sets.index.setCount).toBe(0);
-      expect(sets.news.listens).toBe(false);
+      expect(sets.keyEvents.listens).toBe(false);
     }
   });
 });

@@ -17,13 +17,13 @@ export class SearchedSets {
   readonly evaluator: Evaluator = new Evaluator({ nowMs: () => 1 });
   /** Stands in for the current worker thread. */
   vectors: LocalVectors = new LocalVectors();
-  readonly news: KeyEvents = new KeyEvents();
+  readonly keyEvents: KeyEvents = new KeyEvents();
   readonly index: ElementIndex;
 
   constructor(limits: Partial<ElementIndexLimits> = {}, loop: EventLoop = countedLoop()) {
     this.index = new ElementIndex({
       state: this,
-      news: this.news,
+      keyEvents: this.keyEvents,
       logger: silentLogger,
       limits: { costAtOnceMax: 0, ...limits },
       loop,
@@ -32,7 +32,7 @@ export class SearchedSets {
         return this.vectors.worker;
       },
     });
-    this.evaluator.changes.changeListener = this.news;
+    this.evaluator.changes.changeListener = this.keyEvents;
     this.evaluator.elements = this.index;
   }
 
@@ -62,7 +62,7 @@ export class SearchedSets {
   /** Replaces the state as an empty snapshot would. */
   replaceState(): void {
     this.evaluator.keyspace = new Keyspace({ hashSeed: 7 });
-    this.news.stateReplaced();
+    this.keyEvents.stateReplaced();
   }
 }
 

@@ -57,34 +57,36 @@ test("changes that come one by one go over together, and at once with a search",
 
 test("linking gives way while vectors come in, until many wait or somebody searches", () => {
   const busy = { tookMs: 1, sinceChangeMs: 0, waitingBytes: 0, othersAreBusy: false };
-  const pace = new LinkingThrottle();
-  expect(pace.pauseMs(busy)).toBe(LINKING.busyPauses);
-  expect(pace.pauseMs({ ...busy, sinceChangeMs: LINKING.busyMs })).toBe(0);
-  expect(pace.pauseMs({ ...busy, waitingBytes: LINKING.waitingBytesMax - 1 })).toBeGreaterThan(0);
-  expect(pace.pauseMs({ ...busy, waitingBytes: LINKING.waitingBytesMax })).toBe(0);
-  pace.searched(0.5);
-  const pauses = Array.from({ length: LINKING.searchShare }, () => pace.pauseMs(busy));
+  const throttle = new LinkingThrottle();
+  expect(throttle.pauseMs(busy)).toBe(LINKING.busyPauses);
+  expect(throttle.pauseMs({ ...busy, sinceChangeMs: LINKING.busyMs })).toBe(0);
+  expect(throttle.pauseMs({ ...busy, waitingBytes: LINKING.waitingBytesMax - 1 })).toBeGreaterThan(
+    0,
+  );
+  expect(throttle.pauseMs({ ...busy, waitingBytes: LINKING.waitingBytesMax })).toBe(0);
+  throttle.searched(0.5);
+  const pauses = Array.from({ length: LINKING.searchShare }, () => throttle.pauseMs(busy));
   expect(pauses.filter((ms) => ms === 0)).toHaveLength(LINKING.searchShare / 2);
-  pace.searched(1e9);
-  expect(pace.pauseMs({ ...busy, tookMs: LINKING.paidMsMax + 1 })).toBeGreaterThan(0);
+  throttle.searched(1e9);
+  expect(throttle.pauseMs({ ...busy, tookMs: LINKING.paidMsMax + 1 })).toBeGreaterThan(0);
 });
 
 test("linking gives way to a node that is busy, however many wait, until somebody searches", () => {
   const waitingBytes = LINKING.waitingBytesMax;
   const step = { tookMs: 1, sinceChangeMs: LINKING.busyMs, waitingBytes, othersAreBusy: true };
-  const pace = new LinkingThrottle();
-  expect(pace.pauseMs(step)).toBe(LINKING.pauseMsMax);
-  pace.searched(1);
-  expect(pace.pauseMs(step)).toBe(0);
+  const throttle = new LinkingThrottle();
+  expect(throttle.pauseMs(step)).toBe(LINKING.pauseMsMax);
+  throttle.searched(1);
+  expect(throttle.pauseMs(step)).toBe(0);
 });
 
 test("linking gives way as much to a node that is busy with new vectors, until many wait", () => {
   const step = { tookMs: 1, sinceChangeMs: 0, waitingBytes: 0, othersAreBusy: true };
-  const pace = new LinkingThrottle();
-  expect(pace.pauseMs(step)).toBe(LINKING.pauseMsMax);
-  expect(pace.pauseMs({ ...step, waitingBytes: LINKING.waitingBytesMax })).toBe(0);
-  pace.searched(1);
-  expect(pace.pauseMs(step)).toBe(0);
+  const throttle = new LinkingThrottle();
+  expect(throttle.pauseMs(step)).toBe(LINKING.pauseMsMax);
+  expect(throttle.pauseMs({ ...step, waitingBytes: LINKING.waitingBytesMax })).toBe(0);
+  throttle.searched(1);
+  expect(throttle.pauseMs(step)).toBe(0);
 });
 
 test("`pauseMsMax`: linking goes on soon after the machine stood still in a step", () => {

@@ -75,8 +75,8 @@ describe("A full disk", () => {
     const records = recordsOnDisk(dataDirectory);
     expectUnbroken(records);
     const notes = records.filter(({ action }) => action === "test.note").length;
-    const told = records.filter(({ action }) => action === "audit.dropped");
-    const counted = told.reduce((sum, record) => sum + (record["count"] as number), 0);
+    const reported = records.filter(({ action }) => action === "audit.dropped");
+    const counted = reported.reduce((sum, record) => sum + (record["count"] as number), 0);
     expect(counted).toBe(trail.status().dropped);
     expect(counted).toBeGreaterThanOrEqual(100 - notes);
   });

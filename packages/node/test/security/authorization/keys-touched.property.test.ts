@@ -93,7 +93,7 @@ class WatchedKeyspace {
 /** Tells of each key under which a room makes a collection. */
 function watchMake<Room extends { make(key: ByteRange, nowMs: number): EntryRef }>(
   room: Room,
-  tell: (key: ByteRange) => void,
+  notify: (key: ByteRange) => void,
 ): Room {
   return new Proxy<Room>(room, {
     get: (target, name) => {
@@ -101,7 +101,7 @@ function watchMake<Room extends { make(key: ByteRange, nowMs: number): EntryRef 
       if (typeof value !== "function") return value;
       if (name !== "make") return value.bind(target) as unknown;
       return (key: ByteRange, nowMs: number): EntryRef => {
-        tell(key);
+        notify(key);
         return target.make(key, nowMs);
       };
     },

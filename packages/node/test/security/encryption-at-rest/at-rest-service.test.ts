@@ -57,8 +57,10 @@ describe("switching encryption on for a node that has data", () => {
       failure: "the disk is gone",
       isRewriting: true,
     });
-    const told = world.logged.filter((message) => message.includes("could not be re-encrypted"));
-    expect(told).toHaveLength(1);
+    const reported = world.logged.filter((message) =>
+      message.includes("could not be re-encrypted"),
+    );
+    expect(reported).toHaveLength(1);
     world.disk.failure = null;
     await vi.advanceTimersByTimeAsync(LONG_MS);
     expect(world.service.status()).toMatchObject({ failure: null, isRewriting: false });

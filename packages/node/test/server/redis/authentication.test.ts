@@ -357,10 +357,10 @@ describe("the audit trail", () => {
       "connection.revoked",
       "acl.deluser",
     ]);
-    const told = JSON.stringify(test.access.events);
-    expect(told).not.toContain("secret-pw");
-    expect(told).not.toContain("wrong-pw");
-    expect(told).not.toMatch(/pbkdf2-sha256\$/);
+    const reported = JSON.stringify(test.access.events);
+    expect(reported).not.toContain("secret-pw");
+    expect(reported).not.toContain("wrong-pw");
+    expect(reported).not.toMatch(/pbkdf2-sha256\$/);
   });
 
   it("that is set to block stops logins and changes while it can not be written (S52)", async () => {

@@ -63,6 +63,6 @@ it("a dangerous command of a script is in the audit trail once, however often it
   const script = "for i = 1, 100 do redis.call('keys', 'x') end";
   for (let count = 0; count < 2; count++) await client.ask("EVAL", script, "0");
   expect(await calls(client)).toMatchObject({ keys: 200, eval: 2 });
-  const told = test.access.events.filter((event) => JSON.stringify(event).includes('"keys"'));
-  expect(told).toHaveLength(2);
+  const reported = test.access.events.filter((event) => JSON.stringify(event).includes('"keys"'));
+  expect(reported).toHaveLength(2);
 });

@@ -90,7 +90,7 @@ describe("An intermediate authority that is named as trusted", () => {
       for (const each of [socket, other]) each.destroy();
       server.close();
     });
-    expect([socket, other].map((each) => gate.judge(each).refusal)).toEqual([null, null]);
+    expect([socket, other].map((each) => gate.evaluate(each).refusal)).toEqual([null, null]);
   });
 });
 

@@ -3,7 +3,7 @@ import { KeyEvent } from "../../../src/engine/commands/key-event.ts";
 import { KeyEvents, type KeyListener } from "../../../src/server/redis/key-events.ts";
 
 test("keys are told to those who listen, as long as they do", () => {
-  const news = new KeyEvents();
+  const keyEvents = new KeyEvents();
   const heard: string[] = [];
   const bytes = Buffer.from("a key");
   const listener = (name: string): KeyListener => ({
@@ -17,18 +17,18 @@ test("keys are told to those who listen, as long as they do", () => {
   });
   const first = listener("first");
   const second = listener("second");
-  expect(news.listens).toBe(false);
-  news.listen(first);
-  news.listen(second);
-  news.listen(first);
-  news.keyChanged(bytes, 2, 5, KeyEvent.String, 3);
-  news.keyEvent(bytes, 2, 5, KeyEvent.String, "set", 3);
-  news.leave(first);
-  expect(news.listens).toBe(true);
-  news.allChanged(7);
-  news.stateReplaced();
-  news.leave(second);
-  expect(news.listens).toBe(false);
+  expect(keyEvents.listens).toBe(false);
+  keyEvents.listen(first);
+  keyEvents.listen(second);
+  keyEvents.listen(first);
+  keyEvents.keyChanged(bytes, 2, 5, KeyEvent.String, 3);
+  keyEvents.keyEvent(bytes, 2, 5, KeyEvent.String, "set", 3);
+  keyEvents.leave(first);
+  expect(keyEvents.listens).toBe(true);
+  keyEvents.allChanged(7);
+  keyEvents.stateReplaced();
+  keyEvents.leave(second);
+  expect(keyEvents.listens).toBe(false);
   expect(heard).toEqual([
     "first 3:key",
     "second 3:key",
@@ -40,16 +40,16 @@ test("keys are told to those who listen, as long as they do", () => {
 });
 
 test("who stops listening while it is told keeps nobody from hearing", () => {
-  const news = new KeyEvents();
+  const keyEvents = new KeyEvents();
   let heard = 0;
   const leaving: KeyListener = {
     keyChanged: () => undefined,
     keyEvent: () => undefined,
-    allChanged: () => news.leave(leaving),
+    allChanged: () => keyEvents.leave(leaving),
     stateReplaced: () => undefined,
   };
-  news.listen(leaving);
-  news.listen({ ...leaving, allChanged: () => heard++ });
-  news.allChanged(null);
+  keyEvents.listen(leaving);
+  keyEvents.listen({ ...leaving, allChanged: () => heard++ });
+  keyEvents.allChanged(null);
   expect(heard).toBe(1);
 });

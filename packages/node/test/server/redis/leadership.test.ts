@@ -31,7 +31,7 @@ describe("FAILOVER", () => {
     const { ask, server } = await started();
     expect(await ask("FAILOVER")).toBe("+OK\r\n");
     expect(server.replica.leadership.asked).toEqual([
-      { wish: { kind: "transfer", target: null }, until: "accepted", timeoutMs: 10_000 },
+      { operation: { kind: "transfer", target: null }, until: "accepted", timeoutMs: 10_000 },
     ]);
   });
 
@@ -39,14 +39,14 @@ describe("FAILOVER", () => {
     const { ask, server } = await started();
     expect(await ask("failover", "TO", "10.0.0.2", "6379", "TIMEOUT", "500")).toBe("+OK\r\n");
     expect(server.replica.leadership.asked).toEqual([
-      { wish: { kind: "transfer", target: OTHER.id }, until: "accepted", timeoutMs: 500 },
+      { operation: { kind: "transfer", target: OTHER.id }, until: "accepted", timeoutMs: 500 },
     ]);
   });
 
   it("cancels with ABORT", async () => {
     const { ask, server } = await started();
     expect(await ask("FAILOVER", "ABORT")).toBe("+OK\r\n");
-    expect(server.replica.leadership.asked[0]?.wish).toEqual({ kind: "cancel" });
+    expect(server.replica.leadership.asked[0]?.operation).toEqual({ kind: "cancel" });
     server.replica.leadership.outcome = "nothing";
     expect(await ask("FAILOVER", "ABORT")).toBe("-ERR No failover in progress.\r\n");
   });
@@ -106,7 +106,7 @@ describe("FERRITE.LEADER", () => {
     client.send("FERRITE.LEADER TRANSFER node-b");
     await until(() => server.replica.leadership.waiting.length === 1);
     expect(server.replica.leadership.asked[0]).toMatchObject({
-      wish: { kind: "transfer", target: OTHER.id },
+      operation: { kind: "transfer", target: OTHER.id },
       until: "moved",
     });
     expect(client.receivedBytes).toBe(0);
@@ -140,7 +140,7 @@ describe("FERRITE.LEADER", () => {
     const { ask, server } = await started();
     expect(await ask("FERRITE.LEADER", "STEPDOWN")).toBe("+OK\r\n");
     expect(await ask("FERRITE.LEADER", "CANCEL")).toBe("+OK\r\n");
-    expect(server.replica.leadership.asked.map(({ wish }) => wish.kind)).toEqual([
+    expect(server.replica.leadership.asked.map(({ operation }) => operation.kind)).toEqual([
       "stepDown",
       "cancel",
     ]);

@@ -53,7 +53,7 @@ describe.each(["TCP", "TLS"])("over %s", (way) => {
     expect(test.warnings).toEqual([]);
   });
 
-  it("who takes nothing for unreadPatienceMs meets that limit", async () => {
+  it("who takes nothing for unreadRepliesMsMax meets that limit", async () => {
     const { test, pass } = await behind(GETS, TIGHT);
     await until(() => pass(2_000) === 0);
     expect(test.warnings).toEqual(CLOSED);

@@ -30,7 +30,7 @@ async function startHeld(): Promise<{ readonly test: TestServer; readonly index:
       // No set is so small that it is looked through at once.
       const limits = { costAtOnceMax: 0 };
       made.push(
-        new HeldIndex({ state, news: new KeyEvents(), limits, logger: collectingLogger([]) }),
+        new HeldIndex({ state, keyEvents: new KeyEvents(), limits, logger: collectingLogger([]) }),
       );
       return made[0];
     },

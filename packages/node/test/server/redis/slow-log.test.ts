@@ -73,14 +73,14 @@ describe("SLOWLOG", () => {
   it("has the words of a read with a large answer, and not those of who is told something before that", async () => {
     const config = { ...EVERYTHING, trackingKeysMax: 1 };
     const test = await startTestServer({ config, limits: { outputChunkBytes: 64 } });
-    const [client, told] = [await test.connect(), await test.connect()];
+    const [client, reported] = [await test.connect(), await test.connect()];
     await client.ask("XADD", "s", "1-1", "f", "v".repeat(100));
-    for (const one of [client, told]) one.send("HELLO 3", "CLIENT TRACKING on");
-    told.send("GET its");
+    for (const one of [client, reported]) one.send("HELLO 3", "CLIENT TRACKING on");
+    reported.send("GET its");
     await until(() => test.server.tracking.keyCount === 1);
     client.send("CLIENT PAUSE 100000");
     await until(() => test.server.pause.isOn);
-    told.send("AUTH default canary");
+    reported.send("AUTH default canary");
     await until(() => [...test.server.clients()].some(({ isBlocked }) => isBlocked));
     client.send("CLIENT UNPAUSE", "GET own", "XREAD BLOCK 0 STREAMS s 0");
     await until(() =>

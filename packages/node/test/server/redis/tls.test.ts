@@ -353,8 +353,8 @@ describe("what is not TLS, and TLS where there is none", () => {
       const attempt = RawClient.connectTls(test.port, { ...alice, maxVersion: version });
       await expect(attempt).rejects.toMatchObject({ code: "ERR_SSL_WRONG_VERSION_NUMBER" });
     }
-    const told = test.warnings.filter((text) => text.includes("port without TLS"));
-    expect(told).toHaveLength(1);
+    const reported = test.warnings.filter((text) => text.includes("port without TLS"));
+    expect(reported).toHaveLength(1);
     expect(test.server.counters.protocolErrors).toBe(2);
   });
 

@@ -5,7 +5,7 @@ import { UnreadRequestGate } from "../../../src/server/redis/connection/unread-r
 
 const table = createCommandTable();
 
-function judge(words: readonly string[], argumentCount: number): string | null {
+function evaluate(words: readonly string[], argumentCount: number): string | null {
   const refuse = (command: { readonly name: string }): string | null =>
     command.name === "get" ? null : `NOPERM ${command.name}`;
   const argv = new Argv();
@@ -15,33 +15,33 @@ function judge(words: readonly string[], argumentCount: number): string | null {
     argv.push(at, at + word.length);
     at += word.length;
   }
-  return new UnreadRequestGate(table, refuse).judge(argv, argumentCount);
+  return new UnreadRequestGate(table, refuse).evaluate(argv, argumentCount);
 }
 
 describe("A large request of which only the beginning is here (S20, S23)", () => {
   it("is let in when its command may be run", () => {
-    expect(judge(["GET"], 2)).toBeNull();
+    expect(evaluate(["GET"], 2)).toBeNull();
   });
 
   it("is refused when its command may not be run, without looking at its arguments", () => {
-    expect(judge(["SeT"], 3)).toBe("NOPERM set");
-    expect(judge(["set", "key"], 3)).toBe("NOPERM set");
-    expect(judge(["client", "KILL"], 4)).toBe("NOPERM client|kill");
+    expect(evaluate(["SeT"], 3)).toBe("NOPERM set");
+    expect(evaluate(["set", "key"], 3)).toBe("NOPERM set");
+    expect(evaluate(["client", "KILL"], 4)).toBe("NOPERM client|kill");
   });
 
   it("is refused first for being no command, then for its number of arguments, as one that is here", () => {
-    expect(judge(["nonsense"], 2)).toBe(
+    expect(evaluate(["nonsense"], 2)).toBe(
       "ERR unknown command 'nonsense', with args beginning with: ",
     );
-    expect(judge([], 1)).toBe("ERR unknown command '', with args beginning with: ");
-    expect(judge(["set"], 2)).toBe("ERR wrong number of arguments for 'set' command");
-    expect(judge(["client", "nonsense"], 3)).toBe(
+    expect(evaluate([], 1)).toBe("ERR unknown command '', with args beginning with: ");
+    expect(evaluate(["set"], 2)).toBe("ERR wrong number of arguments for 'set' command");
+    expect(evaluate(["client", "nonsense"], 3)).toBe(
       "ERR unknown subcommand 'nonsense'. Try CLIENT HELP.",
     );
   });
 
   it("is refused when the name of its sub-command is what is large", () => {
-    expect(judge(["client"], 3)).toBe("ERR unknown subcommand. Try CLIENT HELP.");
-    expect(judge(["command"], 2)).toBe("ERR unknown subcommand. Try COMMAND HELP.");
+    expect(evaluate(["client"], 3)).toBe("ERR unknown subcommand. Try CLIENT HELP.");
+    expect(evaluate(["command"], 2)).toBe("ERR unknown subcommand. Try COMMAND HELP.");
   });
 });

@@ -14,7 +14,7 @@ const ENDS = { address: "127.0.0.1:1", localAddress: "127.0.0.1:2", origin: "loo
 const KEYS = ["a", "b", "c"];
 const INVALIDATIONS = /invalidate\r\n\*\d\r\n(?:\$1\r\n[a-c]\r\n)+/g;
 
-const told = (key: string): string => `>2\r\n$10\r\ninvalidate\r\n*1\r\n$1\r\n${key}\r\n`;
+const reported = (key: string): string => `>2\r\n$10\r\ninvalidate\r\n*1\r\n$1\r\n${key}\r\n`;
 
 class Sockets {
   readonly writes: string[] = [];
@@ -155,7 +155,7 @@ it("a pipeline that changes what it reads is answered in one write", async () =>
   sockets.test.replica.commit();
   await sockets.pongs(1);
   expect(sockets.writes).toEqual([
-    `+OK\r\n${told("a")}$1\r\n1\r\n+OK\r\n${told("a")}$1\r\n2\r\n+PONG\r\n`,
+    `+OK\r\n${reported("a")}$1\r\n1\r\n+OK\r\n${reported("a")}$1\r\n2\r\n+PONG\r\n`,
   ]);
 });
 
@@ -198,7 +198,7 @@ it("who waits for another node to count receivers is told at once, and again beh
   expect(sockets.toldBefore("a", "700")).toBe(1);
   there.goOn();
   await sockets.pongs(2);
-  expect(sockets.writes.at(-1)).toBe(`:0\r\n$3\r\nold\r\n+PONG\r\n${told("a")}`);
+  expect(sockets.writes.at(-1)).toBe(`:0\r\n$3\r\nold\r\n+PONG\r\n${reported("a")}`);
 });
 
 it.each([

@@ -8,9 +8,9 @@ const text = fc.string({ unit: fc.constantFrom("a", "b", "\xff"), maxLength: 3 }
 const newClient = (): ClientView => ({ tracking: { isNoLoop: true } }) as ClientView;
 
 function errorTextOf(prefixes: Prefixes): Map<ClientView, Invalidation> {
-  const told = new Map<ClientView, Invalidation>();
-  prefixes.tell((client, invalidation) => told.set(client, invalidation));
-  return told;
+  const reported = new Map<ClientView, Invalidation>();
+  prefixes.notify((client, invalidation) => reported.set(client, invalidation));
+  return reported;
 }
 
 it("who has stayed is told once of exactly the keys that begin with its prefix", () => {
@@ -22,11 +22,11 @@ it("who has stayed is told once of exactly the keys that begin with its prefix",
       for (const { client, prefix } of all) prefixes.add(client, prefix);
       for (const { client, prefix, stays } of all) if (!stays) prefixes.remove(client, [prefix]);
       for (const key of keys) prefixes.changed(key, null);
-      const told = errorTextOf(prefixes);
+      const reported = errorTextOf(prefixes);
       for (const { client, prefix, stays } of all) {
         const own = keys.filter((key) => stays && key.startsWith(prefix)).toSorted();
         const expected = own.length === 0 ? undefined : new Invalidation(own);
-        expect(told.get(client)?.push).toEqual(expected?.push);
+        expect(reported.get(client)?.push).toEqual(expected?.push);
       }
       const kept = new Set(all.filter(({ stays }) => stays).map(({ prefix }) => prefix));
       expect(prefixes.count).toBe(kept.size);
@@ -41,8 +41,8 @@ it("with NOLOOP all who have written nothing share one message", () => {
   for (const client of [writer, one, other]) prefixes.add(client, "");
   prefixes.changed("a", writer);
   prefixes.changed("b", null);
-  const told = errorTextOf(prefixes);
-  expect(told.get(writer)?.push).toEqual(new Invalidation(["b"]).push);
-  expect(told.get(one)?.push).toEqual(new Invalidation(["a", "b"]).push);
-  expect(told.get(other)).toBe(told.get(one));
+  const reported = errorTextOf(prefixes);
+  expect(reported.get(writer)?.push).toEqual(new Invalidation(["b"]).push);
+  expect(reported.get(one)?.push).toEqual(new Invalidation(["a", "b"]).push);
+  expect(reported.get(other)).toBe(reported.get(one));
 });

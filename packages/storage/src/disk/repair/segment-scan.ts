@@ -68,7 +68,7 @@ export function scanCorruptSegments(
       files.findLastIndex((file) => file.header?.resetsLog),
     ),
   );
-  const reader = new SurveyReader(live, report);
+  const reader = new ScanReader(live, report);
   for (const [i, file] of live.entries()) {
     reader.read(file, live[i - 1] ?? null, live[i + 1] ?? null);
   }
@@ -118,7 +118,7 @@ function openFile(fileSystem: FileSystem, options: LogOptions, number: number): 
   }
 }
 
-class SurveyReader {
+class ScanReader {
   readonly #report: Report;
   /** The salts of all segments, because a misdirected record has the salt of the segment that it was meant for. */
   readonly #salts: readonly number[];

@@ -14,7 +14,7 @@ export function accessPorts(table: CommandTable): AccessPorts {
   const request = newAccessRequest();
   return {
     newUsers: () => createUserTable(catalogue),
-    judge: (user, command, argv, database) => {
+    evaluate: (user, command, argv, database) => {
       filler.fill(command, argv, database, request);
       return user.check(request);
     },

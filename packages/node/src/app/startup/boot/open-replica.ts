@@ -195,7 +195,7 @@ function createTicker({ config, logger }: OpenReplicaOptions, failStop: FailStop
       const timer = setTimeout(() => failStop.run(run), delayMs);
       return () => clearTimeout(timer);
     },
-    rang: (lateMs) => standstills.rang(lateMs),
+    fired: (lateMs) => standstills.fired(lateMs),
   });
 }
 

@@ -31,7 +31,7 @@ export class StallLogger {
   }
 
   /** Called whenever the tick timer fires, with its delay. */
-  rang(lateMs: number): void {
+  fired(lateMs: number): void {
     const { logger, electionTimeoutMs, monotonicMs, processorMs } = this.#options;
     const beforeMs = this.#processorMs;
     this.#processorMs = processorMs();

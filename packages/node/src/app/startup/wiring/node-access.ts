@@ -57,7 +57,7 @@ export interface NodeAccessOptions {
   readonly logger: ServerLogger;
   readonly clients: () => Iterable<ClientView>;
   /** The number of connections that still have to authenticate. */
-  readonly strangers: () => number;
+  readonly unauthenticated: () => number;
   /** Called when the check of a client's login begins and ends. */
   readonly checking: (client: ClientView, begins: boolean) => void;
 }
@@ -273,7 +273,7 @@ export class NodeAccess {
       delayedAddresses: () => this.throttle.delayedAddresses,
       hashingQueue: () => this.hashing.waiting,
       hashingRestarts: () => this.hashing.restarts,
-      unauthenticatedClients: this.#options.strangers,
+      unauthenticatedClients: this.#options.unauthenticated,
     };
   }
 

@@ -13,7 +13,7 @@ const REFRESH_INTERVAL_MS = 1000;
 
 export function startDocumentIndexes(
   replica: Replica,
-  news: KeyEvents,
+  keyEvents: KeyEvents,
   logger: ServerLogger,
   parts: Parts,
 ): DocumentIndexes {
@@ -27,7 +27,7 @@ export function startDocumentIndexes(
       ceilingBytes: () => writeCeiling(replica.eviction.limits.own, memory),
       mayBlock: () => replica.busy.commandBegins(),
     },
-    news,
+    keyEvents,
     logger,
   });
   const stopRefreshing = everyInterval(REFRESH_INTERVAL_MS, () => documents.refresh());

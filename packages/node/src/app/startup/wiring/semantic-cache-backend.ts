@@ -64,7 +64,7 @@ export function semanticCacheBackend(server: RespServer): SemanticCacheBackend {
     mayRead(name, key) {
       const user = server.guard.users().get(name);
       if (user === undefined) return false;
-      const judgement = server.access.judge(user, [Buffer.from("get"), Buffer.from(key)]);
+      const judgement = server.access.evaluate(user, [Buffer.from("get"), Buffer.from(key)]);
       return judgement.kind === "judged" && judgement.verdict === Verdict.Allowed;
     },
     isCatchingUp: () => server.replica.isCatchingUp(),

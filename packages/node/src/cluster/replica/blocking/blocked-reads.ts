@@ -113,11 +113,11 @@ export class BlockedReads implements AwaitedReads {
     for (const key of this.#byKey.keys()) this.#ready.add(key);
   }
 
-  serve(pace: ApplyTimeSlice | null): boolean {
+  serve(throttle: ApplyTimeSlice | null): boolean {
     const wasInterrupted = this.#serving !== null;
     const serving = (this.#serving ??= this.#serveReady());
     for (let count = 1; serving.next().done !== true; count++) {
-      if (count >= SERVED_AT_ONCE_MIN && pace?.isOver() === true) return false;
+      if (count >= SERVED_AT_ONCE_MIN && throttle?.isOver() === true) return false;
     }
     this.#serving = null;
     // Fires the postponed timeouts now, because the next tick may find serving interrupted again.

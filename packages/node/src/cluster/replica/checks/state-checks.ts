@@ -122,7 +122,7 @@ export class StateChecks implements StateChecksView {
     const nowMs = this.#ports.monotonicMs();
     this.#writeAlarms();
     const open = this.#open;
-    if (open !== null && !open.isReported && nowMs >= open.endsAtMs) this.#tell(open);
+    if (open !== null && !open.isReported && nowMs >= open.endsAtMs) this.#notify(open);
     if (this.#intervalMs === 0) return;
     if (this.#doubtedIndex !== null) this.#askInDoubt(nowMs);
     if (nowMs < this.#nextAtMs) return;
@@ -172,7 +172,7 @@ export class StateChecks implements StateChecksView {
 
   #begin(id: string, index: Index): void {
     const nowMs = this.#ports.monotonicMs();
-    if (this.#open !== null && !this.#open.isReported) this.#tell(this.#open);
+    if (this.#open !== null && !this.#open.isReported) this.#notify(this.#open);
     if (this.#walk !== null) {
       this.#walk.hash.cancel();
       this.#walk = null;
@@ -211,7 +211,7 @@ export class StateChecks implements StateChecksView {
     );
     this.#verdict = verdict;
     for (const { id, state } of verdict.members) this.#noteAlarm(id, state, open.index);
-    if (verdict.members.every((member) => member.report !== null)) this.#tell(open);
+    if (verdict.members.every((member) => member.report !== null)) this.#notify(open);
     const own = verdict.members.find(({ id }) => id === this.#ports.nodeId);
     if (own?.state === "different") this.#diverge(open.index);
     if (own?.state === "equal" && open.index > (this.#doubtedIndex ?? 0)) this.#doubtedIndex = null;
@@ -237,7 +237,7 @@ export class StateChecks implements StateChecksView {
     }
   }
 
-  #tell(open: OpenCheck): void {
+  #notify(open: OpenCheck): void {
     open.isReported = true;
     const check = { checkId: open.id, index: open.index };
     const verdict = compareStates(check, open.reports, this.#ports.members());

@@ -140,7 +140,7 @@ export class Evictor {
   }
 
   /** Called at every tick. A follower that is near its limit reports the limit to the leader. */
-  tell(): void {
+  notify(): void {
     const leader = this.#ports.leader();
     if (leader === null || leader === this.#ports.nodeId || this.#policy() === "noeviction") return;
     const { dataBytes } = this.#ports.machine().keyspace;
@@ -289,7 +289,7 @@ const NEAR = 0.9;
 export class MemoryLimits {
   /** Bytes; 0: this node has no limit. */
   own: number;
-  readonly #told: Map<NodeId, { readonly bytes: number; readonly untilMs: number }> = new Map();
+  readonly #reported: Map<NodeId, { readonly bytes: number; readonly untilMs: number }> = new Map();
   #nextReportMs = 0;
 
   constructor(own: number) {
@@ -299,15 +299,15 @@ export class MemoryLimits {
   /** Infinity if no member has a limit. */
   lowest(nowMs: number): number {
     let lowest = this.own === 0 ? Infinity : this.own;
-    for (const [id, { bytes, untilMs }] of this.#told) {
-      if (nowMs > untilMs) this.#told.delete(id);
+    for (const [id, { bytes, untilMs }] of this.#reported) {
+      if (nowMs > untilMs) this.#reported.delete(id);
       else lowest = Math.min(lowest, bytes);
     }
     return lowest;
   }
 
   heard(from: NodeId, bytes: number, nowMs: number): void {
-    this.#told.set(from, { bytes, untilMs: nowMs + REPORT_VALID_MS });
+    this.#reported.set(from, { bytes, untilMs: nowMs + REPORT_VALID_MS });
   }
 
   /** Whether to report the limit now. */

@@ -19,7 +19,7 @@ const ASK_AGAIN_TIMEOUTS = 0.2;
 /** How long a follower may take to write a snapshot. */
 const TAKING_TIMEOUTS = 60;
 /** A transfer without progress for this long switches to another source. */
-const PATIENCE_TIMEOUTS = 8;
+const STALL_ELECTION_TIMEOUTS = 8;
 /** A receiver is silent while it loads the complete snapshot, so it gets extra time at 20 MB/s. */
 const RESTORED_BYTES_PER_MS_MIN = 20_000;
 /** A gap this long between announcements means that the receiver was unreachable, which does not count against the source. */
@@ -219,7 +219,9 @@ export class SnapshotSources {
     delegation.announcedAtMs = nowMs;
     const restoringMs =
       delegation.announcedBytes < meta.sizeBytes ? 0 : meta.sizeBytes / RESTORED_BYTES_PER_MS_MIN;
-    return nowMs - delegation.movedAtMs <= PATIENCE_TIMEOUTS * electionTimeoutMs + restoringMs;
+    return (
+      nowMs - delegation.movedAtMs <= STALL_ELECTION_TIMEOUTS * electionTimeoutMs + restoringMs
+    );
   }
 
   #avoid(to: NodeId, source: NodeId): void {

@@ -108,7 +108,7 @@ export class AppliedState {
   /** Applies committed entries within the budget. The rest waits for the next round. */
   apply(budget: ApplyBudget): void {
     this.#queue.apply(this.#machine, this.#listener, budget);
-    this.#tell();
+    this.#notify();
   }
 
   /** True while an entry is partly applied, so that the state corresponds to no index. */
@@ -129,12 +129,12 @@ export class AppliedState {
     if (!this.isWithinEntry) return;
     this.#queue.finish(this.#machine, this.#listener);
     if (this.isWithinEntry) return;
-    this.#tell();
+    this.#notify();
     // Replies are flushed only at the end of a round.
     this.#ports.plan();
   }
 
-  #tell(): void {
+  #notify(): void {
     const { core, clock } = this.#ports;
     clock.applied(this.#machine.timeMs);
     if (this.#machine.appliedIndex > 0) core.applied(this.#machine.appliedIndex);

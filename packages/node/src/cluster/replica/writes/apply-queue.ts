@@ -116,13 +116,17 @@ export class ApplyQueue implements ApplyTimeSlice {
     this.#at = 0;
   }
 
-  #applyNext(machine: StateMachine, listener: ApplyListener, pace: ApplyTimeSlice | null): void {
+  #applyNext(
+    machine: StateMachine,
+    listener: ApplyListener,
+    throttle: ApplyTimeSlice | null,
+  ): void {
     const stored = this.#entries[this.#at];
     const entry = this.#safeMode === undefined ? stored : this.#safeMode.admit(stored);
     this.isHeld = entry === null;
     if (entry === null) return;
     this.#isApplying = true;
-    machine.apply(entry, listener, pace);
+    machine.apply(entry, listener, throttle);
     this.#isApplying = false;
     if (!machine.isWithinEntry) this.#passOne();
   }

@@ -76,7 +76,7 @@ export class EntryWriter {
       propose: (batch, writes, origin) => this.#append(batch, writes, origin),
       timeMs: () => ports.clock.nowMs(),
       seed: () => this.#seed(),
-      hurry: (node) => ports.core.pushCommit(node),
+      expedite: (node) => ports.core.pushCommit(node),
     });
   }
 

@@ -15,7 +15,7 @@ export interface ForwardTarget {
   timeMs(): number;
   seed(): number;
   /** Sends the new entries and the commit index to the node at once, because its clients are waiting. */
-  hurry(node: NodeId): void;
+  expedite(node: NodeId): void;
 }
 
 /** Sequences in [first, next) of one incarnation are in this leader's log, in order. */
@@ -50,7 +50,7 @@ export class ForwardedWrites {
   /** Pushes the commit index to the nodes whose clients are waiting. */
   sendCommitToWaiting(commitIndex: number): void {
     for (const [node, index] of this.#awaited) {
-      this.#target.hurry(node);
+      this.#target.expedite(node);
       if (commitIndex >= index) this.#awaited.delete(node);
     }
   }
@@ -86,7 +86,7 @@ export class ForwardedWrites {
     const first = run !== undefined && sequence === run.next ? run.first : sequence;
     this.#appended.set(from, { incarnation, first, next: sequence + 1 });
     this.#awaited.set(from, result.index);
-    this.#target.hurry(from);
+    this.#target.expedite(from);
     return null;
   }
 }

@@ -87,7 +87,7 @@ export class BootstrapState {
   }
 
   /** Records a report from a peer whose cluster token and name have been verified. */
-  hear(report: BootstrapReport): void {
+  observe(report: BootstrapReport): void {
     const name = report.member.name;
     const before = this.#reports.get(name);
     if (this.#promise !== null && before !== undefined && before.member.id !== report.member.id) {
@@ -118,7 +118,7 @@ export class BootstrapState {
     const genesis = genesisOf(this.#clusterToken, [this.#self, ...others.map((r) => r.member)]);
     this.#promise ??= genesis.clusterId;
     if (this.#promise !== genesis.clusterId) {
-      // `hear` detects every change of node ID after a promise, so this is a bug that could split the cluster.
+      // `observe` detects every change of node ID after a promise, so this is a bug that could split the cluster.
       throw new Error(
         `promised cluster ${this.#promise}, but the members make ${genesis.clusterId}`,
       );

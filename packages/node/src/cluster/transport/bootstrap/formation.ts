@@ -104,7 +104,7 @@ export class Formation {
   }
 
   /** Records a hello that was not refused. */
-  hear(hello: Hello): void {
+  observe(hello: Hello): void {
     if (this.#genesis === null) this.#take(hello);
   }
 
@@ -155,7 +155,7 @@ export class Formation {
       this.#heard = [...this.#heard.filter((each) => each.name !== hello.name), hello];
       return;
     }
-    state.hear({
+    state.observe({
       member: {
         id: hello.nodeId,
         name: hello.name,

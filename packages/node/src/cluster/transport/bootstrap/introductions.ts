@@ -15,27 +15,27 @@ export class Introductions {
   readonly #said = new Map<string, { readonly id: NodeId; readonly own: GossipIntroduction }>();
   readonly #listeners: ((members: readonly IntroducedMember[]) => void)[] = [];
   #members: readonly NodeIdentity[] = [];
-  #told = "";
+  #reported = "";
 
   constructor(selfId: NodeId) {
     this.#selfId = selfId;
   }
 
   /** Records the introduction of a peer whose certificate has proved its name. */
-  hear({ id, name }: NodeIdentity, own: GossipIntroduction | null): void {
+  observe({ id, name }: NodeIdentity, own: GossipIntroduction | null): void {
     this.#said.delete(name);
     if (own !== null) this.#said.set(name, { id, own });
     for (const oldest of this.#said.keys()) {
       if (this.#said.size <= SAID_MAX) break;
       this.#said.delete(oldest);
     }
-    this.#tell();
+    this.#notify();
   }
 
   /** Sets the current members from the member table. */
   follow(members: readonly NodeIdentity[]): void {
     this.#members = members;
-    this.#tell();
+    this.#notify();
   }
 
   listen(listener: (members: readonly IntroducedMember[]) => void): void {
@@ -53,11 +53,11 @@ export class Introductions {
   }
 
   /** Notifies the listeners only of changes, because hellos are repeated for many reasons. */
-  #tell(): void {
+  #notify(): void {
     const introduced = this.#introduced();
     const text = JSON.stringify(introduced);
-    if (text === this.#told) return;
-    this.#told = text;
+    if (text === this.#reported) return;
+    this.#reported = text;
     for (const listener of this.#listeners) listener(introduced);
   }
 }

@@ -29,20 +29,20 @@ export type KeyPayload = { readonly kind: "probeKey" } & ProbeKey;
 /** The payloads of an open link: messages between replicas, and the key for probe datagrams. */
 export type LinkPayload = PeerPayload | KeyPayload;
 
-const WISH_KIND = enumeration(["transfer", "stepDown", "cancel"]);
+const OPERATION_KIND = enumeration(["transfer", "stepDown", "cancel"]);
 const NO_TARGET: NodeId = "00000000-0000-0000-0000-000000000000";
 
 /** kind u8 | has target u8 | target, 16 bytes (zero without one) */
-const WISH: Field<LeadershipOperation> = {
+const OPERATION: Field<LeadershipOperation> = {
   size: () => 2 + NODE_ID_BYTES,
-  write(writer, wish) {
-    const target = wish.kind === "transfer" ? wish.target : null;
-    WISH_KIND.write(writer, wish.kind);
+  write(writer, operation) {
+    const target = operation.kind === "transfer" ? operation.target : null;
+    OPERATION_KIND.write(writer, operation.kind);
     BOOLEAN.write(writer, target !== null);
     writer.nodeId(target ?? NO_TARGET);
   },
   read(reader, ends) {
-    const kind = WISH_KIND.read(reader, ends);
+    const kind = OPERATION_KIND.read(reader, ends);
     const hasTarget = reader.boolean();
     const id = reader.nodeId();
     return kind === "transfer" ? { kind, target: hasTarget ? id : null } : { kind };
@@ -79,7 +79,10 @@ const LAYOUTS: Layouts = {
   settleAnswer: [FrameKind.SettleAnswer, { requestId: COUNT }],
   appliedQuery: [FrameKind.AppliedQuery, { index: COUNT }],
   appliedAnswer: [FrameKind.AppliedAnswer, { index: COUNT }],
-  leadershipAsk: [FrameKind.LeadershipAsk, { requestId: COUNT, timeoutMs: COUNT, wish: WISH }],
+  leadershipAsk: [
+    FrameKind.LeadershipAsk,
+    { requestId: COUNT, timeoutMs: COUNT, operation: OPERATION },
+  ],
   leadershipAnswer: [
     FrameKind.LeadershipResponse,
     {

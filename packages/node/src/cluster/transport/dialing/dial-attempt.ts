@@ -104,12 +104,12 @@ export class DialAttempt {
     socket.once("error", this.#fail);
     socket.once("close", this.#onClose);
     socket.once("secureConnect", () => {
-      if (!this.#done) this.#judge(socket);
+      if (!this.#done) this.#evaluate(socket);
     });
   }
 
-  #judge(socket: TLSSocket): void {
-    const judged = this.#gate.judge(socket);
+  #evaluate(socket: TLSSocket): void {
+    const judged = this.#gate.evaluate(socket);
     if (judged.refusal !== null) {
       this.#refuse(judged.refusal, judged.certificate);
       return;

@@ -107,7 +107,7 @@ export class PeerGate {
   }
 
   /** Verifies the peer's chain. Call it right after the handshake, before any I/O. */
-  judge(socket: TLSSocket): Judgement {
+  evaluate(socket: TLSSocket): Judgement {
     const credentials = this.#credentials.current();
     const { chain, refusal } = checkPresented(socket, (each) =>
       credentials.verify(each, "both", this.#clock.nowMs()),

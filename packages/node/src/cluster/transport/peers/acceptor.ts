@@ -133,8 +133,8 @@ export class PeerAcceptor {
 
   #accepted(socket: Socket): void {
     const { counters, limits } = this.#services;
-    const strangers = this.#connections.size - this.#openLinks - this.#shardLinks.size;
-    if (strangers >= limits.pendingHandshakesMax) {
+    const unauthenticated = this.#connections.size - this.#openLinks - this.#shardLinks.size;
+    if (unauthenticated >= limits.pendingHandshakesMax) {
       counters.handshakesRefused++;
       const ended = this.#displacedBy(socket) ?? socket;
       this.#connections.delete(ended);
@@ -156,8 +156,8 @@ export class PeerAcceptor {
   #displacedBy(newcomer: Socket): Socket | null {
     const members = [...this.#links].filter((link) => link.wasOpen).map((link) => link.remote);
     const open = new Set([...members, ...this.#shardLinks]);
-    const strangers = [...this.#connections].filter((socket) => !open.has(remoteOf(socket)));
-    const byAddress = Map.groupBy(strangers, (socket) => addressGroup(socket.remoteAddress));
+    const unauthenticated = [...this.#connections].filter((socket) => !open.has(remoteOf(socket)));
+    const byAddress = Map.groupBy(unauthenticated, (socket) => addressGroup(socket.remoteAddress));
     const ownCount = byAddress.get(addressGroup(newcomer.remoteAddress))?.length ?? 0;
     const [most = []] = [...byAddress.values()].toSorted((one, other) => other.length - one.length);
     return most.length > ownCount ? most[0] : null;
@@ -165,7 +165,7 @@ export class PeerAcceptor {
 
   #begin(socket: TLSSocket): void {
     const remote = remoteOf(socket);
-    const judged = this.#gate.judge(socket);
+    const judged = this.#gate.evaluate(socket);
     if (judged.refusal !== null) {
       this.#services.counters.handshakesFailed++;
       socket.on("error", () => undefined);

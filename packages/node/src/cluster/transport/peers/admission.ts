@@ -64,8 +64,8 @@ export class Admission {
       this.#answer(link, hello);
       return;
     }
-    const verdict = this.#judge(link, hello);
-    if (verdict.kind !== "refused") this.#owner.formation().hear(hello);
+    const verdict = this.#evaluate(link, hello);
+    if (verdict.kind !== "refused") this.#owner.formation().observe(hello);
     this.#act(link, hello, verdict);
   }
 
@@ -73,7 +73,7 @@ export class Admission {
   review(links: readonly PeerLink[]): void {
     for (const link of links) {
       if (link.hello !== null && !link.isEnding) {
-        this.#act(link, link.hello, this.#judge(link, link.hello));
+        this.#act(link, link.hello, this.#evaluate(link, link.hello));
       }
     }
   }
@@ -105,7 +105,7 @@ export class Admission {
     link.end(null);
   }
 
-  #judge(link: PeerLink, hello: Hello): HelloVerdict {
+  #evaluate(link: PeerLink, hello: Hello): HelloVerdict {
     return checkHello(hello, this.contextOf(link, hello));
   }
 
@@ -187,8 +187,10 @@ export class Admission {
     // Before bootstrap, the founders' names are fixed, so a peer can contribute only their addresses.
     const isForming = genesis === null && hello.genesis === null;
     if (!isForming && !claimsMembership(hello)) return;
-    const told = isForming ? members.filter(({ name }) => expectedNames.includes(name)) : members;
-    if (this.#owner.table.vouch(hello.name, told)) this.#effects.vouched();
+    const reported = isForming
+      ? members.filter(({ name }) => expectedNames.includes(name))
+      : members;
+    if (this.#owner.table.vouch(hello.name, reported)) this.#effects.vouched();
   }
 
   #opened(link: PeerLink, hello: Hello, peer: PeerState): void {

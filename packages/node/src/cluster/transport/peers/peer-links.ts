@@ -94,7 +94,7 @@ export class PeerLinks {
         );
       },
       onConnectionRefused: (remote, refusal, certificate) => {
-        this.refusals.tell(refusal, { side: "accepted", remote, peer: null, certificate });
+        this.refusals.notify(refusal, { side: "accepted", remote, peer: null, certificate });
       },
       onShardLink: (...accepted) => this.#owner.shardLinks()?.accept(...accepted),
     });
@@ -109,7 +109,7 @@ export class PeerLinks {
   dialAll(): void {
     this.#follow();
     this.#watch?.look();
-    this.#search?.hurry();
+    this.#search?.expedite();
   }
 
   /** Closes the links that the current policy no longer allows. */
@@ -129,7 +129,7 @@ export class PeerLinks {
   /** Notifies the replica of every peer that is now reachable. */
   reportAllConnected(): void {
     for (const peer of this.#peers.all()) {
-      this.#tell(peer);
+      this.#notify(peer);
     }
   }
 
@@ -174,7 +174,7 @@ export class PeerLinks {
       this.#admission.review(linksOf(peer));
       peer.dialer.stop();
       this.#gate.forget(peer.name);
-      this.#tell(peer);
+      this.#notify(peer);
     }
   }
 
@@ -198,13 +198,13 @@ export class PeerLinks {
     return {
       acceptedOpened: () => {
         this.#acceptor?.opened();
-        this.#search?.hurry();
+        this.#search?.expedite();
       },
       refused: (link, peer, refusal) => {
         this.#reportRefusal(link, peer, refusal);
       },
       standingChanged: (peer) => {
-        this.#tell(peer);
+        this.#notify(peer);
       },
       vouched: () => {
         this.#follow();
@@ -306,7 +306,7 @@ export class PeerLinks {
       this.#complain(`ended ${name ?? "?"}`, fields, "A peer link was closed");
     }
     if (peer !== undefined) {
-      this.#tell(peer);
+      this.#notify(peer);
     }
   }
 
@@ -315,7 +315,7 @@ export class PeerLinks {
     const fields = { peer: name, address: failure.address, error: failure.error.message };
     const { refusal, address: remote, certificate } = failure;
     if (refusal !== null) {
-      this.refusals.tell(refusal, { side: "dialed", remote, peer: name, certificate });
+      this.refusals.notify(refusal, { side: "dialed", remote, peer: name, certificate });
     }
     // A non-member was already logged once. Keep logging while a member is missing, because this peer may have a newer table.
     if (!this.#reportedUnknownPeers.has(name) || this.#peers.isPeerUnlinked) {
@@ -334,7 +334,7 @@ export class PeerLinks {
   }
 
   /** Notifies the replica when a peer becomes reachable or unreachable, once per change. */
-  #tell(peer: PeerState): void {
+  #notify(peer: PeerState): void {
     const id = this.#usable(peer)?.hello?.nodeId ?? null;
     const before = peer.reportedConnected;
     if (id === before) return;
@@ -389,7 +389,7 @@ export class PeerLinks {
     refusal: Pick<PeerRefusal, "reason" | "text">,
   ): void {
     const { side, remote, certificates } = link;
-    this.refusals.tell(refusal, { side, remote, peer, certificate: certificates.peer });
+    this.refusals.notify(refusal, { side, remote, peer, certificate: certificates.peer });
   }
 
   #watchOf(gate: PeerGate): LinkWatch {

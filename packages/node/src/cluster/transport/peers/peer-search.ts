@@ -46,8 +46,8 @@ export class PeerSearch {
   readonly #endListening: () => void;
   #cancelWait: (() => void) | null = null;
   #isLooking = false;
-  /** Whether `hurry` was called during the current round. */
-  #isHurried = false;
+  /** Whether `expedite` was called during the current round. */
+  #isExpedited = false;
   /** Consecutive rounds after which a peer was still missing. */
   #rounds = 0;
   #hasLooked = false;
@@ -61,7 +61,7 @@ export class PeerSearch {
     this.#parts = parts;
     this.#complaints = new LogLimiter(parts.owner.services.limits.repeatedLogIntervalMs);
     this.#endListening = source.onChange(() => {
-      this.hurry();
+      this.expedite();
     });
   }
 
@@ -72,12 +72,12 @@ export class PeerSearch {
   }
 
   /** Resets the back-off, because something has changed. */
-  hurry(): void {
+  expedite(): void {
     // Repeated calls must not postpone the round that the first one scheduled.
     if (this.#rounds === 0 && this.#cancelWait !== null) return;
     this.#rounds = 0;
     if (this.#isLooking) {
-      this.#isHurried = true;
+      this.#isExpedited = true;
       return;
     }
     this.#cancelWait?.();
@@ -104,7 +104,7 @@ export class PeerSearch {
       reconnectDelayMinMs: limits.searchDelayMinMs,
       reconnectDelayMaxMs: limits.searchDelayMaxMs,
     };
-    // Rounds are always separated by a pause, however often `hurry` is called.
+    // Rounds are always separated by a pause, however often `expedite` is called.
     const chance = this.#rounds === 0 ? 1 : services.random();
     const pauseMs = reconnectDelayMs(Math.max(1, this.#rounds), delays, chance);
     const delayMs = this.#hasLooked ? pauseMs : 0;
@@ -133,8 +133,8 @@ export class PeerSearch {
     this.#isLooking = false;
     if (this.#isStopped) return;
     this.#owner.formation().searched();
-    if (this.#isHurried) this.#rounds = 0;
-    this.#isHurried = false;
+    if (this.#isExpedited) this.#rounds = 0;
+    this.#isExpedited = false;
     this.#plan();
   }
 
@@ -166,13 +166,13 @@ export class PeerSearch {
     const refusal = refusalOfIdentity(hello, admission.contextOf(link, hello));
     if (refusal !== null) {
       const certificate = link.certificates.peer;
-      refusals.tell(refusal, { side: "dialed", remote: address, peer: hello.name, certificate });
+      refusals.notify(refusal, { side: "dialed", remote: address, peer: hello.name, certificate });
       return;
     }
     this.#answers.set(address, hello.name);
     const formation = this.#owner.formation();
     // An existing cluster must be known before bootstrap can form another.
-    if (claimsMembership(hello)) formation.hear(hello);
+    if (claimsMembership(hello)) formation.observe(hello);
     if (!this.#isWanted(hello)) return;
     const { table } = this.#owner;
     const isChange = table.find(hello.name, claimsMembership(hello) ? hello.nodeId : null);
@@ -187,7 +187,7 @@ export class PeerSearch {
       this.#complain(`failed ${address}`, fields, "No node responds at a seed address");
     } else {
       const about = { side: "dialed", remote: address, peer: null, certificate } as const;
-      this.#parts.refusals.tell(refusal, about);
+      this.#parts.refusals.notify(refusal, about);
     }
   }
 

@@ -30,7 +30,7 @@ export class RefusalHandler {
   }
 
   /** Counts the refusal, and reports it unless the same host was recently refused for the same reason. */
-  tell(refusal: Pick<PeerRefusal, "reason" | "text">, who: RefusedPeer): void {
+  notify(refusal: Pick<PeerRefusal, "reason" | "text">, who: RefusedPeer): void {
     const { reason, text } = refusal;
     this.#counts[reason]++;
     const key = `${reason} ${who.side} ${hostOf(who.remote)}`;
@@ -38,10 +38,10 @@ export class RefusalHandler {
     if (passed === null) return;
     const certificate = who.certificate === null ? null : shownCertificate(who.certificate);
     const { side, remote, peer } = who;
-    const told = { reason, text, side, remote, peer, certificate, ...passed };
+    const reported = { reason, text, side, remote, peer, certificate, ...passed };
     const level = reason === "ownExpired" ? "error" : "warn";
-    this.#ports.logger[level](told, "A peer was refused");
-    this.#ports.onRefused(told);
+    this.#ports.logger[level](reported, "A peer was refused");
+    this.#ports.onRefused(reported);
   }
 }
 

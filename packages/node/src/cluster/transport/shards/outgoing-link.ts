@@ -110,7 +110,7 @@ export class OutgoingLink {
       connected: (socket, certificates) => this.#connected(socket, certificates),
       failed: ({ error, address: remote, refusal, certificate }) => {
         if (refusal !== null) {
-          refusals.tell(refusal, { side: "dialed", remote, peer: name, certificate });
+          refusals.notify(refusal, { side: "dialed", remote, peer: name, certificate });
         }
         this.close(error.message === "" ? "the connection failed" : error.message);
       },

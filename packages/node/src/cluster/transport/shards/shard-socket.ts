@@ -176,7 +176,7 @@ export class ShardSocket {
     if (this.#isClosed) return;
     const { refusals, services } = this.#context;
     const who = { side: this.#side, remote: this.#remote, peer: this.name };
-    refusals.tell(refusal, { ...who, certificate: this.certificates.peer });
+    refusals.notify(refusal, { ...who, certificate: this.certificates.peer });
     if (this.#side === "dialed" || this.isAuthenticated) {
       this.close(refusal.text);
       return;

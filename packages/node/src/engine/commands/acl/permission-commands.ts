@@ -45,7 +45,7 @@ export const aclDryrun: EdgeCommand = edge("acl|dryrun", "server", {
     const user = access.users().get(argv.latin1(2));
     if (user === undefined) return reply.error(`ERR User '${quotedArgument(argv, 2)}' not found`);
     const words = requestWords(argv);
-    const judgement = access.judge(user, words, client.database);
+    const judgement = access.evaluate(user, words, client.database);
     if (judgement.kind === "notACommand") return reply.error(judgement.errorText);
     const { verdict, denied } = judgement;
     if (verdict === Verdict.Allowed) return reply.ok();

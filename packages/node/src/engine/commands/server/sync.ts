@@ -69,7 +69,7 @@ function runSync(context: LaterContext): void {
   });
   const isWanted = (): boolean => {
     const user = server.access.users().get(client.user ?? "");
-    const judgement = user === undefined ? null : server.access.judge(user, SYNC_REQUEST);
+    const judgement = user === undefined ? null : server.access.evaluate(user, SYNC_REQUEST);
     return !isGone && judgement?.kind === "judged" && judgement.verdict === Verdict.Allowed;
   };
   const mark = server.randomBytes(MARK_BYTES).toString("hex");

@@ -138,7 +138,7 @@ export interface AccessView {
     client: ClientView | null,
   ): Promise<string | null>;
   /** For ACL DRYRUN: runs the same check as for a real request, and returns the verdict with the denied key or channel. */
-  judge(user: User, words: readonly Buffer[], database?: number): AccessCheckResult;
+  evaluate(user: User, words: readonly Buffer[], database?: number): AccessCheckResult;
   /** For ACL EXPLAIN: like the check above, but also returns the rules that decided. */
   explain(user: User, words: readonly Buffer[], database?: number): AccessExplained;
 }

@@ -89,7 +89,7 @@ export interface ClientView {
    * Like `push`, for the published message `memory[start, end)`. It is sent once the input received so far has been
    * processed, together with the client's other messages. Messages that are adjacent in memory are sent as one chunk.
    */
-  hear(memory: Buffer, start: number, end: number): void;
+  observe(memory: Buffer, start: number, end: number): void;
   /** Null without subscriptions. The pub/sub code sets it. */
   subscriptions: ClientSubscriptions | null;
   /** Null while CLIENT TRACKING is off. The tracking code sets it. */

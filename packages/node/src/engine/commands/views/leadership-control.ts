@@ -32,7 +32,7 @@ export interface LeadershipControl {
    * "accepted" is reported only when another node leads. A transfer is retried until the timeout.
    */
   ask(
-    wish: LeadershipOperation,
+    operation: LeadershipOperation,
     options: { readonly until: "accepted" | "moved"; readonly timeoutMs: number },
     done: (outcome: LeadershipOutcome) => void,
   ): void;

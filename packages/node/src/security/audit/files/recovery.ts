@@ -47,7 +47,10 @@ export async function recoverAuditLog(
       if (tail.tornBytes > 0) await file.truncate(tail.sizeBytes);
       // This file has no complete record, so the last record is in an earlier file.
       if (tail.sizeBytes === 0) continue;
-      return judge({ name, sizeBytes: tail.sizeBytes, line: tail.lastLine, tornBytes, floor }, key);
+      return evaluate(
+        { name, sizeBytes: tail.sizeBytes, line: tail.lastLine, tornBytes, floor },
+        key,
+      );
     } finally {
       await file.close();
     }
@@ -94,7 +97,7 @@ interface LastLine {
   readonly floor: number;
 }
 
-function judge(last: LastLine, key: ChainKey | null): Recovered {
+function evaluate(last: LastLine, key: ChainKey | null): Recovered {
   const { name, line, floor } = last;
   const split = line === null ? null : splitLine(line);
   const fields = line === null ? null : readChainFields(line);

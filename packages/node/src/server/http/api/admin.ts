@@ -185,9 +185,13 @@ export const transferLeadershipRoute: HttpRoute = route({
       throw new HttpError(404, "no member has this name");
     }
     if (target?.isLeader !== true) {
-      const wish = { kind: "transfer", target: target?.id ?? null } as const;
+      const operation = { kind: "transfer", target: target?.id ?? null } as const;
       const outcome = await new Promise<LeadershipOutcome>((resolve) => {
-        replica.leadership.ask(wish, { until: "moved", timeoutMs: TRANSFER_TIMEOUT_MS }, resolve);
+        replica.leadership.ask(
+          operation,
+          { until: "moved", timeoutMs: TRANSFER_TIMEOUT_MS },
+          resolve,
+        );
       });
       if (outcome !== "accepted") throw new HttpError(...REFUSALS[outcome]);
     }

@@ -47,14 +47,14 @@ export class DirectRoutes {
     request: IncomingMessage,
     response: ServerResponse,
   ): Promise<void> {
-    let told: EncodedResponse | null;
+    let reported: EncodedResponse | null;
     try {
-      told = await this.#run(route, request, response);
+      reported = await this.#run(route, request, response);
     } catch (error) {
-      told = errorResponse(error as Error, this.#options.onError);
+      reported = errorResponse(error as Error, this.#options.onError);
     }
-    if (told === null) return;
-    const { status, headers, body } = told;
+    if (reported === null) return;
+    const { status, headers, body } = reported;
     response.writeHead(status, { ...headers, "content-length": Buffer.byteLength(body) });
     response.end(body);
   }

@@ -189,7 +189,11 @@ export class Gate {
     socket: Socket,
     { ends, anonymous }: { readonly ends: ClientEndpoints; readonly anonymous: Caller },
   ): Promise<Token | null> {
-    const judgement = await this.#guesses.judge(digest, socket, addressGroup(hostOf(ends.address)));
+    const judgement = await this.#guesses.evaluate(
+      digest,
+      socket,
+      addressGroup(hostOf(ends.address)),
+    );
     if (judgement.kind === "judged") return judgement.token;
     this.#options.refusals.throttled++;
     const seconds = Math.max(Math.ceil(judgement.retryAfterMs / 1000), 1);

@@ -46,7 +46,7 @@ export class TokenGuesses {
   }
 
   /** `address` comes from `addressGroup`. */
-  async judge(digest: Buffer, socket: Socket, address: string): Promise<GuessOutcome> {
+  async evaluate(digest: Buffer, socket: Socket, address: string): Promise<GuessOutcome> {
     const { tokens, throttle, monotonicNowMs, sleep } = this.#options;
     const name = digest.toString("base64");
     const counted = this.#wrong.has(name) ? `${address} again` : address;

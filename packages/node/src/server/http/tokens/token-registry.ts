@@ -42,10 +42,10 @@ export class TokenRegistry {
 
   /** @throws TextFileError or TokenFileError for an invalid file, which prevents the start */
   static async open(options: TokenRegistryOptions): Promise<TokenRegistry> {
-    const book = new TokenRegistry(options);
+    const registry = new TokenRegistry(options);
     const { authTokenFile } = options.settings();
-    if (authTokenFile !== null) book.#adopt(await book.#read(authTokenFile));
-    return book;
+    if (authTokenFile !== null) registry.#adopt(await registry.#read(authTokenFile));
+    return registry;
   }
 
   /** Whether tokens are required. An empty file counts, and admits no one. */

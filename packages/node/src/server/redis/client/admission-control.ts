@@ -90,7 +90,7 @@ const TOO_MANY_UNAUTHENTICATED: Refusal = {
 
 export class AdmissionControl {
   readonly #parts: AdmissionControlParts;
-  readonly #strangers: PreAuthRegistry;
+  readonly #unauthenticated: PreAuthRegistry;
   readonly #reserved: ReservedSlots;
   /** By id; see `mayBeGone`. */
   readonly #maybeGone = new Map<number, Guest>();
@@ -98,7 +98,7 @@ export class AdmissionControl {
   constructor(parts: AdmissionControlParts) {
     this.#parts = parts;
     this.#reserved = new ReservedSlots(() => parts.config().maxClientsReserved);
-    this.#strangers = new PreAuthRegistry(() => {
+    this.#unauthenticated = new PreAuthRegistry(() => {
       const config = parts.config();
       return {
         clientsMax: config.unauthenticatedClientsMax,
@@ -109,8 +109,8 @@ export class AdmissionControl {
   }
 
   /** The number of unauthenticated connections. */
-  get strangers(): number {
-    return this.#strangers.count;
+  get unauthenticated(): number {
+    return this.#unauthenticated.count;
   }
 
   /** The number of clients in reserved slots. */
@@ -173,8 +173,9 @@ export class AdmissionControl {
 
   /** Updates the unauthenticated count after a connect, login, logout or change of users. */
   review(client: ClientView): void {
-    if (client.user === null) this.#strangers.add(client.id, placeOf(client), this.#parts.nowMs());
-    else this.#strangers.remove(client.id);
+    if (client.user === null)
+      this.#unauthenticated.add(client.id, placeOf(client), this.#parts.nowMs());
+    else this.#unauthenticated.remove(client.id);
   }
 
   /**
@@ -187,7 +188,7 @@ export class AdmissionControl {
 
   left(clientId: number): void {
     this.#maybeGone.delete(clientId);
-    this.#strangers.remove(clientId);
+    this.#unauthenticated.remove(clientId);
     this.#reserved.leave(clientId);
     this.#fillOrdinaryPlaces();
   }
@@ -196,14 +197,14 @@ export class AdmissionControl {
   checking(clientId: number, begins: boolean): void {
     const nowMs = this.#parts.nowMs();
     this.#reserved.checking(clientId, begins);
-    if (begins) this.#strangers.beginCheck(clientId, nowMs);
-    else this.#strangers.endCheck(clientId, nowMs);
+    if (begins) this.#unauthenticated.beginCheck(clientId, nowMs);
+    else this.#unauthenticated.endCheck(clientId, nowMs);
   }
 
   /** Closes clients that took too long to log in (auth-timeout-ms). To be called a few times a second. */
   runMaintenance(): void {
     this.#fillOrdinaryPlaces();
-    for (const id of this.#strangers.overdue(this.#parts.nowMs())) {
+    for (const id of this.#unauthenticated.overdue(this.#parts.nowMs())) {
       const client = this.#parts.guests().get(id);
       if (client === undefined) continue;
       const reason = `it did not log in within ${this.#parts.config().authTimeoutMs} ms (auth-timeout-ms)`;
@@ -226,7 +227,7 @@ export class AdmissionControl {
   #makeRoom(ends: ClientEndpoints, handshakes: number): void {
     if (this.#maybeGone.size === 0) return;
     const isFull = this.#ordinary() + handshakes >= this.#parts.config().maxClients;
-    if (!isFull && this.#strangers.refusal(placeOf(ends)) === null) return;
+    if (!isFull && this.#unauthenticated.refusal(placeOf(ends)) === null) return;
     for (const client of this.#maybeGone.values()) {
       if (!client.waitsInCommand) this.#maybeGone.delete(client.id);
       else if (isFull || client.user === null) client.close(false);
@@ -266,7 +267,7 @@ export class AdmissionControl {
     const begins = this.admission(ends.origin);
     if (begins === "refuse") return this.#isLoading() ? PROTECTED_SO_FAR : PROTECTED_MODE;
     const mustLogIn = begins === "unauthenticated";
-    return mustLogIn && this.#strangers.refusal(placeOf(ends)) !== null
+    return mustLogIn && this.#unauthenticated.refusal(placeOf(ends)) !== null
       ? TOO_MANY_UNAUTHENTICATED
       : null;
   }

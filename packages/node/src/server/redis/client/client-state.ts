@@ -209,6 +209,6 @@ export abstract class ClientState implements ClientView {
   abstract beforeAnswer(): void;
   abstract queryBufferBytes(): number;
   abstract push(message: Uint8Array, isFirst?: boolean): void;
-  abstract hear(memory: Buffer, start: number, end: number): void;
+  abstract observe(memory: Buffer, start: number, end: number): void;
   abstract close(afterReply: boolean): void;
 }

@@ -285,7 +285,7 @@ export abstract class ClientStream extends ClientState implements Guest, Notifie
   push(message: Uint8Array, isFirst = false): void {
     if (this.isClosing) return;
     if (isFirst) {
-      this.output.tell(message);
+      this.output.notify(message);
       this.host.markFirst(this);
     } else {
       this.output.push(message);
@@ -294,7 +294,7 @@ export abstract class ClientStream extends ClientState implements Guest, Notifie
   }
 
   /** See ClientView. */
-  hear(memory: Buffer, start: number, end: number): void {
+  observe(memory: Buffer, start: number, end: number): void {
     if (this.isClosing) return;
     this.output.pushRange(memory, start, end);
     if (!this.isListed) this.host.markListener(this);

@@ -18,7 +18,7 @@ export class UnreadRequestGate implements RequestGate {
     this.#nameRefusal = nameRefusal;
   }
 
-  judge(argv: Argv, argumentCount: number): string | null {
+  evaluate(argv: Argv, argumentCount: number): string | null {
     const command = this.#table.resolve(argv);
     if (command === null) return this.#table.refusal(argv);
     // The subcommand's name has not arrived in full, so it is longer than any valid one.

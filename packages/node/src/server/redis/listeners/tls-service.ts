@@ -119,8 +119,8 @@ export class TlsService {
       return;
     }
     const kind = isCertificateReason(reason) ? "certificate" : "tls";
-    const told = { kind, reason: `TLS handshake: ${text}` } as const;
-    audit.record(connectionRefused(auditEnds(ends, tls ?? { certificate: null }), told));
+    const reported = { kind, reason: `TLS handshake: ${text}` } as const;
+    audit.record(connectionRefused(auditEnds(ends, tls ?? { certificate: null }), reported));
     const pass = this.#logLimiter.pass(reason, nowMs());
     if (pass === null) return;
     const hint = reason === "notTls" ? "this port requires TLS: use redis-cli --tls" : undefined;

@@ -70,7 +70,7 @@ export class FlushRound {
   }
 
   addFirst(client: NotifiedClient): void {
-    this.#first.told(client);
+    this.#first.reported(client);
     this.#schedule();
   }
 

@@ -16,18 +16,18 @@ export interface NotifiedClient {
 }
 
 export class InvalidationOrder {
-  readonly #told = new Set<NotifiedClient>();
+  readonly #reported = new Set<NotifiedClient>();
   /** One element per gate. Those before `#openedCount` are open. */
   readonly #gated: NotifiedClient[] = [];
   #openedCount = 0;
 
   /** Whether nothing constrains the order of output. */
   get isEmpty(): boolean {
-    return this.#told.size === 0 && this.#gated.length === 0;
+    return this.#reported.size === 0 && this.#gated.length === 0;
   }
 
-  told(client: NotifiedClient): void {
-    this.#told.add(client);
+  reported(client: NotifiedClient): void {
+    this.#reported.add(client);
   }
 
   /**
@@ -41,9 +41,9 @@ export class InvalidationOrder {
 
   /** Writes to at least one client, and continues until the monotonic time `untilMs`. */
   send(untilMs: number): void {
-    for (const client of this.#told) {
+    for (const client of this.#reported) {
       // Delete it first, because sending may add it again.
-      this.#told.delete(client);
+      this.#reported.delete(client);
       client.sendNotifications();
       if (performance.now() >= untilMs) return;
     }

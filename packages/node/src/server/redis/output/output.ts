@@ -137,7 +137,7 @@ export class Output {
    * Pushes an invalidation. It overtakes replies that wait for other nodes, and replies that it should have preceded. Those may contain old
    * values, so it is also sent again in its regular position.
    */
-  tell(message: Uint8Array): void {
+  notify(message: Uint8Array): void {
     const { protocol, hasOverflowed } = this.reply;
     const line = this.#line;
     if (line.gateCount > 0) this.#hasPushBehindGate = true;

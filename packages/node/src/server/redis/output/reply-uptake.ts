@@ -6,7 +6,7 @@ import type { ByteStream } from "../sockets/byte-stream.ts";
 import { unsentBytesOf } from "../sockets/direct-socket.ts";
 import type { ConnectionLimits } from "../limits.ts";
 
-type UptakeLimits = Pick<ConnectionLimits, "unreadBytesMax" | "unreadPatienceMs">;
+type UptakeLimits = Pick<ConnectionLimits, "unreadBytesMax" | "unreadRepliesMsMax">;
 
 export class ReplyUptake {
   /** Set at `unreadBytesMax`, and cleared when the client has read everything. */
@@ -46,7 +46,7 @@ export class ReplyUptake {
       return true;
     }
     this.#stillSinceMs = Math.min(this.#stillSinceMs ?? nowMs, nowMs);
-    if (nowMs - this.#stillSinceMs >= this.#limits.unreadPatienceMs) {
+    if (nowMs - this.#stillSinceMs >= this.#limits.unreadRepliesMsMax) {
       this.#isGivenUp = true;
       this.isBehind = false;
     }

@@ -56,7 +56,7 @@ export class ClientReader {
       const receive = (length: number): void => receiver.receive(buffer, length);
       if (readTlsIntoStaticBuffer(socket, buffer, receive)) return;
       this.#isTlsStatic = false;
-      this.#tell("TLS");
+      this.#notify("TLS");
     }
     this.readByEvents(socket, receiver);
   }
@@ -75,14 +75,14 @@ export class ClientReader {
     });
     if (stream === null) {
       this.#isStatic = false;
-      this.#tell("plain");
+      this.#notify("plain");
       return false;
     }
     receiver = add(stream);
     return true;
   }
 
-  #tell(connections: string): void {
+  #notify(connections: string): void {
     const fields = { connections };
     this.#logger.warn(
       fields,

@@ -44,7 +44,7 @@ interface Handshake {
 export class TlsHandshakes {
   readonly #parts: HandshakeParts;
   readonly #registry: PreAuthRegistry;
-  readonly #pace = new HandshakeThrottle();
+  readonly #throttle = new HandshakeThrottle();
   /** Keyed by the remote and local addresses, which identify a connection. */
   readonly #inProgress = new Map<string, Handshake>();
   readonly #ids = new Map<number, Handshake>();
@@ -93,7 +93,7 @@ export class TlsHandshakes {
     // A half-closed connection cannot complete a handshake.
     socket.allowHalfOpen = false;
     const admit = (): void =>
-      this.#pace.admit(socket, () => this.#server?.emit("connection", socket));
+      this.#throttle.admit(socket, () => this.#server?.emit("connection", socket));
     if (turn === null) return admit();
     socket.on("error", () => socket.destroy());
     void turn.then(admit);

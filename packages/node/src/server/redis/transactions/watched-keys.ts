@@ -35,11 +35,11 @@ export interface WatchedState {
 
 export class WatchedKeys implements KeyListener {
   readonly #byHash = new ReleasingMap<number, WatchedKey[]>();
-  readonly #news: KeyEvents;
+  readonly #keyEvents: KeyEvents;
   readonly #state: WatchedState;
 
-  constructor(news: KeyEvents, state: WatchedState) {
-    this.#news = news;
+  constructor(keyEvents: KeyEvents, state: WatchedState) {
+    this.#keyEvents = keyEvents;
     this.#state = state;
   }
 
@@ -59,7 +59,7 @@ export class WatchedKeys implements KeyListener {
     watch.keys.push(watched);
     if (others.length === 0) this.#byHash.set(hash, [watched]);
     else others.push(watched);
-    this.#news.listen(this);
+    this.#keyEvents.listen(this);
   }
 
   /** Stops watching all keys of `watch`. */
@@ -72,7 +72,7 @@ export class WatchedKeys implements KeyListener {
       if (all.length === 0) this.#byHash.delete(hash);
     }
     watch.keys = [];
-    if (this.#byHash.size === 0) this.#news.leave(this);
+    if (this.#byHash.size === 0) this.#keyEvents.leave(this);
   }
 
   /** Whether a watched key's existence differs from when it was watched, as after an expiry. */

@@ -257,7 +257,7 @@ export class MemoryNetwork implements GossipNetwork {
         this.#events.onNeighbour(from);
         return;
       case "messages":
-        for (const wire of packet.wires) this.#hear(from, wire);
+        for (const wire of packet.wires) this.#observe(from, wire);
         return;
       case "ihave": {
         const ids = packet.ids.filter((id) => !this.#seen.has(id));
@@ -282,7 +282,7 @@ export class MemoryNetwork implements GossipNetwork {
     }
   }
 
-  #hear(from: string, wire: Wire): void {
+  #observe(from: string, wire: Wire): void {
     if (
       this.#seen.has(wire.id) ||
       !wire.isSigned ||

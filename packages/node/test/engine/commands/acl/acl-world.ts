@@ -46,7 +46,7 @@ export class AclWorld {
   saves = 0;
   file: FileRead = { ok: true, lines: [] };
   judgement: AccessCheckResult = { kind: "judged", verdict: Verdict.Allowed, denied: null };
-  /** The arguments of the last `judge` call. */
+  /** The arguments of the last `evaluate` call. */
   judged: { user: User; words: readonly string[] } | null = null;
   /** Whether a deferred reply is waiting for `resume`. */
   isWaiting = false;
@@ -128,7 +128,7 @@ export class AclWorld {
         this.proposals.push({ proposal, client });
         queueMicrotask(() => done(this.#apply(proposal)));
       },
-      judge: (user, words) => {
+      evaluate: (user, words) => {
         this.judged = { user, words: words.map((word) => word.toString("latin1")) };
         return this.judgement;
       },

@@ -265,11 +265,11 @@ it("A script is told the same sizes of keys on a node that has begun with a snap
   expect(run(old, "EVAL", `${fill} return 1`, "0")).toBe(":1\r\n");
   young.keyspace = restored(snapshotOf(old.keyspace));
   for (const words of ["'MEMORY', 'USAGE', 'long'", "'MEMORY', 'USAGE', 1", "'KEYINFO', 'list'"]) {
-    const told = (level: number): readonly string[] =>
+    const reported = (level: number): readonly string[] =>
       [old, young].map((node) =>
         run(limited(node, level), "EVAL", `return redis.call(${words})`, "0"),
       );
-    expect(new Set(told(AGREED_SIZES_LEVEL)).size, words).toBe(1);
-    expect(new Set(told(AGREED_SIZES_LEVEL - 1)).size, words).toBe(2);
+    expect(new Set(reported(AGREED_SIZES_LEVEL)).size, words).toBe(1);
+    expect(new Set(reported(AGREED_SIZES_LEVEL - 1)).size, words).toBe(2);
   }
 });

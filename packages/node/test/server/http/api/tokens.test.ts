@@ -110,8 +110,8 @@ describe("a file of tokens", () => {
         expect((await room!.ask("/stats"))[0]).toBe(401);
       }
     }
-    const told = audit.events.filter(({ action }) => action === "config.tokens");
-    expect(told.map(({ outcome, reason }) => [outcome, reason])).toEqual([
+    const reported = audit.events.filter(({ action }) => action === "config.tokens");
+    expect(reported.map(({ outcome, reason }) => [outcome, reason])).toEqual([
       ["failure", expect.stringContaining("line 5")],
       ["failure", expect.stringContaining("does not exist")],
     ]);

@@ -104,10 +104,10 @@ describe("a token with scopes", () => {
     const [client] = [...room.resp.server.clients()].filter(({ name }) => name === "reader");
     const may = (...words: readonly string[]): unknown => {
       const user = room.resp.server.clientById(client.id) as unknown as {
-        readonly access: { readonly user: Parameters<typeof room.resp.access.view.judge>[0] };
+        readonly access: { readonly user: Parameters<typeof room.resp.access.view.evaluate>[0] };
       };
       const request = words.map((word) => Buffer.from(word));
-      return (room.resp.access.view.judge(user.access.user, request) as { verdict: number })
+      return (room.resp.access.view.evaluate(user.access.user, request) as { verdict: number })
         .verdict;
     };
     expect(client.user).toBe("token:reader");

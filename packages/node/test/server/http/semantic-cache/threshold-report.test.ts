@@ -41,15 +41,15 @@ it("counts hits, misses and the same text by how near they were, and nothing els
   await client.query(at(0.85));
   await client.query({ ...at(0.92), query_text: "how do I return it?" });
   await client.query({ embedding: [1, 0, 0], query_text: "how do I return it?" });
-  const told = await report({ model_id: "m" });
-  expect(told).toMatchObject({
+  const reported = await report({ model_id: "m" });
+  expect(reported).toMatchObject({
     queries: 4,
     hits: only(0.97),
     misses: only(0.85),
     same_text: { count: 2, by_similarity: [{ from: 0.92, count: 1 }] },
     stored_answers: only(0.6, 2),
   });
-  const hits = told.thresholds.map(({ threshold, hits: count }) => [threshold, count]);
+  const hits = reported.thresholds.map(({ threshold, hits: count }) => [threshold, count]);
   expect(hits).toHaveLength(20);
   expect(hits).toEqual(
     expect.arrayContaining([
@@ -59,7 +59,7 @@ it("counts hits, misses and the same text by how near they were, and nothing els
       [0.98, 2],
     ]),
   );
-  expect(JSON.stringify(told)).not.toContain("return it");
+  expect(JSON.stringify(reported)).not.toContain("return it");
 });
 
 it("is about one place, or about all; a conversation's misses count in its scope", async () => {

@@ -6,7 +6,7 @@ import type {
 } from "../../../../src/engine/commands/views/leadership-control.ts";
 
 interface AskedLeadership {
-  readonly wish: LeadershipOperation;
+  readonly operation: LeadershipOperation;
   readonly until: "accepted" | "moved";
   readonly timeoutMs: number;
 }
@@ -19,11 +19,11 @@ export class FakeLeadership implements LeadershipControl {
   handingOver = false;
 
   ask(
-    wish: LeadershipOperation,
+    operation: LeadershipOperation,
     options: { readonly until: "accepted" | "moved"; readonly timeoutMs: number },
     done: (outcome: LeadershipOutcome) => void,
   ): void {
-    this.asked.push({ wish, ...options });
+    this.asked.push({ operation, ...options });
     if (this.outcome === null) this.waiting.push(done);
     else done(this.outcome);
   }

@@ -128,15 +128,15 @@ export class StreamId implements ByteRange {
     return 0;
   }
 
-  /** Adds `change` to the last byte. A byte at `limit` wraps to `anew` and carries into the previous one. */
-  #step(limit: number, anew: number, change: number): boolean {
+  /** Adds `change` to the last byte. A byte at `limit` wraps to `wrapped` and carries into the previous one. */
+  #step(limit: number, wrapped: number, change: number): boolean {
     const { buffer } = this;
     for (let place = STREAM_ID_BYTES - 1; place >= 0; place -= 1) {
       if (buffer[place] !== limit) {
         buffer[place] += change;
         return true;
       }
-      buffer[place] = anew;
+      buffer[place] = wrapped;
     }
     return false;
   }
