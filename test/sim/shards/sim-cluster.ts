@@ -42,14 +42,14 @@ export function isLeaderIdle(shards: SimShards): boolean {
 }
 
 export function checkStates(shards: SimShards): void {
-  const isCaughtUpWithLeader = ({ nodes, appliedIndex }: SimGroup): boolean =>
+  const isCaughtUp = ({ nodes, appliedIndex }: SimGroup): boolean =>
     nodes.every(
       ({ replica }) =>
         replica?.machine.appliedIndex === appliedIndex && !replica.machine.isWithinEntry,
     );
   shards.until(
     "the end of replication",
-    () => isLeaderIdle(shards) && shards.groups.every(isCaughtUpWithLeader),
+    () => isLeaderIdle(shards) && shards.groups.every(isCaughtUp),
   );
   for (const { id, nodes, owned } of shards.groups) {
     if (new Set(nodes.map(({ replica }) => replica!.machine.stateHash())).size > 1) {

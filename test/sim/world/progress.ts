@@ -9,7 +9,7 @@ export function hasLeader(nodes: readonly SimNode[]): boolean {
 }
 
 /** Whether all nodes are up and nearly caught up. This can hold under load. */
-export function isCaughtUpWithLeader(nodes: readonly SimNode[]): boolean {
+export function isCaughtUp(nodes: readonly SimNode[]): boolean {
   const facts = nodes.map((node) => node.facts());
   const lastIndex = Math.max(...facts.map((node) => node?.lastIndex ?? 0));
   return facts.every((node) => node !== null && node.appliedIndex + CAUGHT_UP_ENTRIES >= lastIndex);
@@ -33,9 +33,7 @@ export function hasConverged(nodes: readonly SimNode[]): boolean {
 
 /** Whether all nodes are nearly caught up and none still lacks entries that it lost to corruption. */
 export function isWhole(nodes: readonly SimNode[]): boolean {
-  return (
-    isCaughtUpWithLeader(nodes) && nodes.every(({ replica }) => replica?.core.floor() === null)
-  );
+  return isCaughtUp(nodes) && nodes.every(({ replica }) => replica?.core.floor() === null);
 }
 
 /** Returns the problems of nodes that should have converged by now. */

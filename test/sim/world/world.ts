@@ -16,14 +16,7 @@ import { Evictions } from "./evictions.ts";
 import { Faults } from "./faults/faults.ts";
 import { Prng } from "./prng.ts";
 import { lateReplies } from "./late-replies.ts";
-import {
-  differences,
-  hasConverged,
-  hasLeader,
-  isCaughtUpWithLeader,
-  isWhole,
-  statesOf,
-} from "./progress.ts";
+import { differences, hasConverged, hasLeader, isCaughtUp, isWhole, statesOf } from "./progress.ts";
 import { QueueWorkers } from "./queue-workers.ts";
 import { ReadLevels } from "./read-levels.ts";
 import { Scheduler } from "./scheduler.ts";
@@ -392,8 +385,8 @@ class World {
     const rest = this.#nodes.filter((node) => !abandoned.has(node));
     for (const client of this.#clients) client.avoid(abandoned);
     await this.#settle(rest);
-    if (this.#shape.barelyKeepsUp && !isCaughtUpWithLeader(rest)) await this.#letCatchUp(rest);
-    if (this.#shape.chasesSnapshots && !isCaughtUpWithLeader(rest)) return;
+    if (this.#shape.barelyKeepsUp && !isCaughtUp(rest)) await this.#letCatchUp(rest);
+    if (this.#shape.chasesSnapshots && !isCaughtUp(rest)) return;
     const fromMs = this.#scheduler.nowMs;
     await this.#runUntil(fromMs + SERVICE_MS, () => false);
     this.#checkAnswers(fromMs, "with a majority only");
@@ -405,9 +398,7 @@ class World {
     const { keepsUp, chasesSnapshots } = this.#shape;
     if (!keepsUp || chasesSnapshots || this.#problems.length > 0) return;
     await this.#settle(this.#nodes);
-    await this.#runUntil(this.#scheduler.nowMs + LIVENESS_MS, () =>
-      isCaughtUpWithLeader(this.#nodes),
-    );
+    await this.#runUntil(this.#scheduler.nowMs + LIVENESS_MS, () => isCaughtUp(this.#nodes));
     this.#users.allInContact = true;
     const fromMs = this.#scheduler.nowMs;
     await this.#runUntil(fromMs + SERVICE_MS, () => false);
@@ -435,7 +426,7 @@ class World {
   /** Lowers the write rate for a while, because a follower that only matches it never catches up. */
   async #letCatchUp(nodes: readonly SimNode[]): Promise<void> {
     this.#workload.trickle();
-    await this.#runUntil(this.#scheduler.nowMs + SETTLE_MS, () => isCaughtUpWithLeader(nodes));
+    await this.#runUntil(this.#scheduler.nowMs + SETTLE_MS, () => isCaughtUp(nodes));
     await this.#settle(nodes);
     this.#workload.flow();
   }
@@ -445,7 +436,7 @@ class World {
     let sinceMs = this.#scheduler.nowMs;
     await this.#runUntil(sinceMs + SETTLE_MS, () => {
       const { nowMs } = this.#scheduler;
-      if (!hasLeader(nodes) || !isCaughtUpWithLeader(nodes)) sinceMs = nowMs;
+      if (!hasLeader(nodes) || !isCaughtUp(nodes)) sinceMs = nowMs;
       return nowMs - sinceMs >= WELL_MS;
     });
   }

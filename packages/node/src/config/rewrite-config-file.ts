@@ -24,7 +24,7 @@ import {
 import { settingValue } from "./show.ts";
 import { ConfigText } from "./file/config-text.ts";
 import { CONFIG_FILE_BYTES_MAX, readConfigFile } from "./file/read-config-file.ts";
-import type { ConfigFile } from "./file/read-directives.ts";
+import type { ConfigFile } from "./file/conf-file.ts";
 import { quoteWord } from "./words.ts";
 
 /** Resolves with an error in the wording of Redis, or with null. */

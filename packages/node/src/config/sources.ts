@@ -1,7 +1,8 @@
 /** Parses the settings from all sources. The order of precedence is flag, environment, file, default. */
 import type { ConfigProblem } from "./config-error.ts";
 import { readEnvironment } from "./environment.ts";
-import { readFile, type ConfigFile } from "./file/read-directives.ts";
+import type { ConfigFile } from "./file/conf-file.ts";
+import { readFile } from "./file/read-directives.ts";
 import { Given, type GivenValue, type Origin } from "./given.ts";
 import type { RenamedCommand, UserLine } from "./node-config.ts";
 import {

@@ -13,7 +13,7 @@ const deposedLeader: Scenario = {
   play(stage) {
     const old = stage.servingLeader();
     stage.write(old);
-    stage.until("all the same", () => stage.nodes.every((node) => isCaughtUpWithLeader(node, old)));
+    stage.until("all the same", () => stage.nodes.every((node) => isCaughtUp(node, old)));
     const rest = stage.others(old);
     let reported = false;
     stage.network.rule((from, to, payload) => {
@@ -31,7 +31,7 @@ const deposedLeader: Scenario = {
   },
 };
 
-function isCaughtUpWithLeader(
+function isCaughtUp(
   node: { facts(): { readonly appliedIndex: number } | null },
   leader: { facts(): { readonly lastIndex: number } | null },
 ): boolean {
@@ -84,7 +84,7 @@ const followerBehind: Scenario = {
     const leader = stage.servingLeader();
     const [follower] = stage.others(leader);
     stage.write(leader);
-    stage.until("all the same", () => isCaughtUpWithLeader(follower, leader));
+    stage.until("all the same", () => isCaughtUp(follower, leader));
     stage.network.rule((_from, to, payload) => {
       const lost = to === follower.member.id && messageOf(payload)?.kind === "append";
       return lost ? "drop" : "pass";
@@ -112,7 +112,7 @@ const answerToTheDead: Scenario = {
     const leader = stage.servingLeader();
     if (leader === asker) return;
     stage.write(leader);
-    stage.until("all the same", () => isCaughtUpWithLeader(asker, leader));
+    stage.until("all the same", () => isCaughtUp(asker, leader));
     stage.until("a held confirmation", () => stage.network.heldCount > 0);
     stage.killProcess(asker);
     stage.write(leader);

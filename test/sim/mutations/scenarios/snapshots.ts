@@ -83,12 +83,12 @@ const oldSnapshot: Scenario = {
       send();
     });
     stage.heal();
-    const isCaughtUpWithLeader = (): boolean =>
+    const isCaughtUp = (): boolean =>
       follower.replica?.machine.appliedIndex === leader.replica?.core.lastIndex();
-    stage.until("catching up", isCaughtUpWithLeader);
+    stage.until("catching up", isCaughtUp);
     stage.network.passAll();
     for (let count = 0; count < 4; count++) stage.write(leader);
-    stage.until("being abreast", isCaughtUpWithLeader);
+    stage.until("being abreast", isCaughtUp);
     for (const send of again) send();
     stage.run(300);
     stage.write(stage.servingLeader());

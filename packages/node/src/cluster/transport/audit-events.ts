@@ -3,7 +3,7 @@ import type { PeerRefusal } from "./connection-refusal.ts";
 import type { AuditEvent } from "../../security/audit/audit-trail.ts";
 
 /**
- * S31: a peer connection was refused or closed. The action is peer.refused.REASON, and the client is the other node with the
+ * A peer connection was refused or closed. The action is peer.refused.REASON, and the client is the other node with the
  * certificate that it presented.
  */
 export function peerRefused(refusal: PeerRefusal): AuditEvent {

@@ -1,7 +1,20 @@
 /** The syntax of redis.conf: one directive per line, and `#` at the beginning of a line for a comment. */
 import { readWords, type Word } from "../words.ts";
 import { fieldOfName, SETTINGS, type Setting } from "../schema.ts";
-import type { ConfigFile } from "./read-directives.ts";
+
+export interface ConfigFile {
+  /** The name used in errors. */
+  readonly path: string;
+  readonly content: string;
+  /** Set if the file was read from disk. */
+  readonly absolutePath?: string;
+  /** The result of each `include`, by line number. */
+  readonly included?: ReadonlyMap<number, Included>;
+}
+
+export type Included =
+  | { readonly ok: true; readonly files: readonly ConfigFile[] }
+  | { readonly ok: false; readonly problem: string };
 
 export interface Directive {
   /** In its original letter case. */

@@ -1,22 +1,8 @@
 /** Turns the directives of a file into setting values. As in Redis, an included file is processed at its `include` line. */
 import type { Given } from "../given.ts";
 import { fieldOfName, SETTINGS, type Setting, type SettingField } from "../schema.ts";
-import { readLines, withoutComment, type Directive } from "./conf-file.ts";
+import { readLines, withoutComment, type ConfigFile, type Directive } from "./conf-file.ts";
 import { joinWords, type Word } from "../words.ts";
-
-export interface ConfigFile {
-  /** The name used in errors. */
-  readonly path: string;
-  readonly content: string;
-  /** Set if the file was read from disk. */
-  readonly absolutePath?: string;
-  /** The result of each `include`, by line number. */
-  readonly included?: ReadonlyMap<number, Included>;
-}
-
-export type Included =
-  | { readonly ok: true; readonly files: readonly ConfigFile[] }
-  | { readonly ok: false; readonly problem: string };
 
 export function readFile(file: ConfigFile, given: Given): void {
   if (file.content.trim() === "") {

@@ -123,7 +123,7 @@ export function userRecovered(
 
 const REDACTED = "(redacted)";
 
-/** F90: one setting before and after CONFIG SET. Values of secret settings are replaced, also in a refusal. */
+/** One setting before and after CONFIG SET. Values of secret settings are replaced, also in a refusal. */
 export function settingChanged(
   client: AuditClient,
   change: {
@@ -242,7 +242,7 @@ export function membershipChanged(change: {
   };
 }
 
-/** F95. unauthenticated-limit covers connections, arguments and bytes. cross-protocol is an HTTP request on a RESP port. */
+/** A limit was exceeded. unauthenticated-limit covers connections, arguments and bytes. cross-protocol is an HTTP request on a RESP port. */
 export type ConnectionRefusal =
   | "protected-mode"
   | "tls"

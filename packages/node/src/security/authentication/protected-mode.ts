@@ -1,5 +1,5 @@
 /**
- * Protected mode (S24, F66 to F73): a node without any password refuses remote clients. Creating a user with a password does not
+ * Protected mode: a node without any password refuses remote clients. Creating a user with a password does not
  * open the passwordless default user to the network. That user stays local-only, and remote clients must authenticate.
  */
 import type { User, UserTable } from "@ferrite/acl";

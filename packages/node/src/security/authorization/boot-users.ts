@@ -2,7 +2,7 @@
  * Sets up users at node startup. A cluster whose users have never changed takes its initial users from the ACL file or the
  * settings. Otherwise the replicated state wins, and differences are only reported.
  *
- *   invalid file --------------------------------------------> startup fails (F64, D6)
+ *   invalid file --------------------------------------------> startup fails
  *   revision 0, file or settings --> propose users (seed) ---> done when applied
  *   revision > 0 --------------------------------------------> compare, warn
  */

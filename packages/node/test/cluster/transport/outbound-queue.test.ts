@@ -3,8 +3,7 @@ import * as fc from "fast-check";
 import { beforeEach, describe, expect, it } from "vitest";
 import type { Message } from "@ferrite/raft";
 import { scaled } from "../../../../../test/depth.ts";
-import { createPeerCounters } from "../../../src/cluster/transport/counters.ts";
-import type { PeerCounters } from "../../../src/cluster/transport/counters.ts";
+import { createPeerCounters, type PeerCounters } from "../../../src/cluster/transport/counters.ts";
 import {
   FRAGMENT_BYTES,
   FrameKind,
@@ -12,8 +11,7 @@ import {
 } from "../../../src/cluster/transport/codec/frame.ts";
 import { FrameDecoder } from "../../../src/cluster/transport/codec/frame-decoder.ts";
 import { FrameReader } from "../../../src/cluster/transport/codec/frame-reader.ts";
-import { DEFAULT_PEER_LIMITS } from "../../../src/cluster/transport/limits.ts";
-import type { PeerLimits } from "../../../src/cluster/transport/limits.ts";
+import { DEFAULT_PEER_LIMITS, type PeerLimits } from "../../../src/cluster/transport/limits.ts";
 import { OutboundQueue } from "../../../src/cluster/transport/link/outbound-queue.ts";
 import {
   readPayload,

@@ -354,7 +354,7 @@ class LogReader {
     });
   }
 
-  /** R10: the log must continue the snapshot. A gap between them means that acknowledged entries were lost. */
+  /** The log must continue the snapshot. A gap between them means that acknowledged entries were lost. */
   #checkGap(first: OpenedSegmentHeader): void {
     if (this.#firstIndex > this.#afterIndex + 1) {
       throw new StorageError(
