@@ -8,8 +8,8 @@
  *   hashing thread: the user's passwords, or padding of equal cost
  *   users changed meanwhile: look the user up again ---------> accepted, refused, or checked against the new passwords
  *
- * An unknown user, a disabled user, a user without passwords and a wrong password get the same error after the same time (S14, F14,
- * D5): each costs the same number of iterations in a single hashing job (equal-work.ts).
+ * An unknown user, a disabled user, a user without passwords and a wrong password get the same error after the same time.
+ * Each costs the same number of iterations in a single hashing job (equal-work.ts).
  */
 import { hash, randomBytes } from "node:crypto";
 import { formatStoredPassword } from "@ferrite/acl";

@@ -1,7 +1,7 @@
 import { assert, constantFrom, integer, property } from "fast-check";
 import { expect, it } from "vitest";
 import { scaled } from "../../../../../test/depth.ts";
-import { StoredProducts } from "../../../src/engine/vectors/kept-products.ts";
+import { StoredProducts } from "../../../src/engine/vectors/stored-products.ts";
 
 const compiled = new StoredProducts();
 const plain = new StoredProducts(true);

@@ -7,7 +7,7 @@ import openToolkit from "wabt";
 const sources = new URL("../../../src/", import.meta.url);
 const MODULES = [
   "engine/vectors/similarity",
-  "engine/vectors/kept-products",
+  "engine/vectors/stored-products",
   "server/http/semantic-cache/number-list",
 ];
 

@@ -1,6 +1,6 @@
 /** Builds an HNSW graph for export. Ferrite stores none in the value, but Redis cannot load a vector set without one. */
 import { Quantization, type VectorSets } from "@ferrite/storage";
-import { StoredProducts } from "../../vectors/kept-products.ts";
+import { StoredProducts } from "../../vectors/stored-products.ts";
 import { LayeredGraph, type Distances } from "../../vectors/layered-graph.ts";
 import { differingBits } from "./vector-distance.ts";
 

@@ -3,7 +3,7 @@
  * Redis, it is computed from the stored vectors, with exact integers and with floats rounded in the same order.
  */
 import { Quantization, type VectorSets } from "@ferrite/storage";
-import { StoredProducts } from "../../vectors/kept-products.ts";
+import { StoredProducts } from "../../vectors/stored-products.ts";
 import type { VectorCode } from "./vector-code.ts";
 
 const { fround } = Math;

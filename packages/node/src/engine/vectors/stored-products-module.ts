@@ -1,4 +1,4 @@
-/** `kept-products.wat`, assembled by its test: REWRITE=1 regenerates this file. */
+/** `stored-products.wat`, assembled by its test: REWRITE=1 regenerates this file. */
 export const STORED_PRODUCTS_MODULE: string = [
   "AGFzbQEAAAABDAJgAn9/AX9gAn9/AAIUAQd2ZWN0b3JzBm1lbW9yeQIBDAwDAwIAAQcWAgdvZkJ5dGVzAAAIb2ZGbG",
   "9hdHMAAQrxAwJ1AgJ/A3tBwAAhAiACIAFqIQMDQCAC/QAEACEEIAD9AAQAIQUgBiAE/YcBIAX9hwH9ugEgBP2IASAF",

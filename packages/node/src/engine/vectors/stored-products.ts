@@ -4,7 +4,7 @@
  *
  *   | sums of floats, 8 bytes | 64: the query | 327,680: rows ... |
  */
-import { STORED_PRODUCTS_MODULE } from "./kept-products-module.ts";
+import { STORED_PRODUCTS_MODULE } from "./stored-products-module.ts";
 import { PAGE_BYTES, PlainMemory, webAssembly } from "./web-assembly.ts";
 
 const PAGES = 12;

@@ -1,4 +1,4 @@
-;; Dot products of a query with vectors in Redis's stored form; kept-products.ts has the memory layout. Floats are added in
+;; Dot products of a query with vectors in Redis's stored form; stored-products.ts has the memory layout. Floats are added in
 ;; Redis's order, rounding each sum: four products in sequence, added alternately to the first and the second sum.
 (module
   (import "vectors" "memory" (memory 12 12))
