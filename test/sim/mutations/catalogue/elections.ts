@@ -86,8 +86,8 @@ export const elections: readonly Mutation[] = [
       },
       {
         file: STATE,
-        find: "    return this.#term !== this.#reportedHardState.term || this.#vote !== this.#reportedHardState.vote;",
-        replace: "    return false;",
+        find: "      this.#term !== this.#reportedHardState.term || this.#vote !== this.#reportedHardState.vote",
+        replace: "      false",
       },
     ],
     hunts: [inScenario("two-candidates")],

@@ -54,9 +54,9 @@ export const snapshots: readonly Mutation[] = [
     patches: [
       {
         file: FOLLOWER,
-        find: "    this.#hear(request.from);\n    if (this.#receiver.isInstalling()) {",
+        find: "    this.#observe(request.from);\n    if (this.#receiver.isInstalling()) {",
         replace:
-          "    this.#hear(request.from);\n    if (this.#receiver.isInstalling() && request.commit < 0) {",
+          "    this.#observe(request.from);\n    if (this.#receiver.isInstalling() && request.commit < 0) {",
       },
     ],
     hunts: [inScenario("appends-meanwhile")],
