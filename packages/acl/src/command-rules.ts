@@ -197,7 +197,7 @@ export class CommandRules {
     });
   }
 
-  /** Whether the rule grants a withheld command by name, which `+@all` does not. */
+  /** Whether the rule grants by name a command that `+@all` leaves out: a new command under `acl-new-commands deny`. */
   #grantsWithheld(rule: CommandRule): boolean {
     if (rule.kind !== "command" || !rule.isAllowed || this.#index.withheld.size === 0) return false;
     for (const id of this.#index.idsOf(rule.entry)) if (this.#index.withheld.has(id)) return true;

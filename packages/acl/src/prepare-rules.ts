@@ -29,7 +29,7 @@ export type PreparedRules =
 
 /** The longest password, which equals the limit for any argument before authentication. */
 export const PASSWORD_BYTES_MAX: number = 64 * 1024;
-/** The most password rules in one change. Each costs at least one slow hash. */
+/** The most password rules in one change. They are limited because each may cost several slow hashes. */
 export const PASSWORD_RULES_MAX = 64;
 
 /** The syntax of the rules that both users and selectors accept. Command names are not checked here. */

@@ -1,6 +1,6 @@
 /**
- * The data of packed entries: a byte sequence that grows at the end and is freed from the start. Its chunks may be reused, so readers
- * always get a copy.
+ * Stores the data of applied log entries back to back in large chunks, instead of one buffer per entry ("packing", see entry-pack.ts).
+ * The byte sequence grows at the end and is freed from the start. Its chunks may be reused, so readers always get a copy.
  *
  *       freed | chunk | chunk | chu..
  *             ^ start            ^ end        offsets count from the first byte ever appended
@@ -14,7 +14,10 @@ export interface LogMemory {
   take(): Uint8Array;
   /** Returns a chunk that the core no longer reads. */
   giveBack(chunk: Uint8Array): void;
-  /** Whether the driver wants to reuse an entry's data. Such an entry is never packed, and `takeReleased` reports it. */
+  /**
+   * Whether an entry's data lies in a buffer that the application wants back for its buffer pool. Such data is never copied into chunks.
+   * After the entry is compacted, the Raft node's `takeReleased` hands it back.
+   */
   isPooled?(data: Uint8Array): boolean;
 }
 

@@ -9,10 +9,16 @@ import { SHARDS_MAX, type ShardChange } from "../../engine/shards/slot-map.ts";
 import { isSlotRanges } from "../../engine/shards/slots.ts";
 import type { SharedParts, TargetWrite } from "../../engine/state-machine/shards/shard-writes.ts";
 
-/** To the first shard: admit this group, and send what it lacks. */
+/**
+ * Sent to the first shard (shard 0), which holds the state that all shards share: the slot map, users, function libraries, index
+ * definitions and settings. It asks to accept the sender's Raft group as a shard, and to return the parts that the sender lacks.
+ */
 export interface SyncRequest {
   readonly group: GroupReport;
-  /** The first shard's cluster ID and the revisions that the sender has of it; null asks for everything. */
+  /**
+   * The revisions of the shared state that the sender has, and the cluster ID (`first`) of the first shard that they were copied from. Null
+   * asks for everything.
+   */
   readonly known: {
     readonly first: string;
     readonly map: number;

@@ -35,7 +35,7 @@ const PERMANENT = /^(?:ERR|OOM) /;
 export class SlotMover {
   /** Keys that this node has moved to other shards. */
   movedKeys = 0;
-  /** For each move that this node has led, from the proposal to freeze until the target owned the slots. */
+  /** How long writes to the slots were paused in each move that this node led: from proposing the pause until the target owned them. */
   readonly pauseDurations: DurationCounts = new DurationCounts();
   /** Why the work keeps failing, or null. */
   problem: string | null = null;
@@ -44,14 +44,14 @@ export class SlotMover {
   readonly #calls: ShardCalls;
   readonly #sendReport: (change: SharedChange) => Task<SharedOutcome>;
   #isRunning = false;
-  /** This node's copy for the move that is being handed over. */
+  /** The key transfer that this node has just completed, kept for its statistics until the target confirms that it owns the slots. */
   #given: SlotCopy | null = null;
   /**
-   * The last attempt whose end was reported to the first shard. The map may show that later, and never does on a
-   * removed shard.
+   * The last outgoing attempt whose outcome this node reported to shard 0, which maintains the slot map. It prevents repeated reports while
+   * this shard's copy of the map still lists the move: the copy lags, and is no longer updated once the shard is removed.
    */
   #reportedAttempt = 0;
-  /** The same for a move that this shard has ended as its target. */
+  /** The last incoming move that `#endAlone` ended and reported. It prevents repeated reports while the slot map still lists the move. */
   #reportedMoveId = 0;
   #warnAtMs = 0;
 
@@ -127,7 +127,10 @@ export class SlotMover {
       : null;
   }
 
-  /** A target needs no source to adopt lost slots, or to end a cancelled move whose source may be down. */
+  /**
+   * Ends a move on its target without contacting a source shard. "adopt" takes ownership, without any keys, of slots whose data was lost
+   * and that no shard owns. "decline" rejects a cancelled move, whose source may be down.
+   */
   *#endAlone(kind: "adopt" | "decline", moveId: number): Task<string | null> {
     const failure = kind === "adopt" ? null : CANCELLED;
     const error =
@@ -161,7 +164,10 @@ export class SlotMover {
     return error;
   }
 
-  /** Reports the decision in this shard's log to the target, and then to the first shard. */
+  /**
+   * Finishes a move whose outcome is committed in this shard's log. If the slots were given away, tells the target to take ownership. Then
+   * reports the success or failure to shard 0, which maintains the slot map.
+   */
   *#conclude(outgoing: OutgoingMove): Task<string | null> {
     const { moveId, attempt, to, timeMs, changeCount, failure } = outgoing;
     if (outgoing.phase === "given") {

@@ -1,7 +1,7 @@
 /**
- * A bounded table of failure records. An attacker who can choose keys (any user name, many addresses) must not be able to evict
- * the records that delay them. Records that cause no delay are therefore evicted first, down to a minimum share, and then the least
- * recently used delaying record. Creating a delaying record takes as many failures as being delayed does.
+ * A bounded table of failed-login records. An attacker who can choose keys (any user name, many addresses) must not be able to evict the
+ * records that delay them. Records that cause no delay are therefore evicted first, down to a minimum share, and then the least recently
+ * used delaying record. Flooding the table with delaying records is costly: each needs more than `freeFailures` failed logins.
  */
 import { newThrottleRecord } from "./throttle-record.ts";
 import type { ThrottleRecord } from "./throttle-record.ts";

@@ -1,6 +1,6 @@
 /**
- * Builds the permissions of a scoped token from this node's settings. The token is not a user of the cluster, but its rules are
- * parsed and stored like a user's.
+ * Builds the ACL user for an HTTP API token that has scopes (read, write, admin) instead of a user name. `rules` are the ACL rules that
+ * those scopes grant. The user lives in a private table and is not one of the cluster's replicated users.
  */
 import { createUserTable, type CommandCatalogue, type User } from "@ferrite/acl";
 import { NODE_ACTOR_ID } from "../../engine/state-machine/batch.ts";

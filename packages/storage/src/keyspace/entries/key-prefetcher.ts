@@ -11,7 +11,7 @@ import type { LiveEntries } from "./live-entries.ts";
 export const PREFETCHED_KEYS_MAX = 32;
 /** A smaller keyspace fits in the CPU caches anyway. */
 export const PREFETCHED_KEYSPACE_MIN = 4096;
-/** A longer key may be hashed twice, which takes more than the prefetch saves. */
+/** Longer keys are skipped. A lookup may have to hash the key again, and for a long key that costs more than the prefetch saves. */
 const KEY_BYTES_MAX = 128;
 
 export class KeyPrefetcher {

@@ -1,6 +1,6 @@
 /**
- * The shared context of all collection types: key entries, pages and cluster-wide limits, with helpers to create, convert and remove a
- * key's entry.
+ * The state that all collection types share, with helpers to create, convert and remove a key's entry. A small collection is packed into
+ * its key's entry. A large one is split into pages, which are tree nodes kept in a separate store.
  */
 import { checkKeyLength } from "../entries/limit-checks.ts";
 import type { LiveEntries } from "../entries/live-entries.ts";
@@ -8,7 +8,7 @@ import type { ByteRange, EntryRef } from "../entries/ports.ts";
 import type { Pages } from "../pages/pages.ts";
 import type { CollectionLimits } from "./collection-limits.ts";
 
-/** Encodings are the high nibble of the type byte. From 8 upward, the value has pages. */
+/** The encoding is the high nibble of an entry's type byte. Encodings from 8 upward keep the elements in pages, outside the entry. */
 export const ENCODING_PACKED = 1;
 export const ENCODING_PAGED = 8;
 

@@ -1,6 +1,7 @@
 /**
- * Replays the older part of the log from disk, in pieces, before the replica is created. No listener is notified, so to the replica these
- * entries look like part of the snapshot.
+ * At startup, applies the committed entries that lie between the snapshot and the in-memory tail of the log, reading them from disk in
+ * pieces. This runs before the `Replica` is created and notifies none of its listeners, so to it these entries look like part of the
+ * snapshot.
  */
 import type { Entry } from "@ferrite/raft";
 import type { LeftEntries } from "@ferrite/storage";
@@ -10,7 +11,7 @@ import type { StateMachine } from "../../../engine/state-machine/state-machine.t
 import type { ReplicaEvents, ReplicaPorts } from "../options.ts";
 import type { SafeMode } from "../safe-mode/safe-mode.ts";
 
-/** The bytes applied between yields to the event loop, which let the node respond to probes. */
+/** The bytes applied between yields to the event loop. Yielding lets the starting node respond to HTTP health probes. */
 const PIECE_BYTES = 256 * 1024;
 
 export interface ReplayPorts

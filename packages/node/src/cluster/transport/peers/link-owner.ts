@@ -40,7 +40,7 @@ export interface LinkOwner {
   joinRequested(request: JoinRequest): void;
   /** Reports the hello of an admitted peer. */
   heard(hello: Hello): void;
-  /** Reports the probe datagram key that a member has sent. */
+  /** Reports a key, received from a member, that authenticates the UDP datagrams of the failure detector. */
   probeKey(from: NodeId, key: ProbeKey): void;
   /** A member of this node's cluster reports that this node was removed. */
   removed(text: string): void;

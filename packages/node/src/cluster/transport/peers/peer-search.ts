@@ -1,5 +1,6 @@
 /**
- * Searches the seed addresses while a peer is missing. It asks each address which node is there, and has members and founders dialed.
+ * Searches the seed addresses while a peer is missing. It asks each address which node is there, and passes the address to the dialer if
+ * that node is a cluster member or a founder, that is, one of the nodes configured to bootstrap the cluster together.
  *
  *     a peer is missing ──> look up the seeds ──> ask at each address ──> wait, longer each time ──┐
  *             ^____________________________________________________________________________________│
@@ -171,7 +172,7 @@ export class PeerSearch {
     }
     this.#answers.set(address, hello.name);
     const formation = this.#owner.formation();
-    // An existing cluster must be known before bootstrap can form another.
+    // Tell bootstrap about any existing cluster, so that this node does not form a second one.
     if (claimsMembership(hello)) formation.observe(hello);
     if (!this.#isWanted(hello)) return;
     const { table } = this.#owner;
@@ -197,7 +198,10 @@ export class PeerSearch {
     if (passed !== null) logger.info({ ...fields, suppressed: passed.suppressed }, message);
   }
 
-  /** Wanted nodes are the members of this node's cluster. Before it has one, they are any cluster's members and its fellow founders. */
+  /**
+   * Whether to connect to this node. Once this node has a cluster, it wants that cluster's members. Until then it wants any cluster's
+   * members and, if it is itself listed to bootstrap the cluster (`expectedNames`), the other listed nodes.
+   */
   #isWanted(hello: Hello): boolean {
     const { genesis, expectedNames } = this.#owner.formation();
     if (genesis === null) {
