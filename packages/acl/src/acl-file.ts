@@ -5,8 +5,7 @@
 import type { CommandCatalogue } from "./catalogue.ts";
 import { CatalogueIndex } from "./catalogue-index.ts";
 import { AclError } from "./errors.ts";
-import { DEFAULT_ACL_LIMITS } from "./limits.ts";
-import type { AclLimits } from "./limits.ts";
+import { DEFAULT_ACL_LIMITS, type AclLimits } from "./limits.ts";
 import { printableRule } from "./rule-errors.ts";
 import { PLAINTEXT_IN_FILE } from "./rule-reasons.ts";
 import { mergeSelectorArguments } from "./selector-arguments.ts";

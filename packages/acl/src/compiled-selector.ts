@@ -1,6 +1,5 @@
 /** A selector compiled for checking: a bit for each command, and prepared glob patterns. `check` does not allocate. */
-import { KeyAccess, Verdict, ALL_DATABASES } from "./access-request.ts";
-import type { AccessRequest } from "./access-request.ts";
+import { KeyAccess, Verdict, ALL_DATABASES, type AccessRequest } from "./access-request.ts";
 import type { CatalogueIndex, CommandMask } from "./catalogue-index.ts";
 import { Glob } from "./glob.ts";
 import type { SelectorDefinition } from "./selector-definition.ts";

@@ -1,6 +1,5 @@
 /** The implementation of `User`, with its selectors compiled for checking. */
-import { Verdict } from "./access-request.ts";
-import type { AccessRequest, KeyAccess } from "./access-request.ts";
+import { Verdict, type AccessRequest, type KeyAccess } from "./access-request.ts";
 import type { SelectorDescription, User } from "./api.ts";
 import type { CatalogueIndex } from "./catalogue-index.ts";
 import { CompiledSelector } from "./compiled-selector.ts";

@@ -1,6 +1,5 @@
 /** ACL EXPLAIN: reports, for each of a user's selectors, the rules that allow or deny a request. */
-import { KeyAccess, Verdict, ALL_DATABASES } from "./access-request.ts";
-import type { AccessRequest } from "./access-request.ts";
+import { KeyAccess, Verdict, ALL_DATABASES, type AccessRequest } from "./access-request.ts";
 import type { User } from "./api.ts";
 import { ruleToken } from "./command-rules.ts";
 import type { CompiledSelector } from "./compiled-selector.ts";

@@ -3,8 +3,7 @@ import { AclError } from "./errors.ts";
 import { refuse } from "./rule-reasons.ts";
 import { mergeSelectorArguments } from "./selector-arguments.ts";
 import { hasSpaceOrNul } from "./tokens.ts";
-import { UserDefinition } from "./user-definition.ts";
-import type { DefinitionOptions } from "./user-definition.ts";
+import { UserDefinition, type DefinitionOptions } from "./user-definition.ts";
 
 /** The line of a user with these rules, for `UserTable.replaceAll` and `seed`. */
 export function formatUserLine(name: string, rules: readonly string[]): string {

@@ -12,8 +12,7 @@ import { CatalogueIndex } from "./catalogue-index.ts";
 import { CompiledUser } from "./compiled-user.ts";
 import { AclError } from "./errors.ts";
 import { expandExpiry } from "./expiry-rules.ts";
-import { DEFAULT_ACL_LIMITS, NO_LIMITS } from "./limits.ts";
-import type { AclLimits } from "./limits.ts";
+import { DEFAULT_ACL_LIMITS, NO_LIMITS, type AclLimits } from "./limits.ts";
 import { fastDigest } from "./password.ts";
 import { EXPIRED_ALREADY } from "./rule-reasons.ts";
 import {

@@ -12,15 +12,13 @@ import { LeadershipTransfer } from "./leadership-transfer.ts";
 import { LeaderLease } from "./lease.ts";
 import { PreferredLeader } from "./preferred-leader.ts";
 import { isQuorum, quorumIndex } from "./quorum.ts";
-import { ReadOnly } from "./read-only.ts";
-import type { ReadRequest } from "./read-only.ts";
+import { ReadOnly, type ReadRequest } from "./read-only.ts";
 import { Replicator } from "./replicator.ts";
-import { EntryKind } from "./types.ts";
+import { EntryKind, type Index, type Message, type NodeId } from "./types.ts";
 import type { ProposeResult } from "./core-api.ts";
 import type { Progress } from "./progress.ts";
 import type { RoleBehaviour, Transitions } from "./role.ts";
 import type { RaftState } from "./state.ts";
-import type { Index, Message, NodeId } from "./types.ts";
 
 const NO_DATA: Uint8Array = new Uint8Array(0);
 

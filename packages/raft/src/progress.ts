@@ -12,8 +12,7 @@
  *                                      v  |
  *                                    snapshot
  */
-import { Inflights } from "./inflights.ts";
-import type { InflightLimits } from "./inflights.ts";
+import { Inflights, type InflightLimits } from "./inflights.ts";
 import type { SnapshotTransfer } from "./snapshot-transfer.ts";
 import type { Index, NodeId } from "./types.ts";
 

@@ -4,7 +4,7 @@
  */
 import { ConfigurationHistory } from "./configuration-history.ts";
 import { decodeConfiguration } from "./configuration.ts";
-import { isAtLeast } from "./damage-floor.ts";
+import { isAtLeast, type LogPosition } from "./damage-floor.ts";
 import { Durability } from "./durability.ts";
 import { ElectionClock } from "./election-clock.ts";
 import { invariant } from "./errors.ts";
@@ -24,7 +24,6 @@ import type {
   Term,
 } from "./types.ts";
 import type { RaftOptions } from "./core-api.ts";
-import type { LogPosition } from "./damage-floor.ts";
 
 /** The most committed entries in one Ready. A longer backlog, as after a restart, is spread over several. */
 export const committedEntriesPerReadyMax: number = 1024;

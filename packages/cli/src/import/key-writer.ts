@@ -1,8 +1,7 @@
 /** Writes keys with ordinary commands, in pipelined batches. */
 import { isDeepStrictEqual } from "node:util";
 import { contentsOf, payloadContent } from "@ferrite/node/rdb";
-import type { Requester } from "../connection/node-session.ts";
-import { refused } from "../connection/node-session.ts";
+import { refused, type Requester } from "../connection/node-session.ts";
 import { RespError, type RespValue, type Word } from "../connection/resp-value.ts";
 import type { ImportReport } from "./import-report.ts";
 import { isWrittenWhole, keyRequest, type OnConflict, type Writable } from "./key-request.ts";

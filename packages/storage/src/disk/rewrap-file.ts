@@ -17,8 +17,7 @@ import {
 import type { FileHandle, FileSystem } from "./files/file-system.ts";
 import { encryptedIdentity, isUnused, openIfThere, readFirstSector } from "./files/first-sector.ts";
 import { isZero } from "./log/record-scan.ts";
-import { randomBytesOfThisMachine } from "./encryption/random-bytes.ts";
-import type { RandomBytes } from "./encryption/random-bytes.ts";
+import { randomBytesOfThisMachine, type RandomBytes } from "./encryption/random-bytes.ts";
 
 export type RewrapOutcome =
   /** The data key is now wrapped with the current node key only. */

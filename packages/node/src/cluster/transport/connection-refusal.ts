@@ -1,8 +1,7 @@
 /** The reasons for refusing a connection before its hello, or closing one whose certificate is no longer valid. */
 import type { X509Certificate } from "node:crypto";
 import { subjectOf } from "../../platform/tls/name-text.ts";
-import { REFUSAL_REASONS } from "./codec/refusal.ts";
-import type { RefusalReason } from "./codec/refusal.ts";
+import { REFUSAL_REASONS, type RefusalReason } from "./codec/refusal.ts";
 
 /** These are metric labels. They cover certificate problems and failures of the handshake itself. */
 const CONNECTION_REFUSAL_REASONS = [

@@ -1,6 +1,5 @@
 /** The monotonic counters of the peer network, for metrics. */
-import type { RefusalReason } from "./codec/refusal.ts";
-import { REFUSAL_REASONS } from "./codec/refusal.ts";
+import { REFUSAL_REASONS, type RefusalReason } from "./codec/refusal.ts";
 
 export interface PeerCounters {
   bytesSent: number;

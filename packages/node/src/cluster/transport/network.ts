@@ -23,8 +23,7 @@ import type { ProbeContact, ProbeKey, ProbeLinks } from "../../engine/membership
 import type { PeerPayload, Transport, TransportEvents } from "../replica/transport.ts";
 import type { ShardLinks } from "../shards/shard-links.ts";
 import type { PeerRefusalReason } from "./connection-refusal.ts";
-import { createPeerCounters } from "./counters.ts";
-import type { PeerCounters } from "./counters.ts";
+import { createPeerCounters, type PeerCounters } from "./counters.ts";
 import { PeerError } from "./errors.ts";
 import { Formation } from "./bootstrap/formation.ts";
 import { GROUP_ID } from "./codec/frame.ts";
@@ -34,13 +33,11 @@ import { Introductions } from "./bootstrap/introductions.ts";
 import type { LinkServices, PeerLink } from "./link/link.ts";
 import { DialTargets } from "./dialing/dial-targets.ts";
 import type { Genesis, Member } from "../../engine/membership/member.ts";
-import { checkPeerNetworkOptions, needsOthers } from "./options.ts";
-import type { PeerNetworkOptions } from "./options.ts";
+import { checkPeerNetworkOptions, needsOthers, type PeerNetworkOptions } from "./options.ts";
 import { PeerGate } from "./handshake/peer-gate.ts";
 import { PeerLinks } from "./peers/peer-links.ts";
-import { systemPeerClock } from "./ports.ts";
+import { systemPeerClock, type PeerPorts } from "./ports.ts";
 import { EntryPool } from "../../engine/state-machine/entry-pool.ts";
-import type { PeerPorts } from "./ports.ts";
 import { NO_SHARD_LINKS, TlsShardLinks } from "./shards/tls-shard-links.ts";
 
 export class PeerNetwork implements Transport, MemberLinks, GossipIntroductions, ProbeLinks {

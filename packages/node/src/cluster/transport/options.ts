@@ -1,14 +1,11 @@
 /** The options of the peer network. */
-import { parseHostPort } from "../../config/host-port.ts";
-import type { HostPort } from "../../config/host-port.ts";
+import { parseHostPort, type HostPort } from "../../config/host-port.ts";
 import type { LiveCredentials } from "../../platform/tls/live-credentials.ts";
 import type { Genesis, NodeIdentity } from "../../engine/membership/member.ts";
 import { isNodeId } from "../../engine/membership/node-id.ts";
-import type { SentinelPorts } from "./codec/hello.ts";
+import { MEMBERS_MAX, type SentinelPorts } from "./codec/hello.ts";
 import { PeerError } from "./errors.ts";
-import { MEMBERS_MAX } from "./codec/hello.ts";
-import { checkPeerLimits } from "./limits.ts";
-import type { PeerLimits } from "./limits.ts";
+import { checkPeerLimits, type PeerLimits } from "./limits.ts";
 
 /** The certificate settings that can change at run time. */
 export interface PeerPolicy {

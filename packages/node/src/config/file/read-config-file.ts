@@ -7,8 +7,7 @@ import { isThere, readTextFileSync, TextFileError } from "../../platform/files/i
 import { ConfigError } from "../config-error.ts";
 import type { HostFacts } from "../node-config.ts";
 import { resolvePath } from "./resolve-path.ts";
-import { readLines, type Directive } from "./conf-file.ts";
-import type { ConfigFile, Included } from "./conf-file.ts";
+import { readLines, type Directive, type ConfigFile, type Included } from "./conf-file.ts";
 
 export const CONFIG_FILE_BYTES_MAX: number = 4 * 1024 ** 2;
 const INCLUDE_DEPTH_MAX = 16;

@@ -1,6 +1,6 @@
 /** Implements `ferrite certs check`: validates a set of files as a node, a peer and a client would. */
 import type { X509Certificate } from "node:crypto";
-import type { TlsFiles } from "./source.ts";
+import { SETTING_NAMES, type SettingNames, type TlsFiles } from "./source.ts";
 import { ChainCache } from "./chain-cache.ts";
 import { subjectText, verifyChain, type ChainUsage } from "./chain.ts";
 import { CertificateError, type CertificateProblem } from "./errors.ts";
@@ -9,7 +9,6 @@ import { examine, type Examination } from "./load-credentials.ts";
 import { issuerOf } from "./name-text.ts";
 import { peerNameProblem } from "./peer-name.ts";
 import { readFiles } from "./read-files.ts";
-import { SETTING_NAMES, type SettingNames } from "./source.ts";
 import { systemCertificatePorts } from "./system-files.ts";
 
 export interface InspectOptions {

@@ -12,8 +12,7 @@
  * Each costs the same number of iterations in a single hashing job (equal-work.ts).
  */
 import { hash, randomBytes } from "node:crypto";
-import { formatStoredPassword } from "@ferrite/acl";
-import type { User, UserTable } from "@ferrite/acl";
+import { formatStoredPassword, type User, type UserTable } from "@ferrite/acl";
 import type { ClientOrigin } from "../../engine/commands/views/client-view.ts";
 import type { ServerLogger } from "../../platform/logging/server-logger.ts";
 import type { AuthenticationResult, RefusalReason } from "./authentication-result.ts";

@@ -3,8 +3,7 @@
  * older policy, so the time of a refusal could reveal which users exist. All refusals are therefore padded to the cost of the most
  * expensive user, up to a limit.
  */
-import { parseStoredPassword } from "@ferrite/acl";
-import type { StoredPassword, User, UserTable } from "@ferrite/acl";
+import { parseStoredPassword, type StoredPassword, type User, type UserTable } from "@ferrite/acl";
 
 /**
  * The padding limit, as a multiple of the policy's iterations. A user whose passwords cost more in total (five passwords, or an

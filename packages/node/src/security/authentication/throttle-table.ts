@@ -3,8 +3,7 @@
  * records that delay them. Records that cause no delay are therefore evicted first, down to a minimum share, and then the least recently
  * used delaying record. Flooding the table with delaying records is costly: each needs more than `freeFailures` failed logins.
  */
-import { newThrottleRecord } from "./throttle-record.ts";
-import type { ThrottleRecord } from "./throttle-record.ts";
+import { newThrottleRecord, type ThrottleRecord } from "./throttle-record.ts";
 
 /** Records that cause no delay keep at least a quarter of the table. */
 const HARMLESS_SHARE_DIVISOR = 4;

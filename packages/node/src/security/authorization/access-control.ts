@@ -4,8 +4,7 @@
  *
  *   request --> authenticated? --> ACL state current? --> user expired? --> commands, keys, channels --> rate limit --> run
  */
-import { KeyAccess, Verdict } from "@ferrite/acl";
-import type { AccessRequest, User, UserTable } from "@ferrite/acl";
+import { KeyAccess, Verdict, type AccessRequest, type User, type UserTable } from "@ferrite/acl";
 import type { AuditTrail } from "../audit/audit-trail.ts";
 import { commandDenied } from "../audit/events.ts";
 import type { NumberedCatalogue } from "../../engine/commands/registry/catalogue.ts";

@@ -3,8 +3,7 @@
  * COMMAND GETKEYS, so that the checked keys are the accessed keys. It allocates nothing for commands with fixed key positions,
  * which are nearly all commands.
  */
-import { KeyAccess, ALL_DATABASES } from "@ferrite/acl";
-import type { AccessRequest } from "@ferrite/acl";
+import { KeyAccess, ALL_DATABASES, type AccessRequest } from "@ferrite/acl";
 import type { NumberedCatalogue } from "../../engine/commands/registry/catalogue.ts";
 import type { CommandSpec, KeyFlag, KeySpec } from "../../engine/commands/command.ts";
 import { extractKeys, hasKeys } from "../../engine/commands/registry/key-extraction.ts";

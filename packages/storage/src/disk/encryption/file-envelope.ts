@@ -16,11 +16,9 @@
 import { createHmac } from "node:crypto";
 import { crc32 } from "node:zlib";
 import { nonceBytes, seal, tagBytes, unseal } from "./aead.ts";
-import { atRestKeyBytes } from "./at-rest-keys.ts";
-import type { AtRestKey, AtRestKeys } from "./at-rest-keys.ts";
+import { atRestKeyBytes, type AtRestKey, type AtRestKeys } from "./at-rest-keys.ts";
 import { StorageError, damaged } from "../errors.ts";
-import { fileContext } from "../file-identity.ts";
-import type { FileIdentity } from "../file-identity.ts";
+import { fileContext, type FileIdentity } from "../file-identity.ts";
 import { readU32, writeU32 } from "../little-endian.ts";
 import type { RandomBytes } from "./random-bytes.ts";
 

@@ -19,8 +19,7 @@
  * would repeat if an older copy of the disk were restored; a random salt does not. The segment header's nonce has its first bit clear
  * (segment-format.ts).
  */
-import { createSecretKey } from "node:crypto";
-import type { KeyObject } from "node:crypto";
+import { createSecretKey, type KeyObject } from "node:crypto";
 import { beginEncryption, nonceBytes, tagBytes, unseal } from "../encryption/aead.ts";
 import type { FileKey } from "../encryption/file-envelope.ts";
 import { fileContextBytes } from "../file-identity.ts";

@@ -18,8 +18,7 @@
  * the file's context and bytes 0..279. The nonce is zero, which is safe because each sealing creates a new data key.
  */
 import { crc32 } from "node:zlib";
-import { nonceBytes, seal, tagBytes, unseal } from "../encryption/aead.ts";
-import type { AeadParameters } from "../encryption/aead.ts";
+import { nonceBytes, seal, tagBytes, unseal, type AeadParameters } from "../encryption/aead.ts";
 import type { AtRestKeys } from "../encryption/at-rest-keys.ts";
 import { StorageError, damaged, notAuthentic, notEncrypted } from "../errors.ts";
 import type { StorageErrorPlace } from "../errors.ts";
@@ -33,8 +32,7 @@ import {
 import type { FileKey } from "../encryption/file-envelope.ts";
 import type { FileIdentity } from "../file-identity.ts";
 import { readU16, readU32, readU64, writeU16, writeU32, writeU64 } from "../little-endian.ts";
-import { randomBytesOfThisMachine } from "../encryption/random-bytes.ts";
-import type { RandomBytes } from "../encryption/random-bytes.ts";
+import { randomBytesOfThisMachine, type RandomBytes } from "../encryption/random-bytes.ts";
 import { clusterIdBytesMax, sectorBytes } from "./segment-format.ts";
 
 /** Longest contents of a sealed file: 256 MiB. They are encrypted in one piece, in memory. */

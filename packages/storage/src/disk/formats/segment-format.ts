@@ -37,8 +37,7 @@ import { StorageError, damaged, notAuthentic, notEncrypted } from "../errors.ts"
 import type { StorageErrorPlace } from "../errors.ts";
 import { keySlotsAt, keySlotsEnd, openEnvelope } from "../encryption/file-envelope.ts";
 import type { FileEnvelope, FileKey } from "../encryption/file-envelope.ts";
-import { fileContextBytes } from "../file-identity.ts";
-import type { FileIdentity } from "../file-identity.ts";
+import { fileContextBytes, type FileIdentity } from "../file-identity.ts";
 import { decodeHardState, encodeHardState } from "./hard-state-codec.ts";
 import { readU16, readU32, readU64, writeU16, writeU32, writeU64 } from "../little-endian.ts";
 

@@ -3,8 +3,7 @@ import { randomInt } from "node:crypto";
 import type { Index, Term } from "@ferrite/raft";
 import type { AtRestKeys } from "../encryption/at-rest-keys.ts";
 import { StorageError } from "../errors.ts";
-import { randomBytesOfThisMachine } from "../encryption/random-bytes.ts";
-import type { RandomBytes } from "../encryption/random-bytes.ts";
+import { randomBytesOfThisMachine, type RandomBytes } from "../encryption/random-bytes.ts";
 import type { VoteFileOptions } from "../formats/vote-slot-format.ts";
 
 export const segmentBytesDefault: number = 64 * 1024 * 1024;

@@ -4,8 +4,7 @@
  */
 import type { HardState, Index, LogPosition as Position, Term } from "@ferrite/raft";
 import type { SegmentEnd } from "./active-segment.ts";
-import { StorageError, damaged } from "../errors.ts";
-import type { StorageErrorPlace } from "../errors.ts";
+import { StorageError, damaged, type StorageErrorPlace } from "../errors.ts";
 import type { FileSystem } from "../files/file-system.ts";
 import { lastTermOf, readEntries } from "../formats/entry-codec.ts";
 import { decodeHardState } from "../formats/hard-state-codec.ts";

@@ -1,14 +1,11 @@
 /** Prepares the next segment of a log: preallocates its space and builds its header, without writing the header yet. */
 import type { HardState } from "@ferrite/raft";
-import { ActiveSegment } from "./active-segment.ts";
-import type { SegmentEnd } from "./active-segment.ts";
+import { ActiveSegment, type SegmentEnd } from "./active-segment.ts";
 import type { AtRestKeys } from "../encryption/at-rest-keys.ts";
-import { makeEnvelope } from "../encryption/file-envelope.ts";
-import type { FileEnvelope } from "../encryption/file-envelope.ts";
+import { makeEnvelope, type FileEnvelope } from "../encryption/file-envelope.ts";
 import type { LogOptions, LogRandom } from "./log-options.ts";
 import type { RandomBytes } from "../encryption/random-bytes.ts";
-import { segmentIdentity } from "../formats/segment-format.ts";
-import type { SegmentHeader } from "../formats/segment-format.ts";
+import { segmentIdentity, type SegmentHeader } from "../formats/segment-format.ts";
 import type { SegmentReserve } from "./segment-reserve.ts";
 
 export interface NextSegment {

@@ -10,8 +10,7 @@
  * sector either old or new, so a torn write shows zeros in place of data. An invalid last record without such zeros was written
  * completely and corrupted later.
  */
-import { StorageError, damaged, notAuthentic } from "../errors.ts";
-import type { StorageErrorPlace } from "../errors.ts";
+import { StorageError, damaged, notAuthentic, type StorageErrorPlace } from "../errors.ts";
 import { RecordOpener } from "../formats/record-cipher.ts";
 import {
   bodyChecksumFits,

@@ -12,8 +12,7 @@ import type { HardState, Index, LogPosition as Position, Term } from "@ferrite/r
 import { ActiveSegment } from "./active-segment.ts";
 import { tagBytes } from "../encryption/aead.ts";
 import type { AtRestKeys } from "../encryption/at-rest-keys.ts";
-import { entriesSizeBytes, writeEntries } from "../formats/entry-codec.ts";
-import type { EncodedEntries } from "../formats/entry-codec.ts";
+import { entriesSizeBytes, writeEntries, type EncodedEntries } from "../formats/entry-codec.ts";
 import { StorageError, finalError, shortError, shortageOf } from "../errors.ts";
 import type { FileSystem } from "../files/file-system.ts";
 import { checkAtRestKeys } from "../encryption/file-envelope.ts";

@@ -15,17 +15,13 @@ import type { LogPosition, Term } from "@ferrite/raft";
 import { namesIn } from "../files/directory-names.ts";
 import type { StorageError } from "../errors.ts";
 import type { FileSystem } from "../files/file-system.ts";
-import { voteFileOptions } from "../log/log-options.ts";
-import type { LogOptions } from "../log/log-options.ts";
+import { voteFileOptions, type LogOptions } from "../log/log-options.ts";
 import { segmentFileName, segmentNumberOf } from "../formats/segment-format.ts";
 import { snapshotPositionOf } from "../formats/snapshot-format.ts";
 import { VoteFile } from "../log/vote-file.ts";
-import { endlessIndex } from "./repair-plan.ts";
-import type { RepairPaths, RepairPlan } from "./repair-plan.ts";
-import { writeRepairedSegment } from "./repaired-segment.ts";
-import type { KeptLog } from "./repaired-segment.ts";
-import { readRepairNote, writeRepairNote } from "./repair-note.ts";
-import type { RepairNote } from "./repair-note.ts";
+import { endlessIndex, type RepairPaths, type RepairPlan } from "./repair-plan.ts";
+import { writeRepairedSegment, type KeptLog } from "./repaired-segment.ts";
+import { readRepairNote, writeRepairNote, type RepairNote } from "./repair-note.ts";
 
 /** The outstanding state of an earlier repair. */
 export interface OpenRepair {

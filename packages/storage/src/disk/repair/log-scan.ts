@@ -17,8 +17,7 @@ import type { FileSystem } from "../files/file-system.ts";
 import { decodeHardState } from "../formats/hard-state-codec.ts";
 import type { LogOptions } from "../log/log-options.ts";
 import type { RecordHeader } from "../formats/record-format.ts";
-import { scanCorruptSegments } from "./segment-scan.ts";
-import type { SegmentFinding } from "./segment-scan.ts";
+import { scanCorruptSegments, type SegmentFinding } from "./segment-scan.ts";
 import type { OpenedSegmentHeader } from "../formats/segment-format.ts";
 
 /** A gap-free sequence of entries after the snapshot, as the log held it at some time. */

@@ -5,11 +5,10 @@
  */
 import { crc32 } from "node:zlib";
 import type { LogPosition } from "@ferrite/raft";
-import { StorageError, isBadBlock } from "../errors.ts";
+import { StorageError, isBadBlock, type Damage } from "../errors.ts";
 import type { FileSystem } from "../files/file-system.ts";
 import { writeFileDurably } from "../files/durable-file.ts";
 import { openIfThere } from "../files/first-sector.ts";
-import type { Damage } from "../errors.ts";
 
 export interface RepairNote {
   /** The former end of the log, or null if no entries were lost. */

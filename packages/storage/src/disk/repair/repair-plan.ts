@@ -10,17 +10,13 @@
 import type { Entry, Index, LogPosition } from "@ferrite/raft";
 import type { StorageError, Damage } from "../errors.ts";
 import type { FileSystem } from "../files/file-system.ts";
-import { voteFileOptions } from "../log/log-options.ts";
-import type { LogOptions } from "../log/log-options.ts";
-import { scanCorruptLog } from "./log-scan.ts";
-import type { LogScan, Run } from "./log-scan.ts";
+import { voteFileOptions, type LogOptions } from "../log/log-options.ts";
+import { scanCorruptLog, type LogScan, type Run } from "./log-scan.ts";
 import { readRepairNote } from "./repair-note.ts";
 import type { SnapshotStoreOptions } from "../snapshots/snapshot-loading.ts";
 import type { Vote } from "../ports.ts";
-import { withinOneSegment } from "./repaired-segment.ts";
-import type { KeptLog } from "./repaired-segment.ts";
-import { scanSnapshots } from "./snapshot-scan.ts";
-import type { SnapshotScan } from "./snapshot-scan.ts";
+import { withinOneSegment, type KeptLog } from "./repaired-segment.ts";
+import { scanSnapshots, type SnapshotScan } from "./snapshot-scan.ts";
 import { laterVote, readVotes } from "../log/vote-file.ts";
 
 /** The locations of one Raft group's files. `log.after` is ignored. */

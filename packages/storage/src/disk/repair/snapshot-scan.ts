@@ -1,9 +1,8 @@
 /** Classifies the snapshots in a directory as intact or corrupt, without modifying them. */
 import type { LogPosition } from "@ferrite/raft";
 import { namesIn } from "../files/directory-names.ts";
-import { StorageError } from "../errors.ts";
+import { StorageError, type Damage } from "../errors.ts";
 import type { FileSystem } from "../files/file-system.ts";
-import type { Damage } from "../errors.ts";
 import { snapshotPositionOf } from "../formats/snapshot-format.ts";
 import type { SnapshotStoreOptions } from "../snapshots/snapshot-loading.ts";
 import { verifySnapshot } from "../snapshots/snapshot-verify.ts";

@@ -2,8 +2,7 @@
 import type { CallbackFile, CallbackFileSystem } from "../files/callback-file-system.ts";
 import { StorageError } from "../errors.ts";
 import type { SnapshotSink } from "../ports.ts";
-import { BlockWriter } from "./snapshot-blocks.ts";
-import type { ReadableBody } from "./snapshot-blocks.ts";
+import { BlockWriter, type ReadableBody } from "./snapshot-blocks.ts";
 import { encodeSnapshotEnd, snapshotBodyBytesMax } from "../formats/snapshot-format.ts";
 import type { SnapshotStart } from "../formats/snapshot-format.ts";
 

@@ -3,8 +3,7 @@ import { NodeCallbackFileSystem, ScheduledFileSystem } from "../files/callback-f
 import type { FileSystem } from "../files/file-system.ts";
 import { NodeFileSystem } from "../files/node-file-system.ts";
 import { SnapshotFiles } from "./snapshot-files.ts";
-import { loadSnapshots } from "./snapshot-loading.ts";
-import type { SnapshotStoreOptions } from "./snapshot-loading.ts";
+import { loadSnapshots, type SnapshotStoreOptions } from "./snapshot-loading.ts";
 
 /** The production store, which uses the thread pool. */
 export class FileSnapshotStore extends SnapshotFiles {

@@ -7,8 +7,7 @@ import { crc32 } from "node:zlib";
 import { tagBytes } from "../encryption/aead.ts";
 import { damaged, notAuthentic } from "../errors.ts";
 import type { SnapshotCipher } from "../formats/snapshot-cipher.ts";
-import { snapshotBlockBytes } from "../formats/snapshot-format.ts";
-import type { BlockProofs } from "../formats/snapshot-format.ts";
+import { snapshotBlockBytes, type BlockProofs } from "../formats/snapshot-format.ts";
 
 /** What is needed to read blocks of a finished snapshot. */
 export interface ReadableBody {

@@ -3,8 +3,7 @@ import type { SnapshotMeta } from "@ferrite/raft";
 import type { AtRestKeys } from "../encryption/at-rest-keys.ts";
 import type { CallbackFile, CallbackFileSystem } from "../files/callback-file-system.ts";
 import { StorageError, damaged } from "../errors.ts";
-import { FileSnapshotSink } from "./file-snapshot-sink.ts";
-import type { FinishedBody } from "./file-snapshot-sink.ts";
+import { FileSnapshotSink, type FinishedBody } from "./file-snapshot-sink.ts";
 import { checkAtRestKeys, makeEnvelope } from "../encryption/file-envelope.ts";
 import type { SnapshotSink, SnapshotStore } from "../ports.ts";
 import { randomBytesOfThisMachine } from "../encryption/random-bytes.ts";
@@ -17,8 +16,7 @@ import {
 } from "../formats/snapshot-format.ts";
 import type { SnapshotStart } from "../formats/snapshot-format.ts";
 import { encodeSnapshotMeta } from "../formats/snapshot-meta.ts";
-import { temporarySuffix } from "./snapshot-loading.ts";
-import type { SnapshotStoreOptions } from "./snapshot-loading.ts";
+import { temporarySuffix, type SnapshotStoreOptions } from "./snapshot-loading.ts";
 import type { StoredSnapshot } from "./snapshot-verify.ts";
 
 /** A snapshot and how it is being used. */

@@ -6,10 +6,8 @@ import type { AtRestKeys } from "../encryption/at-rest-keys.ts";
 import { checkAtRestKeys } from "../encryption/file-envelope.ts";
 import type { FileSystem } from "../files/file-system.ts";
 import type { RandomBytes } from "../encryption/random-bytes.ts";
-import { snapshotPositionOf } from "../formats/snapshot-format.ts";
-import type { SnapshotOwner } from "../formats/snapshot-format.ts";
-import { verifySnapshot } from "./snapshot-verify.ts";
-import type { StoredSnapshot } from "./snapshot-verify.ts";
+import { snapshotPositionOf, type SnapshotOwner } from "../formats/snapshot-format.ts";
+import { verifySnapshot, type StoredSnapshot } from "./snapshot-verify.ts";
 
 export interface SnapshotStoreOptions extends SnapshotOwner {
   /** The keys for encrypting new snapshots and reading encrypted ones. Default: null, no encryption. */

@@ -3,8 +3,7 @@ import { crc32 } from "node:zlib";
 import type { SnapshotMeta } from "@ferrite/raft";
 import { StorageError, damaged, notAuthentic } from "../errors.ts";
 import type { FileHandle, FileSystem } from "../files/file-system.ts";
-import { openBlock } from "./snapshot-blocks.ts";
-import type { ReadableBody } from "./snapshot-blocks.ts";
+import { openBlock, type ReadableBody } from "./snapshot-blocks.ts";
 import {
   decodeSnapshotStart,
   decodeSnapshotTable,

@@ -4,8 +4,7 @@
  */
 import type { Index, Term } from "@ferrite/raft";
 import type { AtRestKeys } from "../encryption/at-rest-keys.ts";
-import { StorageError, shortageOf } from "../errors.ts";
-import type { Shortage } from "../errors.ts";
+import { StorageError, shortageOf, type Shortage } from "../errors.ts";
 import { checkAtRestKeys } from "../encryption/file-envelope.ts";
 import { spaceRetryMs } from "./log-worker-loop.ts";
 import type { KeyedLogWriter, LogWrite, LogWriterEvents, Vote } from "../ports.ts";

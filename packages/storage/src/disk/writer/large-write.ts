@@ -6,8 +6,7 @@
  */
 import { readU64, writeU64 } from "../little-endian.ts";
 import { copyShared } from "../formats/shared-copy.ts";
-import { writeParts } from "./write-codec.ts";
-import type { PreparedWrite } from "./write-codec.ts";
+import { writeParts, type PreparedWrite } from "./write-codec.ts";
 
 const headerBytes = 8;
 /** The joiner reuses a buffer of up to this size. */

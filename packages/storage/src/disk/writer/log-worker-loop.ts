@@ -3,14 +3,11 @@
  * notifies the main thread. It blocks only in system calls and `Atomics.wait`, so it never queues behind an event loop or thread pool.
  */
 import type { AtRestKeys } from "../encryption/at-rest-keys.ts";
-import { shortageOf } from "../errors.ts";
-import type { Shortage } from "../errors.ts";
-import { removalSliceBytes } from "../files/gradual-removal.ts";
-import type { UnlinkedSpace } from "../files/gradual-removal.ts";
+import { shortageOf, type Shortage } from "../errors.ts";
+import { removalSliceBytes, type UnlinkedSpace } from "../files/gradual-removal.ts";
 import { PieceJoiner } from "./large-write.ts";
 import { readU64 } from "../little-endian.ts";
-import { MessageKind } from "./log-ring.ts";
-import type { LogRing } from "./log-ring.ts";
+import { MessageKind, type LogRing } from "./log-ring.ts";
 import type { Vote } from "../ports.ts";
 import type { SegmentedLog } from "../log/segmented-log.ts";
 import { appendFromBytes } from "./write-codec.ts";

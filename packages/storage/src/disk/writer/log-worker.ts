@@ -5,14 +5,12 @@
 import { parentPort, receiveMessageOnPort, workerData } from "node:worker_threads";
 import type { MessagePort } from "node:worker_threads";
 import type { AtRestKeys } from "../encryption/at-rest-keys.ts";
-import { StorageError } from "../errors.ts";
-import type { Shortage, StorageErrorCode } from "../errors.ts";
+import { StorageError, type Shortage, type StorageErrorCode } from "../errors.ts";
 import { GradualRemoval } from "../files/gradual-removal.ts";
 import type { LogOptions } from "../log/log-options.ts";
 import type { LogPosition } from "../log/log-recovery.ts";
 import { LogRing } from "./log-ring.ts";
-import { LogWorkerLoop } from "./log-worker-loop.ts";
-import type { UrgentRequest } from "./log-worker-loop.ts";
+import { LogWorkerLoop, type UrgentRequest } from "./log-worker-loop.ts";
 import { NodeFileSystem } from "../files/node-file-system.ts";
 import { SegmentedLog } from "../log/segmented-log.ts";
 import { SpareDescriptors } from "../files/spare-descriptors.ts";

@@ -1,13 +1,11 @@
 /** The production `LogWriter`. It passes writes to a dedicated worker thread, which reports when they are durable. */
-import { MessageChannel, Worker } from "node:worker_threads";
-import type { MessagePort } from "node:worker_threads";
+import { MessageChannel, Worker, type MessagePort } from "node:worker_threads";
 import type { Index, Term } from "@ferrite/raft";
 import type { AtRestKeys } from "../encryption/at-rest-keys.ts";
 import { NodeCallbackFileSystem } from "../files/callback-file-system.ts";
 import { StorageError } from "../errors.ts";
 import { checkAtRestKeys } from "../encryption/file-envelope.ts";
-import { piecesOf, putPiece } from "./large-write.ts";
-import type { WritePiece } from "./large-write.ts";
+import { piecesOf, putPiece, type WritePiece } from "./large-write.ts";
 import { writeU64 } from "../little-endian.ts";
 import { FileLogCursor } from "../log/log-cursor.ts";
 import type { LogOptions } from "../log/log-options.ts";
@@ -26,8 +24,7 @@ import type {
   Vote,
 } from "../ports.ts";
 import { SegmentedLog } from "../log/segmented-log.ts";
-import { prepareWrite, putWrite } from "./write-codec.ts";
-import type { PreparedWrite } from "./write-codec.ts";
+import { prepareWrite, putWrite, type PreparedWrite } from "./write-codec.ts";
 
 export interface OpenLogOptions extends Omit<LogOptions, "randomSalt" | "randomBytes"> {
   /** Capacity of the ring to the worker, a power of two; default 8 MiB. Writes beyond it wait in memory. */

@@ -12,7 +12,7 @@ import {
   discoveryAddresses,
   hasPeersOrSeeds,
 } from "../../../config/founders.ts";
-import type { HostPort } from "../../../config/host-port.ts";
+import { parseHostPort, formatHostPort, type HostPort } from "../../../config/host-port.ts";
 import type { NodeConfig } from "../../../config/node-config.ts";
 import { SeedFinder } from "../../../cluster/discovery/seed-finder.ts";
 import { FEATURE_LEVEL_MAX } from "../../../engine/feature-level.ts";
@@ -21,7 +21,6 @@ import type {
   MemberLinks,
 } from "../../../engine/membership/membership-ports.ts";
 import type { ProbeLinks } from "../../../engine/membership/probe-links.ts";
-import { parseHostPort, formatHostPort } from "../../../config/host-port.ts";
 import type { PeerRefusal } from "../../../cluster/transport/connection-refusal.ts";
 import { DEFAULT_PEER_LIMITS } from "../../../cluster/transport/limits.ts";
 import type { Genesis, Member } from "../../../engine/membership/member.ts";
@@ -32,9 +31,8 @@ import type { PeerMetricsSource } from "../../../diagnostics/metrics/peer-metric
 import type { Transport, TransportEvents } from "../../../cluster/replica/transport.ts";
 import type { ShardLinks } from "../../../cluster/shards/shard-links.ts";
 import { FERRITE_VERSION } from "../../../engine/commands/ferrite-version.ts";
-import { loadGenesis, persistGenesis } from "../identity/genesis-file.ts";
+import { loadGenesis, persistGenesis, type GenesisOwner } from "../identity/genesis-file.ts";
 import { checkGenesisFits } from "../identity/settings-fit.ts";
-import type { GenesisOwner } from "../identity/genesis-file.ts";
 
 export interface ClusterLinks {
   readonly genesis: Genesis;

@@ -12,8 +12,7 @@
  * The wall clock reveals a machine suspension that the monotonic clock has not counted yet. The promise outlasts the lease by a margin,
  * which covers that tolerance and clock drift.
  */
-import { leaseLengthTicks } from "@ferrite/raft";
-import type { Index, RaftCoreApi } from "@ferrite/raft";
+import { leaseLengthTicks, type Index, type RaftCoreApi } from "@ferrite/raft";
 import type { Clock } from "../logical-clock.ts";
 import { promiseTicks, type ReplicaEvents, type ReplicaLimits } from "../options.ts";
 

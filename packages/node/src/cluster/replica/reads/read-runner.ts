@@ -13,9 +13,8 @@ import type { ElementSearchView } from "../../../engine/commands/views/element-s
 import type { WaitQueues } from "../../../engine/commands/wait-queues.ts";
 import { withDatabase } from "../../../engine/commands/arguments/database.ts";
 import { readCommandRecord } from "../../../engine/state-machine/command-record.ts";
-import type { Argv } from "../../../engine/resp/argv.ts";
+import { Argv as ArgvClass, type Argv } from "../../../engine/resp/argv.ts";
 import type { Reply } from "../../../engine/resp/reply.ts";
-import { Argv as ArgvClass } from "../../../engine/resp/argv.ts";
 import { SilentReply, RespReply } from "../../../engine/resp/encoder.ts";
 import { OverBudget } from "../../../engine/commands/views/budget-view.ts";
 import type { Budget } from "../../../engine/state-machine/budget/budget.ts";

@@ -1,6 +1,5 @@
 /** Carries out the decisions of bootstrap.ts: notifies the peers, persists the genesis, and logs what the node is waiting for. */
-import { BootstrapState } from "./bootstrap.ts";
-import type { BootstrapDecision } from "./bootstrap.ts";
+import { BootstrapState, type BootstrapDecision } from "./bootstrap.ts";
 import { PeerError } from "../errors.ts";
 import type { Hello } from "../codec/hello.ts";
 import { LogLimiter } from "../../../platform/logging/log-limiter.ts";

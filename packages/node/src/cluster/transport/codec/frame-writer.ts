@@ -9,8 +9,7 @@
  */
 import type { NodeId } from "@ferrite/raft";
 import { NO_POOL, type EntryPool } from "../../../engine/state-machine/entry-pool.ts";
-import { HEADER_BYTES, LENGTH_FIELD_BYTES } from "./frame.ts";
-import type { FrameKind } from "./frame.ts";
+import { HEADER_BYTES, LENGTH_FIELD_BYTES, type FrameKind } from "./frame.ts";
 import { NODE_ID_BYTES, writeNodeId } from "./node-id-bytes.ts";
 
 const CHUNK_BYTES = 64 * 1024;

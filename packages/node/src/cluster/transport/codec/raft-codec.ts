@@ -29,8 +29,7 @@ import type {
 } from "@ferrite/raft";
 import { PeerError } from "../errors.ts";
 import { FrameKind, GROUP_ID, type LinkEnds } from "./frame.ts";
-import { malformed } from "./frame-reader.ts";
-import type { FrameReader } from "./frame-reader.ts";
+import { malformed, type FrameReader } from "./frame-reader.ts";
 import type { FrameWriter } from "./frame-writer.ts";
 import { chunkHeadBytes, readChunk, writeChunkHead } from "./snapshot-codec.ts";
 

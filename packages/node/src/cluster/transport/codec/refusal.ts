@@ -4,8 +4,7 @@
  *   body:  reason u8 | UTF-8 text to the end of the frame
  */
 import { FrameKind, GROUP_ID } from "./frame.ts";
-import { malformed } from "./frame-reader.ts";
-import type { FrameReader } from "./frame-reader.ts";
+import { malformed, type FrameReader } from "./frame-reader.ts";
 import type { FrameWriter } from "./frame-writer.ts";
 
 /** The position in this list is the byte on the wire, so only append to it. */

@@ -12,8 +12,7 @@ import type { DelegatedChunk, SnapshotOffer } from "../../replica/transport.ts";
 import { PeerError } from "../errors.ts";
 import { NODE_ID, enumeration, type Field } from "./fields.ts";
 import type { LinkEnds } from "./frame.ts";
-import { malformed } from "./frame-reader.ts";
-import type { FrameReader } from "./frame-reader.ts";
+import { malformed, type FrameReader } from "./frame-reader.ts";
 import type { FrameWriter } from "./frame-writer.ts";
 import { NODE_ID_BYTES, checkNodeId } from "./node-id-bytes.ts";
 

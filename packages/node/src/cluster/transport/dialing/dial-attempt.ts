@@ -1,7 +1,6 @@
 /** One attempt to reach a peer, from the TCP connection to a TLS socket with a verified certificate. */
 import { isIP } from "node:net";
-import { connect } from "node:tls";
-import type { TLSSocket } from "node:tls";
+import { connect, type TLSSocket } from "node:tls";
 import type { X509Certificate } from "node:crypto";
 import { parseHostPort } from "../../../config/host-port.ts";
 import type { ConnectionRefusal } from "../connection-refusal.ts";

@@ -12,8 +12,7 @@
 import type { NodeId } from "@ferrite/raft";
 import type { LinkedMembers } from "../../../engine/membership/membership-ports.ts";
 import type { KnownAddresses } from "./dial-addresses.ts";
-import type { HintedMember } from "../codec/hello.ts";
-import { MEMBERS_MAX } from "../codec/hello.ts";
+import { MEMBERS_MAX, type HintedMember } from "../codec/hello.ts";
 import type { Genesis, Member, NodeIdentity } from "../../../engine/membership/member.ts";
 
 /** One peer to have links with. */

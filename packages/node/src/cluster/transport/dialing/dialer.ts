@@ -13,13 +13,10 @@
  * read all of the old link, so none is lost or reordered.
  */
 import type { TLSSocket } from "node:tls";
-import { DialAttempt } from "./dial-attempt.ts";
-import type { DialFailure } from "./dial-attempt.ts";
-import { DialAddresses } from "./dial-addresses.ts";
-import type { KnownAddresses } from "./dial-addresses.ts";
+import { DialAttempt, type DialFailure } from "./dial-attempt.ts";
+import { DialAddresses, type KnownAddresses } from "./dial-addresses.ts";
 import type { Hello } from "../codec/hello.ts";
-import { PeerLink } from "../link/link.ts";
-import type { LinkHandlers, LinkServices } from "../link/link.ts";
+import { PeerLink, type LinkHandlers, type LinkServices } from "../link/link.ts";
 import type { LinkCertificates, PeerGate } from "../handshake/peer-gate.ts";
 import { reconnectDelayMs } from "./reconnect-delay.ts";
 

@@ -4,11 +4,9 @@
  * The certificate chain is verified before anything is sent, as on every link. The name can be checked only after the other side's
  * hello. A wanted peer is then dialed by name.
  */
-import { DialAttempt } from "./dial-attempt.ts";
-import type { DialFailure } from "./dial-attempt.ts";
+import { DialAttempt, type DialFailure } from "./dial-attempt.ts";
 import type { Hello } from "../codec/hello.ts";
-import { PeerLink } from "../link/link.ts";
-import type { LinkServices } from "../link/link.ts";
+import { PeerLink, type LinkServices } from "../link/link.ts";
 import type { PeerGate } from "../handshake/peer-gate.ts";
 import type { Refusal } from "../codec/refusal.ts";
 

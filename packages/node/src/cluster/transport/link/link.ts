@@ -18,17 +18,13 @@ import {
   type LinkEnds,
 } from "../codec/frame.ts";
 import { adoptEntries } from "../codec/adopt-entries.ts";
-import { FrameDecoder } from "../codec/frame-decoder.ts";
-import type { FrameSink } from "../codec/frame-decoder.ts";
+import { FrameDecoder, type FrameSink } from "../codec/frame-decoder.ts";
 import { FrameReader } from "../codec/frame-reader.ts";
-import { readHello, writeHello } from "../codec/hello.ts";
-import type { Hello } from "../codec/hello.ts";
+import { readHello, writeHello, type Hello } from "../codec/hello.ts";
 import { type LinkPayload, readPayload } from "../codec/payload-codec.ts";
-import { OutboundQueue } from "./outbound-queue.ts";
-import type { OutboundServices } from "./outbound-queue.ts";
+import { OutboundQueue, type OutboundServices } from "./outbound-queue.ts";
 import type { LinkCertificates } from "../handshake/peer-gate.ts";
-import { readRefusal, writeRefusal } from "../codec/refusal.ts";
-import type { Refusal } from "../codec/refusal.ts";
+import { readRefusal, writeRefusal, type Refusal } from "../codec/refusal.ts";
 
 /** A refused peer gets this long to read why before the connection is torn down. */
 const LINGER_MS = 1000;

@@ -10,11 +10,9 @@ import type { Server as TlsServer, TLSSocket } from "node:tls";
 import type { X509Certificate } from "node:crypto";
 import { formatHostPort } from "../../../config/host-port.ts";
 import { addressGroup } from "../../../security/authentication/client-origin.ts";
-import { refusalOfTlsError } from "../connection-refusal.ts";
-import type { ConnectionRefusal } from "../connection-refusal.ts";
+import { refusalOfTlsError, type ConnectionRefusal } from "../connection-refusal.ts";
 import { PeerError } from "../errors.ts";
-import { PeerLink } from "../link/link.ts";
-import type { LinkHandlers, LinkServices } from "../link/link.ts";
+import { PeerLink, type LinkHandlers, type LinkServices } from "../link/link.ts";
 import type { LinkCertificates, PeerGate } from "../handshake/peer-gate.ts";
 import { SHARD_PROTOCOL } from "../handshake/tls-settings.ts";
 

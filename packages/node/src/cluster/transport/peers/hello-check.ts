@@ -1,8 +1,7 @@
 /** A pure function from a peer's hello and this node's state to an admission verdict. */
 import type { NodeId } from "@ferrite/raft";
 import { GROUP_ID } from "../codec/frame.ts";
-import { claimsMembership } from "../codec/hello.ts";
-import type { Hello } from "../codec/hello.ts";
+import { claimsMembership, type Hello } from "../codec/hello.ts";
 import type { DialTargets } from "../dialing/dial-targets.ts";
 import type { Refusal } from "../codec/refusal.ts";
 

@@ -1,7 +1,6 @@
 /** The peers and their dialers, indexed by name and by node ID. */
 import type { NodeId } from "@ferrite/raft";
-import { PeerDialer } from "../dialing/dialer.ts";
-import type { DialerHandlers } from "../dialing/dialer.ts";
+import { PeerDialer, type DialerHandlers } from "../dialing/dialer.ts";
 import type { LinkServices, PeerLink } from "../link/link.ts";
 import type { LinkTarget } from "../dialing/dial-targets.ts";
 import type { PeerGate } from "../handshake/peer-gate.ts";

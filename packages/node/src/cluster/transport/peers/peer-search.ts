@@ -10,8 +10,7 @@
 import type { Admission } from "./admission.ts";
 import type { DialFailure } from "../dialing/dial-attempt.ts";
 import { refusalOfIdentity } from "./hello-check.ts";
-import { claimsMembership } from "../codec/hello.ts";
-import type { Hello } from "../codec/hello.ts";
+import { claimsMembership, type Hello } from "../codec/hello.ts";
 import { Inquiry } from "../dialing/inquiry.ts";
 import type { LinkOwner } from "./link-owner.ts";
 import type { PeerLink } from "../link/link.ts";

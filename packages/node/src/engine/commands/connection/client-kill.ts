@@ -5,8 +5,7 @@ import type { ClientView } from "../views/client-view.ts";
 import { SYNTAX_ERROR } from "../error-texts.ts";
 import { parseInteger } from "../arguments/integer.ts";
 import { quotedArgument } from "../registry/refusal.ts";
-import { clientTypeOf, readClientType, unknownClientType } from "./client-type.ts";
-import type { ClientType } from "./client-type.ts";
+import { clientTypeOf, readClientType, unknownClientType, type ClientType } from "./client-type.ts";
 
 /** CLIENT KILL ip:port, and CLIENT KILL with filters. */
 export const clientKill: EdgeCommand = edge("client|kill", "connection", {

@@ -1,10 +1,10 @@
 import { APPLICATIONS_LEVEL } from "../../feature-level.ts";
-import { arg, KEY, optional, write } from "../builders.ts";
+import { arg, KEY, optional, write, keyAt } from "../builders.ts";
 import type { WriteCommand } from "../command.ts";
 import { SYNTAX_ERROR } from "../error-texts.ts";
 import { KeyEvent } from "../key-event.ts";
 import { findString, NOT_A_STRING, storeArgument } from "../string/value.ts";
-import { firstKey, isArgument, NOT_A_COUNT, positiveArgument } from "./own-key.ts";
+import { isArgument, NOT_A_COUNT, positiveArgument } from "./own-key.ts";
 import { basicCost } from "../costs.ts";
 
 const KEEP_EXPIRY = -1;
@@ -19,7 +19,7 @@ export const cas: WriteCommand = write("cas", "ferrite", {
   arity: -4,
   flags: ["write", "denyoom", "fast"],
   categories: ["string"],
-  keySpecs: firstKey("RW", "access", "update"),
+  keySpecs: [keyAt(1, "RW", "access", "update")],
   arguments: [
     KEY,
     arg("expected", "string"),

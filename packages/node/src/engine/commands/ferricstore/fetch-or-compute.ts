@@ -3,14 +3,14 @@ import type { EntryRef } from "@ferrite/storage";
 import { APPLICATIONS_LEVEL } from "../../feature-level.ts";
 import { nameIn } from "../arguments/database.ts";
 import { parseSmallInteger } from "../arguments/integer.ts";
-import { arg, KEY, optional, write } from "../builders.ts";
+import { arg, KEY, optional, write, keyAt } from "../builders.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
 import { COMPUTE_MS } from "../computations.ts";
 import { basicCost } from "../costs.ts";
 import { KeyEvent } from "../key-event.ts";
 import { valueCost } from "../string/costs.ts";
 import { findString, NOT_A_STRING, replyValue, storeArgument } from "../string/value.ts";
-import { firstKey, NOT_A_COUNT, positiveArgument } from "./own-key.ts";
+import { NOT_A_COUNT, positiveArgument } from "./own-key.ts";
 
 /** The wait queue of clients whose value another client is computing. */
 const COMPUTED_QUEUE = "computed";
@@ -28,7 +28,7 @@ export const fetchOrCompute: WriteCommand = write("fetch_or_compute", "ferrite",
   arity: -3,
   flags: ["write", "noscript", "blocking"],
   categories: ["string"],
-  keySpecs: firstKey("RW", "access", "insert"),
+  keySpecs: [keyAt(1, "RW", "access", "insert")],
   arguments: [KEY, arg("milliseconds", "integer"), optional(arg("hint", "string"))],
   needsLevel: APPLICATIONS_LEVEL,
   cost: valueCost,
@@ -95,7 +95,7 @@ export const fetchOrComputeResult: WriteCommand = write("fetch_or_compute_result
   arity: 4,
   flags: ["write", "denyoom"],
   categories: ["string"],
-  keySpecs: firstKey("OW", "update"),
+  keySpecs: [keyAt(1, "OW", "update")],
   arguments: [KEY, arg("value", "string"), arg("milliseconds", "integer")],
   needsLevel: APPLICATIONS_LEVEL,
   cost: basicCost,
@@ -122,7 +122,7 @@ export const fetchOrComputeError: WriteCommand = write("fetch_or_compute_error",
   arity: 3,
   flags: ["write"],
   categories: ["string"],
-  keySpecs: firstKey("OW", "update"),
+  keySpecs: [keyAt(1, "OW", "update")],
   arguments: [KEY, arg("message", "string")],
   needsLevel: APPLICATIONS_LEVEL,
   cost: basicCost,

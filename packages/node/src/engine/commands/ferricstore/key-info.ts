@@ -1,11 +1,10 @@
 import { ValueType } from "@ferrite/storage";
 import { APPLICATIONS_LEVEL } from "../../feature-level.ts";
-import { KEY, read } from "../builders.ts";
+import { KEY, read, keyAt } from "../builders.ts";
 import type { ReadCommand } from "../command.ts";
 import { keyBytes } from "../key-bytes.ts";
 import { findKeyUntouched } from "../lookup.ts";
 import { typeName } from "../value-types.ts";
-import { firstKey } from "./own-key.ts";
 import { measuringCost } from "../generic/costs.ts";
 
 /** FERRICSTORE.KEY_INFO key, and its alias KEYINFO */
@@ -17,7 +16,7 @@ function keyInfoCalled(name: string): ReadCommand {
     arity: 2,
     flags: ["readonly", "fast"],
     categories: ["keyspace"],
-    keySpecs: firstKey("RO"),
+    keySpecs: [keyAt(1, "RO")],
     arguments: [KEY],
     needsLevel: APPLICATIONS_LEVEL,
     cost: measuringCost(1),

@@ -1,13 +1,13 @@
 /** The lock commands of FerricStore. A lock is an expiring string whose value is its owner. */
 import type { EntryRef } from "@ferrite/storage";
 import { APPLICATIONS_LEVEL } from "../../feature-level.ts";
-import { arg, KEY, optional, word, write } from "../builders.ts";
+import { arg, KEY, optional, word, write, keyAt } from "../builders.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
 import { basicCost } from "../costs.ts";
 import { SYNTAX_ERROR } from "../error-texts.ts";
 import { KeyEvent } from "../key-event.ts";
 import { findString, NOT_A_STRING, storeArgument } from "../string/value.ts";
-import { firstKey, isArgument, NOT_A_COUNT, positiveArgument } from "./own-key.ts";
+import { isArgument, NOT_A_COUNT, positiveArgument } from "./own-key.ts";
 
 const HELD_BY_ANOTHER = "DISTLOCK lock is held by another owner";
 const NOT_THE_OWNER = "DISTLOCK caller is not the lock owner";
@@ -36,7 +36,7 @@ export const lock: WriteCommand = write("lock", "ferrite", {
   arity: -4,
   flags: ["write", "denyoom", "fast"],
   categories: ["string"],
-  keySpecs: firstKey("RW", "access", "update"),
+  keySpecs: [keyAt(1, "RW", "access", "update")],
   arguments: [
     KEY,
     arg("owner", "string"),
@@ -74,7 +74,7 @@ export const unlock: WriteCommand = write("unlock", "ferrite", {
   arity: 3,
   flags: ["write", "fast"],
   categories: ["string"],
-  keySpecs: firstKey("RW", "access", "delete"),
+  keySpecs: [keyAt(1, "RW", "access", "delete")],
   arguments: [KEY, arg("owner", "string")],
   needsLevel: APPLICATIONS_LEVEL,
   cost: basicCost,
@@ -100,7 +100,7 @@ export const extend: WriteCommand = write("extend", "ferrite", {
   arity: 4,
   flags: ["write", "fast"],
   categories: ["string"],
-  keySpecs: firstKey("RW", "access", "update"),
+  keySpecs: [keyAt(1, "RW", "access", "update")],
   arguments: [KEY, arg("owner", "string"), arg("milliseconds", "integer")],
   needsLevel: APPLICATIONS_LEVEL,
   cost: basicCost,

@@ -1,17 +1,7 @@
 /** Helpers for the FerricStore commands, which all take one key as their first argument. */
 import type { EntryRef } from "@ferrite/storage";
-import type { KeyContext, KeyFlag, KeySpec } from "../command.ts";
+import type { KeyContext } from "../command.ts";
 import { parseSmallInteger } from "../arguments/integer.ts";
-
-export function firstKey(...flags: readonly KeyFlag[]): readonly KeySpec[] {
-  return [
-    {
-      flags,
-      beginSearch: { kind: "index", index: 1 },
-      findKeys: { kind: "range", lastKey: 0, keyStep: 1, limit: 0 },
-    },
-  ];
-}
 
 export const NOT_A_COUNT = "ERR value is not an integer or out of range";
 

@@ -6,11 +6,11 @@
  *               |<--- sliding window -->| now
  */
 import { APPLICATIONS_LEVEL } from "../../feature-level.ts";
-import { arg, KEY, optional, write } from "../builders.ts";
+import { arg, KEY, optional, write, keyAt } from "../builders.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
 import { KeyEvent } from "../key-event.ts";
 import { findString, NOT_A_STRING } from "../string/value.ts";
-import { firstKey, NOT_A_COUNT, positiveArgument } from "./own-key.ts";
+import { NOT_A_COUNT, positiveArgument } from "./own-key.ts";
 import { basicCost } from "../costs.ts";
 
 const NO_LIMIT = "WRONGTYPE the key holds a string that RATELIMIT.ADD has not written";
@@ -31,7 +31,7 @@ export const ratelimitAdd: WriteCommand = write("ratelimit.add", "ferrite", {
   arity: -4,
   flags: ["write", "denyoom", "fast"],
   categories: ["string"],
-  keySpecs: firstKey("RW", "access", "update"),
+  keySpecs: [keyAt(1, "RW", "access", "update")],
   arguments: [
     KEY,
     arg("window-milliseconds", "integer"),

@@ -13,7 +13,13 @@ import {
   word,
   write,
 } from "../builders.ts";
-import type { ReadCommand, WriteCommand, KeyContext } from "../command.ts";
+import type {
+  CommandArgument,
+  CommandSpec,
+  ReadCommand,
+  WriteCommand,
+  KeyContext,
+} from "../command.ts";
 import { costPerArgument, SEEK_NS, seekCost } from "../costs.ts";
 import { KeyEvent } from "../key-event.ts";
 import { expireFields } from "./expire-fields.ts";
@@ -21,96 +27,38 @@ import { forEachNamedField, NO_EXPIRY } from "./named-fields.ts";
 import { openHashToWrite, openHashToRead } from "./open-hash.ts";
 import type { ExpiryForm } from "../arguments/expire-time.ts";
 
-/** HEXPIRE key seconds [NX | XX | GT | LT] FIELDS numfields field [field ...] */
-export const hexpire: WriteCommand = write("hexpire", "hash", {
-  summary: "Sets the time to live of fields of a hash in seconds",
-  complexity: "O(N) where N is the number of fields given",
-  since: "7.4.0",
-  arity: -6,
-  needsLevel: COLLECTIONS_LEVEL,
-  flags: ["write", "denyoom", "fast"],
-  keySpecs: [keyAt(1, "RW", "update")],
-  arguments: [
-    KEY,
-    arg("seconds", "integer"),
-    optional(oneOf("condition", word("NX"), word("XX"), word("GT"), word("LT"))),
-    {
-      ...block("fields", arg("numfields", "integer"), multiple(arg("field", "string"))),
-      token: "FIELDS",
-    },
-  ],
-  cost: costPerArgument(3 * SEEK_NS),
-  run: (context) => expireFields(context, { unit: "seconds", origin: "now" }, "hexpire"),
-});
+const FIELDS: CommandArgument = {
+  ...block("fields", arg("numfields", "integer"), multiple(arg("field", "string"))),
+  token: "FIELDS",
+};
 
-/** HPEXPIRE key milliseconds [NX | XX | GT | LT] FIELDS numfields field [field ...] */
-export const hpexpire: WriteCommand = write("hpexpire", "hash", {
-  summary: "Sets the time to live of fields of a hash in milliseconds",
-  complexity: "O(N) where N is the number of fields given",
-  since: "7.4.0",
-  arity: -6,
-  needsLevel: COLLECTIONS_LEVEL,
-  flags: ["write", "denyoom", "fast"],
-  keySpecs: [keyAt(1, "RW", "update")],
-  arguments: [
-    KEY,
-    arg("milliseconds", "integer"),
-    optional(oneOf("condition", word("NX"), word("XX"), word("GT"), word("LT"))),
-    {
-      ...block("fields", arg("numfields", "integer"), multiple(arg("field", "string"))),
-      token: "FIELDS",
-    },
-  ],
-  cost: costPerArgument(3 * SEEK_NS),
-  run: (context) => expireFields(context, { unit: "milliseconds", origin: "now" }, "hpexpire"),
-});
-
-/** HEXPIREAT key unix-time-seconds [NX | XX | GT | LT] FIELDS numfields field [field ...] */
-export const hexpireat: WriteCommand = write("hexpireat", "hash", {
-  summary: "Sets the expiration time of fields of a hash to a Unix time in seconds",
-  complexity: "O(N) where N is the number of fields given",
-  since: "7.4.0",
-  arity: -6,
-  needsLevel: COLLECTIONS_LEVEL,
-  flags: ["write", "denyoom", "fast"],
-  keySpecs: [keyAt(1, "RW", "update")],
-  arguments: [
-    KEY,
-    arg("unix-time-seconds", "unix-time"),
-    optional(oneOf("condition", word("NX"), word("XX"), word("GT"), word("LT"))),
-    {
-      ...block("fields", arg("numfields", "integer"), multiple(arg("field", "string"))),
-      token: "FIELDS",
-    },
-  ],
-  cost: costPerArgument(3 * SEEK_NS),
-  run: (context) => expireFields(context, { unit: "seconds", origin: "epoch" }, "hexpireat"),
-});
-
-/** HPEXPIREAT key unix-time-milliseconds [NX | XX | GT | LT] FIELDS numfields field [field ...] */
-export const hpexpireat: WriteCommand = write("hpexpireat", "hash", {
-  summary: "Sets the expiration time of fields of a hash to a Unix time in milliseconds",
-  complexity: "O(N) where N is the number of fields given",
-  since: "7.4.0",
-  arity: -6,
-  needsLevel: COLLECTIONS_LEVEL,
-  flags: ["write", "denyoom", "fast"],
-  keySpecs: [keyAt(1, "RW", "update")],
-  arguments: [
-    KEY,
-    arg("unix-time-milliseconds", "unix-time"),
-    optional(oneOf("condition", word("NX"), word("XX"), word("GT"), word("LT"))),
-    {
-      ...block("fields", arg("numfields", "integer"), multiple(arg("field", "string"))),
-      token: "FIELDS",
-    },
-  ],
-  cost: costPerArgument(3 * SEEK_NS),
-  run: (context) => expireFields(context, { unit: "milliseconds", origin: "epoch" }, "hpexpireat"),
-});
+/** HEXPIRE key time [NX | XX | GT | LT] FIELDS numfields field [field ...], and its variants. */
+function expireCommand(name: string, form: ExpiryForm): WriteCommand {
+  const { unit, origin } = form;
+  return write(name, "hash", {
+    summary:
+      origin === "now"
+        ? `Sets the time to live of fields of a hash in ${unit}`
+        : `Sets the expiration time of fields of a hash to a Unix time in ${unit}`,
+    complexity: "O(N) where N is the number of fields given",
+    since: "7.4.0",
+    arity: -6,
+    needsLevel: COLLECTIONS_LEVEL,
+    flags: ["write", "denyoom", "fast"],
+    keySpecs: [keyAt(1, "RW", "update")],
+    arguments: [
+      KEY,
+      origin === "now" ? arg(unit, "integer") : arg(`unix-time-${unit}`, "unix-time"),
+      optional(oneOf("condition", word("NX"), word("XX"), word("GT"), word("LT"))),
+      FIELDS,
+    ],
+    cost: costPerArgument(3 * SEEK_NS),
+    run: (context) => expireFields(context, form, name),
+  });
+}
 
 /** HPERSIST key FIELDS numfields field [field ...] */
-export const hpersist: WriteCommand = write("hpersist", "hash", {
+const hpersist: WriteCommand = write("hpersist", "hash", {
   summary: "Removes the expiration time of hash fields",
   complexity: "O(N) where N is the number of fields given",
   since: "7.4.0",
@@ -118,13 +66,7 @@ export const hpersist: WriteCommand = write("hpersist", "hash", {
   needsLevel: COLLECTIONS_LEVEL,
   flags: ["write", "fast"],
   keySpecs: [keyAt(1, "RW", "update")],
-  arguments: [
-    KEY,
-    {
-      ...block("fields", arg("numfields", "integer"), multiple(arg("field", "string"))),
-      token: "FIELDS",
-    },
-  ],
+  arguments: [KEY, FIELDS],
   cost: costPerArgument(3 * SEEK_NS),
   run(context) {
     if (!openHashToWrite(context)) return;
@@ -143,85 +85,36 @@ export const hpersist: WriteCommand = write("hpersist", "hash", {
 
 const field = new ArgumentRange();
 
-/** HTTL key FIELDS numfields field [field ...] */
-export const httl: ReadCommand = read("httl", "hash", {
-  summary: "Returns the time to live of hash fields in seconds",
-  complexity: "O(N) where N is the number of fields given",
-  since: "7.4.0",
-  arity: -5,
-  needsLevel: COLLECTIONS_LEVEL,
-  flags: ["readonly", "fast"],
-  keySpecs: [keyAt(1, "RO", "access")],
-  arguments: [
-    KEY,
-    {
-      ...block("fields", arg("numfields", "integer"), multiple(arg("field", "string"))),
-      token: "FIELDS",
-    },
-  ],
-  cost: seekCost,
-  run: (context) => replyFieldExpiry(context, { unit: "seconds", origin: "now" }),
-});
+/** HTTL key FIELDS numfields field [field ...], and its variants. */
+function ttlCommand(name: string, form: ExpiryForm): ReadCommand {
+  return read(name, "hash", {
+    summary:
+      form.origin === "now"
+        ? `Returns the time to live of hash fields in ${form.unit}`
+        : `Returns the expiration times of hash fields as Unix times in ${form.unit}`,
+    complexity: "O(N) where N is the number of fields given",
+    since: "7.4.0",
+    arity: -5,
+    needsLevel: COLLECTIONS_LEVEL,
+    flags: ["readonly", "fast"],
+    keySpecs: [keyAt(1, "RO", "access")],
+    arguments: [KEY, FIELDS],
+    cost: seekCost,
+    run: (context) => replyFieldExpiry(context, form),
+  });
+}
 
-/** HPTTL key FIELDS numfields field [field ...] */
-export const hpttl: ReadCommand = read("hpttl", "hash", {
-  summary: "Returns the time to live of hash fields in milliseconds",
-  complexity: "O(N) where N is the number of fields given",
-  since: "7.4.0",
-  arity: -5,
-  needsLevel: COLLECTIONS_LEVEL,
-  flags: ["readonly", "fast"],
-  keySpecs: [keyAt(1, "RO", "access")],
-  arguments: [
-    KEY,
-    {
-      ...block("fields", arg("numfields", "integer"), multiple(arg("field", "string"))),
-      token: "FIELDS",
-    },
-  ],
-  cost: seekCost,
-  run: (context) => replyFieldExpiry(context, { unit: "milliseconds", origin: "now" }),
-});
-
-/** HEXPIRETIME key FIELDS numfields field [field ...] */
-export const hexpiretime: ReadCommand = read("hexpiretime", "hash", {
-  summary: "Returns the expiration times of hash fields as Unix times in seconds",
-  complexity: "O(N) where N is the number of fields given",
-  since: "7.4.0",
-  arity: -5,
-  needsLevel: COLLECTIONS_LEVEL,
-  flags: ["readonly", "fast"],
-  keySpecs: [keyAt(1, "RO", "access")],
-  arguments: [
-    KEY,
-    {
-      ...block("fields", arg("numfields", "integer"), multiple(arg("field", "string"))),
-      token: "FIELDS",
-    },
-  ],
-  cost: seekCost,
-  run: (context) => replyFieldExpiry(context, { unit: "seconds", origin: "epoch" }),
-});
-
-/** HPEXPIRETIME key FIELDS numfields field [field ...] */
-export const hpexpiretime: ReadCommand = read("hpexpiretime", "hash", {
-  summary: "Returns the expiration times of hash fields as Unix times in milliseconds",
-  complexity: "O(N) where N is the number of fields given",
-  since: "7.4.0",
-  arity: -5,
-  needsLevel: COLLECTIONS_LEVEL,
-  flags: ["readonly", "fast"],
-  keySpecs: [keyAt(1, "RO", "access")],
-  arguments: [
-    KEY,
-    {
-      ...block("fields", arg("numfields", "integer"), multiple(arg("field", "string"))),
-      token: "FIELDS",
-    },
-  ],
-  cost: seekCost,
-  run: (context) => replyFieldExpiry(context, { unit: "milliseconds", origin: "epoch" }),
-});
+export const fieldExpiryCommands: readonly CommandSpec[] = [
+  expireCommand("hexpire", { unit: "seconds", origin: "now" }),
+  expireCommand("hpexpire", { unit: "milliseconds", origin: "now" }),
+  expireCommand("hexpireat", { unit: "seconds", origin: "epoch" }),
+  expireCommand("hpexpireat", { unit: "milliseconds", origin: "epoch" }),
+  ttlCommand("httl", { unit: "seconds", origin: "now" }),
+  ttlCommand("hpttl", { unit: "milliseconds", origin: "now" }),
+  ttlCommand("hexpiretime", { unit: "seconds", origin: "epoch" }),
+  ttlCommand("hpexpiretime", { unit: "milliseconds", origin: "epoch" }),
+  hpersist,
+];
 
 /** Replies with the fields' expiry. Seconds are rounded up, unlike for keys. */
 function replyFieldExpiry(context: KeyContext, { unit, origin }: ExpiryForm): void {

@@ -8,8 +8,7 @@
  * Whitespace, trailing characters and NaN are rejected. So are values that overflow an extended float or underflow to
  * zero.
  */
-import type { ExtendedFloat } from "./extended-float.ts";
-import { infinity, isInfinite, roundToExtended } from "./extended-float.ts";
+import { infinity, isInfinite, roundToExtended, type ExtendedFloat } from "./extended-float.ts";
 
 /** The longest text of a float, from Redis's MAX_LONG_DOUBLE_CHARS. */
 export const FLOAT_BYTES_MAX: number = 5 * 1024 - 1;

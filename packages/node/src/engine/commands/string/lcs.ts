@@ -6,8 +6,7 @@ import type { KeyContext, ReadCommand } from "../command.ts";
 import { NOT_AN_INTEGER, SYNTAX_ERROR } from "../error-texts.ts";
 import { parseInteger } from "../arguments/integer.ts";
 import { findKeyToRead } from "../lookup.ts";
-import type { MatchRange } from "./longest-common-subsequence.ts";
-import { LongestCommonSubsequence } from "./longest-common-subsequence.ts";
+import { LongestCommonSubsequence, type MatchRange } from "./longest-common-subsequence.ts";
 import { STRING_BYTES_MAX } from "./value.ts";
 import { lcsCost } from "./costs.ts";
 

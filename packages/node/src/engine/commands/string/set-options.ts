@@ -1,8 +1,7 @@
 /** The options of SET, MSETEX and GETEX. */
 import type { Argv } from "../../resp/argv.ts";
 import { invalidExpireTime, NOT_AN_INTEGER } from "../error-texts.ts";
-import type { ExpiryForm } from "../arguments/expire-time.ts";
-import { INVALID_EXPIRY, positiveExpiry } from "../arguments/expire-time.ts";
+import { INVALID_EXPIRY, positiveExpiry, type ExpiryForm } from "../arguments/expire-time.ts";
 import { parseInteger } from "../arguments/integer.ts";
 import type { KeyContext } from "../command.ts";
 import { comparisonAt, type Comparison } from "./comparison.ts";

@@ -6,8 +6,7 @@ import { SYNTAX_ERROR } from "../error-texts.ts";
 import { INVALID_EXPIRY } from "../arguments/expire-time.ts";
 import { KeyEvent } from "../key-event.ts";
 import { findKey } from "../lookup.ts";
-import type { SetOptions } from "./set-options.ts";
-import { parseSetOptions, readExpiry } from "./set-options.ts";
+import { parseSetOptions, readExpiry, type SetOptions } from "./set-options.ts";
 import { findStringToRead, NOT_A_STRING, replyValue, storeArgument, findString } from "./value.ts";
 import { conditionCost, meets, COMPARISON_ARGUMENTS } from "./comparison.ts";
 

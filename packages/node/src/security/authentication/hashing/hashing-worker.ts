@@ -1,7 +1,6 @@
 /** The hashing thread, which runs jobs in sequence. Only hashing-service.ts starts it. */
 import { parentPort } from "node:worker_threads";
-import { runHashingJob } from "./hashing-job.ts";
-import type { HashingAnswer, HashingJob } from "./hashing-job.ts";
+import { runHashingJob, type HashingAnswer, type HashingJob } from "./hashing-job.ts";
 import { lowerThreadPriority } from "../../../platform/os/thread-priority.ts";
 
 export interface HashingRequest {

@@ -2,9 +2,8 @@
 import type { User, UserTable } from "@ferrite/acl";
 import { ClientAccess } from "../../../security/authorization/client-access.ts";
 import type { ImplicitDefault } from "../../../security/authorization/client-access.ts";
-import type { RunnableCommand } from "../../../engine/commands/command.ts";
+import type { RunnableCommand, LateAnswer } from "../../../engine/commands/command.ts";
 import type { Decoder } from "../../../engine/resp/decoder.ts";
-import type { LateAnswer } from "../../../engine/commands/command.ts";
 import type { RespReply } from "../../../engine/resp/encoder.ts";
 import type { Reply } from "../../../engine/resp/reply.ts";
 import { SilentReply } from "../../../engine/resp/silent-reply.ts";

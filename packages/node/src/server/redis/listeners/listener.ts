@@ -2,8 +2,7 @@
  * Listens on the configured addresses and hands over accepted sockets. A failed accept (no file descriptors, a client
  * that left already) is logged and does not stop listening.
  */
-import { createServer } from "node:net";
-import type { AddressInfo, Server, Socket } from "node:net";
+import { createServer, type AddressInfo, type Server, type Socket } from "node:net";
 import { mayLack } from "../../../platform/os/listen-trial.ts";
 import { ServerError } from "../errors.ts";
 import type { ServerLogger } from "../../../platform/logging/server-logger.ts";

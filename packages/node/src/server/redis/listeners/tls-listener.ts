@@ -4,10 +4,9 @@
  *
  *   TCP --> door (maxclients) --> handshake --> certificate good? --> served
  */
-import { randomBytes } from "node:crypto";
+import { randomBytes, type X509Certificate } from "node:crypto";
 import type { Socket } from "node:net";
 import type { TLSSocket } from "node:tls";
-import type { X509Certificate } from "node:crypto";
 import type { CredentialChange, LiveCredentials } from "../../../platform/tls/live-credentials.ts";
 import type { CertificateRefusal } from "../../../platform/tls/live-credentials.ts";
 import { checkPresented } from "../../../platform/tls/presented-chain.ts";
@@ -21,8 +20,7 @@ import {
 } from "../../../security/authentication/client-endpoints.ts";
 import { clientCertificate, type ClientTls } from "../../../platform/tls/client-tls.ts";
 import { REVIEW_SLICE_MS, TLS_HANDSHAKES_MAX, TLS_HANDSHAKES_PER_ADDRESS_MAX } from "../limits.ts";
-import { Listener } from "./listener.ts";
-import type { ListenAddress, ListenOptions } from "./listener.ts";
+import { Listener, type ListenAddress, type ListenOptions } from "./listener.ts";
 import type { ServerLogger } from "../../../platform/logging/server-logger.ts";
 import {
   asksForCertificates,

@@ -3,8 +3,7 @@
  * No other user can connect before the configured permissions are set.
  */
 import { chmodSync, unlinkSync } from "node:fs";
-import { createServer } from "node:net";
-import type { Server, Socket } from "node:net";
+import { createServer, type Server, type Socket } from "node:net";
 import { socketPathState } from "../../../platform/os/socket-file.ts";
 import { ServerError } from "../errors.ts";
 import type { ServerLogger } from "../../../platform/logging/server-logger.ts";

@@ -5,8 +5,7 @@
  * `onread` is documented only for outgoing sockets. For accepted ones, this wraps the handle in a new `Socket`, which is undocumented. So
  * every step is checked, and on `null` the caller falls back to "data" events. A test fails when that happens.
  */
-import { Socket } from "node:net";
-import type { Server } from "node:net";
+import { Socket, type Server } from "node:net";
 
 /** What is needed of Node's internals. */
 interface AcceptedInternals {

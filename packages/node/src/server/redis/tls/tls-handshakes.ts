@@ -8,8 +8,7 @@
  * and works directly on their handles, without a layer of JavaScript streams.
  */
 import type { Socket } from "node:net";
-import { createServer } from "node:tls";
-import type { Server, TLSSocket, TlsOptions } from "node:tls";
+import { createServer, type Server, type TLSSocket, type TlsOptions } from "node:tls";
 import { HandshakeThrottle } from "../../../security/authentication/handshake-throttle.ts";
 import {
   PreAuthRegistry,

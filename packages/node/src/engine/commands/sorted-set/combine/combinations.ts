@@ -3,8 +3,7 @@
  * from the smallest source to the largest, as in Redis.
  */
 import type { ByteRange } from "@ferrite/storage";
-import type { CombinationRequest, WeightedSource } from "./combination-request.ts";
-import { zeroForNaN } from "./combination-request.ts";
+import { zeroForNaN, type CombinationRequest, type WeightedSource } from "./combination-request.ts";
 
 /** Receives members with their scores, in no particular order. */
 export type Take = (member: ByteRange, score: number) => void;
