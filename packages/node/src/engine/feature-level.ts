@@ -117,5 +117,8 @@ export const CHUNKED_MOVES_LEVEL = 11;
 /** A shard can serve without the first shard, and its log records that the first shard has excluded it. */
 export const INDEPENDENT_SHARDS_LEVEL = 11;
 
+/** New search indexes stem and rank, and accept more options. Indexes can be altered and have aliases. */
+export const RANKED_SEARCH_LEVEL = 11;
+
 /** The lowest level of a cluster that this version can still be a member of. */
 export const FEATURE_LEVEL_MIN = 0;

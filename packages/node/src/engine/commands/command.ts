@@ -277,6 +277,8 @@ export interface KeyContext {
   /** The contents of the FT indexes; absent in writes and scripts. */
   readonly documents?: DocumentSearchView | undefined;
   readonly reader?: SearchReader | undefined;
+  /** The setting `search-default-dialect`; absent in writes and scripts. */
+  readonly searchDialect?: number | undefined;
   /** Which keys belong to this shard. */
   readonly slots?: SlotOwnership | undefined;
 }
