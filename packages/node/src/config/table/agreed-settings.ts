@@ -94,6 +94,12 @@ export const AGREED_SETTINGS: SettingTable<Pick<AgreedSettings, AgreedField>> = 
       "refuse: it rejects all clients after `acl-max-staleness-ms`. A cluster that was sharded " +
       "before release 0.3.0 keeps refuse until this is changed. A change applies to all shards.",
   }),
+  searchDialect: agreed("searchDialect", {
+    kind: integer({ min: 1, max: 4 }),
+    about:
+      "Dialect of a search query that has no `DIALECT` option, from 1 to 4. A change applies to " +
+      "all shards.",
+  }),
   scriptStepsMax: agreed("scriptStepsMax", {
     kind: integer({ min: SCRIPT_STEPS_MIN, max: Number.MAX_SAFE_INTEGER }),
     about:

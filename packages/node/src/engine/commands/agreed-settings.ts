@@ -9,6 +9,7 @@ import {
   BUDGET_LEVEL,
   DEFAULT_CONSISTENCY_LEVEL,
   INDEPENDENT_SHARDS_LEVEL,
+  RANKED_SEARCH_LEVEL,
   REDIS_8_LEVEL,
   WORK_LIMIT_LEVEL,
 } from "../feature-level.ts";
@@ -42,6 +43,8 @@ export interface AgreedSettings extends Readonly<CollectionLimits> {
   readonly defaultReadConsistency: DefaultConsistency;
   /** `unset` becomes `serve` when sharding is turned on. In a cluster that release 0.2.0 has sharded, it stays and means `refuse`. */
   readonly isolatedShards: IsolationRule | "unset";
+  /** The dialect of a search query that has no DIALECT option. */
+  readonly searchDialect: number;
   /** The limit for one script, in steps of the Lua engine. */
   readonly scriptStepsMax: number;
   /** The limit for the estimated work of one request. Read it with `workLimitMs`. */
@@ -79,6 +82,7 @@ export function defaultAgreedSettings(): AgreedSettings {
     maxMemoryPolicy: "noeviction",
     defaultReadConsistency: "lease",
     isolatedShards: "serve",
+    searchDialect: 1,
     scriptStepsMax: SCRIPT_STEPS_MAX,
     workMsMax: WORK_MS_MAX,
     busyReplyThresholdMs: WORK_MS_MAX,
@@ -103,6 +107,7 @@ const NAMES: Readonly<Record<AgreedField, readonly [name: string, former?: strin
   maxMemoryPolicy: ["maxmemory-policy"],
   defaultReadConsistency: ["default-read-consistency"],
   isolatedShards: ["acl-isolated-shards"],
+  searchDialect: ["search-default-dialect"],
   scriptStepsMax: ["lua-step-limit"],
   workMsMax: ["request-work-limit"],
   busyReplyThresholdMs: ["busy-reply-threshold", "lua-time-limit"],
@@ -111,7 +116,11 @@ const NAMES: Readonly<Record<AgreedField, readonly [name: string, former?: strin
 export const AGREED_FIELDS: readonly AgreedField[] = Object.keys(NAMES) as AgreedField[];
 
 /** In a sharded cluster the first shard decides these, and the other shards copy them. Each shard has its own value of the rest. */
-export const SHARED_FIELDS: readonly AgreedField[] = ["defaultReadConsistency", "isolatedShards"];
+export const SHARED_FIELDS: readonly AgreedField[] = [
+  "defaultReadConsistency",
+  "isolatedShards",
+  "searchDialect",
+];
 
 export function isSharedSetting(name: string): boolean {
   return SHARED_FIELDS.some((field) => field === agreedField(name));
@@ -130,6 +139,7 @@ export function levelOfField(field: keyof AgreedSettings): number {
   if (field === "keyspaceEvents") return REDIS_8_LEVEL;
   if (field === "defaultReadConsistency") return DEFAULT_CONSISTENCY_LEVEL;
   if (field === "isolatedShards") return INDEPENDENT_SHARDS_LEVEL;
+  if (field === "searchDialect") return RANKED_SEARCH_LEVEL;
   if (field === "workMsMax") return WORK_LIMIT_LEVEL;
   if (field === "busyReplyThresholdMs" || field === "requestMemoryBytesMax") return BUDGET_LEVEL;
   if (field === "setPackedEntriesMax" || field === "setPackedValueBytesMax") return REDIS_8_LEVEL;

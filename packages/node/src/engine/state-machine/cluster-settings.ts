@@ -145,6 +145,7 @@ export class ClusterSettings {
     const {
       defaultReadConsistency: _consistency,
       isolatedShards: _rule,
+      searchDialect: _dialect,
       listCompressDepth: _kept,
       scriptStepsMax: _ofScripts,
       workMsMax: _work,

@@ -164,6 +164,7 @@ export class Evaluator {
       elements: this.elements,
       documents: this.documents,
       reader: this.reader,
+      searchDialect: this.settings.current.searchDialect,
     };
   }
 }

@@ -91,6 +91,16 @@ describe("settings of the cluster", () => {
     expect(settings.record()!.values).not.toHaveProperty("default-read-consistency");
   });
 
+  it("share the search dialect with other shards, and omit its default as release 0.2.0 does", () => {
+    const [first, other] = [fresh().settings, fresh()];
+    first.begin([], false);
+    expect(first.record()!.values).not.toHaveProperty("search-default-dialect");
+    first.change(["search-default-dialect", "3"]);
+    other.settings.copyShared(first.sharedWords());
+    expect(other.settings.record()!.values).toHaveProperty("search-default-dialect", "3");
+    expect(other.limits).toEqual(defaultCollectionLimits());
+  });
+
   it("are copied from the first shard without those that this version does not know", () => {
     const [first, other] = [fresh().settings, fresh().settings];
     first.change(["default-read-consistency", "linearizable", "maxmemory-policy", "allkeys-lru"]);

@@ -18,6 +18,7 @@ import type { Reply } from "../../../engine/resp/reply.ts";
 import { SilentReply, RespReply } from "../../../engine/resp/encoder.ts";
 import { OverBudget } from "../../../engine/commands/views/budget-view.ts";
 import type { Budget } from "../../../engine/state-machine/budget/budget.ts";
+import type { ClusterSettings } from "../../../engine/state-machine/cluster-settings.ts";
 import type { StateMachine } from "../../../engine/state-machine/state-machine.ts";
 import type { SearchIndexes } from "../../../engine/commands/search-indexes.ts";
 import type { SlotOwnership } from "../../../engine/shards/shard-state.ts";
@@ -28,6 +29,7 @@ class ReadContext implements KeyContext {
   keyspace: KeyspaceApi;
   searchIndexes: SearchIndexes;
   slots: SlotOwnership;
+  clusterSettings: ClusterSettings;
   budget: Budget;
   nowMs = 0;
   skipsTouch = false;
@@ -42,8 +44,13 @@ class ReadContext implements KeyContext {
     this.keyspace = machine.keyspace;
     this.searchIndexes = machine.searchIndexes;
     this.slots = machine.shards;
+    this.clusterSettings = machine.settings;
     this.budget = budget;
     this.#random = random;
+  }
+
+  get searchDialect(): number {
+    return this.clusterSettings.current.searchDialect;
   }
 
   random(): number {
@@ -89,6 +96,7 @@ export class ReadRunner {
     this.#context.keyspace = machine.keyspace;
     this.#context.searchIndexes = machine.searchIndexes;
     this.#context.slots = machine.shards;
+    this.#context.clusterSettings = machine.settings;
     this.#context.budget = machine.budget.withCeiling(this.#ceilingBytes);
   }
 
