@@ -93,6 +93,12 @@ export const REDIS_8_LEVEL = 10;
 /** The JSON value type, its commands, and the definitions of search indexes. */
 export const DOCUMENTS_LEVEL = 10;
 
+/** Edits of arrays reach nested arrays that have moved, and errors name a byte order mark or trailing comma in JSON text. */
+export const JSON_CORRECTIONS_LEVEL = 11;
+
+/** ACL rules can name the categories of the probabilistic structures. */
+export const PROBABILISTIC_CATEGORIES_LEVEL = 11;
+
 /** Shards: slot ownership in the replicated state, moves of slots, and their commands. */
 export const SHARDS_LEVEL = 10;
 

@@ -1,5 +1,6 @@
 /** Parses JSON text (RFC 8259). `JSON.parse` would reorder members with numeric names and round 64-bit integers. */
 import { isUtf8 } from "node:buffer";
+import { startsWithByteOrderMark } from "../resp/byte-order-mark.ts";
 import { JsonError } from "./errors.ts";
 import {
   BYTES_PER_STEP,
@@ -20,6 +21,9 @@ import {
 export const TOO_DEEP: string = `recursion limit exceeded: JSON may be nested at most ${DEPTH_MAX} levels deep`;
 export const TOO_LARGE: string = `the JSON text exceeds the limit of ${DOCUMENT_BYTES_MAX / 2 ** 20} MiB`;
 export const NAME_TOO_LONG: string = `a member name exceeds the limit of ${MEMBER_NAME_BYTES_MAX} bytes`;
+
+const NOT_UTF_8 = "the JSON text is not valid UTF-8";
+const HAS_MARK = "the JSON text starts with a byte order mark; send it as UTF-8 without one";
 
 const QUOTE = 0x22;
 const PLUS = 0x2b;
@@ -63,7 +67,10 @@ const ESCAPES: Readonly<Record<string, string>> = {
 export function parseJson(bytes: Uint8Array, charge: Charge = NO_CHARGE): JsonValue {
   if (bytes.length > DOCUMENT_BYTES_MAX) throw new JsonError(TOO_LARGE);
   charge(8 + (2 * bytes.length) / BYTES_PER_STEP, 2 * bytes.length);
-  if (!isUtf8(bytes)) throw new JsonError("the JSON text is not valid UTF-8");
+  if (startsWithByteOrderMark(bytes)) {
+    throw new JsonError(HAS_MARK, isUtf8(bytes) ? "expected value at line 1 column 1" : NOT_UTF_8);
+  }
+  if (!isUtf8(bytes)) throw new JsonError(NOT_UTF_8);
   return new Parser(Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length), charge).document();
 }
 
@@ -112,7 +119,7 @@ class Parser {
     return value;
   }
 
-  #value(depth: number): JsonValue {
+  #value(depth: number, isElement = false): JsonValue {
     const byte = this.#skipSpace();
     this.#charge(2, 32);
     if (byte === MINUS || (byte >= ZERO && byte <= NINE)) return this.#number();
@@ -127,6 +134,7 @@ class Parser {
     if (this.#takeWord("true")) return true;
     if (this.#takeWord("false")) return false;
     if (this.#takeWord("null")) return null;
+    if (isElement && byte === CLOSE_ARRAY) this.#fail("trailing comma", "expected value");
     return this.#fail(byte === END ? "EOF while parsing a value" : "expected value");
   }
 
@@ -155,7 +163,7 @@ class Parser {
   #array(depth: number): JsonValue[] {
     const elements: JsonValue[] = [];
     if (this.#take(CLOSE_ARRAY)) return elements;
-    do elements.push(this.#value(depth));
+    do elements.push(this.#value(depth, true));
     while (this.#take(COMMA));
     if (!this.#take(CLOSE_ARRAY)) this.#fail("expected `,` or `]`");
     return elements;
@@ -165,7 +173,9 @@ class Parser {
     const members: JsonObject = new Map();
     if (this.#take(CLOSE_OBJECT)) return members;
     do {
-      if (this.#skipSpace() !== QUOTE) this.#fail("key must be a string");
+      const byte = this.#skipSpace();
+      if (byte === CLOSE_OBJECT) this.#fail("trailing comma", "key must be a string");
+      if (byte !== QUOTE) this.#fail("key must be a string");
       this.#charge(8, 96);
       const name = this.#string();
       if (name.length > MEMBER_NAME_BYTES_MAX) this.#fail(NAME_TOO_LONG);
@@ -274,7 +284,7 @@ class Parser {
     return true;
   }
 
-  #fail(problem: string): never {
+  #fail(problem: string, formerProblem: string = problem): never {
     const end = Math.min(this.#at + 1, this.#bytes.length);
     let line = 1;
     let lineStart = 0;
@@ -283,6 +293,7 @@ class Parser {
       line += 1;
       lineStart = at + 1;
     }
-    throw new JsonError(`${problem} at line ${line} column ${end - lineStart}`);
+    const position = `at line ${line} column ${end - lineStart}`;
+    throw new JsonError(`${problem} ${position}`, `${formerProblem} ${position}`);
   }
 }

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { DOCUMENTS_LEVEL } from "../../../src/engine/feature-level.ts";
+import { DOCUMENTS_LEVEL, JSON_CORRECTIONS_LEVEL } from "../../../src/engine/feature-level.ts";
 import { payloadFooter } from "../../../src/engine/rdb/payload.ts";
 import { Asked, type Answer } from "./asked.ts";
 
@@ -67,7 +67,7 @@ const CASES: readonly Case[] = [
   ["SET k $..x 7", "-ERR wrong static path"],
   ["SET none $.x 7", "-ERR new objects must be created at the root"],
   ["SET k $ 7 NX XX", "-ERR syntax error"],
-  ["SET k $ [1,]", "-ERR expected value at line 1 column 4"],
+  ["SET k $ [1,]", "-ERR trailing comma at line 1 column 4"],
   ['MSET k $..a {"x":1} k $.a.x 2', "OK", ["[1,2,3]", '{"x":2}'], ["[]", '{"x":1}']],
   ["MSET k $.n 7 none $.n 7", "-ERR new objects must be created at the root"],
   ["MSET k $.n 7 k", "-ERR wrong number of arguments for 'json.mset' command"],
@@ -130,6 +130,78 @@ describe("the JSON commands", () => {
     expect(events).toEqual(changes.length > 0 ? [event] : []);
     expect(asked.ask("DBSIZE")).toBe(1);
   });
+});
+
+describe("a path that matches values inside other matches", () => {
+  const ARRAYS = '{"m":[[1,2],3,[[4],5]]}';
+  const OBJECTS = '{"a":{"a":{"a":1,"b":true},"b":"x"}}';
+
+  it.each<readonly [string, string, Answer, string]>([
+    [
+      ARRAYS,
+      "ARRINSERT k $..* 0 0",
+      [4, 3, null, 3, null, null, 2, null, null],
+      '{"m":[0,[0,1,2],3,[0,[0,4],5]]}',
+    ],
+    [ARRAYS, "ARRINSERT k ..* 0 []", 2, '{"m":[[],[[],1,2],3,[[],[[],4],5]]}'],
+    [ARRAYS, "ARRAPPEND k ..* []", 2, '{"m":[[1,2,[]],3,[[4,[]],5,[]],[]]}'],
+    [
+      ARRAYS,
+      "ARRPOP k $..* 0",
+      ["[1,2]", "1", null, "[4]", null, null, "4", null, null],
+      '{"m":[3,[5]]}',
+    ],
+    [ARRAYS, "ARRTRIM k $..* 1 -1", [2, 1, null, 1, null, null, 0, null, null], '{"m":[3,[5]]}'],
+    [ARRAYS, "DEL k $..[0]", 2, '{"m":[3,[5]]}'],
+    [ARRAYS, "SET k $..[0] [7]", "OK", '{"m":[[7],3,[[7],5]]}'],
+    [ARRAYS, "CLEAR k $..[0]", 2, '{"m":[[],3,[[],5]]}'],
+    [ARRAYS, "NUMINCRBY k ..* 1", "5", '{"m":[[2,3],4,[[5],6]]}'],
+    [
+      OBJECTS,
+      'MERGE k $..a {"c":0}',
+      "OK",
+      '{"a":{"a":{"a":{"c":0},"b":true,"c":0},"b":"x","c":0}}',
+    ],
+    [OBJECTS, "TOGGLE k ..*", "false", OBJECTS.replace("true", "false")],
+    [OBJECTS, 'STRAPPEND k ..* "y"', 2, OBJECTS.replace("x", "xy")],
+  ])("in %s is edited by JSON.%s", (before, request, reply, after) => {
+    const asked = withDocument(before);
+    expect(asked.ask(`JSON.${request}`)).toEqual(reply);
+    expect(asked.ask("JSON.GET k")).toBe(after);
+  });
+
+  it("is edited as by release 0.2.0 until all members have the correction", () => {
+    const asked = withDocument('{"m":[[1],[2],[3]]}');
+    asked.evaluator.featureLevel = JSON_CORRECTIONS_LEVEL - 1;
+    asked.ask("JSON.ARRINSERT k $..* 0 0");
+    expect(asked.ask("JSON.GET k")).toBe('{"m":[0,[0,1],[0,2],[3]]}');
+  });
+});
+
+describe.each([
+  ["\ufeff1", "byte order mark", "expected value at line 1 column 1"],
+  [Buffer.from("\ufeff1", "utf16le"), "byte order mark", "the JSON text is not valid UTF-8"],
+  ["[1,]", "trailing comma", "expected value at line 1 column 4"],
+  ['{"a":1,}', "trailing comma", "key must be a string at line 1 column 8"],
+])("a JSON text with a common mistake (%#)", (text, cause, former) => {
+  it.each(["SET", "MSET", "MERGE", "ARRAPPEND", "ARRINSERT", "ARRINDEX", "STRAPPEND", "NUMINCRBY"])(
+    "is refused with its cause by JSON.%s, and in the words of release 0.2.0 below the level",
+    (name) => {
+      const asked = withDocument();
+      const request = [
+        `JSON.${name}`,
+        "k",
+        "$.a",
+        ...(name === "ARRINSERT" ? ["0"] : []),
+        Buffer.from(text),
+      ];
+      const inScript = ["EVAL", "return redis.pcall(unpack(ARGV)).err", "0", ...request];
+      expect(asked.send(request)).toContain(cause);
+      expect(asked.send(inScript)).toContain(cause);
+      asked.evaluator.featureLevel = JSON_CORRECTIONS_LEVEL - 1;
+      expect(asked.send(inScript)).toBe(`ERR ${former}`);
+    },
+  );
 });
 
 it("replies with numbers and nested types in RESP3", () => {

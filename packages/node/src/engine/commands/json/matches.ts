@@ -2,6 +2,7 @@
  * Helpers for commands that apply one operation to every match of a JSON type. With JSONPath, the reply is a list with
  * null for matches of other types.
  */
+import { JSON_CORRECTIONS_LEVEL } from "../../feature-level.ts";
 import type { Editor } from "../../json/edits.ts";
 import { selectValues, type JsonPath, type JsonValue } from "../../json/index.ts";
 import type { Match } from "../../json/select.ts";
@@ -61,10 +62,12 @@ export function editEach<Value extends JsonValue, Each>(
   kind: Kind<Value>,
   edit: (value: Value, editor: Editor, match: Match) => Each,
 ): (Each | undefined)[] {
+  const followsArrays = request.context.featureLevel >= JSON_CORRECTIONS_LEVEL;
   return request.edit(1, (editor) =>
     editor.select(path).map((match) => {
       request.charge(2 * REPLY_STEPS, 64);
-      const value = editor.current(match);
+      // An edit of an outer array moves its elements, so a match's position may now hold another value. Arrays are edited in place.
+      const value = followsArrays && kind.name === "array" ? match.value : editor.current(match);
       return kind.includes(value) ? edit(value, editor, match) : undefined;
     }),
   );

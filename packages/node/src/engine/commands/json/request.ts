@@ -3,6 +3,7 @@
  * atomically.
  */
 import { ValueType } from "@ferrite/storage";
+import { FEATURE_LEVEL_MAX, JSON_CORRECTIONS_LEVEL } from "../../feature-level.ts";
 import { Editor } from "../../json/edits.ts";
 import { JsonError, parseJson, parsePath, printJson } from "../../json/index.ts";
 import type { JsonPath, JsonValue } from "../../json/index.ts";
@@ -177,10 +178,10 @@ export class JsonWrite extends JsonRequest<WriteContext> {
 }
 
 /** The text of the error reply. Errors that are not about the request are thrown again. */
-export function refusalText(error: unknown): string {
+export function refusalText(error: unknown, featureLevel: number = FEATURE_LEVEL_MAX): string {
   if (error instanceof Refusal) return error.message;
-  if (error instanceof JsonError) return `ERR ${error.message}`;
-  throw error;
+  if (!(error instanceof JsonError)) throw error;
+  return `ERR ${featureLevel < JSON_CORRECTIONS_LEVEL ? error.formerMessage : error.message}`;
 }
 
 export function missingPath({ text }: JsonPath, alternative = ""): Refusal {

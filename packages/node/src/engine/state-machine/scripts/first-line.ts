@@ -9,6 +9,7 @@
 import { asCString } from "../../commands/registry/refusal.ts";
 import { scriptFlag } from "../../commands/scripting/script-flags.ts";
 import { Argv } from "../../resp/argv.ts";
+import { startsWithByteOrderMark } from "../../resp/byte-order-mark.ts";
 import { splitInline } from "../../resp/inline.ts";
 
 export type Described<Facts> = Facts & {
@@ -43,6 +44,10 @@ export function readScript(text: string): Described<{ readonly flags: number | n
 export function readLibrary(
   text: string,
 ): Described<{ readonly name: string; readonly engine: string }> | string {
+  // Scripts cannot load libraries, so this text reaches only the client and needs no feature level.
+  if (startsWithByteOrderMark(Buffer.from(text.slice(0, 3), "latin1"))) {
+    return "Missing library metadata: the code starts with a byte order mark; send it as UTF-8 without one";
+  }
   if (!text.startsWith("#!")) return "Missing library metadata";
   const end = endOfLine(text);
   const words = end < 0 ? [] : wordsOf(text.slice(0, end));

@@ -28,6 +28,8 @@ describe("the first line of a library", () => {
     ["#!lua name=a\nx", { name: "a", engine: "lua", code: "\nx" }],
     ["#!js NAME=b\n", { name: "b", engine: "js", code: "\n" }],
     ["x", "Missing library metadata"],
+    ["\xef\xbb\xbf#!lua name=a\nx", expect.stringContaining("starts with a byte order mark")],
+    ["\xff\xfe#\0!\0", expect.stringContaining("starts with a byte order mark")],
     ["#!lua name=a", "Invalid library metadata"],
     ["#!lua\n", "Library name was not given"],
     ["#!lua name=a b\n", "Invalid metadata value given: b"],
