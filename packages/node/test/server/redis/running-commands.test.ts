@@ -118,7 +118,12 @@ describe("what is only read by people", () => {
     const test = await startTestServer();
     const client = await test.connect();
     expect(await client.ask("MODULE", "LIST")).toMatch(
-      /^\*2\r\n.*\nsearch\r\n.*\n:21005\r\n.*\nReJSON\r\n/s,
+      /^\*3\r\n.*\nsearch\r\n.*\n:21005\r\n.*\nReJSON\r\n.*\nbf\r\n.*\n:20802\r\n/s,
+    );
+    const rest = "api=1,filters=0,usedby=[],using=[],options=[]\r\n";
+    expect(await client.ask("INFO", "modules")).toContain(
+      `# Modules\r\nmodule:name=search,ver=21005,${rest}module:name=ReJSON,ver=20803,${rest}` +
+        `module:name=bf,ver=20802,${rest}`,
     );
     for (let time = 0; time < 3; time++) {
       expect(await client.ask("MODULE", "LOAD", "/x.so")).toBe(

@@ -1,6 +1,7 @@
 /** MODULE and its subcommands. */
 import { BASE_LEVEL } from "../../feature-level.ts";
 import { arg, block, container, edge, multiple, optional } from "../builders.ts";
+import { BUILT_IN_MODULES } from "../built-in-modules.ts";
 import type { ContainerCommand, EdgeCommand, EdgeContext } from "../command.ts";
 import { replyHelp } from "../registry/help.ts";
 
@@ -13,16 +14,11 @@ function refuseModule({ reply, server }: EdgeContext): void {
   reply.error("ERR Error loading the extension. Please check the server logs.");
 }
 
-/** redisvl reads a schema from FT.INFO from search 2.8.10 on, and would use features that Ferrite lacks with version 8. */
-const BUILT_IN_MODULES: readonly (readonly [name: string, version: number])[] = [
-  ["search", 21_005],
-  ["ReJSON", 20_803],
-];
-
 /** MODULE LIST */
 const moduleList: EdgeCommand = edge("module|list", "server", {
   summary: "Lists the loaded modules",
-  differs: "lists `search` and `ReJSON`, which are built in, so that clients detect their commands",
+  differs:
+    "lists `search`, `ReJSON` and `bf`, which are built in, so that clients detect their commands",
   complexity: "O(1)",
   since: "4.0.0",
   arity: 2,

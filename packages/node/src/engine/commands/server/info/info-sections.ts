@@ -1,4 +1,5 @@
 /** The sections of INFO in Redis's order. Ferrite's own sections come just before Keyspace. */
+import { BUILT_IN_MODULES } from "../../built-in-modules.ts";
 import type { ServerView } from "../../views/server-view.ts";
 import { keyspaceLines } from "./info-keyspace.ts";
 import type { InfoLine } from "./info-line.ts";
@@ -73,6 +74,14 @@ function processorLines({ process }: ServerView): readonly InfoLine[] {
   ];
 }
 
+/** INFO modules */
+function moduleLines(): readonly InfoLine[] {
+  return BUILT_IN_MODULES.map(([name, version]) => [
+    "module",
+    `name=${name},ver=${version},api=1,filters=0,usedby=[],using=[],options=[]`,
+  ]);
+}
+
 /** INFO raft */
 function raftLines({ replica }: ServerView): readonly InfoLine[] {
   const members = replica.members();
@@ -125,7 +134,7 @@ export const INFO_SECTIONS: readonly InfoSection[] = [
   section("Stats", statisticsLines),
   section("Replication", replicationLines),
   section("CPU", processorLines),
-  section("Modules", () => []),
+  section("Modules", moduleLines),
   { ...section("Commandstats", commandLines), isDefault: false },
   { ...section("Errorstats", errorLines), encoding: "latin1" },
   { ...section("Latencystats", latencyLines), isDefault: false },
