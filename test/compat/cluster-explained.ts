@@ -42,13 +42,16 @@ const MASKS: readonly Mask[] = [
   },
   {
     request: /^ACL CAT$/,
-    hide: (text) => text.replace(/^\*\d+/, "*N").replace("$4\r\njson\r\n$6\r\nsearch\r\n", ""),
-    reason: "JSON and search are built in, and have the categories that Redis 8 gives them",
+    hide: (text) =>
+      text
+        .replace(/^\*\d+/, "*N")
+        .replace(/\$\d\r\n(json|search|bloom|cuckoo|cms|topk|tdigest)\r\n/g, ""),
+    reason: "Redis 8's modules are built in, and have the categories that Redis 8 gives them",
   },
   {
     request: /^MODULE LIST$/,
     hide: (text) => text.replace(/^\*[^]*/, "M"),
-    reason: "JSON and search are built in, and are listed so that clients detect them",
+    reason: "Redis 8's modules are built in, and are listed so that clients detect them",
   },
   {
     request: /^TIME$/,

@@ -12,6 +12,26 @@ let cluster: ShardedCluster;
 
 afterEach(() => cluster.close());
 
+test("a shard shares the search dialect and rules with new categories", async () => {
+  cluster = await ShardedCluster.start({ settings });
+  const [first, second] = cluster.shards;
+  const dialect = "search-default-dialect";
+  expect(await first.call(0, "CONFIG", "GET", dialect)).toEqual([dialect, "1"]);
+  for (const value of ["0", "5"]) {
+    expect(await second.call(0, "CONFIG", "SET", dialect, value)).toBeInstanceOf(RespError);
+  }
+  expect(await second.call(0, "CONFIG", "SET", dialect, "2")).toBe("OK");
+  expect(await second.call(0, "ACL", "SETUSER", "filters", "~*", "+@bloom", "-@write")).toBe("OK");
+  for (const shard of cluster.shards) {
+    expect(await shard.call(0, "CONFIG", "GET", dialect)).toEqual([dialect, "2"]);
+    const dryRun = (name: string): Promise<unknown> =>
+      shard.call(0, "ACL", "DRYRUN", "filters", name, "k", "x");
+    expect(await dryRun("BF.EXISTS")).toBe("OK");
+    expect(await dryRun("BF.ADD")).toContain("no permissions");
+    expect(await dryRun("CF.EXISTS")).toContain("no permissions");
+  }
+});
+
 test("another shard serves while the first one is down, also after a restart, and its users expire", async () => {
   cluster = await ShardedCluster.start({ settings });
   const [first, second] = cluster.shards;

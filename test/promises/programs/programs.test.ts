@@ -28,6 +28,20 @@ const CORRECTED: Readonly<Record<string, string>> = {
     "it takes several backups, and one as before",
 };
 
+/** Whether a command has only joined a category that no release had, and that no existing ACL rule can therefore name. */
+function isNewCategory(loss: string): boolean {
+  const [, now, before] =
+    /^the command \S+ has categories "([^"]*)" and not "([^"]*)"$/.exec(loss) ?? [];
+  const added = ["@bloom", "@cuckoo", "@cms", "@topk", "@tdigest"];
+  return (
+    before !== undefined &&
+    now
+      ?.split(" ")
+      .filter((name) => !added.includes(name))
+      .join(" ") === before
+  );
+}
+
 /** What the programs call besides `ferrite`. */
 const missing = ["redis-cli", "curl"].filter((name) => findProgram(name) === null);
 const canRun = missing.length === 0 || process.env["CI"] === "true";
@@ -55,7 +69,7 @@ describe.skipIf(!canRun).each(tried)("Programs of %s", (release) => {
 
   it("find every command, option, setting, variable, route, metric and export that they had", () => {
     const losses = lossesSince(then.surface, today.surface);
-    expect(losses.filter((loss) => !(loss in CORRECTED))).toEqual([]);
+    expect(losses.filter((loss) => !(loss in CORRECTED) && !isNewCategory(loss))).toEqual([]);
   });
 
   it.each(Object.keys(then.printed))("print today what they printed then: %s", (name) => {

@@ -27,7 +27,7 @@ type Builder<Command> = (name: string, group: CommandGroup, rest: Declared<Comma
 function builderOf<Command extends CommandSpec>(kind: Command["kind"]): Builder<Command> {
   return (name, group, rest) => {
     const { flags = [], categories = [] }: Partial<Lists> = rest;
-    const ofGroup = kind === "container" ? undefined : CATEGORY_OF_GROUP[group];
+    const ofGroup = kind === "container" ? undefined : categoryOfGroup(group, name);
     const all = categoriesOf(flags, ofGroup ? [ofGroup, ...categories] : categories);
     const command = { kind, name, group, flags, keySpecs: [], arguments: [], ...rest };
     return { ...command, categories: all } as unknown as Command;
@@ -55,6 +55,20 @@ const CATEGORY_OF_GROUP: Partial<Record<CommandGroup, AclCategory>> = {
   transactions: "transaction",
   scripting: "scripting",
 };
+
+const CATEGORY_OF_STRUCTURE: Partial<Record<string, AclCategory>> = {
+  bf: "bloom",
+  cf: "cuckoo",
+  cms: "cms",
+  topk: "topk",
+  tdigest: "tdigest",
+};
+
+/** The probabilistic structures share a group, but each has its own category, which follows from the prefix of the name. */
+function categoryOfGroup(group: CommandGroup, name: string): AclCategory | undefined {
+  if (group === "probabilistic") return CATEGORY_OF_STRUCTURE[name.split(".")[0]];
+  return CATEGORY_OF_GROUP[group];
+}
 
 /** Adds the categories that the flags imply, by the rules of Redis. A declared `fast` or `slow` wins over the flag. */
 function categoriesOf(

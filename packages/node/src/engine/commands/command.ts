@@ -72,6 +72,11 @@ export const ACL_CATEGORIES = [
   "scripting",
   "json",
   "search",
+  "bloom",
+  "cuckoo",
+  "cms",
+  "topk",
+  "tdigest",
 ] as const;
 
 export type AclCategory = (typeof ACL_CATEGORIES)[number];

@@ -3,15 +3,34 @@
  * the rules itself, so older members would reject a change that the others accept, and their users would diverge.
  */
 import type { CommandCatalogue } from "@ferrite/acl";
+import { FIRST_SHARD, type Shard } from "../../shards/slot-map.ts";
 import type { UsersProposal } from "../views/access-state.ts";
-import { DOCUMENTS_LEVEL, REDIS_8_LEVEL } from "../../feature-level.ts";
+import {
+  DOCUMENTS_LEVEL,
+  PROBABILISTIC_CATEGORIES_LEVEL,
+  REDIS_8_LEVEL,
+  SHARDS_LEVEL,
+} from "../../feature-level.ts";
 
 /** Matches the command name after `+` or `-` at the start of a rule, including a rule inside a selector. */
 const NAMED = /(?:^|[\s(])[+-]([a-z][^\s)]*)/gi;
 
-const DOCUMENTS_CATEGORY = /(?:^|[\s("'])[+-](@json|@search)/i;
+const NEW_CATEGORIES: readonly (readonly [pattern: RegExp, level: number])[] = [
+  [/(?:^|[\s(])[+-](@json|@search)/i, DOCUMENTS_LEVEL],
+  [/(?:^|[\s(])[+-](@bloom|@cuckoo|@cms|@topk|@tdigest)/i, PROBABILISTIC_CATEGORIES_LEVEL],
+];
 
-const DATABASE_RULE = /(?:^|[\s("'])(?:db=|alldbs|resetdbs)/i;
+const DATABASE_RULE = /(?:^|[\s(])(?:db=|alldbs|resetdbs)/i;
+
+/** Every shard copies the users and parses their rules, so the lowest level of this group and of all joined shards counts. */
+export function levelForRules(
+  ownLevel: number,
+  shards: readonly Pick<Shard, "id" | "clusterId" | "level">[],
+): number {
+  // The map has no level for the first shard, but has one for another shard only if the first has passed `SHARDS_LEVEL`.
+  const joined = shards.filter(({ id, clusterId }) => id !== FIRST_SHARD && clusterId !== null);
+  return Math.min(ownLevel, ...joined.map(({ level }) => level ?? SHARDS_LEVEL));
+}
 
 /** Returns the error for a proposal that needs a feature level above the cluster's `level`, or null. */
 export function newCommandRefusal(
@@ -19,18 +38,19 @@ export function newCommandRefusal(
   catalogue: Pick<CommandCatalogue, "find">,
   level: () => number,
 ): string | null {
-  for (const text of textsOf(proposal)) {
+  for (const text of textsOf(proposal).map(unquoted)) {
     if (DATABASE_RULE.test(text) && level() < REDIS_8_LEVEL) {
       return (
         "REFUSED ACL rules cannot name databases until all members run a version that supports " +
         `them: the cluster is at feature level ${level()}, it needs ${REDIS_8_LEVEL}`
       );
     }
-    const category = DOCUMENTS_CATEGORY.exec(text)?.[1];
-    if (category !== undefined && level() < DOCUMENTS_LEVEL) {
+    for (const [pattern, needed] of NEW_CATEGORIES) {
+      const category = pattern.exec(text)?.[1];
+      if (category === undefined || level() >= needed) continue;
       return (
         `REFUSED ACL rules cannot name ${category.toLowerCase()} until all members run a version ` +
-        `that supports it: the cluster is at feature level ${level()}, it needs ${DOCUMENTS_LEVEL}`
+        `that supports it: the cluster is at feature level ${level()}, it needs ${needed}`
       );
     }
     for (const [, name = ""] of text.matchAll(NAMED)) {
@@ -45,6 +65,13 @@ export function newCommandRefusal(
     }
   }
   return null;
+}
+
+/** Selectors and the ACL file can spell any part of a rule with quotes and escapes. */
+function unquoted(text: string): string {
+  return text.replaceAll(/\\x([\da-f]{2})|["'\\]/gi, (_match, hex: string | undefined) =>
+    hex === undefined ? "" : String.fromCharCode(Number.parseInt(hex, 16)),
+  );
 }
 
 function textsOf(proposal: UsersProposal): readonly string[] {

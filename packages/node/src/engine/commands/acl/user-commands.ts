@@ -8,7 +8,7 @@ import { secretsFrom } from "../secret-arguments.ts";
 import { answerLater, type Answer } from "./answer-later.ts";
 import { replyBytes, replyByteStrings } from "./byte-string.ts";
 import type { UsersProposal } from "../views/access-state.ts";
-import { newCommandRefusal } from "./new-commands.ts";
+import { levelForRules, newCommandRefusal } from "./new-commands.ts";
 
 const MALFORMED_NAME = "ERR Usernames can't contain spaces or null characters";
 /** Matches the whitespace of C's `isspace`, and the zero byte. */
@@ -262,7 +262,8 @@ function proposeWith(
   { answer, write }: { answer: Answer; write: (reply: Reply, count: number) => void },
 ): void {
   const { access, replica } = server;
-  const level = (): number => replica.membership.featureLevel();
+  const level = (): number =>
+    levelForRules(replica.membership.featureLevel(), server.shards.slots.record?.map.shards ?? []);
   const refusal = newCommandRefusal(proposal, access.catalogue, level);
   if (refusal !== null) {
     answer((reply) => reply.error(refusal));

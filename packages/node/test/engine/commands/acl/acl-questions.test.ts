@@ -18,10 +18,23 @@ describe("ACL WHOAMI", () => {
 describe("ACL CAT", () => {
   test("lists the categories in Redis' order", async () => {
     const reply = await new AclWorld().ask(["ACL", "CAT"]);
-    expect(reply.startsWith(`*23\r\n${bulk("keyspace")}${bulk("read")}${bulk("write")}`)).toBe(
+    expect(reply.startsWith(`*28\r\n${bulk("keyspace")}${bulk("read")}${bulk("write")}`)).toBe(
       true,
     );
-    expect(reply.endsWith(`${bulk("scripting")}${bulk("json")}${bulk("search")}`)).toBe(true);
+    const last = ["scripting", "json", "search", "bloom", "cuckoo", "cms", "topk", "tdigest"];
+    expect(reply.endsWith(last.map((name) => bulk(name)).join(""))).toBe(true);
+  });
+
+  test.each([
+    ["bloom", "bf", 11],
+    ["cuckoo", "cf", 13],
+    ["cms", "cms", 6],
+    ["topk", "topk", 7],
+    ["tdigest", "tdigest", 14],
+  ])("@%s has exactly the %s commands", async (category, prefix, count) => {
+    const lines = (await new AclWorld().ask(["ACL", "CAT", category])).split("\r\n");
+    expect(lines[0]).toBe(`*${count}`);
+    expect(lines.filter((line) => line.startsWith(`${prefix}.`))).toHaveLength(count);
   });
 
   test("lists commands and sub-commands of a category, in any case", async () => {

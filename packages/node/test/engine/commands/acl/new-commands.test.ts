@@ -1,8 +1,15 @@
 import { expect, it } from "vitest";
-import { newCommandRefusal } from "../../../../src/engine/commands/acl/new-commands.ts";
+import {
+  levelForRules,
+  newCommandRefusal,
+} from "../../../../src/engine/commands/acl/new-commands.ts";
 import { createCommandTable } from "../../../../src/engine/commands/all-commands.ts";
 import { commandCatalogue } from "../../../../src/engine/commands/registry/catalogue.ts";
-import { DOCUMENTS_LEVEL, VECTOR_SETS_LEVEL } from "../../../../src/engine/feature-level.ts";
+import {
+  DOCUMENTS_LEVEL,
+  PROBABILISTIC_CATEGORIES_LEVEL,
+  VECTOR_SETS_LEVEL,
+} from "../../../../src/engine/feature-level.ts";
 
 const catalogue = commandCatalogue(createCommandTable());
 
@@ -28,6 +35,33 @@ it("Rules do not name a category or search command that older members would refu
     expect(refusalAt(DOCUMENTS_LEVEL - 1, rule), rule).toMatch(/^REFUSED ACL rules cannot name/);
     expect(refusalAt(DOCUMENTS_LEVEL, rule), rule).toBeNull();
   }
+});
+
+it.each([
+  "+@bloom",
+  "-@CUCKOO",
+  "(~a* +@cms)",
+  "(+@topk)",
+  "-@tdigest",
+  '("+@bloom")',
+  String.raw`(+@"c\x6ds")`,
+])(
+  "The rule %s waits until all members know the categories of the probabilistic structures",
+  (rule) => {
+    expect(refusalAt(PROBABILISTIC_CATEGORIES_LEVEL - 1, "+@json", rule)).toMatch(
+      /^REFUSED ACL rules cannot name @.* it needs 11$/,
+    );
+    expect(refusalAt(PROBABILISTIC_CATEGORIES_LEVEL, rule)).toBeNull();
+  },
+);
+
+it("Rules wait for the oldest shard that has joined", () => {
+  const first = { id: 0, clusterId: "a" };
+  const upgraded = { id: 1, clusterId: "b", level: 11 };
+  expect(levelForRules(11, [])).toBe(11);
+  expect(levelForRules(11, [first, upgraded, { id: 2, clusterId: null }])).toBe(11);
+  expect(levelForRules(11, [first, upgraded, { id: 2, clusterId: "c" }])).toBe(10);
+  expect(levelForRules(10, [first, upgraded])).toBe(10);
 });
 
 it("All other rules are as good as ever, also those that name commands of Redis 7.0", () => {
