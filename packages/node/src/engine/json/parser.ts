@@ -1,6 +1,6 @@
 /** Parses JSON text (RFC 8259). `JSON.parse` would reorder members with numeric names and round 64-bit integers. */
 import { isUtf8 } from "node:buffer";
-import { startsWithByteOrderMark } from "../resp/byte-order-mark.ts";
+import { startsWithByteOrderMark } from "./byte-order-mark.ts";
 import { JsonError } from "./errors.ts";
 import {
   BYTES_PER_STEP,

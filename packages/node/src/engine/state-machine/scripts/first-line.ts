@@ -9,7 +9,7 @@
 import { asCString } from "../../commands/registry/refusal.ts";
 import { scriptFlag } from "../../commands/scripting/script-flags.ts";
 import { Argv } from "../../resp/argv.ts";
-import { startsWithByteOrderMark } from "../../resp/byte-order-mark.ts";
+import { startsWithByteOrderMark } from "../../json/index.ts";
 import { splitInline } from "../../resp/inline.ts";
 
 export type Described<Facts> = Facts & {
