@@ -1,5 +1,4 @@
 /** JSON values and paths. A key of type `ValueType.Json` holds the text that `printJson` returns. */
-export { startsWithByteOrderMark } from "./byte-order-mark.ts";
 export { JsonError } from "./errors.ts";
 export { STEP_NS } from "./limits.ts";
 export { parseJson } from "./parser.ts";

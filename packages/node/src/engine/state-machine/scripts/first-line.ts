@@ -9,13 +9,15 @@
 import { asCString } from "../../commands/registry/refusal.ts";
 import { scriptFlag } from "../../commands/scripting/script-flags.ts";
 import { Argv } from "../../resp/argv.ts";
-import { startsWithByteOrderMark } from "../../json/index.ts";
 import { splitInline } from "../../resp/inline.ts";
 
 export type Described<Facts> = Facts & {
   /** Starts at the newline after the shebang, which preserves line numbers. */
   readonly code: string;
 };
+
+/** In UTF-8 or UTF-16. */
+const BYTE_ORDER_MARK = /^(?:\xef\xbb\xbf|\xff\xfe|\xfe\xff)/;
 
 const argv: Argv = new Argv();
 
@@ -45,7 +47,7 @@ export function readLibrary(
   text: string,
 ): Described<{ readonly name: string; readonly engine: string }> | string {
   // Scripts cannot load libraries, so this text reaches only the client and needs no feature level.
-  if (startsWithByteOrderMark(Buffer.from(text.slice(0, 3), "latin1"))) {
+  if (BYTE_ORDER_MARK.test(text)) {
     return "Missing library metadata: the code starts with a byte order mark; send it as UTF-8 without one";
   }
   if (!text.startsWith("#!")) return "Missing library metadata";
