@@ -68,6 +68,9 @@ importers:
       msgpackr:
         specifier: 2.1.3
         version: 2.1.3
+      multilingual-stemmer:
+        specifier: 2.1.1
+        version: 2.1.1
       pino:
         specifier: 10.4.0
         version: 10.4.0
@@ -173,6 +176,9 @@ importers:
       msgpackr:
         specifier: 2.1.3
         version: 2.1.3
+      multilingual-stemmer:
+        specifier: 2.1.1
+        version: 2.1.1
       pino:
         specifier: 10.4.0
         version: 10.4.0
@@ -2018,6 +2024,10 @@ packages:
 
   multiformats@14.0.8:
     resolution: {integrity: sha512-zIqvA0fi/y9lFJhC0IysGlXKMBB3CDDi2Ppp8NWiR85dwRhyl54rVK8ZtjfeNz/f1tdq+aZSFIF5aRGpDjZ6Bw==}
+
+  multilingual-stemmer@2.1.1:
+    resolution: {integrity: sha512-fY+XKW/i83Q7YJc2oEmc9zzxfQJaKc5s7Bebae4dx99DsqBeu8hWGNhkj4UvRWuSC/26yj2uGcRTCIvxkxouRQ==}
+    engines: {node: '>=22'}
 
   nanoid@3.3.20:
     resolution: {integrity: sha512-uKdg2G3GNCKQn9byYOpxbGqrT2fGO5KRt5J/8b3pok8rT6qxGWF6hxMyJiEYtAf+FVyYuD9hRaDqX5uPFYJ4ZQ==}
@@ -4329,6 +4339,8 @@ snapshots:
   multiformats@13.4.2: {}
 
   multiformats@14.0.8: {}
+
+  multilingual-stemmer@2.1.1: {}
 
   nanoid@3.3.20: {}
 

@@ -90,4 +90,4 @@ export type { VectorSets } from "./keyspace/values/vector-set/vector-sets.ts";
 export type { Chunk, ExportOptions, ValueExport } from "./keyspace/transfer/value-export.ts";
 export type { KeyGroups } from "./keyspace/key-groups.ts";
 export { OrderedMaps, type MapEntry, type OrderedMap } from "./keyspace/ordered-maps.ts";
-export { SCORE_BYTES, writeScore } from "./keyspace/values/sorted-set/score-bytes.ts";
+export { readScore, SCORE_BYTES, writeScore } from "./keyspace/values/sorted-set/score-bytes.ts";

@@ -436,11 +436,14 @@ export interface ReadCommand extends CommandFacts {
 export interface GatheredRead {
   /**
    * Runs on each shard and returns a MessagePack value. Returns undefined after an error reply, or while it waits for
-   * an index.
+   * an index. `given` is undefined in the first round.
    */
-  part(context: KeyContext): unknown;
-  /** Writes the reply on the client's node. */
-  merge(context: KeyContext, parts: readonly unknown[]): void;
+  part(context: KeyContext, given?: unknown): unknown;
+  /**
+   * Writes the reply on the client's node and returns undefined. After the first round, it may instead return a MessagePack value,
+   * which every shard is then given in a second and last round.
+   */
+  merge(context: KeyContext, parts: readonly unknown[]): unknown;
 }
 
 /** A command that acts on the connection or server, such as PING, CLIENT or INFO. */

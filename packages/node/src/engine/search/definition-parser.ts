@@ -30,6 +30,7 @@ const FIELD_OPTIONS: Readonly<Record<IndexField["type"], ReadonlySet<string>>> =
   TAG: new Set([...TERM_OPTIONS, "SEPARATOR", "CASESENSITIVE"]),
   TEXT: new Set([...TERM_OPTIONS, "WEIGHT", "NOSTEM", "PHONETIC"]),
   NUMERIC: new Set(COMMON_OPTIONS),
+  GEO: new Set(COMMON_OPTIONS),
   VECTOR: new Set(["INDEXMISSING"]),
 };
 const TUNING: Readonly<Record<VectorField["algorithm"], ReadonlySet<string>>> = {
@@ -86,7 +87,16 @@ function readIndexOptions(reader: ArgumentReader): Omit<IndexDefinition, "name" 
   if (prefixes.length > PREFIXES_MAX) {
     throw new SearchError(`ERR an index can have at most ${PREFIXES_MAX} prefixes`);
   }
-  return { keyType, prefixes: prefixes.length === 0 ? [""] : prefixes, defaultScore, stopWords };
+  return {
+    keyType,
+    prefixes: prefixes.length === 0 ? [""] : prefixes,
+    defaultScore,
+    stopWords,
+    scoreField: null,
+    language: "english",
+    options: [],
+    isLegacy: false,
+  };
 }
 
 /** In Redis a language selects the stemmer, which Ferrite lacks. Only Chinese also changes how text is split into words. */
@@ -97,7 +107,7 @@ export function skipLanguage(reader: ArgumentReader): void {
 function readField(reader: ArgumentReader, keyType: IndexDefinition["keyType"]): IndexField {
   const identifier = reader.text("SCHEMA");
   const name = reader.accept("AS") ? reader.text("AS") : identifier;
-  const type = readChoice(reader, "field type", ["TAG", "TEXT", "NUMERIC", "VECTOR"]);
+  const type = readChoice(reader, "field type", ["TAG", "TEXT", "NUMERIC", "GEO", "VECTOR"]);
   const vector = type === "VECTOR" ? readVectorOptions(reader) : null;
   const flags = new Set<string>();
   let separator = keyType === "HASH" ? "," : "";
@@ -125,7 +135,7 @@ function readField(reader: ArgumentReader, keyType: IndexDefinition["keyType"]):
   if (type === "TEXT") {
     return { ...base, type, weight, isUnstemmed: flags.has("NOSTEM"), indexesEmpty };
   }
-  return { ...base, type: "NUMERIC" };
+  return { ...base, type: type === "GEO" ? type : "NUMERIC" };
 }
 
 /** Distinguishes a field named "weight" or "separator" from the option. */

@@ -5,13 +5,13 @@ interface FieldBase {
   readonly identifier: string;
   /** The name that queries use. */
   readonly name: string;
-  /** Only reported: every field can be sorted by. */
+  /** Every field can be sorted by. SORTABLE only decides whether that ignores case; see `sortsWithoutCase`. */
   readonly isSortable: boolean;
   /** NOINDEX: the field can be sorted by and returned, but not queried. */
   readonly isIndexed: boolean;
   /** INDEXMISSING: queries may use `ismissing`. */
   readonly indexesMissing: boolean;
-  /** UNF and WITHSUFFIXTRIE, which are only reported. */
+  /** UNF and WITHSUFFIXTRIE, if they were given. */
   readonly hints?: readonly string[];
 }
 
@@ -26,7 +26,7 @@ export interface TagField extends FieldBase {
 
 export interface TextField extends FieldBase {
   readonly type: "TEXT";
-  /** Only reported, as is `isUnstemmed`: results are not ranked and words are never stemmed. */
+  /** How often each word of the field counts in a score. As in Redis, it is rounded down and is at least 1. */
   readonly weight: number;
   readonly isUnstemmed: boolean;
   /** INDEXEMPTY: the empty string can be searched for. */
@@ -37,13 +37,17 @@ export interface NumericField extends FieldBase {
   readonly type: "NUMERIC";
 }
 
+export interface GeoField extends FieldBase {
+  readonly type: "GEO";
+}
+
 export type DistanceMetric = "COSINE" | "IP" | "L2";
 
 export interface VectorField extends FieldBase {
   readonly type: "VECTOR";
   /** FLAT is exact. HNSW is approximate in a large index. */
   readonly algorithm: "FLAT" | "HNSW";
-  /** The type of blobs in hashes and queries. The index keeps 32-bit floats. */
+  /** The type of blobs in hashes and queries. */
   readonly dataType: "FLOAT32" | "FLOAT64";
   readonly dimensions: number;
   readonly metric: DistanceMetric;
@@ -51,16 +55,35 @@ export interface VectorField extends FieldBase {
   readonly tuning: Readonly<Record<string, number>>;
 }
 
-export type IndexField = TagField | TextField | NumericField | VectorField;
+export type IndexField = TagField | TextField | NumericField | GeoField | VectorField;
 
 export interface IndexDefinition {
   readonly name: string;
   readonly keyType: "HASH" | "JSON";
   /** At least one. The empty prefix covers every key. */
   readonly prefixes: readonly string[];
-  /** Only reported. */
+  /** The factor of a document's score, unless the hash field or JSONPath `scoreField` holds another. */
   readonly defaultScore: number;
+  readonly scoreField: string | null;
+  /** One of `LANGUAGES`. */
+  readonly language: string;
+  /** MAXTEXTFIELDS, NOOFFSETS, NOHL, NOFIELDS and NOFREQS, if they were given. */
+  readonly options: readonly string[];
+  /** Release 0.2.0 created the index, so it keeps that release's defaults: dialect 2, no stemming, and key order. */
+  readonly isLegacy: boolean;
   /** In lowercase. Null: `DEFAULT_STOP_WORDS`. */
   readonly stopWords: readonly string[] | null;
   readonly fields: readonly IndexField[];
+}
+
+/** The languages that Redis can stem. Chinese is missing, because it needs a dictionary to split text into words. */
+export const LANGUAGES: readonly string[] = (
+  "arabic armenian basque catalan danish dutch english finnish french german greek hindi hungarian indonesian irish " +
+  "italian lithuanian nepali norwegian portuguese romanian russian serbian spanish swedish tamil turkish yiddish"
+).split(" ");
+
+/** As in Redis, only a SORTABLE field of a hash is lowercased for sorting, unless it has UNF or CASESENSITIVE. */
+export function sortsWithoutCase({ keyType }: IndexDefinition, field: IndexField): boolean {
+  const isText = field.type === "TEXT" || (field.type === "TAG" && !field.isCaseSensitive);
+  return isText && keyType === "HASH" && field.isSortable && !field.hints?.includes("UNF");
 }

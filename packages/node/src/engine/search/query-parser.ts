@@ -1,30 +1,57 @@
 /**
- * Parses a query of dialect 2:
+ * Parses the operators of a query. Dialect 2 has this grammar:
  *
  *   query      = union ["=>" "[" "KNN" count "@" field $vector {name value} "]" [attributes]]
  *   union      = all {"|" all}
  *   all        = clause {clause}
- *   clause     = "-" clause | primary [attributes]
+ *   clause     = ("-" | "~") clause | primary [attributes]
  *   primary    = "*" | "(" union ")" | text | "ismissing(@" field ")" | "@" field comparison number
  *              | "@" field {"|" field} ":" clause | "@" field ":" ("{" tags "}" | "[" range "]")
  *   attributes = "=>" "{" {"$" name ":" value [";"]} "}"
  *
- * As in Redis, a stop word drops out of the query, which a null stands for here.
+ * Dialect 1 has no parameters, vectors, comparisons or single quotes, and binds differently:
+ *
+ *   query      = "*" | sequence
+ *   sequence   = choice {choice}
+ *   choice     = clause {"|" clause}
+ *   clause     = "-" sequence | "~" sequence | primary [attributes]
+ *   primary    = "(" sequence ")" | word {word} | text | "@" field {"|" field} ":" choice | tags and ranges as above
+ *
+ * There, the sequence after "-" ends before the next "-", "~" or phrase, and that after "~" before the next "~".
+ * As in Redis, a stop word drops out of the query, which null stands for.
  */
-import { Buffer } from "node:buffer";
-import { keywordOf, wholeNumberOf } from "./argument-reader.ts";
+import { keywordOf, numberOf, wholeNumberOf } from "./argument-reader.ts";
 import { quoted, SearchError, unsupported } from "./errors.ts";
-import type { IndexDefinition, IndexField, TagField } from "./index-definition.ts";
-import type { NearestQuery, Query, TermMatch, VectorQuery } from "./query.ts";
-import { QueryScanner, unescaped, WORD } from "./query-scanner.ts";
-import { foldCase, normalTag, stopWordsOf, vectorOfBlob, wordsOf } from "./terms.ts";
+import type { IndexDefinition } from "./index-definition.ts";
+import type { NearestQuery, Proximity, Query, TextFields } from "./query.ts";
+import { QueryScanner, WORD } from "./query-scanner.ts";
+import {
+  ALL,
+  fieldNamed,
+  fieldOfType,
+  NEGATIVE_NUMBER,
+  NOTHING,
+  QueryTerms,
+} from "./query-terms.ts";
+import { stopWordsOf, TYPOGRAPHIC } from "./terms.ts";
 
-/** Maximum nesting of brackets, negations and field names around a clause. */
+/** The most brackets, negations and field names around a clause. */
 export const QUERY_DEPTH_MAX = 256;
-/** Maximum words, tags and ranges. A word counts once for each field that it is searched in. */
-export const QUERY_TERMS_MAX = 65_536;
-/** Limits the count of KNN, and the offset plus count of LIMIT. */
+/** Limits KNN, and the offset and count of LIMIT together. */
 export const RESULTS_MAX = 1_000_000;
+
+export interface QueryOptions {
+  readonly dialect: number;
+  /** The client did not name the dialect, so a query that is invalid in dialect 1 is parsed as dialect 2. */
+  readonly isDefaultDialect?: boolean;
+  readonly parameters: ReadonlyMap<string, string>;
+  /** INFIELDS. */
+  readonly fields?: TextFields;
+  /** NOSTOPWORDS. */
+  readonly keepsStopWords?: boolean;
+  /** SLOP and INORDER, which apply to every intersection. */
+  readonly proximity?: Proximity | undefined;
+}
 
 export interface ParsedQuery {
   readonly filter: Query;
@@ -36,19 +63,15 @@ export interface ParsedQuery {
   readonly bytes: number;
 }
 
-const ALL: Query = { kind: "all" };
-const NOTHING: Query = { kind: "or", operands: [] };
-
-/** Whitespace, and punctuation without a meaning in queries. An apostrophe after a word does not open a quote. */
-const SEPARATORS = /(?:[^\w\u0080-\u00ff\\"'$%()*:;=@[\]{|}~-]|=(?!>)|(?<=[\w\u0080-\u00ff])')+/y;
-const NEGATIVE_NUMBER = /-\d+/y;
-const STARTS_TERM = /[\w\u0080-\u00ff\\"'$]/y;
-const WILDCARD_PATTERN = /w["']/y;
-const IS_MISSING = /ismissing\s*\(/iy;
+/** Whitespace, and punctuation without a meaning in queries. */
+const SEPARATOR = `[^\\w\\u0080-\\u00ff\\\\"'$%()*:;=@[\\]{|}~-]|=(?!>)|${TYPOGRAPHIC}`;
+const SEPARATORS_1 = new RegExp(`(?:${SEPARATOR}|')+`, "y");
+/** An apostrophe after a word does not open a quote. */
+const SEPARATORS_2 = new RegExp(`(?:${SEPARATOR}|(?<=[\\w\\u0080-\\u00ff])')+`, "y");
+const IS_MISSING = /ismissing\s*\(\s*(?=@)/iy;
 const VECTOR_RANGE = /vector_range\b/iy;
 const COMPARISON = /[=!]=|[<>]=?/y;
-const TAG_PIECE = /(?:[!-)+-[\]-{~-\u00ff]|\\[^])+/y;
-/** These attributes only tune how Redis finds or ranks results. */
+/** They only tune how Redis looks for approximate neighbours, or weigh a distance, which adds nothing to a score. */
 const IGNORED_VECTOR_ATTRIBUTES = new Set([
   "EPSILON",
   "HYBRID_POLICY",
@@ -61,258 +84,202 @@ const IGNORED_VECTOR_ATTRIBUTES = new Set([
 export function parseQuery(
   text: string,
   index: IndexDefinition,
-  parameters: ReadonlyMap<string, string>,
+  options: QueryOptions,
 ): ParsedQuery {
-  return new QueryParser(new QueryScanner(text, parameters), index).parse();
+  if (options.dialect !== 1) return new QueryParser(text, index, options).parse();
+  try {
+    return new QueryParser(text, index, { ...options, parameters: new Map() }).parse();
+  } catch (error) {
+    if (!(error instanceof SearchError)) throw error;
+  }
+  // If the query is invalid in both dialects, the error of dialect 2 names the real cause.
+  const query = new QueryParser(text, index, { ...options, dialect: 2 }).parse();
+  if (options.isDefaultDialect === true) return query;
+  throw new SearchError("ERR Syntax error: this query needs DIALECT 2");
 }
-
-/** The positions of the TEXT fields that words are searched in; null outside `@field:`. */
-type Scope = readonly number[] | null;
 
 class QueryParser {
   readonly #scanner: QueryScanner;
+  readonly #terms: QueryTerms;
   readonly #index: IndexDefinition;
-  readonly #positions: ReadonlyMap<string, number>;
-  readonly #textFields: readonly number[];
-  readonly #stopWords: ReadonlySet<string>;
+  readonly #options: QueryOptions;
+  readonly #isDialect1: boolean;
   readonly #distanceNames = new Set<string>();
-  #termCount = 0;
+  /** The fields that the enclosing `@field:` names, or null outside of one. */
+  #scope: TextFields = null;
   #depth = 0;
 
-  constructor(scanner: QueryScanner, index: IndexDefinition) {
-    this.#scanner = scanner;
+  constructor(text: string, index: IndexDefinition, options: QueryOptions) {
+    const stopWords = options.keepsStopWords === true ? new Set<string>() : stopWordsOf(index);
+    this.#isDialect1 = options.dialect === 1 && text.trim() !== "*";
+    this.#scanner = new QueryScanner(text, options.parameters);
+    this.#terms = new QueryTerms(this.#scanner, index, stopWords, this.#isDialect1);
     this.#index = index;
-    this.#positions = new Map(index.fields.map(({ name }, position) => [name, position]));
-    this.#textFields = index.fields.flatMap(({ type, isIndexed }, position) =>
-      type === "TEXT" && isIndexed ? [position] : [],
-    );
-    this.#stopWords = stopWordsOf(index);
+    this.#options = options;
   }
 
   parse(): ParsedQuery {
     const scanner = this.#scanner;
-    const filter = this.#next() === "" ? null : this.#union(null);
+    const filter = this.#next() === "" ? null : this.#expression();
     const nearest = scanner.accept("=>") ? this.#nearest() : null;
     if (scanner.peek() !== "") throw scanner.error("expected the end of the query");
     return {
       filter: filter ?? (nearest === null ? NOTHING : ALL),
       nearest,
       distanceNames: [...this.#distanceNames],
-      termCount: this.#termCount,
+      termCount: this.#terms.count,
       bytes: scanner.bytes,
     };
   }
 
-  /** Skips separators and returns the next character. */
+  /** Returns the first character after the separators. */
   #next(): string {
-    this.#scanner.match(SEPARATORS);
+    this.#scanner.match(this.#isDialect1 ? SEPARATORS_1 : SEPARATORS_2);
     return this.#scanner.peek();
   }
 
-  #union(scope: Scope): Query | null {
-    const operands = [this.#intersection(scope)];
-    while (this.#scanner.accept("|")) operands.push(this.#intersection(scope));
-    return combined("or", operands);
+  /** Like `#next`, but a minus sign that starts a number counts as a digit. */
+  #nextOperator(): string {
+    const next = this.#next();
+    return next === "-" && this.#scanner.sees(NEGATIVE_NUMBER) ? "0" : next;
   }
 
-  #intersection(scope: Scope): Query | null {
-    const operands = [this.#clause(scope)];
-    while (!["", "|", ")", "="].includes(this.#next())) operands.push(this.#clause(scope));
-    return combined("and", operands);
+  #expression(): Query | null {
+    return this.#isDialect1 ? this.#intersection("") : this.#union();
   }
 
-  #clause(scope: Scope): Query | null {
-    const scanner = this.#scanner;
+  #union(): Query | null {
+    const operands: (Query | null)[] = [];
+    do operands.push(this.#isDialect1 ? this.#clause() : this.#intersection(""));
+    while (this.#next() === "|" && this.#scanner.accept("|"));
+    return this.#combined("or", operands);
+  }
+
+  /** `ends` holds further characters before which the intersection ends. */
+  #intersection(ends: string): Query | null {
+    const operands: (Query | null)[] = [];
+    do operands.push(this.#isDialect1 ? this.#union() : this.#clause());
+    while (!`|)=${ends}`.includes(this.#nextOperator()));
+    return this.#combined("and", operands);
+  }
+
+  #combined(kind: "and" | "or", parts: readonly (Query | null)[]): Query | null {
+    const operands = parts.filter((part) => part !== null);
+    if (operands.length < 2) return operands.at(0) ?? null;
+    const { proximity } = this.#options;
+    return kind === "and" && proximity ? { kind, operands, proximity } : { kind, operands };
+  }
+
+  #clause(): Query | null {
     if (++this.#depth > QUERY_DEPTH_MAX) {
       throw new SearchError(`ERR a query can be nested at most ${QUERY_DEPTH_MAX} levels deep`);
     }
+    const operator = this.#nextOperator();
     let query: Query | null;
-    if (this.#next() === "-" && !scanner.sees(NEGATIVE_NUMBER)) {
-      scanner.at++;
-      const operand = this.#clause(scope);
-      query = operand === null ? null : { kind: "not", operand };
-    } else query = this.#withAttributes(this.#primary(scope));
+    if (operator === "-" || operator === "~") {
+      this.#scanner.at++;
+      const ends = operator === "-" ? '-~"' : "~";
+      const operand = this.#isDialect1 ? this.#intersection(ends) : this.#clause();
+      query = operand && { kind: operator === "-" ? "not" : "optional", operand };
+    } else query = this.#withAttributes(this.#primary());
     this.#depth--;
     return query;
   }
 
-  #primary(scope: Scope): Query | null {
+  #primary(): Query | null {
     const scanner = this.#scanner;
     const first = this.#next();
-    if (first === "%") throw unsupported("fuzzy matching (%word%)");
-    if (first === "~") throw unsupported("the optional operator (~)");
     if (scanner.accept("(")) {
-      const inner = this.#union(scope);
+      const inner = this.#expression();
       scanner.expect(")");
       return inner;
     }
     const isMissing = scanner.match(IS_MISSING) !== null;
-    if (!isMissing && first !== "@") return this.#text(scope ?? this.#textFields);
-    if (scope !== null) throw scanner.error("a field cannot be named inside another field");
+    if (!isMissing && first !== "@") return this.#text();
+    if (this.#scope !== null && !this.#isDialect1) {
+      throw scanner.error("a field cannot be named inside another field");
+    }
     scanner.expect("@");
     const field = this.#field();
     return isMissing ? this.#missing(field) : this.#fieldClause(field);
   }
 
+  /** In dialect 1, adjacent words form one clause. A stop word ends that clause unless two words precede it. */
+  #text(): Query | null {
+    const scanner = this.#scanner;
+    const isUnscoped = this.#index.options.includes("NOFIELDS");
+    const fields = isUnscoped ? null : within(this.#options.fields ?? null, this.#scope);
+    const isList = this.#isDialect1 && this.#seesPlainWord();
+    const words = [this.#terms.text(fields)];
+    while (isList && words[0] !== null && this.#seesPlainWord()) {
+      const start = scanner.at;
+      const word = this.#terms.text(fields);
+      if (word === null && words.length === 1) {
+        scanner.at = start;
+        break;
+      }
+      words.push(word);
+    }
+    return this.#combined("and", words);
+  }
+
+  #seesPlainWord(): boolean {
+    const scanner = this.#scanner;
+    this.#next();
+    const start = scanner.at;
+    const isWord = (scanner.match(NEGATIVE_NUMBER) ?? scanner.match(WORD)) !== null;
+    const isPlain = isWord && !scanner.acceptAdjacent("*");
+    scanner.at = start;
+    return isPlain;
+  }
+
   #missing(field: number): Query {
+    this.#terms.requireDialect2();
     const { indexesMissing, name } = this.#index.fields[field];
     if (!indexesMissing) {
       throw new SearchError(`ERR ismissing needs INDEXMISSING on the field ${quoted(name)}`);
     }
     this.#scanner.expect(")");
-    return this.#counted({ kind: "missing", field });
+    return this.#terms.counted({ kind: "missing", field });
   }
 
   #fieldClause(field: number): Query | null {
     const scanner = this.#scanner;
+    const terms = this.#terms;
     scanner.peek();
     const comparison = scanner.match(COMPARISON);
-    if (comparison !== null) return this.#comparison(field, comparison);
+    if (comparison !== null) return terms.comparison(field, comparison);
     const fields = new Set([field]);
     while (scanner.accept("|")) fields.add(this.#field());
     scanner.expect(":");
-    if (fields.size === 1 && scanner.accept("{")) return this.#tags(field);
+    if (fields.size === 1 && scanner.accept("{")) {
+      const tags = terms.tags(field);
+      // In dialect 1, Redis expects a further tag after this bar.
+      if (scanner.peek() === "|") terms.requireDialect2();
+      return tags;
+    }
     if (fields.size === 1 && scanner.accept("[")) {
       scanner.peek();
-      const range = scanner.match(VECTOR_RANGE) ? this.#vectorRange(field) : this.#range(field);
+      const range = scanner.match(VECTOR_RANGE) ? this.#vectorRange(field) : terms.range(field);
       scanner.expect("]");
-      return this.#counted(range);
+      return terms.counted(range);
     }
-    for (const position of fields) this.#typed(position, "TEXT");
-    return this.#clause([...fields]);
+    for (const position of fields) fieldOfType(this.#index, position, "TEXT");
+    const outer = this.#scope;
+    this.#scope = within(outer, [...fields]);
+    const query = this.#isDialect1 ? this.#union() : this.#clause();
+    this.#scope = outer;
+    return query;
   }
 
-  /** Reads the name of a field and returns its position. */
   #field(): number {
-    const name = this.#scanner.word("the name of a field");
-    const position = this.#positions.get(name);
-    if (position === undefined) throw new SearchError(`ERR Unknown field ${quoted(name)}`);
-    if (this.#index.fields[position].isIndexed) return position;
-    throw new SearchError(`ERR the field ${quoted(name)} has NOINDEX and cannot be queried`);
-  }
-
-  #typed<Type extends IndexField["type"]>(
-    position: number,
-    type: Type,
-  ): Extract<IndexField, { type: Type }> {
-    const field = this.#index.fields[position];
-    if (field.type === type) return field as Extract<IndexField, { type: Type }>;
-    throw new SearchError(
-      `ERR Expected a ${type} field, but ${quoted(field.name)} is a ${field.type} field`,
-    );
-  }
-
-  /** A word, a phrase or `*`. */
-  #text(fields: readonly number[]): Query | null {
-    const scanner = this.#scanner;
-    if (scanner.sees(WILDCARD_PATTERN)) throw unsupported("wildcard matching (w'pattern')");
-    const isOpenAtStart = scanner.acceptAdjacent("*");
-    if (isOpenAtStart && !scanner.sees(STARTS_TERM)) return this.#counted(ALL);
-    const parameter = scanner.parameter();
-    const phrase = parameter === null ? scanner.string() : null;
-    const text = parameter ?? phrase ?? scanner.match(NEGATIVE_NUMBER) ?? scanner.match(WORD);
-    if (text === null) throw scanner.error("expected a word, a field or a bracket");
-    const match = matchOf(isOpenAtStart, scanner.acceptAdjacent("*"));
-    if (fields.length === 0) return this.#counted(NOTHING);
-    let term = foldCase(parameter ?? unescaped(text));
-    if (match === "exact" && phrase !== null && phrase !== "") {
-      const words = wordsOf(phrase, this.#stopWords);
-      if (words.length === 0) return null;
-      if (words.length > 1) {
-        return anyOf(
-          fields.map((field) => this.#counted({ kind: "phrase", field, words }, words.length)),
-        );
-      }
-      [term] = words;
-    } else if (match === "exact" && parameter === null && this.#stopWords.has(foldCase(text))) {
-      return null;
-    }
-    if (term === "") return anyOf(this.#emptyTerms(fields, match));
-    return anyOf(fields.map((field) => this.#counted({ kind: "term", field, term, match })));
-  }
-
-  #emptyTerms(fields: readonly number[], match: TermMatch): Query[] {
-    if (match !== "exact") throw this.#scanner.error("a wildcard needs at least one character");
-    const able = fields.filter((position) => {
-      const field = this.#index.fields[position];
-      return "indexesEmpty" in field && field.indexesEmpty;
-    });
-    if (able.length === 0) {
-      throw new SearchError("ERR a search for the empty string needs INDEXEMPTY on the field");
-    }
-    return able.map((field) => this.#counted({ kind: "term", field, term: "", match }));
-  }
-
-  #tags(field: number): Query {
-    const definition = this.#typed(field, "TAG");
-    const tags = [this.#tag(field, definition)];
-    while (this.#scanner.accept("|")) tags.push(this.#tag(field, definition));
-    this.#scanner.expect("}");
-    return anyOf(tags);
-  }
-
-  #tag(field: number, definition: TagField): Query {
-    const scanner = this.#scanner;
-    const isOpenAtStart = scanner.accept("*");
-    if (scanner.sees(WILDCARD_PATTERN)) throw unsupported("wildcard matching (w'pattern')");
-    const text = scanner.parameter() ?? unescaped(scanner.string() ?? this.#bareTag());
-    const match = matchOf(isOpenAtStart, scanner.acceptAdjacent("*"));
-    // A space next to a wildcard is inside the tag, so it must not be trimmed.
-    let term = definition.isCaseSensitive ? text : foldCase(text);
-    if (match === "exact") term = normalTag(text, definition);
-    if (term === "") return this.#emptyTerms([field], match)[0];
-    return this.#counted({ kind: "term", field, term, match });
-  }
-
-  /** Reads an unquoted tag, keeping its escapes and collapsing each run of white space to one space. */
-  #bareTag(): string {
-    const scanner = this.#scanner;
-    const pieces: string[] = [];
-    for (let piece = scanner.match(TAG_PIECE); piece !== null; piece = scanner.match(TAG_PIECE)) {
-      pieces.push(piece);
-      scanner.peek();
-    }
-    if (pieces.length === 0) throw scanner.error("expected a tag");
-    return pieces.join(" ");
-  }
-
-  #range(field: number): Query {
-    const scanner = this.#scanner;
-    this.#typed(field, "NUMERIC");
-    const excludesMin = scanner.accept("(");
-    const min = scanner.number();
-    if (!excludesMin && scanner.peek() === "]") return rangeOf(field, min, min);
-    scanner.accept(",");
-    const excludesMax = scanner.accept("(");
-    return { kind: "range", field, min, max: scanner.number(), excludesMin, excludesMax };
-  }
-
-  #comparison(field: number, operator: string): Query {
-    this.#typed(field, "NUMERIC");
-    const number = this.#scanner.number();
-    const min = operator.startsWith("<") ? -Infinity : number;
-    const max = operator.startsWith(">") ? Infinity : number;
-    const range = this.#counted(rangeOf(field, min, max, operator === ">", operator === "<"));
-    return operator === "!=" ? { kind: "not", operand: range } : range;
+    return fieldNamed(this.#index, this.#scanner.word("the name of a field"));
   }
 
   #vectorRange(field: number): Query {
     const radius = this.#scanner.number();
     if (radius < 0) throw new SearchError("ERR the radius of VECTOR_RANGE must not be negative");
-    return { kind: "vectorRange", radius, ...this.#vectorQuery(field) };
-  }
-
-  #vectorQuery(field: number): VectorQuery {
-    const definition = this.#typed(field, "VECTOR");
-    this.#scanner.peek();
-    const blob = this.#scanner.parameter();
-    if (blob === null) throw this.#scanner.error("expected a parameter that holds the vector");
-    const vector = vectorOfBlob(Buffer.from(blob, "latin1"), definition);
-    if (vector !== null) return { field, vector, distanceName: null };
-    const { name, dimensions, dataType } = definition;
-    throw new SearchError(
-      `ERR the query vector for ${quoted(name)} must be ${dimensions} finite ${dataType} numbers; it has ${blob.length} bytes`,
-    );
+    return { kind: "vectorRange", radius, ...this.#terms.vector(field) };
   }
 
   #nearest(): NearestQuery {
@@ -323,7 +290,7 @@ class QueryParser {
     if (count > RESULTS_MAX)
       throw new SearchError(`ERR KNN can find at most ${RESULTS_MAX} results`);
     scanner.expect("@");
-    const query = this.#vectorQuery(this.#field());
+    const query = this.#terms.vector(this.#field());
     const attributes = new Map<string, string>();
     while (!scanner.accept("]")) {
       const name = keywordOf(scanner.word("']'"));
@@ -338,23 +305,32 @@ class QueryParser {
     return { ...query, count, explored, distanceName: this.#distanceName(attributes) };
   }
 
-  #withAttributes(query: Query | null): Query | null {
-    if (this.#scanner.peek() !== "=") return query;
+  #withAttributes(given: Query | null): Query | null {
+    if (this.#next() !== "=") return given;
     const attributes = new Map<string, string>();
     this.#readAttributes(attributes);
-    if (query?.kind === "vectorRange" && attributes.size > 0) {
+    if (given?.kind === "vectorRange" && attributes.size > 0) {
       const distanceName = this.#distanceName(attributes);
-      if (distanceName === null) return query;
-      if (query.distanceName === null) return { ...query, distanceName };
+      if (distanceName === null) return given;
+      if (given.distanceName === null) return { ...given, distanceName };
       throw new SearchError("ERR a distance can have only one name");
     }
-    for (const name of attributes.keys()) {
-      if (name !== "WEIGHT") throw unsupported(`the query attribute ${quoted(name)}`);
+    let query = given;
+    let weight = 1;
+    for (const [name, value] of attributes) {
+      if (name === "WEIGHT") weight = numberOf(value);
+      else if (name === "SLOP" || name === "INORDER") query = withProximity(query, name, value);
+      else if (name !== "PHONETIC" || isTrue(name, value)) {
+        throw unsupported(`the query attribute ${quoted(name)}`);
+      }
     }
-    return query;
+    if (!(weight >= 0 && weight < Infinity)) {
+      throw new SearchError("ERR $weight must be a non-negative number");
+    }
+    return query === null || weight === 1 ? query : { kind: "weighted", operand: query, weight };
   }
 
-  /** Adds any attributes that follow, by their upper-case names. It does not consume the arrow of KNN. */
+  /** Adds the attributes that follow, by their uppercase names. It does not consume the arrow of KNN. */
   #readAttributes(attributes: Map<string, string>): void {
     const scanner = this.#scanner;
     const start = scanner.at;
@@ -379,40 +355,34 @@ class QueryParser {
     }
     const name = attributes.get("YIELD_DISTANCE_AS");
     if (name === undefined) return null;
-    if (this.#positions.has(name) || this.#distanceNames.has(name)) {
+    if (this.#index.fields.some((field) => field.name === name) || this.#distanceNames.has(name)) {
       throw new SearchError(`ERR ${quoted(name)} already names a field or another distance`);
     }
     this.#distanceNames.add(name);
     return name;
   }
-
-  #counted(query: Query, terms = 1): Query {
-    this.#termCount += terms;
-    if (this.#termCount <= QUERY_TERMS_MAX) return query;
-    throw new SearchError(`ERR a query can have at most ${QUERY_TERMS_MAX} terms`);
-  }
 }
 
-function combined(kind: "and" | "or", parts: readonly (Query | null)[]): Query | null {
-  const operands = parts.filter((part) => part !== null);
-  return operands.length > 1 ? { kind, operands } : (operands.at(0) ?? null);
+function within(outer: TextFields, inner: TextFields): TextFields {
+  return outer && inner ? inner.filter((field) => outer.includes(field)) : (outer ?? inner);
 }
 
-function anyOf(operands: readonly Query[]): Query {
-  return combined("or", operands) ?? NOTHING;
+/** Parses the value of SLOP. A negative one sets no limit. @throws SearchError */
+export function slopOf(text: string): number {
+  return /^-\d+$/.test(text) ? Infinity : wholeNumberOf(text, "SLOP");
 }
 
-function rangeOf(
-  field: number,
-  min: number,
-  max: number,
-  excludesMin = false,
-  excludesMax = false,
-): Query {
-  return { kind: "range", field, min, max, excludesMin, excludesMax };
+/** A proximity constrains only the operands of an intersection. */
+function withProximity(query: Query | null, name: string, value: string): Query | null {
+  const change = name === "SLOP" ? { slop: slopOf(value) } : { isInOrder: isTrue(name, value) };
+  if (query?.kind !== "and") return query;
+  return {
+    ...query,
+    proximity: { slop: Infinity, isInOrder: false, ...query.proximity, ...change },
+  };
 }
 
-function matchOf(isOpenAtStart: boolean, isOpenAtEnd: boolean): TermMatch {
-  if (isOpenAtStart) return isOpenAtEnd ? "infix" : "suffix";
-  return isOpenAtEnd ? "prefix" : "exact";
+function isTrue(name: string, value: string): boolean {
+  if (/^(?:true|false|1|0)$/i.test(value)) return /^[t1]/i.test(value);
+  throw new SearchError(`ERR $${name.toLowerCase()} must be true or false, not ${quoted(value)}`);
 }

@@ -1,14 +1,18 @@
 /** The lexical level of a query: words, quoted strings, numbers and parameters. All texts are byte strings. */
 import { numberOf } from "./argument-reader.ts";
 import { quoted, SearchError } from "./errors.ts";
+import { TYPOGRAPHIC } from "./terms.ts";
 
 /** Limits the query together with each use of a parameter. */
 export const QUERY_BYTES_MAX: number = 1024 * 1024;
 
+const NAME = /(?:[\w\u0080-\u00ff]|\\[^])+/y;
 /** The same bytes that make up a word of a document. */
-export const WORD: RegExp = /(?:[\w\u0080-\u00ff]|\\[^])+/y;
+export const WORD: RegExp = new RegExp(`(?:\\w|(?!${TYPOGRAPHIC})[\\u0080-\\u00ff]|\\\\[^])+`, "y");
 const NUMBER = /[\w.+-]+/y;
 const ESCAPE = /\\([^])/g;
+/** A backslash before ASCII punctuation or whitespace. */
+const PUNCTUATION_ESCAPE = /\\([\t-\r -/:-@[-`{-~])/g;
 
 export function unescaped(text: string): string {
   return text.includes("\\") ? text.replaceAll(ESCAPE, "$1") : text;
@@ -67,7 +71,7 @@ export class QueryScanner {
   /** Reads and unescapes a word. `what` names it in the error. */
   word(what: string): string {
     this.peek();
-    const word = this.match(WORD);
+    const word = this.match(NAME);
     if (word === null) throw this.error(`expected ${what}`);
     return unescaped(word);
   }
@@ -88,18 +92,26 @@ export class QueryScanner {
   /** The value of `$name`; null if no `$` is next. Does not skip whitespace. */
   parameter(): string | null {
     if (!this.acceptAdjacent("$")) return null;
-    const name = this.word("the name of a parameter");
+    return this.parameterNamed(this.word("the name of a parameter"));
+  }
+
+  parameterNamed(name: string): string {
     const value = this.#parameters.get(name);
     if (value === undefined) throw new SearchError(`ERR No such parameter ${quoted(name)}`);
     this.#count(value);
     return value;
   }
 
+  /** Like `parameter`, for a word or tag. As in Redis, a backslash before punctuation is removed, and any other stays. */
+  textParameter(): string | null {
+    return this.parameter()?.replaceAll(PUNCTUATION_ESCAPE, "$1") ?? null;
+  }
+
   /** A parameter, or a word that may have the characters of a number. */
   value(what: string): string {
     this.peek();
     const value = this.parameter() ?? this.match(NUMBER) ?? "";
-    const rest = this.match(WORD) ?? "";
+    const rest = this.match(NAME) ?? "";
     if (value === "" && rest === "") throw this.error(`expected ${what}`);
     return value + unescaped(rest);
   }

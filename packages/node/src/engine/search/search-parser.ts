@@ -1,89 +1,80 @@
 /** Parses the arguments of FT.SEARCH that follow the index name. */
 import { ArgumentReader } from "./argument-reader.ts";
-import { skipLanguage } from "./definition-parser.ts";
 import { quoted, SearchError, unsupported } from "./errors.ts";
 import type { IndexDefinition } from "./index-definition.ts";
+import { MatchOptions } from "./match-options.ts";
 import type { SearchRequest, SortOrder } from "./query.ts";
-import { parseQuery, RESULTS_MAX, type ParsedQuery } from "./query-parser.ts";
+import { RESULTS_MAX, type ParsedQuery } from "./query-parser.ts";
 
 export const RETURNED_FIELDS_MAX = 1024;
 const LIMIT_DEFAULT = 10;
 
-/** Words are never stemmed, and the total is always exact. */
-const IGNORED_FLAGS = new Set(["VERBATIM", "WITHCOUNT", "WITHOUTCOUNT"]);
+/** The total is always exact, so WITHCOUNT and WITHOUTCOUNT change nothing. */
+const FLAGS = new Set(["NOCONTENT", "WITHSCORES", "WITHSORTKEYS", "WITHCOUNT", "WITHOUTCOUNT"]);
 const UNSUPPORTED_OPTIONS = new Set(
-  (
-    "WITHSCORES SCORER EXPLAINSCORE WITHPAYLOADS PAYLOAD WITHSORTKEYS NOSTOPWORDS FILTER GEOFILTER " +
-    "INKEYS INFIELDS SUMMARIZE HIGHLIGHT SLOP INORDER EXPANDER"
-  ).split(" "),
+  "EXPLAINSCORE WITHPAYLOADS PAYLOAD SUMMARIZE HIGHLIGHT EXPANDER FORMAT".split(" "),
 );
 
 export interface ParsedSearch {
   readonly request: SearchRequest;
   readonly query: ParsedQuery;
-  /** False: the reply has only keys. */
+  /** False if the reply has no fields. */
   readonly hasContent: boolean;
-  /** The fields of RETURN, by their name in the reply. Null returns the whole document. */
+  readonly hasScores: boolean;
+  readonly hasSortKeys: boolean;
+  /** From dialect 3 on, a JSONPath returns an array of all its matches instead of the first. */
+  readonly returnsAllMatches: boolean;
+  /** Maps each name in the reply to the field that RETURN names. Null means the whole document. */
   readonly returned: ReadonlyMap<string, string> | null;
 }
 
 /** @throws SearchError */
-export function parseSearch(words: readonly string[], index: IndexDefinition): ParsedSearch {
+export function parseSearch(
+  words: readonly string[],
+  index: IndexDefinition,
+  defaultDialect: number,
+): ParsedSearch {
   const reader = new ArgumentReader(words);
   const text = reader.text("the query");
-  const parameters = new Map<string, string>();
+  const options = new MatchOptions(index, defaultDialect);
+  const flags = new Set<string>();
   let returned: ParsedSearch["returned"] = null;
-  let hasContent = true;
   let sort: { readonly name: string; readonly isDescending: boolean } | null = null;
   let offset = 0;
   let limit = LIMIT_DEFAULT;
   while (!reader.isDone) {
     const option = reader.keyword("FT.SEARCH");
-    if (option === "PARAMS") readParameters(reader.list(option), parameters);
+    if (FLAGS.has(option)) flags.add(option);
     else if (option === "RETURN") returned = readReturned(reader.list(option));
-    else if (option === "NOCONTENT") hasContent = false;
     else if (option === "SORTBY") {
       sort = { name: reader.text(option), isDescending: reader.accept("DESC") };
       if (!sort.isDescending) reader.accept("ASC");
     } else if (option === "LIMIT") {
       offset = reader.wholeNumber("the offset of LIMIT");
       limit = reader.wholeNumber("the count of LIMIT");
-    } else skipOption(option, reader);
+    } else if (UNSUPPORTED_OPTIONS.has(option)) throw unsupported(`FT.SEARCH ${option}`);
+    else if (!options.read(option, reader)) {
+      throw new SearchError(`ERR Unknown argument ${quoted(option)} for FT.SEARCH`);
+    }
   }
   if (offset + limit > RESULTS_MAX) {
     throw new SearchError(`ERR LIMIT can reach at most ${RESULTS_MAX} results`);
   }
-  const query = parseQuery(text, index, parameters);
+  const { request, query } = options.parse("ft.search", text, true);
   const order = sort && { by: sortKey(sort.name, index, query), isDescending: sort.isDescending };
+  const hasScores = flags.has("WITHSCORES");
+  const isRankedByDefault = !index.isLegacy && query.nearest === null;
+  const isRanked = order === null && (isRankedByDefault || options.scorer !== null);
+  const scorer = limit > 0 && (hasScores || isRanked) ? request.scorer : null;
   return {
-    request: { filter: query.filter, nearest: query.nearest, order, offset, limit },
+    request: { ...request, scorer, order, offset, limit },
     query,
-    hasContent: hasContent && returned?.size !== 0,
+    hasContent: !flags.has("NOCONTENT") && returned?.size !== 0,
+    hasScores,
+    hasSortKeys: flags.has("WITHSORTKEYS"),
+    returnsAllMatches: options.dialect >= 3,
     returned,
   };
-}
-
-/** Consumes an option that cannot change the result, and refuses any other. */
-function skipOption(option: string, reader: ArgumentReader): void {
-  if (option === "TIMEOUT") reader.wholeNumber(option);
-  else if (option === "LANGUAGE") skipLanguage(reader);
-  else if (option === "DIALECT") {
-    const dialect = reader.wholeNumber(option);
-    if (dialect !== 2)
-      throw new SearchError(`ERR DIALECT ${dialect} is not supported; use DIALECT 2`);
-  } else if (UNSUPPORTED_OPTIONS.has(option)) throw unsupported(`FT.SEARCH ${option}`);
-  else if (!IGNORED_FLAGS.has(option)) {
-    throw new SearchError(`ERR Unknown argument ${quoted(option)} for FT.SEARCH`);
-  }
-}
-
-function readParameters(words: readonly string[], parameters: Map<string, string>): void {
-  const reader = new ArgumentReader(words);
-  while (!reader.isDone) {
-    const name = reader.text("PARAMS");
-    if (parameters.has(name)) throw new SearchError(`ERR Duplicate parameter ${quoted(name)}`);
-    parameters.set(name, reader.text("PARAMS"));
-  }
 }
 
 function readReturned(words: readonly string[]): ReadonlyMap<string, string> {

@@ -1,4 +1,5 @@
 /** Keeps the first matches of a sort order. Keys break ties, so every node returns the same page. */
+import { kept, type Matches } from "./id-sets.ts";
 import type { SearchScope } from "./search-scope.ts";
 
 /** Approximate heap size of a kept match, and the cost of sorting it in. */
@@ -56,4 +57,43 @@ export class BestMatches {
     if (one.value === null || other.value === null) return one.value === null ? 1 : -1;
     return one.value < other.value ? -this.#direction : this.#direction;
   }
+}
+
+/** Returns the `count` matches with the highest scores, in any order. Keys break ties, and as few keys as possible are read. */
+export function contenders(
+  scope: SearchScope,
+  { ids, scores }: Matches,
+  count: number,
+): Iterable<number> {
+  if (ids.length <= count) return ids;
+  if (scores === null) return scope.inKeyOrder(ids, count);
+  scope.chargeIds(3 * ids.length + 40 * count);
+  const cutoff = highestAt(scores, count);
+  let at = 0;
+  const better = kept(ids, () => scores[at++] > cutoff);
+  at = 0;
+  const tied = kept(ids, () => scores[at++] === cutoff);
+  return [...better, ...scope.inKeyOrder(tied, count - better.length)];
+}
+
+/** Returns the `rank`-th highest score. A buffer collects the scores above the cutoff so far, and is sorted whenever it is full. */
+function highestAt(scores: Float64Array, rank: number): number {
+  const best = new Float64Array(2 * rank + 64);
+  let size = 0;
+  let cutoff = -Infinity;
+  const trim = (): void => {
+    best
+      .subarray(0, size)
+      .sort()
+      .copyWithin(0, size - rank);
+    size = rank;
+    cutoff = best[0];
+  };
+  for (let at = 0; at < scores.length; at++) {
+    if (size >= rank && scores[at] <= cutoff) continue;
+    best[size++] = scores[at];
+    if (size === best.length) trim();
+  }
+  trim();
+  return cutoff;
 }

@@ -5,11 +5,13 @@ import { withDatabase } from "../../engine/commands/arguments/database.ts";
 import type {
   DocumentSearchView,
   IndexFacts,
+  ScannedDocument,
   SearchContext,
+  SearchOutcome,
   SearchResult,
 } from "../../engine/commands/views/document-search-view.ts";
 import type { IndexDefinition } from "../../engine/search/index-definition.ts";
-import type { SearchRequest, VectorQuery } from "../../engine/search/query.ts";
+import type { MatchRequest, SearchRequest, TextStatistics } from "../../engine/search/query.ts";
 import type { ServerLogger } from "../../platform/logging/server-logger.ts";
 import { DurationCounts } from "../../platform/os/duration-counts.ts";
 import { eventLoop, type EventLoop } from "../../platform/os/event-loop.ts";
@@ -19,18 +21,13 @@ import type { FieldVectors } from "./field-vectors.ts";
 import { FollowedIndex } from "./followed-index.ts";
 import type { IndexContents } from "./index-contents.ts";
 import { DEFAULT_DOCUMENT_INDEX_LIMITS, type DocumentIndexLimits } from "./limits.ts";
+import { runScan, runSearch, statisticsOf } from "./run-search.ts";
 import { AwaitedReply, SearchScope, type ThreadReply } from "./search-scope.ts";
-import { foldCase } from "../../engine/search/terms.ts";
-import { BestMatches, type Match } from "./best-matches.ts";
-import { FilterPlan } from "./filter-plan.ts";
-import { nearestDocuments } from "./nearest-documents.ts";
 
 /** Charged for each step of catching up that a search takes itself. */
 const CATCH_UP_STEP_NS = 50_000;
 const OUT_OF_MEMORY =
   "OOM the index does not fit into this node's memory; raise maxmemory, delete keys or drop an index";
-
-type SearchOutcome = ReturnType<DocumentSearchView["search"]>;
 
 export interface DocumentIndexesOptions {
   readonly state: {
@@ -138,35 +135,56 @@ export class DocumentIndexes implements DocumentSearchView {
     context: SearchContext,
     definition: IndexDefinition,
     request: SearchRequest,
-  ): SearchOutcome {
-    const index = this.#indexOf(definition);
-    if (index === null) return { errorText: OUT_OF_MEMORY };
-    return withDatabase(
-      context.keyspace,
-      0,
-      () => this.#catchUp(context, index) ?? this.#search(context, index, request),
-    );
+  ): SearchOutcome<SearchResult> {
+    return this.#run(context, definition, request, (scope) => runSearch(scope, request));
+  }
+
+  scan(
+    context: SearchContext,
+    definition: IndexDefinition,
+    request: MatchRequest,
+    visit: (document: ScannedDocument) => void,
+  ): SearchOutcome<{ readonly total: number }> {
+    return this.#run(context, definition, request, (scope) => runScan(scope, request, visit));
+  }
+
+  statistics(
+    context: SearchContext,
+    definition: IndexDefinition,
+    request: MatchRequest,
+  ): SearchOutcome<TextStatistics> {
+    return this.#run(context, definition, request, (scope) => statisticsOf(scope, request));
   }
 
   facts(definition: IndexDefinition, context?: SearchContext): IndexFacts {
     const index = this.#indexOf(definition);
     if (index === null) {
       const lastFailure = { key: null, reason: OUT_OF_MEMORY };
-      return { documentCount: 0, failureCount: 0, lastFailure, builtShare: 0, usedBytes: 0 };
+      return {
+        documentCount: 0,
+        postingCount: 0,
+        failureCount: 0,
+        lastFailure,
+        builtShare: 0,
+        usedBytes: 0,
+      };
     }
     if (this.#backlog(index) <= this.#limits.inlineKeysMax) {
       withDatabase(this.#options.state.keyspace, 0, () => index.follower.drain(() => undefined));
     }
-    const { documentCount, failureCount, lastFailure, usedBytes } = index.contents;
-    const mayRead = readableKeys(context, definition);
-    const isHidden = lastFailure !== null && mayRead !== null && !mayRead(lastFailure.key);
-    return {
+    const { documentCount, postingCount, failureCount, lastFailure, usedBytes } = index.contents;
+    const counts = {
       documentCount,
+      postingCount,
       failureCount,
-      lastFailure: isHidden ? { ...lastFailure, key: null } : lastFailure,
-      builtShare: index.builtShare,
       usedBytes,
+      builtShare: index.builtShare,
     };
+    if (lastFailure === null) return { ...counts, lastFailure };
+    const { key, error } = lastFailure;
+    const isShown = readableKeys(context, "ft.search", definition)?.(key) ?? true;
+    const value = isShown && error.value !== null ? `: ${error.value}` : "";
+    return { ...counts, lastFailure: { key: isShown ? key : null, reason: error.message + value } };
   }
 
   async close(): Promise<void> {
@@ -176,7 +194,7 @@ export class DocumentIndexes implements DocumentSearchView {
   }
 
   /** Returns null if the index now reflects every applied write. */
-  #catchUp(context: SearchContext, index: FollowedIndex): SearchOutcome | null {
+  #catchUp(context: SearchContext, index: FollowedIndex): SearchOutcome<never> | null {
     const { follower } = index;
     const { inlineKeysMax, inlineBuildKeysMax, waitMsMax } = this.#limits;
     const offered = this.#offered;
@@ -204,22 +222,33 @@ export class DocumentIndexes implements DocumentSearchView {
     return "later";
   }
 
-  #search(context: SearchContext, index: FollowedIndex, request: SearchRequest): SearchOutcome {
-    const { contents, reader } = index;
-    const progress = this.#offered?.progress;
-    if (progress !== undefined && progress.contents !== contents) {
-      progress.contents = contents;
-      progress.replies.clear();
-    }
-    const mayRead = readableKeys(context, contents.definition);
-    const replies = progress?.replies ?? null;
-    try {
-      return runSearch(new SearchScope({ context, contents, reader, mayRead, replies }), request);
-    } catch (error) {
-      if (!(error instanceof AwaitedReply)) throw error;
-      progress!.awaited = error.replied;
-      return "later";
-    }
+  #run<Result>(
+    context: SearchContext,
+    definition: IndexDefinition,
+    { command }: MatchRequest,
+    run: (scope: SearchScope) => Result,
+  ): SearchOutcome<Result> {
+    const index = this.#indexOf(definition);
+    if (index === null) return { errorText: OUT_OF_MEMORY };
+    return withDatabase(context.keyspace, 0, () => {
+      const obstacle = this.#catchUp(context, index);
+      if (obstacle !== null) return obstacle;
+      const { contents, reader } = index;
+      const progress = this.#offered?.progress;
+      if (progress !== undefined && progress.contents !== contents) {
+        progress.contents = contents;
+        progress.replies.clear();
+      }
+      const mayRead = readableKeys(context, command, definition);
+      const replies = progress?.replies ?? null;
+      try {
+        return run(new SearchScope({ context, contents, reader, mayRead, replies }));
+      } catch (error) {
+        if (!(error instanceof AwaitedReply)) throw error;
+        progress!.awaited = error.replied;
+        return "later";
+      }
+    });
   }
 
   /** An upper bound on the number of keys left to read. */
@@ -309,59 +338,9 @@ export class DocumentIndexes implements DocumentSearchView {
 /** Returns null if the user may read every key. A context without a user may read none. */
 function readableKeys(
   context: SearchContext | undefined,
+  command: string,
   { name }: IndexDefinition,
 ): ((key: string) => boolean) | null {
   const reader = context?.reader;
-  return reader?.searchableKeys === undefined ? () => false : reader.searchableKeys(name);
-}
-
-/** Runs one search against an index that is up to date: filter, nearest vectors, sort order and page. */
-function runSearch(scope: SearchScope, request: SearchRequest): SearchResult {
-  const { nearest, order, offset, limit } = request;
-  const filter = new FilterPlan(scope, request.filter);
-
-  /** A range gives a distance only to the documents within it. */
-  const distancesOf = (id: number): Map<string, number> => {
-    const distances = new Map<string, number>();
-    const add = (query: VectorQuery, radius: number): void => {
-      const distance = query.distanceName === null ? null : scope.distance(id, query);
-      if (distance !== null && distance <= radius) distances.set(query.distanceName!, distance);
-    };
-    for (const range of filter.ranges) add(range, range.radius);
-    if (nearest !== null) add(nearest, Infinity);
-    return distances;
-  };
-  const valueOf = (id: number, distance: Match["value"]): Match["value"] => {
-    if (order === null) return distance;
-    if (typeof order.by === "number") return sortValue(scope, id, order.by);
-    return distancesOf(id).get(order.by) ?? null;
-  };
-
-  const page = new BestMatches(scope, offset + limit, order?.isDescending);
-  let total = 0;
-  const add = (id: number, distance: Match["value"] = null): void => {
-    total++;
-    if (limit > 0) page.offer(id, valueOf(id, distance));
-  };
-  if (nearest === null) filter.forEach(add);
-  else for (const { id, value } of nearestDocuments(scope, filter, nearest)) add(id, value);
-  const hits = page.sorted().slice(offset);
-  return {
-    total,
-    hits: hits.map((match) => ({
-      key: page.keyOf(match),
-      distances: distancesOf(match.id),
-      value: match.value,
-    })),
-  };
-}
-
-/** A field with several values is sorted by the first. */
-function sortValue(scope: SearchScope, id: number, position: number): Match["value"] {
-  const field = scope.contents.definition.fields[position];
-  const value = scope.valuesOf(id, position)?.[0];
-  if (value === undefined) return null;
-  if (field.type === "NUMERIC") return Number(value);
-  scope.chargeText(value);
-  return field.type === "TAG" && field.isCaseSensitive ? value : foldCase(value);
+  return reader?.searchableKeys === undefined ? () => false : reader.searchableKeys(command, name);
 }

@@ -1,19 +1,29 @@
 /** Reads the indexed fields of a hash or a JSON document from the keyspace. */
 import { ValueType, type EntryRef, type KeyspaceApi } from "@ferrite/storage";
 import { parseDouble } from "../../engine/commands/arguments/double.ts";
+import type { Position } from "../../engine/commands/geo/cells.ts";
 import {
   JsonError,
   numberOf,
   parseJson,
   parsePath,
+  printJson,
   selectValues,
   stringBytesOf,
   type JsonPath,
   type JsonValue,
 } from "../../engine/json/index.ts";
 import { byteString } from "../../engine/resp/byte-strings.ts";
-import type { IndexDefinition, IndexField } from "../../engine/search/index-definition.ts";
-import { vectorOfBlob } from "../../engine/search/terms.ts";
+import { numberOf as numberOfText } from "../../engine/search/argument-reader.ts";
+import { quoted } from "../../engine/search/errors.ts";
+import type {
+  IndexDefinition,
+  IndexField,
+  VectorField,
+} from "../../engine/search/index-definition.ts";
+import type { Vector } from "../../engine/search/query.ts";
+import { isPosition } from "../../engine/search/query-terms.ts";
+import { vectorOfBlob, vectorTypeOf } from "../../engine/search/terms.ts";
 import type { DocumentIndexLimits } from "./limits.ts";
 
 /** The values of each field as byte strings, or null if it is missing. Numbers are in decimal, and a vector is an empty list. */
@@ -21,19 +31,30 @@ export type FieldValues = readonly (readonly string[] | null)[];
 
 export interface Document {
   readonly values: FieldValues;
-  /** Keyed by field position. */
-  readonly vectors: ReadonlyMap<number, Float32Array>;
+  /** All vectors of each field, one after another, by field position. */
+  readonly vectors: ReadonlyMap<number, Vector>;
+  /** The factor of the document's score. */
+  readonly factor: number;
   /** When the key or the first of its indexed fields expires; 0 for never. */
   readonly deadlineMs: number;
 }
 
 /** The document cannot be indexed. The message contains none of its data. */
-export class InvalidDocument extends Error {}
+export class InvalidDocument extends Error {
+  /** The start of the offending value in quotes, or its size. Only a user who may read the key may see it. */
+  readonly value: string | null;
+
+  constructor(message: string, value: string | null = null) {
+    super(message);
+    this.value = value;
+  }
+}
 
 const EXPECTED: Readonly<Record<IndexField["type"], string>> = {
   TAG: "a string, a boolean or an array of them",
   TEXT: "a string or an array of strings",
   NUMERIC: "a number",
+  GEO: "a position of the form longitude,latitude",
   VECTOR: "a vector of finite numbers with the declared type and dimensions",
 };
 
@@ -42,6 +63,7 @@ export class DocumentReader {
   readonly #limits: DocumentIndexLimits;
   readonly #hashFields: readonly Buffer[];
   readonly #paths: readonly JsonPath[];
+  readonly #scorePath: JsonPath | null;
 
   constructor(index: IndexDefinition, limits: DocumentIndexLimits) {
     this.#index = index;
@@ -49,6 +71,7 @@ export class DocumentReader {
     const identifiers = index.fields.map(({ identifier }) => identifier);
     this.#hashFields = identifiers.map((identifier) => Buffer.from(identifier, "latin1"));
     this.#paths = index.keyType === "JSON" ? identifiers.map((text) => parsePath(text)) : [];
+    this.#scorePath = index.keyType === "JSON" ? pathOrNull(index.scoreField) : null;
   }
 
   /** Null if the key is missing at `nowMs` or has another type. */
@@ -56,7 +79,11 @@ export class DocumentReader {
     const isJson = this.#index.keyType === "JSON";
     const ref = keyspace.find(Buffer.from(key, "latin1"), 0, key.length, nowMs);
     if (ref === 0 || keyspace.type(ref) !== (isJson ? ValueType.Json : ValueType.Hash)) return null;
-    const draft = new Draft(this.#limits.documentBytesMax, keyspace.expireAtMs(ref));
+    const draft = new Draft(
+      this.#limits.documentBytesMax,
+      keyspace.expireAtMs(ref),
+      this.#index.defaultScore,
+    );
     try {
       if (isJson) this.#readJson(keyspace, ref, draft);
       else this.#readHash(keyspace, ref, nowMs, draft);
@@ -78,16 +105,25 @@ export class DocumentReader {
       }
       const { buffer, valueStart, valueEnd } = hashes;
       if (field.type === "VECTOR") {
-        draft.addVector(field, vectorOfBlob(buffer.subarray(valueStart, valueEnd), field));
+        const blob = buffer.subarray(valueStart, valueEnd);
+        draft.addVector(vectorOfBlob(blob, field) ?? refuse(field, `${blob.length} bytes`));
       } else {
         draft.count(valueEnd - valueStart);
+        const given = byteString(buffer, valueStart, valueEnd);
         const text =
           field.type === "NUMERIC"
             ? decimalOf(parseDouble(buffer, valueStart, valueEnd))
-            : byteString(buffer, valueStart, valueEnd);
-        draft.values.push([text ?? refuse(field)]);
+            : validText(given, field);
+        draft.values.push([text ?? refuse(field, quoted(given))]);
       }
       draft.expiresAt(hashes.deadlineMs);
+    }
+    const { scoreField } = this.#index;
+    if (
+      scoreField !== null &&
+      hashes.find(Buffer.from(scoreField, "latin1"), 0, scoreField.length)
+    ) {
+      draft.setFactor(parseDouble(hashes.buffer, hashes.valueStart, hashes.valueEnd));
     }
   }
 
@@ -106,14 +142,14 @@ export class DocumentReader {
     for (const [position, field] of this.#index.fields.entries()) {
       const found = selectValues(this.#paths[position], root, charge).filter(isPresent);
       if (found.length === 0) draft.values.push(null);
-      else if (field.type === "VECTOR") draft.addVector(field, jsonVector(found, field.dimensions));
+      else if (field.type === "VECTOR") draft.addVector(jsonVectors(found, field, charge));
       else {
         const texts: string[] = [];
         for (const value of found) {
           const elements = Array.isArray(value) ? value : [value];
           charge(elements.length);
           for (const element of elements.filter(isPresent)) {
-            const text = jsonText(element, field) ?? refuse(field);
+            const text = jsonText(element, field) ?? refuse(field, quotedJson(element));
             draft.count(text.length + 1);
             texts.push(text);
           }
@@ -121,17 +157,21 @@ export class DocumentReader {
         draft.values.push(texts);
       }
     }
+    const score = this.#scorePath && selectValues(this.#scorePath, root, charge).at(0);
+    draft.setFactor(numberOf(score ?? null) ?? NaN);
   }
 }
 
 class Draft implements Document {
   readonly values: (string[] | null)[] = [];
-  readonly vectors = new Map<number, Float32Array>();
+  readonly vectors = new Map<number, Vector>();
+  factor: number;
   deadlineMs: number;
   readonly #bytesMax: number;
   #bytes = 0;
 
-  constructor(bytesMax: number, deadlineMs: number) {
+  constructor(bytesMax: number, deadlineMs: number, factor: number) {
+    this.factor = factor;
     this.#bytesMax = bytesMax;
     this.deadlineMs = deadlineMs;
   }
@@ -143,8 +183,13 @@ class Draft implements Document {
     }
   }
 
-  addVector(field: IndexField, vector: Float32Array | null): void {
-    this.vectors.set(this.values.length, vector ?? refuse(field));
+  /** As in Redis, a score that is not a number leaves the index's default. */
+  setFactor(score: number): void {
+    if (Number.isFinite(Math.fround(score))) this.factor = score;
+  }
+
+  addVector(vector: Vector): void {
+    this.vectors.set(this.values.length, vector);
     this.values.push([]);
   }
 
@@ -153,8 +198,34 @@ class Draft implements Document {
   }
 }
 
-function refuse(field: IndexField): never {
-  throw new InvalidDocument(`field ${field.name} is not ${EXPECTED[field.type]}`);
+function refuse(field: IndexField, value: string): never {
+  throw new InvalidDocument(`field ${field.name} is not ${EXPECTED[field.type]}`, value);
+}
+
+function quotedJson(value: JsonValue): string {
+  const text = printJson(value);
+  return quoted(byteString(text, 0, Math.min(text.length, 100)));
+}
+
+/** Release 0.2.0 accepted any text as SCORE_FIELD. One that is not a path selects nothing. */
+function pathOrNull(text: string | null): JsonPath | null {
+  try {
+    return text === null ? null : parsePath(text);
+  } catch (error) {
+    if (error instanceof JsonError) return null;
+    throw error;
+  }
+}
+
+/** Parses a longitude and a latitude with a comma or a space between them. Returns null if they are not on the map. */
+export function parsePosition(text: string): Position | null {
+  const parts = text.trim().split(text.includes(",") ? "," : " ", 3);
+  const [longitude, latitude] = parts.map((part) => numberOfText(part.trim()));
+  return parts.length === 2 && isPosition(longitude, latitude) ? { longitude, latitude } : null;
+}
+
+function validText(text: string | null, { type }: IndexField): string | null {
+  return type === "GEO" && text !== null && parsePosition(text) === null ? null : text;
 }
 
 function isPresent(value: JsonValue): boolean {
@@ -165,18 +236,37 @@ function decimalOf(number: number | null): string | null {
   return number === null || Number.isNaN(number) ? null : String(number);
 }
 
-function jsonText(value: JsonValue, { type }: IndexField): string | null {
-  if (type === "NUMERIC") return decimalOf(numberOf(value));
-  return type === "TAG" && typeof value === "boolean" ? String(value) : stringBytesOf(value);
+function jsonText(value: JsonValue, field: IndexField): string | null {
+  if (field.type === "NUMERIC") return decimalOf(numberOf(value));
+  if (field.type === "TAG" && typeof value === "boolean") return String(value);
+  return validText(stringBytesOf(value), field);
 }
 
-function jsonVector(found: readonly JsonValue[], dimensions: number): Float32Array | null {
-  const [elements] = found;
-  if (found.length > 1 || !Array.isArray(elements) || elements.length !== dimensions) return null;
-  const vector = new Float32Array(dimensions);
-  for (let at = 0; at < dimensions; at++) {
-    vector[at] = numberOf(elements[at]) ?? NaN;
-    if (!Number.isFinite(vector[at])) return null;
+/** Each value that the path found is a vector or an array of vectors. */
+function jsonVectors(
+  found: readonly JsonValue[],
+  field: VectorField,
+  charge: (steps: number) => void,
+): Vector {
+  const { dimensions } = field;
+  const given = found.flatMap((value) =>
+    Array.isArray(value) && Array.isArray(value[0]) ? value : [value],
+  );
+  const vectors = given
+    .filter(isPresent)
+    .map((vector) =>
+      Array.isArray(vector) && vector.length === dimensions
+        ? vector
+        : refuse(field, quotedJson(vector)),
+    );
+  if (vectors.length > 1) charge(vectors.length * dimensions);
+  const numbers = new (vectorTypeOf(field))(vectors.length * dimensions);
+  let at = 0;
+  for (const vector of vectors) {
+    for (const element of vector) {
+      numbers[at] = numberOf(element) ?? NaN;
+      if (!Number.isFinite(numbers[at++])) refuse(field, quotedJson(element));
+    }
   }
-  return vector;
+  return numbers;
 }

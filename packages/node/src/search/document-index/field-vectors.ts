@@ -1,6 +1,8 @@
 /** The vectors of one field in full precision, and their compact copies in the vector thread once there are many. */
-import type { MapEntry, OrderedMap, OrderedMaps } from "@ferrite/storage";
+import type { OrderedMap, OrderedMaps } from "@ferrite/storage";
 import type { VectorField } from "../../engine/search/index-definition.ts";
+import type { Vector } from "../../engine/search/query.ts";
+import { vectorTypeOf } from "../../engine/search/terms.ts";
 import { DIMENSIONS_MAX } from "../../engine/vectors/memory-map.ts";
 import type { VectorSearch } from "../worker/vector-messages.ts";
 import type { VectorsThread } from "../worker/vectors-thread.ts";
@@ -36,9 +38,9 @@ export class FieldVectors {
   #space = 0;
   /** Vectors that wait for room in the thread's queue. */
   #unsent = new Set<number>();
-  /** Zero vectors have no angle, so the thread cannot hold them. */
-  readonly #zeros = new Set<number>();
-  /** The range of lengths of all non-zero vectors since the field was last empty. */
+  /** Documents that the thread cannot hold, because they have several vectors or one without an angle. */
+  readonly #unheld = new Set<number>();
+  /** The range of lengths of all other vectors since the field was last empty. */
   #lengthMin = Infinity;
   #lengthMax = 0;
 
@@ -67,7 +69,8 @@ export class FieldVectors {
     return count * this.field.dimensions <= this.#ports.scannedNumbersMax;
   }
 
-  update(id: number, vector: Float32Array | undefined): void {
+  /** `vector` holds all vectors of the document, one after another. */
+  update(id: number, vector: Vector | undefined): void {
     const key = idKey(id);
     const old = this.#map.get(key);
     const bytes = vector === undefined ? null : new Uint8Array(vector.buffer);
@@ -76,7 +79,7 @@ export class FieldVectors {
       if (bytes !== null && buffer.compare(bytes, 0, bytes.length, valueStart, valueEnd) === 0) {
         return;
       }
-      const wasSent = !this.#zeros.delete(id) && !this.#unsent.delete(id) && this.isInThread;
+      const wasSent = !this.#unheld.delete(id) && !this.#unsent.delete(id) && this.isInThread;
       if (wasSent) this.#ports.thread.remove(this.#space, id);
     }
     if (vector === undefined) {
@@ -88,16 +91,16 @@ export class FieldVectors {
     this.#added(id, vector);
   }
 
-  #added(id: number, vector: Float32Array): void {
+  #added(id: number, vector: Vector): void {
     const length = lengthOf(vector);
-    if (length === 0) {
-      this.#zeros.add(id);
+    if (vector.length > this.field.dimensions || !hasAngle(length)) {
+      this.#unheld.add(id);
       return;
     }
     this.#lengthMin = Math.min(this.#lengthMin, length);
     this.#lengthMax = Math.max(this.#lengthMax, length);
     const { thread } = this.#ports;
-    if (this.isInThread && thread.hasRoom) thread.add(this.#space, id, vector);
+    if (this.isInThread && thread.hasRoom) thread.add(this.#space, id, narrowed(vector));
     else if (this.isInThread) this.#unsent.add(id);
     else if (!this.isFew(this.size) && vector.length <= DIMENSIONS_MAX) {
       this.#space = this.#ports.newSpace();
@@ -110,7 +113,7 @@ export class FieldVectors {
     if (!this.isInThread) return;
     this.#unsent = new Set();
     for (let entry = this.#map.at(0); entry !== null; entry = this.#map.next()) {
-      if (!this.#zeros.has(idOf(entry))) this.#unsent.add(idOf(entry));
+      if (!this.#unheld.has(idOf(entry))) this.#unsent.add(idOf(entry));
     }
   }
 
@@ -120,7 +123,11 @@ export class FieldVectors {
       if (!mayContinue()) return true;
       const { buffer, valueStart, valueEnd } = this.#map.get(idKey(id))!;
       const copy = new Uint8Array(buffer.subarray(valueStart, valueEnd));
-      this.#ports.thread.add(this.#space, id, new Float32Array(copy.buffer));
+      this.#ports.thread.add(
+        this.#space,
+        id,
+        narrowed(new (vectorTypeOf(this.field))(copy.buffer)),
+      );
       this.#unsent.delete(id);
     }
     return false;
@@ -128,7 +135,7 @@ export class FieldVectors {
 
   /** Resolves to null if the thread was lost. */
   async ask(question: ThreadQuestion): Promise<Candidates | null> {
-    const others = [...this.#unsent, ...this.#zeros];
+    const others = [...this.#unsent, ...this.#unheld];
     const found = await this.#ports.thread.find({ ...question, space: this.#space });
     return found === null ? null : { found, others };
   }
@@ -137,27 +144,41 @@ export class FieldVectors {
     if (this.isInThread) this.#ports.thread.drop(this.#space);
   }
 
-  /** Redis's distances: 1 - cosine, 1 - inner product, or the squared Euclidean distance. Null: the document has no vector. */
-  distance(id: number, query: Float32Array, queryLength: number): number | null {
+  /** Returns the bytes of a document's vectors, which are valid until the next use of the index. */
+  of(id: number): DataView | null {
     const entry = this.#map.get(idKey(id));
     if (entry === null) return null;
-    const { metric } = this.field;
-    if (metric === "L2") return Math.fround(squaredDistance(viewOf(entry), query));
-    const stored = viewOf(entry);
-    let product = 0;
-    let squares = 0;
-    for (let at = 0; at < query.length; at++) {
-      const number = stored.getFloat32(4 * at, true);
-      product += number * query[at];
-      squares += number * number;
-    }
-    if (metric === "IP") return Math.fround(1 - product);
-    const cosine = product === 0 ? 0 : product / (Math.sqrt(squares) * queryLength);
-    // Rounding the cosine first gives a vector the distance 0 from itself.
-    return Math.fround(1 - Math.fround(cosine));
+    const { buffer, valueStart, valueEnd } = entry;
+    return new DataView(buffer.buffer, buffer.byteOffset + valueStart, valueEnd - valueStart);
   }
 
-  /** Every vector other than zero within `distance` of a query of this length has at least this cosine with it. */
+  /** Returns the distance of the nearest stored vector, as in Redis: 1 - cosine, 1 - inner product, or the squared Euclidean distance. */
+  distance(stored: DataView, query: Vector, queryLength: number): number {
+    const { metric } = this.field;
+    const isWide = query instanceof Float64Array;
+    const round = isWide ? Number : Math.fround;
+    let least = Infinity;
+    for (let start = 0; start < stored.byteLength; start += query.byteLength) {
+      let sum = 0;
+      let squares = 0;
+      for (let at = 0; at < query.length; at++) {
+        const number = isWide
+          ? stored.getFloat64(start + 8 * at, true)
+          : stored.getFloat32(start + 4 * at, true);
+        const difference = number - query[at];
+        sum += metric === "L2" ? difference * difference : number * query[at];
+        squares += number * number;
+      }
+      // Rounding the cosine first gives a vector the distance 0 from itself.
+      if (metric === "COSINE" && sum !== 0) sum = round(sum / (Math.sqrt(squares) * queryLength));
+      const distance = round(metric === "L2" ? sum : 1 - sum);
+      // A sum that overflows to NaN counts as infinitely far.
+      if (distance < least) least = distance;
+    }
+    return least;
+  }
+
+  /** Every vector of the thread within `distance` of a query of this length has at least this cosine with it. */
   cosineMin(distance: number, queryLength: number): number {
     const bound = distance + ROUNDING * Math.max(1, Math.abs(distance));
     const [shortest, longest] = [this.#lengthMin, this.#lengthMax];
@@ -172,21 +193,17 @@ export class FieldVectors {
   }
 }
 
-export function lengthOf(vector: Float32Array): number {
+export function lengthOf(vector: Vector): number {
   let squares = 0;
   for (let at = 0; at < vector.length; at++) squares += vector[at] * vector[at];
   return Math.sqrt(squares);
 }
 
-function viewOf({ buffer, valueStart, valueEnd }: MapEntry): DataView {
-  return new DataView(buffer.buffer, buffer.byteOffset + valueStart, valueEnd - valueStart);
+/** Whether a vector of this length keeps its direction in 32-bit floats, which the thread uses. */
+export function hasAngle(length: number): boolean {
+  return length > 1e-30 && length < 1e30;
 }
 
-function squaredDistance(stored: DataView, query: Float32Array): number {
-  let sum = 0;
-  for (let at = 0; at < query.length; at++) {
-    const difference = stored.getFloat32(4 * at, true) - query[at];
-    sum += difference * difference;
-  }
-  return sum;
+function narrowed(vector: Vector): Float32Array {
+  return vector instanceof Float32Array ? vector : new Float32Array(vector);
 }

@@ -1,163 +1,204 @@
 /**
- * Evaluates the filter of a query. The postings of its most selective part name the candidates, and each candidate is tested against
- * the rest, so the time depends on that part's matches and not on the size of the index.
+ * Evaluates the filter of a query into a set of documents with scores. An intersection starts with its most selective operand and
+ * passes the matches on to the next, so the time depends on that operand's matches and not on the size of the index.
  */
 import { SEEK_NS } from "../../engine/commands/costs.ts";
-import type { Query, VectorRange } from "../../engine/search/query.ts";
-import { wordsOf } from "../../engine/search/terms.ts";
-import { termMatches, type IdRun } from "./postings.ts";
+import type { MatchRequest, Proximity, Query, VectorRange } from "../../engine/search/query.ts";
+import { kept, keptIn, scored, type Matches } from "./id-sets.ts";
+import { Scoring } from "./scoring.ts";
 import type { SearchScope } from "./search-scope.ts";
+import { circlePlan, rangePlan, tagPlan, wordPlan, type Plan } from "./term-plans.ts";
+import { areClose, distanceOf } from "./word-positions.ts";
 
-interface Plan {
-  /** An upper bound on the number of matches. */
-  readonly estimate: number;
-  /** Every candidate matches. */
-  readonly isExact: boolean;
-  sources(): (IdRun | Iterable<number>)[];
+const POSITION_NS = 20;
+
+interface Node extends Plan {
+  readonly operands?: readonly Plan[];
 }
 
 export class FilterPlan {
   /** The vector ranges of the filter, in the order in which they are written. */
   readonly ranges: VectorRange[] = [];
+  /** The number of documents that have each term which can add to a score. */
+  readonly frequencies: Map<string, number> = new Map();
   readonly #scope: SearchScope;
-  readonly #query: Query;
-  readonly #plan: Plan;
+  readonly #language: string | null;
+  readonly #scoring: Scoring | null;
+  readonly #root: Node;
 
-  constructor(scope: SearchScope, query: Query) {
+  constructor(scope: SearchScope, { filter, language, scorer, statistics }: MatchRequest) {
     this.#scope = scope;
-    this.#query = query;
-    this.#plan = this.#planOf(query);
+    this.#language = language;
+    this.#scoring =
+      scorer && new Scoring(scorer, scope.contents, statistics, (ns) => scope.charge(ns));
+    this.#root = this.#planOf(filter, this.#scoring);
   }
 
   get estimate(): number {
-    return Math.min(this.#plan.estimate, this.#scope.contents.documentCount);
+    return Math.min(this.#root.estimate, this.#scope.contents.documentCount);
   }
 
-  forEach(visit: (id: number) => void): void {
+  /** Returns the visible matches with their final scores. The IDs of `within` must be in use. */
+  run(within: Uint32Array | null = null): Matches {
     const scope = this.#scope;
-    const { isExact } = this.#plan;
-    for (const id of scope.idsIn(this.#plan.sources())) {
-      const isKnown = isExact && !scope.hasOutdatedPostings(id);
-      if (isKnown ? scope.isVisible(id) : this.matches(id)) visit(id);
+    const scoring = this.#scoring;
+    const matches = this.#root.run(within);
+    const ids = scope.visible(matches.ids);
+    if (scoring === null) return { ids, scores: null };
+    scope.chargeIds(3 * ids.length);
+    const sums = ids === matches.ids ? matches.scores : scored(ids, [matches]).scores;
+    const operands = (scoring.usesDistance && this.#root.operands) || [];
+    const scores = new Float64Array(ids.length);
+    for (let at = 0; at < ids.length; at++) {
+      const distance = operands.length < 2 ? 1 : distanceOf(this.#positions(operands, ids[at]));
+      // Extreme weights can overflow, and no order has a place for NaN.
+      scores[at] = scoring.finish(sums === null ? 0 : sums[at], ids[at], distance) || 0;
     }
+    return { ids, scores };
   }
 
-  /** The ID must be in use. */
-  matches(id: number): boolean {
-    return this.#scope.isVisible(id) && this.#test(this.#query, id);
-  }
-
-  #planOf(query: Query): Plan {
-    const { contents } = this.#scope;
-    this.#scope.charge(2 * SEEK_NS);
+  #planOf(query: Query, scoring: Scoring | null): Node {
+    const scope = this.#scope;
+    scope.charge(2 * SEEK_NS);
     switch (query.kind) {
       case "all":
-        return planOfRun(contents.all(), true);
-      case "term":
-        return planOfRun(contents.postings[query.field].withTerm(query.term, query.match), true);
-      case "range": {
-        const { field, min, max, excludesMin, excludesMax } = query;
-        return planOfRun(
-          contents.postings[field].between(min, max, excludesMin, excludesMax),
-          true,
-        );
+        return this.#ofAll((ids) => ({
+          ids,
+          scores: scoring && new Float64Array(ids.length).fill(1),
+        }));
+      case "word": {
+        const frequencies = scoring && this.frequencies;
+        return wordPlan(scope, query, { language: this.#language, scoring, frequencies });
       }
-      case "phrase": {
-        const postings = contents.postings[query.field];
-        return smallest(
-          query.words.map((word) => planOfRun(postings.withTerm(word, "exact"), false)),
-        );
-      }
-      case "and": {
-        const plans = query.operands.map((operand) => this.#planOf(operand));
-        if (plans.length === 0) return planOfRun(contents.all(), true);
-        return plans.length === 1 ? plans[0] : { ...smallest(plans), isExact: false };
-      }
-      case "or": {
-        const plans = query.operands.map((operand) => this.#planOf(operand));
-        return {
-          estimate: plans.reduce((sum, { estimate }) => sum + estimate, 0),
-          isExact: plans.every(({ isExact }) => isExact),
-          sources: () => plans.flatMap((plan) => plan.sources()),
-        };
-      }
-      case "not":
-        // The operand is planned only to collect its vector ranges.
-        this.#planOf(query.operand);
-        return planOfRun(contents.all(), false);
+      case "tag":
+        return tagPlan(scope, query);
+      case "range":
+        return rangePlan(scope, query);
+      case "circle":
+        return circlePlan(scope, query);
+      case "keys":
+        return this.#ofKeys(query.keys);
       case "missing":
-        return planOfRun(contents.all(), false);
+        return this.#ofAll((ids) =>
+          unscored(kept(ids, (id) => scope.valuesOf(id, query.field) === null)),
+        );
+      case "and":
+        return this.#intersection(
+          query.operands.map((operand) => this.#planOf(operand, scoring)),
+          query.proximity,
+        );
+      case "or":
+        return this.#union(query.operands.map((operand) => this.#planOf(operand, scoring)));
+      case "not": {
+        const plan = this.#planOf(query.operand, null);
+        return this.#ofAll((ids) => unscored(keptIn(ids, plan.run(ids).ids, false)));
+      }
+      case "optional": {
+        const plan = this.#planOf(query.operand, scoring);
+        return { ...plan, ...this.#ofAll((ids) => scored(ids, scoring ? [plan.run(ids)] : [])) };
+      }
+      case "weighted": {
+        const plan = this.#planOf(query.operand, scoring);
+        const run = (within: Uint32Array | null): Matches => {
+          const { ids, scores } = plan.run(within);
+          scope.chargeIds(2 * ids.length);
+          return { ids, scores: scores && scores.map((score) => score * query.weight) };
+        };
+        return { ...plan, run };
+      }
       case "vectorRange":
         break;
     }
-    return this.#planOfRange(query);
+    return this.#ofVectorRange(query);
   }
 
-  #planOfRange(range: VectorRange): Plan {
+  /** A plan that needs all candidates. It comes last in an intersection. */
+  #ofAll(run: (ids: Uint32Array) => Matches): Plan {
     const scope = this.#scope;
-    const { contents } = scope;
-    const name = `range ${this.ranges.push(range)}`;
-    const { size } = contents.vectors.get(range.field)!;
-    const asks = scope.mayAsk(range, size);
-    const isInUse = (id: number): boolean => contents.keyOf(id) !== null;
     return {
-      // The thread is preferred to other parts of the filter unless they have few matches.
-      estimate: size,
-      isExact: false,
-      sources: () => {
-        const near = asks ? scope.askWithin(name, range, range.radius) : null;
-        return [near?.filter(isInUse) ?? contents.all()];
+      estimate: Infinity,
+      run: (within) => {
+        const ids = within ?? scope.allIds();
+        scope.chargeIds(3 * ids.length);
+        return run(ids);
       },
     };
   }
 
-  #test(query: Query, id: number): boolean {
+  #intersection(operands: readonly Plan[], given: Proximity | undefined): Node {
     const scope = this.#scope;
-    switch (query.kind) {
-      case "all":
-        return true;
-      case "and":
-        return query.operands.every((operand) => this.#test(operand, id));
-      case "or":
-        return query.operands.some((operand) => this.#test(operand, id));
-      case "not":
-        return !this.#test(query.operand, id);
-      case "missing":
-        return scope.valuesOf(id, query.field) === null;
-      case "term":
-        return scope
-          .termsOf(id, query.field)
-          .some((term) => termMatches(term, query.term, query.match));
-      case "phrase":
-        return (scope.valuesOf(id, query.field) ?? []).some((text) => this.#has(text, query.words));
-      case "range":
-        return (scope.valuesOf(id, query.field) ?? []).some((text) => {
-          const number = Number(text);
-          const isAbove = query.excludesMin ? number > query.min : number >= query.min;
-          return isAbove && (query.excludesMax ? number < query.max : number <= query.max);
-        });
-      case "vectorRange":
-        break;
-    }
-    return (scope.distance(id, query) ?? NaN) <= query.radius;
+    const proximity = scope.contents.definition.options.includes("NOOFFSETS") ? undefined : given;
+    const bySize = [...operands.keys()].sort(
+      (one, other) => operands[one].estimate - operands[other].estimate || 0,
+    );
+    const run = (within: Uint32Array | null): Matches => {
+      const parts: Matches[] = [];
+      let ids = within;
+      for (const at of bySize) {
+        ({ ids } = parts[at] = operands[at].run(ids));
+        scope.chargeIds(ids.length);
+        if (ids.length === 0) return unscored(ids);
+      }
+      ids ??= scope.allIds();
+      if (proximity) ids = kept(ids, (id) => areClose(this.#positions(operands, id), proximity));
+      return scored(ids, parts);
+    };
+    return this.#node(operands, operands[bySize[0]]?.estimate ?? Infinity, run);
   }
 
-  #has(text: string, phrase: readonly string[]): boolean {
+  #union(operands: readonly Plan[]): Node {
+    const estimate = operands.reduce((sum, plan) => sum + plan.estimate, 0);
+    return this.#node(operands, estimate, (within) =>
+      this.#scope.union(
+        operands.map((plan) => plan.run(within)),
+        this.#scoring?.takesBest === true,
+      ),
+    );
+  }
+
+  #node(operands: readonly Plan[], estimate: number, run: Plan["run"]): Node {
+    const positions = (id: number): number[] =>
+      this.#positions(operands, id)
+        .flat()
+        .sort((one, other) => one - other);
+    return operands.some((plan) => plan.positions)
+      ? { estimate, run, operands, positions }
+      : { estimate, run };
+  }
+
+  /** Returns the positions of each operand that has a word in the document. */
+  #positions(operands: readonly Plan[], id: number): (readonly number[])[] {
+    const lists = operands
+      .map((plan) => plan.positions?.(id) ?? [])
+      .filter(({ length }) => length > 0);
+    // Comparing the lists takes a step per list for each position.
+    const count = lists.reduce((sum, { length }) => sum + length, 0);
+    this.#scope.charge((operands.length + count * lists.length) * POSITION_NS);
+    return lists;
+  }
+
+  #ofKeys(keys: readonly string[]): Plan {
     const scope = this.#scope;
-    scope.chargeText(text);
-    const words = wordsOf(text, scope.contents.stopWords);
-    return words.some((first, start) => {
-      if (first !== phrase[0]) return false;
-      scope.charge(10 * phrase.length);
-      return phrase.every((word, at) => words[start + at] === word);
-    });
+    scope.charge(keys.length * SEEK_NS);
+    const ids = scope.idsIn([keys.flatMap((key) => scope.contents.idOfKey(key) ?? [])]);
+    return { estimate: ids.length, run: (within) => unscored(within ? keptIn(ids, within) : ids) };
+  }
+
+  #ofVectorRange(range: VectorRange): Plan {
+    const scope = this.#scope;
+    const name = `range ${this.ranges.push(range)}`;
+    // The thread is preferred to other parts of the filter unless they have few matches.
+    const estimate = scope.contents.vectors.get(range.field)!.size;
+    const run = (within: Uint32Array | null): Matches => {
+      const asks = scope.mayAsk(range, Math.min(estimate, within?.length ?? estimate));
+      const near = asks ? scope.askWithin(name, range, range.radius) : null;
+      const candidates = near && within ? keptIn(near, within) : (near ?? within ?? scope.allIds());
+      return unscored(kept(candidates, (id) => (scope.distance(id, range) ?? NaN) <= range.radius));
+    };
+    return { estimate, run };
   }
 }
 
-function planOfRun(run: IdRun, isExact: boolean): Plan {
-  return { estimate: run.end - run.start, isExact, sources: () => [run] };
-}
-
-function smallest(plans: readonly Plan[]): Plan {
-  return plans.reduce((best, plan) => (plan.estimate < best.estimate ? plan : best));
+function unscored(ids: Uint32Array): Matches {
+  return { ids, scores: null };
 }

@@ -4,12 +4,19 @@
  *   | key length u32 | deadline f64 | key | field values as JSON |
  */
 import { OrderedMaps, type OrderedMap } from "@ferrite/storage";
+import { scoreAt } from "../../engine/commands/geo/cells.ts";
 import { byteString, writeByteString } from "../../engine/resp/byte-strings.ts";
-import type { IndexDefinition } from "../../engine/search/index-definition.ts";
-import { stopWordsOf } from "../../engine/search/terms.ts";
-import { InvalidDocument, type Document, type FieldValues } from "./document-reader.ts";
+import type { IndexDefinition, IndexField } from "../../engine/search/index-definition.ts";
+import { tagsOf } from "../../engine/search/terms.ts";
+import {
+  InvalidDocument,
+  parsePosition,
+  type Document,
+  type FieldValues,
+} from "./document-reader.ts";
+import { DocumentWords } from "./document-words.ts";
 import { FieldVectors, type VectorPorts } from "./field-vectors.ts";
-import { idKey, Postings, termsOf, type IdRun } from "./postings.ts";
+import { idAt, idKey, Postings, type IdRun } from "./postings.ts";
 
 const RECORD_HEAD_BYTES = 12;
 const LEAF_BYTES = 1000;
@@ -22,21 +29,29 @@ export interface DocumentRecord {
 
 export class IndexContents {
   readonly definition: IndexDefinition;
-  readonly stopWords: ReadonlySet<string>;
-  /** Indexed by field position. */
+  readonly text: DocumentWords;
+  /** The tags, numbers and positions, by field position. */
   readonly postings: readonly Postings[];
   readonly vectors: ReadonlyMap<number, FieldVectors>;
-  lastFailure: { readonly key: string; readonly reason: string } | null = null;
+  lastFailure: { readonly key: string; readonly error: InvalidDocument } | null = null;
+  /** The factor of each document's score, by ID. It is NaN for an ID that is not in use. */
+  factors: Float32Array = new Float32Array(0);
+  /** See `WordCounts`. */
+  lengths: Uint32Array = new Uint32Array(0);
+  frequencyMaxima: Uint32Array = new Uint32Array(0);
+  totalLength = 0;
   readonly #maps = new OrderedMaps();
   readonly #ids: OrderedMap = this.#maps.newMap({ element: "pair", leafBytesMax: LEAF_BYTES });
   readonly #records: OrderedMap = this.#maps.newMap({ element: "pair", leafBytesMax: LEAF_BYTES });
   readonly #failed: OrderedMap = this.#maps.newMap({ element: "key", leafBytesMax: LEAF_BYTES });
+  readonly words: Postings = new Postings(this.#maps, "pair");
+  readonly stems: Postings = new Postings(this.#maps, "pair");
   readonly #deadlines = new Postings(this.#maps);
   readonly #freeIds: number[] = [];
 
   constructor(definition: IndexDefinition, ports: VectorPorts) {
     this.definition = definition;
-    this.stopWords = stopWordsOf(definition);
+    this.text = new DocumentWords(definition);
     this.postings = definition.fields.map(() => new Postings(this.#maps));
     this.vectors = new Map(
       definition.fields.flatMap((field, position) =>
@@ -55,11 +70,35 @@ export class IndexContents {
 
   /** Excludes the memory of the vector thread. */
   get usedBytes(): number {
-    return this.#maps.dataBytes;
+    return this.#maps.dataBytes + 3 * this.factors.byteLength;
   }
 
-  all(): IdRun {
-    return { map: this.#records, start: 0, end: this.documentCount };
+  get postingCount(): number {
+    return this.postings.reduce((sum, { size }) => sum + size, this.words.size + this.stems.size);
+  }
+
+  allIds(): Uint32Array {
+    const { factors } = this;
+    const ids = new Uint32Array(this.documentCount);
+    for (let id = 0, count = 0; count < ids.length; id++) {
+      if (!Number.isNaN(factors[id])) ids[count++] = id;
+    }
+    return ids;
+  }
+
+  isInUse(id: number): boolean {
+    return id < this.factors.length && !Number.isNaN(this.factors[id]);
+  }
+
+  /** Visits the documents in key order for as long as `visit` returns true. It must not use any map of the index. */
+  walkByKey(visit: (id: number) => boolean): void {
+    let entry = this.#ids.at(0);
+    while (entry !== null && visit(idAt(entry.buffer, entry.valueStart))) entry = this.#ids.next();
+  }
+
+  idOfKey(key: string): number | null {
+    const entry = this.#ids.get(key);
+    return entry && idAt(entry.buffer, entry.valueStart);
   }
 
   /** The documents of which the key or a field may have expired. */
@@ -89,18 +128,21 @@ export class IndexContents {
     const isInvalid = read instanceof InvalidDocument;
     if (isInvalid) {
       this.#failed.set(key);
-      this.lastFailure = { key, reason: read.message };
+      this.lastFailure = { key, error: read };
     } else this.#failed.delete(key);
     const after = isInvalid ? null : read;
-    const known = this.#ids.get(key);
+    const known = this.idOfKey(key);
     if (known === null && after === null) return;
-    const id = known?.buffer.readUInt32BE(known.valueStart) ?? this.#newId(key);
+    const id = known ?? this.#newId(key);
     this.#updateFields(id, known === null ? null : this.recordOf(id), after);
+    this.factors[id] = after?.factor ?? NaN;
     if (after !== null) return this.#records.set(idKey(id), encodeRecord(key, after));
     this.#records.delete(idKey(id));
     this.#ids.delete(key);
-    if (this.documentCount === 0) this.#freeIds.length = 0;
-    else this.#freeIds.push(id);
+    this.#freeIds.push(id);
+    if (this.documentCount > 0) return;
+    this.#freeIds.length = 0;
+    this.#resize(0);
   }
 
   close(): void {
@@ -111,11 +153,24 @@ export class IndexContents {
   #newId(key: string): number {
     const id = this.#freeIds.pop() ?? this.documentCount;
     this.#ids.set(key, Buffer.from(idKey(id), "latin1"));
+    if (id === this.factors.length) this.#resize(id + (id >>> 2) + 16);
     return id;
+  }
+
+  #resize(length: number): void {
+    const { factors, lengths, frequencyMaxima } = this;
+    this.factors = new Float32Array(length).fill(NaN);
+    this.lengths = new Uint32Array(length);
+    this.frequencyMaxima = new Uint32Array(length);
+    if (length === 0) return;
+    this.factors.set(factors);
+    this.lengths.set(lengths);
+    this.frequencyMaxima.set(frequencyMaxima);
   }
 
   #updateFields(id: number, before: DocumentRecord | null, after: Document | null): void {
     this.#deadlines.update(id, deadlinesOf(before), deadlinesOf(after));
+    let isTextChanged = false;
     for (const [position, field] of this.definition.fields.entries()) {
       if (field.type === "VECTOR") {
         this.vectors.get(position)!.update(id, after?.vectors.get(position));
@@ -124,13 +179,27 @@ export class IndexContents {
       const old = before?.values[position] ?? [];
       const now = after?.values[position] ?? [];
       const isSame = old.length === now.length && old.every((value, at) => value === now[at]);
-      if (isSame || !field.isIndexed) continue;
-      const [oldTerms, newTerms] = [old, now].map((values) =>
-        field.type === "NUMERIC" ? values.map(Number) : termsOf(field, values, this.stopWords),
-      );
-      this.postings[position].update(id, oldTerms, newTerms);
+      if (isSame) continue;
+      if (field.type === "TEXT") isTextChanged = true;
+      else this.postings[position].update(id, termsOf(field, old), termsOf(field, now));
     }
+    if (!isTextChanged) return;
+    const [old, now] = [before, after].map((document) => this.text.count(document?.values ?? []));
+    this.words.updatePairs(id, old.words, now.words);
+    this.stems.updatePairs(id, old.stems, now.stems);
+    this.totalLength += now.length - old.length;
+    this.lengths[id] = now.length;
+    this.frequencyMaxima[id] = now.frequencyMax;
   }
+}
+
+/** Returns the terms under which the values of a TAG, NUMERIC or GEO field are indexed. */
+export function termsOf(field: IndexField, values: readonly string[]): (string | number)[] {
+  if (!field.isIndexed) return [];
+  if (field.type === "TAG") return values.flatMap((value) => tagsOf(value, field));
+  return values.map((value) =>
+    field.type === "GEO" ? scoreAt(parsePosition(value)!) : Number(value),
+  );
 }
 
 function deadlinesOf(document: { readonly deadlineMs: number } | null): number[] {

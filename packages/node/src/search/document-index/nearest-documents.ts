@@ -7,6 +7,7 @@ import type { NearestQuery } from "../../engine/search/query.ts";
 import { leadsClearly } from "../../engine/vectors/rough-order.ts";
 import { BestMatches, type Match } from "./best-matches.ts";
 import type { FilterPlan } from "./filter-plan.ts";
+import { kept, seek } from "./id-sets.ts";
 import type { SearchScope } from "./search-scope.ts";
 
 /** The graph search keeps at least this many candidates, as VSIM does. A lower EF_RUNTIME would only lose recall. */
@@ -27,11 +28,20 @@ export function nearestDocuments(
   const found = scope.mayAsk(query, filter.estimate) ? fromThread(scope, filter, query) : null;
   if (found !== null) return found;
   const best = new BestMatches(scope, query.count);
-  filter.forEach((id) => {
+  for (const id of filter.run().ids) {
     const distance = scope.distance(id, query);
     if (distance !== null) best.offer(id, distance);
-  });
+  }
   return best.sorted();
+}
+
+/** Returns the candidates that match the filter. The thread may name documents that were deleted meanwhile. */
+function matching(
+  scope: SearchScope,
+  filter: FilterPlan,
+  ...lists: readonly ArrayLike<number>[]
+): Uint32Array {
+  return filter.run(kept(scope.idsIn(lists), (id) => scope.contents.isInUse(id))).ids;
 }
 
 /** Returns null if all matches have to be compared. */
@@ -48,9 +58,14 @@ function fromThread(
   const rivals = scope.askWithin("rivals", query, bound);
   if (rivals === null) return null;
   const best = new BestMatches(scope, query.count);
-  for (const id of scope.idsIn([rivals, near.map((match) => match.id)])) {
+  for (const id of matching(
+    scope,
+    filter,
+    rivals,
+    near.map(({ id }) => id),
+  )) {
     const distance = scope.distance(id, query);
-    if (distance !== null && distance <= bound && filter.matches(id)) best.offer(id, distance);
+    if (distance !== null && distance <= bound) best.offer(id, distance);
   }
   return best.sorted();
 }
@@ -68,14 +83,18 @@ function fromGraph(
   let explored = EXPLORED_MIN;
   while (explored < Math.max(needed, given) && explored <= EXPLORED_MAX) explored *= 2;
   for (; explored <= EXPLORED_MAX; explored *= EXPLORED_GROWTH) {
-    const question = { kind: "nearest", query: query.vector, count: explored } as const;
+    const question = {
+      kind: "nearest",
+      query: Float32Array.from(query.vector),
+      count: explored,
+    } as const;
     const { candidates } = scope.ask(`nearest ${explored}`, query, question);
     if (candidates === null) return null;
     const best = new BestMatches(scope, query.count);
+    const passed = matching(scope, filter, candidates.found, candidates.others);
     const offer = (id: number): number | null => {
-      const distance = scope.distance(id, query);
-      if (distance === null || !filter.matches(id)) return null;
-      best.offer(id, distance);
+      const distance = passed[seek(passed, id)] === id ? scope.distance(id, query) : null;
+      if (distance !== null) best.offer(id, distance);
       return distance;
     };
     const scores: number[] = [];

@@ -1,11 +1,13 @@
 /**
- * For one field, the documents that have each term or number. A posting is one key of an ordered map:
+ * The documents that have each term or number. A posting is one key of an ordered map:
  *
  *   | term, with the bytes 0 and 1 escaped | 0 | document ID u32 |      | number, 8 bytes in its order | document ID u32 |
  *
- * So a term, a prefix and a numeric range are each one run of keys, whose length follows from two ranks.
+ * So a term, a prefix and a numeric range are each one run of keys, whose length follows from two ranks. The postings of words also
+ * have a value (document-words.ts).
  */
 import {
+  readScore,
   SCORE_BYTES,
   writeScore,
   type MapEntry,
@@ -13,24 +15,24 @@ import {
   type OrderedMaps,
 } from "@ferrite/storage";
 import { byteString } from "../../engine/resp/byte-strings.ts";
-import type { IndexField } from "../../engine/search/index-definition.ts";
-import type { TermMatch } from "../../engine/search/query.ts";
-import { tagsOf, wordsOf } from "../../engine/search/terms.ts";
 
 const ID_BYTES = 4;
 const BEHIND_EVERY_ID = "\u00ff".repeat(ID_BYTES + 1);
 const LEAF_BYTES = 1000;
-/** After this many postings of a term that does not match, a seek is cheaper than walking on. */
+/** After this many postings of one term, a seek to the next term is cheaper than walking on. */
 const WALKED_POSTINGS_MAX = 16;
 const NUMBER = Buffer.alloc(SCORE_BYTES);
 
-/** Keys of a map that end with a document ID. */
+/** A range of ranks in a map whose keys end with a document ID. */
 export interface IdRun {
   readonly map: OrderedMap;
   readonly start: number;
   readonly end: number;
-  /** Selects the terms whose postings count. */
-  readonly accepts?: (term: string) => boolean;
+}
+
+/** The postings of one term. Their IDs ascend. */
+export interface TermRun extends IdRun {
+  readonly term: string;
 }
 
 export function idKey(id: number): string {
@@ -38,30 +40,32 @@ export function idKey(id: number): string {
 }
 
 export function idOf({ buffer, keyEnd }: MapEntry): number {
-  return buffer.readUInt32BE(keyEnd - ID_BYTES);
+  return idAt(buffer, keyEnd - ID_BYTES);
 }
 
-export function termsOf(
-  field: IndexField,
-  values: readonly string[],
-  stopWords: ReadonlySet<string>,
-): string[] {
-  if (field.type === "TAG") return values.flatMap((value) => tagsOf(value, field));
-  const indexesEmpty = field.type === "TEXT" && field.indexesEmpty;
-  return values.flatMap((value) => (value === "" && indexesEmpty ? "" : wordsOf(value, stopWords)));
+export function idAt(buffer: Uint8Array, at: number): number {
+  return (
+    ((buffer[at] << 24) | (buffer[at + 1] << 16) | (buffer[at + 2] << 8) | buffer[at + 3]) >>> 0
+  );
 }
 
-export function termMatches(term: string, wanted: string, match: TermMatch): boolean {
-  if (match === "exact") return term === wanted;
-  if (match === "infix") return term.includes(wanted);
-  return match === "prefix" ? term.startsWith(wanted) : term.endsWith(wanted);
+export function numberOfPosting({ buffer, keyStart }: MapEntry): number {
+  return readScore(buffer, keyStart);
+}
+
+export function postingOf({ map, term }: TermRun, id: number): MapEntry | null {
+  return map.get(prefixOf(term) + idKey(id));
 }
 
 export class Postings {
   readonly #map: OrderedMap;
 
-  constructor(maps: OrderedMaps) {
-    this.#map = maps.newMap({ element: "key", leafBytesMax: LEAF_BYTES });
+  constructor(maps: OrderedMaps, element: "key" | "pair" = "key") {
+    this.#map = maps.newMap({ element, leafBytesMax: LEAF_BYTES });
+  }
+
+  get size(): number {
+    return this.#map.size;
   }
 
   /** Replaces the terms or numbers of a document. */
@@ -78,6 +82,22 @@ export class Postings {
     for (const term of added) this.#map.set(prefixOf(term) + suffix);
   }
 
+  /** Like `update`, for terms with values, which are byte strings. */
+  updatePairs(
+    id: number,
+    before: ReadonlyMap<string, string>,
+    after: ReadonlyMap<string, string>,
+  ): void {
+    const suffix = idKey(id);
+    for (const term of before.keys()) {
+      if (!after.has(term)) this.#map.delete(prefixOf(term) + suffix);
+    }
+    for (const [term, value] of after) {
+      if (before.get(term) === value) continue;
+      this.#map.set(prefixOf(term) + suffix, Buffer.from(value, "latin1"));
+    }
+  }
+
   between(min: number, max: number, excludesMin = false, excludesMax = false): IdRun {
     return this.#run(
       prefixOf(min) + (excludesMin ? BEHIND_EVERY_ID : ""),
@@ -85,13 +105,14 @@ export class Postings {
     );
   }
 
-  withTerm(wanted: string, match: TermMatch): IdRun {
+  withTerm(term: string): TermRun {
+    return { ...this.#run(prefixOf(term), prefixOf(term) + BEHIND_EVERY_ID), term };
+  }
+
+  /** The postings of all terms that start with `text`. */
+  withPrefix(text: string): IdRun {
     const map = this.#map;
-    if (match === "exact") return this.#run(prefixOf(wanted), prefixOf(wanted) + BEHIND_EVERY_ID);
-    if (match !== "prefix") {
-      return { map, start: 0, end: map.size, accepts: (term) => termMatches(term, wanted, match) };
-    }
-    const prefix = escaped(wanted);
+    const prefix = escaped(text);
     let last = prefix.length - 1;
     while (last >= 0 && prefix.charCodeAt(last) === 0xff) last--;
     if (last < 0) return { map, start: map.rank(prefix), end: map.size };
@@ -108,31 +129,23 @@ export class Postings {
   }
 }
 
-/** Visits the IDs of a run. `step` is called for every key that is read, with the bytes that are compared. */
-export function visitRun(
-  { map, start, end, accepts }: IdRun,
-  visit: (id: number) => void,
-  step: (bytes: number) => void,
-): void {
-  let rejected = "";
-  let rejectedCount = 0;
+/** Returns the runs of the accepted terms, in their order. `accepts` must not use any map of the index. */
+export function termsIn({ map, start, end }: IdRun, accepts: (term: string) => boolean): TermRun[] {
+  const runs: TermRun[] = [];
+  const prefixAt = ({ buffer, keyStart, keyEnd }: MapEntry): string =>
+    byteString(buffer, keyStart, keyEnd - ID_BYTES);
   let entry = map.at(start);
   for (let rank = start; rank < end && entry !== null;) {
-    const prefix =
-      accepts === undefined
-        ? ""
-        : byteString(entry.buffer, entry.keyStart, entry.keyEnd - ID_BYTES);
-    step(prefix.length);
-    if (accepts === undefined || accepts(unescaped(prefix.slice(0, -1)))) visit(idOf(entry));
-    else if (prefix !== rejected) [rejected, rejectedCount] = [prefix, 1];
-    else if (++rejectedCount >= WALKED_POSTINGS_MAX) {
-      rank = map.rank(prefix + BEHIND_EVERY_ID);
-      entry = map.at(rank);
-      continue;
-    }
-    rank++;
-    entry = map.next();
+    const first = rank;
+    const prefix = prefixAt(entry);
+    do {
+      if (++rank - first < WALKED_POSTINGS_MAX) entry = map.next();
+      else entry = map.at((rank = map.rank(prefix + BEHIND_EVERY_ID)));
+    } while (entry !== null && prefixAt(entry) === prefix);
+    const term = unescaped(prefix.slice(0, -1));
+    if (accepts(term)) runs.push({ map, start: first, end: rank, term });
   }
+  return runs;
 }
 
 function prefixOf(term: string | number): string {

@@ -2,17 +2,25 @@
  * The context of one run of a search: the documents that are unexpired and readable, the work budget, and the vector
  * thread's replies.
  */
+import type { MapEntry } from "@ferrite/storage";
 import { SEEK_NS, WALK_NS } from "../../engine/commands/costs.ts";
 import type { SearchContext } from "../../engine/commands/views/document-search-view.ts";
-import type { VectorQuery } from "../../engine/search/query.ts";
+import type { TermMatch, VectorQuery } from "../../engine/search/query.ts";
 import { InvalidDocument, type DocumentReader, type FieldValues } from "./document-reader.ts";
-import { lengthOf, type Candidates, type ThreadQuestion } from "./field-vectors.ts";
-import type { IndexContents } from "./index-contents.ts";
-import { termsOf, visitRun, type IdRun } from "./postings.ts";
+import { hasAngle, lengthOf, type Candidates, type ThreadQuestion } from "./field-vectors.ts";
+import { distinct, kept, scored, unionOf, type Matches } from "./id-sets.ts";
+import { termsOf, type IndexContents } from "./index-contents.ts";
+import { idOf, type IdRun } from "./postings.ts";
+import { patternOf, type TermPattern } from "./term-patterns.ts";
 
 /** Cost per byte of text that is decoded or split into words. */
 const TEXT_NS = 40;
 const DIMENSION_NS = 3;
+/** Cost per ID of one pass over a set. */
+const ID_NS = 20;
+/** Looking up a document's key takes as long as walking this many keys in their order. */
+const KEYS_PER_LOOKUP = 32;
+const KEY_BYTES = 64;
 /** Work is charged in steps of this size, because a charge costs more than reading a posting. */
 const CHARGE_STEP_NS = 100_000;
 
@@ -42,6 +50,8 @@ export interface ScopeParts {
   readonly replies: Map<string, ThreadReply> | null;
 }
 
+type Word = readonly [word: string, field: number, position: number];
+
 export class SearchScope {
   readonly contents: IndexContents;
   readonly #parts: ScopeParts;
@@ -50,7 +60,9 @@ export class SearchScope {
   readonly #queryLengths = new Map<VectorQuery, number>();
   #unchargedNs = 0;
   /** The document that was read last, since a query usually tests it several times. */
-  #last: { readonly id: number; values: FieldValues; readonly terms: string[][] } | null = null;
+  #last: { readonly id: number; readonly values: FieldValues; words?: readonly Word[] } | null =
+    null;
+  #allIds: Uint32Array | null = null;
 
   constructor(parts: ScopeParts) {
     const { contents, context, reader } = parts;
@@ -70,40 +82,94 @@ export class SearchScope {
     this.#unchargedNs = 0;
   }
 
-  /** Returns the IDs in ascending order, without duplicates. */
-  idsIn(sources: readonly (IdRun | Iterable<number>)[]): Uint32Array {
-    let ids = new Uint32Array(16);
+  /** Charges for passes over this many IDs, and for their memory. */
+  chargeIds(count: number): void {
+    this.charge(count * ID_NS, count < 1000 ? 0 : count * 4);
+  }
+
+  /** Returns the IDs in ascending order, without duplicates. `accepts` selects among the postings of runs. */
+  idsIn(
+    sources: readonly (IdRun | ArrayLike<number>)[],
+    accepts?: (entry: MapEntry) => boolean,
+  ): Uint32Array {
+    const most = sources.reduce(
+      (sum, one) => sum + ("start" in one ? one.end - one.start : one.length),
+      0,
+    );
+    this.charge(most * 2 * WALK_NS, most * 8);
+    const ids = new Uint32Array(most);
     let count = 0;
-    const add = (id: number): void => {
-      if (count === ids.length) {
-        this.charge(0, 2 * ids.byteLength);
-        const longer = new Uint32Array(2 * count);
-        longer.set(ids);
-        ids = longer;
-      }
-      ids[count++] = id;
-    };
-    const step = (bytes: number): void => this.charge(2 * WALK_NS + bytes * 2 * TEXT_NS);
     for (const source of sources) {
-      if (Symbol.iterator in source) for (const id of source) add(id);
-      else visitRun(source, add, step);
+      if (!("start" in source)) {
+        ids.set(source, count);
+        count += source.length;
+        continue;
+      }
+      const { map, start, end } = source;
+      for (let rank = start; rank < end; rank++) {
+        const entry = (rank === start ? map.at(start) : map.next())!;
+        if (accepts === undefined || accepts(entry)) ids[count++] = idOf(entry);
+      }
     }
-    const sorted = ids.subarray(0, count).sort();
-    let unique = 0;
-    for (const id of sorted) if (unique === 0 || id !== sorted[unique - 1]) sorted[unique++] = id;
-    return sorted.subarray(0, unique);
+    return distinct(ids.subarray(0, count));
   }
 
-  /** False for a document that has expired, or that the user may not read. */
-  isVisible(id: number): boolean {
+  allIds(): Uint32Array {
+    if (this.#allIds === null) this.chargeIds(this.contents.factors.length);
+    return (this.#allIds ??= this.contents.allIds());
+  }
+
+  union(parts: readonly Matches[], takesBest: boolean): Matches {
+    const found = parts.filter(({ ids }) => ids.length > 0);
+    if (found.length === 1) return found[0];
+    const count = found.reduce((sum, { ids }) => sum + ids.length, 0);
+    this.chargeIds(count * (2 + Math.ceil(Math.log2(found.length + 1))));
+    return scored(unionOf(found.map(({ ids }) => ids)), found, takesBest);
+  }
+
+  /** Returns the `count` IDs with the smallest keys, in that order. */
+  inKeyOrder(ids: Uint32Array, count: number): readonly number[] {
+    const { documentCount, factors } = this.contents;
+    const stepsMax = Math.min(KEYS_PER_LOOKUP * ids.length, documentCount);
+    // If the matches are spread evenly, walking all keys finds the first ones soon.
+    if ((count * documentCount) / ids.length <= stepsMax) {
+      this.charge(ids.length * ID_NS, factors.length + 8 * count);
+      const isWanted = new Uint8Array(factors.length);
+      for (let at = 0; at < ids.length; at++) isWanted[ids[at]] = 1;
+      const first: number[] = [];
+      let steps = 0;
+      this.contents.walkByKey((id) => {
+        if (isWanted[id] === 1) first.push(id);
+        return first.length < count && ++steps < stepsMax;
+      });
+      this.charge(steps * WALK_NS);
+      if (first.length === count) return first;
+    }
+    this.charge(ids.length * SEEK_NS, ids.length * KEY_BYTES);
+    const keyed = Array.from(ids, (id) => ({ id, key: this.keyOf(id) }));
+    keyed.sort((one, other) => (one.key < other.key ? -1 : 1));
+    return keyed.slice(0, count).map(({ id }) => id);
+  }
+
+  /** Leaves out the documents that have expired, or that the user may not read. */
+  visible(ids: Uint32Array): Uint32Array {
     const { mayRead } = this.#parts;
-    if (this.#due.size > 0 && this.#due.get(id) === null) return false;
-    return mayRead === null || mayRead(this.keyOf(id));
+    if (mayRead === null && this.#due.size === 0) return ids;
+    this.chargeIds(2 * ids.length);
+    return kept(ids, (id) => this.#due.get(id) !== null && (mayRead?.(this.keyOf(id)) ?? true));
   }
 
-  /** Whether a field may have expired, so that postings can be out of date. */
-  hasOutdatedPostings(id: number): boolean {
-    return this.#due.size > 0 && this.#due.has(id);
+  get hasExpiredDocuments(): boolean {
+    return this.#due.size > 0;
+  }
+
+  /** Whether the field has expired, although its postings still exist. */
+  hasExpired(id: number, field: number): boolean {
+    return this.#due.size > 0 && this.#due.has(id) && (this.#due.get(id)?.[field] ?? null) === null;
+  }
+
+  patternOf(text: string, match: TermMatch): TermPattern {
+    return patternOf(text, match, (workNs) => this.charge(workNs));
   }
 
   keyOf(id: number): string {
@@ -116,27 +182,34 @@ export class SearchScope {
     if (this.#last?.id !== id) {
       const { values, sizeBytes } = this.contents.recordOf(id);
       this.charge(2 * SEEK_NS + sizeBytes * DIMENSION_NS);
-      this.#last = { id, values: this.#due.get(id) ?? values, terms: [] };
+      this.#last = { id, values: this.#due.get(id) ?? values };
     }
     const values = this.#last.values[field];
     this.charge(WALK_NS * (1 + (values?.length ?? 0)));
     return values;
   }
 
-  /** The tags or words of a field. */
-  termsOf(id: number, field: number): readonly string[] {
+  /** Returns the tags or numbers under which a field is indexed. */
+  termsOf(id: number, field: number): readonly (string | number)[] {
     const values = this.valuesOf(id, field) ?? [];
-    const { terms } = this.#last!;
-    if (terms[field] === undefined) {
-      for (const value of values) this.chargeText(value);
-      terms[field] = termsOf(
-        this.contents.definition.fields[field],
-        values,
-        this.contents.stopWords,
-      );
+    for (const value of values) this.chargeText(value);
+    return termsOf(this.contents.definition.fields[field], values);
+  }
+
+  /** Returns the positions of the wanted words in the document's TEXT fields. */
+  positionsOf(id: number, isWanted: (word: string, field: number) => boolean): number[] {
+    const { text } = this.contents;
+    const texts = text.fields.flatMap((field) => this.valuesOf(id, field) ?? []);
+    if (texts.length === 0) return [];
+    const last = this.#last!;
+    if (last.words === undefined) {
+      for (const value of texts) this.chargeText(value);
+      const words: Word[] = [];
+      text.forEach(last.values, (...word) => words.push(word));
+      last.words = words;
     }
-    this.charge(terms[field].length * TEXT_NS);
-    return terms[field];
+    this.charge(last.words.length * WALK_NS);
+    return last.words.filter(([word, field]) => isWanted(word, field)).map((word) => word[2]);
   }
 
   chargeText(text: string): void {
@@ -151,19 +224,18 @@ export class SearchScope {
 
   /** Null: the document has no such vector. */
   distance(id: number, query: VectorQuery): number | null {
-    if (this.hasOutdatedPostings(id) && (this.#due.get(id)?.[query.field] ?? null) === null) {
-      return null;
-    }
-    this.charge(SEEK_NS + query.vector.length * DIMENSION_NS);
+    if (this.hasExpired(id, query.field)) return null;
     const vectors = this.contents.vectors.get(query.field)!;
-    return vectors.distance(id, query.vector, this.queryLength(query));
+    const stored = vectors.of(id);
+    this.charge(SEEK_NS + (stored?.byteLength ?? 0) * (DIMENSION_NS / 4));
+    return stored && vectors.distance(stored, query.vector, this.queryLength(query));
   }
 
   /** Whether the thread can help to search among this many documents. */
   mayAsk(query: VectorQuery, count: number): boolean {
     const vectors = this.contents.vectors.get(query.field)!;
     const hasThread = this.#parts.replies !== null && vectors.isInThread;
-    return hasThread && !vectors.isFew(count) && this.queryLength(query) > 0;
+    return hasThread && !vectors.isFew(count) && hasAngle(this.queryLength(query));
   }
 
   /** The reply that an earlier run has asked for under this name. Otherwise it asks, and throws `AwaitedReply`. */
@@ -181,7 +253,11 @@ export class SearchScope {
   askWithin(name: string, query: VectorQuery, distance: number): Uint32Array | null {
     const vectors = this.contents.vectors.get(query.field)!;
     const similarityMin = vectors.cosineMin(distance, this.queryLength(query));
-    const asked = { kind: "within", query: query.vector, similarityMin } as const;
+    const asked = {
+      kind: "within",
+      query: Float32Array.from(query.vector),
+      similarityMin,
+    } as const;
     const { question, candidates } = this.ask(name, query, asked);
     if (candidates === null || !(question.similarityMin! <= similarityMin)) return null;
     return this.idsIn([candidates.found, candidates.others]);

@@ -156,16 +156,20 @@ export class AccessControl {
     return user.isUnrestricted || user.mayRun(this.#parts.catalogue.idOf(command));
   }
 
-  /** See SearchReader. A key counts as an argument that FT.SEARCH reads, so one selector must allow the command and the key. */
-  searchableKeys(client: AccessSubject, index: string): ((key: string) => boolean) | null {
+  /** See SearchReader. A key counts as an argument that the command reads, so one selector must allow the command and the key. */
+  searchableKeys(
+    client: AccessSubject,
+    command: string,
+    index: string,
+  ): ((key: string) => boolean) | null {
     const user = client.access.userIn(this.#parts.state.users());
-    return user === null ? () => false : this.searchableKeysOf(user, index);
+    return user === null ? () => false : this.searchableKeysOf(user, command, index);
   }
 
-  searchableKeysOf(user: User, index: string): ((key: string) => boolean) | null {
+  searchableKeysOf(user: User, command: string, index: string): ((key: string) => boolean) | null {
     if (user.isUnrestricted) return null;
     const request = newAccessRequest();
-    request.commandId = this.#parts.catalogue.find("ft.search")!.id;
+    request.commandId = this.#parts.catalogue.find(command)!.id;
     request.databases = 1;
     request.keyCount = 1;
     request.firstArgumentEnd = request.keyStarts[0] = index.length;

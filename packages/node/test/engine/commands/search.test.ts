@@ -69,7 +69,7 @@ describe("FT.CREATE", () => {
     ["SCORE 2 SCHEMA a TAG", "between 0 and 1"],
     ["ON HASH NOHL", "No schema found"],
     ["ON HASH SCHEMA", "at least one field"],
-    ["SCHEMA a GEO", "field type 'GEO' is not supported"],
+    ["SCHEMA a GEOSHAPE", "field type 'GEOSHAPE' is not supported"],
     ["SCHEMA a TEXT PHONETIC dm:en", "PHONETIC is not supported"],
     ["SCHEMA a TAG SEPARATOR ab", "single character"],
     ["SCHEMA a TAG b AS a TEXT", "Duplicate field in schema - 'a'"],
@@ -236,9 +236,13 @@ describe("FT.SEARCH on hashes", () => {
   });
 
   it.each([
-    ["WITHSCORES", "FT.SEARCH WITHSCORES is not supported"],
+    ["EXPLAINSCORE", "FT.SEARCH EXPLAINSCORE is not supported"],
     ["HIGHLIGHT", "FT.SEARCH HIGHLIGHT is not supported"],
-    ["DIALECT 1", "DIALECT 1 is not supported"],
+    ["DIALECT 5", "DIALECT must be between 1 and 4"],
+    ["SCORER nosuch", "No such scorer 'NOSUCH'"],
+    ["LANGUAGE klingon", "No such language 'klingon'"],
+    ["FILTER n 1 x", "FILTER needs a number"],
+    ["INFIELDS 1 g", "Expected a TEXT field"],
     ["NOSUCH", "Unknown argument 'NOSUCH'"],
     ["SORTBY other", "Property 'other' not loaded nor in schema"],
     ["SORTBY v", "SORTBY a VECTOR field is not supported"],

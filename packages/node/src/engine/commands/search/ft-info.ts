@@ -82,10 +82,11 @@ function mergeInfo(context: KeyContext, given: readonly unknown[]): void {
   const parts = checkedParts<InfoPart>(context, given, (part) =>
     [part.documentCount, part.failureCount, part.builtShare, part.usedBytes].every(Number.isFinite),
   );
-  const sum = (name: "documentCount" | "failureCount" | "usedBytes"): number =>
-    parts.reduce((total, part) => total + part[name], 0);
+  const sum = (name: "documentCount" | "postingCount" | "failureCount" | "usedBytes"): number =>
+    parts.reduce((total, part) => total + (part[name] || 0), 0);
   const facts = {
     documentCount: sum("documentCount"),
+    postingCount: sum("postingCount"),
     failureCount: sum("failureCount"),
     usedBytes: sum("usedBytes"),
     builtShare: Math.min(...parts.map(({ builtShare }) => builtShare)),
@@ -123,7 +124,7 @@ function attributeOf(field: IndexField): Pairs {
   const head = { identifier: field.identifier, attribute: field.name, type: field.type };
   if (field.type === "TEXT") return { ...head, WEIGHT: { double: field.weight } };
   if (field.type === "TAG") return { ...head, SEPARATOR: field.separator };
-  if (field.type === "NUMERIC") return head;
+  if (field.type !== "VECTOR") return head;
   const tuning = Object.entries(field.tuning).map(([name, value]): [string, Part] => [
     name === "m" ? "M" : name,
     name === "epsilon" ? { double: value } : value,

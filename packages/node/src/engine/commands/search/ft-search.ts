@@ -1,28 +1,22 @@
-import { SearchError } from "../../search/errors.ts";
 import type { IndexDefinition } from "../../search/index-definition.ts";
-import type { SearchRequest } from "../../search/query.ts";
 import { parseSearch, type ParsedSearch } from "../../search/search-parser.ts";
-import { QUERY_BYTES_MAX } from "../../search/query-scanner.ts";
 import { arg, block, multiple, oneOf, optional, word } from "../builders.ts";
 import type { CommandArgument, KeyContext, ReadCommand } from "../command.ts";
-import { READ_NS } from "../costs.ts";
-import type { SearchResult } from "../views/document-search-view.ts";
 import { ResultWriter } from "./result-writer.ts";
 import {
-  argumentBytes,
   argumentsFrom,
+  chargeQuery,
   documentsOf,
   INDEX_ARGUMENT,
   namedIndex,
+  queryCost,
   refusing,
   requireUnsharded,
+  resultOf,
   SEARCH_FACTS,
 } from "./search-command.ts";
-import { partOf, partRequest, writeMerged, type SearchPart } from "./search-parts.ts";
-
-const QUERY_BYTE_NS = 300;
-const TERM_NS = 100;
-const TERM_BYTES = 96;
+import { partOf, partRequest, writeMerged } from "./search-parts.ts";
+import { scoredPart, summedStatistics } from "./shard-statistics.ts";
 
 function counted(token: string, name: string): CommandArgument {
   return {
@@ -38,7 +32,7 @@ export const ftSearch: ReadCommand = {
   name: "ft.search",
   summary: "Finds the documents of a search index that match a query",
   differs:
-    "only dialect 2 exists, and results are neither ranked nor stemmed; see [search](../using/search.md)",
+    "only words add to a score, and there is no highlighting; see [search](../using/search.md)",
   complexity: "O(N) where N is the number of matches, or of vectors that are compared",
   arity: -3,
   flags: ["readonly", "noscript"],
@@ -47,6 +41,16 @@ export const ftSearch: ReadCommand = {
     INDEX_ARGUMENT,
     arg("query", "string"),
     optional(word("NOCONTENT")),
+    optional(word("VERBATIM")),
+    optional(word("NOSTOPWORDS")),
+    optional(word("WITHSCORES")),
+    optional(word("WITHSORTKEYS")),
+    counted("INKEYS", "key"),
+    counted("INFIELDS", "field"),
+    optional(arg("slop", "integer", "SLOP")),
+    optional(word("INORDER")),
+    optional(arg("language", "string", "LANGUAGE")),
+    optional(arg("scorer", "string", "SCORER")),
     counted("RETURN", "field"),
     {
       ...optional(
@@ -65,14 +69,7 @@ export const ftSearch: ReadCommand = {
     counted("PARAMS", "name_or_value"),
     optional(arg("dialect", "integer", "DIALECT")),
   ],
-  // The query terms, the search and the reply are charged while the command runs.
-  cost: (estimate) => {
-    const { argv } = estimate;
-    const queryBytes = argv.count > 2 ? Math.min(argv.length(2), QUERY_BYTES_MAX) : 0;
-    const bytes = argumentBytes(argv);
-    estimate.work(20_000 + argv.count * 300 + bytes * READ_NS + queryBytes * QUERY_BYTE_NS);
-    estimate.temporary(bytes + argv.count * 96 + queryBytes * 16);
-  },
+  cost: queryCost,
   run: refusing(runSearch),
   searches: true,
   acrossShards: { part: refusing(searchPart), merge: refusing(mergeParts) },
@@ -83,40 +80,29 @@ function runSearch(context: KeyContext): void {
   const { index, search } = parsed(context);
   // An invalid path in RETURN is an error even if nothing matches.
   const writer = new ResultWriter(context, index, search);
-  const result = resultOf(context, index, search.request);
+  const result = resultOf(documentsOf(context).search(context, index, search.request));
   if (result !== undefined) writer.write(result);
 }
 
-function searchPart(context: KeyContext): SearchPart | undefined {
+function searchPart(context: KeyContext, given?: unknown): unknown {
   const { index, search } = parsed(context);
   const writer = new ResultWriter(context, index, search);
-  const result = resultOf(context, index, partRequest(search.request));
-  return result && partOf(context, search.request, result, writer);
+  return scoredPart(context, index, partRequest(search.request), given, (request) => {
+    const result = resultOf(documentsOf(context).search(context, index, request));
+    return result && partOf(context, search.request, result, writer);
+  });
 }
 
-function mergeParts(context: KeyContext, parts: readonly unknown[]): void {
-  writeMerged(context, parsed(context).search, parts);
+function mergeParts(context: KeyContext, parts: readonly unknown[]): unknown {
+  const { search } = parsed(context);
+  const statistics = summedStatistics(context, parts);
+  if (statistics === undefined) writeMerged(context, search, parts);
+  return statistics;
 }
 
 function parsed(context: KeyContext): { index: IndexDefinition; search: ParsedSearch } {
   const index = namedIndex(context);
-  const search = parseSearch(argumentsFrom(context.argv, 2), index);
-  const { termCount, bytes } = search.query;
-  context.budget?.require(
-    termCount * TERM_NS + bytes * 4 * READ_NS,
-    termCount * TERM_BYTES + bytes * 2,
-  );
+  const search = parseSearch(argumentsFrom(context.argv, 2), index, context.searchDialect ?? 1);
+  chargeQuery(context, search.query);
   return { index, search };
-}
-
-/** Returns undefined if the index is not ready; the command then runs again later. */
-function resultOf(
-  context: KeyContext,
-  index: IndexDefinition,
-  request: SearchRequest,
-): SearchResult | undefined {
-  const result = documentsOf(context).search(context, index, request);
-  if (result === "later") return undefined;
-  if ("errorText" in result) throw new SearchError(result.errorText);
-  return result;
 }

@@ -34,7 +34,7 @@ export type Field = readonly [name: Uint8Array, value: Uint8Array | null];
 
 export class ResultWriter {
   readonly #context: KeyContext;
-  readonly #hasContent: boolean;
+  readonly #search: ParsedSearch;
   /** Every field of a hash follows the columns. */
   readonly #hasWholeHash: boolean;
   readonly #columns: Column[] = [];
@@ -42,7 +42,7 @@ export class ResultWriter {
   /** @throws JsonError for an invalid path */
   constructor(context: KeyContext, index: IndexDefinition, search: ParsedSearch) {
     this.#context = context;
-    this.#hasContent = search.hasContent;
+    this.#search = search;
     this.#hasWholeHash = search.returned === null && index.keyType === "HASH";
     for (const [label, source] of search.returned ?? defaultColumns(index, search)) {
       const name = Buffer.from(label, "latin1");
@@ -60,15 +60,17 @@ export class ResultWriter {
   }
 
   /** @throws JsonError, before anything is written, if a path cannot be evaluated */
-  write({ total, hits }: SearchResult): void {
-    const contents = this.#hasContent ? hits.map((hit) => this.#fieldsOf(hit)) : null;
-    const writeFields = contents && ((at: number) => this.#writeFields(hits[at], contents[at]));
-    writeResult(this.#context.reply, total, hits, writeFields);
+  write(result: SearchResult): void {
+    const { hits } = result;
+    const contents = this.#search.hasContent ? hits.map((hit) => this.#fieldsOf(hit)) : [];
+    writeResult(this.#context.reply, this.#search, result, (at) =>
+      this.#writeFields(hits[at], contents[at]),
+    );
   }
 
   /** The fields that `write` would send for a hit, copied out of the keyspace. @throws JsonError */
   copyFields(hit: SearchHit): Field[] {
-    if (!this.#hasContent) return [];
+    if (!this.#search.hasContent) return [];
     const { budget, keyspace } = this.#context;
     const { hashes } = keyspace;
     const copies: Field[] = [];
@@ -108,12 +110,18 @@ export class ResultWriter {
         const start = keyspace.valueStart(ref);
         const text = keyspace.valueBuffer(ref).subarray(start, start + keyspace.valueLength(ref));
         // The stored text of an object or array is the reply for the root, so it need not be parsed.
-        if (column.path.segments.length === 0 && (text[0] === 0x7b || text[0] === 0x5b)) {
+        const { returnsAllMatches } = this.#search;
+        if (
+          !returnsAllMatches &&
+          column.path.segments.length === 0 &&
+          (text[0] === 0x7b || text[0] === 0x5b)
+        ) {
           fields.push([column.name, text]);
           continue;
         }
         if (document === undefined) document = parseJson(text, this.#charge);
-        const value = selectValues(column.path, document, this.#charge).at(0);
+        const found = selectValues(column.path, document, this.#charge);
+        const value = returnsAllMatches && found.length > 0 ? found : found.at(0);
         if (value !== undefined) fields.push([column.name, this.#jsonBytes(value)]);
       }
     }
@@ -165,20 +173,26 @@ export class ResultWriter {
     this.#context.budget?.require(steps * STEP_NS, bytes);
 }
 
-/** `writeFields` writes the map of the hit at a position. Null: the reply has only keys. */
+type WrittenHit = Pick<SearchHit, "key" | "score" | "value">;
+
+/** `writeFields` writes the map of the hit at a position. */
 export function writeResult(
   reply: Reply,
-  total: number,
-  hits: readonly { readonly key: string }[],
-  writeFields: ((at: number) => void) | null,
+  { request, hasContent, hasScores, hasSortKeys }: ParsedSearch,
+  { total, scoreMax, hits }: Omit<SearchResult, "hits"> & { readonly hits: readonly WrittenHit[] },
+  writeFields: (at: number) => void,
 ): void {
+  const divisor = (request.scorer === "BM25STD.NORM" && scoreMax) || 1;
+  const parts = Object.entries<false | ((hit: WrittenHit, at: number) => void)>({
+    id: ({ key }) => replyBytes(reply, key),
+    score: hasScores && (({ score }) => reply.decimal(numberText(score / divisor))),
+    sortkey: hasSortKeys && (({ value }) => writeSortKey(reply, request.order && value)),
+    extra_attributes: hasContent && ((_, at) => writeFields(at)),
+  }).flatMap(([name, write]) => (write === false ? [] : [{ name, write }]));
   if (reply.protocol === 2) {
-    reply.array(1 + hits.length * (writeFields === null ? 1 : 2));
+    reply.array(1 + hits.length * parts.length);
     reply.integer(total);
-    for (const [at, hit] of hits.entries()) {
-      replyBytes(reply, hit.key);
-      writeFields?.(at);
-    }
+    for (const [at, hit] of hits.entries()) for (const { write } of parts) write(hit, at);
     return;
   }
   reply.map(5);
@@ -189,12 +203,10 @@ export function writeResult(
   reply.simple("results");
   reply.array(hits.length);
   for (const [at, hit] of hits.entries()) {
-    reply.map(writeFields === null ? 2 : 3);
-    reply.simple("id");
-    replyBytes(reply, hit.key);
-    if (writeFields !== null) {
-      reply.simple("extra_attributes");
-      writeFields(at);
+    reply.map(parts.length + 1);
+    for (const { name, write } of parts) {
+      reply.simple(name);
+      write(hit, at);
     }
     reply.simple("values");
     reply.array(0);
@@ -225,7 +237,16 @@ function defaultColumns(index: IndexDefinition, search: ParsedSearch): Map<strin
   return new Map(names.map((name) => [name, name]));
 }
 
+/** As in Redis, a number starts with `#` and a text with `$`. */
+function writeSortKey(reply: Reply, value: SearchHit["value"]): void {
+  if (value === null) reply.nullBulk();
+  else replyBytes(reply, typeof value === "number" ? `#${numberText(value)}` : `$${value}`);
+}
+
+function numberText(number: number): string {
+  return Number.isFinite(number) ? String(number) : formatDouble(number);
+}
+
 function distanceText(distance: number): string {
-  if (!Number.isFinite(distance)) return formatDouble(distance);
-  return String(Number(distance.toPrecision(DISTANCE_DIGITS)));
+  return numberText(Number(distance.toPrecision(DISTANCE_DIGITS)));
 }

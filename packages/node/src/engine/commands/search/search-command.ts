@@ -9,7 +9,16 @@ import { SearchError } from "../../search/errors.ts";
 import type { IndexDefinition } from "../../search/index-definition.ts";
 import { arg } from "../builders.ts";
 import type { CommandArgument, CommandFacts, KeyContext, WriteContext } from "../command.ts";
-import type { DocumentSearchView } from "../views/document-search-view.ts";
+import type { ParsedQuery } from "../../search/query-parser.ts";
+import { QUERY_BYTES_MAX } from "../../search/query-scanner.ts";
+import { READ_NS } from "../costs.ts";
+import type { Cost } from "../views/budget-view.ts";
+import type { DocumentSearchView, SearchOutcome } from "../views/document-search-view.ts";
+
+/** A query that is invalid in dialect 1 is parsed twice. */
+const QUERY_BYTE_NS = 600;
+const TERM_NS = 100;
+const TERM_BYTES = 96;
 
 export const SEARCH_FACTS: Pick<
   CommandFacts,
@@ -79,6 +88,29 @@ export function documentsOf({ documents }: KeyContext): DocumentSearchView {
   if (documents !== undefined) return documents;
   throw new SearchError("ERR search indexes are not available on this node");
 }
+
+/** Returns undefined if the index is not ready; the command then runs again later. @throws SearchError */
+export function resultOf<Result extends object>(
+  outcome: SearchOutcome<Result>,
+): Result | undefined {
+  if (outcome === "later") return undefined;
+  if ("errorText" in outcome) throw new SearchError(outcome.errorText);
+  return outcome;
+}
+
+/** Charges for the terms of a parsed query. */
+export function chargeQuery({ budget }: KeyContext, { termCount, bytes }: ParsedQuery): void {
+  budget?.require(termCount * TERM_NS + bytes * 4 * READ_NS, termCount * TERM_BYTES + bytes * 2);
+}
+
+/** The cost of a command whose argument 2 is a query. The query's terms, the search and the reply are charged while it runs. */
+export const queryCost: Cost = (estimate) => {
+  const { argv } = estimate;
+  const queryBytes = argv.count > 2 ? Math.min(argv.length(2), QUERY_BYTES_MAX) : 0;
+  const bytes = argumentBytes(argv);
+  estimate.work(20_000 + argv.count * 300 + bytes * READ_NS + queryBytes * QUERY_BYTE_NS);
+  estimate.temporary(bytes + argv.count * 96 + queryBytes * 16);
+};
 
 export function requireAccess(
   { unnamedKeys }: WriteContext,

@@ -13,21 +13,30 @@ const HIT_NS = 2000;
 const HIT_BYTES = 128;
 
 type SortValue = SearchHit["value"];
-/** `distance` is the KNN distance, or null. */
-type PartHit = readonly [key: string, value: SortValue, distance: SortValue, fields: Field[]];
+/** `distance` is the KNN distance, or null. A shard of release 0.2.0 sends no score. */
+type PartHit = readonly [
+  key: string,
+  value: SortValue,
+  distance: SortValue,
+  fields: Field[],
+  score?: number,
+];
 
-export interface SearchPart {
+interface SearchPart {
   readonly digest: string | undefined;
   readonly total: number;
+  readonly scoreMax?: number;
   readonly hits: readonly PartHit[];
 }
 
 /** The request that each shard runs. */
 export function partRequest(request: SearchRequest): SearchRequest {
-  const { nearest, order, offset, limit } = request;
+  const { nearest, order, scorer, offset, limit } = request;
   const pageEnd = limit === 0 ? 0 : offset + limit;
   if (nearest === null) return { ...request, offset: 0, limit: pageEnd };
-  const isByDistance = order === null || (order.by === nearest.distanceName && !order.isDescending);
+  const isByDistance =
+    scorer === null &&
+    (order === null || (order.by === nearest.distanceName && !order.isDescending));
   return {
     ...request,
     nearest: { ...nearest, distanceName: nearest.distanceName ?? UNNAMED_DISTANCE },
@@ -40,16 +49,23 @@ export function partRequest(request: SearchRequest): SearchRequest {
 export function partOf(
   context: KeyContext,
   { nearest }: SearchRequest,
-  { total, hits }: SearchResult,
+  { total, hits, scoreMax }: SearchResult,
   writer: ResultWriter,
 ): SearchPart {
   const distanceName = nearest?.distanceName ?? UNNAMED_DISTANCE;
   return {
     digest: definitionDigest(context),
     total,
+    scoreMax,
     hits: hits.map((hit) => {
       context.budget?.require(HIT_NS, HIT_BYTES + hit.key.length);
-      return [hit.key, hit.value, hit.distances.get(distanceName) ?? null, writer.copyFields(hit)];
+      return [
+        hit.key,
+        hit.value,
+        hit.distances.get(distanceName) ?? null,
+        writer.copyFields(hit),
+        hit.score,
+      ];
     }),
   };
 }
@@ -57,20 +73,28 @@ export function partOf(
 /** @throws SearchError */
 export function writeMerged(
   context: KeyContext,
-  { request, hasContent }: ParsedSearch,
+  search: ParsedSearch,
   given: readonly unknown[],
 ): void {
-  const { nearest, order, offset, limit } = request;
+  const { nearest, order, offset, limit } = search.request;
   const parts = checkedParts(context, given, isWellFormed);
   const hitCount = parts.reduce((count, part) => count + part.hits.length, 0);
   context.budget?.require(hitCount * HIT_NS, hitCount * HIT_BYTES);
   let hits = parts.flatMap((part) =>
-    part.hits.map(([key, value, distance, fields]) => ({ key, value, distance, fields })),
+    part.hits.map(([key, value, distance, fields, score = 0]) => ({
+      key,
+      value,
+      distance,
+      fields,
+      score,
+    })),
   );
   let total = parts.reduce((count, part) => count + part.total, 0);
+  let scoreMax = Math.max(...parts.map((part) => part.scoreMax ?? 0));
   if (nearest !== null) {
     total = Math.min(total, nearest.count);
     hits = hits.sort(inOrderOf("distance", false)).slice(0, nearest.count);
+    scoreMax = hits.reduce((most, { score }) => Math.max(most, score), 0);
   }
   hits.sort(inOrderOf("value", order?.isDescending === true));
   const page = hits.slice(offset, offset + limit);
@@ -78,7 +102,7 @@ export function writeMerged(
     context.reply.map(page[at].fields.length);
     writePairs(context, page[at].fields);
   };
-  writeResult(context.reply, total, page, hasContent ? writeFields : null);
+  writeResult(context.reply, search, { total, scoreMax, hits: page }, writeFields);
 }
 
 /** Sorts as a single node's index does: missing values come last, and keys break ties. */
@@ -102,6 +126,7 @@ function isWellFormed({ total, hits }: SearchPart): boolean {
     Array.isArray(hit) &&
     typeof hit[0] === "string" &&
     Array.isArray(hit[3]) &&
-    hit[3].every(isField);
+    hit[3].every(isField) &&
+    typeof (hit[4] ?? 0) === "number";
   return Number.isSafeInteger(total) && Array.isArray(hits) && hits.every(isHit);
 }

@@ -1,7 +1,7 @@
 /** The contents of the FT indexes, which every node derives from its keyspace. */
 import type { KeyspaceApi } from "@ferrite/storage";
 import type { IndexDefinition } from "../../search/index-definition.ts";
-import type { SearchRequest } from "../../search/query.ts";
+import type { MatchRequest, SearchRequest, TextStatistics } from "../../search/query.ts";
 import type { BudgetView } from "./budget-view.ts";
 
 /** The parts of a read's context that a search uses. */
@@ -15,7 +15,7 @@ export interface SearchContext {
 /** The client of a read. A search for a client without `searchableKeys` finds nothing. */
 export interface SearchReader {
   /** Tests whether the user may read a key, given as a byte string, through this index. Null: it may read every key. */
-  searchableKeys?(index: string): ((key: string) => boolean) | null;
+  searchableKeys?(command: string, index: string): ((key: string) => boolean) | null;
 }
 
 export interface SearchHit {
@@ -23,18 +23,33 @@ export interface SearchHit {
   readonly key: string;
   /** The distance for each vector query that the document matches, by `distanceName`. */
   readonly distances: ReadonlyMap<string, number>;
+  /** 0 without a scorer. */
+  readonly score: number;
   /** The sort value. Null sorts last. */
   readonly value: number | string | null;
+}
+
+/** A match during a scan. It is valid only during the visit. */
+export interface ScannedDocument extends Omit<SearchHit, "value"> {
+  /**
+   * The values of a field of the index as byte strings, or null if it is missing. Reading them does not touch the keyspace. Numbers
+   * are in JavaScript's decimal form, and a vector field has no values.
+   */
+  valuesOf(field: number): readonly string[] | null;
 }
 
 export interface SearchResult {
   /** The number of matches, including those outside the requested page. */
   readonly total: number;
   readonly hits: readonly SearchHit[];
+  /** The highest score of all matches. */
+  readonly scoreMax: number;
 }
 
 export interface IndexFacts {
   readonly documentCount: number;
+  /** The number of pairs of a document and a word, tag, number or position that it contains. */
+  readonly postingCount: number;
   /** Documents that are left out because a field has a value of the wrong kind. */
   readonly failureCount: number;
   /** `key` is null if there was no failure or the user may not read that key. */
@@ -44,12 +59,27 @@ export interface IndexFacts {
   readonly usedBytes: number;
 }
 
+/** "later": the command must not reply, and runs again. */
+export type SearchOutcome<Result> = Result | "later" | { readonly errorText: string };
+
+/** Every method but `facts` may throw `OverBudget`. */
 export interface DocumentSearchView {
-  /** "later": the command must not reply, and runs again. It may throw `OverBudget`. */
   search(
     context: SearchContext,
     index: IndexDefinition,
     request: SearchRequest,
-  ): SearchResult | "later" | { readonly errorText: string };
+  ): SearchOutcome<SearchResult>;
+  /** Visits every match in key order, or by distance with `nearest`. It visits nothing unless it returns a total. */
+  scan(
+    context: SearchContext,
+    index: IndexDefinition,
+    request: MatchRequest,
+    visit: (document: ScannedDocument) => void,
+  ): SearchOutcome<{ readonly total: number }>;
+  statistics(
+    context: SearchContext,
+    index: IndexDefinition,
+    request: MatchRequest,
+  ): SearchOutcome<TextStatistics>;
   facts(index: IndexDefinition, context?: SearchContext): IndexFacts;
 }

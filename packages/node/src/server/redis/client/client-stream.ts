@@ -134,8 +134,8 @@ export abstract class ClientStream extends ClientState implements Guest, Notifie
     this.updateConsistency();
   }
 
-  searchableKeys(index: string): ((key: string) => boolean) | null {
-    return this.host.guard.searchableKeys(this, index);
+  searchableKeys(command: string, index: string): ((key: string) => boolean) | null {
+    return this.host.guard.searchableKeys(this, command, index);
   }
 
   /** See Guest. */

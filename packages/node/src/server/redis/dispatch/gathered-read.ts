@@ -39,6 +39,8 @@ interface PartRequest extends ShardActor {
   readonly request: Uint8Array;
   /** `local` needs no confirmation, and `lease` may rely on clocks. Any other level gets a read index. */
   readonly consistency: string;
+  /** In the second round, what `GatheredRead.merge` returned after the first. */
+  readonly given?: unknown;
 }
 
 export function isGathered(
@@ -74,28 +76,36 @@ export function runGathered(
   };
   let isGone = false;
   const waiting = client.deferCommand(() => (isGone = true));
-  const answer = (outcome: QueryOutcome): void => {
+  /** Returns the value for a second round, or undefined once it has replied. */
+  const answer = (outcome: QueryOutcome): unknown => {
     const copy = decode(body.request)!;
     const refusal = lateRefusal(command, copy, client, body.aclRevision);
-    if (refusal !== null) return reply.error(refusal);
-    if (!outcome.ok) return reply.error(outcome.errorText);
+    if (refusal !== null) return void reply.error(refusal);
+    if (!outcome.ok) return void reply.error(outcome.errorText);
     const parts = outcome.parts.map((part) => part.body);
-    const run: ReadCommand["run"] = (read) => command.acrossShards.merge(read, parts);
+    let next: unknown;
+    const run: ReadCommand["run"] = (read) => void (next = command.acrossShards.merge(read, parts));
     try {
       writePath.runRead({ cost: command.cost, run }, copy, reply, client);
     } catch (error) {
       commandThrew(client, command, error);
     }
+    return next;
   };
-  const call = { kind: KIND, body, timeoutMs: PART_TIMEOUT_MS };
-  queryAllShards(queryPorts(view.shards), call, (outcome) => {
-    if (isGone) return;
-    client.beforeAnswer();
-    answer(outcome);
-    if (client.errorCount !== errorCount) statistics.of(command).failedCalls++;
-    client.flushWhenLarge();
-    waiting.resume();
-  });
+  const gather = (request: PartRequest): void => {
+    const call = { kind: KIND, body: request, timeoutMs: PART_TIMEOUT_MS };
+    queryAllShards(queryPorts(view.shards), call, (outcome) => {
+      if (isGone) return;
+      client.beforeAnswer();
+      const given = answer(outcome);
+      if (given !== undefined && request === body) return gather({ ...body, given });
+      if (given !== undefined) reply.error("ERR a shard's reply is malformed");
+      if (client.errorCount !== errorCount) statistics.of(command).failedCalls++;
+      client.flushWhenLarge();
+      waiting.resume();
+    });
+  };
+  gather(body);
 }
 
 /** Makes this node compute its shard's parts for other nodes and for itself. */
@@ -137,13 +147,14 @@ function runPart(
   host: ConnectionHost,
   command: GatheredCommand,
   argv: Argv,
-  actor: ShardActor,
+  actor: PartRequest,
 ): CallOutcome | null {
   const user = host.guard.userOfActor(actor, command, argv);
   if (typeof user === "string") return failure(user);
   const reply = new PartReply();
   let part: unknown;
-  const run: ReadCommand["run"] = (read) => void (part = command.acrossShards.part(read));
+  const run: ReadCommand["run"] = (read) =>
+    void (part = command.acrossShards.part(read, actor.given));
   try {
     host.writePath.runRead({ cost: command.cost, run }, argv, reply, readerFor(host, user));
   } catch (error) {
@@ -158,8 +169,8 @@ function runPart(
 }
 
 function readerFor({ guard, view }: ConnectionHost, user: User): Reader {
-  const searchableKeys: Reader["searchableKeys"] = (index) => {
-    const mayRead = guard.searchableKeysOf(user, index);
+  const searchableKeys: Reader["searchableKeys"] = (command, index) => {
+    const mayRead = guard.searchableKeysOf(user, command, index);
     const { slots } = view.shards;
     if (!slots.hasHiddenKeys) return mayRead;
     return (key) =>

@@ -90,10 +90,18 @@ const maker = new RequestMaker(random, {
 node.documents = {
   search: () => ({
     total: 1,
-    hits: keysOf("hash").map((key) => ({ key, distances: new Map(), value: null })),
+    scoreMax: 0,
+    hits: keysOf("hash").map((key) => ({ key, distances: new Map(), score: 0, value: null })),
   }),
+  scan: (_context, _index, _request, visit) => {
+    for (const key of keysOf("hash"))
+      visit({ key, distances: new Map(), score: 0, valuesOf: () => null });
+    return { total: keysOf("hash").length };
+  },
+  statistics: () => ({ documentCount: 1, totalLength: 0, frequencies: [] }),
   facts: () => ({
     documentCount: 1,
+    postingCount: 0,
     failureCount: 0,
     lastFailure: null,
     builtShare: 1,
