@@ -3,7 +3,7 @@
  *
  *   --vectors N        default 100000; 0 skips the vector queries
  *   --dimensions N     default 384
- *   --documents A,B    default 100000,1000000; the index sizes for tag and numeric queries
+ *   --documents A,B    default 100000,1000000; the index sizes for tag, numeric and text queries
  */
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -19,6 +19,8 @@ import { SearchedIndex } from "./searched-index.ts";
 const VECTOR_QUERIES = 500;
 /** The filter matches one vector in so many. */
 const GROUPS = 100;
+const VOCABULARY = 50_000;
+const RANKED_MATCHES = 100_000;
 const MATCHES = [10, 100, 1000, 10_000, 100_000];
 
 const { values } = parseArgs({
@@ -129,9 +131,42 @@ async function measureFilters(port: number, count: number): Promise<void> {
   index.close();
 }
 
+/** Each document has 10 to 29 words of a vocabulary with Zipf's distribution, and those that match also have "shoes" and "running". */
+async function measureRanking(port: number, count: number): Promise<void> {
+  const matches = Math.min(count, RANKED_MATCHES);
+  let seed = 1;
+  const random = (): number => (seed = (seed * 48_271) % 2_147_483_647) / 2_147_483_647;
+  const index = await SearchedIndex.at(port);
+  await index.load(count, (at) => {
+    const length = 10 + Math.floor(20 * random());
+    const words = Array.from({ length }, () => `w${Math.floor(VOCABULARY ** random())}`);
+    if ((at * 7919) % count < matches)
+      words.push("running", ..."shoes ".repeat(1 + (at % 3)).split(" "));
+    return ["text", words.join(" ")];
+  });
+  const request = (query: string): Words => [
+    "FT.SEARCH",
+    "index",
+    query,
+    "NOCONTENT",
+    "DIALECT",
+    "2",
+  ];
+  await index.build(`${count} texts`, "text TEXT", request("shoes"));
+  printHead(`Best 10 of ${matches} matches`, "CPU ms");
+  for (const query of ["shoes", "running shoes", "running | shoes"]) {
+    printRow(
+      query.replace("|", "\\|"),
+      (await index.cpuMsPerQuery(request(query), matches)).toFixed(1),
+    );
+  }
+  index.close();
+}
+
 if (values.vectors !== "0") {
   await withNode((port) => measureVectors(port, Number(values.vectors), Number(values.dimensions)));
 }
 for (const count of values.documents.split(",").filter(Boolean)) {
   await withNode((port) => measureFilters(port, Number(count)));
+  await withNode((port) => measureRanking(port, Number(count)));
 }

@@ -13,6 +13,7 @@ const MIB = 1024 * 1024;
 export class SearchedIndex {
   readonly #client: RawClient;
   readonly #port: number;
+  #count = 0;
 
   private constructor(client: RawClient, port: number) {
     this.#client = client;
@@ -24,6 +25,7 @@ export class SearchedIndex {
   }
 
   async load(count: number, fieldsOf: (at: number) => Words): Promise<void> {
+    this.#count = count;
     for (let first = 0; first < count; first += WRITES_AT_ONCE) {
       const length = Math.min(WRITES_AT_ONCE, count - first);
       const writes = Array.from({ length }, (_, more) =>
@@ -55,7 +57,7 @@ export class SearchedIndex {
     const bytes = Number(await infoField(this.#port, "memory", "used_memory_search_indexes"));
     console.log(
       `\n${title}: searchable after ${searchable} s, idle after ${seconds()} s, ` +
-        `${cpuSeconds.toFixed(1)} s of CPU time, ${(bytes / MIB).toFixed(0)} MiB\n`,
+        `${cpuSeconds.toFixed(1)} s of CPU time, ${(bytes / MIB).toFixed(0)} MiB, ${Math.round(bytes / this.#count)} bytes per document\n`,
     );
   }
 
