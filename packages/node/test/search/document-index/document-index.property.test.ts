@@ -168,7 +168,7 @@ function change(
     node.clock.nowMs += 2000;
     for (const [name, entry] of model) {
       if (entry.expires) model.delete(name);
-      if (entry.fieldExpires) delete entry.document!.n;
+      if (entry.fieldExpires) entry.document = entry.document!.v ? { v: entry.document!.v } : {};
     }
     return;
   }
@@ -189,7 +189,7 @@ function change(
     entry.expires = next.kind === "expire";
     node.ask(entry.expires ? `EXPIRE ${next.key} 1` : `PERSIST ${next.key}`);
   } else if (!isJson && entry.document !== null) {
-    node.ask(`HEXPIRE ${next.key} 1 FIELDS 1 n`);
+    node.ask(`HEXPIRE ${next.key} 1 FIELDS 3 n tags text`);
     entry.fieldExpires = true;
   }
 }
@@ -220,6 +220,8 @@ it("FT.SEARCH returns what a test of every document gives", async () => {
         const { text } = next.filter;
         const query = next.nearest === null ? text : `(${text})=>[KNN ${next.nearest} @v $v]`;
         const words = ["i", query, "NOCONTENT", "PARAMS", "2", "v", blob(next.vector)];
+        // The order by score has a model of its own.
+        if (next.nearest === null) words.push("SCORER", "DOCSCORE");
         if (next.order !== null) words.push("SORTBY", "n", next.order);
         words.push("LIMIT", String(next.limit === 0 ? 0 : next.offset), String(next.limit));
         node.evaluator.reader = { searchableKeys: () => (next.isRestricted ? mayRead : null) };

@@ -71,10 +71,11 @@ describe("An index that is being built", () => {
 describe("A document is left out and reported", () => {
   const vector = "VECTOR FLAT 6 TYPE FLOAT32 DIM 2 DISTANCE_METRIC L2";
   it.each([
-    ["SCHEMA f NUMERIC", "HSET d f seven", /field f is not a number/],
-    [`SCHEMA f ${vector}`, "HSET d f short", /field f is not a vector/],
+    ["SCHEMA f NUMERIC", "HSET d f seven", /field f is not a number: 'seven'$/],
+    ["SCHEMA f GEO", "HSET d f 1,89", /is not a position .*: '1,89'$/],
+    [`SCHEMA f ${vector}`, "HSET d f short", /field f is not a vector .*: 5 bytes$/],
     [`ON JSON SCHEMA $.f AS f ${vector}`, 'JSON.SET d $ {"f":[1,1e300]}', /not a vector/],
-    ["ON JSON SCHEMA $.f AS f TAG", 'JSON.SET d $ {"f":{}}', /field f is not a string/],
+    ["ON JSON SCHEMA $.f AS f TAG", 'JSON.SET d $ {"f":{}}', /field f is not a string.*: '\{\}'$/],
     ["SCHEMA f TEXT", `HSET d f ${"x".repeat(101)}`, /larger than 100 bytes/],
     ["ON JSON SCHEMA $..f AS f TAG", `JSON.SET d $ [${"[],".repeat(99)}[]]`, /more than 50 steps/],
   ])("with %s after %s", async (schema, write, reason) => {
@@ -84,7 +85,7 @@ describe("A document is left out and reported", () => {
     const lastFailure = { key: "d", reason: expect.stringMatching(reason) };
     expect(factsOf(node)).toMatchObject({ failureCount: 1, lastFailure });
     node.evaluator.reader = { searchableKeys: () => () => false };
-    expect(factsOf(node).lastFailure?.key).toBeNull();
+    expect(factsOf(node).lastFailure).toEqual({ key: null, reason: expect.not.stringContaining(": ") });
     node.ask("DEL d");
     expect(factsOf(node).failureCount).toBe(0);
   });
@@ -207,6 +208,16 @@ describe("A large vector field", () => {
       await expectExact(node, "(-@n:[20 +inf])");
     }
     expect(node.vectors.searches).toBeGreaterThanOrEqual(15);
+  });
+
+  it("finds documents with several vectors, which the thread does not hold", async () => {
+    const options = "HNSW 6 TYPE FLOAT64 DIM 2 DISTANCE_METRIC COSINE";
+    const node = indexed(`ON JSON SCHEMA $.v AS v VECTOR ${options}`, { scannedNumbersMax: 20 });
+    for (let n = 0; n < 500; n++) node.ask(`JSON.SET d:${n} $ {"v":[1,${n + 1}]}`);
+    node.ask('JSON.SET several $ {"v":[[-1,0],[1,0]]}');
+    const query = Buffer.from(Float64Array.of(1, 0).buffer);
+    expect(await node.keys("*=>[KNN 2 @v $v]", "PARAMS", "2", "v", query)).toEqual([2, "several", "d:0"]);
+    expect(node.vectors.searches).toBeGreaterThan(0);
   });
 
   it("is searched completely while the thread lags behind", async () => {
