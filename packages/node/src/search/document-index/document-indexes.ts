@@ -21,6 +21,7 @@ import type { FieldVectors } from "./field-vectors.ts";
 import { FollowedIndex } from "./followed-index.ts";
 import type { IndexContents } from "./index-contents.ts";
 import { DEFAULT_DOCUMENT_INDEX_LIMITS, type DocumentIndexLimits } from "./limits.ts";
+import { PrefixRouter } from "./prefix-router.ts";
 import { runScan, runSearch, statisticsOf } from "./run-search.ts";
 import { AwaitedReply, SearchScope, type ThreadReply } from "./search-scope.ts";
 
@@ -62,10 +63,13 @@ export class DocumentIndexes implements DocumentSearchView {
   readonly #limits: DocumentIndexLimits;
   readonly #loop: EventLoop;
   readonly #thread: VectorsThread;
+  readonly #router: PrefixRouter;
   readonly #indexes = new Map<IndexDefinition, FollowedIndex>();
   /** When each index was given up for lack of memory. */
   readonly #abandonedAtMs = new WeakMap<IndexDefinition, number>();
   #offered: { readonly progress: SearchProgress; readonly isFirstRun: boolean } | null = null;
+  /** The definitions for which `refresh` last had nothing left to do. */
+  #settledDefinitions: readonly IndexDefinition[] | null = null;
   #lastSpace = 0;
   #isSendPlanned = false;
   #isClosed = false;
@@ -74,6 +78,7 @@ export class DocumentIndexes implements DocumentSearchView {
     this.#options = options;
     this.#limits = { ...DEFAULT_DOCUMENT_INDEX_LIMITS, ...options.limits };
     this.#loop = options.loop ?? eventLoop;
+    this.#router = new PrefixRouter(options.keyEvents);
     this.#thread = new VectorsThread({
       owners: "documents",
       logger: options.logger,
@@ -103,15 +108,19 @@ export class DocumentIndexes implements DocumentSearchView {
   /** Frees dropped indexes and starts to build new ones, one at a time. It is called periodically and before each search. */
   refresh(): void {
     const definitions = this.#isClosed ? [] : this.#options.state.definitions();
+    // The array stays the same until a definition changes.
+    if (definitions === this.#settledDefinitions) return;
+    const current = new Set(definitions);
     let isBuilding = false;
     for (const [definition, index] of this.#indexes) {
-      if (!definitions.includes(definition)) this.#remove(definition);
+      if (!current.has(definition)) this.#remove(definition);
       else isBuilding ||= index.follower.isWalking;
     }
     const next = definitions.find(
       (one) => !this.#indexes.has(one) && !this.#abandonedAtMs.has(one),
     );
-    if (next !== undefined && !isBuilding) this.#add(next);
+    if (next === undefined) this.#settledDefinitions = definitions;
+    else if (!isBuilding) this.#add(next);
   }
 
   /** Runs a command that may search. Returns null if it replied. Otherwise, run it again with the resolved progress. */
@@ -267,10 +276,10 @@ export class DocumentIndexes implements DocumentSearchView {
   }
 
   #add(definition: IndexDefinition): FollowedIndex {
-    const { state, keyEvents } = this.#options;
+    const { state } = this.#options;
     const { scannedNumbersMax } = this.#limits;
     const index = new FollowedIndex(definition, {
-      keyEvents,
+      router: this.#router,
       loop: this.#loop,
       limits: this.#limits,
       vectors: { thread: this.#thread, scannedNumbersMax, newSpace: () => ++this.#lastSpace },

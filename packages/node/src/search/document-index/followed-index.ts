@@ -3,18 +3,19 @@ import type { KeyspaceApi } from "@ferrite/storage";
 import { byteString } from "../../engine/resp/byte-strings.ts";
 import type { IndexDefinition } from "../../engine/search/index-definition.ts";
 import type { EventLoop } from "../../platform/os/event-loop.ts";
-import { KeyFollower, type KeyEvents } from "../follower/key-follower.ts";
+import { KeyFollower } from "../follower/key-follower.ts";
 import { DocumentReader } from "./document-reader.ts";
 import type { VectorPorts } from "./field-vectors.ts";
 import { IndexContents } from "./index-contents.ts";
 import type { DocumentIndexLimits } from "./limits.ts";
+import { comparePrefix, type PrefixRouter } from "./prefix-router.ts";
 
 /** An index holds expired keys and fields until they are removed, because only a removal is announced. */
 const BEFORE_ALL_TIME_MS = 0;
 const KEYS_PER_STEP = 16;
 
 export interface FollowedIndexPorts {
-  readonly keyEvents: KeyEvents;
+  readonly router: PrefixRouter;
   readonly loop: EventLoop;
   readonly limits: DocumentIndexLimits;
   readonly vectors: VectorPorts;
@@ -30,22 +31,20 @@ export class FollowedIndex {
   readonly follower: KeyFollower;
   contents: IndexContents;
   readonly #ports: FollowedIndexPorts;
-  readonly #prefixes: readonly Buffer[];
   #walkedKeys = 0;
 
   constructor(definition: IndexDefinition, ports: FollowedIndexPorts) {
-    const { keyEvents, loop, limits } = ports;
+    const { router, loop, limits } = ports;
     this.#ports = ports;
-    this.#prefixes = definition.prefixes.map((prefix) => Buffer.from(prefix, "latin1"));
     this.reader = new DocumentReader(definition, limits);
     this.contents = new IndexContents(definition, ports.vectors);
     this.follower = new KeyFollower({
-      keyEvents,
+      keyEvents: router.eventsOf(definition.prefixes),
       loop,
       sliceMs: limits.sliceMs,
       waitingKeysMax: limits.waitingKeysMax,
       nameOf: (buffer, start, end, _event, database) =>
-        database === 0 ? this.#coveredKey(buffer, start, end) : null,
+        database === 0 ? byteString(buffer, start, end) : null,
       follows: (database) => database === 0,
       walk: (cursor, visit) => this.#walk(cursor, visit),
       closedError: () => new Error("the index was dropped"),
@@ -78,18 +77,10 @@ export class FollowedIndex {
     return keyspace.scan(cursor, KEYS_PER_STEP, BEFORE_ALL_TIME_MS, (ref) => {
       this.#walkedKeys++;
       const start = keyspace.keyStart(ref);
-      const key = this.#coveredKey(keyspace.keyBuffer(ref), start, start + keyspace.keyLength(ref));
-      if (key !== null) visit(key);
+      const end = start + keyspace.keyLength(ref);
+      const buffer = keyspace.keyBuffer(ref);
+      const covers = (prefix: string): boolean => comparePrefix(prefix, buffer, start, end) === 0;
+      if (this.contents.definition.prefixes.some(covers)) visit(byteString(buffer, start, end));
     });
-  }
-
-  #coveredKey(buffer: Uint8Array, start: number, end: number): string | null {
-    for (const prefix of this.#prefixes) {
-      if (prefix.length > end - start) continue;
-      let at = 0;
-      while (at < prefix.length && buffer[start + at] === prefix[at]) at++;
-      if (at === prefix.length) return byteString(buffer, start, end);
-    }
-    return null;
   }
 }

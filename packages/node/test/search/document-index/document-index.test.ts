@@ -85,7 +85,10 @@ describe("A document is left out and reported", () => {
     const lastFailure = { key: "d", reason: expect.stringMatching(reason) };
     expect(factsOf(node)).toMatchObject({ failureCount: 1, lastFailure });
     node.evaluator.reader = { searchableKeys: () => () => false };
-    expect(factsOf(node).lastFailure).toEqual({ key: null, reason: expect.not.stringContaining(": ") });
+    expect(factsOf(node).lastFailure).toEqual({
+      key: null,
+      reason: expect.not.stringContaining(": "),
+    });
     node.ask("DEL d");
     expect(factsOf(node).failureCount).toBe(0);
   });
@@ -132,6 +135,26 @@ describe("A search", () => {
     node.ask("SWAPDB 0 1");
     expect(await node.keys("*")).toEqual([1, "d:1"]);
   });
+});
+
+it("A write reaches exactly the indexes that have a prefix of its key", async () => {
+  const texts = ["", "a", "ab", "abb", "abd", "ac", "b", "ba"];
+  const node = indexed("PREFIX 2 a ab SCHEMA n NUMERIC");
+  for (const prefix of texts) {
+    node.send(["FT.CREATE", `i-${prefix}`, "PREFIX", "1", prefix, "SCHEMA", "n", "NUMERIC"]);
+    await node.search(`i-${prefix}`, "*");
+  }
+  await node.keys("*");
+  const keys = [...texts, "aa", "abc", "abe", "bb", "c"].toSorted();
+  for (const key of keys) node.send(["HSET", key, "n", "1"]);
+  for (const prefix of texts) {
+    const covered = keys.filter((key) => key.startsWith(prefix));
+    expect(await node.search(`i-${prefix}`, "*", "NOCONTENT", "LIMIT", "0", "99")).toEqual([
+      covered.length,
+      ...covered,
+    ]);
+  }
+  expect(await node.keys("*", "LIMIT", "0", "0")).toEqual([8]);
 });
 
 describe("The memory of an index", () => {
@@ -216,7 +239,11 @@ describe("A large vector field", () => {
     for (let n = 0; n < 500; n++) node.ask(`JSON.SET d:${n} $ {"v":[1,${n + 1}]}`);
     node.ask('JSON.SET several $ {"v":[[-1,0],[1,0]]}');
     const query = Buffer.from(Float64Array.of(1, 0).buffer);
-    expect(await node.keys("*=>[KNN 2 @v $v]", "PARAMS", "2", "v", query)).toEqual([2, "several", "d:0"]);
+    expect(await node.keys("*=>[KNN 2 @v $v]", "PARAMS", "2", "v", query)).toEqual([
+      2,
+      "several",
+      "d:0",
+    ]);
     expect(node.vectors.searches).toBeGreaterThan(0);
   });
 

@@ -27,7 +27,13 @@ const FIELDS: readonly Field[] = ["title", "body"];
 const WEIGHTS = { title: 10, body: 1 };
 const STEMS: Record<string, string> = { running: "run", runs: "run", shoes: "shoe" };
 const WORDS = ["run", "running", "runs", "shoe", "shoes", "show", "red"];
-const CITIES: Document["at"][] = [[13.4, 52.52], [13.06, 52.39], [2.35, 48.85], [179.9, 0], [-179.9, 0]];
+const CITIES: Document["at"][] = [
+  [13.4, 52.52],
+  [13.06, 52.39],
+  [2.35, 48.85],
+  [179.9, 0],
+  [-179.9, 0],
+];
 
 const word = fc.constantFrom(...WORDS);
 const document = fc.record<Document>({
@@ -39,14 +45,17 @@ const document = fc.record<Document>({
 });
 
 const sum = (numbers: readonly number[]): number => numbers.reduce((total, one) => total + one, 0);
-const lengthOf = (one: Document): number => sum(FIELDS.map((field) => one[field].length * WEIGHTS[field]));
+const lengthOf = (one: Document): number =>
+  sum(FIELDS.map((field) => one[field].length * WEIGHTS[field]));
 
 /** Okapi BM25 for the words that pass `test`. A stem counts a fifth of its field's weight, but at least 1. */
 function bm25(test: (word: string) => boolean, share = 1): Rate {
   const countIn = (one: Document, field: Field): number => one[field].filter(test).length;
   return (one, { all, fields }) => {
     if (!fields.some((field) => countIn(one, field) > 0)) return null;
-    const frequency = sum(FIELDS.map((field) => countIn(one, field) * Math.max(1, WEIGHTS[field] * share)));
+    const frequency = sum(
+      FIELDS.map((field) => countIn(one, field) * Math.max(1, WEIGHTS[field] * share)),
+    );
     const having = all.filter((other) => FIELDS.some((field) => countIn(other, field) > 0)).length;
     const idf = Math.log(1 + (all.length - having + 0.5) / (having + 0.5));
     const relativeLength = lengthOf(one) / (sum(all.map(lengthOf)) / all.length);
@@ -55,18 +64,32 @@ function bm25(test: (word: string) => boolean, share = 1): Rate {
 }
 
 const verbatim = (wanted: string): Rate => bm25((one) => one === wanted);
-const rated = (rates: readonly Rate[], ...given: Parameters<Rate>) => rates.flatMap((rate) => rate(...given) ?? []);
-const and = (rates: readonly Rate[]): Rate => (...given) => {
-  const scores = rated(rates, ...given);
-  return scores.length === rates.length ? sum(scores) : null;
-};
-const or = (rates: readonly Rate[], combine = sum): Rate => (...given) => {
-  const scores = rated(rates, ...given);
-  return scores.length > 0 ? combine(scores) : null;
-};
-const not = (rate: Rate): Rate => (...given) => (rate(...given) === null ? 0 : null);
-const optional = (rate: Rate): Rate => (...given) => rate(...given) ?? 0;
-const only = (field: Field, rate: Rate): Rate => (one, scope) => rate(one, { ...scope, fields: [field] });
+const rated = (rates: readonly Rate[], ...given: Parameters<Rate>) =>
+  rates.flatMap((rate) => rate(...given) ?? []);
+const and =
+  (rates: readonly Rate[]): Rate =>
+  (...given) => {
+    const scores = rated(rates, ...given);
+    return scores.length === rates.length ? sum(scores) : null;
+  };
+const or =
+  (rates: readonly Rate[], combine = sum): Rate =>
+  (...given) => {
+    const scores = rated(rates, ...given);
+    return scores.length > 0 ? combine(scores) : null;
+  };
+const not =
+  (rate: Rate): Rate =>
+  (...given) =>
+    rate(...given) === null ? 0 : null;
+const optional =
+  (rate: Rate): Rate =>
+  (...given) =>
+    rate(...given) ?? 0;
+const only =
+  (field: Field, rate: Rate): Rate =>
+  (one, scope) =>
+    rate(one, { ...scope, fields: [field] });
 const bestOf = (text: string, words: readonly string[]): Clause => ({
   text,
   rate: or(words.map(verbatim), (scores) => Math.max(...scores)),
@@ -74,21 +97,35 @@ const bestOf = (text: string, words: readonly string[]): Clause => ({
 
 function stemmed(text: string): Clause {
   const stem = STEMS[text] ?? text;
-  return { text, rate: or([...new Set([text, stem])].map(verbatim).concat(bm25((one) => STEMS[one] === stem, 0.2))) };
+  return {
+    text,
+    rate: or(
+      [...new Set([text, stem])].map(verbatim).concat(bm25((one) => STEMS[one] === stem, 0.2)),
+    ),
+  };
 }
 
 function kilometres([lon1, lat1]: Document["at"], [lon2, lat2]: Document["at"]): number {
   const [a, b, east] = [lat1, lat2, lon2 - lon1].map((degrees) => (degrees * Math.PI) / 180);
-  return 6372.8 * Math.acos(Math.min(1, Math.sin(a) * Math.sin(b) + Math.cos(a) * Math.cos(b) * Math.cos(east)));
+  return (
+    6372.8 *
+    Math.acos(Math.min(1, Math.sin(a) * Math.sin(b) + Math.cos(a) * Math.cos(b) * Math.cos(east)))
+  );
 }
 
 function near([first, second]: readonly [string, string], slop: number, isInOrder: boolean): Rate {
   const isClose = (words: readonly string[]): boolean =>
-    words.some((one, i) =>
-      one === first && words.some((other, j) => other === second && (j > i || !isInOrder) && Math.abs(j - i) - 1 <= slop),
+    words.some(
+      (one, i) =>
+        one === first &&
+        words.some(
+          (other, j) => other === second && (j > i || !isInOrder) && Math.abs(j - i) - 1 <= slop,
+        ),
     );
   return (one, scope) =>
-    scope.fields.some((field) => isClose(one[field])) ? and([first, second].map(verbatim))(one, scope) : null;
+    scope.fields.some((field) => isClose(one[field]))
+      ? and([first, second].map(verbatim))(one, scope)
+      : null;
 }
 
 /** Clauses that mean the same in both dialects. */
@@ -109,12 +146,16 @@ const textLeaf: fc.Arbitrary<Clause> = fc.oneof(
 );
 const leaf: fc.Arbitrary<Clause> = fc.oneof(
   textLeaf,
-  fc.tuple(fc.constantFrom(...FIELDS), textLeaf).map(([field, { text, rate }]) => ({ text: `@${field}:(${text})`, rate: only(field, rate) })),
+  fc
+    .tuple(fc.constantFrom(...FIELDS), textLeaf)
+    .map(([field, { text, rate }]) => ({ text: `@${field}:(${text})`, rate: only(field, rate) })),
   fc.constant<Clause>({ text: "@tag:{x}", rate: ({ tag }) => (tag === "x" ? 0 : null) }),
-  fc.tuple(fc.constantFrom(...CITIES), fc.constantFrom(1, 50, 1000, 15_000)).map(([centre, radius]): Clause => ({
-    text: `@at:[${centre.join(" ")} ${radius} km]`,
-    rate: ({ at }) => (kilometres(centre, at) <= radius ? 0 : null),
-  })),
+  fc
+    .tuple(fc.constantFrom(...CITIES), fc.constantFrom(1, 50, 1000, 15_000))
+    .map(([centre, radius]): Clause => ({
+      text: `@at:[${centre.join(" ")} ${radius} km]`,
+      rate: ({ at }) => (kilometres(centre, at) <= radius ? 0 : null),
+    })),
 );
 
 /** Joins bracketed clauses with operators, and gives the text the meaning that it has in the dialect. */
@@ -136,7 +177,11 @@ function clauseOf(dialect: number): fc.Arbitrary<Clause> {
           or([a.rate, and([b.rate, c.rate])]),
           and([or([a.rate, b.rate]), c.rate]),
         ]),
-        shaped((a, b) => [`-${a.text} ${b.text}`, and([not(a.rate), b.rate]), not(and([a.rate, b.rate]))]),
+        shaped((a, b) => [
+          `-${a.text} ${b.text}`,
+          and([not(a.rate), b.rate]),
+          not(and([a.rate, b.rate])),
+        ]),
         shaped((a, b, c) => [
           `${a.text} ~${b.text} ${c.text}`,
           and([a.rate, optional(b.rate), c.rate]),
@@ -155,46 +200,75 @@ function clauseOf(dialect: number): fc.Arbitrary<Clause> {
   }).clause;
 }
 
-const search = fc.constantFrom(1, 2).chain((dialect) => fc.tuple(fc.constant(dialect), clauseOf(dialect), fc.integer({ min: 1, max: 5 })));
+const search = fc
+  .constantFrom(1, 2)
+  .chain((dialect) =>
+    fc.tuple(fc.constant(dialect), clauseOf(dialect), fc.integer({ min: 1, max: 5 })),
+  );
 /** Null deletes the key. */
 const writes = fc.array(fc.tuple(fc.nat(79), fc.option(document)), { maxLength: 150, size: "max" });
 
 it("FT.SEARCH finds and ranks what a model that scores every document does", async () => {
   let rankedCount = 0;
-  const property = fc.asyncProperty(fc.array(fc.tuple(writes, fc.array(search)), { maxLength: 3 }), async (rounds) => {
-    const node = new SearchedDocuments();
-    const model = new Map<string, Document>();
-    node.ask("FT.CREATE i SCORE_FIELD boost SCHEMA title TEXT WEIGHT 10 body TEXT tag TAG at GEO");
-    for (const [changes, searches] of rounds) {
-      for (const [number, one] of changes) {
-        const key = `d${number}`;
-        if (one === null) {
-          node.ask(`DEL ${key}`);
-          model.delete(key);
-          continue;
+  const property = fc.asyncProperty(
+    fc.array(fc.tuple(writes, fc.array(search)), { maxLength: 3 }),
+    async (rounds) => {
+      const node = new SearchedDocuments();
+      const model = new Map<string, Document>();
+      node.ask(
+        "FT.CREATE i SCORE_FIELD boost SCHEMA title TEXT WEIGHT 10 body TEXT tag TAG at GEO",
+      );
+      for (const [changes, searches] of rounds) {
+        for (const [number, one] of changes) {
+          const key = `d${number}`;
+          if (one === null) {
+            node.ask(`DEL ${key}`);
+            model.delete(key);
+            continue;
+          }
+          const texts = FIELDS.flatMap((field) => [field, one[field].join(" the ")]);
+          node.send([
+            "HSET",
+            key,
+            ...texts,
+            "tag",
+            one.tag,
+            "at",
+            one.at.join(),
+            "boost",
+            `${one.boost}`,
+          ]);
+          model.set(key, one);
         }
-        const texts = FIELDS.flatMap((field) => [field, one[field].join(" the ")]);
-        node.send(["HSET", key, ...texts, "tag", one.tag, "at", one.at.join(), "boost", `${one.boost}`]);
-        model.set(key, one);
+        const scope = { all: [...model.values()], fields: FIELDS };
+        for (const [dialect, { text, rate }, count] of searches) {
+          const ask = async (limit: number) =>
+            (await node.search(
+              "i",
+              text,
+              ...`NOCONTENT WITHSCORES LIMIT 0 ${limit} DIALECT ${dialect}`.split(" "),
+            )) as string[];
+          const reply = await ask(100);
+          const hits = reply.flatMap((key, at) =>
+            at % 2 === 1 ? [{ key, score: Number(reply[at + 1]) }] : [],
+          );
+          const expected = [...model].flatMap(([key, one]) =>
+            rated([rate], one, scope).map((score) => [key, expect.closeTo(score * one.boost, 4)]),
+          );
+          expect(reply[0], text).toBe(expected.length);
+          expect(Object.fromEntries(hits.map(({ key, score }) => [key, score])), text).toEqual(
+            Object.fromEntries(expected),
+          );
+          expect(hits, text).toEqual(
+            hits.toSorted((a, b) => b.score - a.score || (a.key < b.key ? -1 : 1)),
+          );
+          expect(await ask(count), text).toEqual(reply.slice(0, 1 + 2 * count));
+          if (new Set(hits.map(({ score }) => score)).size > 2) rankedCount++;
+        }
       }
-      const scope = { all: [...model.values()], fields: FIELDS };
-      for (const [dialect, { text, rate }, count] of searches) {
-        const ask = async (limit: number) =>
-          (await node.search("i", text, ...`NOCONTENT WITHSCORES LIMIT 0 ${limit} DIALECT ${dialect}`.split(" "))) as string[];
-        const reply = await ask(100);
-        const hits = reply.flatMap((key, at) => (at % 2 === 1 ? [{ key, score: Number(reply[at + 1]) }] : []));
-        const expected = [...model].flatMap(([key, one]) =>
-          rated([rate], one, scope).map((score) => [key, expect.closeTo(score * one.boost, 4)]),
-        );
-        expect(reply[0], text).toBe(expected.length);
-        expect(Object.fromEntries(hits.map(({ key, score }) => [key, score])), text).toEqual(Object.fromEntries(expected));
-        expect(hits, text).toEqual(hits.toSorted((a, b) => b.score - a.score || (a.key < b.key ? -1 : 1)));
-        expect(await ask(count), text).toEqual(reply.slice(0, 1 + 2 * count));
-        if (new Set(hits.map(({ score }) => score)).size > 2) rankedCount++;
-      }
-    }
-    await node.indexes.close();
-  });
+      await node.indexes.close();
+    },
+  );
   await fc.assert(property, { numRuns: scaled(200) });
   expect(rankedCount).toBeGreaterThan(0);
 });

@@ -11,10 +11,19 @@ function indexed(schema: string, ...documents: readonly (string | Record<string,
   expect(node.ask(`FT.CREATE i ${schema}`)).toBe("OK");
   for (const [at, one] of documents.entries()) {
     const fields = typeof one === "string" ? ["$", one] : Object.entries(one).flat();
-    node.send([typeof one === "string" ? "JSON.SET" : "HSET", `d${at}`, ...fields.map((text) => Buffer.from(text))]);
+    node.send([
+      typeof one === "string" ? "JSON.SET" : "HSET",
+      `d${at}`,
+      ...fields.map((text) => Buffer.from(text)),
+    ]);
   }
   const search = async (query: string, options = "", ...more: Buffer[]) =>
-    (await node.search("i", Buffer.from(query), ...options.split(" ").filter(Boolean), ...more)) as string[];
+    (await node.search(
+      "i",
+      Buffer.from(query),
+      ...options.split(" ").filter(Boolean),
+      ...more,
+    )) as string[];
   /** The keys, in their order. */
   const found = async (query: string, options = "", ...more: Buffer[]) => {
     const reply = await search(query, `NOCONTENT ${options}`, ...more);
@@ -33,14 +42,19 @@ describe("A query without DIALECT", () => {
     expect(await found("(@t:'app*')")).toBe("d0");
     expect(await found("@t:red apple", "DIALECT 2")).toBe("d0 d1");
     const { settings } = node.evaluator;
-    settings.current = { ...settings.current, searchDefaultDialect: 2 };
+    settings.current = { ...settings.current, searchDialect: 2 };
     expect(await found("@t:red apple")).toBe("d0 d1");
   });
 });
 
 describe("Words", () => {
   it("are stemmed in the index's language, except with NOSTEM, VERBATIM or quotes", async () => {
-    const { found } = indexed("SCHEMA t TEXT n TEXT NOSTEM", { t: "running shoes" }, { n: "running" }, { t: "run" });
+    const { found } = indexed(
+      "SCHEMA t TEXT n TEXT NOSTEM",
+      { t: "running shoes" },
+      { n: "running" },
+      { t: "run" },
+    );
     expect(await found("run")).toBe("d2 d0");
     expect(await found("@t:runs")).toBe("d2 d0");
     expect(await found("@n:runs")).toBe("");
@@ -63,7 +77,11 @@ describe("Words", () => {
   });
 
   it("match fuzzy terms and wildcards by characters", async () => {
-    const { found } = indexed("SCHEMA t TEXT g TAG", { t: "café shoes", g: "a*b" }, { t: "cafe", g: "aéb" });
+    const { found } = indexed(
+      "SCHEMA t TEXT g TAG",
+      { t: "café shoes", g: "a*b" },
+      { t: "cafe", g: "aéb" },
+    );
     expect(await found("%shoez%")).toBe("d0");
     expect(await found("%%cafés%%")).toBe("d1 d0");
     expect(await found("%cafés%")).toBe("d0");
@@ -74,7 +92,11 @@ describe("Words", () => {
 
   it("match however accents and punctuation are typed", async () => {
     const typed = { t: "“Cafe\u0301”—it’s\u00a0open…now", g: "E\u0301", c: "E\u0301" };
-    const { found } = indexed("SCHEMA t TEXT g TAG c TAG CASESENSITIVE", typed, { t: "café open", g: "é", c: "É" });
+    const { found } = indexed("SCHEMA t TEXT g TAG c TAG CASESENSITIVE", typed, {
+      t: "café open",
+      g: "é",
+      c: "É",
+    });
     for (const query of ["café", "cafe\u0301", "‘open’", "@g:{é}", "@c:{É}", "@c:{E\u0301}"]) {
       expect(await found(query, "SORTBY g"), query).toBe("d0 d1");
     }
@@ -113,17 +135,31 @@ describe("A score", () => {
 
   it("by TFIDF falls with the distance between the words", async () => {
     const { search } = indexed("SCHEMA t TEXT", { t: "x q q2 y" }, { t: "x y" });
-    expect(await search("x y", "NOCONTENT WITHSCORES SCORER TFIDF")).toEqual([2, "d1", "2", "d0", `${2 / 3}`]);
+    expect(await search("x y", "NOCONTENT WITHSCORES SCORER TFIDF")).toEqual([
+      2,
+      "d1",
+      "2",
+      "d0",
+      `${2 / 3}`,
+    ]);
   });
 
   it("follows field weights, also beyond one byte", async () => {
-    const { found } = indexed("SCHEMA title TEXT WEIGHT 300 body TEXT", { title: "tools", body: "kettle" }, { title: "kettle" });
+    const { found } = indexed(
+      "SCHEMA title TEXT WEIGHT 300 body TEXT",
+      { title: "tools", body: "kettle" },
+      { title: "kettle" },
+    );
     expect(await found("kettle")).toBe("d1 d0");
     expect(await found("@title:kettle")).toBe("d1");
   });
 
   it("is multiplied by SCORE or SCORE_FIELD, and filters add nothing to it", async () => {
-    const { search } = indexed("ON JSON SCORE 0.5 SCORE_FIELD $.s SCHEMA $.g AS g TAG", '{"g":"x"}', '{"g":"x","s":0.75}');
+    const { search } = indexed(
+      "ON JSON SCORE 0.5 SCORE_FIELD $.s SCHEMA $.g AS g TAG",
+      '{"g":"x"}',
+      '{"g":"x","s":0.75}',
+    );
     expect(await search("*", "NOCONTENT WITHSCORES")).toEqual([2, "d1", "0.75", "d0", "0.5"]);
     expect(await search("@g:{x}", "NOCONTENT WITHSCORES")).toEqual([2, "d0", "0", "d1", "0"]);
   });
@@ -137,7 +173,10 @@ describe("A score", () => {
 });
 
 describe("An option", () => {
-  const documents = [{ t: "x y", u: "z", n: "1", at: "13.4,52.52" }, { t: "y q x x", n: "2", at: "2.35 48.85" }];
+  const documents = [
+    { t: "x y", u: "z", n: "1", at: "13.4,52.52" },
+    { t: "y q x x", n: "2", at: "2.35 48.85" },
+  ];
   const schema = "SCHEMA t TEXT u TEXT n NUMERIC at GEO";
 
   it.each([
@@ -154,7 +193,9 @@ describe("An option", () => {
     ["", "x", "", "d1 d0"],
     ["NOFREQS", "x", "", "d0 d1"],
   ])("has its effect: index %j, query %s, options %j", async (ofIndex, query, options, keys) => {
-    expect(await indexed(`${ofIndex} ${schema}`.trim(), ...documents).found(query, options)).toBe(keys);
+    expect(await indexed(`${ofIndex} ${schema}`.trim(), ...documents).found(query, options)).toBe(
+      keys,
+    );
   });
 
   it("NOINDEX makes a field match nothing", async () => {
@@ -168,13 +209,20 @@ describe("An option", () => {
     expect(await found("*", "SORTBY s")).toBe("d0 d1");
     expect(await found("*", "SORTBY t")).toBe("d1 d0");
     expect(await found("*", "SORTBY u")).toBe("d1 d0");
-    const json = indexed("ON JSON SCHEMA $.s AS s TAG SORTABLE", ...both.map((one) => JSON.stringify(one)));
+    const json = indexed(
+      "ON JSON SCHEMA $.s AS s TAG SORTABLE",
+      ...both.map((one) => JSON.stringify(one)),
+    );
     expect(await json.found("*", "SORTBY s")).toBe("d1 d0");
   });
 
   it("DIALECT 3 returns all matches of a path", async () => {
     const { search } = indexed("ON JSON SCHEMA $.g[*] AS g TAG", '{"g":["x","y"]}');
-    expect(await search("*", "RETURN 2 g $ DIALECT 3")).toEqual([1, "d0", ["g", '["x","y"]', "$", '[{"g":["x","y"]}]']]);
+    expect(await search("*", "RETURN 2 g $ DIALECT 3")).toEqual([
+      1,
+      "d0",
+      ["g", '["x","y"]', "$", '[{"g":["x","y"]}]'],
+    ]);
   });
 });
 
@@ -182,7 +230,11 @@ describe("A vector field", () => {
   it("finds a document by the nearest of its vectors", async () => {
     const vector = "VECTOR FLAT 6 TYPE FLOAT32 DIM 2 DISTANCE_METRIC L2";
     for (const path of ["$.c[*]", "$.c"]) {
-      const { search } = indexed(`ON JSON SCHEMA ${path} AS e ${vector}`, '{"c":[[1,0],[5,5]]}', '{"c":[[3,3]]}');
+      const { search } = indexed(
+        `ON JSON SCHEMA ${path} AS e ${vector}`,
+        '{"c":[[1,0],[5,5]]}',
+        '{"c":[[3,3]]}',
+      );
       const reply = await search("*=>[KNN 2 @e $q AS d]", "RETURN 1 d PARAMS 2 q", blob([5, 4]));
       expect(reply).toEqual([2, "d0", ["d", "1"], "d1", ["d", "5"]]);
     }
