@@ -14,29 +14,59 @@ const KEY_BUFFER = Buffer.alloc(1024);
 /** The number of pages of removed subtrees that each removal frees. */
 const DIGESTED_PAGES = 8;
 
+/** Maps in a host's memory move to their own above this size. A memory has a fixed overhead of about as much. */
+const HOSTED_BYTES_MAX = 512 * 1024;
+
 /** The memory that several maps share. */
 export class OrderedMaps {
-  readonly #pages = new Pages({});
+  #pages: Pages;
+  /** The bytes that the maps take in the host's memory, or null if they have their own. */
+  #hostedBytes: number | null;
+  readonly #maps: OrderedMap[] = [];
+
+  /** With a `host`, the maps use its memory while they are small, and must be closed. */
+  constructor(host?: OrderedMaps) {
+    this.#pages = host === undefined ? new Pages({}) : host.#pages;
+    this.#hostedBytes = host === undefined ? null : 0;
+  }
 
   /** Falls with every removal, like `KeyspaceApi.dataBytes`. */
   get dataBytes(): number {
-    return this.#pages.live.store.dataBytes;
+    return this.#hostedBytes ?? this.#pages.live.store.dataBytes;
   }
 
   newMap(shape: TreeShape): OrderedMap {
-    return new OrderedMap(this.#pages, shape);
+    const map = new OrderedMap(this.#pages, shape, (bytes) => this.#grown(bytes));
+    this.#maps.push(map);
+    return map;
+  }
+
+  /** Frees what the maps have in the host's memory. They must not be used afterwards. */
+  close(): void {
+    if (this.#hostedBytes === null) return;
+    for (const map of this.#maps.splice(0)) map.free();
+    this.#hostedBytes = 0;
+  }
+
+  #grown(bytes: number): void {
+    if (this.#hostedBytes === null || (this.#hostedBytes += bytes) <= HOSTED_BYTES_MAX) return;
+    this.#hostedBytes = null;
+    this.#pages = new Pages({});
+    for (const map of this.#maps) map.moveTo(this.#pages);
   }
 }
 
 /** Keys are byte strings. An entry that is returned is valid until the next call on any map in the same memory. */
 export class OrderedMap {
-  readonly #pages: Pages;
-  readonly #tree: PageTree;
-  readonly #root = new TreeRoot();
+  #pages: Pages;
+  #tree: PageTree;
+  #root = new TreeRoot();
+  readonly #grown: (bytes: number) => void;
 
-  constructor(pages: Pages, shape: TreeShape) {
+  constructor(pages: Pages, shape: TreeShape, grown: (bytes: number) => void) {
     this.#pages = pages;
     this.#tree = new PageTree(pages, shape);
+    this.#grown = grown;
   }
 
   get size(): number {
@@ -50,14 +80,41 @@ export class OrderedMap {
   /** A map of the shape "key" has no values. */
   set(key: string, value: Uint8Array | null = null): void {
     const range = value === null ? null : { buffer: value, start: 0, end: value.length };
+    const { store } = this.#pages.live;
+    const before = store.dataBytes;
     this.#tree.put(this.#root, { buffer: bytesOf(key), start: 0, end: key.length }, range);
+    this.#grown(store.dataBytes - before);
   }
 
   delete(key: string): boolean {
+    const { store } = this.#pages.live;
+    const before = store.dataBytes;
     if (!this.#tree.delete(this.#root, bytesOf(key), 0, key.length)) return false;
     this.#pages.digest(DIGESTED_PAGES);
     this.#pages.live.makeRoom();
+    this.#grown(store.dataBytes - before);
     return true;
+  }
+
+  /** For `OrderedMaps`. */
+  free(): void {
+    this.#tree.free(this.#root);
+    this.#pages.digest(Infinity);
+    this.#pages.live.makeRoom();
+  }
+
+  /** For `OrderedMaps`. */
+  moveTo(pages: Pages): void {
+    const tree = new PageTree(pages, this.#tree.shape);
+    const root = new TreeRoot();
+    for (let entry = this.at(0); entry !== null; entry = this.next()) {
+      const { buffer, keyStart, keyEnd, valueStart, valueEnd } = entry;
+      const value =
+        tree.shape.element === "pair" ? { buffer, start: valueStart, end: valueEnd } : null;
+      tree.put(root, { buffer, start: keyStart, end: keyEnd }, value);
+    }
+    this.free();
+    [this.#pages, this.#tree, this.#root] = [pages, tree, root];
   }
 
   /** The number of smaller keys. */

@@ -1,6 +1,6 @@
 /** The contents of all FT indexes on this node. It builds them from the replicated definitions and decides when a search may run. */
 import type { Worker } from "node:worker_threads";
-import type { KeyspaceApi } from "@ferrite/storage";
+import { OrderedMaps, type KeyspaceApi } from "@ferrite/storage";
 import { withDatabase } from "../../engine/commands/arguments/database.ts";
 import type {
   DocumentSearchView,
@@ -70,6 +70,8 @@ export class DocumentIndexes implements DocumentSearchView {
   #offered: { readonly progress: SearchProgress; readonly isFirstRun: boolean } | null = null;
   /** The definitions for which `refresh` last had nothing left to do. */
   #settledDefinitions: readonly IndexDefinition[] | null = null;
+  /** The memory of the small indexes. */
+  #host: OrderedMaps | null = null;
   #lastSpace = 0;
   #isSendPlanned = false;
   #isClosed = false;
@@ -280,6 +282,7 @@ export class DocumentIndexes implements DocumentSearchView {
     const { scannedNumbersMax } = this.#limits;
     const index = new FollowedIndex(definition, {
       router: this.#router,
+      host: (this.#host ??= new OrderedMaps()),
       loop: this.#loop,
       limits: this.#limits,
       vectors: { thread: this.#thread, scannedNumbersMax, newSpace: () => ++this.#lastSpace },
@@ -299,6 +302,7 @@ export class DocumentIndexes implements DocumentSearchView {
   #remove(definition: IndexDefinition): void {
     this.#indexes.get(definition)?.close();
     this.#indexes.delete(definition);
+    if (this.#indexes.size === 0) this.#host = null;
   }
 
   /** Writes are refused before the ceiling, so an index that is being built is the likely cause. */

@@ -1,5 +1,5 @@
 /** One index that follows the keyspace: it is built by a walk through all keys, and updated for each key that changes. */
-import type { KeyspaceApi } from "@ferrite/storage";
+import type { KeyspaceApi, OrderedMaps } from "@ferrite/storage";
 import { byteString } from "../../engine/resp/byte-strings.ts";
 import type { IndexDefinition } from "../../engine/search/index-definition.ts";
 import type { EventLoop } from "../../platform/os/event-loop.ts";
@@ -19,6 +19,7 @@ export interface FollowedIndexPorts {
   readonly loop: EventLoop;
   readonly limits: DocumentIndexLimits;
   readonly vectors: VectorPorts;
+  readonly host: OrderedMaps;
   keyspace(): KeyspaceApi;
   /** Called before each document is read. */
   reading(): void;
@@ -37,7 +38,7 @@ export class FollowedIndex {
     const { router, loop, limits } = ports;
     this.#ports = ports;
     this.reader = new DocumentReader(definition, limits);
-    this.contents = new IndexContents(definition, ports.vectors);
+    this.contents = new IndexContents(definition, ports.vectors, ports.host);
     this.follower = new KeyFollower({
       keyEvents: router.eventsOf(definition.prefixes),
       loop,
@@ -54,7 +55,7 @@ export class FollowedIndex {
       },
       forget: () => {
         this.contents.close();
-        this.contents = new IndexContents(definition, ports.vectors);
+        this.contents = new IndexContents(definition, ports.vectors, ports.host);
         this.#walkedKeys = 0;
       },
       paused: () => ports.paused(),

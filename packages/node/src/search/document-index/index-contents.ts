@@ -40,16 +40,24 @@ export class IndexContents {
   lengths: Uint32Array = new Uint32Array(0);
   frequencyMaxima: Uint32Array = new Uint32Array(0);
   totalLength = 0;
-  readonly #maps = new OrderedMaps();
-  readonly #ids: OrderedMap = this.#maps.newMap({ element: "pair", leafBytesMax: LEAF_BYTES });
-  readonly #records: OrderedMap = this.#maps.newMap({ element: "pair", leafBytesMax: LEAF_BYTES });
-  readonly #failed: OrderedMap = this.#maps.newMap({ element: "key", leafBytesMax: LEAF_BYTES });
-  readonly words: Postings = new Postings(this.#maps, "pair");
-  readonly stems: Postings = new Postings(this.#maps, "pair");
-  readonly #deadlines = new Postings(this.#maps);
+  readonly #maps: OrderedMaps;
+  readonly #ids: OrderedMap;
+  readonly #records: OrderedMap;
+  readonly #failed: OrderedMap;
+  readonly words: Postings;
+  readonly stems: Postings;
+  readonly #deadlines: Postings;
   readonly #freeIds: number[] = [];
 
-  constructor(definition: IndexDefinition, ports: VectorPorts) {
+  /** A small index lives in the memory of `host`, so that a thousand of them take little. */
+  constructor(definition: IndexDefinition, ports: VectorPorts, host: OrderedMaps) {
+    this.#maps = new OrderedMaps(host);
+    this.#ids = this.#maps.newMap({ element: "pair", leafBytesMax: LEAF_BYTES });
+    this.#records = this.#maps.newMap({ element: "pair", leafBytesMax: LEAF_BYTES });
+    this.#failed = this.#maps.newMap({ element: "key", leafBytesMax: LEAF_BYTES });
+    this.words = new Postings(this.#maps, "pair");
+    this.stems = new Postings(this.#maps, "pair");
+    this.#deadlines = new Postings(this.#maps);
     this.definition = definition;
     this.text = new DocumentWords(definition);
     this.postings = definition.fields.map(() => new Postings(this.#maps));
@@ -147,6 +155,7 @@ export class IndexContents {
 
   close(): void {
     for (const vectors of this.vectors.values()) vectors.close();
+    this.#maps.close();
   }
 
   /** If no ID is free, exactly the IDs below the document count are in use. */
