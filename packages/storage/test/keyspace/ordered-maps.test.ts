@@ -2,6 +2,7 @@ import { expect, it } from "vitest";
 import { OrderedMaps, type OrderedMap } from "../../src/index.ts";
 
 const PAIRS = { element: "pair", leafBytesMax: 1000 } as const;
+const EMPTY_BYTES = new OrderedMaps().dataBytes;
 const keyAt = (at: number): string => String(at).padStart(8, "0");
 
 function fill(map: OrderedMap, from: number, to: number): void {
@@ -14,9 +15,9 @@ it("Small maps count their own part of a host's memory, and return it when they 
   const map = kept.newMap(PAIRS);
   fill(map, 0, 1000);
   fill(closed.newMap(PAIRS), 0, 5000);
-  expect(kept.dataBytes + closed.dataBytes).toBe(host.dataBytes);
+  expect(kept.dataBytes + closed.dataBytes).toBe(host.dataBytes - EMPTY_BYTES);
   closed.close();
-  expect([host.dataBytes, closed.dataBytes]).toEqual([kept.dataBytes, 0]);
+  expect([host.dataBytes - EMPTY_BYTES, closed.dataBytes]).toEqual([kept.dataBytes, 0]);
   expect(map.rank(keyAt(999))).toBe(999);
 });
 
@@ -26,7 +27,7 @@ it("Maps that outgrow their host move to their own memory with all entries", () 
   const [pairs, keys] = [maps.newMap(PAIRS), maps.newMap({ ...PAIRS, element: "key" })];
   keys.set("only");
   fill(pairs, 0, 40_000);
-  expect(host.dataBytes).toBeLessThan(100);
+  expect(host.dataBytes - EMPTY_BYTES).toBeLessThan(100);
   expect(maps.dataBytes).toBeGreaterThan(512 * 1024);
   const values: string[] = [];
   for (let entry = pairs.at(0); entry !== null; entry = pairs.next()) {

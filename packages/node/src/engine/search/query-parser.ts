@@ -211,7 +211,8 @@ class QueryParser {
     const fields = isUnscoped ? null : within(this.#options.fields ?? null, this.#scope);
     const isList = this.#isDialect1 && this.#seesPlainWord();
     const words = [this.#terms.text(fields)];
-    while (isList && words[0] !== null && this.#seesPlainWord()) {
+    if (!isList || words[0] === null) return words[0];
+    while (this.#seesPlainWord()) {
       const start = scanner.at;
       const word = this.#terms.text(fields);
       if (word === null && words.length === 1) {

@@ -80,8 +80,8 @@ export function runGathered(
   const answer = (outcome: QueryOutcome): unknown => {
     const copy = decode(body.request)!;
     const refusal = lateRefusal(command, copy, client, body.aclRevision);
-    if (refusal !== null) return void reply.error(refusal);
-    if (!outcome.ok) return void reply.error(outcome.errorText);
+    if (refusal !== null) return reply.error(refusal);
+    if (!outcome.ok) return reply.error(outcome.errorText);
     const parts = outcome.parts.map((part) => part.body);
     let next: unknown;
     const run: ReadCommand["run"] = (read) => void (next = command.acrossShards.merge(read, parts));
