@@ -24,7 +24,7 @@ import { keywordOf, numberOf, wholeNumberOf } from "./argument-reader.ts";
 import { quoted, SearchError, unsupported } from "./errors.ts";
 import type { IndexDefinition } from "./index-definition.ts";
 import type { NearestQuery, Proximity, Query, TextFields } from "./query.ts";
-import { QueryScanner, WORD } from "./query-scanner.ts";
+import { FIELD_NAME, QueryScanner, WORD } from "./query-scanner.ts";
 import {
   ALL,
   fieldNamed,
@@ -70,6 +70,7 @@ const SEPARATORS_1 = new RegExp(`(?:${SEPARATOR}|')+`, "y");
 const SEPARATORS_2 = new RegExp(`(?:${SEPARATOR}|(?<=[\\w\\u0080-\\u00ff])')+`, "y");
 const IS_MISSING = /ismissing\s*\(\s*(?=@)/iy;
 const VECTOR_RANGE = /vector_range\b/iy;
+const TAG_SETS = /\((?=\{)/y;
 const COMPARISON = /[=!]=|[<>]=?/y;
 /** They only tune how Redis looks for approximate neighbours, or weigh a distance, which adds nothing to a score. */
 const IGNORED_VECTOR_ATTRIBUTES = new Set([
@@ -259,6 +260,7 @@ class QueryParser {
       if (scanner.peek() === "|") terms.requireDialect2();
       return tags;
     }
+    if (fields.size === 1 && scanner.match(TAG_SETS) !== null) return this.#tagSets(field);
     if (fields.size === 1 && scanner.accept("[")) {
       scanner.peek();
       const range = scanner.match(VECTOR_RANGE) ? this.#vectorRange(field) : terms.range(field);
@@ -273,8 +275,19 @@ class QueryParser {
     return query;
   }
 
+  /** Reads the rest of `({a}|{b})`. Redis refuses this form, which LangChain.js sends for a list of tags. */
+  #tagSets(field: number): Query | null {
+    const operands: Query[] = [];
+    do {
+      this.#scanner.expect("{");
+      operands.push(this.#terms.tags(field));
+    } while (this.#scanner.accept("|"));
+    this.#scanner.expect(")");
+    return this.#combined("or", operands);
+  }
+
   #field(): number {
-    return fieldNamed(this.#index, this.#scanner.word("the name of a field"));
+    return fieldNamed(this.#index, this.#scanner.word("the name of a field", FIELD_NAME));
   }
 
   #vectorRange(field: number): Query {

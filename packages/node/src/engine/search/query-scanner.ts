@@ -7,6 +7,8 @@ import { TYPOGRAPHIC } from "./terms.ts";
 export const QUERY_BYTES_MAX: number = 1024 * 1024;
 
 const NAME = /(?:[\w\u0080-\u00ff]|\\[^])+/y;
+/** Unlike in Redis, a dot needs no backslash. LangChain.js sends none. */
+export const FIELD_NAME: RegExp = /(?:[\w.\u0080-\u00ff]|\\[^])+/y;
 /** The same bytes that make up a word of a document. */
 export const WORD: RegExp = new RegExp(`(?:\\w|(?!${TYPOGRAPHIC})[\\u0080-\\u00ff]|\\\\[^])+`, "y");
 const NUMBER = /[\w.+-]+/y;
@@ -69,9 +71,9 @@ export class QueryScanner {
   }
 
   /** Reads and unescapes a word. `what` names it in the error. */
-  word(what: string): string {
+  word(what: string, pattern: RegExp = NAME): string {
     this.peek();
-    const word = this.match(NAME);
+    const word = this.match(pattern);
     if (word === null) throw this.error(`expected ${what}`);
     return unescaped(word);
   }
