@@ -20,6 +20,7 @@ import {
   type GroupReport,
 } from "../../engine/shards/map-changes.ts";
 import { waitsOnlyForEmptyShards } from "../../engine/shards/repair.ts";
+import { copyHolders } from "../../engine/shards/shared-level.ts";
 import {
   FIRST_SHARD,
   joinedShards,
@@ -339,14 +340,6 @@ export class FirstShard {
 }
 
 type Settling = "confirmed" | "late" | "stopped";
-
-/** The further shards that may serve with a copy of the shared state, including those that have yet to join a restored first shard. */
-export function copyHolders(map: SlotMap): readonly Shard[] {
-  return map.shards.filter(
-    ({ id, clusterId, slots, repair }) =>
-      id !== FIRST_SHARD && (clusterId !== null || slots.length > 0 || repair !== undefined),
-  );
-}
 
 /** Why a group that has been a shard is no longer one. Null if it still is, or if this map may be too old to know it. */
 function exclusionOf(map: SlotMap, group: GroupReport, isAdmitted: boolean): string | null {

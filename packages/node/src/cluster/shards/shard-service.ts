@@ -8,11 +8,12 @@ import type {
 } from "../../engine/commands/views/shards-view.ts";
 import type { AgreedChange } from "../../engine/commands/views/cluster-settings-view.ts";
 import { isPaused, type SlotOwnership } from "../../engine/shards/shard-state.ts";
+import { copyHolders } from "../../engine/shards/shared-level.ts";
 import { FIRST_SHARD, type ShardChange } from "../../engine/shards/slot-map.ts";
 import type { Replica } from "../replica/replica.ts";
 import type { Confirmation } from "../replica/users/freshness.ts";
 import type { SharedUsers } from "../replica/users/users-access.ts";
-import { copyHolders, FirstShard } from "./first-shard.ts";
+import { FirstShard } from "./first-shard.ts";
 import { LeaderHints } from "./leader-hints.ts";
 import { LinkedCalls, refused } from "./linked-calls.ts";
 import { SecondaryShard } from "./secondary-shard.ts";

@@ -1,20 +1,28 @@
 /**
- * Parses the arguments of FT.CREATE. The log and snapshots hold those arguments, so whatever a release has accepted must keep its
+ * Parses the arguments of FT.CREATE and FT.ALTER. The log and snapshots hold those arguments, so whatever a release has accepted must keep its
  * meaning, and accepting more needs a new feature level.
  */
-import { ArgumentReader } from "./argument-reader.ts";
+import { ArgumentReader, keywordOf } from "./argument-reader.ts";
 import { quoted, SearchError, unsupported } from "./errors.ts";
-import type { IndexDefinition, IndexField, VectorField } from "./index-definition.ts";
+import {
+  LANGUAGES,
+  type IndexDefinition,
+  type IndexField,
+  type VectorField,
+} from "./index-definition.ts";
 import { foldCase } from "./terms.ts";
 
-/** The total size of the arguments, counting one extra byte for each. */
+/** The total size of the arguments, including those that FT.ALTER has added, counting one extra byte for each. */
 export const DEFINITION_BYTES_MAX: number = 64 * 1024;
 export const FIELDS_MAX = 256;
 export const PREFIXES_MAX = 64;
 export const DIMENSIONS_MAX = 32_768;
 
-/** In Redis these flags save memory, or affect ranking and highlighting. */
-const IGNORED_INDEX_FLAGS = new Set(["MAXTEXTFIELDS", "NOOFFSETS", "NOHL", "NOFIELDS", "NOFREQS"]);
+type FieldTypes = readonly IndexField["type"][];
+const FIELD_TYPES: FieldTypes = ["TAG", "TEXT", "NUMERIC", "GEO", "VECTOR"];
+const LEGACY_FIELD_TYPES: FieldTypes = ["TAG", "TEXT", "NUMERIC", "VECTOR"];
+
+const INDEX_FLAGS = new Set(["MAXTEXTFIELDS", "NOOFFSETS", "NOHL", "NOFIELDS", "NOFREQS"]);
 const UNSUPPORTED_INDEX_OPTIONS = new Set([
   "FILTER",
   "LANGUAGE_FIELD",
@@ -39,36 +47,67 @@ const TUNING: Readonly<Record<VectorField["algorithm"], ReadonlySet<string>>> = 
 };
 
 /**
- * `words` begin with the name of the index. JSONPaths are not checked here.
+ * `words` begin with the name of the index. With `isLegacy`, this accepts and refuses exactly what release 0.2.0 does. JSONPaths are not
+ * checked here.
  * @throws SearchError
  */
-export function parseDefinition(words: readonly string[]): IndexDefinition {
-  if (words.reduce((bytes, word) => bytes + word.length + 1, 0) > DEFINITION_BYTES_MAX) {
-    throw new SearchError(`ERR an index definition can have at most ${DEFINITION_BYTES_MAX} bytes`);
-  }
+export function parseDefinition(words: readonly string[], isLegacy = false): IndexDefinition {
+  checkDefinitionBytes(wordBytes(words));
   const reader = new ArgumentReader(words);
   const name = reader.text("the index name");
-  const options = readIndexOptions(reader);
-  const fields = new Map<string, IndexField>();
+  const index = { name, ...readIndexOptions(reader, isLegacy), fields: [] };
+  return withFields(index, reader, isLegacy ? LEGACY_FIELD_TYPES : FIELD_TYPES);
+}
+
+/**
+ * `words` follow SCHEMA ADD. They are parsed on their own, because the name of their first field could pass for an option of the
+ * index's last one.
+ * @throws SearchError
+ */
+export function withAddedFields(index: IndexDefinition, words: readonly string[]): IndexDefinition {
+  return withFields(index, new ArgumentReader(words), FIELD_TYPES);
+}
+
+export function wordBytes(words: readonly string[]): number {
+  return words.reduce((bytes, word) => bytes + word.length + 1, 0);
+}
+
+export function checkDefinitionBytes(bytes: number): void {
+  if (bytes <= DEFINITION_BYTES_MAX) return;
+  throw new SearchError(`ERR an index definition can have at most ${DEFINITION_BYTES_MAX} bytes`);
+}
+
+function withFields(
+  index: IndexDefinition,
+  reader: ArgumentReader,
+  types: FieldTypes,
+): IndexDefinition {
+  if (reader.isDone) throw new SearchError("ERR SCHEMA needs at least one field");
+  const fields = new Map(index.fields.map((field) => [field.name, field]));
   while (!reader.isDone) {
     if (fields.size === FIELDS_MAX) {
       throw new SearchError(`ERR an index can have at most ${FIELDS_MAX} fields`);
     }
-    const field = readField(reader, options.keyType);
+    const field = readField(reader, index.keyType, types);
     if (fields.has(field.name)) {
       throw new SearchError(`ERR Duplicate field in schema - ${quoted(field.name)}`);
     }
     fields.set(field.name, field);
   }
-  if (fields.size === 0) throw new SearchError("ERR SCHEMA needs at least one field");
-  return { name, ...options, fields: [...fields.values()] };
+  return { ...index, fields: [...fields.values()] };
 }
 
-function readIndexOptions(reader: ArgumentReader): Omit<IndexDefinition, "name" | "fields"> {
+function readIndexOptions(
+  reader: ArgumentReader,
+  isLegacy: boolean,
+): Omit<IndexDefinition, "name" | "fields"> {
   let keyType: IndexDefinition["keyType"] = "HASH";
   let prefixes: readonly string[] = [];
   let defaultScore = 1;
   let stopWords: readonly string[] | null = null;
+  let scoreField: string | null = null;
+  let language = "english";
+  const flags = new Set<string>();
   while (!reader.accept("SCHEMA")) {
     if (reader.isDone) throw new SearchError("ERR No schema found");
     const option = reader.keyword("FT.CREATE");
@@ -76,12 +115,11 @@ function readIndexOptions(reader: ArgumentReader): Omit<IndexDefinition, "name" 
     else if (option === "PREFIX") prefixes = reader.list(option);
     else if (option === "SCORE") defaultScore = reader.number(option);
     else if (option === "STOPWORDS") stopWords = reader.list(option).map(foldCase);
-    else if (option === "SCORE_FIELD") reader.text(option);
-    else if (option === "LANGUAGE") skipLanguage(reader);
+    else if (option === "SCORE_FIELD") scoreField = reader.text(option);
+    else if (option === "LANGUAGE") language = readLanguage(reader, isLegacy);
     else if (UNSUPPORTED_INDEX_OPTIONS.has(option)) throw unsupported(`FT.CREATE ${option}`);
-    else if (!IGNORED_INDEX_FLAGS.has(option)) {
-      throw new SearchError(`ERR Unknown argument ${quoted(option)} for FT.CREATE`);
-    }
+    else if (INDEX_FLAGS.has(option)) flags.add(option);
+    else throw new SearchError(`ERR Unknown argument ${quoted(option)} for FT.CREATE`);
   }
   if (defaultScore > 1) throw new SearchError("ERR SCORE must be between 0 and 1");
   if (prefixes.length > PREFIXES_MAX) {
@@ -92,27 +130,38 @@ function readIndexOptions(reader: ArgumentReader): Omit<IndexDefinition, "name" 
     prefixes: prefixes.length === 0 ? [""] : prefixes,
     defaultScore,
     stopWords,
-    scoreField: null,
-    language: "english",
-    options: [],
-    isLegacy: false,
+    scoreField,
+    language,
+    options: [...flags],
+    isLegacy,
   };
 }
 
-/** In Redis a language selects the stemmer, which Ferrite lacks. Only Chinese also changes how text is split into words. */
-export function skipLanguage(reader: ArgumentReader): void {
-  if (reader.keyword("LANGUAGE") === "CHINESE") throw unsupported("LANGUAGE chinese");
+/** A legacy index does not stem, so any language will do. Only Chinese also changes how Redis splits text into words. */
+function readLanguage(reader: ArgumentReader, isLegacy: boolean): string {
+  const given = reader.text("LANGUAGE");
+  const keyword = keywordOf(given);
+  if (keyword === "CHINESE") throw unsupported("LANGUAGE chinese");
+  const language = isLegacy
+    ? "english"
+    : LANGUAGES.find((known) => known.toUpperCase() === keyword);
+  if (language === undefined) throw new SearchError(`ERR Invalid language ${quoted(given)}`);
+  return language;
 }
 
-function readField(reader: ArgumentReader, keyType: IndexDefinition["keyType"]): IndexField {
+function readField(
+  reader: ArgumentReader,
+  keyType: IndexDefinition["keyType"],
+  types: FieldTypes,
+): IndexField {
   const identifier = reader.text("SCHEMA");
   const name = reader.accept("AS") ? reader.text("AS") : identifier;
-  const type = readChoice(reader, "field type", ["TAG", "TEXT", "NUMERIC", "GEO", "VECTOR"]);
+  const type = readChoice(reader, "field type", types);
   const vector = type === "VECTOR" ? readVectorOptions(reader) : null;
   const flags = new Set<string>();
   let separator = keyType === "HASH" ? "," : "";
   let weight = 1;
-  while (FIELD_OPTIONS[type].has(reader.peek()) && !startsField(reader)) {
+  while (FIELD_OPTIONS[type].has(reader.peek()) && !startsField(reader, types)) {
     const option = reader.keyword(type);
     if (option === "PHONETIC") throw unsupported(option);
     if (option === "WEIGHT") weight = reader.number(option);
@@ -139,10 +188,10 @@ function readField(reader: ArgumentReader, keyType: IndexDefinition["keyType"]):
 }
 
 /** Distinguishes a field named "weight" or "separator" from the option. */
-function startsField(reader: ArgumentReader): boolean {
+function startsField(reader: ArgumentReader, types: FieldTypes): boolean {
   const second = reader.peek(1);
   const hasValue = ["WEIGHT", "SEPARATOR"].includes(reader.peek());
-  return hasValue && (second === "AS" || Object.hasOwn(FIELD_OPTIONS, second));
+  return hasValue && (second === "AS" || types.some((type) => type === second));
 }
 
 function readSeparator(reader: ArgumentReader): string {

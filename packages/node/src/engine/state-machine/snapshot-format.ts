@@ -14,7 +14,7 @@ const FORMAT = 2;
 const FORMAT_WITH_MEMBERS = 3;
 /**
  * A header holds a few records per node, up to 8 MiB of users (AclLimits.tableBytesMax, at most 16 MiB encoded), 20 MiB of scripts and
- * functions (scripts/), and 8 MiB of index definitions (at most 16 MiB encoded). A larger header is invalid.
+ * functions (scripts/), and 9 MiB of index definitions and aliases (at most 18 MiB encoded). A larger header is invalid.
  */
 export const SNAPSHOT_HEADER_BYTES_MAX: number = 64 * 1024 * 1024;
 

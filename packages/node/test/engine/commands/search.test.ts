@@ -42,20 +42,22 @@ describe("FT.CREATE", () => {
       "JSON",
       "prefixes",
       ["a:", "b:"],
+      "default_language",
+      "german",
       "default_score",
       "0.5",
     ]);
     expect(infoField("stopwords_list")).toEqual(["der"]);
     expect(joined("attributes")).toEqual([
-      "identifier $.t attribute t type TEXT WEIGHT 2 SORTABLE NOSTEM UNF",
+      "identifier $.t attribute t type TEXT WEIGHT 2 SORTABLE UNF NOSTEM",
       "identifier $.g[*] attribute g type TAG SEPARATOR  CASESENSITIVE INDEXEMPTY",
       "identifier $.n attribute $.n type NUMERIC NOINDEX",
-      "identifier $.v attribute v type VECTOR algorithm HNSW data_type FLOAT64 dim 3 distance_metric IP M 8 epsilon 0.5 INDEXMISSING",
+      "identifier $.v attribute v type VECTOR algorithm HNSW data_type FLOAT64 dim 3 distance_metric IP M 8 ef_construction 200 epsilon 0.5 INDEXMISSING",
     ]);
     node.protocol = 3;
     expect((infoField("attributes") as readonly Answer[])[0]).toEqual([
       ..."identifier $.t attribute t type TEXT WEIGHT ,2 flags".split(" "),
-      ["SORTABLE", "NOSTEM", "UNF"],
+      ["SORTABLE", "UNF", "NOSTEM"],
     ]);
   });
 
@@ -107,7 +109,7 @@ describe("FT.CREATE", () => {
     expect(node.ask(`FT.CREATE i ${prefixes(PREFIXES_MAX)} ${fields(FIELDS_MAX)}`)).toBe("OK");
     expect(node.ask(`FT.CREATE i ${fields(1)}`)).toBe("-Index already exists");
     for (let at = 1; at < INDEXES_MAX; at++) node.ask(`FT.CREATE i${at} ${fields(1)}`);
-    expect(node.ask(`FT.CREATE more ${fields(1)}`)).toContain("at most 128 indexes");
+    expect(node.ask(`FT.CREATE more ${fields(1)}`)).toContain("at most 1024 indexes");
     expect(node.ask("FT._LIST")).toHaveLength(INDEXES_MAX);
   });
 });
@@ -121,9 +123,11 @@ describe("an index", () => {
     node.evaluator.keyspace.database = 1;
     expect(node.ask("FT.CREATE j SCHEMA g TAG")).toBe("-ERR Cannot create index on db != 0");
     expect(node.ask("FT._LIST")).toEqual([]);
-    for (const request of ["FT.INFO i", "FT.SEARCH i *", "FT.DROPINDEX i DD"]) {
+    for (const request of ["FT.INFO i", "FT.SEARCH i *", "FT.ALTER i SCHEMA ADD n TAG"]) {
       expect(node.ask(request)).toBe("-Unknown index name");
     }
+    expect(node.ask("FT.DROPINDEX i DD")).toBe("-Unknown Index name");
+    expect(node.ask("FT.ALIASADD a i")).toContain("-Unknown index name");
     node.ask("FLUSHDB");
     node.evaluator.keyspace.database = 0;
     expect(node.ask("FT._LIST")).toEqual(["i"]);

@@ -2,6 +2,7 @@ import { DEFAULT_ACL_LIMITS, type UsersChange } from "@ferrite/acl";
 import { EntryKind, encodeConfiguration, type Entry } from "@ferrite/raft";
 import { beforeEach, describe, expect, it, vi } from "vitest";
 import { createCommandTable } from "../../../src/engine/commands/all-commands.ts";
+import { RANKED_SEARCH_LEVEL } from "../../../src/engine/feature-level.ts";
 import { encodeAnchor } from "../../../src/engine/state-machine/anchors.ts";
 import {
   BatchBuilder,
@@ -450,6 +451,22 @@ describe("search indexes", () => {
     expect(changed.mock.calls).toEqual([[Buffer.from("a:1"), 0, 3, KeyEvent.Generic, "del"]]);
   });
 
+  it.each([
+    "FT.ALTER i SCHEMA ADD n NUMERIC",
+    "FT.ALIASADD new i",
+    "FT.ALIASUPDATE own i",
+    "FT.ALIASUPDATE other j",
+    "FT.ALIASDEL other",
+  ])("allow %s only to a user who may read their keys", (line) => {
+    machine.members.restore({ ...machine.members.record(), level: RANKED_SEARCH_LEVEL });
+    create(0, "a:");
+    ask(0, "FT.CREATE j PREFIX 1 b: SCHEMA g TAG");
+    ask(0, "FT.ALIASADD other i");
+    ask(0, "FT.ALIASADD own j");
+    expect(ask(makeBob("+@search", "~b:*"), line)).toMatch(/^-NOPERM/);
+    expect(ask(makeBob("%R~a:*"), line)).toBe("+OK\r\n");
+  });
+
   it("are in the snapshot and the state hash, and are validated when they are restored", () => {
     expect(machine.header()).not.toHaveProperty("searchIndexes");
     create(0, "\u007f:");
@@ -462,7 +479,7 @@ describe("search indexes", () => {
     expect(copy.metadataHash()).toBe(machine.metadataHash());
     copy.searchIndexes.drop("i");
     expect(copy.metadataHash()).not.toBe(machine.metadataHash());
-    for (const damaged of [[["i", "SCHEMA", "g", "GEO"]], [[1]], "text"]) {
+    for (const damaged of [[["i", "SCHEMA", "g", "GEO"]], [[1]], [{ words: ["i"] }], "text"]) {
       const header = { ...machine.header(), searchIndexes: damaged as string[][] };
       expect(() => copy.restoreHeader(header, at)).toThrow("the search indexes in the snapshot");
     }

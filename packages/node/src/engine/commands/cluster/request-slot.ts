@@ -18,6 +18,10 @@ export const SHARED_COMMANDS: ReadonlySet<string> = new Set([
   "function|delete",
   "function|flush",
   "function|restore",
+  "ft.aliasadd",
+  "ft.aliasdel",
+  "ft.aliasupdate",
+  "ft.alter",
   "ft.create",
   "ft.dropindex",
 ]);

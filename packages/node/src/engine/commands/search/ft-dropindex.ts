@@ -49,7 +49,8 @@ function runDropindex(context: WriteContext): void {
   // Without DD, redis-py before version 6 sends an empty argument.
   const keeps = argv.count === 2 || (argv.count === 3 && argv.length(2) === 0);
   if (!deletes && !keeps) throw new SearchError(SYNTAX_ERROR);
-  const index = namedIndex(context);
+  // Redis capitalizes this error differently from its other commands.
+  const index = namedIndex(context, "Unknown Index name");
   requireAccess(context, index, deletes ? KeyAccess.ReadWrite : KeyAccess.Read);
   const documents = deletes ? documentKeys(context, index) : [];
   searchIndexes.drop(index.name);

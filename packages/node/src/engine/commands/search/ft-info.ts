@@ -1,4 +1,4 @@
-/** The commands that describe indexes. redisvl rebuilds its schema from FT.INFO and reads parts of it by position. */
+/** The commands that describe indexes. redisvl and node-redis read FT.INFO by position, so it has every field of RediSearch 2.10. */
 import type { Reply } from "../../resp/reply.ts";
 import { DEFINITION_BYTES_MAX } from "../../search/definition-parser.ts";
 import type { IndexDefinition, IndexField } from "../../search/index-definition.ts";
@@ -15,7 +15,10 @@ import {
   requireUnsharded,
   SEARCH_FACTS,
 } from "./search-command.ts";
-import { INDEXES_MAX } from "../search-indexes.ts";
+import { LEGACY_INDEXES_MAX } from "../search-indexes.ts";
+
+const NAME_NS = 300;
+const FIELD_NS = 10_000;
 
 /** FT.INFO index */
 export const ftInfo: ReadCommand = {
@@ -24,7 +27,7 @@ export const ftInfo: ReadCommand = {
   name: "ft.info",
   summary: "Returns the definition and the state of a search index",
   differs:
-    "most statistics are absent, and the others describe the node that replies, or one node of each shard",
+    "statistics of mechanisms that Ferrite lacks are 0, and the others describe the node that replies, or one node of each shard",
   complexity: "O(N) where N is the length of the definition",
   arity: 2,
   flags: ["readonly", "noscript"],
@@ -47,9 +50,11 @@ export const ftList: ReadCommand = {
   flags: ["readonly", "noscript"],
   categories: ["read", "slow", "search"],
   arguments: [],
-  cost: (estimate) => estimate.work(INDEXES_MAX * 300),
-  run: ({ keyspace, reply, searchIndexes }) => {
+  cost: (estimate) => estimate.work(LEGACY_INDEXES_MAX * NAME_NS),
+  run: ({ budget, keyspace, reply, searchIndexes }) => {
     const indexes = keyspace.database === 0 ? searchIndexes.all() : [];
+    // A transaction must cost the same on members of release 0.2.0, so further indexes are charged here.
+    if (indexes.length > LEGACY_INDEXES_MAX) budget?.require(indexes.length * NAME_NS, 0);
     reply.set(indexes.length);
     for (const { name } of indexes) replyBytes(reply, name);
   },
@@ -61,11 +66,15 @@ interface Pairs {
   readonly [name: string]: Part;
 }
 
+const ZERO: Part = { double: 0 };
+/** Redis always reports these two, with these defaults. */
+const HNSW_DEFAULTS: Pairs = { M: 16, ef_construction: 200 };
+
 function runInfo(context: KeyContext): void {
   requireUnsharded(context);
   const index = namedIndex(context);
   const facts = documentsOf(context).facts(index, context);
-  write(context.reply, infoOf(index, facts, context.reply.protocol));
+  writeInfo(context, index, facts);
 }
 
 interface InfoPart extends IndexFacts {
@@ -92,31 +101,92 @@ function mergeInfo(context: KeyContext, given: readonly unknown[]): void {
     builtShare: Math.min(...parts.map(({ builtShare }) => builtShare)),
     lastFailure: parts.find(({ lastFailure }) => lastFailure !== null)?.lastFailure ?? null,
   };
-  write(context.reply, infoOf(index, facts, context.reply.protocol));
+  writeInfo(context, index, facts);
 }
 
-function infoOf(index: IndexDefinition, facts: IndexFacts, protocol: 2 | 3): Pairs {
-  const { name, keyType, prefixes, defaultScore, fields, stopWords } = index;
-  return {
-    index_name: name,
-    index_options: [],
-    index_definition: { key_type: keyType, prefixes, default_score: { double: defaultScore } },
+function writeInfo({ budget, reply }: KeyContext, index: IndexDefinition, facts: IndexFacts): void {
+  const { fields, stopWords } = index;
+  const { documentCount, postingCount, failureCount, builtShare } = facts;
+  budget?.require(fields.length * FIELD_NS, 0);
+  write(reply, {
+    index_name: index.name,
+    index_options: optionsOf(index),
+    index_definition: definitionOf(index),
     attributes: fields.map((field) => {
       const pairs = attributeOf(field);
       const flags = flagsOf(field);
-      return protocol === 3 ? { ...pairs, flags } : [...Object.entries(pairs).flat(), ...flags];
+      return reply.protocol === 3
+        ? { ...pairs, flags }
+        : [...Object.entries(pairs).flat(), ...flags];
     }),
-    num_docs: facts.documentCount,
+    num_docs: documentCount,
+    ...zeros(0, "max_doc_id num_terms"),
+    num_records: postingCount,
+    ...zeros(ZERO, "inverted_sz_mb vector_index_sz_mb"),
+    total_inverted_index_blocks: 0,
+    ...zeros(ZERO, "offset_vectors_sz_mb doc_table_size_mb sortable_values_size_mb"),
+    ...zeros(ZERO, "key_table_size_mb tag_overhead_sz_mb text_overhead_sz_mb"),
     total_index_memory_sz_mb: { double: facts.usedBytes / 2 ** 20 },
-    hash_indexing_failures: facts.failureCount,
-    indexing: facts.builtShare < 1 ? 1 : 0,
-    percent_indexed: { double: facts.builtShare },
-    ...(stopWords === null ? {} : { stopwords_list: stopWords }),
-    "Index Errors": {
-      "indexing failures": facts.failureCount,
-      "last indexing error": facts.lastFailure?.reason ?? "N/A",
-      "last indexing error key": facts.lastFailure?.key ?? "N/A",
+    geoshapes_sz_mb: ZERO,
+    records_per_doc_avg: { double: postingCount / Math.max(documentCount, 1) },
+    ...zeros(ZERO, "bytes_per_record_avg offsets_per_term_avg offset_bits_per_record_avg"),
+    hash_indexing_failures: failureCount,
+    total_indexing_time: ZERO,
+    indexing: builtShare < 1 ? 1 : 0,
+    percent_indexed: { double: builtShare },
+    ...zeros(0, "number_of_uses cleaning"),
+    gc_stats: {
+      ...zeros(ZERO, "bytes_collected total_ms_run total_cycles average_cycle_time_ms"),
+      ...zeros(ZERO, "last_run_time_ms gc_numeric_trees_missed gc_blocks_denied"),
     },
+    cursor_stats: zeros(0, "global_idle global_total index_capacity index_total"),
+    ...(stopWords === null ? {} : { stopwords_list: stopWords }),
+    dialect_stats: zeros(0, "dialect_1 dialect_2 dialect_3 dialect_4"),
+    "Index Errors": errorsOf(facts),
+    "field statistics": fields.map(({ identifier, name }) => ({
+      identifier,
+      attribute: name,
+      // Failures are counted per index, not per field.
+      "Index Errors": errorsOf({ failureCount: 0, lastFailure: null }),
+    })),
+  });
+}
+
+function zeros(zero: Part, names: string): Pairs {
+  return Object.fromEntries(names.split(" ").map((name) => [name, zero]));
+}
+
+function errorsOf({
+  failureCount,
+  lastFailure,
+}: Pick<IndexFacts, "failureCount" | "lastFailure">): Pairs {
+  return {
+    "indexing failures": failureCount,
+    "last indexing error": lastFailure?.reason ?? "N/A",
+    "last indexing error key": lastFailure?.key ?? "N/A",
+  };
+}
+
+/** As in Redis, NOOFFSETS implies NOHL. */
+function optionsOf({ options }: IndexDefinition): readonly string[] {
+  return ["NOFREQS", "NOFIELDS", "NOOFFSETS", "NOHL", "MAXTEXTFIELDS"].filter(
+    (flag) => options.includes(flag) || (flag === "NOHL" && options.includes("NOOFFSETS")),
+  );
+}
+
+function definitionOf({
+  keyType,
+  prefixes,
+  language,
+  defaultScore,
+  scoreField,
+}: IndexDefinition): Pairs {
+  return {
+    key_type: keyType,
+    prefixes,
+    ...(language === "english" ? {} : { default_language: language }),
+    default_score: { double: defaultScore },
+    ...(scoreField === null ? {} : { score_field: scoreField }),
   };
 }
 
@@ -135,17 +205,20 @@ function attributeOf(field: IndexField): Pairs {
     data_type: field.dataType,
     dim: field.dimensions,
     distance_metric: field.metric,
+    ...(field.algorithm === "HNSW" ? HNSW_DEFAULTS : {}),
     ...Object.fromEntries(tuning),
   };
 }
 
 function flagsOf(field: IndexField): readonly string[] {
+  const hint = (name: string): string[] => (field.hints?.includes(name) ? [name] : []);
   return [
     ...(field.type === "TAG" && field.isCaseSensitive ? ["CASESENSITIVE"] : []),
     ...(field.isSortable ? ["SORTABLE"] : []),
+    ...hint("UNF"),
     ...(field.type === "TEXT" && field.isUnstemmed ? ["NOSTEM"] : []),
     ...(field.isIndexed ? [] : ["NOINDEX"]),
-    ...(field.hints ?? []),
+    ...hint("WITHSUFFIXTRIE"),
     ...("indexesEmpty" in field && field.indexesEmpty ? ["INDEXEMPTY"] : []),
     ...(field.indexesMissing ? ["INDEXMISSING"] : []),
   ];

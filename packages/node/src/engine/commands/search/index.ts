@@ -1,10 +1,14 @@
 import type { CommandSpec } from "../command.ts";
+import { aliasCommands } from "./alias-commands.ts";
+import { ftAlter } from "./ft-alter.ts";
 import { ftCreate } from "./ft-create.ts";
 import { ftDropindex } from "./ft-dropindex.ts";
 import { ftInfo, ftList } from "./ft-info.ts";
 import { ftSearch } from "./ft-search.ts";
 
 export const searchCommands: readonly CommandSpec[] = [
+  ...aliasCommands,
+  ftAlter,
   ftCreate,
   ftDropindex,
   ftInfo,

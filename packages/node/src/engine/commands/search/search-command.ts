@@ -1,13 +1,15 @@
 /** Declarations and checks that the FT commands share. */
 import { Buffer } from "node:buffer";
 import type { KeyAccess } from "@ferrite/acl";
-import { DOCUMENTS_LEVEL } from "../../feature-level.ts";
+import { DOCUMENTS_LEVEL, RANKED_SEARCH_LEVEL } from "../../feature-level.ts";
 import { JsonError } from "../../json/index.ts";
 import type { Argv } from "../../resp/argv.ts";
 import type { Reply } from "../../resp/reply.ts";
+import { DEFINITION_BYTES_MAX } from "../../search/definition-parser.ts";
 import { SearchError } from "../../search/errors.ts";
 import type { IndexDefinition } from "../../search/index-definition.ts";
-import { arg } from "../builders.ts";
+import { sharedLevel, SHARDS_NOT_UPGRADED } from "../../shards/shared-level.ts";
+import { arg, block, multiple, optional } from "../builders.ts";
 import type { CommandArgument, CommandFacts, KeyContext, WriteContext } from "../command.ts";
 import type { ParsedQuery } from "../../search/query-parser.ts";
 import { QUERY_BYTES_MAX } from "../../search/query-scanner.ts";
@@ -33,6 +35,16 @@ export const SEARCH_FACTS: Pick<
 };
 
 export const INDEX_ARGUMENT: CommandArgument = arg("index", "string");
+
+export const FIELDS_ARGUMENT: CommandArgument = multiple(
+  block(
+    "field",
+    arg("identifier", "string"),
+    optional(arg("alias", "string", "AS")),
+    arg("type", "string"),
+    optional(multiple(arg("option", "string"))),
+  ),
+);
 
 /** Turns a SearchError or JsonError into an error reply. `run` must throw before it replies or changes anything. */
 export function refusing<Context extends KeyContext, More extends unknown[], Result>(
@@ -77,11 +89,26 @@ export function checkedParts<Part extends { readonly digest: string | undefined 
   return parts as readonly Part[];
 }
 
-/** The index that argument 1 names. Clients match the exact error text. */
-export function namedIndex({ argv, keyspace, searchIndexes }: KeyContext): IndexDefinition {
+/** The index that argument 1 names, directly or by an alias. Clients match the exact error text. */
+export function namedIndex(
+  { argv, keyspace, searchIndexes }: KeyContext,
+  errorText = "Unknown index name",
+): IndexDefinition {
   const index = keyspace.database === 0 ? searchIndexes.get(argv.latin1(1)) : undefined;
-  if (index === undefined) throw new SearchError("Unknown index name");
+  if (index === undefined) throw new SearchError(errorText);
   return index;
+}
+
+/** Whether a write must leave definitions that release 0.2.0 can read, because this group or a shard that copies them may still run it. */
+export function isLegacyCluster({ featureLevel, slots }: WriteContext): boolean {
+  const map = slots?.record?.map;
+  return (
+    Math.min(featureLevel, map === undefined ? Infinity : sharedLevel(map)) < RANKED_SEARCH_LEVEL
+  );
+}
+
+export function requireUpgraded(context: WriteContext): void {
+  if (isLegacyCluster(context)) throw new SearchError(SHARDS_NOT_UPGRADED);
 }
 
 export function documentsOf({ documents }: KeyContext): DocumentSearchView {
@@ -110,6 +137,14 @@ export const queryCost: Cost = (estimate) => {
   const bytes = argumentBytes(argv);
   estimate.work(20_000 + argv.count * 300 + bytes * READ_NS + queryBytes * QUERY_BYTE_NS);
   estimate.temporary(bytes + argv.count * 96 + queryBytes * 16);
+};
+
+/** The cost of a command whose arguments are a definition, or a part of one. */
+export const definitionCost: Cost = (estimate) => {
+  const bytes = argumentBytes(estimate.argv);
+  const parsedBytes = Math.min(bytes, DEFINITION_BYTES_MAX);
+  estimate.work(30_000 + estimate.argv.count * 300 + parsedBytes * 200);
+  estimate.temporary(bytes + estimate.argv.count * 32 + parsedBytes * 64);
 };
 
 export function requireAccess(

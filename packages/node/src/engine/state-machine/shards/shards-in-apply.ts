@@ -64,6 +64,8 @@ export interface ShardWritePlace {
 export const NOT_SHARDED = "ERR this cluster is not sharded; FERRITE.SHARD ADD adds a shard";
 export const NOT_EMPTY =
   "ERR a new shard must have no keys and no users of its own; start it with empty data directories";
+const OUTDATED =
+  "ERR the search indexes need a later release than this group runs; upgrade all its members";
 const REPAIRING = "RETRY the shards are settling who owns which slots";
 const RESTORED = { repair: { id: "", isRestored: true } };
 const UNUSED = {
@@ -174,10 +176,17 @@ function changeMap(parts: ShardParts, write: MapWrite, place: ShardWritePlace): 
     adoptMap(parts, restoredMap(record.map, first), place);
     return 0;
   }
+  if (write.kind === "group" && cannotCopyIndexes(parts, write.group)) return OUTDATED;
   const map = changedMap(record.map, write, members.level);
   if (typeof map === "string") return map;
   if (map !== record.map) adoptMap(parts, map, place);
   return 0;
+}
+
+/** Whether a joining group is too old for the search indexes. A group that has joined holds them at its own level. */
+function cannotCopyIndexes({ shards, searchIndexes }: ShardParts, group: GroupReport): boolean {
+  const hasJoined = shardOf(shards.record!.map, group.id)?.clusterId === group.clusterId;
+  return !hasJoined && (group.status?.level ?? SHARDS_LEVEL) < searchIndexes.neededLevel();
 }
 
 function changedMap(map: SlotMap, write: MapWrite, level: number): SlotMap | string {

@@ -1,6 +1,7 @@
 /** FUNCTION LOAD, FT.CREATE and the like in a sharded cluster: the first shard runs them, and the reply waits for all shards. */
 import type { WriteCommand } from "../../../engine/commands/command.ts";
 import type { Argv } from "../../../engine/resp/argv.ts";
+import { sharedLevel, SHARDS_NOT_UPGRADED } from "../../../engine/shards/shared-level.ts";
 import type { ClientStream } from "../client/client-stream.ts";
 import { countCommand, countFailure } from "./command-runner.ts";
 import { loggedVersion } from "./logged-version.ts";
@@ -20,6 +21,15 @@ export function runSharedWrite(client: ClientStream, command: WriteCommand, argv
   const shared = { name, arguments: words, redisVersion: loggedVersion(client, command) };
   const actor = { userId: client.access.user!.id, aclRevision: guard.users().revision };
   const reply = client.nextReply();
+  // The client's level gate knows only this shard, and the first shard would log the command for members that lack it.
+  if (
+    view.shards.slots.isSecondary &&
+    command.needsLevel > sharedLevel(view.shards.slots.record!.map)
+  ) {
+    reply.error(SHARDS_NOT_UPGRADED);
+    countFailure(client, command);
+    return;
+  }
   let isGone = false;
   const waiting = client.deferCommand(() => {
     isGone = true;

@@ -174,7 +174,9 @@ const SCHEMA = ["SCHEMA", ...many(250, (at) => `f${at} TEXT`), "g", "TAG", "n", 
 export const SEARCH_SETUP: readonly string[][] = [
   ["EVAL", each(20_000, "'HSET', 'doc:' .. i, 'g', i"), "0"],
   ["FT.DROPINDEX", "new"],
+  ["FT.DROPINDEX", "i"],
   ["FT.CREATE", "i", "PREFIX", "64", "doc:", ...many(63, (at) => "m".repeat(at) + "x"), ...SCHEMA],
+  ["FT.ALIASADD", "alias", "i"],
 ];
 
 /** The arguments of the FT commands depend on each other too much to be generated. */
@@ -185,6 +187,20 @@ export const SEARCH_REQUESTS: Readonly<Record<string, readonly string[][]>> = {
     ["new", "ON", "JSON", "SCHEMA", `$${".a".repeat(30_000)}`, "TAG"],
     ["new", ...many(100_000, () => "NOHL"), ...SCHEMA],
   ],
+  "ft.alter": [
+    ["i", "SCHEMA", "ADD", "added", "GEO"],
+    ["i", "SCHEMA", "ADD", "added", "TAG", ...many(12_000, () => "UNF")],
+    ["i", "SCHEMA", "ADD", "added", "TAG", ...many(100_000, () => "UNF")],
+  ],
+  "ft.aliasadd": [
+    ["other", "i"],
+    ["x".repeat(1_000_000), "i"],
+  ],
+  "ft.aliasupdate": [
+    ["alias", "i"],
+    ["x".repeat(1_000_000), "i"],
+  ],
+  "ft.aliasdel": [["alias"], ["x".repeat(1_000_000)]],
   "ft.dropindex": [["i"], ["i", "DD"]],
   "ft.info": [["i"]],
   "ft._list": [[]],
