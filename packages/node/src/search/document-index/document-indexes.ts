@@ -55,6 +55,8 @@ export interface SearchProgress {
   readonly replies: Map<string, ThreadReply>;
   /** Set by a run that has not replied. */
   awaited: Promise<unknown> | null;
+  /** False for a command that does not count in `searchDurations`. */
+  isTimed?: boolean;
 }
 
 export class DocumentIndexes implements DocumentSearchView {
@@ -128,7 +130,12 @@ export class DocumentIndexes implements DocumentSearchView {
   /** Runs a command that may search. Returns null if it replied. Otherwise, run it again with the resolved progress. */
   offer(run: () => void, earlier: SearchProgress | null = null): Promise<SearchProgress> | null {
     const sinceMs = this.#loop.nowMs();
-    const progress = earlier ?? { sinceMs, contents: null, replies: new Map(), awaited: null };
+    const progress: SearchProgress = earlier ?? {
+      sinceMs,
+      contents: null,
+      replies: new Map(),
+      awaited: null,
+    };
     progress.awaited = null;
     this.#offered = { progress, isFirstRun: earlier === null };
     try {
@@ -138,6 +145,7 @@ export class DocumentIndexes implements DocumentSearchView {
     }
     const awaited = progress.awaited as Promise<unknown> | null;
     if (awaited !== null) return awaited.then(() => progress);
+    if (progress.isTimed === false) return null;
     this.searchDurations.add((this.#loop.nowMs() - progress.sinceMs) / 1000);
     return null;
   }
@@ -165,6 +173,16 @@ export class DocumentIndexes implements DocumentSearchView {
     request: MatchRequest,
   ): SearchOutcome<TextStatistics> {
     return this.#run(context, definition, request, (scope) => statisticsOf(scope, request));
+  }
+
+  awaitsWrites(context: SearchContext, definition: IndexDefinition): boolean {
+    if (this.#offered !== null) this.#offered.progress.isTimed = false;
+    const index = this.#indexOf(definition);
+    if (index === null) return false;
+    const isLongBuild =
+      index.follower.isWalking && this.#backlog(index) > this.#limits.inlineBuildKeysMax;
+    if (isLongBuild) return false;
+    return withDatabase(context.keyspace, 0, () => this.#catchUp(context, index)) === "later";
   }
 
   facts(definition: IndexDefinition, context?: SearchContext): IndexFacts {

@@ -68,6 +68,27 @@ describe("An index that is being built", () => {
   });
 });
 
+describe("FT.INFO", () => {
+  async function infoOf(node: SearchedDocuments, name: string): Promise<number> {
+    const reply = (await node.awaited("FT.INFO", "i")) as unknown[];
+    return Number(reply[reply.indexOf(name) + 1]);
+  }
+
+  it("counts every earlier write, because LangChain.js numbers its keys from that count", async () => {
+    const node = indexed("SCHEMA n NUMERIC");
+    fill(node, 1000);
+    expect(await infoOf(node, "num_docs")).toBe(1000);
+    fill(node, 3000);
+    expect(await infoOf(node, "num_docs")).toBe(3000);
+  });
+
+  it("reports the progress of a long build instead of waiting for it", async () => {
+    const node = indexed("SCHEMA n NUMERIC", { inlineBuildKeysMax: 500 });
+    fill(node, 501);
+    expect(await infoOf(node, "indexing")).toBe(1);
+  });
+});
+
 describe("A document is left out and reported", () => {
   const vector = "VECTOR FLAT 6 TYPE FLOAT32 DIM 2 DISTANCE_METRIC L2";
   it.each([

@@ -43,10 +43,14 @@ export class SearchedDocuments extends Asked {
   }
 
   /** Runs FT.SEARCH as a client that may wait. `send` runs it without waiting, as in a transaction. */
-  async search(...words: Words): Promise<Answer> {
+  search(...words: Words): Promise<Answer> {
+    return this.awaited("FT.SEARCH", ...words);
+  }
+
+  async awaited(...words: Words): Promise<Answer> {
     let reply: Buffer = Buffer.alloc(0);
     const run = (): void => {
-      reply = this.evaluator.run(encodeRequest(["FT.SEARCH", ...words]), this.protocol);
+      reply = this.evaluator.run(encodeRequest(words), this.protocol);
     };
     for (let waiting = this.indexes.offer(run); waiting !== null;) {
       if (reply.length > 0) throw new Error("a search that waits has replied");

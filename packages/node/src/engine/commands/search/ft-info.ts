@@ -36,6 +36,7 @@ export const ftInfo: ReadCommand = {
   tips: ["nondeterministic_output"],
   cost: (estimate) => estimate.work(DEFINITION_BYTES_MAX * 20),
   run: refusing(runInfo),
+  searches: true,
   acrossShards: { part: refusing(infoPart), merge: refusing(mergeInfo) },
 };
 
@@ -73,6 +74,7 @@ const HNSW_DEFAULTS: Pairs = { M: 16, ef_construction: 200 };
 function runInfo(context: KeyContext): void {
   requireUnsharded(context);
   const index = namedIndex(context);
+  if (documentsOf(context).awaitsWrites(context, index)) return;
   const facts = documentsOf(context).facts(index, context);
   writeInfo(context, index, facts);
 }
@@ -81,8 +83,10 @@ interface InfoPart extends IndexFacts {
   readonly digest: string | undefined;
 }
 
-function infoPart(context: KeyContext): InfoPart {
-  const facts = documentsOf(context).facts(namedIndex(context), context);
+function infoPart(context: KeyContext): InfoPart | undefined {
+  const index = namedIndex(context);
+  if (documentsOf(context).awaitsWrites(context, index)) return undefined;
+  const facts = documentsOf(context).facts(index, context);
   return { ...facts, digest: definitionDigest(context) };
 }
 

@@ -81,5 +81,10 @@ export interface DocumentSearchView {
     index: IndexDefinition,
     request: MatchRequest,
   ): SearchOutcome<TextStatistics>;
+  /**
+   * Brings the index up to date for `facts`. If it returns true, the command must not reply, and runs again. It does not wait for a
+   * long build, whose progress `facts` reports.
+   */
+  awaitsWrites(context: SearchContext, index: IndexDefinition): boolean;
   facts(index: IndexDefinition, context?: SearchContext): IndexFacts;
 }
