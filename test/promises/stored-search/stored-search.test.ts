@@ -1,0 +1,67 @@
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import type { Redis } from "ioredis";
+import { expect, it, onTestFinished } from "vitest";
+import { RANKED_SEARCH_LEVEL } from "../../../packages/node/src/engine/feature-level.ts";
+import { FERRITE } from "../../e2e/harness/cluster.ts";
+import { unpack } from "../stored-data/unpack.ts";
+import { reachLevel, SCHEMA, withNode } from "./sample.ts";
+
+/** One index is in the snapshot, and the other in the log. */
+const INDEXES = ["saved", "logged"];
+const NEARBY = "@at:[13.4 52.5 1 km]";
+
+const LEGACY = { dialect: [1, "doc:1"], stemming: [0], order: [2, "doc:1", "doc:2"] };
+const CURRENT = { dialect: [0], stemming: [1, "doc:1"], order: [2, "doc:2", "doc:1"] };
+
+function unpacked(level: number): string {
+  const folder = mkdtempSync(join(tmpdir(), "ferrite-stored-search-"));
+  onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
+  unpack(join(import.meta.dirname, `level-${level}.tar.gz`), folder);
+  return folder;
+}
+
+function search(client: Redis, index: string, query: string): Promise<unknown> {
+  return client.call("FT.SEARCH", index, query, "NOCONTENT");
+}
+
+async function behaviourOf(client: Redis, index: string): Promise<unknown> {
+  return {
+    dialect: await search(client, index, "@t:red apple"),
+    stemming: await search(client, index, "run"),
+    order: await search(client, index, "shoes"),
+  };
+}
+
+it("keeps the defaults of an index of release 0.2.0 until it is created again", async () => {
+  const folder = unpacked(10);
+  await withNode(FERRITE, folder, async (ask, client) => {
+    await reachLevel(ask, RANKED_SEARCH_LEVEL);
+    for (const index of INDEXES) expect(await behaviourOf(client, index)).toEqual(LEGACY);
+    await ask("FT.ALTER saved SCHEMA ADD at GEO");
+    expect(await behaviourOf(client, "saved")).toEqual(LEGACY);
+    await ask("SAVE");
+  });
+  await withNode(FERRITE, folder, async (ask, client) => {
+    expect(await search(client, "saved", NEARBY)).toEqual([1, "doc:1"]);
+    for (const index of INDEXES) {
+      expect(await behaviourOf(client, index)).toEqual(LEGACY);
+      await ask(`FT.DROPINDEX ${index}`);
+      await ask(`FT.CREATE ${index} ${SCHEMA}`);
+      expect(await behaviourOf(client, index)).toEqual(CURRENT);
+    }
+  });
+});
+
+it("opens the altered indexes, new indexes and aliases of feature level 11", async () => {
+  await withNode(FERRITE, unpacked(11), async (_ask, client) => {
+    for (const index of INDEXES) {
+      expect(await behaviourOf(client, index)).toEqual(LEGACY);
+      expect(await behaviourOf(client, `alias-${index}`)).toEqual(CURRENT);
+      for (const name of [index, `new-${index}`]) {
+        expect(await search(client, name, NEARBY)).toEqual([1, "doc:1"]);
+      }
+    }
+  });
+});
