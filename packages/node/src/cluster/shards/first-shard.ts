@@ -20,7 +20,7 @@ import {
   type GroupReport,
 } from "../../engine/shards/map-changes.ts";
 import { waitsOnlyForEmptyShards } from "../../engine/shards/repair.ts";
-import { copyHolders } from "../../engine/shards/shared-level.ts";
+import { copyHolders } from "../../engine/commands/cluster/shared-level.ts";
 import {
   FIRST_SHARD,
   joinedShards,

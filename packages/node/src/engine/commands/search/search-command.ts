@@ -8,7 +8,7 @@ import type { Reply } from "../../resp/reply.ts";
 import { DEFINITION_BYTES_MAX } from "../../search/definition-parser.ts";
 import { SearchError } from "../../search/errors.ts";
 import type { IndexDefinition } from "../../search/index-definition.ts";
-import { sharedLevel, SHARDS_NOT_UPGRADED } from "../../shards/shared-level.ts";
+import { sharedLevel, SHARDS_NOT_UPGRADED } from "../cluster/shared-level.ts";
 import { arg, block, multiple, optional } from "../builders.ts";
 import type { CommandArgument, CommandFacts, KeyContext, WriteContext } from "../command.ts";
 import type { ParsedQuery } from "../../search/query-parser.ts";

@@ -1,7 +1,7 @@
 /** FUNCTION LOAD, FT.CREATE and the like in a sharded cluster: the first shard runs them, and the reply waits for all shards. */
 import type { WriteCommand } from "../../../engine/commands/command.ts";
 import type { Argv } from "../../../engine/resp/argv.ts";
-import { sharedLevel, SHARDS_NOT_UPGRADED } from "../../../engine/shards/shared-level.ts";
+import { sharedLevel, SHARDS_NOT_UPGRADED } from "../../../engine/commands/cluster/shared-level.ts";
 import type { ClientStream } from "../client/client-stream.ts";
 import { countCommand, countFailure } from "./command-runner.ts";
 import { loggedVersion } from "./logged-version.ts";

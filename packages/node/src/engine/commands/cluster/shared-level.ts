@@ -1,6 +1,6 @@
 /** Which shards copy the first shard's shared state, and the feature level that they all understand. */
-import { FEATURE_LEVEL_MAX, SHARDS_LEVEL } from "../feature-level.ts";
-import { FIRST_SHARD, type Shard, type SlotMap } from "./slot-map.ts";
+import { FEATURE_LEVEL_MAX, SHARDS_LEVEL } from "../../feature-level.ts";
+import { FIRST_SHARD, type Shard, type SlotMap } from "../../shards/slot-map.ts";
 
 export const SHARDS_NOT_UPGRADED = "ERR all shards must be upgraded before this command can run";
 
