@@ -11,9 +11,9 @@ export const DIALECT_MAX = 4;
 export class MatchOptions {
   /** Null unless the client named one. */
   scorer: Scorer | null = null;
+  readonly parameters: Map<string, string> = new Map();
   readonly #index: IndexDefinition;
   readonly #defaultDialect: number;
-  readonly #parameters = new Map<string, string>();
   /** FILTER, GEOFILTER and INKEYS. */
   readonly #filters: Query[] = [];
   #dialect: number | null = null;
@@ -67,7 +67,7 @@ export class MatchOptions {
     const query = parseQuery(text, this.#index, {
       dialect: this.dialect,
       isDefaultDialect: this.#dialect === null,
-      parameters: this.#parameters,
+      parameters: this.parameters,
       fields: this.#fields,
       keepsStopWords: this.#keepsStopWords,
       proximity: isNear ? { slop: this.#slop, isInOrder: this.#isInOrder } : undefined,
@@ -87,10 +87,10 @@ export class MatchOptions {
     const reader = new ArgumentReader(words);
     while (!reader.isDone) {
       const name = reader.text("PARAMS");
-      if (this.#parameters.has(name)) {
+      if (this.parameters.has(name)) {
         throw new SearchError(`ERR Duplicate parameter ${quoted(name)}`);
       }
-      this.#parameters.set(name, reader.text("PARAMS"));
+      this.parameters.set(name, reader.text("PARAMS"));
     }
   }
 

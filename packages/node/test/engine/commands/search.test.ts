@@ -168,8 +168,8 @@ describe("an index", () => {
         "not allowed from script",
       );
     }
-    expect(node.ask("FT.AGGREGATE i *")).toMatch(
-      /^-ERR unknown command 'FT.AGGREGATE': .*FT.SEARCH/,
+    expect(node.ask("FT.CURSOR READ i 1")).toMatch(
+      /^-ERR unknown command 'FT.CURSOR': .*FT.SEARCH/,
     );
   });
 });

@@ -10,8 +10,8 @@ import { UNSUPPORTED_COMMANDS } from "./unsupported-commands.ts";
 const QUOTED_BYTES_MAX = 128;
 
 const ONLY_BASIC_SEARCH =
-  "the search commands of Ferrite are FT.CREATE, FT.SEARCH, FT.INFO, FT.ALTER, FT.ALIASADD, " +
-  "FT.ALIASUPDATE, FT.ALIASDEL, FT.DROPINDEX and FT._LIST";
+  "the search commands of Ferrite are FT.CREATE, FT.SEARCH, FT.AGGREGATE, FT.HYBRID, FT.INFO, " +
+  "FT.ALTER, FT.ALIASADD, FT.ALIASUPDATE, FT.ALIASDEL, FT.DROPINDEX and FT._LIST";
 const REASONS = new Map(UNSUPPORTED_COMMANDS.map(([name, , reason]) => [name, reason]));
 
 /** "ERR unknown command 'foo', with args beginning with: 'a' 'b' " */

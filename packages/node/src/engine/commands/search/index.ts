@@ -1,8 +1,10 @@
 import type { CommandSpec } from "../command.ts";
+import { ftAggregate } from "./ft-aggregate.ts";
 import { aliasCommands } from "./alias-commands.ts";
 import { ftAlter } from "./ft-alter.ts";
 import { ftCreate } from "./ft-create.ts";
 import { ftDropindex } from "./ft-dropindex.ts";
+import { ftHybrid } from "./ft-hybrid.ts";
 import { ftInfo, ftList } from "./ft-info.ts";
 import { ftSearch } from "./ft-search.ts";
 
@@ -14,4 +16,6 @@ export const searchCommands: readonly CommandSpec[] = [
   ftInfo,
   ftList,
   ftSearch,
+  ftAggregate,
+  ftHybrid,
 ];

@@ -130,14 +130,21 @@ export function chargeQuery({ budget }: KeyContext, { termCount, bytes }: Parsed
   budget?.require(termCount * TERM_NS + bytes * 4 * READ_NS, termCount * TERM_BYTES + bytes * 2);
 }
 
-/** The cost of a command whose argument 2 is a query. The query's terms, the search and the reply are charged while it runs. */
-export const queryCost: Cost = (estimate) => {
-  const { argv } = estimate;
-  const queryBytes = argv.count > 2 ? Math.min(argv.length(2), QUERY_BYTES_MAX) : 0;
-  const bytes = argumentBytes(argv);
-  estimate.work(20_000 + argv.count * 300 + bytes * READ_NS + queryBytes * QUERY_BYTE_NS);
-  estimate.temporary(bytes + argv.count * 96 + queryBytes * 16);
-};
+/** The cost of a command that parses queries of a given size. Their terms, the search and the reply are charged while it runs. */
+export function costOfQueries(queryBytesOf: (argv: Argv) => number): Cost {
+  return (estimate) => {
+    const { argv } = estimate;
+    const queryBytes = queryBytesOf(argv);
+    const bytes = argumentBytes(argv);
+    estimate.work(20_000 + argv.count * 300 + bytes * READ_NS + queryBytes * QUERY_BYTE_NS);
+    estimate.temporary(bytes + argv.count * 96 + queryBytes * 16);
+  };
+}
+
+/** The cost of a command whose argument 2 is a query. */
+export const queryCost: Cost = costOfQueries((argv) =>
+  argv.count > 2 ? Math.min(argv.length(2), QUERY_BYTES_MAX) : 0,
+);
 
 /** The cost of a command whose arguments are a definition, or a part of one. */
 export const definitionCost: Cost = (estimate) => {

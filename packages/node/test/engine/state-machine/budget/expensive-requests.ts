@@ -168,7 +168,11 @@ const many = (count: number, make: (at: number) => string): string[] =>
   Array.from({ length: count }, (_, at) => make(at))
     .join(" ")
     .split(" ");
-const SCHEMA = ["SCHEMA", ...many(250, (at) => `f${at} TEXT`), "g", "TAG", "n", "NUMERIC"];
+const SCHEMA = [
+  "SCHEMA",
+  ...many(250, (at) => `f${at} TEXT`),
+  ..."g TAG n NUMERIC v VECTOR FLAT 6 TYPE FLOAT32 DIM 1 DISTANCE_METRIC L2".split(" "),
+];
 
 /** Makes the documents and indexes of `SEARCH_REQUESTS`. */
 export const SEARCH_SETUP: readonly string[][] = [
@@ -204,6 +208,23 @@ export const SEARCH_REQUESTS: Readonly<Record<string, readonly string[][]>> = {
   "ft.dropindex": [["i"], ["i", "DD"]],
   "ft.info": [["i"]],
   "ft._list": [[]],
+  "ft.aggregate": [
+    ["i", "*"],
+    ["i", "*", "LOAD", "1000", ...many(1000, String)],
+    ["i", "*", ...many(1000, () => "FILTER 1")],
+    ["i", "*", "GROUPBY", "0", ...many(1000, (at) => `REDUCE STDDEV 1 @g AS r${at}`)],
+    ...["1+", "@g+", "abs(1)+", "'1'+"].map((term) => [
+      "i",
+      "x",
+      "FILTER",
+      `${term.repeat(35_000)}1`,
+    ]),
+    ["i", "a ".repeat(200_000)],
+  ],
+  "ft.hybrid": [
+    ["i", "SEARCH", "a ".repeat(200_000), "VSIM", "@v", "1234"],
+    ["i", "SEARCH", "x", "VSIM", "@v", "1234", "FILTER", "@n>1 ".repeat(60_000)],
+  ],
   "ft.search": [
     ["i", "*"],
     ["i", "*", "RETURN", "1000", ...many(1000, String)],
