@@ -101,7 +101,10 @@ export class Candidate implements RoleBehaviour {
     this.#votes.clear();
   }
 
-  /** Called at a timeout. Returns true if the candidate stays in this term for another one, because its vote is not yet durable. */
+  /**
+   * Called at an election timeout. Returns true if the candidate waits for one more timeout in this term, because its
+   * own vote is not yet durable.
+   */
   #waitsOnForDisk(): boolean {
     const { id, clock } = this.#state;
     if (this.#votes.has(id)) {

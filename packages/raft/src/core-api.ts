@@ -34,8 +34,9 @@ export interface RaftOptions {
   readonly uncommittedBytesMax: number;
   readonly snapshotChunkBytes: number;
   /**
-   * Enables leases (lease.ts). A leader requests promises while there are lease reads, and a follower makes them. A restarted node
-   * neither votes nor campaigns for one election timeout, because it may have made a promise before. Default: false.
+   * Enables leases (lease.ts). While there are lease reads, the leader asks each follower for a promise not to vote or
+   * campaign for a while. A restarted node neither votes nor campaigns for one election timeout, because it may have
+   * made a promise before. Default: false.
    */
   readonly leases?: boolean;
   /** The length of the promise that a leader asks for, which a failover waits for. It defaults to its maximum, the election timeout. */
@@ -52,10 +53,10 @@ export interface RaftOptions {
     /** The log entries after the snapshot, oldest first and without gaps. */
     readonly entries: readonly Entry[];
     /**
-     * The former end of the log, if the entries between `entries` and that position were lost to corruption. Null or absent for an
-     * intact log. The floor may be too high but never too low. The driver must persist it before it creates the core, and pass it at
-     * every start until `floor()` has returned null. The term and vote in `hardState` must be intact. Until its durable log reaches the
-     * floor, this node can vote but never campaigns.
+     * The floor: the former end of the log, if the entries between `entries` and that position were lost to corruption.
+     * Null or absent for an intact log. The floor may be too high but never too low. The driver must persist it before
+     * it creates the core, and pass it at every start until `floor()` has returned null. The term and vote in
+     * `hardState` must be intact. Until its durable log reaches the floor, this node can vote but never campaigns.
      */
     readonly floor?: LogPosition | null;
   };
@@ -180,8 +181,9 @@ export interface RaftCoreApi {
   /** Drops entries up to `index` from memory; they must be applied. A follower that needs them gets them from disk or a snapshot. */
   compact(index: Index): void;
   /**
-   * Reports each pooled entry (`LogMemory.isPooled`) once, when it is applied, durable and compacted and no later Ready will contain
-   * it. Messages of earlier Readys may still refer to it. Entries that are truncated or replaced by a snapshot are never reported.
+   * Returns entries whose buffers the application may reuse (`LogMemory.isPooled`). Each is returned once, when it is
+   * applied, durable and compacted and no later Ready will contain it. Messages of earlier Readys may still refer to
+   * it. Entries that are truncated or replaced by a snapshot are never returned.
    */
   takeReleased(): readonly Entry[];
   /**

@@ -4,9 +4,15 @@
  */
 import type { Prng } from "./prng.ts";
 
-/** After the link to its leader breaks, a node campaigns within 1 to this many ticks, counted from the end of any promise. */
+/**
+ * Fast failover: after the link to its leader breaks, a node campaigns within 1 to this many ticks. If it has promised
+ * not to campaign during the leader's lease, they count from the end of that promise.
+ */
 export const fastFailoverDelayTicksMax: number = 4;
-/** During fast failover, a node retries an election after [T / this, 2 T / this) ticks instead of [T, 2 T). */
+/**
+ * During fast failover, a node retries an election after [T / this, 2 T / this) ticks instead of [T, 2 T), where T is
+ * the election timeout.
+ */
 const FAST_FAILOVER_DIVISOR = 8;
 /** After granting a pre-vote, a node waits at least this many ticks before it campaigns. */
 const COURTESY_TICKS = 3;
@@ -116,7 +122,7 @@ export class ElectionClock {
     this.#elapsedTicks = 0;
   }
 
-  /** Ends leader stickiness. */
+  /** Makes `leaderIsLive` false, so that this node no longer ignores vote requests. */
   forgetLeader(): void {
     this.#leaderSilenceTicks = Infinity;
   }

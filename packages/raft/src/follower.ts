@@ -183,7 +183,10 @@ export class Follower implements RoleBehaviour {
     });
   }
 
-  /** A promise must not be longer than the quiet period after a start, or a restart could end it early (lease.ts). */
+  /**
+   * Promises not to vote or campaign during the leader's lease (lease.ts). A restarted node abstains for only one
+   * election timeout, so a longer promise could be broken and is refused.
+   */
   #promise(offer: LeaseOffer): boolean {
     const { leases, electionTimeoutTicks } = this.#state.options;
     if (leases !== true || offer.promiseTicks > electionTimeoutTicks) {

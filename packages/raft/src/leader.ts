@@ -45,7 +45,10 @@ export class Leader implements RoleBehaviour {
   readonly #state: RaftState;
   readonly #transitions: Transitions;
   readonly #reads: ReadOnly = new ReadOnly();
-  /** The highest index that a quorum has stored. It is above the commit index while a lease holder lacks it. */
+  /**
+   * The highest index that a quorum has stored. Commits also wait for the followers that share the lease (lease
+   * holders), so it may be above the commit index.
+   */
   quorumStoredIndex: Index = 0;
   #heartbeatElapsedTicks = 0;
   #uncommittedBytes: number;
@@ -207,7 +210,8 @@ export class Leader implements RoleBehaviour {
     this.replicator.logGrew();
     if (isConfiguration) {
       this.replicator.syncMembers();
-      // The quorum has changed. Pending read rounds may already satisfy it, and removed voters will never respond.
+      // The quorum has changed. Pending read rounds (heartbeats that confirm ReadIndex requests) may already satisfy
+      // it, and removed voters will never respond.
       this.#confirmReads();
     }
   }

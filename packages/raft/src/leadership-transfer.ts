@@ -25,8 +25,8 @@ export class LeadershipTransfer {
   }
 
   /**
-   * Whether TimeoutNow was sent in this term. The message cannot be revoked and may arrive late, and the resulting election ignores
-   * lease promises (lease.ts).
+   * Whether TimeoutNow was sent in this term. The message cannot be revoked and may arrive late, and in the resulting
+   * election followers vote even if they promised not to for the leader's lease (lease.ts).
    */
   get hasAsked(): boolean {
     return this.#hasAsked;
@@ -79,7 +79,8 @@ export class LeadershipTransfer {
   }
 
   sendTimeoutNow(to: NodeId): void {
-    // The election would ignore the promises on which the holders rely.
+    // Followers that share the lease serve reads on the assumption that no election happens, so wait until none is
+    // left.
     if (this.#state.leaseHolders.size > 0) {
       return;
     }

@@ -27,7 +27,10 @@ const MARGIN_DIVISOR = 5;
 const PARTIAL_TICKS = 2;
 /** The leader keeps renewing its lease for this many election timeouts after the last lease read. */
 const WANTED_ELECTION_TIMEOUTS = 20;
-/** With fewer voters, one change could leave a single voter, which elects itself regardless of promises. */
+/**
+ * The fewest voters with which the lease is shared with followers. With fewer, one membership change could leave a
+ * single voter, which elects itself regardless of promises.
+ */
 const SHARING_VOTERS_MIN = 3;
 
 /**
@@ -85,7 +88,7 @@ export class LeaderLease {
     }
   }
 
-  /** See `RaftCoreApi.addLeaseHolder`. */
+  /** Shares the lease with a follower, the holder, which then serves reads itself. See `RaftCoreApi.addLeaseHolder`. */
   addHolder(peer: NodeId, requiredIndex: Index): boolean {
     const { configuration, leaseHolders } = this.#state;
     const progress = this.#replicator.get(peer);
@@ -113,7 +116,10 @@ export class LeaderLease {
     return indexMax;
   }
 
-  /** The leader counted itself among the voters that promised, and the holders still rely on that after it steps down. */
+  /**
+   * The leader counted itself among the voters that promised. The holders still rely on that after it steps down, so it
+   * makes a promise too.
+   */
   leave(): void {
     const { leaseHolders, clock } = this.#state;
     if (leaseHolders.size > 0) {

@@ -61,7 +61,8 @@ export function acceptHeartbeatCommit(state: RaftState, heartbeat: Heartbeat): v
     "acknowledgedEntriesLost",
     ENTRIES_LOST,
   );
-  // The intact prefix of a corrupt log still matches the leader's log.
+  // A log that lost its tail to corruption (`state.floor` is set) may end before the commit index, but its intact
+  // prefix still matches the leader's log.
   state.commitTo(Math.min(heartbeat.commit, state.log.lastIndex));
 }
 

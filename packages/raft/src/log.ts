@@ -14,8 +14,9 @@ import { PackedBytes, type LogMemory } from "./packed-bytes.ts";
 import type { Entry, Index, SnapshotMeta, Term } from "./types.ts";
 
 /**
- * A pack is full at this many entries or bytes. It is built only when another full pack of applied entries follows it, because the
- * newest entries are still being sent to followers.
+ * A pack stores consecutive applied entries compactly (entry-pack.ts), and is full at this many entries or bytes. It is
+ * built only when another full pack of applied entries follows it, because the newest entries are still being sent to
+ * followers.
  */
 export const PACK_ENTRIES = 32;
 export const PACK_BYTES: number = 256 * 1024;
@@ -33,7 +34,7 @@ export class RaftLog {
   #looseBytes = 0;
   readonly #packed: PackedBytes;
   #dataBytes = 0;
-  /** Pooled entries that were compacted and are not reported yet, oldest first. */
+  /** Compacted entries whose buffers belong to the application's pool, until `takeReleased` returns them. Oldest first. */
   readonly #released: Entry[] = [];
 
   constructor(snapshot: Pick<SnapshotMeta, "index" | "term">, memory?: LogMemory) {

@@ -39,9 +39,9 @@ export class Progress {
   commitPushDue = false;
   /** Whether the next flush must send all entries instead of holding them back (spare-followers.ts). */
   isExpedited = false;
-  /** The highest read round that the follower has confirmed. */
+  /** The highest read round (a numbered heartbeat for ReadIndex, see read-only.ts) that the follower has confirmed. */
   readRoundConfirmed = 0;
-  /** The tick of the latest lease offer that the follower accepted, or 0. */
+  /** The leader's tick of the latest heartbeat whose lease request the follower granted (lease.ts), or 0. */
   promisedTick = 0;
   /** `matchIndex` at the last heartbeat response. If it has not advanced by the next one, an append may have been lost. */
   matchAtHeartbeat: Index = -1;

@@ -1,6 +1,6 @@
 /**
- * Majority and joint arithmetic (paper section 5, thesis section 4.3). Pure functions of a configuration and of what
- * is known per voter. A joint configuration needs both halves; a configuration without voters decides nothing.
+ * Quorum arithmetic (paper section 5, thesis section 4.3), as pure functions. A joint configuration needs a majority in
+ * both of its halves, the new and the outgoing voters. A configuration without voters decides nothing.
  */
 import type { Configuration, Index, NodeId } from "./types.ts";
 
@@ -30,7 +30,7 @@ export function majorityIndex(
   return sorted[majorityOf(voters.length) - 1] ?? 0;
 }
 
-/** The largest value that a quorum has reached, such as a match index or a read round. */
+/** The largest value that a quorum has reached, such as a match index or the number of a ReadIndex heartbeat. */
 export function quorumIndex(
   configuration: Configuration,
   reachedBy: (voter: NodeId) => Index,

@@ -1,6 +1,7 @@
 /**
- * ReadIndex (thesis, section 6.4). The leader records its commit index, and returns it once a quorum has confirmed its leadership by
- * responding to a later heartbeat. Concurrent requests share a round, and confirming a round also confirms all earlier ones.
+ * ReadIndex (thesis, section 6.4). The leader records its commit index, and returns it once a quorum has confirmed its
+ * leadership by responding to a later heartbeat. One such numbered exchange is a round. Concurrent requests share a
+ * round, and confirming a round also confirms all earlier ones.
  */
 import type { Index, NodeId } from "./types.ts";
 

@@ -17,7 +17,10 @@ import type {
   SnapshotSource,
 } from "./types.ts";
 
-/** The most entry bytes in a probe. If the first entry is larger, the probe is empty. */
+/**
+ * The most entry bytes in a probe, the append that searches for the point where the logs match. If the first entry is
+ * larger, the probe is empty.
+ */
 export const probeBytesMax: number = 64 * 1024;
 
 export class Replicator {
@@ -94,7 +97,10 @@ export class Replicator {
     return this.#peers.size === 0;
   }
 
-  /** The ticks until a follower may become inactive, or until held-back entries or a snapshot transfer need a tick. */
+  /**
+   * The ticks until a follower may become inactive, or until a snapshot transfer or entries that are held back for
+   * batching (spare-followers.ts) need a tick.
+   */
   ticksUntilDue(): number {
     if (this.spare.firstIndex < Infinity) {
       return 1;

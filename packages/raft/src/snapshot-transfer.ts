@@ -86,7 +86,8 @@ export class SnapshotTransfer {
       this.#stalled = false;
       this.#idleTicks = 0;
     } else if (wanted < this.#acceptedBytes && this.#stalled) {
-      // The follower has less than it reported, so it has restarted. A stale response looks the same, hence the stall condition.
+      // The follower has less than it reported, so it has restarted. A delayed response looks the same, so rewind only
+      // a stalled transfer.
       this.#restartAt(wanted);
     }
     this.#fill();

@@ -82,7 +82,8 @@ export class SpareFollowers {
     }
     let ahead = state.durability.durableIndex >= follower.matchIndex ? 1 : 0;
     for (const other of this.#followers.values()) {
-      // Commits wait for a lease holder, so it never falls behind. Only a quorum without it reveals that it is slow.
+      // Commits wait for a follower that shares the leader's lease, so it never seems to fall behind. Only a quorum
+      // without it reveals that it is slow.
       const counts = voters.includes(other.id) && !state.leaseHolders.has(other.id);
       if (counts && this.#isAhead(other, follower)) {
         ahead += 1;

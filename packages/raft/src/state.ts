@@ -118,7 +118,10 @@ export class RaftState {
     return this.configurations.current();
   }
 
-  /** The end of the log before it was corrupted. Null once the durable log has reached that position. */
+  /**
+   * The floor: where the log ended before its tail was lost to corruption. Null once the durable log has reached that
+   * position again.
+   */
   get floor(): LogPosition | null {
     return this.#floor;
   }
@@ -261,7 +264,10 @@ export class RaftState {
     return this.#reportedHardState;
   }
 
-  /** See `RaftCoreApi.ownEntryCommitted`. An entry of an earlier term proves nothing about the log of the floor's leader. */
+  /**
+   * Lowers an overestimated floor (see `RaftCoreApi.ownEntryCommitted`). Only an entry of the floor's term qualifies,
+   * because an earlier leader's entry says nothing about what this node acknowledged later.
+   */
   lowerFloor(index: Index): void {
     const floor = this.#floor;
     if (floor === null || index >= floor.index || this.log.termAt(index) !== floor.term) return;
@@ -269,7 +275,10 @@ export class RaftState {
     this.#leaveFloorWhenWhole();
   }
 
-  /** Only durable entries count. Otherwise a crash could leave the node with neither the entries nor the floor. */
+  /**
+   * Clears the floor once the durable log has reached it. Other entries do not count, or a crash could leave the node
+   * with neither the entries nor the floor.
+   */
   #leaveFloorWhenWhole(): void {
     const index = this.durability.durableIndex;
     const end = { index, term: this.log.termAt(index) ?? 0 };

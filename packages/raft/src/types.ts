@@ -73,7 +73,7 @@ export interface VoteRequest extends Envelope {
   readonly kind: "voteRequest" | "preVoteRequest";
   readonly lastIndex: Index;
   readonly lastTerm: Term;
-  /** Set after TimeoutNow. The leader asked for this election, so leader stickiness does not apply. */
+  /** Set after TimeoutNow. The leader asked for this election, so voters respond even though they have a live leader. */
   readonly transfer: boolean;
 }
 
@@ -119,7 +119,7 @@ export interface Heartbeat extends Envelope {
   readonly kind: "heartbeat";
   /** min(commit, matchIndex of the receiver): never beyond what the receiver is known to hold. */
   readonly commit: Index;
-  /** Highest read round the leader wants confirmed; 0 when there is none. */
+  /** The number of the newest batch of ReadIndex requests that the leader wants confirmed, or 0. The response echoes it. */
   readonly readRound: number;
   /** Absent while there are no lease reads. */
   readonly lease?: LeaseOffer;

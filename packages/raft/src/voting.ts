@@ -54,7 +54,7 @@ function precedes(state: RaftState, request: VoteRequest): boolean {
 
 /** Handles a vote request of the current term. A grant is sent only after the vote is durable. */
 export function answerVote(state: RaftState, request: VoteRequest): void {
-  // A lease promise stays binding in later terms.
+  // A promise to a leader not to vote during its lease (lease.ts) stays binding in later terms.
   const bound = state.clock.hasPromised && !request.transfer;
   const free = state.vote === null && state.leader === null && !bound;
   const granted =
