@@ -42,6 +42,9 @@ export interface AccessRequest {
   channelsArePatterns: boolean;
 }
 
-/** The result of a check. As in Redis, the highest denial of all selectors is reported. */
+/**
+ * The result of a check. If every selector denies the request, the verdict with the highest number is reported, as in
+ * Redis.
+ */
 export const Verdict = { Allowed: 0, Command: 1, Key: 2, Channel: 3, Database: 4 } as const;
 export type Verdict = (typeof Verdict)[keyof typeof Verdict];

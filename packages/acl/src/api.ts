@@ -11,7 +11,7 @@ export interface User {
   readonly name: string;
   readonly isEnabled: boolean;
   readonly hasNoPassword: boolean;
-  /** Stored forms (password.ts), in the order they were added. */
+  /** The salted password hashes (password.ts), in the order they were added. */
   readonly passwords: readonly string[];
   /** `sanitize-payload` or not; Redis shows it among the flags. */
   readonly sanitizesPayload: boolean;
@@ -117,7 +117,10 @@ export interface UserTable {
   seed(lines: readonly string[], nowMs: number): ApplyOutcome;
   /** Removes expired users. `change` is null if there are none. */
   expire(nowMs: number): ApplyOutcome;
-  /** Null until `setCommandPolicy` is called, in which case no command is withheld. */
+  /**
+   * Null until `setCommandPolicy` is called. Until then, `+@all` and category rules grant every command that they
+   * cover.
+   */
   readonly knownCommands: KnownCommands | null;
   /**
    * Sets the known commands and the policy for all others. The names are in the log entry, because nodes on different releases have

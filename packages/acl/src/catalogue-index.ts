@@ -8,7 +8,10 @@ export class CatalogueIndex {
   readonly catalogue: CommandCatalogue;
   /** By id. */
   readonly entries: readonly CommandEntry[];
-  /** Commands that are granted by name only: new ones under `acl-new-commands deny`. */
+  /**
+   * Commands that `+@all` and categories do not grant, so a rule must name them: new ones under `acl-new-commands
+   * deny`.
+   */
   readonly withheld: ReadonlySet<number>;
   readonly #granted = new Map<string, ReadonlySet<number>>();
   readonly #denied = new Map<string, ReadonlySet<number>>();
@@ -91,7 +94,7 @@ function without(ids: ReadonlySet<number>, removed: ReadonlySet<number>): Readon
   return removed.size === 0 ? ids : new Set([...ids].filter((id) => !removed.has(id)));
 }
 
-/** As in Redis: a container that is in the category brings all its sub-commands along. */
+/** As in Redis, if a command with sub-commands is in the category, so are all its sub-commands. */
 function idsOfCategory(catalogue: CommandCatalogue, category: string): ReadonlySet<number> {
   const ids = new Set<number>();
   for (const command of catalogue.commands) {

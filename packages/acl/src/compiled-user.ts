@@ -60,7 +60,10 @@ export class CompiledUser implements User {
     return this.#line;
   }
 
-  /** One selector must allow the whole request. Otherwise the highest denial is reported, and among equal ones the highest index. */
+  /**
+   * One selector must allow the whole request. Otherwise the numerically highest verdict is reported, and among equal
+   * verdicts the one for the last key or channel.
+   */
   check(request: AccessRequest): Verdict {
     if (this.isUnrestricted) return Verdict.Allowed;
     let verdict: Verdict = Verdict.Command;

@@ -25,7 +25,10 @@ export interface GlobOptions {
   readonly ignoreCase?: boolean;
   /** Replaces GLOB_BYTES_MAX where the caller has a limit of its own. */
   readonly bytesMax?: number;
-  /** False if the caller does not read `looks`: plain bytes after the last star are then compared with the end of the text only. */
+  /**
+   * False if the caller does not read `Glob.looks`, the count of examined bytes. Literal bytes after the last star are
+   * then compared with the end of the text only.
+   */
   readonly countsLooks?: boolean;
 }
 
@@ -161,7 +164,7 @@ export class Glob {
   /** Bytes are compared as C's signed characters: 0x80 to 0xff lie below 0. */
   #isBetween(byte: number, from: number, to: number): boolean {
     const value = toSigned(this.#fold(byte));
-    // Redis orders the bounds before it folds them.
+    // Redis sorts the two bounds before it converts them to lower case.
     const isReversed = toSigned(from) > toSigned(to);
     const low = toSigned(this.#fold(isReversed ? to : from));
     const high = toSigned(this.#fold(isReversed ? from : to));

@@ -14,7 +14,10 @@ import { splitSelectorWords } from "./tokens.ts";
 
 /** The slow or non-deterministic operations of `prepareRules`, which propagates their rejections. */
 export interface PasswordWork {
-  /** Returns a freshly salted stored form for the password with this SHA-256. It may wipe the digest. */
+  /**
+   * Returns a freshly salted slow hash (the "stored form" of password.ts) of the password with this SHA-256. It may
+   * wipe the digest.
+   */
   hash(sha256Digest: Buffer): Promise<string>;
   /** Whether the stored form matches the password with this SHA-256. It may wipe the digest. */
   verify(sha256Digest: Buffer, stored: string): Promise<boolean>;

@@ -89,7 +89,10 @@ export class SelectorDefinition {
     };
   }
 
-  /** Callers print it only where it restricts, so that other users keep the lines that Redis and earlier releases read. */
+  /**
+   * Callers print this rule only if some database is denied, so that the lines of all other users stay readable by
+   * Redis and earlier releases.
+   */
   databaseRule(): string {
     const allowed = [...Array.from({ length: DATABASE_COUNT }).keys()].filter(
       (database) => (this.databases & (1 << database)) !== 0,

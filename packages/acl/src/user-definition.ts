@@ -43,7 +43,7 @@ export class UserDefinition {
   readonly #options: DefinitionOptions;
   isEnabled = false;
   hasNoPassword = false;
-  /** Redis shows neither flag until one of the rules was used. */
+  /** Redis shows neither `sanitize-payload` nor `skip-sanitize-payload` until a rule has set one of them. */
   payload: "unset" | "sanitize" | "skip" = "unset";
   /** In the order they were added. */
   passwords: readonly string[] = [];

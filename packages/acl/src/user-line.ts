@@ -35,7 +35,10 @@ export class RefusedRule extends AclError {
   }
 }
 
-/** Applies merged rules. @throws RefusedRule at the first that is wrong */
+/**
+ * Applies rules in which each selector is one string (`mergeSelectorArguments`).
+ * @throws RefusedRule at the first invalid rule
+ */
 export function applyRules(definition: UserDefinition, rules: readonly string[]): void {
   for (const rule of rules) {
     try {

@@ -352,7 +352,10 @@ class Users implements UserTable {
   }
 }
 
-/** The catalogue's index, with unknown commands withheld if the policy is "deny". */
+/**
+ * The catalogue's index. Under the policy "deny", commands outside the known list are withheld: only a rule that names
+ * them grants them.
+ */
 function indexFor(catalogue: CommandCatalogue, commands: KnownCommands | null): CatalogueIndex {
   const plain = CatalogueIndex.of(catalogue);
   if (commands === null || commands.policy === "allow") return plain;
