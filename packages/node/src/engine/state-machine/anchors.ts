@@ -1,6 +1,6 @@
 /**
- * An anchor is the head of a member's audit hash chain, recorded in the replicated state. A rewritten audit log no longer matches its
- * anchor.
+ * Each member keeps a hash-chained audit log. Its anchor is the chain's latest hash (the head) and sequence number,
+ * recorded in the replicated state. An audit log that was rewritten no longer matches its anchor.
  */
 import type { Configuration } from "@ferrite/raft";
 import { uuidText } from "./batch.ts";

@@ -52,7 +52,10 @@ export class ApplyContext implements WriteContext {
   readonly slots: SlotOwnership;
   readonly #budget: Budget;
   readonly #members: { readonly level: number };
-  /** False while the fields that `takeMarks` sets have their defaults. */
+  /**
+   * False while the fields that `takeMarks` sets have their defaults. Marks are optional prefixes of a record, such as
+   * its database.
+   */
   #hasMarks = true;
   reply: Reply;
   nowMs = 0;

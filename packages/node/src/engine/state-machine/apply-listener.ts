@@ -18,7 +18,10 @@ export interface ApplyListener {
   evicted?(count: number): void;
   /** Called right after the users change, before any later record runs. */
   usersChanged(change: UsersChange, index: Index): void;
-  /** A state comparison starts at `index`, or `origin` reports its result (cluster/replica/checks/state-checks.ts). */
+  /**
+   * A comparison of the members' state hashes starts at `index`, or `origin` reports its hash
+   * (cluster/replica/checks/state-checks.ts).
+   */
   stateWrite?(words: readonly string[], origin: NodeId, index: Index): void;
   /** Handles this node's blocked clients. */
   readonly waiting?: WaitingListener;

@@ -18,7 +18,10 @@ export class Audience implements AudienceView {
     this.#argv = argv;
   }
 
-  /** Reads the audience mark at `start`, if there is one. Returns the offset of the command. */
+  /**
+   * Reads the audience mark, the record prefix with these counts, if there is one at `start`. Returns the offset of the
+   * command.
+   */
   take(buffer: Buffer, start: number, end: number): number {
     const behind = audienceEnd(buffer, start, end);
     this.#buffer = buffer;

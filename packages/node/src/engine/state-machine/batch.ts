@@ -217,7 +217,10 @@ export function stamp(
   batch.writeUInt32LE(fixed.seed >>> 0, 48);
 }
 
-/** Affects only batches of commands. See `BudgetParts.ceilingBytes`. */
+/**
+ * Sets the limit on the data plus one request's memory, which all nodes then enforce alike. Affects only batches of
+ * commands.
+ */
 export function stampMemoryCeiling(batch: Buffer, bytes: number): void {
   if (batch[1] !== BatchKind.Commands) return;
   const units = Math.max(Math.floor(bytes / CEILING_UNIT_BYTES), 1);

@@ -7,7 +7,7 @@
  */
 import { keyHash } from "./key-hash.ts";
 
-/** The number of cells in each half of the table. */
+/** The number of cells (places) in each half of the table. A key has one cell in each half. */
 const PLACES = 32_768;
 const PLACE_BITS = 15;
 /** Snapshots store ages as u32. Live nodes apply the same limit, so that they agree with restored ones. */
@@ -40,7 +40,10 @@ export class ChangeStamps {
     stamps[secondPlace(hash)] = count;
   }
 
-  /** Later changes get higher numbers than this one, which comes from another shard. */
+  /**
+   * Raises the counter to at least `count`, the counter of a shard whose slots move here, so that later changes get
+   * higher numbers.
+   */
   advanceTo(count: number): void {
     this.#count = Math.max(this.#count, count);
   }

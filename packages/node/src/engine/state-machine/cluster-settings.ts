@@ -55,7 +55,7 @@ export class ClusterSettings {
     return this.#current;
   }
 
-  /** Counts this group's changes. It is 0 until the group has taken its first settings. */
+  /** Counts the changes in this Raft group. It is 0 until the group has committed its initial settings. */
   get revision(): number {
     return this.#revision;
   }
@@ -69,28 +69,37 @@ export class ClusterSettings {
     return null;
   }
 
-  /** Gives a cluster that this release has formed the defaults that differ from those of earlier releases. */
+  /**
+   * Sets the defaults that differ from those of earlier releases. Called only for a newly formed cluster, so upgraded
+   * ones keep theirs.
+   */
   adoptNewDefaults(): void {
     if (this.#revision > 0) return;
     this.#take([["defaultReadConsistency", defaultAgreedSettings().defaultReadConsistency]]);
   }
 
-  /** Whether a shard serves clients while it cannot reach the first shard. */
+  /**
+   * Whether a shard serves clients while it cannot reach the first shard, which owns the slot map, the users and the
+   * shared settings.
+   */
   get servesIsolated(): boolean {
     return this.#current.isolatedShards === "serve";
   }
 
-  /** Gives a cluster that this release shards the default rule for isolated shards, unless its operator has chosen one. */
+  /** Called when sharding is turned on. Sets `isolatedShards` to its default, unless the operator has chosen a value. */
   adoptIsolationDefault(): void {
     if (this.#current.isolatedShards === "unset") this.#take([["isolatedShards", "serve"]]);
   }
 
-  /** The names and values, in turn, of the settings that all shards share. */
+  /** The settings that all shards share, as alternating names and values. */
   sharedWords(): readonly string[] {
     return SHARED_FIELDS.flatMap((field) => [agreedName(field), String(this.#current[field])]);
   }
 
-  /** Takes the first shard's `sharedWords`. The revision stays, so that a new shard still takes its own first settings. */
+  /**
+   * Takes the first shard's `sharedWords`. The revision is unchanged, so that `begin` still accepts a new shard's own
+   * initial settings.
+   */
   copyShared(words: readonly string[]): void {
     for (let at = 0; at < words.length; at += 2) {
       // A first shard of a later release may share settings that this one does not know.

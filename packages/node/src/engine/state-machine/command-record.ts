@@ -39,7 +39,10 @@ export function readCommand(buffer: Buffer, start: number, end: number, argv: Ar
   return at;
 }
 
-/** The first mark of a command that runs in a database other than 0. The next byte is the database. Clients cannot send marks. */
+/**
+ * Marks are optional prefixes that the client's node puts before the command; clients cannot send them. This one comes
+ * first, for a database other than 0, and the next byte is the database.
+ */
 const DATABASE_MARK = 4;
 const DATABASE_MARK_BYTES = 2;
 

@@ -88,8 +88,8 @@ export class CommandsInApply {
   }
 
   /**
-   * Runs a node's own compensating write, which restores data that was just removed, without an ACL check. Returns false if the slot has
-   * moved.
+   * Runs a node's own write that puts back elements popped for a blocked client that had disconnected. There is no ACL
+   * check. Returns false if the slot has moved.
    */
   runForNode(command: WriteCommand, context: ApplyContext, listener: ApplyListener): boolean {
     const { keyspace, shards } = this.#parts;

@@ -21,7 +21,10 @@ export class EntryPool {
   readonly bytesMin: number;
   /** Beyond this limit, the oldest spare buffers are left to the garbage collector. */
   spareBytesMax = 0;
-  /** Has every buffer that `take` has handed out. A count of 0 means that the buffer was not adopted and is never reused. */
+  /**
+   * The reference count of every buffer from `take`. It is 0 until `adopt` counts the first reference; a buffer that is
+   * never adopted is never reused.
+   */
   #references = new WeakMap<ArrayBufferLike, number>();
   /** Oldest first. */
   readonly #spare: Buffer[] = [];

@@ -114,7 +114,8 @@ export class InternalWritesInApply {
 
   #changeSettings({ timeMs }: WritePlace, [name, ...words]: readonly string[], reply: Reply): void {
     const { settings, keyspace, check, shardParts } = this.#parts;
-    // Only the first shard decides the shared settings, whatever the configuration of another one says.
+    // Only the first shard, which coordinates the cluster, decides the settings that all shards share. Other shards
+    // ignore changes to them.
     const changes = shardParts.shards.isSecondary
       ? words.filter((_word, at) => !isSharedSetting(words[at - (at % 2)]))
       : words;
@@ -175,7 +176,10 @@ export class InternalWritesInApply {
     return records;
   }
 
-  /** A cluster's first raise goes straight to the level of the release that formed it. */
+  /**
+   * The first raise of the feature level goes straight to the level of the release that formed the cluster, so it
+   * identifies a new cluster.
+   */
   #raise(words: readonly string[]): void {
     const { membership, settings, shardParts } = this.#parts;
     const isFirst = shardParts.members.level === FEATURE_LEVEL_MIN;

@@ -24,7 +24,10 @@ export interface KeyChangeListener {
     event: string,
     database: number,
   ): void;
-  /** See KeyObserver: reads see the expiry before the removal is committed. Listeners that only need the removal omit this. */
+  /**
+   * The key or some hash fields have expired for reads, but their removal is not committed yet (see KeyObserver).
+   * Listeners that only need the removal omit this.
+   */
   keyOverdue?(
     buffer: Uint8Array,
     start: number,
@@ -47,7 +50,7 @@ export interface AwaitedKeys {
   allChanged(): void;
 }
 
-/** Blocked writes, whose wait queues are replicated. */
+/** Blocked writes, such as BLPOP, whose wait queues (lines) are replicated. */
 export interface AwaitedLines extends AwaitedKeys {
   /** A stream's or group's last ID was set, which may change the entries that are new to a group. This alone serves no client. */
   lastIdSet(buffer: Uint8Array, start: number, end: number, database: number): void;
@@ -109,7 +112,10 @@ export class KeyChanges implements KeyObserver {
     }
   }
 
-  /** A move of slots has stored or deleted a hidden key. Indexes follow it, and no blocked client is served. */
+  /**
+   * Slot migration has stored or deleted a key that clients cannot see, because this shard does not own its slot.
+   * Search indexes are updated, but no blocked client is served.
+   */
   transferred(buffer: Uint8Array, start: number, end: number, event: "restore" | "del"): void {
     this.stamps.note(buffer, start, end);
     const { changeListener } = this;

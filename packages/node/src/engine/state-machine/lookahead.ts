@@ -14,12 +14,15 @@ type Prefetcher = Pick<KeyPrefetcher, "isOfUse" | "isFull" | "add" | "fetch"> & 
   readonly current: Pick<KeyPrefetcher["current"], "set" | "forget">;
 };
 
-/** A longer command is not kept, so this much of it is parsed twice. */
+/** Only this many bytes of a command are parsed ahead. A longer command is parsed again when it runs. */
 const COMMAND_BYTES_MAX = 2048;
 const COMMANDS_MAX = 16;
 /** The first key of EVALSHA follows the script and the number of keys. */
 const SCRIPT_KEY = 3;
-/** A larger buffer is not left referenced. The buffer that all sockets are read into has this size. */
+/**
+ * `clear` drops references to a larger buffer, so that it can be freed. The shared read buffer of all sockets has this
+ * size.
+ */
 const HELD_BYTES_MAX = 64 * 1024;
 const STAR = 0x2a;
 const NO_BYTES = Buffer.alloc(0);
@@ -48,8 +51,8 @@ export class Lookahead {
   #holdsMemory = false;
 
   /**
-   * Parses the first requests of `buffer[from, to)`, which come from an authenticated client. Returns where the parsed ones end, or
-   * `to` when it is useless to ask again.
+   * Parses the first requests of `buffer[from, to)`, which come from an authenticated client. Returns where the parsed
+   * ones end, or `to` if the rest cannot be parsed ahead.
    */
   readRequests(
     prefetcher: Prefetcher,
@@ -84,7 +87,7 @@ export class Lookahead {
   /** Parses the reader's current record and the next ones. Returns how many it has covered. */
   readRecords(prefetcher: Prefetcher, reader: BatchReader): number {
     if (reader.count === 1 || !this.#begin(prefetcher)) return reader.count;
-    // A short entry may be a view of a large chunk.
+    // A short entry may be a view of a large buffer, which the parsed arguments would keep alive.
     this.#holdsMemory = true;
     const records = this.#records;
     records.follow(reader);
@@ -146,7 +149,10 @@ export class Lookahead {
   }
 }
 
-/** Returns where the command ends, or -1. The keys of a long one are fetched all the same. */
+/**
+ * Adds the command's keys to the prefetcher. Returns where the command ends, or -1 if it is malformed or too long to
+ * parse ahead.
+ */
 function readAhead(
   prefetcher: Prefetcher,
   buffer: Buffer,

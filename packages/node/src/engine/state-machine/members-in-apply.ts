@@ -1,6 +1,6 @@
 /**
- * Applies membership writes to the members table, using the entry's time. A removed member loses its session and its audit anchor at the
- * same log position on every node.
+ * Applies membership writes to the members table, using the entry's time. A removed member loses its write session
+ * (sessions.ts) and its audit log hash (anchors.ts) at the same log position on every node.
  */
 import type { Configuration, NodeId } from "@ferrite/raft";
 import { MEMBER_WRITES_LEVEL } from "../feature-level.ts";

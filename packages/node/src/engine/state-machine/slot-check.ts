@@ -42,7 +42,10 @@ export function refuseSlot(
   else client.writeRedirected(refusal, buffer.subarray(recordStart, recordEnd));
 }
 
-/** Checks a write of a sharded cluster. If it may run, records what it means for a move and for the other shards. */
+/**
+ * Checks a write of a sharded cluster. If it may run, also records that keys being migrated, or the functions and
+ * search indexes that all shards share, have changed.
+ */
 export function admitWrite(
   shards: ShardState,
   command: CommandSpec,
@@ -64,7 +67,10 @@ export function admitWrite(
   return null;
 }
 
-/** The error of a command in a script, whose commands have had `slot` so far including this one, or null. */
+/**
+ * The error for a command in a script, or null. `slot` combines the slots of the script's commands so far, including
+ * this one.
+ */
 export function scriptRefusal(shards: ShardState, slot: RequestSlot): string | null {
   if (slot === CROSSSLOT)
     return "ERR Script attempted to access keys that do not hash to the same slot";
@@ -79,8 +85,8 @@ function definitionsChange(shards: ShardState): void {
 }
 
 /**
- * A flush ends an undecided attempt to move slots. A prepared import cannot end, because the source may have given the slots away; its
- * keys are flushed as if they had already arrived.
+ * A flush aborts an unfinished slot migration. An import that has received all keys cannot be aborted, because the
+ * source may have given the slots away; its keys are flushed like this shard's own.
  */
 export function noteFlush(shards: ShardState): void {
   const { outgoing, incoming } = shards.record!;
@@ -89,7 +95,7 @@ export function noteFlush(shards: ShardState): void {
     incoming: incoming?.phase === "importing" ? { ...incoming, phase: "discarded" } : incoming,
     hiddenKeys: 0,
   });
-  // It also drops the search indexes.
+  // A flush also drops the search indexes, which the other shards copy from the first one.
   if (!shards.isSecondary) definitionsChange(shards);
 }
 

@@ -34,13 +34,13 @@ export interface StateHeader {
   readonly scripts?: ScriptsRecord;
   /** The keyspace's hash seed, which determines the order of large collections. Absent in snapshots of earlier versions. */
   readonly hashSeed?: number;
-  /** Values that clients are computing. Absent if there are none. */
+  /** Locks of clients that are computing a missing cache value. Absent if there are none. */
   readonly computations?: readonly ComputationRecord[];
   /** Absent if there are no indexes. */
   readonly searchIndexes?: SearchIndexesRecord;
   /** Absent in an unsharded cluster. */
   readonly shard?: ShardRecord;
-  /** When keys changed last. Absent below the feature level that needs it. */
+  /** When keys changed last, for WATCH. Absent below `APPLICATIONS_LEVEL`. */
   readonly changes?: ChangeStampsRecord;
 }
 

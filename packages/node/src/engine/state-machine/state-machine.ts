@@ -65,7 +65,7 @@ export interface StateMachineOptions {
   readonly hashSeed: number;
   /** The Raft configuration at index 0. */
   readonly configuration: Configuration;
-  /** The cluster's founding members. */
+  /** The members with which the cluster was bootstrapped. */
   readonly members: readonly Member[];
   readonly access: AccessPorts;
   readonly sha1: Sha1;
@@ -214,7 +214,10 @@ export class StateMachine {
     return this.#configuration;
   }
 
-  /** Whether `denyoom` commands are rejected when the keyspace is full. Versions below this feature level run them. */
+  /**
+   * Whether `denyoom` commands are rejected when the keyspace is full. Versions that predate `COLLECTIONS_LEVEL` run
+   * them.
+   */
   get refusesWhenFull(): boolean {
     return this.members.level >= COLLECTIONS_LEVEL;
   }
@@ -224,7 +227,10 @@ export class StateMachine {
     return this.#timeMs;
   }
 
-  /** Only in apply: this shard takes over slots from one whose clock is ahead. */
+  /**
+   * Moves the state's time forward when this shard takes over slots from one whose clock is ahead. Call it only during
+   * apply.
+   */
   advanceTime(timeMs: number): void {
     if (timeMs <= this.#timeMs) return;
     this.#timeMs = timeMs;

@@ -93,7 +93,7 @@ export class TransactionsInApply {
     }
   }
 
-  /** The client's node also authorizes commands other than writes, and reaches the same verdict. */
+  /** Whether the user may run this SELECT. The client's node checks it too, and reaches the same verdict. */
   #isAllowed(argv: Argv, nowMs: number): boolean {
     const { check, lookup } = this.#parts;
     const command = lookup.resolve(argv);

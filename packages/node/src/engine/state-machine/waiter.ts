@@ -17,9 +17,12 @@ export interface Waiter {
   readonly request: Buffer;
   readonly place: WaitTarget;
   readonly database: number;
-  /** The keys as qualified by `nameIn`, in request order. */
+  /** The keys, each combined with its database (`nameIn`), in request order. */
   readonly keys: readonly string[];
-  /** The timestamp of the last entry that the client's node proposed for this waiter's key, or 0. It proves that the node was alive. */
+  /**
+   * The time of the last entry from the client's node in which this waiter could have been served, or 0. It proves that
+   * the node was alive then.
+   */
   presentAtMs: number;
 }
 

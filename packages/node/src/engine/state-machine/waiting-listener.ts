@@ -6,7 +6,10 @@ export interface WaitingListener {
   /** The waiter is about to be served. Returns its reply, or null if the client is on another node. */
   beginAnswer(waiter: Waiter): Reply | null;
   endAnswer(waiter: Waiter, index: number): void;
-  /** The key at argument `index` has data for the waiter. It is served once its node claims the data, proving that the client exists. */
+  /**
+   * The key at argument `index` has data for the waiter. Before it is served, its node must propose a claim: a log
+   * entry that proves that the client still waits.
+   */
   offered(waiter: Waiter, index: number): void;
   /** The waiter was removed from its queues, for example because its node was unreachable or has restarted. */
   dropped(waiter: Waiter): void;

@@ -14,7 +14,10 @@ interface Link extends QueuePlace {
   previous: Link | null;
 }
 
-/** How far the offers to a queue have got within one log entry, while its head could not be served. Not replicated. */
+/**
+ * The position of a scan through the queue within one log entry. While the head cannot be served, the scan offers the
+ * key's elements to waiters, whose nodes must then claim them (waiting-service.ts). Not replicated.
+ */
 export interface Walk {
   readonly entryIndex: number;
   last: QueuePlace | null;
@@ -26,7 +29,10 @@ export interface Walk {
 export class WaitingQueue {
   /** Reset when a waiter leaves. */
   walk: Walk | null = null;
-  /** The index of the entry in which this queue has no work left. Reset when its waiters or its key change. Not replicated. */
+  /**
+   * The index of the log entry during which this queue need not be checked again. Reset when its waiters or its key
+   * change. Not replicated.
+   */
   settledIn: number | null = null;
   readonly #links = new Map<number, Link>();
   #first: Link | null = null;

@@ -44,7 +44,7 @@ export interface ServiceParts {
   readonly keyspace: Keyspace;
   readonly lookup: WriteLookup;
   readonly commands: CommandsInApply;
-  /** The record being applied. `asking` holds its arguments. */
+  /** The record being applied. The context `asking` holds its arguments. */
   readonly reader: BatchReader;
   readonly asking: ApplyContext;
   /** The context in which waiters' commands run. Its `argv` only aliases other argument lists. */
@@ -214,8 +214,9 @@ export class WaitingService implements WaitQueues, AwaitedLines {
   }
 
   /**
-   * Makes offers to as many waiters as the key has elements for. A burst of thousands of elements calls this for each element and each
-   * claim, so the scan resumes where it stopped: the waiters that it has passed in this entry need no second offer.
+   * Makes offers to as many waiters as the key has elements for. A burst of thousands of elements calls this for each
+   * element and each claim, so the scan resumes where it stopped: the waiters that it has passed in this entry need no
+   * second offer.
    */
   #offer({ key, queue, waits, index }: HeldQueue, at: ServicePlace, listener: ApplyListener): void {
     const { requests } = this.clients;
@@ -283,7 +284,7 @@ export class WaitingService implements WaitQueues, AwaitedLines {
     this.dropWhere((waiter) => waiter.node === node && waiter.id <= lastId, listener);
   }
 
-  /** The nodes of these clients submit their requests again. */
+  /** Removes the matching waiters. Their nodes then submit the requests again. */
   dropWhere(isDropped: (waiter: Waiter) => boolean, listener: ApplyListener): void {
     for (const waiter of this.clients.all()) {
       if (!isDropped(waiter)) continue;
@@ -303,7 +304,7 @@ export class WaitingService implements WaitQueues, AwaitedLines {
     if (command === null) return true;
     serving.reply = this.#silent;
     serving.nowMs = asking.nowMs;
-    // Higher numbers would reach the hidden databases of flushed keys.
+    // Mask the number, because flushed keys wait for their deletion in internal databases with higher numbers.
     keyspace.database = database & (DATABASES - 1);
     const hasRun = commands.runForNode(command, serving, listener);
     keyspace.database = 0;
@@ -311,7 +312,10 @@ export class WaitingService implements WaitQueues, AwaitedLines {
   }
 }
 
-/** Whether the waiter's node proposed this entry, or showed presence within the last `CLAIM_STANDS_MS`. */
+/**
+ * Whether the waiter's node is known to be alive: it proposed this entry, or an earlier one that reached this waiter
+ * within `CLAIM_STANDS_MS`. Updates `presentAtMs`.
+ */
 function notePresence(waiter: Waiter, at: ServicePlace): boolean {
   if (waiter.node === at.node) waiter.presentAtMs = at.timeMs;
   return at.timeMs - waiter.presentAtMs <= CLAIM_STANDS_MS;

@@ -1,4 +1,7 @@
-/** The internal writes about blocked clients. See waiting-service.ts. */
+/**
+ * The internal writes about blocked clients (waiters). With a claim, a node confirms that its client still wants the
+ * data at key argument `index`. See waiting-service.ts.
+ */
 import type { ApplyListener } from "./apply-listener.ts";
 import { encodeInternalWrite, InternalWrite } from "./internal-writes.ts";
 import type { Waiter } from "./waiter.ts";

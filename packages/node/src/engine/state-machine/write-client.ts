@@ -22,8 +22,8 @@ export interface WriteClient {
   /** The oldest unfinished write is denied, because the ACL rules have changed since it was accepted. Its error reply follows. */
   writeDenied?(command: WriteCommand, errorText: string): void;
   /**
-   * The oldest unfinished write did not run, because its slot is frozen or belongs to another shard. The client writes the reply.
-   * `record` is the write as the log has it, and is valid during the call.
+   * The oldest unfinished write did not run, because its slot is being handed to another shard or belongs to one. The
+   * implementation writes the reply. `record` is the write as the log has it, and is valid during the call.
    */
   writeRedirected?(slot: number, record: Buffer): void;
   /** The oldest unfinished write is a transaction, and this command of it runs next, into the same reply. */
@@ -47,5 +47,5 @@ export interface WriteLookup {
   resolve(argv: Argv): CommandSpec | null;
 }
 
-/** The reads of a transaction share one budget, which the first of them begins. */
+/** The reads of a transaction share one work and memory budget, which is reset for the "first". */
 export type QueuedRead = "first" | "next";

@@ -1,6 +1,7 @@
 /**
- * The meter of one request: a command, a transaction or a script. Apply has one, which reaches the same verdict on all replicas, and
- * each node has another for its reads. Every method that refuses throws `OverBudget`. See DESIGN.md.
+ * Limits the estimated CPU time (work) and memory of one request: a command, a transaction or a script. Apply has one
+ * `Budget`, which reaches the same verdict on all replicas, and each node has another for its reads. Every method that
+ * refuses throws `OverBudget`. See DESIGN.md.
  */
 import type { KeyspaceApi } from "@ferrite/storage";
 import { workLimitMs, type AgreedSettings } from "../../commands/agreed-settings.ts";
@@ -19,11 +20,14 @@ import { dataBytesBelow } from "./memory-ceiling.ts";
 
 const MIB = 1024 * 1024;
 const NS_PER_MS = 1e6;
-/** A request may use this much even above the memory ceiling, so that clients can still read and delete. */
+/**
+ * A request may use this much even above the memory ceiling (`ceilingBytes`), so that clients can still read and
+ * delete.
+ */
 export const MEMORY_ROOM_BYTES_MIN: number = 16 * MIB;
 /** An admitted transaction may take this many times its budget before it is stopped halfway. */
 const TRANSACTION_TOLERANCE = 2;
-/** Less garbage than this dies young, without a full collection. */
+/** V8's minor collections free less garbage than this, so it needs no full collection. */
 const LASTING_GARBAGE_BYTES_MIN = 8 * MIB;
 
 export interface BudgetParts {
@@ -39,7 +43,7 @@ export interface BudgetParts {
 export class Budget implements BudgetView {
   /** The work of the whole request so far. */
   workNs = 0;
-  /** The memory of the running command. */
+  /** The memory of the running command: what it needs only while it runs, and what it adds to the data. */
   temporaryBytes = 0;
   storedBytes = 0;
   readonly #parts: BudgetParts;
@@ -64,7 +68,7 @@ export class Budget implements BudgetView {
     this.#estimate = new CommandEstimate(parts.keyspace, this);
   }
 
-  /** A separate meter for the same state. */
+  /** A separate `Budget` for the same state, with another memory ceiling. */
   withCeiling(ceilingBytes: () => number): Budget {
     return new Budget({ ...this.#parts, ceilingBytes });
   }
@@ -91,7 +95,7 @@ export class Budget implements BudgetView {
     this.#isInTransaction = isInTransaction;
   }
 
-  /** Charges a command before it runs. `settle` follows when it has. */
+  /** Charges a command's estimate before it runs. Call `settle` after it has run. */
   admit(cost: Cost, argv: Argv, nowMs: number): void {
     const isShared = this.#isInTransaction || this.#isInScript;
     if (!isShared && cost === basicCost) return this.require(fixedWorkNs(argv), 0);
@@ -110,7 +114,10 @@ export class Budget implements BudgetView {
     if (isShared) this.#startCounting();
   }
 
-  /** Where more commands follow, work that the estimate missed is charged afterwards. */
+  /**
+   * In a transaction or script, also charges the measured work beyond the estimate, because later commands share the
+   * budget.
+   */
   settle(): void {
     if (this.#isInTransaction || this.#isInScript) {
       const writtenBytes = this.#parts.keyspace.sizes.writtenBytes - this.#writtenBeforeBytes;
@@ -120,7 +127,10 @@ export class Budget implements BudgetView {
     this.release();
   }
 
-  /** The memory of the command is garbage now, as is a value that it has replaced. V8 alone would collect it too late for a full node. */
+  /**
+   * Counts the command's memory, and any value that it replaced, as garbage. Collects it early, because V8 would wait
+   * too long on a full node.
+   */
   release(): void {
     const bytes = this.temporaryBytes + this.storedBytes;
     this.temporaryBytes = 0;
@@ -155,7 +165,8 @@ export class Budget implements BudgetView {
       if (this.#expected.size > 0) this.#expected.clear();
     }
     this.begin(true);
-    // Estimates leave out the arguments that are stored, because `maxmemory` has admitted them.
+    // The estimates omit arguments that get stored, because those have passed the `maxmemory` check. Raise the ceiling
+    // to make room for them.
     this.#topBytes = this.#top() + requestBytes * TRANSACTION_TOLERANCE;
   }
 
@@ -172,7 +183,10 @@ export class Budget implements BudgetView {
     this.temporaryBytes = 0;
   }
 
-  /** Records what the interpreter has used, which it checks itself. */
+  /**
+   * Records what the Lua interpreter has used. There is no check here, because the interpreter enforces the limits
+   * itself.
+   */
   spendInScript(workNs: number, bytes: number): void {
     this.workNs += workNs;
     this.#scriptBytes += bytes;
@@ -193,14 +207,14 @@ export class Budget implements BudgetView {
   }
 
   check(workNs: number): void {
-    // No limit is below 1 ms, so ordinary requests never look theirs up.
+    // No work limit is below 1 ms, so a smaller request skips reading the setting.
     if (this.workNs + workNs <= NS_PER_MS) return;
     if (workNs > this.workLeftNs) throw (this.#refusal = this.workRefusal(workNs));
   }
 
   requireCode(workNs: number, bytes: number): void {
     this.require(workNs, bytes);
-    // SCRIPT LOAD works above maxmemory, so it must not add up beyond the ceiling in small steps.
+    // SCRIPT LOAD is allowed above `maxmemory`, so many small scripts could otherwise add up to more than the ceiling.
     const { extraBytes, totalBytes } = this.#parts.keyspace.sizes;
     const roomBytes = this.#parts.ceilingBytes() - totalBytes;
     if (extraBytes > 0 && bytes > roomBytes) throw ceilingRefusal(bytes, roomBytes);

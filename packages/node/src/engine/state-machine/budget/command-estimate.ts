@@ -8,7 +8,7 @@ import { HASHED_LENGTH_MAX } from "../../commands/registry/name-map.ts";
 const COMMAND_NS = 400;
 const ARGUMENT_NS = 300;
 const ARGUMENT_BYTE_NS = 2;
-/** An upper bound of work that is too small to be worth refining, even where commands share a budget. */
+/** Where commands share a budget, an upper bound of work up to this is charged as it is, without counting the elements. */
 const NEGLIGIBLE_NS = 5000;
 const EMPTY: ValueSize = { elements: 0, bytes: 0 };
 
@@ -76,7 +76,7 @@ export class CommandEstimate implements Estimate {
 
   find(index: number, type?: ValueType): EntryRef {
     const { argv, keyspace } = this;
-    // The arrays still hold the arguments of earlier commands, which differ between nodes.
+    // Beyond `argv.count`, the arrays still hold the arguments of earlier commands, which differ between nodes.
     if (index >= argv.count) return 0;
     const ref = keyspace.find(argv.buffer, argv.starts[index], argv.ends[index], this.#nowMs);
     return ref === 0 || type === undefined || keyspace.type(ref) === type ? ref : 0;
@@ -117,7 +117,10 @@ export class CommandEstimate implements Estimate {
       : expected.get(this.#nameOf(index));
   }
 
-  /** A `Map` does not hash longer strings, so many of them would take quadratic time. */
+  /**
+   * Only short keys are tracked. V8 hashes a very long string by its length alone, so a `Map` of many would take
+   * quadratic time.
+   */
   #isTracked(index: number): boolean {
     return index < this.argv.count && this.argv.length(index) < HASHED_LENGTH_MAX;
   }

@@ -6,7 +6,10 @@ const NODE_OVERHEAD_BYTES = 448 * MIB;
 /** The ceiling is above `maxmemory` by this part of it, and by at least `MARGIN_BYTES_MIN`. */
 const MARGIN_PART = 1 / 8;
 export const MARGIN_BYTES_MIN: number = 64 * MIB;
-/** The replicated count of the data is a little below what `maxmemory` is compared with. */
+/**
+ * The replicated size of the data is a little below the memory usage that is compared with `maxmemory`. This factor
+ * allows for that.
+ */
 const COUNTED_PART = 15 / 16;
 
 export interface NodeMemory {

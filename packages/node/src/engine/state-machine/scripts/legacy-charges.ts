@@ -1,6 +1,7 @@
 /**
- * What scripts pay for their commands below the feature level of budgets, after each has run. Old log entries and clusters with a
- * member of release 0.1.0 depend on these figures, so they never change and new commands are not added.
+ * The interpreter steps that a script is charged after each command, in clusters whose feature level predates request
+ * budgets (budget/). Old log entries and clusters with a member of release 0.1.0 depend on these figures, so they never
+ * change and new commands are not added.
  */
 import { ValueType, type EntryRef, type KeyspaceApi } from "@ferrite/storage";
 import type { CommandSpec, KeyContext } from "../../commands/command.ts";
@@ -108,7 +109,7 @@ const ARGUMENT_WORK = 64;
 const FLUSH_WORK = 16_384;
 /** Bytes that are hashed, compared or decoded in a step. */
 const READ_BYTES_PER_STEP = 8;
-/** Bytes of pages allocated per step. */
+/** Bytes allocated per step for pages, the nodes of the B-trees that hold large collections. */
 const PAGE_BYTES_PER_STEP = 4;
 /** The work of estimating the size of one consumer group. */
 const GROUP_WORK = 64;
@@ -124,7 +125,7 @@ const reading: Work = (command, context) =>
 const copying: Work = (command, context) =>
   sumOfKeys(command, context, (keyspace, ref) => keyspace.valueLength(ref)) / COPIED_BYTES_PER_STEP;
 
-/** A byte of a payload can be a whole element. */
+/** RESTORE is charged per byte of its payload, because a single byte can encode a whole element. */
 const restoring: Work = (command, context) =>
   context.argv.length(3) * 4 + reading(command, context);
 

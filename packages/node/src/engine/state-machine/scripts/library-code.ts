@@ -23,10 +23,16 @@ import { redisVersionOf } from "./script-commands.ts";
 const CHUNK_NAME = "@user_function";
 /** Arguments of FCALL before the keys. */
 const KEYS_AT = 3;
-/** Limits the saved variables of a library per byte of code. The code size is limited, but one line can build a table of 100 MB. */
+/**
+ * The most variables and table fields that are saved for `putBack`, per byte of code. The code size is limited, but one
+ * line can build a table of 100 MB.
+ */
 const KEPT_PLACES_PER_BYTE = 2;
 
-/** A library that allocates more than this while it loads is not kept: a short substring can hold on to a long string. */
+/**
+ * A library that allocates more than this while it loads is not kept loaded, but reloaded for each call. Allocation is
+ * the measure because a short substring can keep a long string alive.
+ */
 function keptBytesMax(code: string): number {
   return 4096 + code.length * 32;
 }
@@ -48,7 +54,7 @@ interface Loaded {
   readonly functions: ReadonlyMap<string, Registered>;
   /** Restores the functions' upvalues after a call. Null if they could not be saved. */
   readonly putBack: (() => void) | null;
-  /** What loading has cost; null below the feature level of budgets. */
+  /** What loading has cost. Null if the cluster's feature level predates request budgets. */
   readonly cost: LoadMeter | null;
 }
 
@@ -100,7 +106,8 @@ export class LibraryCode {
     const loaded = { functions: new Map(registered), putBack, cost };
     if (cost !== null) registered.clear();
     this.#loaded = putBack === null ? null : loaded;
-    // All nodes load a library that is new or not kept, so only those loads are charged.
+    // Only loads that happen on all nodes may be charged: that of a new library, and of one that is reloaded for each
+    // call.
     if (cost !== null && (isFirst || putBack === null)) budget?.require(cost.workNs, cost.bytes);
     return loaded;
   }

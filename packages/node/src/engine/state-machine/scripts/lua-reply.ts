@@ -170,7 +170,10 @@ export class LuaReply implements Reply {
     if (open.left > 0) this.#open.push(open);
   }
 
-  /** Charges the script for a string, which it pays when the command has ended. */
+  /**
+   * Deducts a string from the script's meter, and returns false if the reply is now too large. The script is stopped
+   * only after the command has ended.
+   */
   #hasRoom(bytes: number): boolean {
     if (this.hasOverflowed) return false;
     meter.bytesLeft -= bytes + ENTRY_BYTES;

@@ -28,7 +28,10 @@ const ONLY_READS = "ERR Can not execute a script with write flag using *_ro comm
 const TOO_LARGE =
   "ERR what the script returns would take more than 512 MiB; what it has written stays";
 
-/** A script that has finished at its limit can still report that. */
+/**
+ * A result up to this size is not checked against the budget, so that a script that finishes near its memory limit can
+ * still reply.
+ */
 const RESULT_BYTES_UNCHECKED = 64 * 1024;
 
 /** Identifies the running script for error messages and permission checks. */
@@ -78,7 +81,10 @@ export class Runner {
   }
 }
 
-/** A small table can stand for a huge reply. Measuring it has already taken its time. */
+/**
+ * Charges for the reply, which can be huge even for a small table. The work is not checked, because `replyBytes` has
+ * already done it.
+ */
 function chargeResult(budget: Budget, bytes: number): void {
   budget.workNs += bytes * READ_NS;
   if (bytes > RESULT_BYTES_UNCHECKED && bytes > budget.memoryLeftBytes)

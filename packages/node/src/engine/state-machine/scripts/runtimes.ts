@@ -55,9 +55,10 @@ export class Runtimes {
   }
 
   /**
-   * Adding KEYS and ARGV grows the table of globals. If the first script of a process paid for that, a node that has restarted
-   * would abort it earlier than the others. Older releases do charge it, so below the level this follows a member that has never
-   * restarted.
+   * Declares KEYS and ARGV in advance. Otherwise the first script of a process would be charged for growing the table
+   * of globals, and a restarted node would abort that script earlier than the others. Older releases do charge it, so
+   * below `FIRST_SCRIPT_LEVEL` this node imitates a member that has never restarted: it charges unless a script has
+   * probably run before.
    */
   #declareArguments({ globals }: LuaRuntime): void {
     if (globals.getString("ARGV", ARGV_HASH) !== undefined) return;

@@ -20,7 +20,7 @@ export function chargeCode(
   budget?.requireCode(20_000 + text.length * COMPILE_NS_PER_BYTE, bytes);
 }
 
-/** A script cannot catch it. */
+/** Converts a budget refusal into a Lua error that the script cannot catch. */
 export function scriptAbort({ limit, message }: OverBudget): LuaError {
   return new LuaError(
     `the script has reached its limit (${limit}) and was ended; what it has written stays (${message})`,
@@ -39,7 +39,7 @@ export class ScriptBudget implements MeterBudget {
     this.budget = budget;
   }
 
-  /** Null below the feature level of budgets. */
+  /** Null if the cluster's feature level predates request budgets. */
   static of(budget: BudgetView | undefined): ScriptBudget | null {
     return budget instanceof Budget ? new ScriptBudget(budget) : null;
   }
@@ -53,7 +53,7 @@ export class ScriptBudget implements MeterBudget {
     this.resume();
   }
 
-  /** Gives the interpreter all that is left. */
+  /** Sets the interpreter's meter to the work and memory that the request has left. */
   resume(): void {
     meter.workLeft = this.#workLeft = this.budget.workLeftNs / STEP_NS;
     meter.bytesLeft = this.#bytesLeft = this.budget.memoryLeftBytes;
@@ -90,7 +90,10 @@ export class ScriptBudget implements MeterBudget {
   }
 }
 
-/** What the top-level code of a new library may allocate. It fits above `maxmemory`, because any node may have to run that code again. */
+/**
+ * What the top-level code of a new library may allocate. It fits into the margin between `maxmemory` and the memory
+ * ceiling, because any node may have to run that code again.
+ */
 const LOAD_BYTES_MAX = MARGIN_BYTES_MIN;
 const LOAD_WORK_MAX = 50_000_000;
 const AMPLE = 2 ** 50;

@@ -66,7 +66,7 @@ const ARGUMENT_BYTES_PER_STEP = 64;
 /** The work of formatting a number that is not a safe integer. */
 const FRACTION_WORK = 32;
 const EXPONENT_WORK = 512;
-/** More than any command charges. */
+/** A meter value that no command can use up. */
 const AMPLE = 2 ** 50;
 /** The first key follows the command name, the script and the number of keys. */
 const FIRST_KEY = 3;
@@ -211,7 +211,8 @@ export class ScriptCommands {
     const { flags } = command;
     const { argv, featureLevel, redisVersion } = this.#context;
     if (!isForScripts(command, featureLevel)) return NOT_ALLOWED;
-    // Other commands that some member lacks are not found at all.
+    // Rejects commands that scripts may call only from a higher feature level. For most of those, `CommandsOfLevel` has
+    // already failed the lookup.
     if ((command.scriptsNeedLevel ?? levelInScripts(command)) > featureLevel) return NOT_ALLOWED;
     const verdict = this.#verdict(command);
     if (verdict !== Verdict.Allowed) return this.#denial(command, verdict);
@@ -273,17 +274,19 @@ export class ScriptCommands {
     } catch (error) {
       throw error instanceof OverBudget ? scriptAbort(error) : error;
     }
-    // An incomplete reply must end the script, although the command's own memory is about to be released.
+    // Charge the reply before `settle` frees the command's memory, so that a reply that was truncated for lack of
+    // memory aborts the script.
     spendExactBytes(this.#bytes);
     script.pause();
     budget.settle();
     script.resume();
-    // `lua-step-limit` counts the call as it always has, but its work is charged already.
+    // The call still counts toward `lua-step-limit`. Subtract the steps directly, because `admit` has already charged
+    // the work.
     meter.stepsLeft -= COMMAND_STEPS;
     spendSteps(this.#steps);
   }
 
-  /** Below the feature level of budgets. */
+  /** Runs the command and charges it afterwards. Used while the cluster's feature level predates request budgets. */
   #runAndCharge(command: RunnableCommand): void {
     const context = this.#context;
     const { keyspace } = this.#parts;
@@ -343,7 +346,10 @@ class ScriptArgv extends Argv {
     this.#length = 0;
   }
 
-  /** The memory that adding so many bytes takes beyond the longest request of this script so far, with the garbage of the growth. */
+  /**
+   * The memory to charge for `length` more bytes: the growth beyond this script's longest request so far, doubled to
+   * cover the discarded buffers.
+   */
   growthFor(length: number): number {
     const added = Math.max(this.#length + length - this.#longest, 0);
     this.#longest += added;

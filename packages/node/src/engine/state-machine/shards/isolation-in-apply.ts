@@ -1,4 +1,7 @@
-/** Applies the writes that decide whether a shard serves without the first shard. cluster/shards/DESIGN.md has the argument. */
+/**
+ * Applies the writes that decide whether a shard serves clients while it cannot reach the first shard, which owns the
+ * slot map and the users. The rule is `serve` or `refuse`. cluster/shards/DESIGN.md has the safety argument.
+ */
 import type { ShardState } from "../../shards/shard-state.ts";
 import type { ClusterSettings } from "../cluster-settings.ts";
 import type { IsolationWrite, ShardWrite } from "./shard-writes.ts";
@@ -28,7 +31,10 @@ export function applyIsolationWrite(
   return 0;
 }
 
-/** The first shard has switched to `refuse` or was restored, so any other shard may still follow `serve`. */
+/**
+ * Called when the first shard has switched to `refuse` or was restored from a backup. Any other shard may still follow
+ * `serve`, so each must confirm the rule again.
+ */
 export function forgetConfirmedRules(shards: ShardState, { revision }: ClusterSettings): void {
   if (shards.isSharded) shards.update({ strictRule: { revision, confirmed: [] } });
 }

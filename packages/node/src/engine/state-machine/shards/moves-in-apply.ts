@@ -1,4 +1,8 @@
-/** The steps of a move in the logs of its source and its target. engine/shards/DESIGN.md describes the protocol. */
+/**
+ * Applies the steps of a move (a slot migration) in the logs of its source and target shards. The source copies the
+ * keys, freezes the slots against writes, and gives them up; the target imports the keys and then owns the slots. Keys
+ * in slots that a shard does not own are hidden from clients. engine/shards/DESIGN.md describes the protocol.
+ */
 import { KeyspaceError, type Keyspace } from "@ferrite/storage";
 import { isFull, KEYSPACE_FULL } from "../../commands/memory-refusals.ts";
 import { CHUNKED_MOVES_LEVEL, SHARD_REPAIR_LEVEL } from "../../feature-level.ts";
@@ -93,7 +97,8 @@ export function applyTargetWrite(parts: MoveParts, write: TargetWrite, index: nu
   }
   if (order === 0 && incoming.phase === "owned") return 0;
   if (order !== 0 || incoming.phase !== "prepared") return OUTDATED;
-  // Keys that have expired at the source stay expired, and fencing tokens keep rising.
+  // Catch up with the source's time and change counter, so that expired keys stay expired and fencing tokens, which
+  // come from that counter, keep rising.
   parts.advanceTime(write.timeMs);
   parts.changes.stamps.advanceTo(write.changeCount);
   shards.update({
@@ -122,7 +127,7 @@ export function applyLoneTargetWrite(
     return 0;
   }
   if (!mayDecline(record, moveId)) return OUTDATED;
-  // No attempt has a higher number, so the source can never prepare this move.
+  // No attempt has a higher number than this one, so all later attempts of the source are rejected as outdated.
   const declined = { moveId, attempt: Number.MAX_SAFE_INTEGER, slots, batches: 0, checksum: "" };
   parts.shards.update({
     ...withoutImport(record, index),
@@ -131,14 +136,20 @@ export function applyLoneTargetWrite(
   return 0;
 }
 
-/** Once the import is prepared, only the source knows whether it has given the slots away. */
+/**
+ * Whether the target may still refuse the move. Once the import is prepared (all keys have arrived), only the source
+ * knows whether it has given the slots away.
+ */
 export function mayDecline({ incoming }: ShardRecord, moveId: number): boolean {
   return (
     incoming?.moveId !== moveId || incoming.phase === "importing" || incoming.phase === "discarded"
   );
 }
 
-/** Members of release 0.2.0 keep no epoch. */
+/**
+ * Increments the epoch, which orders changes of slot ownership so that a repair can find the latest owner. Release
+ * 0.2.0 has none, hence the level check.
+ */
 export function nextEpoch({ shards, members }: MoveParts): Partial<ShardRecord> {
   return members.level < SHARD_REPAIR_LEVEL ? {} : { epoch: (shards.record!.epoch ?? 0) + 1 };
 }
@@ -235,7 +246,8 @@ function storeChunk(parts: MoveParts, { key, value, expireAtMs }: MovedKey): voi
   const { keyspace, changes, settings, timeMs: nowMs } = parts;
   const { buffer, start, end } = key;
   const outcome = keyspace.largeValues.import(key, value, nowMs);
-  // An imported key may be evicted like any other. An unfinished one has no expiry, so only some policies can do that.
+  // The earlier chunks may have been evicted. An unfinished value has no expiry, so only the `allkeys-` policies can
+  // explain that.
   if (outcome === "missing" && !settings.current.maxMemoryPolicy.startsWith("allkeys-")) {
     throw new RdbValueError("the earlier chunks of its value are missing");
   }
@@ -248,7 +260,10 @@ function storeChunk(parts: MoveParts, { key, value, expireAtMs }: MovedKey): voi
   changes.transferred(buffer, start, end, "restore");
 }
 
-/** To be called before each key of a batch. Freeing pages of deleted values for each of them could take a second in all. */
+/**
+ * Returns a function to call before each key of a batch. Only its first call frees memory of deleted values, because
+ * doing so for every key could take a second.
+ */
 function roomMaker({ keyspace, members }: MoveParts): () => void {
   let calls = 0;
   return () => keyspace.makeRoom(calls++ === 0 || members.level < CHUNKED_MOVES_LEVEL);

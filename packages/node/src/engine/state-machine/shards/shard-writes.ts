@@ -10,7 +10,10 @@ import type { SlotRanges } from "../../shards/slots.ts";
 import { encodeInternalWrite, InternalWrite } from "../internal-writes.ts";
 import type { LibraryRecord } from "../scripts/libraries.ts";
 
-/** What the first shard shares with the others. A part is absent if the receiver has it already. */
+/**
+ * The state that the first shard, which coordinates the cluster, copies to the other shards. A part is absent if the
+ * receiver has it already.
+ */
 export interface SharedParts {
   readonly map?: SlotMap;
   readonly users?: UserTableRecord;
@@ -23,7 +26,10 @@ export interface SharedParts {
   readonly settings?: { readonly revision: number; readonly words: readonly string[] };
 }
 
-/** In the first shard's log. `first` turns sharding on if it is off. */
+/**
+ * Changes of the slot map, in the first shard's log. A group is the Raft group of one shard. The kind `first` turns
+ * sharding on if it is off.
+ */
 export type MapWrite =
   | { readonly kind: "first"; readonly first: GroupReport }
   | { readonly kind: "change"; readonly first: GroupReport; readonly change: ShardChange }
@@ -33,18 +39,24 @@ export type MapWrite =
   | { readonly kind: "skipEmpty" }
   | { readonly kind: "ended"; readonly moveId: number; readonly failure: string | null };
 
-/** In another shard's log. */
+/** In another shard's log: stores a copy of the first shard's `SharedParts`. */
 export interface CopyWrite {
   readonly kind: "copy";
   readonly id: number;
   readonly clusterId: string;
-  /** The cluster IDs of the first shard that the proposer knew (null: none), and of the one that answered it. */
+  /**
+   * The first shard's cluster ID as the proposer knew it (null: none), and as the first shard reported it with these
+   * parts.
+   */
   readonly knownFirst: string | null;
   readonly first: string;
   readonly parts: SharedParts;
 }
 
-/** Whether a group serves without the first shard. These exist from feature level 11 on. */
+/**
+ * These decide whether a shard serves clients while it cannot reach the first shard. They exist from feature level 11
+ * on.
+ */
 export type IsolationWrite =
   /** In the first shard's log: this group has copied this revision of the settings. */
   | { readonly kind: "confirmRule"; readonly clusterId: string; readonly revision: number }
@@ -52,14 +64,14 @@ export type IsolationWrite =
   | { readonly kind: "exclude" }
   | { readonly kind: "readmit"; readonly excludedIndex: number };
 
-/** In the log of a move's source. */
+/** In the log of the source shard of a move (a slot migration). */
 export type SourceWrite =
   | { readonly kind: "begin"; readonly moveId: number }
   | { readonly kind: "freeze" | "abort"; readonly attempt: number }
   | { readonly kind: "give"; readonly attempt: number; readonly keyCount: number }
   | { readonly kind: "fail"; readonly moveId: number; readonly failure: string };
 
-/** In the log of its target. */
+/** In the log of the target shard of a move. */
 export type TargetWrite = MoveAttempt &
   (
     | { readonly kind: "open"; readonly slots: SlotRanges; readonly featureLevel: number }
@@ -69,13 +81,16 @@ export type TargetWrite = MoveAttempt &
         readonly batch: number;
         readonly keys: Uint8Array;
         readonly checksum: string | null;
-        /** With the last batch, from feature level 11 on. A repair can then give the target the slots without the source. */
+        /**
+         * Sent with the last batch, from feature level 11 on, so that the target can take over the slots even if the
+         * source is lost.
+         */
         readonly frozen?: FrozenSource;
       }
     | { readonly kind: "own"; readonly timeMs: number; readonly changeCount: number }
   );
 
-/** The source's epoch, time and number of key changes after it has frozen the slots. */
+/** The source's ownership epoch, time and number of key changes, after it has frozen the slots against writes. */
 export interface FrozenSource {
   readonly epoch: number;
   readonly timeMs: number;
@@ -88,7 +103,10 @@ export interface LoneTargetWrite {
   readonly moveId: number;
 }
 
-/** Deletes hidden keys. The last write of a cleanup names it. */
+/**
+ * Deletes keys of slots that this shard does not own. The last write of a cleanup has the cleanup's index in
+ * `endsCleanup`.
+ */
 export interface PurgeWrite {
   readonly kind: "purge";
   readonly keys: readonly string[];
@@ -104,7 +122,10 @@ export type ShardWrite =
   | LoneTargetWrite
   | PurgeWrite;
 
-/** Below feature level 11, the first shard must treat a report as its members of release 0.2.0 do. */
+/**
+ * Drops `status` below feature level 11, because members of release 0.2.0 ignore it and all members must compute the
+ * same slot map.
+ */
 export function reportAtLevel(group: GroupReport, level: number): GroupReport {
   const { status: _status, ...basic } = group;
   return level >= SHARD_REPAIR_LEVEL ? group : basic;

@@ -1,4 +1,8 @@
-/** Applies the internal writes of a sharded cluster: changes of the slot map, copies of the shared state, and the steps of moves. */
+/**
+ * Applies the internal writes of a sharded cluster: changes of the slot map, copies of the shared state, and the steps
+ * of moves (slot migrations). The first shard owns the map and the shared state. A repair rebuilds the map from the
+ * slots that each shard claims to hold, for example after a restore from a backup.
+ */
 import type { User, UsersChange, UserTable, UserTableRecord } from "@ferrite/acl";
 import type { SearchIndexes } from "../../commands/search-indexes.ts";
 import {
@@ -105,7 +109,7 @@ function run(parts: ShardParts, write: ShardWrite, place: ShardWritePlace): Step
     return shards.isSecondary ? "ERR this is not the first shard" : changeMap(parts, write, place);
   }
   if (isIsolationWrite(write)) return applyIsolationWrite(shards, write, index);
-  // What a shard has reported for a repair must stay true until the repair ends.
+  // The slots that this shard has claimed in a repair must not change until the repair ends.
   if (shards.record!.repair !== undefined) return REPAIRING;
   switch (write.kind) {
     case "freeze": {
@@ -160,7 +164,7 @@ function enable(
   if (typeof map === "string") return map;
   shards.restore({ id: FIRST_SHARD, clusterId: map.lineage, map, owned: ALL_SLOTS, ...UNUSED });
   if (members.level >= INDEPENDENT_SHARDS_LEVEL) settings.adoptIsolationDefault();
-  // Their requests may span slots, so they must be checked again.
+  // The keys of a blocked client may span slots, so its node must submit the request again to have it checked.
   waiting.dropWhere(() => true, listener);
   return 0;
 }
@@ -183,7 +187,10 @@ function changeMap(parts: ShardParts, write: MapWrite, place: ShardWritePlace): 
   return 0;
 }
 
-/** Whether a joining group is too old for the search indexes. A group that has joined holds them at its own level. */
+/**
+ * Whether a Raft group that joins as a shard runs a feature level too low for the search indexes. Groups that have
+ * already joined are exempt.
+ */
 function cannotCopyIndexes({ shards, searchIndexes }: ShardParts, group: GroupReport): boolean {
   const hasJoined = shardOf(shards.record!.map, group.id)?.clusterId === group.clusterId;
   return !hasJoined && (group.status?.level ?? SHARDS_LEVEL) < searchIndexes.neededLevel();
@@ -214,7 +221,7 @@ function adoptMap(parts: ShardParts, map: SlotMap, place: ShardWritePlace): void
   const entry = shardOf(map, record.id);
   if (entry?.repair !== undefined && members.level >= SHARD_REPAIR_LEVEL) {
     shards.update({ map, ...fenced(record, entry.repair.id, place.index) });
-    // Other shards send their claims with their next request.
+    // The first shard adds its own claims to the map here. Other shards send theirs with their next request to it.
     const claimed = shards.isSecondary
       ? map
       : withClaims(map, record.id, claimsOf(shards.record!)!);
@@ -233,7 +240,10 @@ function adoptMap(parts: ShardParts, map: SlotMap, place: ShardWritePlace): void
   }
 }
 
-/** Ends an undecided attempt for a repair. A prepared import stays, because it may be the only copy of its slots. */
+/**
+ * Starts a repair on this shard, which aborts its unfinished moves. A prepared (complete) import stays, because it may
+ * be the only copy of its slots.
+ */
 function fenced(record: ShardRecord, id: string, index: number): Partial<ShardRecord> {
   const { outgoing, incoming, repair } = record;
   return {
@@ -243,7 +253,10 @@ function fenced(record: ShardRecord, id: string, index: number): Partial<ShardRe
   };
 }
 
-/** For a join without a repair. After a restore, move IDs and log indexes may be used again. */
+/**
+ * Forgets all moves when a shard joins without a repair, because move IDs and log indexes may be used again after a
+ * restore.
+ */
 function withoutMoves(record: ShardRecord, index: number): Partial<ShardRecord> {
   return { ...withoutImport(record, index), outgoing: null, incoming: null };
 }
