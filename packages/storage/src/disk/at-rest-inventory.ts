@@ -1,6 +1,7 @@
 /**
- * Lists which files of a data directory are encrypted, and with which node keys. This shows the progress of enabling encryption, and
- * which node keys can be dropped. It reads only the first sector of each file, needs no keys, and may run at any time.
+ * Lists which files of a data directory are encrypted, and with which node keys (the keys that wrap each file's data
+ * key). This shows the progress of enabling encryption, and which node keys can be dropped. It reads only the first
+ * sector of each file, needs no keys, and may run at any time.
  */
 import { namesIn } from "./files/directory-names.ts";
 import { keySlotsOf } from "./encryption/file-envelope.ts";
@@ -15,7 +16,10 @@ export interface AtRestFile {
   /** A log segment is preallocated, so this is its full size. */
   readonly sizeBytes: number;
   readonly encrypted: boolean;
-  /** The node keys that can decrypt the file: usually one, two during a rewrap, and none if it is unencrypted or corrupt. */
+  /**
+   * The node keys that can decrypt the file: usually one, two during key rotation, and none if it is unencrypted or
+   * corrupt.
+   */
   readonly nodeKeyIds: readonly number[];
 }
 
@@ -25,7 +29,10 @@ export interface AtRestTotal {
 }
 
 export interface AtRestInventory {
-  /** Log segments, then snapshots (including unfinished ones), then sealed files. Preallocated, unused segments are omitted. */
+  /**
+   * Log segments, then snapshots (including unfinished ones), then sealed files: small ones that are encrypted in one
+   * piece. Preallocated, unused segments are omitted.
+   */
   readonly files: readonly AtRestFile[];
   readonly plain: AtRestTotal;
   readonly encrypted: AtRestTotal;

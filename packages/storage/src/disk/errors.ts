@@ -75,7 +75,10 @@ export function damaged(what: string, place: StorageErrorPlace): StorageError {
   return new StorageError("damaged", `${what}. ${repairAdvice}`, { place });
 }
 
-/** Creates the error for an unencrypted file where encryption is required: it was planted, or the requirement was set too early. */
+/**
+ * Creates the error for an unencrypted file where encryption is required: an attacker put it there, or encryption
+ * became mandatory before all files were rewritten.
+ */
 export function notEncrypted(place: StorageErrorPlace): StorageError {
   return new StorageError(
     "notEncrypted",

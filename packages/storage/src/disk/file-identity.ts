@@ -2,7 +2,7 @@
 import { createHash } from "node:crypto";
 
 export interface FileIdentity {
-  /** What the file is for: `log`, `snapshot`, or the kind of a sealed file. */
+  /** What the file is for: `log`, `snapshot`, `votes`, or the kind of a small encrypted file (sealed-bytes.ts). */
   readonly kind: string;
   /** The file name without its directory. It includes the segment number or snapshot position. */
   readonly name: string;
@@ -11,7 +11,7 @@ export interface FileIdentity {
   readonly groupId: number;
 }
 
-/** Shared by all kinds of encrypted file. It is part of the context, so changing it makes existing files unreadable. */
+/** Shared by all kinds of encrypted file. `fileContext` hashes it, so changing it makes existing files unreadable. */
 const envelopeVersion = 1;
 
 export const fileContextBytes = 32;

@@ -47,7 +47,10 @@ export interface KeyedLogWriter extends LogWriter {
 }
 
 export interface LogWriterEvents {
-  /** A write or fdatasync failed for a reason other than a shortage. The failure is permanent. */
+  /**
+   * A write or fdatasync failed for a reason other than a shortage of disk space or file descriptors. The failure is
+   * permanent.
+   */
   onFailure(error: Error): void;
   /**
    * Reports the resource that the next segment lacks, or null once the shortage is over. The report comes early, while the active
@@ -69,7 +72,10 @@ export interface LogCursor {
   read(bytesMax: number, done: EntriesRead): void;
 }
 
-/** Committed entries after the snapshot that recovery verified but left on disk (see `heldBytes`). A cursor can read them. */
+/**
+ * Committed entries after the snapshot that recovery verified but left on disk to save memory (`LogOptions.heldBytes`).
+ * A cursor can read them.
+ */
 export interface LeftEntries {
   /** The last position of each of their terms, in order. */
   readonly ends: readonly LogPosition[];

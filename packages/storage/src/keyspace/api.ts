@@ -40,7 +40,10 @@ export type { SortedSetWalk } from "./values/sorted-set/sorted-set-walk.ts";
 export interface KeyspaceOptions {
   /** Protects the hash against chosen collisions. It is equal on all nodes of a cluster, so a cursor is valid on any node. */
   readonly hashSeed: number;
-  /** The arena's limit in chunks of 1 MiB, equal on all nodes. The default is the addressable 32 GiB. */
+  /**
+   * The limit of the arena (the allocator for entries) in chunks of 1 MiB, equal on all nodes. The default is the
+   * addressable 32 GiB.
+   */
   readonly chunksMax?: number | undefined;
   /** The LFU parameters, which may change at any time. The defaults are those of Redis. */
   readonly useCounting?: Readonly<UseCounting> | undefined;
@@ -75,12 +78,18 @@ export interface KeyspaceApi {
   readonly usedBytes: number;
   /** The bytes of keys, values and the index, without fragmentation. `maxmemory` limits this figure. */
   readonly dataBytes: number;
-  /** Bytes of the blocks that hold entries: equal on all nodes with the same keys, unlike `usedBytes`. */
+  /**
+   * Bytes of the arena's blocks, each of which holds one entry. Equal on all nodes with the same keys, unlike
+   * `usedBytes`.
+   */
   readonly blockBytes: number;
   /** Blocks up to this total size always fit, regardless of earlier allocations. */
   readonly blockBytesMax: number;
 
-  /** Whether flushed keys or pages of deleted collections still use memory. Each write frees some of them. */
+  /**
+   * Whether flushed keys, or pages (B-tree nodes) of deleted collections, still use memory. Each write frees some of
+   * them.
+   */
   readonly hasWaste: boolean;
 
   /** Returns 0 if the key is missing or expired. */

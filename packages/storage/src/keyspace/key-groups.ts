@@ -18,7 +18,7 @@ export type GroupOf = (buffer: Uint8Array, start: number, end: number) => number
 
 const KEY_BYTES = 6;
 const SHAPE = { element: "key", elementBytes: 1 + KEY_BYTES, leafBytesMax: 500 } as const;
-/** The number of pages of removed subtrees that each removal frees. */
+/** The number of pages (B-tree nodes) of removed subtrees that each removal frees. */
 const DIGESTED_PAGES = 8;
 
 export class KeyGroups implements IndexListener {

@@ -47,7 +47,10 @@ import { pagedValueOf } from "./values/stored-types.ts";
 import { TYPE_MASK, VALUE_TYPE_MAX } from "./values/value-type.ts";
 import type { VectorSets } from "./values/vector-set/vector-sets.ts";
 
-/** The number of pages of deleted collections that are freed before each command. This takes a few hundred µs. */
+/**
+ * Large collections are B-trees, whose nodes are called pages. This many pages of deleted collections are freed before
+ * each command, which takes a few hundred µs.
+ */
 const DIGESTED_PAGES = 500;
 
 export class Keyspace implements KeyspaceApi {

@@ -11,13 +11,16 @@ import type { TreeElement } from "./pages/tree-walk.ts";
 export type MapEntry = TreeElement;
 
 const KEY_BUFFER = Buffer.alloc(1024);
-/** The number of pages of removed subtrees that each removal frees. */
+/** The number of pages (tree nodes) of removed subtrees that each removal frees. */
 const DIGESTED_PAGES = 8;
 
-/** Maps in a host's memory move to their own above this size. A memory has a fixed overhead of about as much. */
+/**
+ * Small maps share the page store of another `OrderedMaps`, the host. Above this size they move to their own store,
+ * whose fixed overhead is about as large.
+ */
 const HOSTED_BYTES_MAX = 512 * 1024;
 
-/** The memory that several maps share. */
+/** A group of maps that share one page store. */
 export class OrderedMaps {
   #pages: Pages;
   /** The bytes that the maps take in the host's memory, or null if they have their own. */
@@ -96,14 +99,14 @@ export class OrderedMap {
     return true;
   }
 
-  /** For `OrderedMaps`. */
+  /** Frees all pages of the map. Only `OrderedMaps` calls this. */
   free(): void {
     this.#tree.free(this.#root);
     this.#pages.digest(Infinity);
     this.#pages.live.makeRoom();
   }
 
-  /** For `OrderedMaps`. */
+  /** Moves the map to another page store. Only `OrderedMaps` calls this. */
   moveTo(pages: Pages): void {
     const tree = new PageTree(pages, this.#tree.shape);
     const root = new TreeRoot();

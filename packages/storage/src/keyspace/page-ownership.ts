@@ -1,4 +1,7 @@
-/** Checks that each page belongs to exactly one collection. Both functions throw TREE_BROKEN otherwise. */
+/**
+ * Checks that each page (a B+ tree node of a large collection) belongs to exactly one collection. The functions throw
+ * TREE_BROKEN otherwise.
+ */
 import { KeyspaceError } from "./entries/errors.ts";
 import { HAS_PAGES, type LiveEntries } from "./entries/live-entries.ts";
 import { type Pages, BOOKS, BURIED_BYTES, isCalendarPage } from "./pages/pages.ts";
@@ -7,7 +10,10 @@ import { pagedValueOf } from "./values/stored-types.ts";
 import { innerEnd, INNER_HEAD_BYTES, innerPageId } from "./pages/inner-page.ts";
 import { PAGE_ID_BYTES, readPageId } from "./pages/page-id.ts";
 
-/** For a restored snapshot, whose stale streams are repaired if necessary. */
+/**
+ * Checks a restored snapshot. If that fails, it repairs streams that a bug of earlier releases left inconsistent
+ * (stale-streams.ts) and checks again.
+ */
 export function checkRestoredPages(
   keys: LiveEntries,
   pages: Pages,
@@ -58,7 +64,7 @@ export function checkMetadata(pages: Pages): number {
   return count;
 }
 
-/** The highest page number in use, apart from the reserved calendar pages. */
+/** The highest page number in use, apart from the numbers reserved for the calendar, the index of hash field expiries. */
 function newestOf(pages: Pages): number {
   const { entries, index } = pages.live.store;
   let newest = 0;

@@ -1,4 +1,7 @@
-/** Writes the keys and then the pages of their collections. Both parts show the same point in time. */
+/**
+ * Writes the keys and then the pages (B+ tree nodes) of their large collections. Both parts show the same point in
+ * time.
+ */
 import type { KeyspaceSnapshot, SnapshotBytes } from "./entries/ports.ts";
 
 export class PagedSnapshot implements KeyspaceSnapshot {

@@ -55,7 +55,10 @@ export class RestoreSession {
     this.#guarded(() => this.#reader.write(bytes));
   }
 
-  /** Throws RESTORE_MALFORMED if the snapshot is truncated, and TREE_BROKEN if the pages of a collection are inconsistent. */
+  /**
+   * Throws RESTORE_MALFORMED if the snapshot is truncated, and TREE_BROKEN if the pages (B+ tree nodes) of a collection
+   * are inconsistent.
+   */
   end(): void {
     this.#guarded(() => {
       this.#reader.end();

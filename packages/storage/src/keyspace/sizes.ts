@@ -28,7 +28,10 @@ export class Sizes {
     return totalBytesOf(this.#live) + totalBytesOf(this.#pages.live) + this.extraBytes;
   }
 
-  /** Counts the bytes of new pages and the bytes moved inside long values. Only its increase per command is equal on all replicas. */
+  /**
+   * Counts the bytes of new pages (B+ tree nodes) and the bytes moved inside long values. Only its increase per command
+   * is equal on all replicas.
+   */
   get writtenBytes(): number {
     return this.#pages.madeBytes + this.#pages.live.splicedBytes + this.#live.splicedBytes;
   }

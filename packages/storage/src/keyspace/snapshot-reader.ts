@@ -27,7 +27,7 @@ import {
 
 /** One parsed entry. Its bytes are valid only during the callback. */
 export interface SnapshotRecord {
-  /** Whether the record is a page of a collection rather than a key. */
+  /** Whether the record is a page (a B+ tree node of a large collection) rather than a key. */
   isPage: boolean;
   database: number;
   typeByte: number;

@@ -105,7 +105,7 @@ class RecordHash implements SnapshotBytes {
     }
     this.#headerLength = 0;
     this.#headerNeeded = isEnd ? START_BYTES : RECORD_HEADER_BYTES;
-    // A section of pages may follow, with its own start header.
+    // A second section may follow, with its own start header. It holds the tree nodes of large collections.
     this.#isStart = isEnd;
   }
 

@@ -1,17 +1,19 @@
 /**
- * The envelope of an encrypted file holds its random data key, wrapped with a node key. It is at the same offset in the first sector of
- * log segments, snapshots and sealed files:
+ * The envelope of an encrypted file holds its random data key, wrapped with a node key (at-rest-keys.ts). It is at the
+ * same offset in the first sector of every encrypted file:
  *
  *    280           352           424
  *    +-------------+-------------+      a slot:  0  node key id u32 (0: empty)   4  check of the node key (4)
  *    | slot 0      | slot 1      |               8  nonce (12)   20 wrapped data key (32)   52 tag (16)
  *    +-------------+-------------+               68 CRC-32 of bytes 0..67
  *
- * Normally one slot is in use. A rewrap writes and syncs the free slot before it zeroes the old one, so one slot is always intact
- * (rewrap-file.ts). The sector's checksum and tag exclude the slots, so a rewrap does not change them.
+ * Normally one slot is in use. A rewrap with a new node key writes and syncs the free slot before it zeroes the old
+ * one, so one slot is always intact (rewrap-file.ts). The sector's checksum and tag exclude the slots, so a rewrap does
+ * not change them.
  *
- * A node key wraps one data key per file under a random 96-bit nonce, which is safe for up to 2^32 files. The check value distinguishes
- * a wrong key from tampering. It is 32 bits of an HMAC, which reveal nothing useful about a 256-bit key.
+ * A node key wraps one data key per file under a random 96-bit nonce, which is safe for up to 2^32 files. The check
+ * value distinguishes a wrong key from tampering. It is 32 bits of an HMAC, which reveal nothing useful about a 256-bit
+ * key.
  */
 import { createHmac } from "node:crypto";
 import { crc32 } from "node:zlib";

@@ -1,4 +1,4 @@
-/** Atomic, durable replacement of small files, such as the identity and genesis files. */
+/** Atomic, durable replacement of small files, such as the one with the node's identity. */
 import type { FileSystem } from "./file-system.ts";
 import { withSpareSpace } from "./spare-space.ts";
 

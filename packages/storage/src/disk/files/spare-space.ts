@@ -13,7 +13,10 @@ function pathIn(directory: string): string {
   return `${directory}/spare-room`;
 }
 
-/** Refills the reserve as far as free space allows. Throws system errors other than shortages. */
+/**
+ * Refills the reserve as far as free space allows. Throws system errors, except for a lack of disk space or file
+ * descriptors.
+ */
 export function reserveSpareSpace(fileSystem: FileSystem, directory: string): void {
   const path = pathIn(directory);
   try {

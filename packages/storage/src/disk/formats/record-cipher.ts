@@ -57,7 +57,7 @@ class RecordParameters {
   }
 }
 
-/** Encrypts the records that one opening of a segment writes. */
+/** Encrypts the records that are written to a segment between opening and closing it. */
 export class RecordSealer {
   readonly #parameters: RecordParameters;
   readonly #salt: Uint8Array;

@@ -7,6 +7,8 @@
  *    | header | record   | record   |         | seal   | zeros       |
  *    +--------+----------+----------+-- ... --+--------+---- ... ----+
  *
+ * The seal is an empty record, which marks that the log continues in the next segment.
+ *
  * The header fills one sector, so that a crash leaves all of it or nothing:
  *
  *    0   magic "FERRLOG1" (8)             64   cluster id, UTF-8 (clusterIdSize)

@@ -115,13 +115,16 @@ export class ActiveSegment {
     return this.#endBytes;
   }
 
-  /** Whether the record fits and still leaves space for the seal. */
+  /** Whether the record fits and still leaves space for the seal, the empty record that ends a segment. */
   fits(builder: RecordBuilder): boolean {
     const extentBytes = builder.extentBytes(this.isEncrypted);
     return this.#endBytes + extentBytes + sealExtentBytes <= this.sizeBytes;
   }
 
-  /** Writes and syncs one record. After a shortage, retry with the same, unchanged record. Any other error is fatal. */
+  /**
+   * Writes and syncs one record. After running out of disk space or file descriptors, retry with the same, unchanged
+   * record. Any other error is fatal.
+   */
   write(builder: RecordBuilder): void {
     this.#unfinished ??= this.#finished(builder);
     this.#append(this.#unfinished);

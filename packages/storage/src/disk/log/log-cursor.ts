@@ -159,7 +159,8 @@ export class FileLogCursor implements LogCursor {
     this.#blockBytes = cursorBlockBytes;
     for (let rest = block; rest.length >= recordHeaderBytes;) {
       const header = readRecordHeader(rest, 0, segment.salt);
-      // Recovery tolerates a corrupt seal, so reporting it here would prevent the node from starting.
+      // Treat an invalid header like the seal, the empty record that ends a segment. It may be a corrupt seal, which
+      // recovery tolerates, and an error here would prevent the node from starting.
       if (header === null || header.seal) {
         break;
       }

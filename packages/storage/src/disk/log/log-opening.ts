@@ -69,7 +69,7 @@ function openOrMake(fileSystem: FileSystem, options: LogOptions, random: LogRand
   };
 }
 
-/** After a crash, the vote file may be one write ahead of the log. */
+/** Merges in the vote file, the second copy of the term and vote. After a crash, it may be one write ahead of the log. */
 function withVote(
   fileSystem: FileSystem,
   options: LogOptions,
@@ -183,8 +183,8 @@ function overwriteWithZeros(
 }
 
 /**
- * Removes a segment durably. Callers must remove the oldest first, so that a crash never leaves a gap between segments. On a retry
- * after a shortage, the file may already be unlinked without the directory having been synced.
+ * Removes a segment durably. Callers must remove the oldest first, so that a crash never leaves a gap between segments.
+ * On a retry, the file may already be unlinked without the directory having been synced.
  */
 export function removeSegment(fileSystem: FileSystem, directory: string, number: number): void {
   const path = `${directory}/${segmentFileName(number)}`;

@@ -126,7 +126,10 @@ function checkNewLog(options: LogOptions, spare: Recovery["spare"]): void {
   }
 }
 
-/** The last file is a spare if its header was never completely written and only zeros follow. */
+/**
+ * The last file is a spare (preallocated but not started) if its header was never completely written and only zeros
+ * follow.
+ */
 function findSpare(
   fileSystem: FileSystem,
   options: LogOptions,
@@ -164,7 +167,10 @@ class LogReader {
   /** The entries after `#afterIndex`, without gaps. */
   readonly #entries: RecoveredEntries;
   readonly #segments: KnownSegment[] = [];
-  /** Whether entries may be left on disk, which requires a segment in which a cursor can start. */
+  /**
+   * Whether entries may be left on disk instead of in memory. `FileLogCursor` must later find them, which needs a
+   * segment that starts at or before the snapshot.
+   */
   #mayLeave = false;
   #hardState: HardState | null = null;
   #lastIndex = 0;
@@ -278,7 +284,7 @@ class LogReader {
       file,
       header,
       previousChecksum,
-      // The seal between the last record and the next segment's first has a sequence number too.
+      // Subtract 2, because the seal (the empty record that ends a segment) has a sequence number too.
       lastSequence: next === null ? null : next.firstSequence - 2,
     };
     const end = scanRecords(bytes, context, (record, body, bodyAt) => {

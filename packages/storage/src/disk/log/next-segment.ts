@@ -18,7 +18,10 @@ export interface NextSegment {
   readonly random: LogRandom;
 }
 
-/** Throws system errors. After a shortage, the log is unchanged and the call may be retried. */
+/**
+ * Throws system errors. After running out of disk space or file descriptors, the log is unchanged and the call may be
+ * retried.
+ */
 export function prepareSegment(
   options: LogOptions,
   reserve: SegmentReserve,
@@ -36,7 +39,7 @@ export function prepareSegment(
     sizeBytes: reserve.reservedBytes,
     clusterId: options.clusterId,
     groupId: options.groupId,
-    // The skipped sequence number belongs to the previous segment's seal.
+    // The skipped sequence number belongs to the seal, the empty record that will end the previous segment.
     firstSequence: end === null ? 1 : end.sequence + 2,
     salt: random.salt(),
     hardState,

@@ -16,7 +16,7 @@ import type { RecordFields } from "../formats/record-format.ts";
 const bufferBytesInitial: number = 256 * 1024;
 /** A larger buffer is released after its record is written. */
 const bufferBytesKept: number = 8 * 1024 * 1024;
-/** Space after the body for the tag, the padding and the end mark. */
+/** Space after the body for the authentication tag, the padding and the end mark (record-format.ts). */
 const tailBytesMax = 128;
 
 /** The header fields that depend on the record's position in the log. */

@@ -69,7 +69,8 @@ export function scanRecords(
   while (at + recordHeaderBytes <= bytes.length && !sealed) {
     const header = readWholeRecord(bytes, at, context);
     if (header === null) {
-      // If all records that the next segment relies on were read, the invalid bytes can only be a torn seal.
+      // If all records that the next segment relies on were read, the invalid bytes can only be a torn seal, the empty
+      // record that ends a segment.
       tornBytes =
         sequence === context.lastSequence ? 0 : classifyUnreadable(bytes, at, context, sequence);
       break;

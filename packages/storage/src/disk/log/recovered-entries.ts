@@ -5,7 +5,7 @@
 import type { Entry, Index, LogPosition } from "@ferrite/raft";
 import type { RecoveredLog } from "../ports.ts";
 
-/** Entries are dropped in batches, once the held bytes reach this multiple of the target. */
+/** Entries are dropped from memory in batches, once their size reaches this multiple of `wantedBytes`. */
 const slack = 1.125;
 
 export class RecoveredEntries {

@@ -41,8 +41,7 @@ export class SegmentReserve {
 
   /**
    * Durably zero-fills about `wantedBytes` more, up to `targetBytes` in total. Returns true once the target is reached.
-   *
-   * Throws system errors. A retry after a shortage continues from the durable length.
+   * Throws system errors. A retry after a full disk continues from the durable length.
    */
   step(targetBytes: number, wantedBytes: number): boolean {
     const handle = this.#open();

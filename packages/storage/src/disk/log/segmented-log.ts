@@ -1,12 +1,13 @@
 /**
- * The write-ahead log: a sequence of segments with one record per sync. It is synchronous and uses the `FileSystem` port, on the log's
- * worker thread in production and on a virtual disk in the simulator.
+ * The write-ahead log: a sequence of segments with one record per sync. It is synchronous and uses the `FileSystem`
+ * port, on the log's worker thread in production and on a virtual disk in the simulator.
  *
- * `append` only buffers, and `sync` writes the buffered data as a durable record. Recovery relies on two rules: a record is written
- * only after the previous one is durable, and only over durable zeros.
+ * `append` only buffers, and `sync` writes the buffered data as a durable record. Recovery relies on two rules: a
+ * record is written only after the previous one is durable, and only over durable zeros.
  *
- * After `noSpace` or `noOpenFiles`, retry later. The interrupted operation is then completed first, with the same bytes at the same
- * offsets, because the state of everything written since the last successful sync is unknown. Any other error is fatal.
+ * After a shortage (`noSpace` or `noOpenFiles`), retry later. The interrupted operation is then completed first, with
+ * the same bytes at the same offsets, because the state of everything written since the last successful sync is
+ * unknown. Any other error is fatal.
  */
 import type { HardState, Index, LogPosition as Position, Term } from "@ferrite/raft";
 import { ActiveSegment } from "./active-segment.ts";
@@ -47,7 +48,7 @@ export class SegmentedLog {
   /** Oldest first; the last one is `#active`. */
   readonly #segments: KnownSegment[];
   #active: ActiveSegment;
-  /** Segments with open files: the active one and, during a roll, its successor or predecessor. */
+  /** Segments with open files: the active one and, during a roll to the next segment, its successor or predecessor. */
   readonly #open: Set<ActiveSegment>;
   #reserve: SegmentReserve;
   /** The bytes written since the last `prepare`. */

@@ -135,8 +135,8 @@ export class VoteFile {
   }
 
   /**
-   * Persists a newer term or vote. An older one is ignored, because this file runs ahead of a log that waits for disk space. Throws
-   * system errors, and may be retried after a shortage.
+   * Persists a newer term or vote. An older one is ignored, because this file runs ahead of a log that waits for disk
+   * space. Throws system errors, and may be retried after a full disk.
    */
   note({ term, vote }: Vote): void {
     const isNewer =

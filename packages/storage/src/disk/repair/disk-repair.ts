@@ -26,8 +26,8 @@ import { readRepairNote, writeRepairNote, type RepairNote } from "./repair-note.
 /** The outstanding state of an earlier repair. */
 export interface OpenRepair {
   /**
-   * The end of the log before the corruption, which the replica needs at every start. Null if no entries are missing. "lost" if the
-   * note itself is corrupt; call `renewNote` once the newest term is known.
+   * The floor: the end of the log before the corruption, which the replica needs at every start. Null if no entries are
+   * missing. "lost" if the note itself is corrupt; call `renewNote` once the newest term is known.
    */
   readonly floor: LogPosition | null | "lost";
   /** The corruption that was found. Empty if the note itself is corrupt. */

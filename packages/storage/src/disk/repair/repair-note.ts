@@ -13,7 +13,7 @@ import { openIfThere } from "../files/first-sector.ts";
 export interface RepairNote {
   /** The former end of the log, or null if no entries were lost. */
   readonly floor: LogPosition | null;
-  /** Segments with lower numbers are to be quarantined. */
+  /** Segments with lower numbers are to be quarantined (renamed, and never read again). */
   readonly firstSegment: number;
   /** The repair's number, used in the names of quarantined files. */
   readonly number: number;

@@ -177,8 +177,9 @@ function keep(
 }
 
 /**
- * Keeps only entries that were certainly still in the log at its end. A lost record may have overwritten part of the run, but only with
- * entries of a later term. A run that ends in the last term is therefore kept entirely, and any other up to its commit index.
+ * Keeps only entries that were certainly still in the log at its end. A lost record may have overwritten part of the
+ * run (the intact entries after the snapshot), but only with entries of a later term. A run that ends in the last term
+ * is therefore kept entirely, and any other up to its commit index.
  */
 function keptEntries(
   run: Run,

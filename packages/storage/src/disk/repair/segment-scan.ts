@@ -37,7 +37,7 @@ import type { OpenedSegmentHeader } from "../formats/segment-format.ts";
 export type SegmentFinding =
   /** The start of a segment with an intact header. */
   | { readonly kind: "segment"; readonly header: OpenedSegmentHeader }
-  /** An intact record other than a seal, with its plaintext body. */
+  /** An intact record with its plaintext body. The seal, the empty record that ends a segment, is not reported. */
   | {
       readonly kind: "record";
       readonly header: RecordHeader;
@@ -120,7 +120,10 @@ function openFile(fileSystem: FileSystem, options: LogOptions, number: number): 
 
 class ScanReader {
   readonly #report: Report;
-  /** The salts of all segments, because a misdirected record has the salt of the segment that it was meant for. */
+  /**
+   * The checksum salts of all segments. A misdirected record, which the disk wrote to the wrong place, has the salt of
+   * the segment that it was meant for.
+   */
   readonly #salts: readonly number[];
   /** The sequence number of the last record read, or null if it is unknown. */
   #sequence: number | null = null;

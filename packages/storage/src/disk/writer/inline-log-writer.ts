@@ -1,6 +1,7 @@
 /**
- * The simulator's `LogWriter`. It runs on the caller's thread, and `schedule` controls every step. Group commit, ordering and shortage
- * handling match the production writer, and one conformance suite tests both.
+ * The simulator's `LogWriter`. It runs on the caller's thread, and `schedule` controls every step. Group commit,
+ * ordering and the handling of a shortage (of disk space or file descriptors) match the production writer, and one
+ * conformance suite tests both.
  */
 import type { Index, Term } from "@ferrite/raft";
 import type { AtRestKeys } from "../encryption/at-rest-keys.ts";
@@ -40,7 +41,7 @@ export class InlineLogWriter implements KeyedLogWriter {
   #taken: (() => void)[] = [];
   /** The callbacks of completed requests that have not been called yet. */
   #done: (() => void)[] = [];
-  /** The callbacks of pending rolls. */
+  /** The callbacks of pending rolls (requests to start a new segment). */
   #rolls: (() => void)[] = [];
   #compactIndex = 0;
   /** Whether an immediate run is scheduled, and (below) whether a retry after a shortage is. */

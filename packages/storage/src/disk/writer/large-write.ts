@@ -1,6 +1,7 @@
 /**
- * A write that is too large for one ring message is sent in pieces, and reaches the log atomically. The main thread allocates no buffer
- * for this and transfers none, because after the first transfer V8 checks its every buffer access.
+ * A write that is too large for one message of the shared ring buffer (log-ring.ts) goes to the log's worker in pieces,
+ * and reaches the log atomically. Transferring an ArrayBuffer instead would be slower overall: after a thread's first
+ * transfer, V8 checks every buffer access on it for detachment.
  *
  *    piece:   | size of the whole write u64 | the next bytes of it (write-codec.ts) |
  */

@@ -126,7 +126,10 @@ export class LogRing {
     this.#wake();
   }
 
-  /** Main thread: signals that a request is waiting on the urgent port. Like `requestClose`, this bypasses the ring. */
+  /**
+   * Main thread: signals that a vote or ping is waiting on a separate message port. Like `requestClose`, this bypasses
+   * the ring.
+   */
   announceUrgent(): void {
     Atomics.add(this.#control, urgentWord, 1);
     this.#wake();

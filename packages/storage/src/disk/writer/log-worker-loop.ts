@@ -12,7 +12,7 @@ import type { Vote } from "../ports.ts";
 import type { SegmentedLog } from "../log/segmented-log.ts";
 import { appendFromBytes } from "./write-codec.ts";
 
-/** The delay before a retry after running out of disk space or file descriptors. */
+/** The delay before a retry after a shortage, which means running out of disk space or file descriptors. */
 export const spaceRetryMs = 200;
 
 /** A request that bypasses writes that wait for disk space: a vote, or a ping if `vote` is null. */
@@ -32,7 +32,7 @@ export interface LoopSignals {
   answered(id: number): void;
   /** Dequeues the oldest keys that the main thread has sent. */
   takeKeys(): AtRestKeys;
-  /** Signals that the first `count` requested rolls have completed. */
+  /** Signals that the first `count` rolls (requests to start a new segment) have completed. */
   rolled(count: number): void;
   nowMs(): number;
 }
@@ -217,8 +217,9 @@ export class LogWorkerLoop {
   }
 
   /**
-   * Frees one slice more than was written since the last call, so that no write waits for a whole compaction and the log cannot outgrow
-   * it. During a shortage or a close, it frees everything. Returns any shortage, because some file systems need space to delete.
+   * Frees as much space as was written since the last call, plus `removalSliceBytes`, so that no write waits for a
+   * whole compaction and the log cannot outgrow it. During a shortage or a close, it frees everything. Returns any
+   * shortage, because some file systems need space to delete.
    */
   #compact(): Shortage | null {
     const takenBytes = this.#takenBytes;

@@ -21,7 +21,7 @@ export interface LogWorkerData {
   readonly ringMemory: SharedArrayBuffer;
   /** Keys, in the order of their messages in the ring. */
   readonly transfers: MessagePort;
-  /** Urgent requests, which bypass the ring. */
+  /** Votes and pings, which bypass the ring so that they need not wait for disk space. */
   readonly urgent: MessagePort;
 }
 

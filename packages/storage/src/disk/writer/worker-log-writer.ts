@@ -27,7 +27,7 @@ import { SegmentedLog } from "../log/segmented-log.ts";
 import { prepareWrite, putWrite, type PreparedWrite } from "./write-codec.ts";
 
 export interface OpenLogOptions extends Omit<LogOptions, "randomSalt" | "randomBytes"> {
-  /** Capacity of the ring to the worker, a power of two; default 8 MiB. Writes beyond it wait in memory. */
+  /** Capacity of the shared ring buffer to the worker, a power of two; default 8 MiB. Writes beyond it wait in memory. */
   readonly ringBytes?: number;
 }
 
@@ -79,7 +79,7 @@ export class WorkerLogWriter implements KeyedLogWriter {
   readonly #worker: Worker;
   readonly #transfers: MessagePort;
   readonly #urgent: MessagePort;
-  /** The callbacks of pending urgent requests, by ID. */
+  /** The callbacks of pending votes and pings, which bypass the ring, by ID. */
   readonly #asked: Map<number, () => void> = new Map();
   #lastAsked = 0;
   readonly #events: LogWriterEvents;
@@ -92,7 +92,7 @@ export class WorkerLogWriter implements KeyedLogWriter {
   #doneCount = 0;
   /** Requests that did not fit into the ring, oldest first. */
   readonly #waiting: Request[] = [];
-  /** The callbacks of pending rolls, oldest first. */
+  /** The callbacks of pending rolls (requests to start a new segment), oldest first. */
   #rolls: (() => void)[] = [];
   #rollsDone = 0;
   #state: "open" | "closing" | "ended" = "open";
@@ -154,7 +154,10 @@ export class WorkerLogWriter implements KeyedLogWriter {
     this.#ask(vote, onKept);
   }
 
-  /** Checks that the worker is responsive. It responds during a shortage, but not while it is blocked on the disk. */
+  /**
+   * Checks that the worker is responsive. It responds while it waits for disk space, but not while it is blocked in a
+   * system call.
+   */
   ping(onAnswer: () => void): void {
     this.#ask(null, onAnswer);
   }

@@ -46,7 +46,10 @@ const freeMarks = new Uint8Array(SLAB_MASK + 1);
 export type BlockMoved = (from: number, to: number) => void;
 
 export const CACHE_LINE_WORDS = 16;
-/** Covers a page that is searched by key. Longer pages are read sequentially, which the CPU prefetches by itself. */
+/**
+ * The most bytes that `fetch` prefetches, enough for a B-tree page that is searched by key. Longer pages are read
+ * sequentially, which the CPU prefetches by itself.
+ */
 const FETCHED_BYTES_MAX = 1088;
 
 /** The bookkeeping bytes per slab. */
@@ -142,7 +145,10 @@ export class Arena {
     return this.#chunkCount * CHUNK_BYTES - this.#slabsInUse * SLAB_BYTES;
   }
 
-  /** See ChunkSupply. */
+  /**
+   * Whether the newest region, a large allocation from which chunks are cut, can be emptied into older ones. See
+   * ChunkSupply.
+   */
   get hasSpareRegion(): boolean {
     return this.#supply.hasSpareRegion;
   }

@@ -16,8 +16,9 @@ export const REGION_CHUNKS = 32;
 /** The number of chunks to keep pre-faulted, which equals two huge pages. */
 export const READY_CHUNKS = 4;
 /**
- * An empty region is kept if at most this many of its chunks were ever used, which only the newest can satisfy. V8 runs a full collection
- * for every second new region, so a queue that fills and drains at a boundary must not allocate one each time.
+ * An empty region is kept if at most this many of its chunks were ever used, which can only be true of the newest. V8
+ * runs a full collection for every second new region, so data that repeatedly grows and shrinks across a region's
+ * boundary must not allocate one each time.
  */
 export const KEPT_CHUNKS_MAX = 16;
 
@@ -50,7 +51,10 @@ export class ChunkSupply {
     return this.#readyCount * CHUNK_BYTES;
   }
 
-  /** Whether the newest region in use can be evacuated: more chunks are ready than it and a following empty region can account for. */
+  /**
+   * Whether the newest region in use can be evacuated: so many chunks are ready that older regions must have room for
+   * all of its chunks.
+   */
   get hasSpareRegion(): boolean {
     return this.#readyCount >= REGION_CHUNKS + KEPT_CHUNKS_MAX;
   }

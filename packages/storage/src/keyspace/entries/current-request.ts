@@ -1,6 +1,6 @@
 /**
- * What the prefetch has already computed for the request that runs now. The request's bytes must not change until `forget`. It only
- * saves time: no result depends on it.
+ * Caches the key hash that `KeyPrefetcher` has computed for the running request, and a view of its buffer. The
+ * request's bytes must not change until `forget`. It only saves time: no result depends on it.
  */
 import type { Hasher } from "./hash.ts";
 

@@ -21,7 +21,10 @@ import { BLOCK_BYTES_MAX } from "./size-classes.ts";
 
 export const FLAG_EXPIRY = 1;
 export const FLAG_WIDE = 2;
-/** The flag bits that hold the key's partition, which maps to its database. Pages of collections are in partition 0. */
+/**
+ * The flag bits that hold the key's partition, which maps to its database. Pages, the B-tree nodes of large
+ * collections, are entries in partition 0.
+ */
 export const PARTITION_SHIFT = 3;
 export const PARTITION_MASK = 0xf8;
 /** The default number of databases in Redis. */

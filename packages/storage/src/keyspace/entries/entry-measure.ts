@@ -3,7 +3,7 @@ import type { EntryStore } from "./entry-store.ts";
 import { SHARE_BYTES_MAX, type HashIndex } from "./hash-index.ts";
 
 export interface EntryMeasure {
-  /** Whether a large collection is estimated from a few of its pages. */
+  /** Whether a large collection is estimated from a few of its pages (B-tree nodes). */
   readonly isSampled: boolean;
   readonly bytesOf: (
     store: { readonly entries: EntryStore; readonly index: HashIndex },

@@ -1,7 +1,8 @@
 /**
  * Creates, reads, resizes and frees entries. It does not maintain the index, the expiry table or snapshots.
  *
- * A reference is the arena address of the entry's block. It stays valid until the entry is destroyed or reshaped.
+ * A reference is the arena address of the entry's block. It stays valid until the entry is destroyed or moved. A narrow
+ * entry fits into its block; a wide one keeps its value in an external Buffer (entry-layout.ts).
  */
 import { Arena, CACHE_LINE_WORDS, CHUNK_SHIFT, UNIT_MASK } from "./arena.ts";
 import { copyBytes } from "./copy-bytes.ts";
@@ -231,7 +232,7 @@ export class EntryStore {
     this.#writeExpiry(this.arena.words[ref >>> CHUNK_SHIFT], at, expireAtMs);
   }
 
-  /** The entry's index in the volatile table. The entry must have an expiry. */
+  /** The entry's index in the expiry table (`VolatileTable`). The entry must have an expiry. */
   volatilePlace(ref: number): number {
     return this.arena.words[ref >>> CHUNK_SHIFT][this.#expiryWord(ref) + 2];
   }
@@ -449,7 +450,7 @@ export class EntryStore {
     };
   }
 
-  /** Copies the index into the volatile table. The caller must then store the new reference in that table. */
+  /** Copies the position in the expiry table, where the caller must then store the new reference. */
   #finishMove(ref: number, moved: number): void {
     if (this.hasExpiry(ref)) {
       this.setVolatilePlace(moved, this.volatilePlace(ref));

@@ -16,9 +16,9 @@ export type KeyspaceErrorCode =
   | "TOO_LONG"
   /** An expiry that is not a positive finite number of ms. */
   | "BAD_EXPIRY"
-  /** The pages of a collection are inconsistent. */
+  /** The pages (B-tree nodes) of a collection are inconsistent. */
   | "TREE_BROKEN"
-  /** The arena has no addresses left. Other replicas may still have some, so this node must stop. */
+  /** The allocator for entries has no addresses left. Other replicas may still have some, so this node must stop. */
   | "ARENA_FULL"
   /** A bug or memory corruption broke an invariant. The node must stop. */
   | "INVARIANT";

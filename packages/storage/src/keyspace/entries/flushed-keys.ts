@@ -1,6 +1,7 @@
 /**
- * The keys that FLUSHDB ASYNC has moved to hidden databases, and their removal in small steps. They are part of the state, also
- * in snapshots, and each step depends only on that state. So all replicas free the same memory at the same log position.
+ * The keys that FLUSHDB ASYNC has moved to hidden databases, which clients cannot select, and their removal in small
+ * steps. They are part of the replicated state and of snapshots, and each step depends only on that state. So all
+ * replicas free the same memory at the same log position.
  */
 import { DATABASES, PARTITIONS } from "./entry-layout.ts";
 import type { LiveEntries } from "./live-entries.ts";

@@ -34,7 +34,10 @@ const DIRECTORY_PLACE_BYTES = 8;
 export const SHARE_BYTES_MAX = 16;
 /** The target number of entries per segment after a bulk load (`expect`). */
 const EXPECTED_COUNT_MAX = 1500;
-/** In a bulk load, a segment grows straight to its final size while the index uses less than this per loaded entry. */
+/**
+ * In a bulk load, a segment grows straight to its final size while the index uses fewer bytes than this per loaded
+ * entry.
+ */
 const EXPECTED_BYTES_PER_ENTRY = 64;
 /** The growth factor of a segment in a bulk load once that budget is exceeded. */
 const EXPECTED_GROWTH = 8;
@@ -50,7 +53,7 @@ export class HashIndex implements KeyOrder {
   #depth = DEPTH_MIN;
   #shift = HASH_BITS - DEPTH_MIN;
   #size = 0;
-  /** The number of entries in each partition. */
+  /** The number of entries in each partition, the internal number of a database (entry-store.ts). */
   readonly #sizes: number[] = Array.from({ length: PARTITIONS }, () => 0);
   #segmentBytes = 0;
   /** The expected entries per segment at the end of a bulk load, or 0 outside one. */

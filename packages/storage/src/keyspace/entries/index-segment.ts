@@ -54,7 +54,7 @@ export class IndexSegment {
     return this.slots.byteLength + SEGMENT_OVERHEAD_BYTES;
   }
 
-  /** Whether so few places are taken that a rebuild saves memory. */
+  /** Whether so few slots are taken that a rebuild saves memory. */
   get isSparse(): boolean {
     return this.capacity > SEGMENT_CAPACITY_MIN && this.count < this.capacity * LOAD_MIN;
   }
@@ -133,7 +133,10 @@ export class IndexSegment {
     this.count -= 1;
   }
 
-  /** Returns a bitmap of the partitions with entries here. No branch depends on an entry, so the CPU overlaps the cache misses. */
+  /**
+   * Returns a bitmap of the partitions (internal database numbers) with entries here. No branch depends on an entry, so
+   * the CPU overlaps the cache misses.
+   */
   partitions(entries: { partitionOf(reference: number): number }): number {
     const slots = this.slots;
     let partitions = 0;

@@ -1,4 +1,7 @@
-/** Creates, moves and removes entries of any type, and keeps the index, the volatile table and a running snapshot consistent with them. */
+/**
+ * Creates, moves and removes entries of any type, and keeps the index, the expiry table (`volatile`) and a running
+ * snapshot consistent with them.
+ */
 import { AccessClock, type UseCounting } from "./access-clock.ts";
 import { Compaction } from "./compaction.ts";
 import type { ByteRange, EntryRef } from "./ports.ts";
@@ -13,7 +16,7 @@ import { spliceNarrow } from "./narrow-splice.ts";
 import { SnapshotEpochs } from "./snapshot-epochs.ts";
 import { Store } from "./store.ts";
 
-/** Set in the type byte of entries whose values have pages of their own. */
+/** Set in the type byte of large collections, whose elements are in pages: B-tree nodes that are stored separately. */
 export const HAS_PAGES = 0x80;
 
 export interface LiveEntriesOptions extends ArenaOptions {
@@ -349,7 +352,10 @@ export class LiveEntries {
     return moved;
   }
 
-  /** Moves a wide entry without expiry to an unused key of the same length. The value is not copied. */
+  /**
+   * Moves a wide entry (one whose value has a Buffer of its own) without expiry to an unused key of the same length.
+   * The value is not copied.
+   */
   rekeyWide(ref: EntryRef, key: Uint8Array): void {
     const { store, epochs } = this;
     const { entries, index } = store;

@@ -1,6 +1,7 @@
 /**
- * Inserts or removes bytes in the value of a narrow entry, as nearly every write to a collection does. Each byte is moved only once, even
- * if the entry changes its size class.
+ * Inserts or removes bytes in the value of a narrow entry, as nearly every write to a collection does. An entry is
+ * narrow if it fits into one block of the arena, and otherwise wide. Each byte is moved only once, even if the entry
+ * changes its size class.
  */
 import { CHUNK_SHIFT, UNIT_MASK, type Arena } from "./arena.ts";
 import { copyBytes } from "./copy-bytes.ts";

@@ -21,7 +21,7 @@ export interface SnapshotBytes {
 export interface KeyspaceSnapshot {
   /** Appends records until about `budget.slots` index slots were visited or `out` holds `budget.bytes`. Returns true when done. */
   step(out: SnapshotBytes, budget: { readonly slots: number; readonly bytes: number }): boolean;
-  /** Ends it early; saved old images are dropped. */
+  /** Ends the snapshot early, and drops the copies that it has made of modified entries. */
   cancel(): void;
 }
 

@@ -5,7 +5,7 @@ import { HASH_BITS, HASH_END } from "./hash.ts";
 const RANGE_ENTRIES_MAX = 16;
 const TRIES_MAX = 64;
 const FALLBACK_ENTRIES_MAX = 4096;
-/** If a database has fewer than one in this many keys, the pick is its first key after a random hash. */
+/** If the current database has less than 1 / RARE of all keys, the pick is its first key after a random hash. */
 const RARE = 16;
 
 /**

@@ -1,6 +1,6 @@
 /**
- * A queue of byte ranges that a snapshot still has to write. Short ranges are copied into pages. Long values are retained without a copy,
- * so a writer must check `holds` before it modifies such a Buffer in place.
+ * A queue of byte ranges that a snapshot still has to write. Short ranges are copied into shared buffers (pages). Long
+ * values are retained without a copy, so a writer must check `holds` before it modifies such a Buffer in place.
  */
 import type { SnapshotBytes } from "./ports.ts";
 import { copyBytes } from "./copy-bytes.ts";

@@ -20,7 +20,10 @@ export class SnapshotEpochs {
     return this.#running !== null;
   }
 
-  /** The memory that the snapshot retains outside `store`: old images, and a store that was replaced after its start. */
+  /**
+   * The memory that the snapshot retains outside `store`: copies of modified entries (old images), and a store that was
+   * replaced after its start.
+   */
   bytesBesides(store: Store): number {
     const snapshot = this.#running;
     if (snapshot === null) {

@@ -32,7 +32,7 @@ export interface SnapshotWriterOptions {
   readonly store: Store;
   /** Must differ from the epoch of every existing entry. */
   readonly epoch: number;
-  /** The format version, which also says whether a section of pages follows. */
+  /** The format version, which also says whether a section of pages (the B-tree nodes of large collections) follows. */
   readonly version: number;
   /** Called once, when it is done or cancelled. */
   readonly onEnd: (outcome: "done" | "cancelled") => void;
@@ -61,7 +61,7 @@ export class SnapshotWriter implements KeyspaceSnapshot {
     this.#queueStart(options.version);
   }
 
-  /** Bytes of old images that are not written yet. */
+  /** Bytes of the saved copies of modified entries that are not written yet. */
   get pendingBytes(): number {
     return this.#images.bytes;
   }
@@ -133,7 +133,7 @@ export class SnapshotWriter implements KeyspaceSnapshot {
     this.#recordCount += 1;
     out.append(this.#header, 0, this.#encodeHeader(ref));
     const start = entries.keyStart(ref);
-    // In a narrow entry the value follows the key.
+    // The entry is not wide, so its value follows the key in the same block.
     const end = start + entries.keyLength(ref) + entries.valueLength(ref);
     out.append(entries.keyBuffer(ref), start, end);
   }

@@ -1,6 +1,7 @@
 /**
- * V8 counts a whole region from allocation to collection, but the OS backs only the pages that were written. This module tracks the
- * difference per thread, like V8's own figure. It is used only for reporting.
+ * V8 counts a large buffer (a region, see chunk-supply.ts) in full from allocation to collection, but the OS backs only
+ * the pages that were written. This module tracks the difference per thread, like V8's own figure. It is used only for
+ * reporting.
  */
 
 let allBytes = 0;

@@ -29,7 +29,7 @@ export class VolatileTable {
   readonly #entries: EntryStore;
   readonly #pages: Page[] = [];
   #count = 0;
-  /** The number of volatile keys in each partition. */
+  /** The number of keys with an expiry in each partition, the internal number of a database (entry-store.ts). */
   readonly #counts: number[] = Array.from({ length: PARTITIONS }, () => 0);
   #rotation = 0;
 

@@ -1,6 +1,6 @@
 /**
- * Entries whose value, and perhaps key, has a Buffer of its own (WIDE in `entry-layout.ts`). Everything here is about
- * those words of the header that only wide entries have.
+ * Handles wide entries: those too large for a block of the arena, whose value, and perhaps key, has a Buffer of its
+ * own. `entry-layout.ts` describes their extra header words.
  */
 import { CHUNK_SHIFT, UNIT_MASK, type Arena } from "./arena.ts";
 import { copyBytes } from "./copy-bytes.ts";

@@ -18,7 +18,7 @@ export const DIGITS_TEXT_BYTES_MAX = 20;
 export const HALF_BYTES: Uint8Array = new Uint8Array(256).fill(NONE);
 CHARACTERS.subarray(0, NONE).forEach((character, half) => (HALF_BYTES[character] = half));
 
-/** The mark for each string length. */
+/** The mark for each string length: the prefix byte that announces packed digits and their size. */
 export const MARKS: Uint8Array = Uint8Array.from(
   { length: DIGITS_TEXT_BYTES_MAX + 1 },
   (_, length) =>

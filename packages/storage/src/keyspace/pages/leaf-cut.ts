@@ -1,4 +1,4 @@
-/** Chooses where to split a page that has become too long. */
+/** Chooses where to split a page (a B+ tree node) that has become too long. */
 import type { ByteRange } from "../entries/ports.ts";
 import { innerCount, innerEnd, INNER_HEAD_BYTES } from "./inner-page.ts";
 import { lengthAt, startAt } from "./prefixed.ts";

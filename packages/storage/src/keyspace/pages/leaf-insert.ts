@@ -1,4 +1,4 @@
-/** Writes a new element into a leaf of a keyed tree. */
+/** Writes a new element into a leaf page of a B+ tree that is ordered by key. */
 import type { ByteRange } from "../entries/ports.ts";
 import type { InnerChild } from "./inner-page.ts";
 import { separatorOf } from "./leaf-cut.ts";

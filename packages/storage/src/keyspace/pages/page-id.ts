@@ -1,4 +1,7 @@
-/** Page numbers have 48 bits, little-endian. At a million new pages per second they last for nine years. */
+/**
+ * The numbers of pages (B+ tree nodes) have 48 bits, little-endian. At a million new pages per second they last for
+ * nine years.
+ */
 export const PAGE_ID_BYTES = 6;
 export const TWO_32 = 0x100000000;
 

@@ -1,6 +1,6 @@
 /**
- * Stores the pages of large collections. A page is an entry in a separate store, keyed by its number, so snapshots, accounting and the
- * state hash treat it like any key.
+ * Stores the pages (B+ tree nodes) of large collections. A page is an entry in a separate store, keyed by its number,
+ * so snapshots, accounting and the state hash treat it like any key.
  *
  * Page 0 (`BOOKS`) is the metadata page. It holds the next page number and the deleted trees that are not yet freed (see `bury`):
  *
@@ -87,7 +87,10 @@ export class Pages {
     return id;
   }
 
-  /** Gives a wide page a new number, which is returned, and makes a page of `length` undefined bytes under its old one. */
+  /**
+   * Gives a page whose bytes are in an external Buffer a new number, which is returned. Creates a page of `length`
+   * uninitialized bytes under the old number.
+   */
   displace(id: number, length: number): number {
     const moved = this.#nextId(length);
     const ref = this.find(id);

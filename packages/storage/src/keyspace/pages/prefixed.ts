@@ -14,7 +14,7 @@ const MARK_16 = 248;
 const MARK_32 = 249;
 const BYTES_MAX_16 = 0xffff;
 export const DIGITS_MARK_MIN = 250;
-/** The payload length for each mark of packed digits. */
+/** The payload length for each prefix byte (mark) from `DIGITS_MARK_MIN` on. */
 export const DIGITS_MARKED_BYTES: Uint8Array = Uint8Array.of(2, 3, 4, 5, 7, 10);
 
 /** The size of the prefix for a string of this length. */

@@ -8,7 +8,7 @@ import { DIGITS_TEXT_BYTES_MAX, HALF_BYTES, MARKS, NONE } from "./digits.ts";
 /** A shorter stem saves little, and a longer one is too costly to copy for every element that is read. */
 const STEM_BYTES_MIN = 3;
 export const STEM_BYTES_MAX = 40;
-/** The smallest number of nibbles that has a mark. */
+/** The fewest nibbles for which a mark (the prefix byte of packed digits) exists. */
 const HALVES_MIN = 3;
 
 /** Returns the length of an element's stem, or 0 if it has none worth storing. */
@@ -29,7 +29,7 @@ export function stemmedMark(bytes: Uint8Array, start: number, end: number): numb
   return MARKS[Math.max(halves, HALVES_MIN)];
 }
 
-/** Whether the packed digits at `at` are a suffix of the stem. */
+/** Whether the packed digits at `at` are to be appended to the stem. */
 export function isStemmed(packed: Uint8Array, at: number): boolean {
   return packed[at] >>> 4 === NONE;
 }

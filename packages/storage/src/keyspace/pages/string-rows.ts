@@ -33,7 +33,10 @@ const HEADS: Int32Array = Int32Array.from({ length: SHORT_BULK_BYTES_MAX + 1 }, 
 
 export class StringRows {
   readonly #skippedBytes: number;
-  /** The stem, followed by space for the digits. */
+  /**
+   * The stem (the prefix that a list's elements share, see stemmed-digits.ts), followed by space for an element's
+   * digits.
+   */
   readonly #stemmed: Buffer = Buffer.alloc(STEM_BYTES_MAX + DIGITS_TEXT_BYTES_MAX);
   readonly #stemmedWords: DataView = wordsOf(this.#stemmed);
   #stemBytes = 0;

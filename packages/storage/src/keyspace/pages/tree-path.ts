@@ -17,7 +17,10 @@ const NO_BYTES = Buffer.alloc(0);
 export class TreePath {
   readonly #pages: Pages;
   readonly #alike: AlikeKeys = new AlikeKeys();
-  /** Whether `#alike` has the current search key. It is set lazily, because most searches do not need it. */
+  /**
+   * Whether `#alike`, which skips keys with a common prefix, has the current search key. It is set lazily, because most
+   * searches do not need it.
+   */
   #isAlikeSought = false;
   readonly #isPair: boolean;
   readonly #isRow: boolean;
@@ -120,7 +123,7 @@ export class TreePath {
     return this.#toKeyInLeaf(headOf(key, start, end), key, start, end);
   }
 
-  /** Compares heads first, which decides nearly every comparison. */
+  /** Compares heads (the first four bytes, as a number) first, which decides nearly every comparison. */
   #toKeyInLeaf(head: number, key: Uint8Array, start: number, end: number): boolean {
     const { buffer } = this;
     const leafEnd = this.leafEnd;
@@ -242,7 +245,10 @@ export class TreePath {
     return this.#take(height, id, chosen - first, buffer, chosen);
   }
 
-  /** Prepares `#alike` and returns the page's chunk. Returns null for a page in an external Buffer, which has few keys. */
+  /**
+   * Prepares `#alike` and returns a view of the arena chunk that holds the page. Returns null for a page in an external
+   * Buffer, which has few keys.
+   */
   #chunkForAlike(page: EntryRef, key: Uint8Array, start: number, end: number): DataView | null {
     const { entries } = this.#pages.live.store;
     if (entries.isWide(page)) return null;

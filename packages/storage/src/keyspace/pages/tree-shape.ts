@@ -1,4 +1,4 @@
-/** Describes a tree's elements and the size of its pages. */
+/** Describes a B+ tree's elements and the size of its nodes, which are called pages. */
 export interface TreeShape {
   /** "value": elements in positional order (lists). "key": keys in byte order (sets). "pair": keys with values (hashes). */
   readonly element: "value" | "key" | "pair";

@@ -91,7 +91,7 @@ export class TreeWalk implements TreeElement {
         const keyEnd = mark <= SHORT_BYTES_MAX ? keyStart + mark : endAt(buffer, at);
         const there = headOf(buffer, keyStart, keyEnd);
         if (there >= head) {
-          // The heads decide nearly every comparison.
+          // The first four bytes decide nearly every comparison.
           const order = there > head ? 1 : compareBytes(buffer, keyStart, keyEnd, key, start, end);
           if (order >= 0) {
             this.#next = order === 0 ? this.#passValue(keyEnd) : at;

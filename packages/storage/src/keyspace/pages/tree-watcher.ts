@@ -6,7 +6,10 @@ import type { TreeRoot } from "./tree-root.ts";
  * different tree. A watcher may read pages but must not change them.
  */
 export interface TreeWatcher {
-  /** `Pages` keeps it current. It is -1 once the watcher no longer follows any tree. */
+  /**
+   * The number of the tree's root page, which `TreeWatchers` keeps current. It is -1 once the watcher no longer follows
+   * any tree.
+   */
   rootId: number;
   /** Called when the watcher is detached other than by `remove`. */
   lost(): void;

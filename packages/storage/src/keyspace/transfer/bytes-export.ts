@@ -1,4 +1,7 @@
-/** Exports a value without pages. Commands write into such a value in place, so digests of its blocks show what has changed. */
+/**
+ * Exports a value that is one run of bytes rather than a tree. Commands write into such a value in place, so the export
+ * makes repeated passes over it and sends the blocks whose digests have changed.
+ */
 import { HAS_PAGES, type LiveEntries } from "../entries/live-entries.ts";
 import type { EntryRef } from "../entries/ports.ts";
 import { encodeStep, StepKind } from "./steps.ts";

@@ -15,7 +15,7 @@ import { TreesExport } from "./trees-export.ts";
 import { TreesImport } from "./trees-import.ts";
 import type { ExportOptions, ValueExport } from "./value-export.ts";
 
-/** An upper bound on the entry of any type with pages. */
+/** An upper bound on the size of a key's entry if its elements are in pages (B+ tree nodes). */
 const PAGED_ENTRY_BYTES_MAX = 256;
 
 export class LargeValues {

@@ -1,4 +1,7 @@
-/** Tracks what the receiver lacks of one tree: the unsent part, and changes to the part already sent. */
+/**
+ * Tracks what the receiver of a large value lacks of one of its trees: the unsent part, and changes to the part already
+ * sent. They are sent in chunks, which consist of steps (steps.ts).
+ */
 import type { ByteRange } from "../entries/ports.ts";
 import type { TreeCursor } from "../pages/tree-cursor.ts";
 import type { TreeRoot } from "../pages/tree-root.ts";

@@ -1,4 +1,8 @@
-/** Exports a value with pages, of any type, as the elements of its trees. Watchers on the trees show what has changed. */
+/**
+ * Exports a large collection of any type as the elements of its B+ trees, in steps (steps.ts). Watchers on the trees
+ * show what has changed. An inner tree belongs to an element of an outer tree, as the pending entries belong to a
+ * consumer group.
+ */
 import { HAS_PAGES } from "../entries/live-entries.ts";
 import type { ByteRange, EntryRef } from "../entries/ports.ts";
 import { TreeCursor } from "../pages/tree-cursor.ts";
@@ -38,7 +42,7 @@ export class TreesExport implements ValueExport {
   #costBytes = 0;
   /** A step that is longer than a chunk, or what is left of it. No other step is made until it is sent. */
   #longStep: Buffer | null = null;
-  /** Elements that the current pass has yet to send. */
+  /** The elements that the current pass has yet to send. A pass sends as many as were waiting when it began. */
   #passLeft = 0;
 
   constructor(

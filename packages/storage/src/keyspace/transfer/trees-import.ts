@@ -1,4 +1,7 @@
-/** Applies steps to an unfinished value with pages. Each step is validated first, so the trees stay intact if one is refused. */
+/**
+ * Applies the sender's steps (steps.ts) to the B+ trees of a large collection that is being imported. Each step is
+ * validated first, so the trees stay intact if one is refused.
+ */
 import type { ByteRange, EntryRef } from "../entries/ports.ts";
 import { countStrings, endAt, startAt } from "../pages/prefixed.ts";
 import { RowTree } from "../pages/row-tree.ts";

@@ -15,7 +15,10 @@ export interface Chunk {
   readonly steps: readonly Buffer[];
   /** The receiver's cost of storing the chunk, expressed as an equivalent number of plain bytes. */
   readonly costBytes: number;
-  /** Whether all work that was pending at the start of the pass is done. */
+  /**
+   * Whether this chunk ends a pass: all work that was pending when the pass began is done. The next pass sends what has
+   * changed meanwhile.
+   */
   readonly endsPass: boolean;
   /** Whether this chunk brings the receiver up to date. */
   readonly isCurrent: boolean;

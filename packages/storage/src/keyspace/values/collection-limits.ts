@@ -1,6 +1,7 @@
 /**
- * The limits of packed encodings and stream rows. They are cluster-wide, because apply must give the same result on every node. The names
- * in parentheses are the settings.
+ * The limits of packed encodings, which correspond to Redis' listpacks, and of stream rows, which correspond to its
+ * stream nodes. They are cluster-wide, because apply must give the same result on every node. The names in parentheses
+ * are the settings.
  */
 export interface CollectionLimits {
   /** Fields of a packed hash (hash-max-listpack-entries). */
@@ -17,7 +18,7 @@ export interface CollectionLimits {
   sortedSetPackedEntriesMax: number;
   /** Bytes of a packed sorted set's longest member (zset-max-listpack-value). */
   sortedSetPackedValueBytesMax: number;
-  /** -1 to -5 select list pages of 1 to 16 KiB, and other values act like -2 (list-max-listpack-size). */
+  /** -1 to -5 select leaves of 1 to 16 KiB in a list's tree, and other values act like -2 (list-max-listpack-size). */
   listPackedSize: number;
   /** Bytes of a stream row, or 0 for no limit (stream-node-max-bytes). */
   streamNodeBytesMax: number;

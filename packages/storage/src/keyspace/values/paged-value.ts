@@ -1,6 +1,7 @@
 /**
- * Values with pages begin with the roots of their trees. This module frees, copies, measures and validates those trees, which is all that
- * the keyspace itself does with a collection.
+ * A large collection keeps its elements in B+ trees, whose nodes are called pages, and its value begins with their
+ * roots. This module frees, copies, measures and validates those trees, which is all that the keyspace itself does with
+ * a collection.
  */
 import type { EntryMeasure } from "../entries/entry-measure.ts";
 import { KeyspaceError } from "../entries/errors.ts";

@@ -19,7 +19,10 @@ import { PACKED_HEAD_BYTES } from "./list/list-elements.ts";
 import { SCORE_BYTES } from "./sorted-set/score-bytes.ts";
 
 interface StoredType {
-  /** The valid high nibbles of its type byte. From `ENCODING_PAGED` upward, the value has pages. */
+  /**
+   * The valid high nibbles of its type byte. From `ENCODING_PAGED` upward, the elements are in pages (B+ tree nodes)
+   * outside the entry.
+   */
   readonly encodings: readonly number[];
   /** Validates a value without pages that comes from a snapshot. Null: the keyspace does not interpret such bytes. */
   readonly isWellPacked:

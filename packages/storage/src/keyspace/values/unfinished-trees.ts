@@ -1,5 +1,5 @@
 /**
- * A value with pages that is being imported (transfer/). Its trees need not agree with each other yet, so it is stored as a string,
+ * A large collection that is being imported (transfer/). Its trees need not agree with each other yet, so it is stored as a string,
  * which no other type's code reads:
  *
  *   | the type that it will have | root of the parts of a long step | one root for each tree of that type |
@@ -16,7 +16,7 @@ import { rootIn, type PagedValue, type TreePlace } from "./paged-value.ts";
 import { ValueType } from "./value-type.ts";
 
 export const UNFINISHED_TREES: number = (ENCODING_PAGED << 4) | ValueType.String;
-/** The type byte of an unfinished value without pages, which holds the bytes received so far. */
+/** The type byte of a value that is being imported and has no trees. It holds the bytes received so far. */
 export const UNFINISHED_BYTES: number = (2 << 4) | ValueType.String;
 
 export class UnfinishedTrees implements PagedValue {

@@ -1,4 +1,7 @@
-/** Frees, copies and validates large hashes, and keeps the calendar in step for those with expiring fields. */
+/**
+ * Frees, copies and validates the pages (B+ tree nodes) of large hashes. It also maintains the calendar, the index of
+ * hashes with expiring fields.
+ */
 import type { EntryMeasure } from "../../entries/entry-measure.ts";
 import { KeyspaceError } from "../../entries/errors.ts";
 import type { EntryRef } from "../../entries/ports.ts";

@@ -1,8 +1,9 @@
 /**
- * Hashes. A small hash is packed in insertion order, and a large one is a tree ordered by the hashes of its fields.
+ * Hashes. A small hash is packed into one byte string in insertion order, and a large (paged) one is a B+ tree ordered
+ * by the hashes of its fields.
  *
- * `open` or `edit` selects a hash, and later calls operate on it. `find`, `next`, `seek` and `scan` move to a field, whose location is
- * valid until the next change.
+ * `open` or `edit` selects a hash, and later calls operate on it. `find`, `next`, `seek` and `scan` move to a field,
+ * whose location is valid until the next change.
  */
 import { HAS_PAGES } from "../../entries/live-entries.ts";
 import type { ByteRange, EntryRef } from "../../entries/ports.ts";

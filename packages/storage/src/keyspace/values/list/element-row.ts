@@ -21,7 +21,10 @@ export class ElementRow implements Row {
   count = 0;
   readonly #usual: Buffer = this.buffer;
   #side: "start" | "end" = "end";
-  /** The stem of the destination list (stemmed-digits.ts). */
+  /**
+   * The stem of the destination list: a prefix that its elements share and that is stored only once
+   * (stemmed-digits.ts).
+   */
   readonly stem: Buffer = Buffer.alloc(STEM_BYTES_MAX);
   stemBytes = 0;
 

@@ -114,7 +114,10 @@ export class ListElements {
     }
   }
 
-  /** Emits the elements of a row that was encoded without a stem. */
+  /**
+   * Emits the elements of a batch that was encoded without a stem, the shared prefix that a large list stores only once
+   * (stemmed-digits.ts).
+   */
   readPlain({ buffer, start, count }: Row, sink: ElementSink): void {
     this.#rows.read(buffer as Buffer, start, count, sink);
   }

@@ -12,7 +12,10 @@ export type ListSide = "start" | "end";
 export interface ListEnds {
   make(key: ByteRange, row: Row, nowMs: number): EntryRef;
   add(ref: EntryRef, side: ListSide, row: Row): EntryRef;
-  /** Sets the row's stem for this list. `ref` is 0 for a list that does not exist yet. */
+  /**
+   * Gives the batch `row` this list's stem, the prefix that its elements share (stemmed-digits.ts). `ref` is 0 for a
+   * list that does not exist yet.
+   */
   prepare(row: ElementRow, ref: EntryRef): ElementRow;
 }
 

@@ -1,4 +1,7 @@
-/** Lists. A short list is packed into its entry, and a long one is stored in the leaves of a tree. */
+/**
+ * Lists. A short list is packed into its entry, and a long one is stored in the leaves of a tree. A "piece" is the
+ * packed entry or one leaf, and a "row" is a batch of encoded elements.
+ */
 import { copyBytes } from "../../entries/copy-bytes.ts";
 import { NARROW_HEADER_BYTES } from "../../entries/entry-layout.ts";
 import type { ByteRange, EntryRef } from "../../entries/ports.ts";
@@ -289,7 +292,10 @@ export class Lists {
     return list;
   }
 
-  /** A list takes its stem from its first element when it becomes a tree, and never changes it. */
+  /**
+   * A list takes its stem, a shared prefix that is stored only once (stemmed-digits.ts), from its first element when it
+   * becomes a tree. It never changes.
+   */
   #chooseStem(row: ElementRow, buffer: Uint8Array, at: number): void {
     const length = buffer[at];
     const start = at + 1;

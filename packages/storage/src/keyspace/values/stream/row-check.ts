@@ -1,4 +1,7 @@
-/** Validates the rows and counters of a stream. Used after a restore and in tests. */
+/**
+ * Validates a stream's rows (runs of consecutive entries, see stream-row.ts) and their counters. Used after a restore
+ * and in tests.
+ */
 import { KeyspaceError } from "../../entries/errors.ts";
 import type { PageTree } from "../../pages/page-tree.ts";
 import { DIGITS_MARK_MIN, endAt, lengthAt, startAt } from "../../pages/prefixed.ts";

@@ -1,9 +1,9 @@
 /**
- * The counters of a stream row, which allow trimming and counting without reading the row.
+ * The counters of a stream row (a run of consecutive entries), which allow trimming and counting without reading the row.
  *
  *   | entries u32 | deleted ones u32 | bytes u32 |
  *
- * The bytes are those that Redis' listpack of the same entries would take, without the two counts: they decide when the next
+ * The bytes are those that Redis' listpack of the same entries would take, without the two counts. That size decides when the next
  * row begins.
  */
 import type { ByteRange } from "../../entries/ports.ts";

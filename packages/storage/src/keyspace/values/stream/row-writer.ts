@@ -1,4 +1,7 @@
-/** Encodes parts of a stream row (`stream-row.ts`) into a scratch buffer, from which they are copied into a page. */
+/**
+ * Encodes parts of a stream row (a run of consecutive entries, see `stream-row.ts`) into a scratch buffer, from which
+ * they are copied into the stream's tree.
+ */
 import { copyBytes } from "../../entries/copy-bytes.ts";
 import type { ByteRange } from "../../entries/ports.ts";
 import { startsWith } from "../../pages/byte-order.ts";
@@ -37,7 +40,10 @@ export class RowWriter implements ByteRange {
   buffer: Buffer = Buffer.allocUnsafeSlow(ROOM_BYTES);
   readonly start = 0;
   end = 0;
-  /** The offset of the row's stems, or 0 if it has none. */
+  /**
+   * The offset of the row's stems, or 0 if it has none. A stem is a prefix that a field's values share, stored once per
+   * row.
+   */
   #stems = 0;
   #stemsBuffer: Uint8Array = NO_BYTES;
 
@@ -161,7 +167,7 @@ export class RowWriter implements ByteRange {
     return true;
   }
 
-  /** Writes a mark, reserves space for its packed digits and returns their offset. */
+  /** Writes a mark (the prefix byte of packed digits), reserves space for the digits and returns their offset. */
   #addMark(mark: number): number {
     const packed = DIGITS_MARKED_BYTES[mark - DIGITS_MARK_MIN];
     this.#makeRoom(1 + packed);

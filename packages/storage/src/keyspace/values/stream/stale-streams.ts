@@ -1,7 +1,7 @@
 /**
- * Repairs streams in snapshots from earlier releases. There, an XTRIM that removed only a first row of deleted entries did not write the
- * stream's head back. Such a head counts one row too many, and may name a root page that was replaced by its only child. No entries are
- * lost.
+ * Repairs streams in snapshots from earlier releases. There, an XTRIM that removed only a first row (a run of entries)
+ * in which all entries were already deleted did not write back the stream's head, its metadata. Such a stale head
+ * counts one row too many, and may name a root page that was replaced by its only child. No entries are lost.
  */
 import { KeyspaceError } from "../../entries/errors.ts";
 import { innerEnd, innerPageId } from "../../pages/inner-page.ts";

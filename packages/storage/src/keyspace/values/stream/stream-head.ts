@@ -3,8 +3,9 @@
  *
  *   | rows | sizes | groups | entries 48 bits | entries ever added 64 bits | last id | first id | highest id deleted |
  *
- * `rows` maps the first ID of each row to its entries, `sizes` maps the same IDs to the rows' counters, and `groups` maps names to consumer
- * groups. The root of a fourth tree follows once the stream has used idempotent IDs (`idempotent-ids.ts`, feature level 10).
+ * `rows` maps the first ID of each row (a Redis stream node) to its entries, `sizes` maps the same IDs to the rows'
+ * counters, and `groups` maps names to consumer groups. The root of a fourth tree follows once the stream has used
+ * idempotent IDs (`idempotent-ids.ts`, feature level 10).
  */
 import { ENCODING_PAGED } from "../collection-entries.ts";
 import type { EntryRef } from "../../entries/ports.ts";

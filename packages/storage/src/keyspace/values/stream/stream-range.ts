@@ -5,7 +5,10 @@ import { RowReader } from "./stream-row.ts";
 import type { StreamRows } from "./stream-rows.ts";
 import type { StreamTrees } from "./stream-trees.ts";
 
-/** An entry's row and offset, valid until an entry is deleted. */
+/**
+ * An entry's position: the rank of its row (a run of consecutive entries) and its offset there. Valid until an entry is
+ * deleted.
+ */
 export interface EntryPlace {
   readonly rank: number;
   readonly offset: number;

@@ -9,6 +9,8 @@
  *          | head | ...                                             | fields | field, value ... fields of its own
  *          | head | ...                                             |                           deleted
  *
+ * A stem is a prefix that the values of a field share, such as "job:" in "job:1041".
+ *
  * head = kind * 81 + time bytes * 9 + sequence number bytes. Field counts are encoded like lengths (`prefixed.ts`). Short digit strings are
  * packed (`digits.ts`), as are values of shared fields that consist of the first entry's stem and digits (`stemmed-digits.ts`). Deleted
  * entries keep their IDs, because Redis trims by the last ID of a node even if it is deleted.

@@ -1,4 +1,7 @@
-/** The entries of a stream, as rows in trees (`stream-head.ts`): finding, adding, deleting and trimming them. */
+/**
+ * Finds, adds, deletes and trims the entries of a stream. They are stored in rows, which correspond to Redis' stream
+ * nodes (`stream-row.ts`). Each row is one page (leaf) of a tree.
+ */
 import { NARROW_CONTENT_BYTES_MAX } from "../../entries/entry-layout.ts";
 import { compareBytes } from "../../pages/byte-order.ts";
 import { lengthAt, startAt } from "../../pages/prefixed.ts";
@@ -47,7 +50,10 @@ export class StreamRows {
     this.#limits = limits;
   }
 
-  /** Appends an entry, whose ID must exceed the last one. `mayStem` lets a new row use stems, which earlier releases cannot read. */
+  /**
+   * Appends an entry, whose ID must exceed the last one. `mayStem` lets a new row store the common prefixes (stems) of
+   * values only once, which earlier releases cannot read.
+   */
   append(id: StreamId, source: FieldsAndValues, from: number, to: number, mayStem = false): void {
     const head = this.#head;
     const { rows, sizes } = this.#trees;
@@ -74,8 +80,8 @@ export class StreamRows {
   }
 
   /**
-   * Like `append`, with the same pages as the result, but collects the entries of a row and writes them together. Until `flush`
-   * nothing else may be done with the keyspace.
+   * Like `append`, and produces identical pages, but collects the entries of a row and writes them together. Until
+   * `flush` nothing else may be done with the keyspace.
    */
   appendBuffered(id: StreamId, source: FieldsAndValues, count: number, mayStem: boolean): void {
     const bytes = bytesOf(source, 0, count);
@@ -93,7 +99,8 @@ export class StreamRows {
     this.append(id, source, 0, count, mayStem);
     this.#seekRow(this.#head.sizes.count - 1);
     writer.clear();
-    // A write to a wide page counts toward the work of a script, so those are still made one entry at a time.
+    // Stop buffering before the page outgrows an arena block. Scripts are charged for each write to a larger page, so
+    // those writes must not be merged.
     const { at } = this.#trees.rows;
     this.#bufferBytesMax =
       NARROW_CONTENT_BYTES_MAX - OVERHEAD_BYTES_MAX - (at.leafEnd - at.leafStart);

@@ -18,7 +18,7 @@ import { STREAM_ID_BYTES } from "./stream-id.ts";
 import { RowCheck } from "./row-check.ts";
 import { IdempotentIds } from "./idempotent-ids.ts";
 
-/** Gives each row its own page, because rows grow one entry at a time. */
+/** Gives each row (a run of consecutive entries) its own leaf, because rows grow one entry at a time. */
 const ROW_LEAF_BYTES = 1;
 const LEAF_BYTES = 1000;
 

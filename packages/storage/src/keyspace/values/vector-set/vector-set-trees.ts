@@ -19,7 +19,10 @@ import {
 } from "./vector-set-head.ts";
 
 const NAME_LEAF_BYTES = 1000;
-/** Leaves are large, because rows are long and a nearest-neighbour search reads them sequentially. */
+/**
+ * Leaves are large, because rows (elements with their vectors) are long and a nearest-neighbour search reads them
+ * sequentially.
+ */
 const ROW_LEAF_BYTES = 8000;
 
 export class VectorSetTrees implements PagedValue {

@@ -188,7 +188,7 @@ export class VectorSets implements VectorForm {
     const key = this.#key.set(head.newestId);
     rows.put(head.rows, key, this.#row.set(vector, name, kept));
     names.put(head.names, name, key);
-    // Page numbers are never reused, so the first root's number is a unique ID.
+    // The numbers of tree pages are never reused, so the first root's number is a unique ID.
     if (head.uid === 0) head.uid = head.rows.id;
     head.write(this.#entries.live);
     return isNew;
