@@ -1,4 +1,4 @@
-/** Unmodified Python AI libraries across a failover. AI_LIBRARIES names the folder that clients/install.sh has filled. */
+/** Unmodified AI libraries and object mappers across a failover. AI_LIBRARIES names the folder that clients/install.sh has filled. */
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { connect, createServer, type AddressInfo } from "node:net";
@@ -27,6 +27,8 @@ const NO_REMOTE_LOOKUPS = {
   DO_NOT_TRACK: "1",
 };
 
+const python = (environment: string): string => join(INSTALLED, environment, "bin/python");
+
 /** Stands in for a load balancer, and returns its port. */
 async function startBalancer(targetPort: () => number): Promise<number> {
   const server = createServer({ noDelay: true }, (client) => {
@@ -39,29 +41,36 @@ async function startBalancer(targetPort: () => number): Promise<number> {
 }
 
 it.skipIf(INSTALLED === "").each([
-  ["redisvl", "current"],
-  ["langchain", "current"],
-  ["langgraph", "current"],
-  ["litellm", "current"],
-  ["llamaindex", "llamaindex"],
+  ["redisvl", "use_redisvl.py", python("current")],
+  ["redisvl with ranking and aggregation", "use_redisvl_ranking.py", python("current")],
+  ["langchain", "use_langchain.py", python("current")],
+  ["langgraph", "use_langgraph.py", python("current")],
+  ["litellm", "use_litellm.py", python("current")],
+  ["llamaindex", "use_llamaindex.py", python("llamaindex")],
+  ["redis-om-python", "use_redis_om.py", python("current")],
+  ["redis-om-node", "use-redis-om.cjs", process.execPath],
+  ["langchain.js", "use-langchain.cjs", process.execPath],
 ])(
   "%s works and loses no acknowledged write when the leader is killed",
   { timeout: 4 * PHASE_TIMEOUT_MS },
-  async (library, environment) => {
+  async (library, program, interpreter) => {
     const cluster = await TestCluster.start();
     onTestFinished(() => cluster.close());
     await cluster.newestLevel();
     const leader = await cluster.leader();
     let target = leader;
-    const port = await startBalancer(() => cluster.nodes[target].port);
+    const url = `redis://127.0.0.1:${await startBalancer(() => cluster.nodes[target].port)}`;
 
-    const child = spawn(join(INSTALLED, environment, "bin/python"), ["-u", `use_${library}.py`], {
+    const child = spawn(interpreter, [program], {
       cwd: join(import.meta.dirname, "clients"),
       env: {
         ...CHILD_ENVIRONMENT,
         ...NO_REMOTE_LOOKUPS,
         PYTHONPYCACHEPREFIX: join(INSTALLED, "bytecode"),
-        REDIS_URL: `redis://127.0.0.1:${port}`,
+        PYTHONUNBUFFERED: "1",
+        AI_LIBRARIES: INSTALLED,
+        REDIS_URL: url,
+        REDIS_OM_URL: url,
       },
     });
     onTestFinished(() => void child.kill("SIGKILL"));

@@ -92,6 +92,7 @@ class History:
 
     def exercise(self, numbers):
         equal([message.content for message in self.history.messages[:3]], [text(0), text(1), text(2)])
+        equal([message["content"] for message in self.history.search_messages("two1")], [text(1)])
         self.history.clear()
         equal(self.history.messages, [])
 
