@@ -171,7 +171,7 @@ export class QueryTerms {
       const field = this.#index.fields[position];
       if ("indexesEmpty" in field && field.indexesEmpty) return;
     }
-    throw new SearchError("ERR a search for the empty string needs INDEXEMPTY on the field");
+    throw new SearchError("ERR Use `INDEXEMPTY` in field creation to search for the empty string");
   }
 
   #tag(field: number, definition: TagField): Query {

@@ -200,7 +200,7 @@ describe("a query of dialect 2", () => {
     ["@n:[1 x]", "'x' is not a number"],
     ["@n:[1 2 3 km]", "expected ']'"],
     ["$nosuch", "No such parameter 'nosuch'"],
-    ['@g:{""}', "needs INDEXEMPTY"],
+    ['@g:{""}', "Use `INDEXEMPTY` in field creation"],
     ["@u:$empty*", "a wildcard needs at least one character"],
     ["ismissing(@t)", "needs INDEXMISSING"],
     ["%%x%", "expected '%'"],
