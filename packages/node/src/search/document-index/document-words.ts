@@ -15,8 +15,8 @@ const FREQUENCY_MAX = 2 ** 32 - 1;
 /** Redis indexes no stem for a shorter word, and gives a stem this share of its field's weight. */
 const STEMMED_BYTES_MIN = 4;
 const STEM_WEIGHT_SHARE = 0.2;
-/** The distance between the last word of a value and the first of the next, so that no phrase spans both. */
-const VALUE_GAP = 100;
+/** As in Redis, this many positions separate the values of one field, and none separate two fields. */
+const VALUE_GAP = 99;
 
 export interface WordCounts {
   /** The value of each posting. */
@@ -50,12 +50,12 @@ export class DocumentWords {
     let position = 0;
     for (const field of this.fields) {
       const definition = this.#index.fields[field];
-      for (const text of values[field] ?? []) {
+      for (const [at, text] of (values[field] ?? []).entries()) {
+        if (at > 0) position += VALUE_GAP;
         const isEmptyWord = text === "" && "indexesEmpty" in definition && definition.indexesEmpty;
         for (const word of isEmptyWord ? [""] : wordsOf(text, this.#stopWords)) {
           visit(word, field, ++position);
         }
-        position += VALUE_GAP;
       }
     }
   }

@@ -123,6 +123,15 @@ describe("A search", () => {
     expect(await node.keys("*")).toEqual([0]);
   });
 
+  it("counts positions across fields, with a gap only between the values of one field", async () => {
+    const node = indexed("ON JSON SCHEMA $.t AS t TEXT $.u[*] AS u TEXT");
+    node.ask('JSON.SET d $ {"t":"red","u":["ripe","apple"]}');
+    expect(await node.keys('"red ripe"')).toEqual([1, "d"]);
+    expect(await node.keys('@t:"red ripe"')).toEqual([0]);
+    expect(await node.keys("ripe apple", "SLOP", "98")).toEqual([0]);
+    expect(await node.keys("ripe apple", "SLOP", "99")).toEqual([1, "d"]);
+  });
+
   it("tells binary tags apart", async () => {
     const node = indexed("SCHEMA t TAG");
     const tags = ["x", "x\0", "x\0y", "x\u0001", "x\u0001\u0001", "x\u00fe", "x\u00ff"];

@@ -123,7 +123,7 @@ function near([first, second]: readonly [string, string], slop: number, isInOrde
         ),
     );
   return (one, scope) =>
-    scope.fields.some((field) => isClose(one[field]))
+    isClose(scope.fields.flatMap((field) => one[field]))
       ? and([first, second].map(verbatim))(one, scope)
       : null;
 }
