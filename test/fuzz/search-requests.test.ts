@@ -119,6 +119,53 @@ test("a mutated search gets a result or an error", () => {
   expect(accepted / QUERY_ROUNDS).toBeLessThan(0.85);
 });
 
+const STEPS = [
+  "LOAD 4 @__key $.g AS k",
+  "LOAD *",
+  "ADDSCORES",
+  "GROUPBY 1 @n REDUCE TOLIST 1 @t AS t REDUCE FIRST_VALUE 4 @g BY @n DESC AS g",
+  "GROUPBY 2 @g @t REDUCE STDDEV 1 @n AS n REDUCE QUANTILE 2 @n 0.5 REDUCE RANDOM_SAMPLE 2 @t 2",
+  "SORTBY 3 @n DESC @t MAX 2",
+  "LIMIT 1 2",
+];
+const EXPRESSIONS = [
+  "-@n ^ 2.5 % 3 + log2($one) / exp(@n) >= 1e3 || !exists(@t) && @g != 'a'",
+  "case(@n, split(format('%s,%s', @t, NULL), ',', ' '), substr(upper('abc'), -2, @n))",
+  "parsetime(timefmt(month(@n * 1e9), '%c %V'), '%a %b %e %T %Y') + contains('aa', 'a')",
+  "geodistance('1,2', @n, 3)",
+];
+const HYBRID_CLAUSES = [
+  "SCORER BM25 YIELD_SCORE_AS a VSIM @v $vector KNN 2 K 2 FILTER @n>0 COMBINE RRF 2 CONSTANT 1",
+  "VSIM @v $vector RANGE 2 RADIUS 1 YIELD_SCORE_AS b COMBINE LINEAR 4 ALPHA 1 BETA 2",
+];
+
+test("a mutated aggregation or hybrid search gets a result or an error", () => {
+  const node = filledNode();
+  for (const [at, text] of DEFINITIONS.entries()) node.ask(`FT.CREATE ${at} ${text}`);
+  const others = [...STEPS, ...HYBRID_CLAUSES, "0 -1 1e999"].join(" ").split(" ");
+  let accepted = 0;
+  for (let round = 0; round < QUERY_ROUNDS; round++) {
+    accepted += inRound(round, (random) => {
+      const isHybrid = random.oneIn(3);
+      const words = isHybrid ? ["SEARCH", "red", ...random.pick(HYBRID_CLAUSES).split(" ")] : ["*"];
+      for (let left = random.below(3); left > 0; left--)
+        words.push(...random.pick(STEPS).split(" "));
+      const text = Buffer.from(random.pick(EXPRESSIONS), "latin1");
+      const expression = random.oneIn(2) ? text : mutateStream(text, random, QUERY_TOKENS);
+      node.protocol = random.oneIn(2) ? 2 : 3;
+      return isAccepted(node, [
+        isHybrid ? "FT.HYBRID" : "FT.AGGREGATE",
+        String(random.below(2)),
+        ...(random.oneIn(2) ? mutated(words, others, random) : words),
+        ...(random.oneIn(2) ? ["FILTER", expression] : ["APPLY", expression, "AS", "t"]),
+        ...PARAMETERS,
+      ]);
+    });
+  }
+  expect(accepted / QUERY_ROUNDS).toBeGreaterThan(0.15);
+  expect(accepted / QUERY_ROUNDS).toBeLessThan(0.85);
+});
+
 test("a mutated definition is refused, or can be restored, described and searched", () => {
   const node = filledNode();
   const { searchIndexes } = node.evaluator;

@@ -37,6 +37,13 @@ const SEARCHES: readonly Words[] = [
   [...search("@v:[VECTOR_RANGE 9 $q]=>{$YIELD_DISTANCE_AS: d}", "SORTBY d LIMIT 0 99"), ...VECTOR],
   ["FT.SEARCH", "json", "@color:{red}", "SORTBY", "price", "DESC"],
   ["FT.SEARCH", "json", "*", "RETURN", "2", "none", "$.price"],
+  ...[
+    "FT.AGGREGATE hashes * GROUPBY 1 @color REDUCE AVG 1 @price REDUCE RANDOM_SAMPLE 2 @title 3",
+    "FT.AGGREGATE hashes word3|z ADDSCORES LOAD * SORTBY 4 @__score DESC @price ASC LIMIT 2 9",
+    "FT.AGGREGATE hashes * LOAD 1 @__key FILTER exists(@price) APPLY @price/7 AS part LIMIT 5 5",
+    "FT.AGGREGATE json * GROUPBY 1 @none REDUCE STDDEV 1 @price REDUCE TOLIST 1 @color",
+    "FT.HYBRID hashes SEARCH word3 VSIM @v $q COMBINE RRF 2 YIELD_SCORE_AS s LOAD 1 @title",
+  ].map((line) => [...line.split(" "), ...VECTOR]),
   search("@unknown:{a}"),
   ["FT.SEARCH", "no-such-index", "*"],
 ];
