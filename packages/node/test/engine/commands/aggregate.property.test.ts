@@ -1,5 +1,5 @@
 /** Random pipelines against a brute-force model, on one node and merged from the parts of three shards. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { pack, unpack } from "msgpackr";
 import { expect, it, vi } from "vitest";
 import { scaled } from "../../../../../test/depth.ts";

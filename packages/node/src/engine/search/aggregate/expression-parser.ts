@@ -71,7 +71,8 @@ class ExpressionParser {
     }
     const first = this.#chain(level + 1);
     const rest: [string, Expression][] = [];
-    while (level !== COMPARISON_LEVEL || rest.length === 0) {
+    const countMax = level === COMPARISON_LEVEL ? 1 : Infinity;
+    while (rest.length < countMax) {
       const operator = this.#match(OPERATORS[level]);
       if (operator === null) break;
       rest.push([operator, this.#chain(level + 1)]);

@@ -222,6 +222,7 @@ export const SEARCH_REQUESTS: Readonly<Record<string, readonly string[][]>> = {
     ["i", "a ".repeat(200_000)],
   ],
   "ft.hybrid": [
+    "i SEARCH x VSIM @v 1234 KNN 2 K 20000 COMBINE RRF 2 WINDOW 20000 LIMIT 0 20000".split(" "),
     ["i", "SEARCH", "a ".repeat(200_000), "VSIM", "@v", "1234"],
     ["i", "SEARCH", "x", "VSIM", "@v", "1234", "FILTER", "@n>1 ".repeat(60_000)],
   ],

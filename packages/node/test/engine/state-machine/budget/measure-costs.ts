@@ -10,6 +10,7 @@ import type { ReadCommand, WriteCommand } from "../../../../src/engine/commands/
 import { OverBudget } from "../../../../src/engine/commands/views/budget-view.ts";
 import { Argv } from "../../../../src/engine/resp/argv.ts";
 import { RespReply } from "../../../../src/engine/resp/encoder.ts";
+import { HYBRID_DISTANCE } from "../../../../src/engine/search/aggregate/hybrid-parser.ts";
 import { Budget } from "../../../../src/engine/state-machine/budget/budget.ts";
 import { CommandEstimate } from "../../../../src/engine/state-machine/budget/command-estimate.ts";
 import { readCommandRecord } from "../../../../src/engine/state-machine/command-record.ts";
@@ -91,7 +92,12 @@ node.documents = {
   search: () => ({
     total: 1,
     scoreMax: 0,
-    hits: keysOf("hash").map((key) => ({ key, distances: new Map(), score: 0, value: null })),
+    hits: keysOf("hash").map((key) => ({
+      key,
+      distances: new Map([[HYBRID_DISTANCE, 1]]),
+      score: 0,
+      value: null,
+    })),
   }),
   scan: (_context, _index, _request, visit) => {
     for (const key of keysOf("hash"))
