@@ -83,7 +83,11 @@ class Store:
     def exercise(self, numbers):
         store = self.store
         odd = ("memories", "odd")
-        equal(sorted(store.list_namespaces(prefix=("memories",))), [("memories", "even"), odd])
+        # The library lists the namespaces of only the 10 best matches, so this prefix must have few items.
+        notes = [("notes", "home"), ("notes", "work")]
+        for namespace in notes:
+            store.put(namespace, "key", {"text": "note"})
+        equal(store.list_namespaces(prefix=("notes",)), notes)
         equal(store.list_namespaces(suffix=("odd",)), [odd])
         equal({found.namespace for found in store.search(odd, query=text(2))}, {odd})
         equal([found.key for found in store.search(odd, filter={"n": 3}, limit=1000)], ["key-3"])
