@@ -1,4 +1,7 @@
-/** The file of `first-shard-file`, in which a template program keeps the current addresses of the first shard. */
+/**
+ * Reads `first-shard-file`, in which a tool such as consul-template keeps the addresses of the nodes of shard 0 (the
+ * "first shard").
+ */
 import type { Logger } from "pino";
 import { peerList, splitList } from "../../config/kinds/network-kinds.ts";
 import type { NodeConfig } from "../../config/node-config.ts";
@@ -19,7 +22,10 @@ export class FirstShardFile {
     this.#logger = logger;
   }
 
-  /** Returns the latest reading and starts the next. A further shard asks about once a second, so no watcher is needed. */
+  /**
+   * Returns the last result and starts another read. This node contacts shard 0 about once a second, so no file watcher
+   * is needed.
+   */
   nodes(): Nodes {
     if (!this.#isReading) void this.#read();
     return this.#nodes;

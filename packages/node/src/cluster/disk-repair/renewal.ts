@@ -15,7 +15,7 @@ import {
 import type { Logger } from "pino";
 import { keyringPath } from "../../security/encryption-at-rest/keyring-file.ts";
 
-/** Enough to cover the magic bytes of a sealed file. */
+/** Enough to cover the magic bytes of an encrypted ("sealed") file. */
 const HEAD_BYTES = 64;
 
 /** The node's current ID and its former ones, oldest first. */

@@ -1,4 +1,7 @@
-/** Controls the busy notices that another thread sends while commands block this node's event loop (busy-watch.ts). */
+/**
+ * Controls busy notices: datagrams that tell peers that this node is alive while commands block its event loop. Another
+ * thread sends them (busy-watch.ts).
+ */
 import type { KeyObject } from "node:crypto";
 import { MessageChannel, type MessagePort } from "node:worker_threads";
 import type { NodeId } from "@ferrite/raft";
@@ -16,7 +19,7 @@ interface NoticeSender {
 }
 
 export interface BusyWatchData extends NoticeSender {
-  /** The number of the turn that is running commands, or 0 between such turns. */
+  /** The number of the event loop turn that is running commands, or 0 between such turns. */
   readonly turn: Int32Array;
   /** Plans go to the thread, and errors come back. */
   readonly port: MessagePort;

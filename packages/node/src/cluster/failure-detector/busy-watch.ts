@@ -1,6 +1,7 @@
 /**
- * Sends busy notices while one turn of the main thread keeps running commands. It runs in a thread that it shares, and stops with the
- * process, so a node that has crashed, is suspended or is partitioned falls silent at once. On an idle node it sleeps.
+ * Sends busy notices ("alive, but blocked") to the peers while commands block one turn of the main event loop. It runs
+ * in a shared worker thread and stops with the process, so a node that has crashed, is suspended or is partitioned
+ * falls silent at once. On an idle node it sleeps.
  */
 import { setTimeout as sleep } from "node:timers/promises";
 import type { BusyWatchData, NoticePlan } from "./busy-notifier.ts";

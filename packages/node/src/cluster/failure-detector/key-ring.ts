@@ -1,6 +1,7 @@
 /**
- * The newest datagram keys that leaders have distributed. A subkey is derived for each sender and session, so a counter suffices as the
- * nonce: no two datagrams are sealed with the same key and counter.
+ * The newest keys that leaders have distributed to encrypt ("seal") and decrypt ("open") datagrams. A subkey is derived
+ * for each sender and session (one run of its process), so a counter suffices as the nonce: no two datagrams use the
+ * same key and counter.
  */
 import { createSecretKey, hkdfSync, type KeyObject } from "node:crypto";
 import type { NodeId } from "@ferrite/raft";

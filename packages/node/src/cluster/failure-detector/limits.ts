@@ -65,7 +65,7 @@ export const REPLAY_WINDOW = 64;
 export const KEY_INTERVAL_MS: number = 60 * 60 * 1000;
 /** The key is resent at this interval, because a broken link may have lost it. */
 export const KEY_REPEAT_MS = 10_000;
-/** A new key is used for sealing only after the other members have had this long to receive it. */
+/** A new key is used for encryption only after the other members have had this long to receive it. */
 export const KEY_SETTLE_MS = 1000;
 /** An old key is accepted for only this long after its successor arrives, because removed members know it. */
 export const KEY_KEPT_MS = 2500;

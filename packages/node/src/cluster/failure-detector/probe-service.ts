@@ -71,7 +71,7 @@ export class ProbeService implements LivenessView {
   readonly #prober: Prober;
   readonly #addresses: AddressCache;
   readonly #blocked: BlockedMembers;
-  /** Each member's last announced address and session, which outlive its link. */
+  /** Each member's last announced address and session (a random ID of its process). They outlive its TLS link. */
   readonly #contacts = new Map<NodeId, ProbeContact>();
   readonly #rates = new FixedWindowCounter();
   #names: ReadonlyMap<NodeId, string> = new Map();

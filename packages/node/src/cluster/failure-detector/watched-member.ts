@@ -91,7 +91,7 @@ export class WatchedMember {
     return true;
   }
 
-  /** A busy notice stands in for the replies that it cannot send, but gives no response time. */
+  /** The member has reported that commands block its event loop. That counts as a reply, but gives no response time. */
   reportedBusy(nowMs: number): void {
     this.#pings.length = 0;
     this.answeredAtMs = nowMs;

@@ -30,7 +30,7 @@ import { TrickleTimer, type GossipClock } from "./trickle-timer.ts";
 export const DROP_REASONS = ["tooLarge", "tooMany", "malformed", "outdated", "untrue"] as const;
 export type DropReason = (typeof DROP_REASONS)[number];
 
-/** Changed suspicions are repeated this often. A non-empty list is repeated for as long as it holds. */
+/** The number of times that a changed list of suspicions is republished. A non-empty list is republished indefinitely. */
 const REPEATS = 3;
 
 /** What a member has published since its process started. */

@@ -1,4 +1,7 @@
-/** Proposes anchors for this node's audit log, and exposes the committed anchors of all members. */
+/**
+ * Replicates audit log anchors. An anchor is the sequence number and hash of a node's newest audit record, and reveals
+ * later tampering.
+ */
 import type { AuditAnchors } from "../../engine/commands/views/access-state.ts";
 import {
   encodeAnchor,

@@ -6,7 +6,7 @@ import type { NodeId } from "@ferrite/raft";
 
 /** Shorter turns of the event loop are ordinary work. */
 export const BUSY_MS_MIN = 20;
-/** A peer that sends nothing but busy notices for longer than this counts as hung. */
+/** A peer that sends nothing but busy notices (datagrams from a helper thread) for longer than this counts as hung. */
 export const BUSY_MS_MAX = 60_000;
 /** Apply pauses after a command that took at least this long. */
 export const SLOW_APPLY_MS = 500;
@@ -67,7 +67,7 @@ export class BusyTime {
     this.#ports.defer(this.#endTurn);
   }
 
-  /** A round has applied entries from `startMs` until `endMs`. */
+  /** The replica has applied entries from `startMs` until `endMs` without yielding. */
   applied(startMs: number, endMs: number): void {
     const tookMs = endMs - startMs;
     if (tookMs < SLOW_APPLY_MS) return;

@@ -31,7 +31,7 @@ import type { NodeMemory } from "../../engine/state-machine/budget/memory-ceilin
 export interface ProposalLimits {
   /** New writes are rejected once pending writes reach this size. The last accepted write may exceed it. */
   readonly queueBytesMax: number;
-  /** A batch is sealed at this size, which bounds the work of one entry. */
+  /** A batch takes no more writes at this size, which bounds the work of one entry. */
   readonly batchBytesMax: number;
   readonly commandBytesMax: number;
   /** The limit on batches in flight. The default suffices for a round trip of 100 ms. */
@@ -77,8 +77,9 @@ export interface ReplicaLimits extends ProposalLimits {
   readonly maxStalenessMs: number;
   readonly serveStaleData: boolean;
   /**
-   * Whether this node uses leases (lease-reads). With `auto` it always makes the promises that a leader asks for, uses leases while
-   * the cluster's default consistency is `lease`, and holds none as a learner.
+   * Whether this node uses read leases (lease-reads). With `auto` it uses them while the cluster's default consistency
+   * is `lease`, and holds none as a learner. It still always promises a leader that asks to elect no other node for a
+   * while.
    */
   readonly leaseReads: boolean | "auto";
   /** A holder loses its lease for a while if most commits wait for it longer than this (lease-delay-max-ms). */
@@ -159,7 +160,10 @@ export interface ReplicaEvents {
   statesCompared?(verdict: StateVerdict): void;
   /** The replica has failed, for example on an unreadable entry or a log error. The node must stop. */
   failed(error: Error): void;
-  /** A round has finished, so replies may be flushed to their sockets. */
+  /**
+   * A round (one pass of the replica's loop over all pending input) has finished, so replies may be flushed to their
+   * sockets.
+   */
   roundDone(): void;
   /** True while replies of an earlier round are still being sent. Apply pauses meanwhile. */
   isSendingBehind?(): boolean;
@@ -183,7 +187,10 @@ export interface ReplicaPorts {
   /** The highest feature level that a peer supports, or null if it is not connected. */
   featureLevelOf(peer: NodeId): number | null;
   readonly commands: WriteLookup;
-  /** Without it, the replica skips no commands and takes no part in votes on them. */
+  /**
+   * Handles commands that crash the process in apply. Without it, the replica never skips a command or votes on
+   * skipping one.
+   */
   readonly safeMode?: SafeMode;
   readonly events: ReplicaEvents;
 }

@@ -12,7 +12,7 @@ export interface OutgoingPorts {
   readonly throttle: AppendBackpressure;
   readonly safeMode: SafeMode | undefined;
   snapshots(): SnapshotManager;
-  /** Schedules a round. */
+  /** Schedules a round: one pass of the replica's loop over all pending input. */
   plan(): void;
 }
 
@@ -31,7 +31,8 @@ export class Outgoing {
   /** Sends a Raft message. A snapshot chunk is first read from disk. */
   message(message: Message): void {
     if (message.kind === "append") {
-      // The receiver may be a new member that knows nothing of a skip. Raft resends what is dropped during a vote.
+      // Strips commands that the members voted to skip (safe-mode/), since a new member knows nothing of that vote.
+      // While a vote is undecided, the message is dropped and Raft resends it.
       const entries = this.#ports.safeMode?.admitAll(message.entries) ?? message.entries;
       if (entries.length < message.entries.length) return;
       if (entries !== message.entries) message = { ...message, entries };

@@ -1,4 +1,4 @@
-/** Carries Pub/Sub messages and subscription queries between nodes. They bypass the log and need no round of the replica. */
+/** Carries Pub/Sub messages and subscription queries between nodes. They bypass the Raft log and the replica's loop. */
 import type { Index, NodeId } from "@ferrite/raft";
 import type { MessageWord, PeerPayload, Transport } from "./transport.ts";
 

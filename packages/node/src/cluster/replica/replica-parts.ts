@@ -57,7 +57,7 @@ import { ReplicatedShards } from "./replicated-shards.ts";
 
 /** Callbacks from the components to the replica. */
 export interface ReplicaCalls {
-  /** Runs one round. */
+  /** Runs one round: one pass of the replica's loop over all pending input. */
   work(): void;
   /** Submits an internal write. Returns an error reply if it is rejected. */
   readonly submit: (

@@ -79,7 +79,7 @@ export class Replica implements WritePath, TransportEvents {
   readonly #reads: LinearizableReads;
   readonly #leases: LeaseReads;
   readonly #readRunner: ReadRunner;
-  /** The busy time by which the timeouts of writes and reads have been postponed so far. */
+  /** The time spent in slow commands by which the timeouts of writes and reads have been postponed so far. */
   #postponedMs = 0;
 
   constructor(options: ReplicaOptions, ports: ReplicaPorts) {
@@ -136,7 +136,8 @@ export class Replica implements WritePath, TransportEvents {
     client: WriteClient,
     userId: number,
   ): string | null {
-    // Clients must not be able to submit internal writes or marked records.
+    // A client's request must be a plain RESP array. Other first bytes denote internal writes or prefixes that only the
+    // server may add.
     if (buffer[start] !== COMMAND_START) return NOT_A_COMMAND;
     return this.#submit(buffer, { start, end }, client, { userId });
   }
@@ -231,7 +232,7 @@ export class Replica implements WritePath, TransportEvents {
     reader: Reader = ANY_READER,
     atMs: number = this.#parts.clock.nowMs(),
   ): void {
-    // The read was admitted before the keys were dropped, and has waited since.
+    // The read was admitted earlier, and the keys have since been dropped to free memory for a received snapshot.
     if (this.service.lacksKeys) return reply.error(LOADING);
     this.busy.commandBegins();
     this.#readRunner.run(command, argv, reply, reader, atMs);
@@ -383,7 +384,7 @@ export class Replica implements WritePath, TransportEvents {
     return started;
   }
 
-  /** See GiveBacks. */
+  /** Whether elements popped for disconnected clients may still have to be put back. */
   get mayOweElements(): boolean {
     return this.#parts.blockedWrites.giveBacks.mayOwe;
   }

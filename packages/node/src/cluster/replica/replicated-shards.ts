@@ -15,7 +15,7 @@ export interface ReplicatedShardsPorts {
 }
 
 export class ReplicatedShards {
-  /** Called between rounds of apply. */
+  /** Called when the shard state has changed, never during apply. */
   onChanged: () => void = () => undefined;
   readonly #ports: ReplicatedShardsPorts;
   #reported: ShardRecord | null = null;

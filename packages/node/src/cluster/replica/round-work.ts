@@ -1,4 +1,7 @@
-/** One round of the replica, which processes everything that has arrived since the previous one. See replica.ts. */
+/**
+ * One round of the replica: a pass over all requests, messages, disk completions and ticks that have arrived since the
+ * previous one.
+ */
 import type { Ready, RoleChange } from "@ferrite/raft";
 import type { ReplicaPorts } from "./options.ts";
 import type { ReplicaParts } from "./replica-parts.ts";
@@ -62,7 +65,8 @@ export class RoundWork {
     this.#ports.transport.flush();
     this.#ports.events.roundDone();
     for (const { data } of core.takeReleased()) this.#parts.pool.release(data);
-    // Snapshots and checks would apply the rest of a begun entry without a pause. Each tick plans another round.
+    // During a pause, snapshots and state checks must wait too, because they would finish a partly applied entry. The
+    // next tick plans a round.
     if (isPaused && applied.hasWork) return;
     snapshots.work();
     checks.work();
@@ -82,7 +86,10 @@ export class RoundWork {
     return busy.pausesApply(endMs);
   }
 
-  /** A read index behind slow writes is applied late, but it proves the users current if no entry before it can change them. */
+  /**
+   * Slow writes delay the read index that confirms that the ACL users are current. It need not be applied if no entry
+   * up to it can change them.
+   */
   #confirmUsersAhead(): void {
     const { applied, reads, access } = this.#parts;
     const { awaitedConfirmation } = access;

@@ -32,7 +32,7 @@ export class ServiceState {
   #lastTickMs: number;
   /** The node is stopping and accepts no more requests. */
   isStopped = false;
-  /** The resource that the log lacks for its next segment. */
+  /** The resource (disk space or file descriptors) that the log lacks for its next segment, or null. */
   shortage: Shortage | null = null;
   /** False until the state is known to be at least as new as any that this node served before its restart. */
   isCaughtUp = false;

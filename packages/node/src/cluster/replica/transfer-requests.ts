@@ -50,7 +50,7 @@ export interface TransferRequestsPorts {
   readonly core: RaftCoreApi;
   monotonicMs(): number;
   send(to: NodeId, payload: PeerPayload): void;
-  /** Schedules a round. */
+  /** Schedules a round: one pass of the replica's loop over all pending input. */
   plan(): void;
 }
 

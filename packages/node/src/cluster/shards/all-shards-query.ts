@@ -54,7 +54,10 @@ export function queryPorts(shards: QueryPorts["shards"]): QueryPorts {
   };
 }
 
-/** A handler's reply. Call it in the synchronous step that computed `body`, which must leave out hidden keys. */
+/**
+ * Builds a shard's reply. Call it in the synchronous step that computed `body`, which must leave out keys of slots that
+ * the shard does not own.
+ */
 export function shardPart(slots: SlotOwnership, body: unknown): CallOutcome {
   const { record } = slots;
   const owned = record === null || record.repair?.isRestored === true ? [] : record.owned;

@@ -1,6 +1,6 @@
 /**
- * The role of a node in the first shard: it admits groups, serves them the shared state, and propagates changes of that
- * state to all shards.
+ * The role of a node in the first shard (shard 0). It admits other Raft groups as shards, serves them the shared state
+ * (slot map, users, function libraries, index definitions, settings), and propagates changes of that state.
  */
 import type { UsersOutcome, UsersProposal } from "../../engine/commands/views/access-state.ts";
 import {
@@ -54,7 +54,10 @@ const SETTLE_RETRY_MS = 50;
 export const INCOMPLETE_AFTER_MS = 5000;
 /** The same wait for a shard that is already known to be out of contact, in case it has just returned. */
 export const OUT_OF_CONTACT_WAIT_MS = 1000;
-/** How long a repair waits for shards that had no slots at the backup. One that still runs asks the first shard every second. */
+/**
+ * After a restore from backups, how long the repair of the slot map waits for shards that had no slots. A running one
+ * calls in every second.
+ */
 export const EMPTY_SHARDS_WAIT_MS = 10_000;
 
 export class FirstShard {
@@ -175,7 +178,8 @@ export class FirstShard {
     const known = claimed?.first === clusterId ? claimed : { map: -1, users: -1, definitions: -1 };
     const lacksSettings =
       settingsRevision !== undefined &&
-      // The map has a level only once both shards are at level 11, and `#stopsWhenIsolated` relies on it.
+      // The map records a shard's feature level only once that shard and this one are at level 11. `#stopsWhenIsolated`
+      // relies on that.
       shardOf(map, group.id)?.level !== undefined &&
       (known !== claimed || settings.revision > settingsRevision);
     return {

@@ -38,7 +38,7 @@ interface Hint {
 }
 
 export interface SharedRevisions {
-  /** The cluster ID of the first shard that assigned the revisions. */
+  /** The cluster ID of the first shard (shard 0), which holds the shared state and assigned the revisions. */
   readonly first: string;
   /** The revisions of the users, the definitions and, from feature level 11 on, the settings. */
   readonly revisions: readonly number[];

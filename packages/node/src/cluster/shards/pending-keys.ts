@@ -1,4 +1,4 @@
-/** The keys whose current value the target of a move lacks, and the batches that carry them. */
+/** In a slot migration ("move"), the keys whose current value the target shard lacks, and the batches that carry them. */
 import { createCipheriv, randomBytes } from "node:crypto";
 import type { Chunk, EntryRef, ExportOptions, ValueExport } from "@ferrite/storage";
 import { NameMap, NameSet } from "../../engine/commands/registry/name-map.ts";
@@ -35,8 +35,8 @@ export class PendingKeys {
   /** In the order in which they are sent. */
   readonly #names = new NameSet();
   /**
-   * The exports of values that are unfinished at the target. They stay open until the slots are frozen, because the
-   * values may change again.
+   * The exports of values that are unfinished at the target. They stay open until the slots are frozen (closed to
+   * writes), because the values may change again.
    */
   readonly #exports = new NameMap<ValueExport>();
   #finishes = false;

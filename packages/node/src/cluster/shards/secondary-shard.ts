@@ -1,4 +1,7 @@
-/** A node of any shard but the first: it copies the shared state into its group's log, and forwards changes of that state. */
+/**
+ * A node of any shard but the first (shard 0). It copies the first shard's shared state (slot map, users, function
+ * libraries, index definitions, settings) into its own Raft group's log, and forwards changes of that state.
+ */
 import type { UsersOutcome, UsersProposal } from "../../engine/commands/views/access-state.ts";
 import {
   isIncomplete,
@@ -34,8 +37,8 @@ const SYNC_RETRY_MS = 100;
 /** After a start, a node serves without the first shard once it has asked each of its nodes, or has kept asking for this long. */
 export const FIRST_CONTACT_MS = 3000;
 /**
- * The time for the first shard to commit a forwarded change. Settling it may take up to twice the staleness limit in
- * addition.
+ * The time for the first shard to commit a forwarded change. Spreading ("settling") it to all shards may take up to
+ * twice `acl-max-staleness-ms` in addition.
  */
 const COMMIT_TIMEOUT_MS = 12_000;
 const REPORT_TIMEOUT_MS = 2000;
@@ -190,7 +193,10 @@ export class SecondaryShard {
     return errorOf(yield* node.propose({ kind: "readmit", excludedIndex }));
   }
 
-  /** Below this level, the group serves only while the first shard confirms it anyway. */
+  /**
+   * Records that this group was removed or replaced. Below `INDEPENDENT_SHARDS_LEVEL` that is needless, because the
+   * group serves only while the first shard confirms it.
+   */
   *#exclude(): Task<string | null> {
     const { linkedRecord: record, replica } = this.#node;
     const isDue = record !== null && record.excludedIndex === undefined;
@@ -211,7 +217,8 @@ export class SecondaryShard {
     const error = errorOf(
       yield* node.propose({ kind: "copy", id, clusterId, knownFirst, first, parts }),
     );
-    // Slots are unavailable until the first shard has this shard's claims.
+    // During a repair after a restore, slots are unavailable until the first shard knows which ones this shard holds,
+    // so sync again at once.
     const hasNewClaims =
       node.record?.repair !== undefined && node.record.repair.id !== record?.repair?.id;
     if (error === null && hasNewClaims) this.#waiting.push(() => undefined);
@@ -261,7 +268,7 @@ export class SecondaryShard {
     return outcome;
   }
 
-  /** A node of release 0.2.0 cannot read a change of settings. They are copied only once both shards are beyond its level. */
+  /** Release 0.2.0 cannot read a settings change. A copy of the settings proves that both shards run a later release. */
   *#settingsRefusal(): Task<string | null> {
     const hasCopy = (): boolean => this.#node.record?.settingsRevision !== undefined;
     if (hasCopy()) return null;

@@ -69,13 +69,16 @@ export class ShardNode {
     return this.replica.machine.shards.record;
   }
 
-  /** The record, or null if the group was restored and has not rejoined the cluster yet. */
+  /** The group's shard record, or null if the group was restored from a backup and has not rejoined the cluster yet. */
   get linkedRecord(): ShardRecord | null {
     const { record } = this;
     return record?.clusterId === this.options.clusterId ? record : null;
   }
 
-  /** The log overrides the setting, but a node that is configured as a further shard never serves as the first one. */
+  /**
+   * The log overrides the setting, but a node that is configured with a nonzero `shard-id` never serves as shard 0 (the
+   * "first shard").
+   */
   get shardId(): number {
     const id = this.record?.id ?? FIRST_SHARD;
     return id === FIRST_SHARD ? this.options.shardId : id;

@@ -1,4 +1,7 @@
-/** The entry point of sharding on a node. In an unsharded cluster it runs no timer and sends nothing. */
+/**
+ * The entry point of sharding on a node. In an unsharded cluster it runs no timer and sends nothing. The first shard
+ * (shard 0) holds the slot map, users and other state that all shards share.
+ */
 import type { UsersOutcome, UsersProposal } from "../../engine/commands/views/access-state.ts";
 import type {
   ShardActor,
@@ -29,7 +32,7 @@ import { ShardsBehind } from "./shards-behind.ts";
 import { SlotMover } from "./slot-mover.ts";
 import type { Task } from "./task.ts";
 
-/** How soon a new leader continues a move. */
+/** How soon a new leader continues a slot migration ("move"). */
 const TICK_MS = 100;
 /** The retry delay after the first shard has refused to turn sharding on or to divide the slots. */
 const MAINTENANCE_RETRY_MS = 10_000;
@@ -224,7 +227,7 @@ export class ShardService implements ShardsView, SharedUsers {
     for (const listener of this.#listeners) listener();
     if (!this.isSharded || !node.isServing) return;
     this.#planTick();
-    // Clients that continue run commands, which must not happen in the middle of the replica's round.
+    // Resumed clients run commands, which must not happen while the replica is applying entries.
     if (this.#paused.length > 0) node.ports.defer(() => this.#resume());
     this.#lead();
   }

@@ -1,4 +1,7 @@
-/** Finds the shards that lack a change of the first shard's users, definitions or settings, by comparing revisions from gossip. */
+/**
+ * Finds the shards that lack a change of the users, definitions or settings that shard 0 (the "first shard") holds for
+ * all, by comparing revisions from gossip.
+ */
 import type { Shard } from "../../engine/shards/slot-map.ts";
 import type { LeaderHints, SharedRevisions } from "./leader-hints.ts";
 

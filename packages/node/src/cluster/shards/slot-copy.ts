@@ -19,7 +19,10 @@ import { Request, type StepReply } from "./shard-requests.ts";
 import type { SlotIndex } from "./slot-index.ts";
 import { wait, type Task } from "./task.ts";
 
-/** The slots are frozen when fewer changed keys are left than one batch holds, or after this many passes over them. */
+/**
+ * The slots are frozen (closed to writes) when fewer changed keys are left than one batch holds, or after this many
+ * passes over them.
+ */
 const PASSES_MAX = 10;
 /** With more changed keys waiting, clients write faster than the move copies. */
 const CHANGED_KEYS_MAX = 4_000_000;

@@ -159,7 +159,7 @@ export class SlotMover {
       return errorOf(yield* node.propose({ kind: "fail", moveId: move.id, failure }));
     }
     const { outgoing } = node.record!;
-    // Frozen slots must not wait for the delay before the next attempt.
+    // Writes to the slots may be paused, so abort now rather than after the retry delay.
     if (node.isLeader && isSending(outgoing)) yield* this.#abort(outgoing);
     return error;
   }

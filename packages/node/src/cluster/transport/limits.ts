@@ -6,8 +6,9 @@ export interface PeerLimits {
   /** The largest frame, sent or received, before fragmentation (peer-frame-bytes-max). */
   readonly frameBytesMax: number;
   /**
-   * The most bytes queued for one peer. Beyond it, `send` refuses and Raft resends later. One frame is always accepted if only the
-   * socket holds data, so that the largest write gets through. Urgent frames are counted separately.
+   * The most bytes queued for one peer. Beyond it, `send` refuses and Raft resends later. One frame is always accepted
+   * if only the socket holds data, so that the largest write gets through. Urgent frames, such as heartbeats and votes,
+   * are counted separately.
    */
   readonly queueBytesMax: number;
   /**

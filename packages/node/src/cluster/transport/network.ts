@@ -296,7 +296,7 @@ export class PeerNetwork implements Transport, MemberLinks, GossipIntroductions,
     return this.#announce;
   }
 
-  /** The genesis of this node's cluster once it is durable, and null before. */
+  /** The ID and initial members of this node's cluster once they are durable, and null before. */
   get genesis(): Genesis | null {
     return this.#formation.genesis;
   }
@@ -339,7 +339,7 @@ export class PeerNetwork implements Transport, MemberLinks, GossipIntroductions,
       return false;
     }
     if (!this.#unflushed.includes(link)) this.#unflushed.push(link);
-    // The replica flushes at the end of its round. This covers sends outside a round.
+    // The replica normally flushes after each pass of its loop. This covers sends from elsewhere.
     this.#flushPlanned ??= setImmediate(this.#plannedFlush);
     return true;
   }

@@ -17,7 +17,10 @@ export interface PeerPolicy {
 
 /** The settings for discovering and admitting nodes beyond those in `peers`. */
 export interface PeerDiscovery {
-  /** The sorted names of the founders, which must be the same on all of them. Null if this node only joins. */
+  /**
+   * The sorted names of the nodes that bootstrap the cluster together, which must be the same on all of them. Null if
+   * this node only joins.
+   */
   readonly founders: readonly string[] | null;
   readonly seeds: SeedSource | null;
   /** The current join-token, or an empty string if there is none. */
@@ -54,7 +57,7 @@ export interface PeerNetworkOptions {
   policy(): PeerPolicy;
   /** This node's logical clock in ms, written on every frame. */
   logicalNowMs(): number;
-  /** Must resolve only once the genesis is durable. */
+  /** Stores the cluster's ID and initial members. Must resolve only once they are durable. */
   persistGenesis(genesis: Genesis): Promise<void>;
 }
 

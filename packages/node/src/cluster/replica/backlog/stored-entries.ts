@@ -7,7 +7,7 @@ export interface StoredEntriesPorts extends Pick<ReplicaPorts, "logCursor" | "ev
   readonly core: RaftCoreApi;
   readonly appendBytesMax: number;
   isStopped(): boolean;
-  /** Schedules a round. */
+  /** Schedules a round: one pass of the replica's loop over all pending input. */
   plan(): void;
 }
 

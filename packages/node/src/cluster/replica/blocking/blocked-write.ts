@@ -31,9 +31,9 @@ export class BlockedWrite implements WriteClient, BlockedWriteRequest {
   waiterId: number | null = null;
   /** When it leaves the queue to run again; see `WaitTarget.retryAfterMs`. */
   retryAtMs: number = Infinity;
-  /** A claim is in flight. */
+  /** A claim is in flight: a log entry that confirms that the client is still connected, so that it can be served. */
   isClaiming = false;
-  /** The argument index of a key that was offered while the claim was in flight, or null. */
+  /** The argument index of a key that received data while the claim was in flight, or null. */
   offeredIndex: number | null = null;
   ending: Ending | null = null;
   #onEnd: OnEnd | null = null;

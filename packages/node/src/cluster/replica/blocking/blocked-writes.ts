@@ -1,6 +1,8 @@
 /**
- * This node's clients in the replicated wait queues (engine/state-machine/waiting-service.ts). This class tracks what only this node knows:
- * whether they are still connected, and when they time out.
+ * This node's clients in the replicated wait queues (engine/state-machine/waiting-service.ts). This class tracks what
+ * only this node knows: whether they are still connected, and when they time out.
+ * Apply "offers" an available element to a waiter. The waiter's node then writes a "claim" to confirm that the client
+ * is still connected.
  *
  *   submit ─▶ in flight ──▶ queued ───offered──▶ claim in flight ─▶ served
  *                 │            └──timeout, CLIENT UNBLOCK, withdrawn, disconnect──▶ cancel in flight ─▶ ended, unless served first
@@ -69,7 +71,7 @@ export class BlockedWrites implements WaitingListener, BlockedWriteOwner {
     this.giveBacks = new GiveBacks(ports, (bytes, done) => this.#write(bytes, done));
   }
 
-  /** No retries or give-backs are pending. */
+  /** No retries are pending, and no elements popped for disconnected clients wait to be put back. */
   get isIdle(): boolean {
     return this.#again.length === 0 && this.giveBacks.isIdle;
   }
@@ -100,7 +102,10 @@ export class BlockedWrites implements WaitingListener, BlockedWriteOwner {
     if (nowMs >= this.#reviewAtMs && this.#ports.isCaughtUp()) this.#review(nowMs);
   }
 
-  /** Fails all queued writes. `isWriting` means that this node has writes in flight, which apply counts as presence of its clients. */
+  /**
+   * Fails all queued writes. `isWriting` means that this node has writes in flight. Apply takes those as proof that the
+   * node's clients are still connected, and may serve them.
+   */
   stop(isWriting: boolean): void {
     const writes = [...this.#inLine];
     this.#inLine.clear();

@@ -30,7 +30,7 @@ import type {
 export const STATE_REPORT_TIMEOUT_MS = 60_000;
 /** A node that suspects its own state requests at most one check per interval. */
 export const DOUBT_INTERVAL_MS = 60_000;
-/** One round spends about this much on hashing. */
+/** The time spent on hashing before yielding to the event loop. */
 export const STATE_SLICE_MS = 1;
 const SLICE_SLOTS = 64;
 const SLICE_BYTES: number = 16 * 1024;

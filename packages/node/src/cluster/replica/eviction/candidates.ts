@@ -1,6 +1,6 @@
 /**
- * Samples and ranks eviction candidates. As in Redis, several keys are sampled per victim and the policy picks the worst. All victims of a
- * round are chosen from one larger sample.
+ * Samples and ranks eviction candidates. As in Redis, several keys are sampled per victim and the policy picks the
+ * worst. Victims that are evicted together are chosen from one larger sample.
  */
 import type { EntryRef, KeyspaceApi } from "@ferrite/storage";
 import type { EvictionPolicy } from "../../../engine/commands/agreed-settings.ts";

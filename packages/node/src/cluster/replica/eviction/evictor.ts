@@ -114,14 +114,15 @@ export class Evictor {
       return false;
     }
     const { dataBytes } = this.#ports.machine().keyspace;
-    // Behind unapplied batches, it waits until their memory use is known. Alone, it waits until enough memory is free.
+    // While earlier batches are unapplied, the batch waits until their memory use is known. Otherwise it waits for
+    // enough free memory.
     const wanted = appendedBytes + Math.min(sizeBytes, limit * BATCH_PART_MAX);
     const isHeld = dataBytes + wanted > limit;
     this.#heldBytes = isHeld && appendedBytes === 0 ? wanted : 0;
     return isHeld;
   }
 
-  /** Leader only, in every round. */
+  /** Leader only. Called in every pass of the replica's loop. */
   work(): void {
     if (this.#asked !== null) {
       const { candidates, awaited, deadlineMs } = this.#asked;

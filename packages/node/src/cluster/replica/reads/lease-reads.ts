@@ -16,7 +16,10 @@ import { leaseLengthTicks, type Index, type RaftCoreApi } from "@ferrite/raft";
 import type { Clock } from "../logical-clock.ts";
 import { promiseTicks, type ReplicaEvents, type ReplicaLimits } from "../options.ts";
 
-/** While a lease is held, the two clocks may diverge by this share of the promise, which is half of the margin. */
+/**
+ * A promise is a follower's commitment to elect no other leader for a while. While a lease is held, the two clocks may
+ * diverge by this share of the promise's length, which is half of the margin.
+ */
 const JUMP_SHARE = 0.1;
 
 export interface LeaseReadsPorts {

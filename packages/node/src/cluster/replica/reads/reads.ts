@@ -1,6 +1,7 @@
 /**
- * Linearizable reads with ReadIndex (Raft thesis, section 6.4). All reads that arrive between two rounds share one read index. They run in
- * the same synchronous step that sees the index applied, so nothing can change between confirmation and read.
+ * Linearizable reads with ReadIndex (Raft thesis, section 6.4). All reads that arrive between two calls of `pump` share
+ * one read index and form a `Round`. They run in the same synchronous step that sees the index applied, so nothing can
+ * change between confirmation and read.
  */
 import type { ReadState } from "@ferrite/raft";
 
@@ -8,10 +9,10 @@ type Done = (errorText: string | null) => void;
 
 interface Round {
   readonly requestId: number;
-  /** The arrival time of its oldest read, plus the busy time since. */
+  /** The arrival time of the oldest read, moved forward by the time that slow commands have since blocked the cluster. */
   sinceMs: number;
   readonly askedAtMs: number;
-  /** The busy time since it was asked for. */
+  /** The time that slow commands have blocked the cluster since `askedAtMs`. */
   busyMs: number;
   readonly waiting: Done[];
   /** 0 until the quorum has confirmed it. */

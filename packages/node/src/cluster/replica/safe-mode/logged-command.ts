@@ -50,7 +50,7 @@ export function withoutCommand(entry: Entry, command: number): Entry {
   return { ...entry, data };
 }
 
-/** `users` are those at the command's position. Later writes are counted in `entries`. */
+/** `users` is the ACL state at the command's position. Later writes are counted in `entries`. */
 export function describeCommand(
   own: Entry,
   command: number,

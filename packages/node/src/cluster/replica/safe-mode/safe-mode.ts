@@ -1,4 +1,7 @@
-/** Holds a starting node before a command in which it has died repeatedly, until that command is skipped or retried. */
+/**
+ * Safe mode: a node that has crashed repeatedly while applying one command (the "suspect") stops its replay before that
+ * command, until the members vote to skip it or it is retried.
+ */
 import type { Entry, NodeId } from "@ferrite/raft";
 import type { RecoveredLog } from "@ferrite/storage";
 import type { StateMachine } from "../../../engine/state-machine/state-machine.ts";
@@ -95,7 +98,7 @@ export class SafeMode {
     return votes.undecidedIn(entry) === undefined ? withoutSkipped(entry, votes.all) : null;
   }
 
-  /** The same for entries that leave this node. The result ends before the first undecided entry. */
+  /** Like `admit`, for entries that leave this node. The result ends before the first undecided entry. */
   admitAll(entries: readonly Entry[]): readonly Entry[] {
     if (this.votes.all.length === 0) return entries;
     const admitted: Entry[] = [];

@@ -55,7 +55,7 @@ export interface SnapshotManagerOptions {
   endOtherWalks(): void;
   /** See WritePath. */
   confirmRead(done: (errorText: string | null) => void): void;
-  /** Schedules a round. */
+  /** Schedules a round: one pass of the replica's loop over all pending input. */
   schedule(): void;
 }
 
@@ -80,7 +80,7 @@ export class SnapshotManager {
   /** A snapshot was requested in the middle of an entry, and starts in the next round. */
   #takesSoon = false;
   #logBytesSince = 0;
-  /** This node's position in the snapshot rotation, cached per configuration. */
+  /** This node's position in the order in which members take turns at snapshots, cached per configuration. */
   #turn: (SnapshotTurn & { readonly configuration: Configuration }) | null = null;
   #waiting: Map<NodeId, number> = new Map();
   #sentBytes = 0;

@@ -24,7 +24,7 @@ export interface FreshnessPorts {
   isAlone(): boolean;
   /** A leader is known, so any staleness is due to a missing confirmation or to this node's own lag, such as a full disk. */
   knowsLeader(): boolean;
-  /** The first shard must confirm the users too. */
+  /** This node's users are a copy of shard 0's (the "first shard"), which must confirm them too. */
   needsFirstShard?(): boolean;
   /** Runs soon, after the I/O that is ready now. */
   defer(run: () => void): void;
@@ -114,7 +114,10 @@ export class Freshness {
     this.#delay = null;
   }
 
-  /** The users are stale, and would not be without the time spent in slow commands. */
+  /**
+   * Whether the ACL state counts as stale only because of time spent in slow commands. Requests then wait instead of
+   * failing.
+   */
   #isDelayed(): boolean {
     if (this.stalenessMs < this.#maxStalenessMs || !this.#ports.knowsLeader()) return false;
     const ageMs = this.#ports.monotonicMs() - this.#confirmed.askedAtMs;

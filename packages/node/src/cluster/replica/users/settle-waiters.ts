@@ -1,6 +1,7 @@
 /**
- * The origin's part in settling an ACL change: it waits until every member in contact with the leader has applied the change. The leader
- * determines that (settlements.ts). The query is repeated to the current leader until one replies.
+ * Waits, on the node that proposed an ACL change, until the change is "settled": applied by every member in contact
+ * with the leader. The leader determines that (settlements.ts). The query is repeated to the current leader until one
+ * replies.
  */
 import type { Index, NodeId } from "@ferrite/raft";
 

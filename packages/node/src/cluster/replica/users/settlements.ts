@@ -84,7 +84,7 @@ export class Settlements {
     this.#applied.clear();
   }
 
-  /** Called in every round. Queries the members and replies for settled indexes. */
+  /** Called in every pass of the replica's loop. Queries the members and replies for settled indexes. */
   work(): void {
     if (this.#settlements.size === 0) return;
     const nowMs = this.#ports.monotonicMs();

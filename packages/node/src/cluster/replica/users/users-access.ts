@@ -1,6 +1,7 @@
 /**
- * The server's interface to the replicated users. A change is proposed as an internal write and acknowledged once it is settled.
- * Credentials are rejected while this node's ACL state may be stale.
+ * The server's interface to the replicated users. A change is proposed as an internal write and acknowledged once it is
+ * "settled": applied by every member in contact with the leader. Credentials are rejected while this node's ACL state
+ * may be stale.
  */
 import type { UsersChange, UserTable } from "@ferrite/acl";
 import type { Index, NodeId, RaftCoreApi } from "@ferrite/raft";
@@ -52,11 +53,11 @@ export interface UsersAccessPorts {
   /** Submits an internal write. Returns an error reply if it is rejected. */
   submit(bytes: Buffer, userId: number, client: WriteClient, aclRevision: number): string | null;
   send(to: NodeId, payload: PeerPayload): void;
-  /** Schedules a round. */
+  /** Schedules a round: one pass of the replica's loop over all pending input. */
   plan(): void;
 }
 
-/** The interface to the other shards, all of which use the first shard's users. */
+/** The interface to the other shards, all of which use the users of shard 0 (the "first shard"). */
 export interface SharedUsers {
   /** This group's users are a copy, or will be once it has joined. */
   readonly isSecondary: boolean;

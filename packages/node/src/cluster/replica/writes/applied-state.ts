@@ -24,7 +24,7 @@ export interface AppliedStatePorts {
   readonly safeMode: SafeMode | undefined;
   readonly log: LogWriter;
   readonly events: ReplicaEvents;
-  /** The origin key of this node's batches. */
+  /** This node's ID in the form in which batches name their origin. */
   ownKey(): string;
   /** The users have changed. `change` is null if a snapshot has replaced the state. */
   usersChanged(change: UsersChange | null, index: number): void;
@@ -40,7 +40,7 @@ export interface AppliedStatePorts {
   readonly waiting: WaitingListener & { stateReplaced(): void };
   /** A new state machine has replaced the old one. */
   keyspaceReplaced(): void;
-  /** Schedules a round. */
+  /** Schedules a round: one pass of the replica's loop over all pending input. */
   plan(): void;
 }
 

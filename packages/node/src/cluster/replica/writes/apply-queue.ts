@@ -1,4 +1,7 @@
-/** Committed entries that wait to be applied. Each round applies a bounded amount, so that the event loop stays responsive. */
+/**
+ * Committed entries that wait to be applied. Each round (pass of the replica's loop) applies a bounded amount, so that
+ * the event loop stays responsive.
+ */
 import type { Entry, Index } from "@ferrite/raft";
 import type { ApplyListener } from "../../../engine/state-machine/apply-listener.ts";
 import type { ApplyTimeSlice } from "../../../engine/state-machine/apply-time-slice.ts";
@@ -40,7 +43,7 @@ export class ApplyQueue implements ApplyTimeSlice {
   /** No waiting entry up to this index can change the users. */
   #usersKeptIndex: Index = 0;
 
-  /** The next entry waits for a vote on skipping one of its commands. */
+  /** The next entry waits while the members vote on skipping one of its commands, which has crashed a node (safe-mode/). */
   isHeld = false;
   readonly #safeMode: SafeMode | undefined;
 

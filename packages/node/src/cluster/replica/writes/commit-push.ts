@@ -45,7 +45,7 @@ export class CommitPush {
     this.#drainedMs = null;
   }
 
-  /** Called at the end of each round. Returns true if another round must follow. */
+  /** Called at the end of each round (pass of the replica's loop). Returns true if another round must follow. */
   check(commitIndex: Index, lastIndex: Index): boolean {
     if (commitIndex < lastIndex || commitIndex === this.#pushedIndex) return false;
     const isNew = this.#drainedMs === null || commitIndex !== this.#drainedIndex;

@@ -44,7 +44,7 @@ export interface EntryWriterPorts extends Omit<CommitPushPorts, "push"> {
 
 export class EntryWriter {
   readonly #ports: EntryWriterPorts;
-  /** The origin key of this node's batches. */
+  /** This node's ID in the form in which batches name their origin. */
   readonly ownKey: string;
   /** Caches the origin keys of peers, because every forwarded batch is compared with one. */
   readonly #nodeKeys: Map<NodeId, string> = new Map();
@@ -104,7 +104,10 @@ export class EntryWriter {
     if (core.commitIndex() >= this.#longIndex) this.#longIndex = 0;
   }
 
-  /** Leader only. Pushes the commit index if no append will carry it. Returns true if another round is needed. */
+  /**
+   * Leader only. Pushes the commit index if no append will carry it. Returns true if another round (pass of the
+   * replica's loop) is needed.
+   */
   sendCommit(): boolean {
     const { core } = this.#ports;
     return core.role() === "leader" && this.#commitPush.check(core.commitIndex(), core.lastIndex());
@@ -164,7 +167,7 @@ export class EntryWriter {
       ? this.#keyExpiry.tick(keyspace, clock.nowMs(), monotonicMs, changes.stamps.count)
       : [];
     for (const entry of keys) this.#propose(entry);
-    // The first shard removes expired users for all.
+    // Only shard 0 removes expired users. The other shards copy its users.
     if (this.#ports.machine().shards.isSecondary) return;
     const expired = this.#userExpiry.tick(users.nextExpiryMs, clock.nowMs(), monotonicMs);
     if (expired !== null) this.#propose(expired);

@@ -40,8 +40,9 @@ export class ExpiryCycle {
   }
 
   /**
-   * Returns unstamped entries, each for one database, that remove the keys expired at `logicalNowMs`. An entry without keys frees more
-   * memory of deleted large collections. `changes` counts all key changes so far, other than expiry.
+   * Returns entries, each for one database and still without a timestamp, that remove the keys expired at
+   * `logicalNowMs`. An entry without keys frees more memory of deleted large collections. `changes` counts all key
+   * changes so far, other than expiry.
    */
   tick(
     keyspace: KeyspaceApi,

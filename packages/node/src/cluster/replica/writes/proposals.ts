@@ -41,7 +41,7 @@ export interface OwnBatch {
   bytes: Buffer;
   readonly clients: WriteClient[];
   readonly sinceMs: number;
-  /** The start of its timeout: `sinceMs` plus the busy time since. */
+  /** The start of its timeout: `sinceMs`, moved forward by the time since spent in slow commands. */
   timedFromMs: number;
   /** See WritePath.expectLongWrite. */
   mayTakeLong: boolean;
@@ -69,7 +69,7 @@ export class Proposals {
   #fillingTimedFromMs = 0;
   #fillingAclRevision = 0;
   #fillingMayTakeLong = false;
-  /** Sealed and not applied, oldest first. */
+  /** The batches that take no more writes ("sealed") and are not applied yet, oldest first. */
   #batches: OwnBatch[] = [];
   /** How many of `#batches` have been sent to the current leader. */
   #sent = 0;

@@ -77,7 +77,8 @@ export class ReadyWrites {
 
   /** Releases messages that need no write of their own, once all earlier writes are durable. */
   #behindTheLast(messages: readonly Message[]): void {
-    // A Ready without messages must not trigger another round, or failed reads would be retried in an endless loop.
+    // Without messages, `durable` must not be called: it could rerun the replica's loop, which would retry failed reads
+    // endlessly.
     if (messages.length === 0) return;
     const last = this.#onTheirWay.at(-1);
     if (last === undefined) this.#events.durable(messages, undefined);

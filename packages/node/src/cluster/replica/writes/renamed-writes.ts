@@ -61,7 +61,7 @@ export class RenamedWrites implements WritePath {
     return this.#path.submitRecord(renamed, 0, renamed.length, client, userId);
   }
 
-  /** Handles a transaction, or a command with marks before it. */
+  /** Handles a transaction, or a command with a prefix such as its database number. */
   #renamedRecord(record: Buffer): Buffer {
     const { length } = record;
     if (isTransaction(record, 0, length)) {

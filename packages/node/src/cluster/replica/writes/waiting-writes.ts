@@ -57,7 +57,7 @@ export class WaitingWrites {
     }
   }
 
-  /** Called in every round. Returns true if another round is needed to append this node's own batch. */
+  /** Called in every pass of the replica's loop. Returns true if another pass is needed to append this node's own batch. */
   work(): boolean {
     const ownBytes = this.#ownBytes;
     this.#ownBytes = 0;

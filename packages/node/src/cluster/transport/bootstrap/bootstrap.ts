@@ -22,7 +22,10 @@ import type { HintedMember } from "../codec/hello.ts";
 import type { Genesis, Member } from "../../../engine/membership/member.ts";
 import { genesisOf } from "./genesis.ts";
 
-/** The bootstrap state from a node's latest hello. */
+/**
+ * The bootstrap state from a node's latest hello (handshake frame). The genesis is a formed cluster's ID and initial
+ * members.
+ */
 export interface BootstrapReport {
   readonly member: Member;
   readonly promise: string | null;
@@ -32,7 +35,7 @@ export interface BootstrapReport {
 }
 
 export type BootstrapDecision =
-  /** This node is not a founder, and waits for the founders to form the cluster. */
+  /** This node is not a founder (one of the expected nodes), and waits for those to form the cluster. */
   | { readonly kind: "seek" }
   /** Some expected nodes have not been heard from or have not promised. */
   | {

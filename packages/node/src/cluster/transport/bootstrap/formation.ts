@@ -1,4 +1,7 @@
-/** Carries out the decisions of bootstrap.ts: notifies the peers, persists the genesis, and logs what the node is waiting for. */
+/**
+ * Carries out the decisions of bootstrap.ts: notifies the peers, persists the genesis (the cluster's ID and initial
+ * members), and logs what the node is waiting for.
+ */
 import { BootstrapState, type BootstrapDecision } from "./bootstrap.ts";
 import { PeerError } from "../errors.ts";
 import type { Hello } from "../codec/hello.ts";

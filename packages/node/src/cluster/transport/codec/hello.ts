@@ -37,11 +37,11 @@ export interface Hello {
   readonly tokenHash: string;
   readonly peerAddress: string;
   readonly clientAddress: string;
-  /** The sorted names of the founders that this node expects, including its own. */
+  /** The sorted names of the founders (the nodes configured to bootstrap the cluster together), including the sender's. */
   readonly expected: readonly string[];
   /** The only cluster ID that this node may form, or null (bootstrap.ts). */
   readonly promise: string | null;
-  /** The persisted genesis of this node's cluster, or null before bootstrap. */
+  /** The persisted ID and initial members of this node's cluster, or null before bootstrap. */
   readonly genesis: Genesis | null;
   /** Whether the node accepts payload frames. Never true without `genesis`. */
   readonly active: boolean;

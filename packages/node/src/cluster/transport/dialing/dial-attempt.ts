@@ -19,7 +19,7 @@ export interface DialFailure {
 }
 
 interface DialTarget {
-  /** The name that the certificate must match, or null for an inquiry. */
+  /** The name that the certificate must match, or null if the dial only asks which node is at the address. */
   readonly name: string | null;
   /** host:port */
   readonly address: string;

@@ -30,7 +30,10 @@ const NO_MEMBERS: LinkedMembers = { members: [], welcome: [], removed: [], featu
 export class DialTargets {
   readonly #self: NodeIdentity;
   readonly #configured: ReadonlyMap<string, string>;
-  /** The founders and the nodes found at the seeds. The value is the node ID of one that claimed membership. */
+  /**
+   * The founders (nodes configured to bootstrap the cluster together) and the nodes found at the seeds, by name. The
+   * value is the node ID if the node claimed membership.
+   */
   readonly #found: Map<string, NodeId | null>;
   #linked: LinkedMembers = NO_MEMBERS;
   #byName: ReadonlyMap<string, Member> = new Map();
@@ -65,7 +68,7 @@ export class DialTargets {
     return this.#linked.isBehind === true;
   }
 
-  /** Uses the founders as the members until the replica supplies the table. */
+  /** Uses the genesis (the cluster's initial members) until the replica supplies the table. */
   begin(genesis: Genesis): void {
     this.set({ ...NO_MEMBERS, members: genesis.members, isBehind: true });
   }

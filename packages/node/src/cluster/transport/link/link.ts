@@ -201,7 +201,10 @@ export class PeerLink implements FrameSink {
     this.#outbound.flush();
   }
 
-  /** Replaces `before` without reordering. Frames that are not urgent wait until the peer has read all of the old link and closed it. */
+  /**
+   * Replaces `before` without reordering. Frames other than urgent ones, such as heartbeats, wait until the peer has
+   * read all of the old link and closed it.
+   */
   succeed(before: PeerLink): void {
     this.#outbound.hold();
     before.isSuperseded = true;

@@ -92,7 +92,10 @@ export class Admission {
     link.refuse(refusal);
   }
 
-  /** Responds to an inquiry, which may come from this node itself. */
+  /**
+   * Responds to an inquiry: a connection that only asks which node is at this address. It may come from this node
+   * itself.
+   */
   #answer(link: PeerLink, hello: Hello): void {
     const isSelf = hello.nodeId === this.#owner.self.id;
     const refusal = isSelf ? null : refusalOfIdentity(hello, this.contextOf(link, hello));
@@ -183,7 +186,8 @@ export class Admission {
     const { members } = hello;
     if (members === null) return;
     const { genesis, expectedNames } = this.#owner.formation();
-    // Before bootstrap, the founders' names are fixed, so a peer can contribute only their addresses.
+    // Before bootstrap, the names of the initial members are fixed by configuration, so a peer can contribute only
+    // their addresses.
     const isForming = genesis === null && hello.genesis === null;
     if (!isForming && !claimsMembership(hello)) return;
     const reported = isForming

@@ -11,7 +11,7 @@ export interface HelloContext {
   /** Quoted in a refusal that asks the peer to upgrade. */
   readonly selfVersion: string;
   readonly tokenHash: string;
-  /** Sorted, with the own name. */
+  /** The sorted names of the nodes that bootstrap the cluster together. */
   readonly expectedNames: readonly string[];
   /** Null while this node belongs to no cluster. */
   readonly clusterId: string | null;
@@ -85,7 +85,7 @@ export function refusalOfIdentity(hello: Hello, context: HelloContext): Refusal 
   return null;
 }
 
-/** Before bootstrap, accepts trusted peers that already have a cluster or expect the same founders. */
+/** Before bootstrap, accepts trusted peers that already have a cluster or have the same `expectedNames`. */
 function checkUnformed(hello: Hello, context: HelloContext): HelloVerdict {
   if (!context.table.isTrusted(hello.name)) {
     return refused(

@@ -72,7 +72,10 @@ export class OutgoingLink {
     return null;
   }
 
-  /** Time is counted in checks, so a stall of this node's own event loop is not held against the other node. */
+  /**
+   * Time is counted in calls of this method, so a stall of this node's own event loop does not count as silence of the
+   * other node.
+   */
   check(intervalMs: number): void {
     const { socket } = this;
     if (socket?.isAuthenticated !== true) return;
