@@ -13,7 +13,10 @@ export interface AuditService extends AuditTrail, AuditLogView {
    * @throws AuditError if the files or settings are unusable, because a node must not start without a working audit log
    */
   start(): Promise<void>;
-  /** Starts anchoring the chain once `isCaughtUp` reports that the node has applied the proposals of its earlier processes. */
+  /**
+   * Starts committing the hash chain's head to the Raft log ("anchoring"), once `isCaughtUp` reports that the node has
+   * applied the proposals of its earlier processes.
+   */
   attachAnchors(anchors: AuditAnchors, isCaughtUp: () => boolean): void;
   /** Applies the settings that CONFIG SET can change at run time. */
   applySettings(settings: Pick<AuditSettings, "auditKeys" | "auditOnFailure">): void;

@@ -1,6 +1,7 @@
 /**
- * The optional audit key, which turns the chain's hashes into HMACs. Without the key, an attacker who can write the files cannot forge
- * a valid chain, even for records that have no anchor. Independent subkeys are derived for the chain and for hashing key names.
+ * The optional audit key, which turns the hashes that chain the audit records into HMACs. Without the key, an attacker
+ * who can write the files cannot forge a valid chain, even for records whose hash is not yet in the Raft log.
+ * Independent subkeys are derived for the chain and for hashing key names.
  */
 import { createHmac, hash } from "node:crypto";
 import type { Stats } from "node:fs";

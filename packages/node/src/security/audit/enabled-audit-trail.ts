@@ -309,7 +309,10 @@ export class EnabledAuditTrail implements AuditService {
     });
   }
 
-  /** Only durable records may be anchored. Otherwise a power loss would look like tampering. */
+  /**
+   * Only durable records may be anchored (have their hash committed to the Raft log). Otherwise a power loss would look
+   * like tampering.
+   */
   async #makeDurable(): Promise<ChainHead | null> {
     await this.#files.sync();
     return this.#files.durable;

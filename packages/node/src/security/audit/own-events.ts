@@ -57,7 +57,10 @@ export function auditLogRead(client: AuditClient): AuditEvent {
   return { ...own({ action: "audit.read", severity: "notice" }, false), client };
 }
 
-/** The local record does not match the anchor that the cluster committed. */
+/**
+ * The local record does not match the anchor: the hash that this node committed to the Raft log for that sequence
+ * number.
+ */
 export function anchorMismatch(anchor: ChainHead, found: string | null): AuditEvent {
   return own({
     action: "audit.anchor.mismatch",

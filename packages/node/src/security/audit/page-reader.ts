@@ -25,7 +25,7 @@ export class PageReader {
     this.#clock = clock;
   }
 
-  /** Returns the newest records up to `head`, newest first. If they exceed a page, the oldest are omitted. */
+  /** Returns the newest records up to `head`, newest first. If they exceed a page (one reply), the oldest are omitted. */
   newest(head: number, count: number, done: Done): void {
     this.#readUpTo(head, head - Math.min(count, PAGE_RECORDS_MAX), [], done);
   }

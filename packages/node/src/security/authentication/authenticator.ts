@@ -208,7 +208,8 @@ export class Authenticator {
         { ...check.order, isAnswered: () => this.#known(check) !== null },
       );
       if (outcome.kind === "busy" || outcome.kind === "failed") return outcome;
-      // A slow command may have run while the password was hashed.
+      // A slow command may have delayed the confirmation that the ACL state is current. Wait for it instead of refusing
+      // the login.
       await this.#options.credentialsDelay?.();
       if (outcome.kind === "answered") {
         const known = this.#fromCache(check);

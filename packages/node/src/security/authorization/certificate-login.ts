@@ -62,7 +62,10 @@ export class CertificateLogins {
     return this.#parts.settings().tlsAuthClientsUser !== "off";
   }
 
-  /** A TLS handshake ends in a login, so it waits as other early logins do. Returns null if it need not wait. */
+  /**
+   * A TLS handshake ends in a login, so it waits until the ACL state is current (early-logins.ts). Returns null if it
+   * need not wait.
+   */
   turn(): Promise<void> | null {
     return this.isOn ? (this.#parts.early?.turnOf("certificate") ?? null) : null;
   }

@@ -53,7 +53,7 @@ export class AtRestService implements AtRestView {
     this.#watch = new KeyWatch({ ...parts, rewrap: () => this.#rewrap(null) });
   }
 
-  /** Returns the current keys for the log, snapshots and sealed files. */
+  /** Returns the current keys for the log, the snapshots and other encrypted files. */
   keys(): AtRestKeys {
     return storageKeys(this.#parts.keyring.contents);
   }

@@ -1,4 +1,4 @@
-/** The storage operations that rewriting needs. node-disk.ts implements them. */
+/** The storage operations needed to bring all files under the current node key. node-disk.ts implements them. */
 import type { AtRestKeys } from "@ferrite/storage";
 import type { AtRestStatus, FileCount } from "../../engine/commands/views/at-rest-view.ts";
 

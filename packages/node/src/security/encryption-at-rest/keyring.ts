@@ -79,7 +79,7 @@ export function newKeyring(context: WrapContext, acceptsPlainFiles: boolean): Ke
   return { ...context, revision: 1, acceptsPlainFiles, lastKeyId: 1, keys: [first] };
 }
 
-/** The keys in the form that logs, snapshots and sealed files use. */
+/** The keys in the form that the log, the snapshots and other encrypted files use. */
 export function storageKeys({ nodeId, keys, acceptsPlainFiles }: Keyring): AtRestKeys {
   const [current, ...older] = keys;
   return { nodeId, current, older, acceptsPlainFiles };

@@ -1,4 +1,4 @@
-/** Implements DiskFiles for the log, snapshots and sealed files of a running node. */
+/** Implements DiskFiles for the log, snapshots and other encrypted ("sealed") files of a running node. */
 import { atRestInventory, type AtRestKeys, type FileSystem } from "@ferrite/storage";
 import { copySnapshot } from "./copy-snapshot.ts";
 import type { DiskFile, DiskFiles } from "./disk-files.ts";

@@ -72,14 +72,15 @@ export function encodeRequest(
   return atRest === null ? bytes : sealBytes(atRest.keys(), sealedAs(path, atRest), bytes);
 }
 
-/** @throws AccessError, or StorageError if the request was sealed with other keys */
+/** @throws AccessError, or StorageError if the request was encrypted with other keys */
 export function decodeRequest(
   path: string,
   bytes: Uint8Array,
   atRest: SealingKeys | null,
 ): RecoveryRequest {
   if (atRest === null) return parse(requestSchema, path, bytes);
-  // The keys themselves accept plain files while a node converts its data directory.
+  // This check is needed because `openSealedBytes` accepts plaintext while the node is still encrypting its data
+  // directory.
   if (!isSealed(bytes)) throw recoveryRefused(`${path} is not encrypted with this node's keys`);
   const file = { ...sealedAs(path, atRest), path };
   return parse(requestSchema, path, openSealedBytes(atRest.keys(), file, bytes));

@@ -55,7 +55,7 @@ export class FileReader {
     from: { readonly start: number; readonly count: number },
   ): Promise<Buffer[]> {
     const lines: Buffer[] = [];
-    // At least one whole line, and a page of short ones.
+    // Fits one reply (`PAGE_BYTES_MAX`) plus the longest line.
     const block = Buffer.alloc(PAGE_BYTES_MAX + LINE_BYTES_MAX);
     let position = from.start;
     let bytes = 0;

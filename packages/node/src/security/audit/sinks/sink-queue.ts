@@ -24,7 +24,7 @@ export interface SinkCounters {
   dropped: number;
 }
 
-/** A batch that was sent but may not have arrived. */
+/** An "unsettled" batch: it was sent to a receiver without acknowledgements, and may not have arrived. */
 interface SentBatch {
   readonly records: readonly SealedRecord[];
   readonly cancelSettling: () => void;

@@ -56,7 +56,10 @@ export class ChainCheck {
     return null;
   }
 
-  /** Call this after the last line. It reports a problem if the anchored record was not found. */
+  /**
+   * Call this after the last line. It reports a problem if the anchored record, whose hash is in the Raft log, was not
+   * found.
+   */
   finish(): Problem | null {
     const { anchor } = this.#options;
     if (anchor === null || this.#anchorSeen) return null;

@@ -14,7 +14,7 @@ export type ProblemKind =
   | "restart"
   /** A record of another node. */
   | "foreign"
-  /** The cluster anchored a different record at this sequence. */
+  /** The record differs from the anchor: the hash that was committed to the Raft log for this sequence number. */
   | "anchor"
   /** The anchored record is not in the files. */
   | "cut"
