@@ -1,6 +1,6 @@
 /**
- * A port for programs and dashboards made for ferrocache. It serves /health, /metrics, /stats and /cluster/status in
- * ferrocache's formats; all other routes are those of the main HTTP port.
+ * A port for programs and dashboards made for ferrocache, another semantic cache server. It serves /health, /metrics,
+ * /stats and /cluster/status in ferrocache's formats; all other routes are those of the main HTTP port.
  */
 import type { Registry } from "prom-client";
 import type { HandleRequest } from "./api/api-server.ts";

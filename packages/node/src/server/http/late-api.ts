@@ -9,8 +9,8 @@ import { takeFirst } from "./listener.ts";
  */
 export const API_LOADED_AFTER_MS = 10_000;
 /**
- * Loading blocks the event loop a dozen times, so a busy node waits for a quiet moment, up to this age. By then its own
- * code is compiled.
+ * Loading blocks the event loop a dozen times, so a busy node waits for a quiet moment, at most until this long after
+ * its start.
  */
 export const API_LOADED_WITHIN_MS = 120_000;
 /** A moment of this length is quiet if event loop utilization stays below `QUIET_UTILIZATION`. */

@@ -10,11 +10,11 @@ export const HTTP_LIMITS = {
   headerBytesMax: 8192,
   /** The connection limit of a probe-only port, and the minimum for other ports even if file descriptors are scarce. */
   connectionsMin: 256,
-  /** Connections without a slot; see connection-slots.ts. */
+  /** Connections allowed beyond the limit, so that health probes get through; see connection-slots.ts. */
   spareConnectionsMax: 64,
   /** Requests per event loop tick; see request-throttle.ts. */
   requestsPerTickMax: 32,
-  /** Input with more lines counts as several requests. */
+  /** The most lines passed to the HTTP parser at once. Longer input counts as several requests. */
   pieceLinesMax: 64,
   /** A long request counts once more for each this many bytes received. */
   bytesPerRequestCounted: 65_536,

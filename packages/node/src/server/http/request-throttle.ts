@@ -52,7 +52,8 @@ class ThrottledConnection implements TurnWaiter {
     this.#lanes = lanes;
     [this.#parse] = socket.listeners("data") as ((bytes: Buffer) => void)[];
     socket.off("data", this.#parse);
-    // A foreign `data` listener stops the server from bypassing the stream.
+    // With a `data` listener of ours, Node's HTTP server reads through the stream instead of directly from the socket's
+    // handle.
     socket.on("data", (bytes: Buffer) => this.#read(bytes));
   }
 
@@ -106,8 +107,8 @@ class ThrottledConnection implements TurnWaiter {
 }
 
 /**
- * A piece contains at most one end of headers (an empty line) and a limited number of lines, since two lines can form a
- * body chunk.
+ * The end of the next piece of input for the parser. A piece contains at most one end of headers (an empty line) and a
+ * limited number of lines, since two lines can form a body chunk.
  */
 function pieceEnd(bytes: Buffer): number {
   let hasHeadEnd = false;

@@ -10,8 +10,8 @@ const WORDS = { channel: "message", pattern: "pmessage", shard: "smessage" } as 
 
 export interface DeliveryPorts {
   /**
-   * False while the ACL state may be stale. Messages are then withheld, because they can arrive over links that a
-   * revocation cannot.
+   * False while this node's ACL state may be stale. Messages are then dropped ("withheld"), because a subscriber may
+   * have lost its permission without this node knowing.
    */
   knowsUsers(): boolean;
   /** Counts withheld deliveries. */

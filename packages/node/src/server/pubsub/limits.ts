@@ -6,13 +6,13 @@ export const PEER_REPLY_BYTES_PER_MS: number = 10 * 1024;
 export const SHARD_BATCH_TIMEOUT_MS = 5_000;
 /** Messages are batched until the event loop has read its pending input, or until they reach this size. */
 export const BATCH_BYTES_MAX: number = 1024 * 1024;
-/** After a batch of at least this many messages, the next one waits for the same publishers. */
+/** After a batch of at least this many messages, the next batch waits briefly for their publishers to publish again. */
 export const GATHER_MESSAGES_MIN = 8;
 /** The longest such wait. */
 export const GATHER_MS_MAX = 3;
 /** If fewer than half of the expected messages came, this many batches are sent without waiting. */
 export const GATHER_PAUSE_BATCHES = 16;
-/** How long messages wait for their publishers' writes to be applied. */
+/** How long messages from another node are held until this node has applied their publishers' earlier writes. */
 export const HELD_MS_MAX = 1_000;
 /** Beyond this many held bytes from one node, they are delivered without waiting. */
 export const HELD_BYTES_MAX: number = 16 * 1024 * 1024;

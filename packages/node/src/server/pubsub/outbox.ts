@@ -1,7 +1,7 @@
 /**
  * Sends published messages to the other nodes in batches. While a batch is in flight, the next one waits for its first
  * acknowledgement, and then briefly for more messages (`Gathering`). So fifty clients that publish in a loop cost one
- * batch per round instead of twenty.
+ * batch per round trip instead of twenty.
  */
 import type { Publication } from "../../engine/commands/views/pubsub-view.ts";
 import {

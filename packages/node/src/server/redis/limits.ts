@@ -1,6 +1,6 @@
 /** Internal per-connection limits. Limits that users can set are in NodeConfig. Tests pass smaller values. */
 export interface ConnectionLimits {
-  /** Reads and edge commands that wait behind writes of their own connection; then decoding pauses. */
+  /** Reads and node-local commands (such as PING) that wait behind writes of their own connection; then decoding pauses. */
   readonly deferredCommandsMax: number;
   /** The total bytes of deferred commands. */
   readonly deferredBytesMax: number;

@@ -285,7 +285,7 @@ export class RespServer implements ServerView, ConnectionHost {
     return this.#acceptor.attach(stream, ends);
   }
 
-  /** Whether plain connections are read into the static buffer. */
+  /** Whether plain connections are read into one shared, reused ("static") buffer. */
   get usesStaticReads(): boolean {
     return this.#acceptor.usesStaticReads;
   }
@@ -355,7 +355,10 @@ export class RespServer implements ServerView, ConnectionHost {
     return this.#flushRound.isBehind;
   }
 
-  /** Sends the replies that applying has produced, one socket write per client. To be called after each apply round. */
+  /**
+   * Sends the replies that applying has produced, one socket write per client. Call it after each slice of applied
+   * entries.
+   */
   flush(): void {
     this.sentinel.checkLeader();
     this.#flushRound.end();

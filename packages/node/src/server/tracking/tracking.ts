@@ -20,7 +20,10 @@ import { OldestEntries } from "../../platform/os/oldest-entries.ts";
 const FIRST_KEY_OF_SCRIPT = 3;
 /** Beyond this many expired keys awaiting removal, some are invalidated more often than needed. */
 export const OVERDUE_KEYS_MAX = 10_000;
-/** Limits early broadcast messages per flush round. If every receiver also writes, the count would grow quadratically. */
+/**
+ * Limits the broadcast invalidations that are sent ahead of a reply between two regular flushes. If every receiver also
+ * writes, the count would grow quadratically.
+ */
 export const EARLY_MESSAGES_MAX = 256;
 
 const ALL_KEYS = new Invalidation(null);

@@ -1,6 +1,6 @@
 /**
- * The admin routes for snapshots (with ferrocache's /admin/compact), draining, certificate reloads and leadership
- * transfer.
+ * The admin routes for snapshots, draining, certificate reloads and leadership transfer. /admin/compact is for clients
+ * of ferrocache, a semantic cache server whose API Ferrite also serves.
  */
 import { z } from "zod";
 import type { TakenSnapshot } from "../../../cluster/replica/snapshots/snapshot-requests.ts";

@@ -50,7 +50,7 @@ const BODY_HEADERS = ["content-type", "content-length", "transfer-encoding"] as 
 /** Fastify answers HEAD wherever it answers GET. */
 const WITH_HEAD = { GET: ["GET", "HEAD"], POST: ["POST"], DELETE: ["DELETE"] } as const;
 
-/** Passes the authenticated caller from the gate to the route. */
+/** Passes the caller from authentication (`Gate`) to the route. */
 const callers = new WeakMap<FastifyRequest, Caller>();
 
 export async function createApi(options: ApiOptions): Promise<HandleRequest> {

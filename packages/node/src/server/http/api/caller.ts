@@ -4,7 +4,7 @@ import type { Proof } from "../console/login.ts";
 import type { ConsoleSession } from "../console/session.ts";
 import type { TokenRights } from "../tokens/token.ts";
 
-/** The sender of a request, as identified by the gate. */
+/** The sender of a request, as identified by authentication (gate.ts). */
 export interface Caller {
   /** The client for the audit log: its name is the token's, and it has a user if the token acts as one. */
   readonly client: AuditClient;

@@ -168,7 +168,7 @@ function described(
   };
 }
 
-/** Predicts the gate's decision without recording a denial. */
+/** Predicts whether authorization (gate.ts) would allow the route, without recording a denial. */
 function wouldAdmit(node: HttpNode, rights: TokenRights, wanted: RouteRights): boolean {
   const { scopes, command } = wanted;
   if (rights.kind === "scopes") return scopes.some((scope) => rights.scopes.has(scope));

@@ -49,7 +49,7 @@ export interface GateOptions extends GuessesOptions {
 /** The only route that accepts a password. */
 export const LOGIN_PATH = "/console/login";
 const BEARER = /^Bearer +(\S.*)$/i;
-/** ferrocache's message for any bad token. */
+/** The message for any bad token, as in ferrocache, the semantic cache server whose API this one follows. */
 const UNAUTHORIZED = "unauthorized";
 
 export class Gate {

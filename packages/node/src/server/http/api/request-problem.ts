@@ -65,8 +65,8 @@ export function jsonProblem(json: string): HttpError {
 }
 
 /**
- * Validates UTF-8 and strips a byte order mark. Decoding invalid bytes could make different questions equal, so that
- * one gets the other's response. @throws HttpError
+ * Validates UTF-8 and strips a byte order mark. Decoding invalid bytes could make two semantic cache queries equal, so
+ * that one gets the other's cached response. @throws HttpError
  */
 export function utf8Body(bytes: Buffer): Buffer {
   // A zero among the first two bytes indicates UTF-16 or UTF-32.

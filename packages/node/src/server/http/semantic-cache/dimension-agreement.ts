@@ -52,13 +52,13 @@ export class DimensionAgreement {
     insert: (condition: WriteCondition | null) => Promise<boolean>,
   ): Promise<HttpError | null> {
     for (let attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
-      // Read this first: each later query can advance the index, and "no entries" must hold for everything that it has
-      // read.
+      // Read this first. The calls below can advance the index, so a later `isCurrent` would not vouch for their "no
+      // entries".
       const { isCurrent } = this.#view;
       const problem = this.problem(place, dimensions);
       if (problem !== null) return problem;
       const changes = this.#backend.keyChanges();
-      // Some member cannot evaluate conditions.
+      // Some cluster member is too old to evaluate conditions, so insert without one.
       if (changes === null) return (await insert(null), null);
       const member = this.#view.memberOf(place, dimensions);
       let condition: WriteCondition | null;

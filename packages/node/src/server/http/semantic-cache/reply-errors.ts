@@ -17,8 +17,8 @@ const TOO_FAST = "(ops-per-sec)";
 const NOT_APPLIED = "before the command was applied; it was not applied";
 
 /**
- * The log knows only users. A scoped token is not one, so any ACL change looks like its removal, and the write can be
- * repeated.
+ * Whether the write was refused only because the ACLs changed while it was in the log. A scoped token is no ACL user,
+ * so apply's recheck takes it for a deleted one. The write can be repeated.
  */
 export function isLostToAclChange({ rights }: CacheCaller, reply: ReplyValue): boolean {
   return rights.kind === "scopes" && reply.kind === "error" && reply.text.includes(NOT_APPLIED);

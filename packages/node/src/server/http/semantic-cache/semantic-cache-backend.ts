@@ -9,7 +9,7 @@ import type { TokenRights } from "../tokens/token.ts";
 /** The kind of the requests between shards. */
 export const SEMANTIC_CACHE_CALL = "semantic-cache";
 
-/** The caller, as authenticated by the gate. */
+/** The authenticated sender of the HTTP request. */
 export interface CacheCaller {
   /** The token's name; empty without a token. */
   readonly name: string;

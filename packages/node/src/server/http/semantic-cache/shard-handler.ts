@@ -143,7 +143,8 @@ export class CacheShardHandler {
     const errors = replies.map((reply) => (reply.kind === "error" ? reply.text : ""));
     if (errors.every((text) => UNAVAILABLE.test(text))) return refusal(errors[0]);
     const hasDeleted = replies.some((reply) => reply.kind === "integer" && reply.text !== "0");
-    // Other levels confirm a read index before they search, so they cannot find a deleted entry.
+    // With `read-consistency local`, wait until the other nodes have applied the delete. Other levels search behind a
+    // read index.
     if (hasDeleted && this.#backend.isLocal?.() === true) await this.#backend.spread();
     return { ok: true, body: replies };
   }

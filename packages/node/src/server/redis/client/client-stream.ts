@@ -208,7 +208,10 @@ export abstract class ClientStream extends ClientState implements Guest, Notifie
     else if (this.#leaves !== "notYet") this.#leave();
   }
 
-  /** Returns false if invalidations for other clients must be sent first. This client is then flushed after them. */
+  /**
+   * Returns false if client-side caching invalidations for other clients must be sent first. This client is then
+   * flushed after them.
+   */
   #maySend(): boolean {
     if (this.host.flushFirst()) return true;
     this.host.markDirty(this);
@@ -263,8 +266,9 @@ export abstract class ClientStream extends ClientState implements Guest, Notifie
   }
 
   /**
-   * In RESP2 only subscribers get invalidations, and they run no reads. A plain write needs no gate for prefix invalidations, which stay
-   * batched into one message per commit.
+   * A gate holds back a reply until earlier cache invalidations have been sent to all clients. In RESP2 only
+   * subscribers get invalidations, and they run no reads. A plain write needs no gate for prefix invalidations, which
+   * stay batched into one message per commit.
    */
   #needsGate(): boolean {
     if (this.notifiedOf === "nothing" || this.protocol === 2) return false;
@@ -280,7 +284,10 @@ export abstract class ClientStream extends ClientState implements Guest, Notifie
     else this.host.watch.monitors.remove(this);
   }
 
-  /** See ClientView. It is sent at the end of the event, or with the replies of an apply round. */
+  /**
+   * See ClientView. The message is sent at the end of the current event, or with the replies to the entries being
+   * applied.
+   */
   push(message: Uint8Array, isFirst = false): void {
     if (this.isClosing) return;
     if (isFirst) {
@@ -308,7 +315,7 @@ export abstract class ClientStream extends ClientState implements Guest, Notifie
     this.#checkOutputLimit();
   }
 
-  /** Whether the held replies use at least this fraction of one of their limits. */
+  /** Whether the replies that complete later (`answerLater`) use at least this fraction of their count or byte limit. */
   holdsMany(part: number): boolean {
     const { heldAnswers, heldRequestBytes } = this.output;
     const { heldAnswersMax, heldRequestBytesMax } = this.host.limits;
@@ -388,7 +395,10 @@ export abstract class ClientStream extends ClientState implements Guest, Notifie
     if (this.#mayLeave() && !this.#leavesBehindWrite()) this.close(true);
   }
 
-  /** Whether the last reply waits for an earlier socket write. If queued, it would be merged with its final byte (last-write.ts). */
+  /**
+   * Whether the last reply must wait for an earlier socket write. It is sent in two parts (last-write.ts), which
+   * queuing would merge.
+   */
   #leavesBehindWrite(): boolean {
     return this.#leaves === "afterNextReply" && this.output.waitsForWrite;
   }

@@ -73,7 +73,10 @@ export class ConnectedClients {
     connection.close(true);
   }
 
-  /** Only the first shard deletes expired users, so an isolated shard would keep serving their subscriptions. */
+  /**
+   * Only shard 0 deletes expired users, so a shard that cannot reach it would otherwise keep serving their
+   * subscriptions.
+   */
   #closeExpired(): void {
     const { guard, view } = this.#host;
     if (!view.shards.slots.isSecondary) return;

@@ -14,7 +14,8 @@ export function readAhead(
   to: number,
 ): number {
   if (client.lastCommand?.kind !== "read" || client.user === null) return from;
-  // The state of the client's decoder must also be right for the requests that it does not see.
+  // The lookahead parses requests in place of the client's decoder, so that decoder must have no state that would go
+  // stale.
   if (isInline || isSkipping || refusalText !== null) return from;
   const { prefetcher } = client.host.view.replica.keyspace;
   return lookahead.readRequests(prefetcher, buffer, from, to, limits);

@@ -11,7 +11,7 @@ export const Stall = {
   Closing: 4,
   /** Until CLIENT PAUSE is over. */
   Pause: 5,
-  /** Until fewer replies are held (`answerLater`). */
+  /** Until fewer replies are outstanding that complete later, such as those to PUBLISH (`answerLater`). */
   Held: 6,
   /** Until the current event ends. Another client's command may have ended the wait, and its arguments are still in use. */
   Event: 7,

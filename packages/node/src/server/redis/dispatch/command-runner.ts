@@ -1,6 +1,7 @@
 /**
- * Runs reads and edge commands (those outside the log) and updates the statistics. The dispatcher and pipeline decide when a command runs.
- * Whether it may run is checked here, so that transactions and plain requests share the checks.
+ * Runs reads and edge commands (node-local commands such as PING or CLIENT, which never enter the log) and updates the
+ * statistics. The dispatcher and pipeline decide when a command runs. Whether it may run is checked here, so that
+ * transactions and plain requests share the checks.
  */
 import { auditClient } from "../../../security/audit/audit-client.ts";
 import { dangerousCommand, dangerousCommandFailed } from "../../../security/audit/events.ts";

@@ -25,7 +25,10 @@ const KIND_BITS = 3;
 export class DeferredQueue {
   #bytes: Buffer = EMPTY;
   #used = 0;
-  /** Four numbers per command: the preceding write, start, end, and the kind with the spelling in its higher bits. */
+  /**
+   * Four numbers per command: the preceding write, start, end, and the kind, with the letter case of EXEC in its higher
+   * bits.
+   */
   #records: number[] = [];
   #head = 0;
 

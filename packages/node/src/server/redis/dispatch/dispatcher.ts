@@ -71,7 +71,10 @@ export class Dispatcher {
   #followsRead = false;
   /** No key expires between the time of the log and that of the last read. */
   #isTimeConfirmed = false;
-  /** The last two commands of this batch whose admission also holds for their next calls. */
+  /**
+   * The last two commands of this batch that passed `#admit` and need no new check when they are repeated
+   * (`#verdictStands`).
+   */
   #admitted: RunnableCommand | null = null;
   #admittedBefore: RunnableCommand | null = null;
 
@@ -159,7 +162,10 @@ export class Dispatcher {
     return this.#putAside(command, argv, buffer, start, end, Deferred.Command);
   }
 
-  /** Returns null if the request may run. Otherwise it is answered, or has to wait. */
+  /**
+   * Checks permissions and limits. Returns null if the request may run. Otherwise it has got an error reply, or has to
+   * wait.
+   */
   #admit(command: RunnableCommand, argv: Argv, sizeBytes: number): number | null {
     const client = this.#client;
     const { host } = client;
@@ -360,7 +366,10 @@ export class Dispatcher {
     return isLinearizable ? this.#fixTime(reading, lastReadMs) : null;
   }
 
-  /** Fixes the time of a confirmed read. If it names a key that has just expired, it first waits once for the log's time. */
+  /**
+   * Chooses the time at which a linearizable read runs. If one of its keys has expired by the clock but not by the time
+   * of the last log entry, it first waits for a no-op entry to commit (expiring-keys.ts).
+   */
   #fixTime(reading: Reading, lastReadMs: number | undefined): number | null {
     const client = this.#client;
     const agreedMs = client.host.writePath.agreedTimeMs();

@@ -9,7 +9,7 @@ export const UNCONFIRMED = -2;
 export const TLS_HANDSHAKE = -3;
 /** The request waits for the end of CLIENT PAUSE. */
 export const PAUSED = -4;
-/** The request waits until fewer replies are held. */
+/** The request waits until fewer replies are outstanding that complete later, such as those to PUBLISH. */
 export const HELD_UP = -5;
 /** The request waits until the callback from `holdRequest` is called. */
 export const DEFERRED = -6;

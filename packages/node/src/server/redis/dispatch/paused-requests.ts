@@ -1,6 +1,7 @@
 /**
- * Requests that a connection had accepted before their slot was frozen, and that could not run. If the slot moves, they are redirected
- * like all later ones. If it stays, they run here before any later request, because a client would retry a redirected one too late.
+ * Requests that a connection had accepted before a migration paused their hash slot, and that could not run. If the
+ * slot moves, they are redirected like all later ones. If it stays, they run here before any later request, because a
+ * client would retry a redirected one too late.
  */
 import { NO_SLOT, type RequestSlot } from "../../../engine/commands/cluster/request-slot.ts";
 import type { LateAnswer } from "../../../engine/commands/command.ts";
@@ -74,7 +75,7 @@ export class PausedRequests {
     if (this.#state === "running") return;
     const { slots } = this.#client.host.view.shards;
     for (const request of this.#requests) {
-      // A flush has no slot, and ends the pause.
+      // FLUSHALL and FLUSHDB name no slot, but abort the migration and so end the pause.
       const isExposed = slot === NO_SLOT && slots.stateOf(request.slot) <= SlotState.Copying;
       if (slot === null || slot === request.slot || isExposed) request.errorText = OVERTAKEN;
     }

@@ -194,7 +194,8 @@ export class Pipeline {
       const isSmall = hasBriefParts && sizeBytes <= SHORT_WRITE_BYTES_MAX;
       const isShort = isSmall && (counts.isBrief || command.flags.includes("fast"));
       this.#writes.expectWork(counts.recentWork.expectedMicroseconds(isShort));
-      // Announcing a slow write costs a message to each node before the reply, so it is skipped for frequent commands.
+      // `expectLongWrite` lets followers apply a slow write concurrently with the leader. That costs a message to each
+      // node, so it is skipped for frequent commands.
       if (!isShort && !counts.cameAt(lastInteractionAtMs)) host.writePath.expectLongWrite();
       return TAKEN;
     }

@@ -11,7 +11,10 @@ export class ReadConfirmation {
   /** The error for the covered reads if the confirmation failed. */
   errorText: string | null = null;
 
-  /** The stream offset of the last request that also needed the time confirmed (expiring-keys.ts). */
+  /**
+   * The stream offset of the last request that also had to commit a no-op entry, to confirm that a key has expired
+   * (expiring-keys.ts).
+   */
   #timedAt = -1;
 
   /** Whether the next request needs the time confirmed. */

@@ -1,4 +1,7 @@
-/** FUNCTION LOAD, FT.CREATE and the like in a sharded cluster: the first shard runs them, and the reply waits for all shards. */
+/**
+ * Runs FUNCTION LOAD, FT.CREATE and the like in a sharded cluster. Shard 0 executes them, and the reply waits until all
+ * shards have the result.
+ */
 import type { WriteCommand } from "../../../engine/commands/command.ts";
 import type { Argv } from "../../../engine/resp/argv.ts";
 import { sharedLevel, SHARDS_NOT_UPGRADED } from "../../../engine/commands/cluster/shared-level.ts";
@@ -21,7 +24,8 @@ export function runSharedWrite(client: ClientStream, command: WriteCommand, argv
   const shared = { name, arguments: words, redisVersion: loggedVersion(client, command) };
   const actor = { userId: client.access.user!.id, aclRevision: guard.users().revision };
   const reply = client.nextReply();
-  // The client's level gate knows only this shard, and the first shard would log the command for members that lack it.
+  // The earlier feature level check covered only this shard. Shard 0 would log the command even if some members cannot
+  // run it.
   if (
     view.shards.slots.isSecondary &&
     command.needsLevel > sharedLevel(view.shards.slots.record!.map)

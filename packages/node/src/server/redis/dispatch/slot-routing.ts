@@ -57,7 +57,10 @@ export class SlotRouter {
   }
 }
 
-/** For a read that waited for data or an index. Frozen keys are still this shard's and do not change. */
+/**
+ * Returns the redirection, if any, for a read that waited for data or an index. A slot that is frozen for migration can
+ * still be read here.
+ */
 export function lateRedirection(
   client: ClientStream,
   command: RunnableCommand,

@@ -83,7 +83,7 @@ export class Acceptor {
     return this.#listeners.tlsAddresses;
   }
 
-  /** Whether plain connections are read into the static buffer. */
+  /** Whether plain connections are read into one shared, reused ("static") buffer. */
   get usesStaticReads(): boolean {
     return this.#reader.isStatic;
   }

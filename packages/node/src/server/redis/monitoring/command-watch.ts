@@ -1,6 +1,6 @@
 /**
- * Observes running commands for the statistics, the slow log, LATENCY and MONITOR. The command runner reports reads and edge commands.
- * Writes are reported during apply, on their client's node.
+ * Observes running commands for the statistics, the slow log, LATENCY and MONITOR. The command runner reports reads and
+ * node-local commands. Writes are reported during apply, on their client's node.
  */
 import type { RunnableCommand } from "../../../engine/commands/command.ts";
 import type { ClientView } from "../../../engine/commands/views/client-view.ts";

@@ -109,7 +109,10 @@ export class Output {
     write(this.reply);
   }
 
-  /** See NotifiedClient. Call it only between two replies. */
+  /**
+   * Holds back further replies behind a "gate" until earlier cache invalidations have been sent
+   * (invalidation-order.ts). Call it only between two replies.
+   */
   closeGate(): void {
     const { reply } = this;
     if (reply.pendingBytes > 0) {

@@ -8,7 +8,7 @@ import { Topology, type SentinelRecord } from "./topology.ts";
 
 export class SentinelEndpoint extends Topology implements SentinelPort {
   readonly #subscriptions = new Subscriptions();
-  // Nothing is withheld here, because the caller postpones `announce` while the ACL state is stale.
+  // Events need no check for stale ACLs here, because the caller postpones `announce` while the ACL state is stale.
   readonly #deliveries = new Deliveries(this.#subscriptions, {
     knowsUsers: () => true,
     withheld: () => undefined,

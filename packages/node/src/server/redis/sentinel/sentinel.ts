@@ -93,7 +93,7 @@ export class Sentinel {
     return command.kind === "write" || client.consistency !== "local";
   }
 
-  /** Called after every round of the replica, so that clients learn of a new leader at once. */
+  /** Called after every pass of the replica's loop, so that clients learn of a new leader at once. */
   checkLeader(): void {
     if (this.#endpoints.size === 0) return;
     if (this.#parts.server.replica.leaderId() !== this.#announcedLeader) this.#update(0);

@@ -65,8 +65,9 @@ export class InputBuffer {
 }
 
 /**
- * Doubles the size up to the expected one, or jumps to it if it is small. That covers only the current argument, and nothing after a
- * stalled command. So the buffer also grows by at least half, or every read would copy all its contents.
+ * The new buffer size: double what is needed, up to the expected size, or the expected size at once if that is small.
+ * The expected size covers only the current argument, so the buffer also grows by at least half, or every read would
+ * copy all its contents.
  */
 function grownSize(keptBytes: number, neededBytes: number, expectedBytes: number): number {
   const trusted = Math.min(expectedBytes, Math.max(neededBytes * 2, EXPECTED_BYTES_TRUSTED));

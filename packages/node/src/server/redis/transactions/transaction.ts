@@ -32,7 +32,7 @@ export class Transaction implements TransactionView {
   changesConnection = false;
   /** A queued command that must be audited, or else a script, which may run such a command. */
   auditedCommand: RunnableCommand | null = null;
-  /** Whether all queued commands are brief. */
+  /** Whether all queued commands take a time that hardly depends on the data (monitoring/fast-commands.ts). */
   isBrief = true;
   readonly #watchedKeys: WatchedKeys;
   readonly #limits: TransactionLimits;
