@@ -358,6 +358,7 @@ done`]: { notRun: NO_KUBERNETES },
     },
   },
   "docs/using/search.md": { has: CLUSTER },
+  "docs/using/aggregation.md": { has: CLUSTER },
   "docs/using/json.md": { has: CLUSTER },
   "docs/using/vector-sets.md": {
     has: CLUSTER,

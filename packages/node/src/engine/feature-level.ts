@@ -15,7 +15,7 @@
  *   8  scripts may call INFO
  *   9  t-digests of huge numbers do not overflow; TOPK.INCRBY draws once for a run of attempts; DUMP returns no empty hash
  *  10  release 0.2.0: every request has a budget of work and memory; commands of Redis 8 and Valkey
- *  11  release 0.3.0: the cluster has a default read consistency; the work limit has its own setting
+ *  11  release 0.3.0: the cluster has a default read consistency; the work limit has its own setting; search ranks and stems
  */
 
 /** The highest level this version understands. */
