@@ -172,7 +172,9 @@ export class DocumentIndexes implements DocumentSearchView {
     definition: IndexDefinition,
     request: MatchRequest,
   ): SearchOutcome<TextStatistics> {
-    return this.#run(context, definition, request, (scope) => statisticsOf(scope, request));
+    return this.#run(context, definition, request, (scope) =>
+      statisticsOf(scope, request, context.slots),
+    );
   }
 
   awaitsWrites(context: SearchContext, definition: IndexDefinition): boolean {

@@ -5,6 +5,7 @@
 import { SEEK_NS } from "../../engine/commands/costs.ts";
 import type { MatchRequest, Proximity, Query, VectorRange } from "../../engine/search/query.ts";
 import { kept, keptIn, scored, type Matches } from "./id-sets.ts";
+import type { IdRun } from "./postings.ts";
 import { Scoring } from "./scoring.ts";
 import type { SearchScope } from "./search-scope.ts";
 import { circlePlan, rangePlan, tagPlan, wordPlan, type Plan } from "./term-plans.ts";
@@ -19,8 +20,8 @@ interface Node extends Plan {
 export class FilterPlan {
   /** The vector ranges of the filter, in the order in which they are written. */
   readonly ranges: VectorRange[] = [];
-  /** The number of documents that have each term which can add to a score. */
-  readonly frequencies: Map<string, number> = new Map();
+  /** The postings of each term that can add to a score. */
+  readonly scoredTerms: Map<string, IdRun> = new Map();
   readonly #scope: SearchScope;
   readonly #language: string | null;
   readonly #scoring: Scoring | null;
@@ -67,8 +68,8 @@ export class FilterPlan {
           scores: scoring && new Float64Array(ids.length).fill(1),
         }));
       case "word": {
-        const frequencies = scoring && this.frequencies;
-        return wordPlan(scope, query, { language: this.#language, scoring, frequencies });
+        const scoredTerms = scoring && this.scoredTerms;
+        return wordPlan(scope, query, { language: this.#language, scoring, scoredTerms });
       }
       case "tag":
         return tagPlan(scope, query);

@@ -3,7 +3,7 @@
  *
  *   | key length u32 | deadline f64 | key | field values as JSON |
  */
-import { OrderedMaps, type OrderedMap } from "@ferrite/storage";
+import { OrderedMaps, type MapEntry, type OrderedMap } from "@ferrite/storage";
 import { scoreAt } from "../../engine/commands/geo/cells.ts";
 import { byteString, writeByteString } from "../../engine/resp/byte-strings.ts";
 import type { IndexDefinition, IndexField } from "../../engine/search/index-definition.ts";
@@ -99,9 +99,10 @@ export class IndexContents {
   }
 
   /** Visits the documents in key order for as long as `visit` returns true. It must not use any map of the index. */
-  walkByKey(visit: (id: number) => boolean): void {
+  walkByKey(visit: (id: number, key: MapEntry) => boolean): void {
     let entry = this.#ids.at(0);
-    while (entry !== null && visit(idAt(entry.buffer, entry.valueStart))) entry = this.#ids.next();
+    while (entry !== null && visit(idAt(entry.buffer, entry.valueStart), entry))
+      entry = this.#ids.next();
   }
 
   idOfKey(key: string): number | null {

@@ -1,4 +1,5 @@
 /** Runs one request against an index that is up to date: filter, nearest vectors, sort order and page. */
+import { WALK_NS } from "../../engine/commands/costs.ts";
 import type {
   ScannedDocument,
   SearchResult,
@@ -11,10 +12,12 @@ import type {
   VectorQuery,
 } from "../../engine/search/query.ts";
 import { foldCase } from "../../engine/search/terms.ts";
+import type { SlotOwnership } from "../../engine/shards/shard-state.ts";
 import { BestMatches, contenders, type Match } from "./best-matches.ts";
 import { FilterPlan } from "./filter-plan.ts";
 import { seek, type Matches } from "./id-sets.ts";
 import { nearestDocuments } from "./nearest-documents.ts";
+import { idOf, type IdRun } from "./postings.ts";
 import type { SearchScope } from "./search-scope.ts";
 
 const NO_DISTANCES: ReadonlyMap<string, number> = new Map();
@@ -80,13 +83,30 @@ export function runScan(
   return { total: ids.length };
 }
 
-export function statisticsOf(scope: SearchScope, request: MatchRequest): TextStatistics {
-  const { documentCount, totalLength } = scope.contents;
-  return {
-    documentCount,
-    totalLength,
-    frequencies: [...new FilterPlan(scope, request).frequencies],
-  };
+/** While slots move, two shards store the same documents. Only the owner counts them. */
+export function statisticsOf(
+  scope: SearchScope,
+  request: MatchRequest,
+  slots: SlotOwnership | undefined,
+): TextStatistics {
+  const { contents } = scope;
+  let { documentCount, totalLength } = contents;
+  let countIn = ({ start, end }: IdRun): number => end - start;
+  if (slots?.hasHiddenKeys === true) {
+    scope.charge(documentCount * 2 * WALK_NS, contents.factors.length);
+    const isHidden = new Uint8Array(contents.factors.length);
+    contents.walkByKey((id, { buffer, keyStart, keyEnd }) => {
+      if (!slots.hides(buffer, keyStart, keyEnd)) return true;
+      isHidden[id] = 1;
+      documentCount--;
+      totalLength -= contents.lengths[id];
+      return true;
+    });
+    countIn = (run) => scope.idsIn([run], (entry) => isHidden[idOf(entry)] === 0).length;
+  }
+  const { scoredTerms } = new FilterPlan(scope, request);
+  const frequencies = [...scoredTerms].map(([term, run]) => [term, countIn(run)] as const);
+  return { documentCount, totalLength, frequencies };
 }
 
 /** The matches of a request. */

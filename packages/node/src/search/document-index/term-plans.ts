@@ -42,8 +42,8 @@ export interface Plan {
 export interface WordOptions {
   readonly language: string | null;
   readonly scoring: Scoring | null;
-  /** Receives the number of documents that have each term. */
-  readonly frequencies: Map<string, number> | null;
+  /** Receives the postings of each term. */
+  readonly scoredTerms: Map<string, IdRun> | null;
 }
 
 interface Variant {
@@ -72,7 +72,7 @@ export function wordPlan(scope: SearchScope, query: WordQuery, options: WordOpti
       variants.push({ run: words.withTerm(stem), isStem: false, fields: stemmed ?? null });
   }
   const found = variants.filter(({ run }) => sizeOf(run) > 0);
-  for (const variant of found) options.frequencies?.set(nameOf(variant), sizeOf(variant.run));
+  for (const variant of found) options.scoredTerms?.set(nameOf(variant), variant.run);
   let byName: Map<string, Variant> | undefined;
   return {
     estimate: found.reduce((sum, { run }) => sum + sizeOf(run), 0),

@@ -2,6 +2,7 @@
 import type { KeyspaceApi } from "@ferrite/storage";
 import type { IndexDefinition } from "../../search/index-definition.ts";
 import type { MatchRequest, SearchRequest, TextStatistics } from "../../search/query.ts";
+import type { SlotOwnership } from "../../shards/shard-state.ts";
 import type { BudgetView } from "./budget-view.ts";
 
 /** The parts of a read's context that a search uses. */
@@ -10,6 +11,7 @@ export interface SearchContext {
   readonly nowMs: number;
   readonly budget?: BudgetView | undefined;
   readonly reader?: SearchReader | undefined;
+  readonly slots?: SlotOwnership | undefined;
 }
 
 /** The client of a read. A search for a client without `searchableKeys` finds nothing. */
