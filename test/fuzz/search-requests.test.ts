@@ -5,6 +5,7 @@
 import { expect, test, vi } from "vitest";
 import type { ReadCommand } from "../../packages/node/src/engine/commands/command.ts";
 import { SearchIndexes } from "../../packages/node/src/engine/commands/search-indexes.ts";
+import { SCORERS } from "../../packages/node/src/engine/search/query.ts";
 import { sha1 } from "../../packages/node/src/platform/os/sha1.ts";
 import type { Answer } from "../../packages/node/test/engine/commands/asked.ts";
 import {
@@ -22,8 +23,8 @@ const REQUEST_MS_MAX = 1000;
 
 const VECTOR = "VECTOR HNSW 8 TYPE FLOAT32 DIM 2 DISTANCE_METRIC COSINE M 4";
 const DEFINITIONS = [
-  `ON HASH PREFIX 1 h SCHEMA t TEXT WEIGHT 2 INDEXEMPTY g TAG SEPARATOR , n NUMERIC SORTABLE INDEXMISSING v ${VECTOR}`,
-  `ON JSON SCORE 1 STOPWORDS 1 the SCHEMA $.t AS t TEXT $.g[*] AS g TAG $..n AS n NUMERIC INDEXMISSING $.v AS v ${VECTOR}`,
+  `ON HASH PREFIX 1 h SCHEMA t TEXT WEIGHT 2 INDEXEMPTY g TAG SEPARATOR , n NUMERIC SORTABLE INDEXMISSING p GEO v ${VECTOR}`,
+  `ON JSON SCORE 1 STOPWORDS 1 the SCHEMA $.t AS t TEXT $.g[*] AS g TAG $..n AS n NUMERIC INDEXMISSING $.p AS p GEO $.v AS v ${VECTOR}`,
 ];
 const DEFINITION_WORDS = [...DEFINITIONS.join(" ").split(" "), "0", "-1", "", "$[?(@.n>1)]", "GEO"];
 const CLAUSES = [
@@ -31,6 +32,8 @@ const CLAUSES = [
   ["@t:(red|-fox)", "@t|t:fox", "@g:{a | b c | $word | 'x' | a*}", "ismissing(@n)"],
   ["@n:[(1 +inf]", "@n:[-$one 2]", "@n>=1", "@n!=$one", "fox=>{$weight: 2}"],
   ["@v:[VECTOR_RANGE 0.5 $vector]", "@v:[VECTOR_RANGE $one $vector]=>{$yield_distance_as: d}"],
+  ["%rad%", "%%%$word%%%", "w'r?d*'", "@g:{w'*c'}", "~fox", "foxes", "red=>{$weight: 1e308}"],
+  ["(fox red)=>{$slop: 1; $inorder: true}", "@p:[1 2 200 km]", "@p:[-180 85 inf m]"],
 ].flat();
 const NEAREST = ["", "", "=>[KNN 2 @v $vector]", "=>[KNN $one @v $vector EF_RUNTIME 5 AS k]"];
 const QUERY_TOKENS = "( ) { } [ ] | - * @ : $ \\ \" ' => % ~ ; , = < inf 1e999 \0 \u00ff".split(
@@ -42,7 +45,15 @@ const OPTIONS = [
   "SORTBY n DESC",
   "SORTBY t",
   "LIMIT 1 2",
+  "DIALECT 1",
   "DIALECT 2",
+  "DIALECT 3 WITHSORTKEYS",
+  "VERBATIM NOSTOPWORDS",
+  "LANGUAGE german",
+  "SLOP 1 INORDER",
+  "INFIELDS 1 t INKEYS 2 h0 j1",
+  "FILTER n (0 inf GEOFILTER p 1 2 100 mi",
+  ...SCORERS.map((scorer) => `WITHSCORES SCORER ${scorer}`),
 ];
 const PARAMETERS = ["PARAMS", "6", "one", "1", "word", "Red", "vector", blob([1, 2])];
 
@@ -50,7 +61,13 @@ function filledNode(): SearchedDocuments {
   const node = new SearchedDocuments();
   for (const [n, t] of ["red fox", "the fox is red", ""].entries()) {
     node.send(["HSET", `h${n}`, "t", t, "g", "a,b c", "n", String(n), "v", blob([n, 1])]);
-    node.send(["JSON.SET", `j${n}`, "$", JSON.stringify({ t, g: ["a", "x"], n, v: [n, 1] })]);
+    node.send(["HSET", `h${n}`, "p", `${n},2`]);
+    node.send([
+      "JSON.SET",
+      `j${n}`,
+      "$",
+      JSON.stringify({ t, g: ["a", "x"], n, p: `${n},2`, v: [n, 1] }),
+    ]);
   }
   return node;
 }
