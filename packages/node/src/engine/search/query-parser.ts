@@ -22,7 +22,7 @@
  */
 import { keywordOf, numberOf, wholeNumberOf } from "./argument-reader.ts";
 import { quoted, SearchError, unsupported } from "./errors.ts";
-import type { IndexDefinition } from "./index-definition.ts";
+import { omits, type IndexDefinition } from "./index-definition.ts";
 import type { NearestQuery, Proximity, Query, TextFields } from "./query.ts";
 import { FIELD_NAME, QueryScanner, WORD } from "./query-scanner.ts";
 import {
@@ -106,8 +106,9 @@ class QueryParser {
   readonly #options: QueryOptions;
   readonly #isDialect1: boolean;
   readonly #distanceNames = new Set<string>();
-  /** The fields that the enclosing `@field:` names, or null outside of one. */
-  #scope: TextFields = null;
+  /** The fields that INFIELDS and every enclosing `@field:` have in common. */
+  #scope: TextFields;
+  #isInField = false;
   #depth = 0;
 
   constructor(text: string, index: IndexDefinition, options: QueryOptions) {
@@ -117,6 +118,7 @@ class QueryParser {
     this.#terms = new QueryTerms(this.#scanner, index, stopWords, this.#isDialect1);
     this.#index = index;
     this.#options = options;
+    this.#scope = options.fields ?? null;
   }
 
   parse(): ParsedQuery {
@@ -197,7 +199,7 @@ class QueryParser {
     }
     const isMissing = scanner.match(IS_MISSING) !== null;
     if (!isMissing && first !== "@") return this.#text();
-    if (this.#scope !== null && !this.#isDialect1) {
+    if (this.#isInField && !this.#isDialect1) {
       throw scanner.error("a field cannot be named inside another field");
     }
     scanner.expect("@");
@@ -208,8 +210,7 @@ class QueryParser {
   /** In dialect 1, adjacent words form one clause. A stop word ends that clause unless two words precede it. */
   #text(): Query | null {
     const scanner = this.#scanner;
-    const isUnscoped = this.#index.options.includes("NOFIELDS");
-    const fields = isUnscoped ? null : within(this.#options.fields ?? null, this.#scope);
+    const fields = omits(this.#index, "NOFIELDS") ? null : this.#scope;
     const isList = this.#isDialect1 && this.#seesPlainWord();
     const words = [this.#terms.text(fields)];
     if (!isList || words[0] === null) return words[0];
@@ -268,10 +269,11 @@ class QueryParser {
       return terms.counted(range);
     }
     for (const position of fields) fieldOfType(this.#index, position, "TEXT");
-    const outer = this.#scope;
-    this.#scope = within(outer, [...fields]);
+    const [outer, wasInField] = [this.#scope, this.#isInField];
+    this.#scope = outer?.filter((position) => fields.has(position)) ?? [...fields];
+    this.#isInField = true;
     const query = this.#isDialect1 ? this.#union() : this.#clause();
-    this.#scope = outer;
+    [this.#scope, this.#isInField] = [outer, wasInField];
     return query;
   }
 
@@ -375,10 +377,6 @@ class QueryParser {
     this.#distanceNames.add(name);
     return name;
   }
-}
-
-function within(outer: TextFields, inner: TextFields): TextFields {
-  return outer && inner ? inner.filter((field) => outer.includes(field)) : (outer ?? inner);
 }
 
 /** Parses the value of SLOP. A negative one sets no limit. @throws SearchError */

@@ -15,12 +15,16 @@ import { patternOf, type TermPattern } from "./term-patterns.ts";
 
 /** Cost per byte of text that is decoded or split into words. */
 const TEXT_NS = 40;
+/** The cost of testing one word of a document against one operand. */
+const WORD_NS = 30;
 const DIMENSION_NS = 3;
 /** Cost per ID of one pass over a set. */
 const ID_NS = 20;
 /** Looking up a document's key takes as long as walking this many keys in their order. */
 const KEYS_PER_LOOKUP = 32;
 const KEY_BYTES = 64;
+/** Heap per byte of a text that is split into words, if the words are as short as possible. */
+const SPLIT_BYTES = 32;
 /** Work is charged in steps of this size, because a charge costs more than reading a posting. */
 const CHARGE_STEP_NS = 100_000;
 
@@ -50,7 +54,13 @@ export interface ScopeParts {
   readonly replies: Map<string, ThreadReply> | null;
 }
 
-type Word = readonly [word: string, field: number, position: number];
+interface Word {
+  readonly text: string;
+  readonly field: number;
+  readonly position: number;
+  /** Set by the first operand that needs it, so that a word is stemmed only once. */
+  stem: string | null | undefined;
+}
 
 export class SearchScope {
   readonly contents: IndexContents;
@@ -59,6 +69,8 @@ export class SearchScope {
   readonly #due = new Map<number, FieldValues | null>();
   readonly #queryLengths = new Map<VectorQuery, number>();
   #unchargedNs = 0;
+  /** Only one document is split into words at a time, so only the largest is charged for. */
+  #splitBytes = 0;
   /** The document that was read last, since a query usually tests it several times. */
   #last: { readonly id: number; readonly values: FieldValues; words?: readonly Word[] } | null =
     null;
@@ -123,7 +135,9 @@ export class SearchScope {
     const found = parts.filter(({ ids }) => ids.length > 0);
     if (found.length === 1) return found[0];
     const count = found.reduce((sum, { ids }) => sum + ids.length, 0);
-    this.chargeIds(count * (2 + Math.ceil(Math.log2(found.length + 1))));
+    // Each pass of the merge replaces the arrays of the one before, so only the time grows with their number.
+    this.chargeIds(4 * count);
+    this.charge(count * ID_NS * Math.max(0, Math.ceil(Math.log2(found.length + 1)) - 2));
     return scored(unionOf(found.map(({ ids }) => ids)), found, takesBest);
   }
 
@@ -197,19 +211,24 @@ export class SearchScope {
   }
 
   /** Returns the positions of the wanted words in the document's TEXT fields. */
-  positionsOf(id: number, isWanted: (word: string, field: number) => boolean): number[] {
+  positionsOf(id: number, isWanted: (word: Word) => boolean): number[] {
     const { text } = this.contents;
     const texts = text.fields.flatMap((field) => this.valuesOf(id, field) ?? []);
     if (texts.length === 0) return [];
     const last = this.#last!;
     if (last.words === undefined) {
       for (const value of texts) this.chargeText(value);
+      const bytes = texts.reduce((sum, { length }) => sum + length * SPLIT_BYTES, 0);
+      this.charge(0, Math.max(0, bytes - this.#splitBytes));
+      this.#splitBytes = Math.max(this.#splitBytes, bytes);
       const words: Word[] = [];
-      text.forEach(last.values, (...word) => words.push(word));
+      text.forEach(last.values, (word, field, position) =>
+        words.push({ text: word, field, position, stem: undefined }),
+      );
       last.words = words;
     }
-    this.charge(last.words.length * WALK_NS);
-    return last.words.filter(([word, field]) => isWanted(word, field)).map((word) => word[2]);
+    this.charge(last.words.length * WORD_NS);
+    return last.words.filter(isWanted).map(({ position }) => position);
   }
 
   chargeText(text: string): void {

@@ -21,7 +21,14 @@ export function patternOf(
   if (match === "exact") return { prefix: text, test: (term) => term === text };
   if (match === "prefix") return { prefix: text, test: (term) => term.startsWith(text) };
   if (match === "suffix") return { prefix: "", test: (term) => term.endsWith(text) };
-  if (match === "infix") return { prefix: "", test: (term) => term.includes(text) };
+  if (match === "infix") {
+    const test = (term: string): boolean => {
+      // At worst, `includes` compares the whole text at each offset, in about a nanosecond per byte.
+      charge(Math.max(0, term.length - text.length) * text.length);
+      return term.includes(text);
+    };
+    return { prefix: "", test };
+  }
   const wanted = match === "wildcard" ? wildcardsOf(text) : charactersOf(text);
   const test = (term: string): boolean => {
     const characters = charactersOf(term);

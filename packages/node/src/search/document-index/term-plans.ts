@@ -4,6 +4,7 @@ import { SEEK_NS, WALK_NS } from "../../engine/commands/costs.ts";
 import { firstScoreIn, positionOf } from "../../engine/commands/geo/cells.ts";
 import { searchCells } from "../../engine/commands/geo/search-cells.ts";
 import { circle, distanceWithin } from "../../engine/commands/geo/search-shape.ts";
+import { omits } from "../../engine/search/index-definition.ts";
 import type { Query, WordQuery } from "../../engine/search/query.ts";
 import { frequencyOf, isInFields } from "./document-words.ts";
 import { kept, keptIn, NO_MATCHES, seek, type Matches } from "./id-sets.ts";
@@ -73,6 +74,7 @@ export function wordPlan(scope: SearchScope, query: WordQuery, options: WordOpti
   }
   const found = variants.filter(({ run }) => sizeOf(run) > 0);
   for (const variant of found) options.scoredTerms?.set(nameOf(variant), variant.run);
+  const hasStem = found.some(({ isStem }) => isStem);
   let byName: Map<string, Variant> | undefined;
   return {
     estimate: found.reduce((sum, { run }) => sum + sizeOf(run), 0),
@@ -88,9 +90,15 @@ export function wordPlan(scope: SearchScope, query: WordQuery, options: WordOpti
         const variant = named.get(name);
         return variant !== undefined && (variant.fields?.includes(field) ?? true);
       };
-      return scope.positionsOf(id, (word, field) => {
-        if (has(word, field)) return true;
-        const stem = variants.length > runs.length ? text.stemOf(word, field) : null;
+      return scope.positionsOf(id, (word) => {
+        const { field } = word;
+        if (has(word.text, field)) return true;
+        if (!hasStem) return false;
+        if (word.stem === undefined) {
+          scope.charge(2 * WALK_NS);
+          word.stem = text.stemOf(word.text, field);
+        }
+        const { stem } = word;
         return stem !== null && has(STEM_MARK + stem, field);
       });
     },
@@ -187,7 +195,7 @@ function readVariant(
 ): Matches {
   const { run, fields } = variant;
   const scoreOf = scoring?.ofTerm(nameOf(variant), sizeOf(run));
-  const hasFrequencies = !scope.contents.definition.options.includes("NOFREQS");
+  const hasFrequencies = !omits(scope.contents.definition, "NOFREQS");
   const checksFields = fields !== null || scope.hasExpiredDocuments;
   let current = 0;
   const isWanted = (field: number): boolean =>

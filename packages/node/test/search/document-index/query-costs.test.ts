@@ -1,0 +1,72 @@
+/** The request budget covers expensive queries, and does not overcharge ordinary ones. */
+import { expect, it, onTestFinished, vi } from "vitest";
+import { FEATURE_LEVEL_MAX, RANKED_SEARCH_LEVEL } from "../../../src/engine/feature-level.ts";
+import { parseDefinition } from "../../../src/engine/search/definition-parser.ts";
+import { parseQuery } from "../../../src/engine/search/query-parser.ts";
+import { DocumentWords } from "../../../src/search/document-index/document-words.ts";
+import { SearchedDocuments } from "./searched-documents.ts";
+
+function indexed(
+  texts: readonly string[],
+  definition = "SCHEMA t TEXT",
+  level = FEATURE_LEVEL_MAX,
+) {
+  const node = new SearchedDocuments();
+  onTestFinished(() => node.indexes.close());
+  node.evaluator.featureLevel = level;
+  expect(node.ask(`FT.CREATE i ${definition}`)).toBe("OK");
+  node.evaluator.featureLevel = FEATURE_LEVEL_MAX;
+  for (const [at, text] of texts.entries()) node.send(["HSET", `d${at}`, "t", text]);
+  return node;
+}
+
+function limitMemory({ evaluator: { settings } }: SearchedDocuments, bytes: number): void {
+  settings.current = { ...settings.current, requestMemoryBytesMax: bytes };
+}
+
+it("refuses an infix whose comparison with a long word would take quadratic time", async () => {
+  const node = indexed(["a".repeat(400_000)]);
+  expect(await node.keys("*aab*")).toEqual([0]);
+  expect(await node.keys(`*ab${"a".repeat(50_000)}*`)).toMatch(/^-.*work/);
+});
+
+it("stems the words of a document once, however many operands need their positions", async () => {
+  const node = indexed(["foxes jumping"]);
+  await node.keys("*");
+  const stemOf = vi.spyOn(DocumentWords.prototype, "stemOf");
+  onTestFinished(() => stemOf.mockRestore());
+  expect(await node.keys("fox jump ".repeat(10), "SLOP", "0")).toEqual([1, "d0"]);
+  expect(stemOf).toHaveBeenCalledTimes(2);
+});
+
+it("charges a phrase for the memory of the largest text only", async () => {
+  const node = indexed(Array.from({ length: 10 }, () => "x y ".repeat(5000)));
+  limitMemory(node, 1_000_000);
+  expect(await node.keys('"x y"', "LIMIT", "0", "0")).toEqual([10]);
+  limitMemory(node, 300_000);
+  expect(await node.keys('"x y"')).toContain("request-memory-limit");
+});
+
+it("does not charge a prefix for memory in each pass of its merge", async () => {
+  const words = Array.from({ length: 300 }, (_, at) => `w${at}`).join(" ");
+  const node = indexed(Array.from({ length: 100 }, () => words));
+  limitMemory(node, 1_200_000);
+  expect(await node.keys("w*", "LIMIT", "0", "0")).toEqual([100]);
+});
+
+it("intersects INFIELDS with a list of fields once for all its words", () => {
+  const index = parseDefinition("i SCHEMA t TEXT u TEXT v TEXT".split(" "));
+  const options = { dialect: 2, parameters: new Map(), fields: [1, 2] };
+  const { filter } = parseQuery("@t|u:(x y)", index, options);
+  const operands = filter.kind === "and" ? filter.operands : [];
+  const lists = operands.map((word) => word.kind === "word" && word.fields);
+  expect(lists).toEqual([[1], [1]]);
+  expect(lists[0]).toBe(lists[1]);
+});
+
+it("keeps phrases and fields in an index of release 0.2.0 with NOOFFSETS and NOFIELDS", async () => {
+  const definition = "NOOFFSETS NOFIELDS SCHEMA t TEXT u TEXT";
+  const node = indexed(["x y", "y x"], definition, RANKED_SEARCH_LEVEL - 1);
+  expect(await node.keys('"x y"')).toEqual([1, "d0"]);
+  expect(await node.keys("@u:x")).toEqual([0]);
+});
