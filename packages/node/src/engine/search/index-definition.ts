@@ -82,14 +82,6 @@ export const LANGUAGES: readonly string[] = (
   "italian lithuanian nepali norwegian portuguese romanian russian serbian spanish swedish tamil turkish yiddish"
 ).split(" ");
 
-/** Release 0.2.0 accepted these options and ignored them, so they have no effect on its indexes. */
-export function omits(
-  { options, isLegacy }: IndexDefinition,
-  option: "NOOFFSETS" | "NOFIELDS" | "NOFREQS",
-): boolean {
-  return !isLegacy && options.includes(option);
-}
-
 /** As in Redis, only a SORTABLE field of a hash is lowercased for sorting, unless it has UNF or CASESENSITIVE. */
 export function sortsWithoutCase({ keyType }: IndexDefinition, field: IndexField): boolean {
   const isText = field.type === "TEXT" || (field.type === "TAG" && !field.isCaseSensitive);

@@ -22,7 +22,7 @@
  */
 import { keywordOf, numberOf, wholeNumberOf } from "./argument-reader.ts";
 import { quoted, SearchError, unsupported } from "./errors.ts";
-import { omits, type IndexDefinition } from "./index-definition.ts";
+import type { IndexDefinition } from "./index-definition.ts";
 import type { NearestQuery, Proximity, Query, TextFields } from "./query.ts";
 import { FIELD_NAME, QueryScanner, WORD } from "./query-scanner.ts";
 import {
@@ -210,7 +210,7 @@ class QueryParser {
   /** In dialect 1, adjacent words form one clause. A stop word ends that clause unless two words precede it. */
   #text(): Query | null {
     const scanner = this.#scanner;
-    const fields = omits(this.#index, "NOFIELDS") ? null : this.#scope;
+    const fields = this.#index.options.includes("NOFIELDS") ? null : this.#scope;
     const isList = this.#isDialect1 && this.#seesPlainWord();
     const words = [this.#terms.text(fields)];
     if (!isList || words[0] === null) return words[0];

@@ -3,7 +3,6 @@
  * passes the matches on to the next, so the time depends on that operand's matches and not on the size of the index.
  */
 import { SEEK_NS } from "../../engine/commands/costs.ts";
-import { omits } from "../../engine/search/index-definition.ts";
 import type { MatchRequest, Proximity, Query, VectorRange } from "../../engine/search/query.ts";
 import { kept, keptIn, scored, type Matches } from "./id-sets.ts";
 import type { IdRun } from "./postings.ts";
@@ -129,7 +128,7 @@ export class FilterPlan {
 
   #intersection(operands: readonly Plan[], given: Proximity | undefined): Node {
     const scope = this.#scope;
-    const proximity = omits(scope.contents.definition, "NOOFFSETS") ? undefined : given;
+    const proximity = scope.contents.definition.options.includes("NOOFFSETS") ? undefined : given;
     const bySize = [...operands.keys()].sort(
       (one, other) => operands[one].estimate - operands[other].estimate || 0,
     );

@@ -4,7 +4,6 @@ import { SEEK_NS, WALK_NS } from "../../engine/commands/costs.ts";
 import { firstScoreIn, positionOf } from "../../engine/commands/geo/cells.ts";
 import { searchCells } from "../../engine/commands/geo/search-cells.ts";
 import { circle, distanceWithin } from "../../engine/commands/geo/search-shape.ts";
-import { omits } from "../../engine/search/index-definition.ts";
 import type { Query, WordQuery } from "../../engine/search/query.ts";
 import { frequencyOf, isInFields } from "./document-words.ts";
 import { kept, keptIn, NO_MATCHES, seek, type Matches } from "./id-sets.ts";
@@ -195,7 +194,7 @@ function readVariant(
 ): Matches {
   const { run, fields } = variant;
   const scoreOf = scoring?.ofTerm(nameOf(variant), sizeOf(run));
-  const hasFrequencies = !omits(scope.contents.definition, "NOFREQS");
+  const hasFrequencies = !scope.contents.definition.options.includes("NOFREQS");
   const checksFields = fields !== null || scope.hasExpiredDocuments;
   let current = 0;
   const isWanted = (field: number): boolean =>

@@ -64,9 +64,9 @@ it("intersects INFIELDS with a list of fields once for all its words", () => {
   expect(lists[0]).toBe(lists[1]);
 });
 
-it("keeps phrases and fields in an index of release 0.2.0 with NOOFFSETS and NOFIELDS", async () => {
+it("applies NOOFFSETS and NOFIELDS to an index of release 0.2.0 too", async () => {
   const definition = "NOOFFSETS NOFIELDS SCHEMA t TEXT u TEXT";
   const node = indexed(["x y", "y x"], definition, RANKED_SEARCH_LEVEL - 1);
-  expect(await node.keys('"x y"')).toEqual([1, "d0"]);
-  expect(await node.keys("@u:x")).toEqual([0]);
+  expect(await node.keys('"x y"')).toEqual([2, "d0", "d1"]);
+  expect(await node.keys("@u:x")).toEqual([2, "d0", "d1"]);
 });
