@@ -341,7 +341,7 @@ export const shards: readonly Mutation[] = [
     source: "A change of users is acknowledged only when no shard serves without it",
     patches: [
       {
-        file: `${SERVICES}/first-shard.ts`,
+        file: "packages/node/src/engine/commands/cluster/shared-level.ts",
         find: " || slots.length > 0 || repair !== undefined",
         replace: "",
       },
