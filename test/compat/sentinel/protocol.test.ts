@@ -173,5 +173,6 @@ it("closes its clients and names no master without a quorum, until that returns"
   const later = await connect(0);
   await expect.poll(() => later.call(...ADDRESS), { timeout: 30_000 }).toHaveLength(2);
   await cluster.ready(0);
-  expect(await cluster.call(0, "INCR", "key")).toBe(1);
+  // A confirmation that was requested during the partition may expire just after it made the node ready.
+  await expect.poll(() => cluster.call(0, "INCR", "key"), { timeout: 30_000 }).toBe(1);
 });
