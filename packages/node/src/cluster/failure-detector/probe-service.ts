@@ -41,10 +41,14 @@ export interface ProbedReplica {
   term(): number;
   leader(): NodeId | null;
   leaderSilenceMs(): number;
-  /** The leader silence that is currently normal. */
+  /** How long the leader may be silent before it is pinged. Longer when idle, as heartbeats are then less frequent. */
   leaderQuietMs(): number;
   suspectLeader(leader: NodeId): void;
-  /** See `Replica.peerBusy`. */
+  /**
+   * Reports that `peer`, which is or follows `leader`, has been running commands for `busyMs`. Returns whether that
+   * explains its silence: false if it names another leader than this node's, or has been busy for so long that it
+   * counts as hung.
+   */
   peerBusy(peer: NodeId, leader: NodeId, busyMs: number): boolean;
 }
 
@@ -192,7 +196,8 @@ export class ProbeService implements LivenessView {
   }
 
   #planNotices(nowMs: number): void {
-    // A command can outlast the change from one key to the next.
+    // While a command blocks the event loop, another thread tells the peers that this node is busy. The datagram key
+    // may be rotated meanwhile, so that thread gets both the key in use and the newest one.
     const keys = [...new Set([this.#keys.sealing(nowMs), this.#keys.newest])];
     this.#notifier.plan({
       leader: this.#ports.replica.leader(),
@@ -264,7 +269,8 @@ export class ProbeService implements LivenessView {
       return;
     }
     const { kind, target, nonce } = opened.message;
-    // Busy notices are exempt from the member's rate: those of many seconds arrive at once after this node was busy itself.
+    // A "busy" datagram says that the sender is alive but blocked by a command. These are exempt from the per-member
+    // rate limit, because several seconds' worth arrive at once after this node was blocked itself.
     if (kind === "busy") {
       if (!this.#ports.replica.peerBusy(opened.from, target, nonce)) return;
       this.#ports.links.excuseStall(opened.from);

@@ -25,10 +25,12 @@ export class CacheMemory implements LogMemory {
   /** The cache may exceed `cacheBytesMax` temporarily. The additional chunks are freed afterwards. */
   constructor(cacheBytesMax: number, touch: TouchMemory | undefined, pool: EntryPool = NO_POOL) {
     this.#pool = pool;
-    // A full cache releases half of its entries at once.
+    // A full cache evicts about half of its entries at once. `SPARE_SHARE` is above one half, so that the pool can keep
+    // their buffers.
     pool.spareBytesMax = cacheBytesMax * SPARE_SHARE + EXTRA_CHUNKS * CHUNK_BYTES;
     this.#keptChunksMax = Math.ceil(cacheBytesMax / CHUNK_BYTES) + EXTRA_CHUNKS;
-    // A small cache soon has all its chunks, and would leave most of a memory region unused.
+    // With `touch`, the supply allocates `REGION_CHUNKS` chunks at a time and pre-faults their pages. A smaller cache
+    // would waste much of that allocation, so it allocates its chunks one by one.
     this.#touch = this.#keptChunksMax < REGION_CHUNKS ? undefined : touch;
     this.#supply = new ChunkSupply(this.#touch);
   }

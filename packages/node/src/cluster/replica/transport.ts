@@ -67,7 +67,10 @@ export type PeerPayload =
   | EvictionWord
   | MessageWord;
 
-/** A follower requests or releases a read lease (reads/DESIGN.md). Incarnation and sequence order its requests. */
+/**
+ * A follower requests or releases a read lease (reads/DESIGN.md). Its requests are ordered by `incarnation`, which
+ * increases with every start of the follower, and then by `sequence`.
+ */
 export interface LeaseRequest {
   readonly kind: "leaseRequest";
   readonly incarnation: number;
@@ -128,7 +131,10 @@ export type DelegationMessage =
   | {
       readonly kind: "chunkRead";
       readonly requestId: number;
-      /** The incarnation in which the source offered the snapshot. */
+      /**
+       * Identifies the run of the source's process that offered the snapshot. After a restart, the source serves no
+       * earlier offer.
+       */
       readonly incarnation: number;
       readonly index: Index;
       readonly offsetBytes: number;

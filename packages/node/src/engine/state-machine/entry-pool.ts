@@ -47,8 +47,9 @@ export class EntryPool {
   }
 
   /**
-   * Whether a batch may be adopted: it lies in a buffer from `take` and holds one plain command. A command copies the arguments that
-   * it keeps, whereas internal writes and transactions may keep views of their record.
+   * Whether a batch may be adopted: it lies in a buffer from `take` and holds a single client command. A command
+   * copies the arguments that it keeps, whereas transactions and the nodes' own writes (such as changes of users or
+   * members) may keep views into the buffer, which must then never be reused.
    */
   mayAdopt(batch: Uint8Array): boolean {
     if (batch.length < this.bytesMin || !this.#references.has(batch.buffer)) return false;
@@ -62,7 +63,10 @@ export class EntryPool {
     );
   }
 
-  /** Counts the first reference to a batch, if `mayAdopt` allows it. Every view of its buffer that stays in use must be adopted. */
+  /**
+   * Starts reference counting for a batch, with one reference, if `mayAdopt` allows it. If several batches share a
+   * buffer, each one that stays in use must be adopted, or the buffer could be reused while it is still needed.
+   */
   adopt(batch: Uint8Array): void {
     if (this.mayAdopt(batch)) this.#references.set(batch.buffer, this.#countOf(batch) + 1);
   }

@@ -30,7 +30,7 @@ export interface FinishedBody extends ReadableBody {
 export interface SinkEvents {
   /** The file is about to be renamed to its final name, replacing any file with that name. */
   onReplacing(): void;
-  /** The rename has finished. `body` is null if the commit failed. */
+  /** The commit has ended. `body` is null if it failed, in which case `onReplacing` may not have been called. */
   onReplaced(body: FinishedBody | null): void;
 }
 

@@ -11,7 +11,7 @@ export interface ExportOptions {
 }
 
 export interface Chunk {
-  /** May be empty. */
+  /** Encoded operations that the receiver applies to its copy, in order (steps.ts). May be empty. */
   readonly steps: readonly Buffer[];
   /** The receiver's cost of storing the chunk, expressed as an equivalent number of plain bytes. */
   readonly costBytes: number;
@@ -31,7 +31,10 @@ export interface ValueExport {
   suits(ref: EntryRef): boolean;
   /** Reports that a write may have changed the value. It may be called at any time. */
   markChanged(): void;
-  /** With `finishes`, a chunk that `isCurrent` also turns the receiver's copy into an ordinary value. */
+  /**
+   * The receiver stores its copy in a special unfinished form. If `finishes` is set and the chunk brings the copy up to
+   * date, the chunk also converts it to a value of its real type.
+   */
   nextChunk(ref: EntryRef, finishes: boolean): Chunk;
   close(): void;
 }

@@ -78,7 +78,7 @@ export class PeerLinks {
 
   /**
    * Opens the port and starts following certificate changes. Returns the bound address.
-   * @throws PeerError listen
+   * @throws PeerError with the code "listen" if the port cannot be opened.
    */
   async listen(gate: PeerGate, address: HostPort): Promise<AddressInfo> {
     this.#acceptor = new PeerAcceptor(gate, this.#owner.services, {
@@ -110,7 +110,10 @@ export class PeerLinks {
     this.#search?.expedite();
   }
 
-  /** Closes the links that the current policy no longer allows. */
+  /**
+   * Verifies the certificates of open links against the current CAs, revocation lists and TLS settings, and closes the
+   * links that fail.
+   */
   review(): void {
     this.#owner.shardLinks()?.review();
     this.#watch?.review();
@@ -315,7 +318,8 @@ export class PeerLinks {
     if (refusal !== null) {
       this.refusals.notify(refusal, { side: "dialed", remote, peer: name, certificate });
     }
-    // A non-member was already logged once. Keep logging while a member is missing, because this peer may have a newer table.
+    // A configured peer that is not a member was already logged once. Log its dial failures only while a known peer is
+    // also unreachable: this node's member list may then be outdated, and that peer may have a newer one.
     if (!this.#reportedUnknownPeers.has(name) || this.#peers.isPeerUnlinked) {
       this.#complain(`dial ${name}`, fields, "A peer cannot be reached");
     }
@@ -344,7 +348,9 @@ export class PeerLinks {
     if (id !== null) this.#owner.events.onConnected(id);
   }
 
-  /** The link for sending to a node: a dialed, open link to an active member. Null if there is none. */
+  /**
+   * The open link that this node dialed to `id`. Null if there is none, or if either end does not accept payloads yet.
+   */
   usableTo(id: NodeId): PeerLink | null {
     const peer = this.#peers.withId(id);
     const link = peer === undefined ? null : this.#usable(peer);

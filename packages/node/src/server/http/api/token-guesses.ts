@@ -1,7 +1,7 @@
 /**
  * Throttles token guessing like password guessing, with each token counted as a separate user. Every HTTP request
  * carries a token, and behind a load balancer all share one address. So two cases that are not guesses neither count
- * against the address nor wait for it:
+ * as failures of that address nor are delayed by its failures:
  *
  *   the connection repeats its last valid token    it is logged in, like a RESP client
  *   the token is already known to be wrong         an application with an old token, which is throttled separately
@@ -45,7 +45,7 @@ export class TokenGuesses {
     return token;
   }
 
-  /** `address` comes from `addressGroup`. */
+  /** Looks up the token after any throttling delay. `address` is the client's IPv4 address or IPv6 /64 prefix. */
   async evaluate(digest: Buffer, socket: Socket, address: string): Promise<GuessOutcome> {
     const { tokens, throttle, monotonicNowMs, sleep } = this.#options;
     const name = digest.toString("base64");
