@@ -23,7 +23,7 @@ export interface BackupEncryption {
   readonly kdf: "scrypt" | "scrypt-hkdf";
   readonly cost: number;
   readonly salt: string;
-  /** Distinguishes a wrong key from corruption. */
+  /** A short HMAC under the derived key, which distinguishes a wrong key from a corrupt file. */
   readonly check: string;
 }
 

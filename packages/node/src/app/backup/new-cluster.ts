@@ -58,7 +58,8 @@ export async function writeNewCluster(
   try {
     const encryption = atRest?.keys() ?? null;
     const places = repairPaths({ ...config, clusterId, encryption });
-    // An empty log is needed: at startup it is reset to follow the snapshot, whereas a missing log means lost votes.
+    // Create an empty log, which startup resets to follow the snapshot. Without any log, startup would conclude that
+    // the node has lost its votes.
     const { log } = SegmentedLog.open(fileSystem, places.log);
     log.append({ hardState: { term: machine.appliedTerm, vote: null, commit: 0 }, entries: [] });
     log.sync();
@@ -107,7 +108,10 @@ async function takeSnapshot(
   });
 }
 
-/** Keeps keys, users and cluster time. Drops the old cluster's sessions, audit anchors and members. */
+/**
+ * Keeps keys, users and cluster time. Drops the old cluster's members, its sessions (which deduplicate writes) and its
+ * audit anchors (replicated hashes of the audit logs).
+ */
 function headerFor(machine: StateMachine, self: Member): StateHeader {
   const { level, levelVersion } = machine.members;
   const members: MembersSnapshot = {

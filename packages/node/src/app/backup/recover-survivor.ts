@@ -44,7 +44,10 @@ export class Recovery {
     return readSurvivor(this.#parts(), before);
   }
 
-  /** Changes nothing on disk. After it has found a command, this process must not call `read`. */
+  /**
+   * Finds the first command in the log that runs longer than `timeoutMs`. Changes nothing on disk. That command is
+   * aborted midway, so this process must not call `read` afterwards.
+   */
   findSlowCommand(timeoutMs: number): Promise<LogRest | null> {
     return readSlowRest(this.#parts(), timeoutMs);
   }

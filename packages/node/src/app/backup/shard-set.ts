@@ -1,4 +1,7 @@
-/** Decides whether snapshots of several shards can be restored together. */
+/**
+ * Decides whether snapshots of several shards can be restored together. The first shard (`FIRST_SHARD`) owns the slot
+ * map, the users and the shared definitions; the other shards copy them.
+ */
 import { coversEverySlotOnce } from "../../cluster/shards/all-shards-query.ts";
 import { isReceiving, isSending } from "../../engine/shards/shard-state.ts";
 import { FIRST_SHARD, hasEnded, isRepairing, shardOf } from "../../engine/shards/slot-map.ts";
@@ -21,7 +24,8 @@ export function shardSetProblem(parts: readonly ShardFacts[]): string | null {
     if (formatSlots(owned) !== formatSlots(shardOf(map, id)?.slots ?? [])) {
       return `shard ${id} owns other slots than the slot map says`;
     }
-    // A restored first shard would use these revisions and move IDs again, for other changes.
+    // If this shard is ahead, the restored first shard would assign the same revisions and move IDs to different
+    // changes.
     const isAhead =
       record.map.revision > map.revision ||
       record.definitionsRevision > first.record.definitionsRevision ||

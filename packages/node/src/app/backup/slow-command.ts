@@ -8,8 +8,8 @@ import { openCommands } from "../../cluster/replica/safe-mode/logged-command.ts"
 import type { CommandPosition } from "./log-rest.ts";
 
 /**
- * Each `vm` timeout starts a thread. So one timeout covers all commands that start within this time, and is extended by
- * it.
+ * Each `vm` timeout starts a thread, so commands do not get one each. All commands that start within one time slice of
+ * this length share a timeout of `timeoutMs` plus the slice.
  */
 const TURN_MS = 50;
 
@@ -28,7 +28,10 @@ export function findSlowCommand(
   let at = 0;
   /** The number of finished commands in `entries[at]`. */
   let ran = 0;
-  /** Does not advance at the end of a time slice, because the timeout may fire just after the slow command finishes. */
+  /**
+   * The position to report. It stays on the last command of a time slice, because the timeout may fire just after that
+   * command ends.
+   */
   const running = { index: 0, command: 0 };
   let turnEndMs = 0;
   const throttle = {

@@ -23,7 +23,7 @@ const PARTS = [
   "genesis.json",
   "identity.json",
 ];
-/** Enough to hold the magic of a sealed file. */
+/** Enough to hold the magic bytes of an encrypted ("sealed") file. */
 const HEAD_BYTES = 64;
 
 /** Removes the files of an incomplete earlier attempt. */

@@ -11,7 +11,10 @@ import { rdbPieces } from "../../engine/rdb/file-writer.ts";
 import { readStateKeys, type StateKey } from "./state-keys.ts";
 
 const PIECE_BYTES = 256 * 1024;
-/** Collections are held in a second keyspace until the end, and the largest once more while it is encoded. */
+/**
+ * Free memory needed, as a multiple of the snapshot's size: collections are copied into a second keyspace until the
+ * download ends, and each is copied once more while it is encoded.
+ */
 const MEMORY_FACTOR = 3;
 /** A client that reads nothing for this long is disconnected. */
 const STALL_MS_MAX = 60_000;

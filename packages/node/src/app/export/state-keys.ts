@@ -126,7 +126,7 @@ class ValueEncoder {
     if (rdb === null || Object.values(rdb.forms).every((since) => since > redisMax)) return null;
     const output = new ValueOutput();
     if (rdb.newExporter === null) {
-      // At time 0, so that fields that have expired since are included, as keys are.
+      // Passing 0 as the current time includes expired fields, just as expired keys are included.
       rdb.dump(this.#keyspace, ref, output, 0);
       return output.bytes;
     }

@@ -1,13 +1,20 @@
 /**
- * A new cluster is at the lowest feature level until its first leader commits an entry that raises it. Startup waits
- * for that, because the first clients would otherwise have newer commands rejected.
+ * The feature level is the cluster-wide version that decides which commands are allowed. A new cluster is at the lowest
+ * level until its first leader commits an entry that raises it. Startup waits for that, because the first clients would
+ * otherwise have newer commands rejected.
  */
 import { setTimeout as sleep } from "node:timers/promises";
 import { FEATURE_LEVEL_MIN } from "../../engine/feature-level.ts";
 
-/** The wait if a founder is down or supports only the lowest level. The other nodes then serve at that level. */
+/**
+ * The timeout while a founding member is unreachable or supports only the lowest level, so that the level cannot rise.
+ * The other nodes then serve at the lowest level.
+ */
 export const FOUNDER_WAIT_MS = 1000;
-/** The wait otherwise. It runs out only if the disks are full or the leader reaches fewer members than this node. */
+/**
+ * The timeout while all members are connected and support a higher level. It expires only if the disks are full or the
+ * leader reaches fewer members than this node does.
+ */
 export const FIRST_LEVEL_WAIT_MS = 10_000;
 const LOOK_MS = 5;
 

@@ -44,7 +44,7 @@ export async function beginSettings(parts: FirstSettingsParts): Promise<void> {
 async function begin(parts: FirstSettingsParts): Promise<void> {
   const { settings, configured, logger, signal } = parts;
   const defaults = defaultAgreedSettings();
-  // A default is left out, so that an older cluster keeps the defaults of its own release.
+  // Default values are not proposed, so that a cluster created by an older release keeps that release's defaults.
   const given = AGREED_FIELDS.filter((field) => configured[field] !== defaults[field]);
   const changes = given.map((field) => [field, String(configured[field])] as const);
   while (settings.isOpen && !signal.aborted) {

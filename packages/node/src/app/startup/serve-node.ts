@@ -55,8 +55,8 @@ import { memoryRefusal } from "../../server/redis/dispatch/command-runner.ts";
 const HANDOVER_TIMEOUT_MS = 10_000;
 const CLIENTS_TIMEOUT_MS = 8_000;
 /**
- * Behind a load balancer, a client ID may be used on another node, where it must not match a different client. So each
- * node starts at a random ID below this one. After a billion connections, IDs still fit in a signed 32-bit integer.
+ * Each node starts its client IDs at a random value below this one, so that an ID sent to another node through a load
+ * balancer is unlikely to match a client there. After a billion connections, IDs still fit in a signed 32-bit integer.
  */
 const FIRST_CLIENT_ID_END = 1_000_000_000;
 
@@ -123,7 +123,7 @@ export async function serveNode(core: NodeCore, parts: Parts): Promise<ServedNod
     isDrained: () => draining.isDrained,
     isForming: () =>
       running.replica.machine.members.level === FEATURE_LEVEL_MIN &&
-      // The level cannot be raised while a member is disconnected, so do not wait for it.
+      // The feature level cannot be raised while a member is disconnected, so readiness does not wait for that.
       view.members().every(({ connected }) => connected),
     lacksKeys: () => running.replica.service.lacksKeys,
     shortage: () => running.replica.service.shortage,

@@ -282,7 +282,7 @@ async function assemble(starting: Starting, parts: Parts): Promise<NodeHandle> {
     const problem = await booted;
     if (problem !== null) throw problem;
   } else {
-    // Booting needs other nodes, so it continues in the background.
+    // `booted` (the initial users and settings) depends on other nodes, so do not wait for it.
     void booted.then((problem) => {
       if (problem !== null) fail(problem);
     });

@@ -7,7 +7,7 @@ export class Delays {
   listener: DelayListener = () => undefined;
   #removing: { readonly cause: string; readonly sinceMs: number } | null = null;
 
-  /** See ApplyListener. */
+  /** Called with the cause when key removal starts, and with null when it ends (see ApplyListener). */
   removing(cause: string | null): void {
     const nowMs = performance.now();
     if (this.#removing !== null) {

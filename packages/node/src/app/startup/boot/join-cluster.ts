@@ -190,8 +190,9 @@ async function listenAddress(options: JoinClusterOptions): Promise<HostPort> {
 }
 
 /**
- * Where TLS clients are sent: the announced host with `tls-port`. If `client-announce` names another port than the plaintext one, it
- * may be a mapping of the TLS port and is used as it is. Sentinel is the exception, because it needs `tls-port` unmapped.
+ * The address to which TLS clients are redirected: normally the host of `client-announce` with `tls-port`. If the port
+ * of `client-announce` differs from `port`, it may be a NAT mapping of the TLS port, and the address is used unchanged.
+ * That does not apply with `sentinel-tls-port`, which requires an unmapped `tls-port`.
  */
 export function tlsAddressOf(config: NodeConfig): string | null {
   const { host, port } = parseHostPort(config.clientAnnounce) ?? {};

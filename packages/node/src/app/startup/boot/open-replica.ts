@@ -68,7 +68,10 @@ export interface RunningReplica {
   readonly disk: RunningDisk;
   /** Starts the ticks and the delivery of peer messages. */
   start(): void;
-  /** `isBehind`: see ReplicaEvents.isSendingBehind. */
+  /**
+   * `listener` runs after each round, the replica's batch of work in one event loop tick. For `isBehind`, see
+   * ReplicaEvents.isSendingBehind.
+   */
   onRoundDone(listener: () => void, isBehind: () => boolean): void;
   /** The listener runs on every tick of the replica, at least four times a second. */
   onTick(listener: () => void): void;
@@ -82,7 +85,10 @@ export interface RunningReplica {
   readonly useCounting: UseCounting;
   /** The corruption found on disk, and the entries that are still missing because of it. */
   damage(): DamageFacts;
-  /** The log worker responds unless it is blocked on the disk. It also responds while writes wait for free space. */
+  /**
+   * A liveness check: the log worker calls back unless it is blocked on the disk. A full disk does not count as
+   * blocked.
+   */
   pingLog(onAnswer: () => void): void;
   close(): Promise<void>;
 }

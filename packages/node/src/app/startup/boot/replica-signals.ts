@@ -12,8 +12,8 @@ import { ReplicaError } from "../../../engine/state-machine/errors.ts";
 import { Delays } from "./delays.ts";
 
 /**
- * Rate-limited, because thousands of clients may disconnect together and each returns its popped elements in a separate
- * write.
+ * Limits the warning that elements popped for a disconnected client could not be pushed back. Thousands of blocked
+ * clients may disconnect together, and each can cause one.
  */
 export const GIVE_BACK_LOG_INTERVAL_MS = 10_000;
 
@@ -42,7 +42,10 @@ export class ReplicaSignals implements ReplicaEvents {
   /** Marks the data directory as diverged before the node stops. */
   readonly #onDiverged: (error: ReplicaError) => void;
   #replica: Replica | null = null;
-  /** A shortage reported before the replica exists. The log is already open while the snapshot loads. */
+  /**
+   * What the log writer lacked (disk space or file descriptors) before the replica existed. The log is already open
+   * while the snapshot loads.
+   */
   #lacksAtStart: Shortage | null = null;
   roundDone: () => void = () => undefined;
   isSendingBehind: () => boolean = () => false;
@@ -119,7 +122,7 @@ export class ReplicaSignals implements ReplicaEvents {
     if (this.#lacksAtStart !== null) replica.diskLacks(this.#lacksAtStart);
   }
 
-  /** Called by the log writer when a shortage begins or ends. */
+  /** Called by the log writer when it runs out of disk space or file descriptors, and with null when it can write again. */
   space(lacks: Shortage | null): void {
     if (this.#replica === null) this.#lacksAtStart = lacks;
     else this.#replica.diskLacks(lacks);

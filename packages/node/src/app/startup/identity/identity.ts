@@ -27,9 +27,9 @@ const identitySchema = z.strictObject({
 type StoredIdentity = z.infer<typeof identitySchema>;
 
 /**
- * A process begins a new incarnation whenever it abandons writes (cluster/replica/writes/proposals.ts). This range
- * allows a hundred a second for four months, and 2^53 allows eight million starts. If two processes shared an
- * incarnation, new writes would be dropped as duplicates.
+ * Each start reserves this many incarnations, because a running process also takes a new one whenever it abandons
+ * writes in flight (cluster/replica/writes/proposals.ts). That allows a hundred a second for four months, and eight
+ * million starts below 2^53. If two processes shared an incarnation, new writes would be dropped as duplicates.
  */
 const INCARNATIONS_PER_START = 2 ** 30;
 
@@ -113,8 +113,8 @@ export function loadIdentity(
 /**
  * Durably gives a node with an untrustworthy log a new ID, under which it has cast no vote and acknowledged nothing.
  * The caller must move `log` and `snapshots` away before it opens a replica. The name stays, so the cluster treats the
- * node as a replaced disk. The genesis stays, so the node knows which cluster to join. @throws StartError
- * DAMAGED_FILE, or MISSING_FILE if there is no identity
+ * node as one whose disk was replaced. `genesis.json` stays, so the node knows which cluster to join. @throws
+ * StartError DAMAGED_FILE, or MISSING_FILE if there is no identity
  */
 export function renewIdentity(fileSystem: FileSystem, dataDirectory: string): LoadedIdentity {
   const path = pathIn(dataDirectory);

@@ -26,9 +26,9 @@ export function checkGenesisFits(node: StartingNode): void {
 }
 
 /**
- * Rejects peers for a cluster that was founded with one node and still has one, because it would serve different data
- * than those peers. A restored node or the last remaining member may keep the settings of a larger cluster, whose nodes
- * join it with empty disks. @throws StartError WRONG_CLUSTER
+ * Runs after the log is read. Rejects `peers` and `seeds` for a cluster that has only ever had one node, because it
+ * would serve different data than those peers. A restored node, or the last member of a larger cluster, may have these
+ * settings: the other nodes join it with empty disks. @throws StartError WRONG_CLUSTER
  */
 export function checkRecoveredFits(node: StartingNode, { isAlone, isRestored }: Recovered): void {
   if (isAlone) {

@@ -1,4 +1,8 @@
-/** Connects safe mode to a real node: its files, peers, client ports, operator, log and audit log. */
+/**
+ * Connects safe mode to a real node: its files, peers, client ports, operator, log and audit log. In safe mode, a node
+ * that has crashed repeatedly in one logged command stops before it. An operator then retries the command, or has all
+ * members vote to skip it.
+ */
 import { setTimeout as pause } from "node:timers/promises";
 import type { FileSystem } from "@ferrite/storage";
 import type { Logger } from "pino";
@@ -32,7 +36,10 @@ import { loadVotes, saveVotes, type StateDirectory } from "./state-files.ts";
 
 /** A peer that supports this level understands skip votes, whatever level the cluster is at. */
 const SKIP_VOTES_LEVEL = 10;
-/** Allows for clock skew and for slow commands before the suspect. */
+/**
+ * Added to the longest time that a write can take to reach the log. Allows for clock skew, and for slow commands ahead
+ * of the one that is suspected of the crashes.
+ */
 const LATE_WRITE_MARGIN_MS = 10_000;
 const FILE_ERROR_LOG_INTERVAL_MS = 10_000;
 
@@ -111,7 +118,7 @@ export class NodeSafeMode {
     try {
       this.audit = audit;
       this.#record("entered", place, { reason: notice });
-      // A request from before this start was not meant for it.
+      // Discard a request file that is left over from an earlier process.
       await removeMessage(config.dataDir, "request");
       await writeMessage(config.dataDir, "notice", notice).catch(this.#fileFailed);
       closePorts = await listenWithNotice(this.#options, (isLocal) => noticeOf(command, isLocal));
@@ -146,7 +153,7 @@ export class NodeSafeMode {
 
   async #serveOperator(safeMode: SafeMode, hasPeers: boolean): Promise<void> {
     const { config, signal } = this.#options;
-    // The members get time to reply before a request can be refused for their silence.
+    // Operator requests are refused while a member has not replied, so give the members time to reply first.
     const firstRequestMs = performance.now() + (hasPeers ? REPLY_AGE_MS_MAX : 0);
     let voting: OperatorRequest | null = null;
     while (safeMode.isHolding) {

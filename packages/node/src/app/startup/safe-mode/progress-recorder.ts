@@ -1,4 +1,8 @@
-/** Keeps `apply-progress.json` current. For an ordinary command, the main thread only stores two numbers in shared memory. */
+/**
+ * Keeps `apply-progress.json` current, which tells the next start in which command the process died. A worker thread
+ * samples the position and writes the file; for an ordinary command, the main thread only stores two numbers in shared
+ * memory.
+ */
 import { once } from "node:events";
 import { setTimeout as pause } from "node:timers/promises";
 import { Worker } from "node:worker_threads";
@@ -43,7 +47,11 @@ export class ProgressRecorder implements CommandObserver, BusyThread {
   readonly #exited: Promise<unknown>;
   readonly #entry = new Float64Array(new SharedArrayBuffer(8 * (TERM + 1)));
   readonly #cells = new Int32Array(new SharedArrayBuffer(4 * (CLOSING + 1)));
-  /** Sampling misses a command that kills the process at once. So after a suspicious death, each new command is recorded before it runs. */
+  /**
+   * The time left for tracing, which writes each new command to the file before it runs. Sampling misses a command that
+   * kills the process at once, so tracing is on if the previous process made no progress or a command is already
+   * suspected.
+   */
   #tracingMsLeft: number;
 
   constructor(directory: StateDirectory, logger: Pick<Logger, "warn">) {
@@ -77,7 +85,10 @@ export class ProgressRecorder implements CommandObserver, BusyThread {
     this.started = once(worker, "message");
   }
 
-  /** Busy notices share the thread, because another one would take about 7 MiB. */
+  /**
+   * Has the worker also send busy notices, which tell peers that the main thread is busy rather than dead. A separate
+   * thread would take about 7 MiB.
+   */
   watchTurns(data: BusyWatchData): void {
     this.#worker.postMessage(data, [data.port]);
   }
@@ -85,7 +96,8 @@ export class ProgressRecorder implements CommandObserver, BusyThread {
   commandStarts({ index, term }: LogPosition, command: number): void {
     const cells = this.#cells;
     if (command === 1) {
-      // The worker must never combine the new index with the previous entry's step.
+      // Clear the step (see `STEP`) first, so that the worker never combines the new index with the previous entry's
+      // step.
       Atomics.store(cells, STEP, 0);
       this.#entry[TERM] = term;
       this.#entry[INDEX] = index;

@@ -1,8 +1,9 @@
 /**
- * Samples the position of apply and writes it to disk. It has its own thread, because the main thread may never return from a command.
- * It posts null when it has started, and an error when writes begin to fail.
- *
- * The thread also sends busy notices. A slow disk must not delay them, so periodic writes and all syncs are asynchronous.
+ * Samples which log entry and command are being applied, and writes that to disk. It has its own thread, because the
+ * main thread may never return from a command. It posts null when it has started, and an error when writes begin to
+ * fail.
+ * The thread also sends busy notices, which tell peers that the main thread is busy rather than dead. A slow disk must
+ * not delay them, so periodic writes and all syncs are asynchronous.
  */
 import { constants, writeSync } from "node:fs";
 import { open, type FileHandle } from "node:fs/promises";
@@ -23,7 +24,7 @@ import {
 } from "./shared-progress.ts";
 
 const SAMPLE_INTERVAL_MS = 100;
-/** A write survives the process at once. Only a power failure needs the sync. */
+/** A write survives a crash of the process without a sync. Only a power failure needs one. */
 const SYNC_INTERVAL_MS = 1000;
 /** One sector, overwritten in place: the write is not torn and needs no free space. */
 const FILE_BYTES = 512;
@@ -87,8 +88,8 @@ async function sendBusyNotices(data: BusyWatchData): Promise<void> {
 /** Sampling pauses when everything is on disk and no command has started since, so that it does not wake an idle node. */
 function tryToPause(): boolean {
   if (isFailing || syncedText !== writtenText || previous.step % 2 === 1) return false;
-  // The main thread uses no memory barrier per command, so the flag is set one sample ahead: a command that started too early to see it
-  // has shown up in this sample.
+  // The main thread uses no memory barrier per command and may miss the flag. So pause only if the flag was already set
+  // at the previous sample: a command that missed it then has shown up in this sample.
   return Atomics.exchange(cells, PAUSED, 1) === 1;
 }
 

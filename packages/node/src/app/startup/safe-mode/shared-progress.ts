@@ -1,4 +1,7 @@
-/** The memory that the main thread shares with the progress worker. */
+/**
+ * The layout of the memory that the main thread shares with progress-worker.ts, which writes the running command's log
+ * position to `apply-progress.json`.
+ */
 import type { ApplyProgress } from "../../../cluster/replica/safe-mode/apply-progress.ts";
 
 /** Slots of `entry`. */

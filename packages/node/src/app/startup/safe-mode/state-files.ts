@@ -54,7 +54,8 @@ export function loadProgress(
     return load(directory, path, progressSchema) ?? NO_PROGRESS;
   } catch (error) {
     if (!(error instanceof StartError)) throw error;
-    // A full disk or a power failure can leave a new file empty. The data does not depend on it.
+    // A full disk or a power failure can leave a new file empty. The file only serves to detect crash loops, so it can
+    // be discarded.
     logger.warn({ path }, "the record of apply progress is unreadable; starting a new one");
     directory.fileSystem.remove(path);
     return NO_PROGRESS;

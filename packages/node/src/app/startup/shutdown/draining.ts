@@ -1,6 +1,6 @@
 /**
- * Takes a node out of service: it reports not ready, transfers leadership, returns undelivered popped elements and
- * pauses writes before its removal.
+ * Takes a node out of service: it reports not ready, transfers leadership and pauses writes before its removal. It also
+ * waits until elements that BLPOP and similar commands popped for disconnected clients are pushed back.
  */
 import type { NodeId } from "@ferrite/raft";
 import type { NodeConfig } from "../../../config/node-config.ts";

@@ -1,8 +1,9 @@
 /**
- * Shuts a node down once, on request or after an error.
+ * Shuts a node down once, on request or after an error. The steps are:
  *
- *   request: not ready -> shutdown-delay-ms -> transfer leadership -> finish and close clients -> disk, links
- *   error:   not ready ------------------------^
+ *   not ready -> shutdown-delay-ms -> transfer leadership -> finish and close clients -> close disk and links
+ *
+ * After an error, the delay is skipped.
  */
 import type { Logger } from "pino";
 import type { Draining } from "./draining.ts";

@@ -27,7 +27,8 @@ export async function startProbes(parts: {
   const { gossipPort, electionTimeoutMs, heartbeatIntervalMs } = config;
   const { replica } = running;
   if (gossipPort === null || links.address === null) {
-    // No peer can be notified, but this node's own timeouts still exclude its slow commands.
+    // There is no failure detector to notify. Without an observer, though, the replica would not measure its slow
+    // commands, whose time it excludes from its own timeouts.
     replica.busy.observer = { turnBegins: () => undefined, turnEnds: () => undefined };
     return null;
   }
