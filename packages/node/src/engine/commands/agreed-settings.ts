@@ -28,7 +28,10 @@ export const EVICTION_POLICIES = [
 ] as const;
 export type EvictionPolicy = (typeof EVICTION_POLICIES)[number];
 
-/** Whether a shard serves its clients while it cannot reach the first shard. */
+/**
+ * Whether a shard serves its clients while it cannot reach the first shard, from which it copies the ACL users and
+ * shared settings.
+ */
 export const ISOLATION_RULES = ["serve", "refuse"] as const;
 export type IsolationRule = (typeof ISOLATION_RULES)[number];
 

@@ -7,7 +7,10 @@ import type { WaitTarget } from "./wait-queues.ts";
 /** Pops from the collection at argument `index`, and writes the reply. */
 export type Pop = (context: WriteContext, index: number, ref: EntryRef) => void;
 
-/** Pops from the first key with available elements, or blocks. If blocking is not allowed, replies as after a timeout. */
+/**
+ * Pops from the first key that has elements not reserved for earlier blocked clients, or else joins the wait queue
+ * (`line`). If blocking is not allowed, replies as after a timeout.
+ */
 export function popOrWait(
   context: WriteContext,
   type: ValueType,

@@ -1,7 +1,8 @@
 /**
  * The Redis modules whose commands are built in. MODULE LIST and INFO name them, so that clients detect the commands.
  *
- * redisvl reads a schema from FT.INFO from search 2.8.10 on, and would use features that Ferrite lacks with version 8.
+ * The search version suits the redisvl client: it needs at least 2.8.10 to read a schema from FT.INFO, and from version
+ * 8 on it would use features that Ferrite lacks.
  */
 export const BUILT_IN_MODULES: readonly (readonly [name: string, version: number])[] = [
   ["search", 21_005],

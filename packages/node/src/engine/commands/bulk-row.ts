@@ -1,6 +1,6 @@
 /**
- * Writes scattered keyspace strings to a reply as bulk strings, copying short ones word by word. For contiguous
- * strings, the keyspace has its own writer (storage's `string-rows.ts`).
+ * Writes scattered keyspace strings to a reply as bulk strings, copying short ones several bytes at a time. For
+ * contiguous strings, the keyspace has its own writer (storage's `string-rows.ts`).
  */
 import { copyWords, WORD_COPY_BYTES_MAX, wordsOf } from "@ferrite/storage";
 import type { Reply } from "../resp/reply.ts";

@@ -1,4 +1,7 @@
-/** The costs of commands that build a set or sorted set from others. */
+/**
+ * Estimates the CPU time and memory of commands that build a set or sorted set from others, such as SUNION and
+ * ZINTERSTORE.
+ */
 import { endOfKeys, READ_NS } from "./costs.ts";
 import type { Cost, Estimate, ValueSize } from "./views/budget-view.ts";
 

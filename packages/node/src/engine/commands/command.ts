@@ -264,8 +264,8 @@ export interface KeyContext {
   /** The wait queue for blocking commands; absent if the command may not block. */
   readonly line?: WaitQueues | undefined;
   /**
-   * The caller is a script, whose writes may depend on the reply. Members of older versions must get the same result,
-   * so a read must reply as it did when the feature level was released.
+   * The caller is a script, whose writes may depend on the reply. Members that run older versions must get the same
+   * result, so a read must reply exactly as the release that introduced the cluster's `featureLevel` did.
    */
   readonly isInScript?: boolean;
   /**
@@ -273,7 +273,7 @@ export interface KeyContext {
    * members would reject.
    */
   readonly featureLevel?: number;
-  /** Absent in apply below the feature level of budgets. */
+  /** The request's limits on work and memory. Absent for writes while the cluster is below `BUDGET_LEVEL`. */
   readonly budget?: BudgetView | undefined;
   /** The nearest-neighbour index, for reads that declare `searches`; absent in writes and scripts. */
   readonly elements?: ElementSearchView | undefined;
@@ -320,7 +320,7 @@ export interface WriteContext extends KeyContext {
   exchanged(first: number, second: number): void;
 }
 
-/** The context of edge commands, which run on the client's node against the connection or server. */
+/** The context of edge commands, such as PING or CLIENT, which act on the connection or on the client's node. */
 export interface EdgeContext {
   readonly argv: Argv;
   readonly reply: Reply;
@@ -432,7 +432,7 @@ export interface ReadCommand extends CommandFacts {
   readonly acrossShards?: GatheredRead;
 }
 
-/** How a read that covers the whole keyspace runs in a sharded cluster. */
+/** How a read of the whole keyspace runs across shards: one or two rounds of scatter (`part`) and gather (`merge`). */
 export interface GatheredRead {
   /**
    * Runs on each shard and returns a MessagePack value. Returns undefined after an error reply, or while it waits for
@@ -453,7 +453,7 @@ export type EdgeCommand = PromptCommand | LaterCommand;
 export interface PromptCommand extends CommandFacts {
   readonly kind: "edge";
   readonly answersLater?: undefined;
-  /** The command reads replicated state, so it waits for the same confirmation as a read (`needsConfirmation`). */
+  /** The command reads replicated state, so like a read it waits until this node is up to date (`needsConfirmation`). */
   readonly isConfirmed?: true;
   readonly run: (context: EdgeContext) => void;
   /**

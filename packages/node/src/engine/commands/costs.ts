@@ -1,4 +1,7 @@
-/** Costs that commands of several families have in common. See `views/budget-view.ts` for the units. */
+/**
+ * Cost estimates that commands of several families share. A `Cost` predicts a request's work (nominal nanoseconds) and
+ * temporary memory (bytes) before it runs; see `views/budget-view.ts`.
+ */
 import type { Argv } from "../resp/argv.ts";
 import { parseInteger } from "./arguments/integer.ts";
 import type { Cost, Estimate } from "./views/budget-view.ts";
@@ -21,7 +24,7 @@ const MEASURED_ELEMENTS_MIN = 16;
 const SCAN_COUNT_DEFAULT = 10;
 const SCAN_NS = 400;
 
-/** The fixed charges cover the command. The reply of a read is metered while it is written. */
+/** Adds nothing to the fixed amount that every request is charged. The reply of a read is metered while it is written. */
 export const basicCost: Cost = () => undefined;
 
 export function costPerArgument(ns: number): Cost {
@@ -57,8 +60,8 @@ export function endOfKeys(argv: Argv, index: number): number {
 }
 
 /**
- * Charges a write's reply of `count` elements up front. The reply exists on one node only, so it cannot be metered
- * while it is written.
+ * Charges a write's reply of `count` elements up front. Only the client's node builds the reply, so metering it as it
+ * is written would charge the nodes differently.
  */
 function addReply(estimate: Estimate, index: number, count: number): void {
   const ref = count >= MEASURED_ELEMENTS_MIN ? estimate.find(index) : 0;
@@ -131,7 +134,10 @@ export const scriptCost: Cost = (estimate) => {
 /** Each key is a HyperLogLog whose 16,384 registers are read. */
 export const registersCost: Cost = (estimate) => estimate.work(estimate.argv.count * 40_000);
 
-/** A flush on its own is never refused, because it is the remedy for too much data. */
+/**
+ * A flush is charged only inside a script or transaction (`isShared`). On its own it must never be refused, because it
+ * is the remedy for too much data.
+ */
 export const flushCost: Cost = (estimate) => {
   const { keyspace, isShared } = estimate;
   const otherKeys = keyspace.size - keyspace.sizeOf(keyspace.database);

@@ -1,4 +1,7 @@
-/** The definitions and aliases of the FT indexes, which are part of the replicated state. Only apply changes them. */
+/**
+ * The definitions and aliases of the FT indexes, which are part of the replicated state. Only applied log entries
+ * change them. A legacy index is one that was created under the rules of release 0.2.0.
+ */
 import { Buffer } from "node:buffer";
 import { DOCUMENTS_LEVEL, RANKED_SEARCH_LEVEL } from "../feature-level.ts";
 import { JsonError, parsePath } from "../json/index.ts";
@@ -70,7 +73,7 @@ export class SearchIndexes {
     return this.#find(nameOrAlias)?.digest;
   }
 
-  /** The feature level that a group needs to restore `record`. */
+  /** The feature level that a shard needs to restore `record`. */
   neededLevel(): number {
     return [...this.#byName.values()].every(isPlain) ? DOCUMENTS_LEVEL : RANKED_SEARCH_LEVEL;
   }

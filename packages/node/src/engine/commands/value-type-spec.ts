@@ -19,7 +19,10 @@ export interface ValueTypeSpec {
   readonly encoding: (keyspace: KeyspaceApi, ref: EntryRef) => string;
   /** The number of elements, from which costs are computed; 0 for a plain byte string. */
   readonly length: (keyspace: KeyspaceApi, ref: EntryRef) => number;
-  /** The size that scripts are charged for below the feature level of budgets. It must not change between versions. */
+  /**
+   * The size that scripts are charged for while the cluster is below `BUDGET_LEVEL`. It must not change between
+   * versions.
+   */
   readonly sizeInScripts: (keyspace: KeyspaceApi, ref: EntryRef) => number;
   /** Adds the contents to the digest of DEBUG DIGEST. */
   readonly digest: (keyspace: KeyspaceApi, ref: EntryRef, digest: Digest, nowMs: number) => void;

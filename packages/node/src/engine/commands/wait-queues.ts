@@ -10,7 +10,10 @@ export interface WaitTarget {
    * group's.
    */
   readonly queue: string;
-  /** When time alone may give the command a result. The client's node then submits it again. This is not replicated state. */
+  /**
+   * Set if the command may get a result merely because this much time has passed. The client's node then submits it
+   * again. This is not replicated state.
+   */
   readonly retryAfterMs?: number;
 }
 

@@ -1,4 +1,7 @@
-/** The feature levels from which scripts and ACL rules know a command. Clients are checked against `needsLevel` itself. */
+/**
+ * The feature levels (cluster-wide versions, see engine/feature-level.ts) from which scripts and ACL rules know a
+ * command. Requests from clients are checked against `needsLevel` itself.
+ */
 import { APPLICATIONS_LEVEL, BASE_LEVEL } from "../../feature-level.ts";
 import type { CommandFacts, CommandGroup } from "../command.ts";
 
@@ -7,7 +10,10 @@ export function levelInScripts({ needsLevel }: CommandFacts): number {
   return needsLevel < APPLICATIONS_LEVEL ? BASE_LEVEL : needsLevel;
 }
 
-/** Up to this level, ACL rules could name a command before it existed, unless its group is one of `BEYOND_REDIS_7`. */
+/**
+ * Releases up to this level accepted the names of all Redis 7 commands in ACL rules, even of those that they did not
+ * implement yet.
+ */
 const FORESEEN_LEVEL_MAX = 9;
 const BEYOND_REDIS_7: ReadonlySet<CommandGroup> = new Set([
   "probabilistic",

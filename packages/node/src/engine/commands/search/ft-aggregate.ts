@@ -67,7 +67,10 @@ class Aggregation {
   readonly #scoreSlot: number;
   /** BM25STD.NORM divides each score by the highest one. */
   readonly #isNormalized: boolean;
-  /** A shard knows neither which of its neighbours other shards displace, nor the highest score. So it cannot run any step. */
+  /**
+   * Shards send raw matches and run no pipeline step, because a shard knows neither which of its KNN results are among
+   * the nearest overall, nor the highest score overall.
+   */
   readonly #sendsMatches: boolean;
 
   constructor(context: KeyContext) {
@@ -136,13 +139,13 @@ class Aggregation {
     for (const [at, row] of rows.entries()) this.#add(row, at, scoreMax);
   }
 
-  /** Neighbours are in the order of their distance, and other matches in that of their keys. */
+  /** KNN results keep the order of their distance. Other matches are ordered by key. */
   #add(row: Row, at: number, scoreMax: number, scanned?: ScannedDocument): void {
     if (scoreMax > 0) (row.values[this.#scoreSlot] as number) /= scoreMax;
     this.#pipeline.add(this.#parsed.request.nearest ? { ...row, position: at } : row, scanned);
   }
 
-  /** Returns false if the command waits for its index. */
+  /** Returns false if the index is not ready; the command then runs again later. */
   #scan(request: MatchRequest, visit: (row: Row, scanned: ScannedDocument) => void): boolean {
     const context = this.#context;
     const { distanceNames } = this.#parsed.query;

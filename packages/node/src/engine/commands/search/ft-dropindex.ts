@@ -63,8 +63,9 @@ function runDropindex(context: WriteContext): void {
 }
 
 /**
- * Each node's own index may be incomplete, so this scans the keyspace. The order of that scan differs between nodes: the charge is
- * therefore one sum, and the keys are sorted because their changes are numbered.
+ * Scans the keyspace, because a node's own index may be incomplete. The scan order differs between nodes, and must not
+ * affect the result. So the budget is charged once with the total, and the keys are sorted, because each deletion gets
+ * a sequence number.
  */
 function documentKeys(context: WriteContext, index: IndexDefinition): string[] {
   const { budget, keyspace } = context;

@@ -34,7 +34,7 @@ import {
 } from "./search-command.ts";
 import { scoredPart, summedStatistics } from "./shard-statistics.ts";
 
-/** The positions of the two searches, which are also the slots of their scores. */
+/** Indexes into `requests` and `Rankings`, and also of the scores in a row's `values`. */
 const TEXT = 0;
 const VECTOR = 1;
 const COMBINED = 2;
@@ -86,7 +86,10 @@ export const ftHybrid: ReadCommand = {
   },
 };
 
-/** The best matches of each search. The position of a row is its key, and the slot of its search holds its score or distance. */
+/**
+ * The best matches of each search. A row's `position` is its key, and `values[TEXT]` or `values[VECTOR]` holds its
+ * score or distance.
+ */
 type Rankings = readonly (readonly Row[])[];
 
 class HybridSearch {
@@ -128,7 +131,10 @@ class HybridSearch {
     this.#write(rankings);
   }
 
-  /** Returns undefined if the command waits for its index. The vector search is the one that may wait for a thread, so it is first. */
+  /**
+   * Returns undefined if the index is not ready; the command then runs again later. The vector search may have to wait
+   * for a worker thread, so it goes first.
+   */
   #search(text: SearchRequest): Rankings | undefined {
     const context = this.#context;
     const documents = documentsOf(context);

@@ -54,7 +54,8 @@ export const ftList: ReadCommand = {
   cost: (estimate) => estimate.work(LEGACY_INDEXES_MAX * NAME_NS),
   run: ({ budget, keyspace, reply, searchIndexes }) => {
     const indexes = keyspace.database === 0 ? searchIndexes.all() : [];
-    // A transaction must cost the same on members of release 0.2.0, so further indexes are charged here.
+    // The estimate in `cost` must stay as in release 0.2.0, or members of that release would charge a transaction
+    // differently. So more indexes than that release allows are charged here.
     if (indexes.length > LEGACY_INDEXES_MAX) budget?.require(indexes.length * NAME_NS, 0);
     reply.set(indexes.length);
     for (const { name } of indexes) replyBytes(reply, name);

@@ -61,7 +61,7 @@ interface StatePart {
   readonly state: Value;
 }
 
-/** Wraps what a shard has computed. Undefined stands for a search that waits for its index. */
+/** Wraps what a shard has computed. Undefined means that the index is not ready yet. */
 export function statePart(context: KeyContext, state: Value | undefined): StatePart | undefined {
   return state === undefined ? undefined : { digest: definitionDigest(context), state };
 }

@@ -35,7 +35,7 @@ export type Field = readonly [name: Uint8Array, value: Uint8Array | null];
 export class ResultWriter {
   readonly #context: KeyContext;
   readonly #search: ParsedSearch;
-  /** Every field of a hash follows the columns. */
+  /** The reply includes all fields of the hash, after `#columns`. */
   readonly #hasWholeHash: boolean;
   readonly #columns: Column[] = [];
 
@@ -128,7 +128,10 @@ export class ResultWriter {
     return fields;
   }
 
-  /** If the whole hash follows, this opens it. Its fields hide distances of the same name, because a map cannot have a name twice. */
+  /**
+   * If the reply includes the whole hash, opens the hash and drops the `fields` whose names it also has, because a map
+   * cannot have a name twice.
+   */
   #besideHash(hit: SearchHit, fields: readonly Field[]): readonly Field[] {
     if (!this.#hasWholeHash) return fields;
     const { budget, keyspace, nowMs } = this.#context;

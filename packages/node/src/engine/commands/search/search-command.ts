@@ -17,7 +17,7 @@ import { READ_NS } from "../costs.ts";
 import type { Cost } from "../views/budget-view.ts";
 import type { DocumentSearchView, SearchOutcome } from "../views/document-search-view.ts";
 
-/** A query that is invalid in dialect 1 is parsed twice. */
+/** Allows for two passes, because a query that is invalid in dialect 1 is parsed again as dialect 2. */
 const QUERY_BYTE_NS = 600;
 const TERM_NS = 100;
 const TERM_BYTES = 96;
@@ -99,7 +99,10 @@ export function namedIndex(
   return index;
 }
 
-/** Whether a write must leave definitions that release 0.2.0 can read, because this group or a shard that copies them may still run it. */
+/**
+ * Whether index definitions must stay readable by release 0.2.0, because a member of this shard, or of a shard that
+ * copies the definitions, may still run that release.
+ */
 export function isLegacyCluster({ featureLevel, slots }: WriteContext): boolean {
   const map = slots?.record?.map;
   return (

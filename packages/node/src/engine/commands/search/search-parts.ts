@@ -41,7 +41,8 @@ export function partRequest(request: SearchRequest): SearchRequest {
     ...request,
     nearest: { ...nearest, distanceName: nearest.distanceName ?? UNNAMED_DISTANCE },
     offset: 0,
-    // In any other order, a shard cannot know which of its neighbours the other shards displace.
+    // Unless the order is by distance, a shard sends all its KNN results, because it cannot know which of them are
+    // among the nearest overall.
     limit: isByDistance || pageEnd === 0 ? pageEnd : nearest.count,
   };
 }

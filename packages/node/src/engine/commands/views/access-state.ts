@@ -1,4 +1,7 @@
-/** The replicated user table and audit anchors, as the server reads and changes them. */
+/**
+ * The replicated user table and audit anchors, as the server reads and changes them. An anchor is a record hash from a
+ * node's audit log, replicated so that tampering with that log can be detected.
+ */
 import type { NewCommandsPolicy, UsersChange, UserTable } from "@ferrite/acl";
 import type { Index } from "@ferrite/raft";
 
@@ -30,7 +33,10 @@ export type UsersOutcome =
   /** `committed` is present if the only error is that some shards do not have the change yet. */
   | { readonly ok: false; readonly errorText: string; readonly committed?: CommittedUsers };
 
-/** The outcome in the first shard's log, whether or not all other shards have the change. */
+/**
+ * Treats a change as successful once the first shard, which owns the users, has committed it, even if other shards lack
+ * it.
+ */
 export function committedOutcome(outcome: UsersOutcome): UsersOutcome {
   return outcome.ok ? outcome : (outcome.committed ?? outcome);
 }
@@ -44,8 +50,8 @@ export interface AccessState {
    */
   credentialsRefusal(): string | null;
   /**
-   * Not null while credentials are refused only because slow commands delay the confirmation of the users. A request may
-   * wait for the promise, and must then be checked again.
+   * Not null while credentials are refused only because slow commands have kept this node from confirming that its user
+   * table is current. A request may wait for the promise, and must then be checked again.
    */
   credentialsDelay?(): Promise<void> | null;
   /**

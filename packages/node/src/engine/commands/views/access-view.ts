@@ -89,7 +89,7 @@ export interface AccessView {
   logIn(login: Login, client: ClientView): string | null | Promise<string | null>;
   /**
    * Returns why `user` may not run this command, regardless of arguments, or null. It serves callers without a RESP
-   * connection, also accepts names of unimplemented commands, and counts as a request.
+   * connection, also accepts names of unimplemented commands, and counts towards the user's rate limit.
    */
   refusalOf(user: string, command: string): UserRefusal | null;
   readonly catalogue: CommandCatalogue;

@@ -23,7 +23,7 @@ export interface AuditStatus {
   readonly head: ChainHead;
   /** The ID of the hash chain; empty if auditing is off. */
   readonly chain: string;
-  /** This node's latest anchor in the applied state. */
+  /** This node's latest anchor: the newest of its chain heads that the replicated state records. */
   readonly anchored: ChainHead | null;
   /** The latest anchor of every node. */
   readonly anchors: readonly (readonly [nodeId: string, anchor: ChainHead])[];

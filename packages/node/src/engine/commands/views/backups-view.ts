@@ -3,8 +3,8 @@ import type { Index, SnapshotMeta } from "@ferrite/raft";
 import type { ClientView } from "./client-view.ts";
 
 /**
- * The client that began a backup. Another connection may continue reading, so the backup outlives this client until its
- * slot is needed.
+ * The client that began a backup. The backup outlives this client, because another connection may continue reading it.
+ * A backup whose client has gone is dropped when the limit on concurrent backups is reached.
  */
 export interface BackupReader {
   hasGone(): boolean;

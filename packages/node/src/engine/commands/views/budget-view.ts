@@ -33,9 +33,15 @@ export interface Estimate {
   find(index: number, type?: ValueType): EntryRef;
   /** Returns the number of elements of a key. */
   length(index: number): number;
-  /** Returns the size of a key's entry, without the pages of a large collection. */
+  /**
+   * Returns the size of a key's entry, without the separate memory pages in which a large collection keeps its
+   * elements.
+   */
   valueBytes(index: number): number;
-  /** Visits every page of the key, so only commands that read the whole value should use it. */
+  /**
+   * Returns the full size. This visits all memory pages of the value, so only commands that read the whole value should
+   * use it.
+   */
   size(index: number): ValueSize;
   /** Declares the key's approximate size afterwards, for the estimates of later commands in a transaction. */
   expect(index: number, size: ValueSize): void;

@@ -9,7 +9,7 @@ import type { TransactionView } from "./transaction-view.ts";
 /** Whether a client connected from this machine, and how. */
 export type ClientOrigin = "loopback" | "unix" | "remote";
 
-/** Unblocks a client as a timeout would, or with an error. `done` receives false if the client was served first. */
+/** Unblocks a client as a timeout would, or with an error. `done` receives false if the client had already got its data. */
 export type Unblock = (how: "timeout" | "error", done: (hasEnded: boolean) => void) => void;
 
 /** For a blocked client that CLIENT UNBLOCK cannot release. */

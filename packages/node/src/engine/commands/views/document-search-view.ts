@@ -61,7 +61,7 @@ export interface IndexFacts {
   readonly usedBytes: number;
 }
 
-/** "later": the command must not reply, and runs again. */
+/** "later" means that the index is not ready: the command must not reply, and runs again. */
 export type SearchOutcome<Result> = Result | "later" | { readonly errorText: string };
 
 /** Every method but `facts` may throw `OverBudget`. */

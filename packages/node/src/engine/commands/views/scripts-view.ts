@@ -92,7 +92,7 @@ export interface ScriptCacheView {
    * ones stay.
    */
   take(text: string, reason: "evaluated" | "loaded", budget?: BudgetView): CachedScript | string;
-  /** Records a call by hash in the log, so that other scripts are evicted first. */
+  /** Marks a script as recently used when a logged command calls it by hash, so that other scripts are evicted first. */
   used(script: CachedScript): void;
   clear(): void;
 }

@@ -1,4 +1,7 @@
-/** What commands, HTTP routes and metrics see of the other shards. */
+/**
+ * What commands, HTTP routes and metrics see of the other shards. The first shard (shard 0) owns the slot map, users,
+ * function libraries, index definitions and shared settings; the other shards copy them.
+ */
 import type { AgreedChange } from "./cluster-settings-view.ts";
 import { ShardState, type SlotOwnership } from "../../shards/shard-state.ts";
 import type { ShardChange, ShardMember } from "../../shards/slot-map.ts";
@@ -112,15 +115,21 @@ export interface ShardsView {
   sentinelRefusal(): string | null;
   /** Has the first shard make a change, from any node. Without an error, this node's copy of the map shows it. */
   change(change: ShardChange, actor: ShardActor, done: (errorText: string | null) => void): void;
-  /** Changes settings that all shards share, also in an unsharded cluster. Without an error, no shard serves without them. */
+  /**
+   * Changes settings that all shards share, also in an unsharded cluster. Success means that every shard has the change
+   * or is not serving.
+   */
   changeSettings(
     changes: readonly AgreedChange[],
     actor: ShardActor,
     done: (errorText: string | null) => void,
   ): void;
-  /** Has the first shard run a command. Without an error, no shard serves without the change. */
+  /** Has the first shard run a command. Success means that every shard has the change or is not serving. */
   runShared(command: SharedCommand, actor: ShardActor, done: (reply: SharedReply) => void): void;
-  /** For a paused slot: calls `done(null)` when its move is decided, or with an error when that takes too long. */
+  /**
+   * For a slot whose requests are paused at the end of a move: calls `done(null)` when the move is committed or
+   * aborted, or with an error when that takes too long.
+   */
   afterPause(slot: number, done: (errorText: string | null) => void): void;
   /** On any shard but the first, why the latest request to the first shard failed; otherwise null. */
   readonly problem: string | null;
@@ -129,7 +138,7 @@ export interface ShardsView {
   /** On the leader of a move's source, why the move keeps failing and is retried; otherwise null. */
   readonly moveProblem: string | null;
   /**
-   * Reports changes of `slots.record` after each round of apply, also during replay. Returns a function that
+   * Reports changes of `slots.record` after each batch of applied entries, also during replay. Returns a function that
    * unsubscribes.
    */
   onChanged(listener: () => void): () => void;

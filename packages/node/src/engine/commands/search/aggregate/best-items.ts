@@ -1,4 +1,4 @@
-/** Keeps the first items of an order, in memory for at most twice their number. */
+/** Top-k selection: keeps the `countMax` items that sort first, while holding at most twice that many in memory. */
 import type { Meter } from "./meter.ts";
 
 const COMPARISON_NS = 150;
@@ -16,7 +16,7 @@ export class BestItems<Item> {
   readonly #countMax: number;
   readonly #order: Order<Item>;
   readonly #items: Item[] = [];
-  /** The last item that can still be among the first. */
+  /** The last of the best `countMax` items at the latest sort. An item that does not sort before it is discarded. */
   #worst: Item | undefined;
   #heldBytes = 0;
 

@@ -1,4 +1,7 @@
-/** The steps that yield rows only after their last input: GROUPBY, and SORTBY with LIMIT. */
+/**
+ * Collectors are the pipeline steps that yield rows only after their last input: `Groups` for GROUPBY, and `Page` for
+ * SORTBY and LIMIT.
+ */
 import type { GroupStep, PageStep } from "../../../search/aggregate/plan.ts";
 import { BestItems } from "./best-items.ts";
 import { Identities, type Identity } from "./identities.ts";
@@ -29,7 +32,10 @@ export interface Collector {
   add(row: Row): void;
   /** The output, in order. */
   rows(): readonly Row[];
-  /** The state, for `merge` on another shard. `complete` is applied to each document that is sent. */
+  /**
+   * Returns the state for `merge` on the client's node. `complete` loads the remaining values of each document that is
+   * sent.
+   */
   save(complete: (row: Row) => void): Value;
   /** @throws SearchError */
   merge(saved: Value): void;
@@ -67,7 +73,7 @@ export class Page implements Collector {
     this.#best.offer(row);
   }
 
-  /** Like `rows`, but each row keeps its position. */
+  /** Like `rows`, but without renumbering `position`. */
   sorted(): readonly Row[] {
     return this.#best.sorted().slice(this.#offset);
   }

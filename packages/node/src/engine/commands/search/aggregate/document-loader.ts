@@ -44,7 +44,10 @@ export class DocumentLoader {
     });
   }
 
-  /** `scanned` is the row's document during a scan, which spares the keyspace for fields of the index. @throws JsonError */
+  /**
+   * During a scan, `scanned` is the row's document, and indexed fields are read from it instead of from the keyspace.
+   * @throws JsonError
+   */
   load({ key, values }: Row, scanned?: ScannedDocument): void {
     if (key === null) return;
     this.#ref = 0;

@@ -1,4 +1,7 @@
-/** Gives equal values the same key in a `Map`, and different values different keys. */
+/**
+ * Maps each value to a `Map` key (its identity), so that equal values get the same key and different values get
+ * different keys.
+ */
 import type { Meter } from "./meter.ts";
 import { bytesOf, isList, VALUE_BYTES, type Value } from "./values.ts";
 
@@ -22,7 +25,7 @@ export class Identities {
     let text = encoded(value);
     this.#meter.allocate(text.length);
     while (text.length > CHUNK_LENGTH) text = this.#shortened(text);
-    // No byte string starts with this character.
+    // The prefix is outside latin1, so the result cannot equal a short string, which is its own identity.
     return `\u0100${text}`;
   }
 

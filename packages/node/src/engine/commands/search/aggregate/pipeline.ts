@@ -1,6 +1,7 @@
 /**
- * Runs the steps of a plan. Rows stream through APPLY and FILTER into the next collector. In a sharded cluster, each shard runs the
- * steps up to the first collector and saves its state, and the client's node merges those states and runs the rest.
+ * Runs the steps of a plan. Rows stream through APPLY and FILTER into the next collector, a step that needs all its
+ * input (GROUPBY, SORTBY, LIMIT). In a sharded cluster, each shard runs the steps up to the first collector and saves
+ * its state, and the client's node merges those states and runs the rest.
  */
 import { Buffer } from "node:buffer";
 import type { Plan } from "../../../search/aggregate/plan.ts";
@@ -83,7 +84,7 @@ export class Pipeline {
     }
   }
 
-  /** Takes a match, whose values so far are its distances and scores. */
+  /** Feeds in a matching document. Its row holds only distances and scores so far. */
   add(row: Row, scanned?: ScannedDocument): void {
     this.#total++;
     this.#early.load(row, scanned);

@@ -9,15 +9,21 @@ const DIGITS = 12;
 /** The approximate heap size of a value, without its text. */
 export const VALUE_BYTES = 32;
 
-/** A string is a byte string. A number is never -0, which would not survive the way to another shard. */
+/** A string is a byte string. A number is never -0, because the encoding between shards would lose the sign. */
 export type Value = null | number | string | readonly Value[];
 
 export interface Row {
-  /** Rows ascend by position, which also breaks ties. It is the key of a match, or a sequence number once the order differs. */
+  /**
+   * Gives the order of rows, and breaks ties when sorting. It is the document's key, or a sequence number once the rows
+   * have been reordered.
+   */
   readonly position: string | number;
-  /** The key of a document on this node whose late values have not been loaded; otherwise null. */
+  /**
+   * The key of the row's document, while values that only the reply needs may still have to be loaded from it on this
+   * node; otherwise null.
+   */
   readonly key: string | null;
-  /** By slot. Undefined means that the property is missing. */
+  /** Indexed by slot, the position that the plan assigns to a property. Undefined means that the property is missing. */
   readonly values: (Value | undefined)[];
 }
 
