@@ -71,7 +71,7 @@ export class JoinRequests {
     const { request } = join;
     const table = this.#ports.table();
     const waits = table.joiner(request.id) !== undefined;
-    // A request that is already in the table only needs refreshing before it expires.
+    // A request that is already in the replicated table only needs refreshing before it expires.
     join.nextAtMs = nowMs + (waits ? JOINER_KEPT_MS / 2 : join.retryMs);
     if (!waits) join.retryMs = Math.min(join.retryMs * 2, RETRY_MAX_MS);
     const isTaken = request.hasJoinToken || this.#ports.joinsAnybody();

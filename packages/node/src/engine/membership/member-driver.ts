@@ -2,7 +2,7 @@
  * Decides the leader's next step in a membership change. All progress is in the replicated state, so a new leader
  * continues where the last one stopped; only timers are local. In order of priority:
  *
- *   raise the level ─▶ clean up an abandoned change ─▶ continue the current change ─▶ admit a joining node
+ *   raise the feature level ─▶ clean up an abandoned change ─▶ continue the current change ─▶ admit a joining node
  */
 import { isJoint, type NodeId, type Index } from "@ferrite/raft";
 import { isVoterIn, namedIn } from "./configuration-roles.ts";
@@ -34,7 +34,7 @@ export class MemberDriver {
   #absent: { readonly id: NodeId; readonly sinceMs: number } | null = null;
   /** Leadership transfer attempts for a change. */
   #handOver: { readonly changeId: number; attempts: number } | null = null;
-  /** The end of the departing node's notice period. */
+  /** Until when the removal of a running node is delayed (see `#givesNotice`). */
   #notice: { readonly changeId: number; readonly untilMs: number } | null = null;
 
   /** Resets the timers, as a new term requires. */
@@ -117,8 +117,8 @@ export class MemberDriver {
     // The configuration is already in effect and will be applied soon.
     if (isFulfilled(change, configuration)) return null;
     const wanted = wantedConfiguration(change, configuration);
-    // This log has no configuration for the change, and one in another log can no longer commit, so the change can
-    // still be refused.
+    // Refusing is still safe: the leader's log has no configuration entry for this change, and one in a former leader's
+    // log can no longer commit.
     const loss = view.quorumLoss(wanted.voters);
     if (loss !== null) return move(change, "refused", { reason: loss });
     const leaves = isVoterIn(configuration, view.selfId) && !wanted.voters.includes(view.selfId);
@@ -128,7 +128,10 @@ export class MemberDriver {
     return { step: "configure", configuration: stepTowards(configuration, wanted) };
   }
 
-  /** A node never applies the last entries before its removal, so its clients must not be served in them. */
+  /**
+   * Whether to delay the removal of a running node. It will never apply the last entries before its removal, so it gets
+   * time to stop submitting its clients' writes.
+   */
   #givesNotice(view: DriverView, change: MemberChange): boolean {
     const id = departing(change);
     if (id === null || id === view.selfId || !view.isAlive(id)) return false;
@@ -140,8 +143,8 @@ export class MemberDriver {
   }
 
   /**
-   * A departing leader transfers leadership first, which disturbs clients less. If that fails, the core steps down at
-   * the end.
+   * A departing leader transfers leadership first, which disturbs clients less. If that fails, the Raft core steps down
+   * once the removal is committed.
    */
   #mayHandOver(view: DriverView, change: MemberChange): boolean {
     if (this.#handOver?.changeId !== change.id) {
@@ -155,7 +158,7 @@ export class MemberDriver {
   }
 }
 
-/** Raises the level to the highest that all nodes support. An unreachable node blocks this. */
+/** Raises the feature level to the highest that all nodes support. An unreachable node blocks this. */
 function raiseLevel(view: DriverView): DriverStep | null {
   let level = view.facts.supportedLevel;
   for (const id of namedIn(view.configuration)) {
@@ -233,7 +236,10 @@ function hindrance(
   return null;
 }
 
-/** Finds a new request from the joining node after it has lost its disk and so changed its ID. */
+/**
+ * Finds a second join request with the joining node's name but another ID, which means that the node has lost its disk
+ * meanwhile.
+ */
 function newerDisk(view: DriverView, change: MemberChange): Joiner | undefined {
   const { target, newcomer } = change;
   return view.members

@@ -1,12 +1,13 @@
 /**
- * Membership writes as log records. A record's first word is its kind, and the second is JSON, which is validated in
- * apply. Permitted writers:
+ * Membership writes as log records. A record's first argument is its kind, and the second is JSON, which is validated
+ * when it is applied. Each writer may make only these writes:
  *
  *   a member, about itself              announce
  *   a member, for a joining node        join
  *   an operator, through any node       change, cancel, priority
- *   the leader, in entries that cannot be forwarded to it (BatchKind.Leader)
- *                                       begin, phase, drop, alarm
+ *   the leader itself                   begin, phase, drop, alarm
+ *
+ * The leader's writes are in entries of BatchKind.Leader, which other nodes cannot forward to it.
  */
 import type { NodeId } from "@ferrite/raft";
 import { z } from "zod";
@@ -138,7 +139,7 @@ const leaderWriteSchema: z.ZodType<LeaderMemberWrite> = z.discriminatedUnion("wr
   }),
 ]);
 
-/** ASCII-only JSON, because the words of a log record are byte strings. */
+/** ASCII-only JSON, because the arguments of a log record are byte strings. */
 export function memberWriteText(write: MemberWrite | LeaderMemberWrite): string {
   return JSON.stringify(write).replaceAll(
     /[\u007f-\uffff]/g,

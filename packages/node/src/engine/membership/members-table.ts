@@ -1,13 +1,14 @@
 /**
  * The replicated membership: member records and the one change in progress. Only Raft's configuration decides who
- * votes.
+ * votes. A change passes through these phases (`ChangePhase`):
  *
  *   asked ──▶ waiting ──▶ catchingUp ──▶ changing ──▶ done
  *     │          │            │
  *     └──────────┴────────────┴──▶ refused, cancelled
  *
- * An operator's command or a join request starts a change, the leader's entries advance it (member-driver.ts), and its
- * configuration ends it. Each step names the phase that it leaves, so that a stale leader's entry has no effect.
+ * An operator's command or a join request starts a change, the leader's entries advance it (member-driver.ts), and the
+ * Raft configuration entry that fulfils it ends it. Each step names the phase that it leaves, so that a stale leader's
+ * entry has no effect.
  */
 import type { Configuration, NodeId } from "@ferrite/raft";
 import type { Member } from "./member.ts";
@@ -155,7 +156,7 @@ export class MembersTable {
     return this.#seats.ask({ record, anybody, sinceMs: timeMs });
   }
 
-  /** A member's name may return on a new disk; any other name needs an invitation. */
+  /** Whether a node of this name may join: a current member with a new disk, or a name that an operator has invited. */
   isWelcome(name: string): boolean {
     if (this.#seats.named(name) !== undefined) return true;
     return underWay(this.#change)?.newcomer === name;

@@ -1,9 +1,7 @@
 /**
- * Connects the replicated membership with the rest of the node. It configures the links, proposes join requests,
- * announces this node's record if it is outdated, and stops the node once it is removed.
- *
- *   table ──▶ links.setMembers         hello of a non-member ──▶ member.join
- *   own record differs ──▶ announce    removed ──▶ the node stops
+ * Connects the replicated membership with the rest of the node. It passes the member list to the peer links, proposes
+ * the join requests that arrive on them, announces this node's record if it is outdated, and stops the node once it is
+ * removed.
  */
 import type { NodeId } from "@ferrite/raft";
 import { MEMBER_WRITES_LEVEL } from "../feature-level.ts";
@@ -84,7 +82,7 @@ export class MembershipService {
 
   /** Call a few times per second. */
   tick(): void {
-    // The setting may have changed, or the node may have caught up.
+    // `member-join` may have changed, or the node may have caught up.
     this.#updateLinks();
     this.#requests.tick();
     this.#announce();

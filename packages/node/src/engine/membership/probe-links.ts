@@ -12,7 +12,10 @@ export interface ProbeContact {
   readonly session: string;
 }
 
-/** The key with which all members seal datagrams, created by the leader of `term`. The highest term and serial wins. */
+/**
+ * The key with which all members encrypt their datagrams, created by the leader of `term`. The highest term and
+ * serial wins.
+ */
 export interface ProbeKey {
   readonly term: number;
   readonly serial: number;
