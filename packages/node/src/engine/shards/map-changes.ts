@@ -1,4 +1,8 @@
-/** How the first shard changes the slot map. Each function returns the new map, the same map if nothing changes, or an error reply. */
+/**
+ * How the first shard (shard 0), whose log holds the slot map, changes it. Each function returns the new map, the same
+ * map if nothing changes, or an error reply. A group is the Raft group that serves a shard. A repair decides who owns
+ * which slots after a group was restored or recovered (repair.ts).
+ */
 import { inRounds, planMove, planRebalance } from "./move-plan.ts";
 import {
   asParticipant,
@@ -47,7 +51,10 @@ export interface GroupReport {
   readonly clusterId: string;
   readonly members: readonly ShardMember[];
   readonly membersIndex: number;
-  /** Null and empty for a group that has never been a shard. */
+  /**
+   * `lineage` identifies the sharded cluster (`SlotMap.lineage`). It is null, and `owned` is empty, for a group that
+   * has never been a shard.
+   */
   readonly lineage: string | null;
   readonly owned: SlotRanges;
   /** Absent if the group or the first shard is below feature level 11. Such a group cannot take part in a repair. */
@@ -56,11 +63,11 @@ export interface GroupReport {
 
 export interface GroupStatus {
   readonly level: number;
-  /** The group was recovered or restored, and its slots are not settled yet. */
+  /** The group was recovered or restored, and no repair has yet decided which slots it owns. */
   readonly isRestored: boolean;
   /** Null for a group that has never been a shard. */
   readonly known: MapKnowledge | null;
-  /** Null unless the group takes part in a repair. */
+  /** The slots that the group has data for, by its own log. Null unless it takes part in a repair. */
   readonly claims: SlotClaims | null;
 }
 
@@ -86,13 +93,17 @@ export function firstMap({ clusterId, members, membersIndex }: GroupReport): Slo
   };
 }
 
-/** The first shard has a new cluster ID. It forgets the other groups, so that a copy of a cluster never talks to the original. */
+/**
+ * The map after the first shard was restored and so has a new cluster ID. It forgets the other groups, so that a copy
+ * of a cluster never talks to the original.
+ */
 export function restoredMap(map: SlotMap, first: GroupReport): SlotMap {
   const { clusterId, members, membersIndex, owned: slots } = first;
   const shards = map.shards.map((shard) => {
     if (shard.id === FIRST_SHARD) return { ...shard, clusterId, members, membersIndex, slots };
     const invited = [...new Set([...shard.invited, ...shard.members.map(({ name }) => name)])];
-    // The first shard's log is ahead of the map if it was backed up during one of its moves.
+    // If the backup was taken during a move, the first shard may own other slots than the map says. Its own record
+    // wins.
     const given = withoutSlots(map.shards[0].slots, slots);
     const taken = map.moves.at(0)?.to === shard.id ? given : [];
     const own = joinSlots(withoutSlots(shard.slots, slots), taken);
@@ -157,7 +168,8 @@ function withJoined(
   const joined = withShard(map, { ...shard, level: status.level });
   const isNew = status.known === null && shard.slots.length === 0 && shard.repair === undefined;
   if (isNew && moveOf(map, id) === undefined) return joined;
-  // An intact log overrides the map, so the shards to which the map assigns its slots must give them up.
+  // A group that was not restored has lost no entries, so its own record overrides the map. The shards to which the map
+  // assigns its slots must join the repair to give them up.
   const rivals = status.isRestored
     ? []
     : map.shards.filter(({ slots }) => commonSlots(slots, owned).length > 0);
@@ -173,7 +185,10 @@ function withJoined(
   return status.known === null ? repairing : withKnowledge(repairing, status.known);
 }
 
-/** Whether the shard is at feature level 11. The first shard is, if any group's status has reached its map. */
+/**
+ * Whether the shard is at feature level 11, which repairs need. The first shard always is here, because below that
+ * level it receives no `GroupStatus`.
+ */
 function canRepair({ id, level }: Shard): boolean {
   return id === FIRST_SHARD || level !== undefined;
 }
@@ -311,7 +326,8 @@ function withPlan(map: SlotMap, plan: readonly PlannedMove[]): SlotMap | string 
   const absent = map.shards.find(({ clusterId, slots }) => clusterId === null && slots.length > 0);
   if (absent !== undefined) return `ERR shard ${absent.id} owns slots and has not joined again yet`;
   const further = joinedShards(map).slice(1);
-  // A shard has a level in the map only if the first shard is at that level too.
+  // Parallel moves need feature level 11 on all shards. If another shard has a `level` in the map, the first shard is
+  // at that level too.
   const isParallel = further.length > 0 && further.every(canRepair);
   const { isParallel: _before, ...serial } = map;
   return withoutLeftShards(

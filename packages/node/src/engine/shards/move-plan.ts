@@ -9,7 +9,10 @@ import {
   type SlotRanges,
 } from "./slots.ts";
 
-/** A move scans its source once and restarts after a failover, so this trades scans against repeated work. */
+/**
+ * Each move scans its source's keys once, and starts over after a failover. Larger moves need fewer scans, but repeat
+ * more work.
+ */
 export const MOVE_SLOTS_MAX = 1024;
 
 /** The fewest slots that must move so that all shards have equally many, except those that leave. */
@@ -25,7 +28,7 @@ export function planRebalance(map: SlotMap, leavingId: number | null = null): Pl
     shard.surplus -= Math.ceil((SLOT_COUNT - rank) / staying.length);
   }
   const moves: PlannedMove[] = [];
-  // Sources give their highest slots first, so the highest target goes first.
+  // Each source gives away its highest slots first, so visit the targets in descending order of ID.
   for (const target of shards.toReversed()) {
     for (const source of shards) {
       const count = Math.min(source.surplus, -target.surplus);

@@ -1,6 +1,7 @@
 /**
- * How the first shard settles the ownership of slots after a shard was recovered or restored. The shards concerned stop their moves and
- * report what their own logs say, and each slot goes to the shard with its newest data. DESIGN.md has the argument.
+ * A repair decides who owns which slots after a shard was recovered or restored. The shards concerned (participants)
+ * stop their moves and report the slots that they have data for (claims). The first shard, whose log holds the slot
+ * map, then gives each slot to the shard with its newest data. DESIGN.md has the argument.
  */
 import {
   emptyShard,
@@ -37,7 +38,7 @@ export function repairParticipants(map: SlotMap, ids: readonly number[]): readon
   return [...new Set([...ids, ...moves.flatMap(({ from, to }) => [from, to])])];
 }
 
-/** Adds the participants to the repair and drops the plan. Moves that are running between other shards go on. */
+/** Adds the participants to the repair and drops all planned moves, except those already running between other shards. */
 export function withRepair(map: SlotMap, participants: readonly number[], cause: string): SlotMap {
   const moves = runningMoves(map).filter(({ from }) => !participants.includes(from));
   const isStopped = moves.length < map.moves.length;
@@ -107,7 +108,10 @@ export function withoutEmptyParticipants(map: SlotMap): SlotMap {
   return resolved(revised(map, { shards }));
 }
 
-/** The operator gives up the shards that have not reported. Slots that no other shard has go to the smallest shard, empty. */
+/**
+ * The operator gives up the shards that have not reported. Slots that no remaining shard has data for go, without keys,
+ * to the shard with the fewest slots.
+ */
 export function withAcceptedLoss(map: SlotMap, revision: number): SlotMap | string {
   if (revision !== map.revision) return "ERR the slot map has changed; check the losses again";
   const silent = silentShards(map);
@@ -129,15 +133,18 @@ export function withAcceptedLoss(map: SlotMap, revision: number): SlotMap | stri
   };
 }
 
-/** A higher rank wins a slot whatever the epochs are. */
+/** The priority of a claim. A higher rank wins a slot; within a rank, the higher epoch (the newer data) wins. */
 const Rank = {
-  /** A restored shard's slots, and any shard's copies. */
+  /** A restored shard's slots, and copies that an unfinished move has left on any shard. */
   Doubtful: 0,
   /** The map's slots for a shard that has not reported. They only route requests until it does. */
   Presumed: 1,
-  /** The slots of a shard with an intact log. */
+  /** The slots of a shard whose log is intact, because it was neither restored nor recovered. */
   Intact: 2,
-  /** Two intact logs overlap only if a repair has ended without one of them. That one then has the original keys. */
+  /**
+   * The slots of an intact shard that has rejoined. Two intact shards claim one slot only if an earlier repair gave up
+   * on one of them, and that one has the original keys.
+   */
   Returned: 3,
 } as const;
 

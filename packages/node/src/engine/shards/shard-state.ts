@@ -1,4 +1,8 @@
-/** A Raft group's replicated state as a shard. Only apply changes it. DESIGN.md describes a move. */
+/**
+ * A Raft group's replicated state as a shard. Only applied log entries change it. In a move, the source shard copies
+ * slots to the target, freezes them, and then decides to give them away or to abort (DESIGN.md). The first shard (shard
+ * 0) owns the slot map, users, definitions and shared settings, and the further shards copy them.
+ */
 import { FIRST_SHARD, hasEnded, type SlotClaims, type SlotMap } from "./slot-map.ts";
 import { isSlotRanges, SLOT_COUNT, slotOf, type SlotRanges } from "./slots.ts";
 
@@ -31,7 +35,10 @@ export interface OutgoingMove extends MoveAttempt {
   readonly timeMs: number;
   readonly changeCount: number;
   readonly failure: string | null;
-  /** The epoch of the freeze, for as long as this shard still has all keys of the slots that it has given away. */
+  /**
+   * The source's `ShardRecord.epoch` at the freeze. Present for as long as this shard still has all keys of the slots
+   * that it has given away.
+   */
   readonly intactEpoch?: number;
 }
 
@@ -48,7 +55,7 @@ export interface IncomingMove extends MoveAttempt {
 
 /** Which groups are known to follow `acl-isolated-shards refuse`. */
 export interface StrictRule {
-  /** The revision of the settings since which the first shard has had its current rule. */
+  /** The revision of the settings at which the first shard's `acl-isolated-shards` got its current value. */
   readonly revision: number;
   /** The cluster IDs of the groups that have copied that revision. */
   readonly confirmed: readonly string[];
@@ -69,15 +76,19 @@ export interface ShardRecord {
    * cluster.
    */
   readonly excludedIndex?: number;
-  /** On the first shard, present once another shard may have a rule for isolation that differs from `refuse`. */
+  /** On the first shard, present once another shard may have a value of `acl-isolated-shards` other than `refuse`. */
   readonly strictRule?: StrictRule;
   readonly owned: SlotRanges;
   /**
-   * A logical clock, which is absent until it first advances at feature level 11. It rises when slots are frozen or change their owner,
-   * and a target's epoch passes its source's.
+   * A logical clock that tells which of two shards has the newer data of a slot. It rises when slots are frozen or
+   * change their owner, and the target of a move gets a higher epoch than its source. Absent until it first advances at
+   * feature level 11.
    */
   readonly epoch?: number;
-  /** Present from when the map shows this shard in a repair until it shows the result. No step of a move applies meanwhile. */
+  /**
+   * Present from when the map shows this shard in a repair (repair.ts) until the map shows the result. No step of a
+   * move applies meanwhile.
+   */
   readonly repair?: { readonly id: string; readonly isRestored: boolean };
   readonly outgoing: OutgoingMove | null;
   readonly incoming: IncomingMove | null;
@@ -152,7 +163,7 @@ export class ShardState implements SlotOwnership {
       this.#owners = new Int16Array(SLOT_COUNT);
     }
     const states = this.#states.fill(SlotState.Elsewhere);
-    // Another shard may have newer data of a restored shard's slots.
+    // A restored shard accepts no writes until the repair ends, because another shard may have newer data of its slots.
     fill(states, owned, record.repair?.isRestored === true ? SlotState.Frozen : SlotState.Owned);
     if (outgoing?.phase === "copying") fill(states, outgoing.slots, SlotState.Copying);
     if (outgoing?.phase === "frozen") fill(states, outgoing.slots, SlotState.Frozen);
@@ -185,7 +196,7 @@ export function isReceiving(
   return incoming?.phase === "importing" || incoming?.phase === "prepared";
 }
 
-/** Null unless the shard takes part in a repair. */
+/** The slots that this shard has data for, as it reports them in a repair. Null unless it takes part in one. */
 export function claimsOf({
   repair,
   owned,

@@ -35,7 +35,10 @@ export interface Shard {
   readonly isLeaving: boolean;
   /** The feature level of its group. It is absent below level 11. */
   readonly level?: number;
-  /** Present while the shard takes part in a repair (repair.ts). Its `slots` are provisional until then. */
+  /**
+   * Present while the shard takes part in a repair, which decides who owns which slots after a restore (repair.ts). Its
+   * `slots` are provisional until the repair ends.
+   */
   readonly repair?: ShardRepair;
 }
 
@@ -54,7 +57,10 @@ export interface SlotClaims {
   /** Its log may have lost entries, so another shard may have newer data. */
   readonly isRestored: boolean;
   readonly owned: SlotData;
-  /** A prepared import, and slots that it has given away but not begun to delete. */
+  /**
+   * Complete copies of slots that it does not own: a fully received import, and slots that it has given away but not
+   * begun to delete.
+   */
   readonly copies: readonly SlotData[];
 }
 
@@ -91,7 +97,7 @@ export interface SlotMap {
   readonly nextMoveId: number;
   /** The number of slots in the current or latest plan. */
   readonly plannedSlots: number;
-  /** The running moves stop unless they are already decided. */
+  /** An operator has cancelled the plan. Running moves abort, unless their source has already given the slots away. */
   readonly isCancelling: boolean;
   /** Why the latest plan stopped early, or null. */
   readonly failure: string | null;
