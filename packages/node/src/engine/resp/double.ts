@@ -9,7 +9,7 @@ const PLAIN_MIN = 1e-4;
 const PLAIN_MAX = 1e17;
 const SHORT_MAX = 1e5;
 const SHORT_PARTS = 2 ** 10;
-/** A rounding tie has 18 digits, and so at most 18 binary fraction digits. */
+/** An exact tie at 17 digits has 18 significant digits, so it is a multiple of 2^-18. Other numbers cannot be ties. */
 const TIED_PARTS = 2 ** 18;
 /** From this magnitude on, `toFixed` uses an exponent. */
 const TO_FIXED_MAX = 1e21;
@@ -24,7 +24,7 @@ export function formatDouble(value: number): string {
   if (Number.isSafeInteger(value)) return String(value);
   const magnitude = Math.abs(value);
   if (magnitude >= PLAIN_MIN && magnitude < PLAIN_MAX) {
-    // Such a number has at most 15 digits, so its shortest form is exact.
+    // A multiple of 1/1024 below 100,000 has at most 15 digits, so its shortest form is exact.
     if (magnitude < SHORT_MAX && Number.isInteger(value * SHORT_PARTS)) return String(value);
     if (!Number.isInteger(value * TIED_PARTS)) {
       return withoutZeros(value.toPrecision(SIGNIFICANT_DIGITS));

@@ -38,7 +38,7 @@ const STEEP_GROWTH_BYTES_MAX = 16 * 1024;
 /** Up to this length a loop copies faster than a native call (measured: 15 to 37 ns per call, 1 ns per byte). */
 const LOOP_COPY_BYTES_MAX = 24;
 
-/** A smaller reply fits every budget. */
+/** A buffer up to this size is not checked against the request's memory budget, because it fits every budget. */
 const METERED_BYTES_MIN = 1024 * 1024;
 
 /** CRLF as a little-endian 16-bit word. */

@@ -14,8 +14,8 @@ export interface DecoderLimits {
   /** Bytes of one argument on a connection that has not authenticated (CVE-2021-32675). */
   unauthenticatedBulkBytesMax: number;
   /**
-   * Bytes of a request that are buffered before the gate is asked. Smaller requests are always read whole, so that
-   * their reply does not depend on how the network split them.
+   * Bytes of a request that are buffered before its permissions are checked (`RequestGate`). Smaller requests are
+   * always read whole, so that their reply does not depend on how the network split them.
    */
   uncheckedBytesMax: number;
 }

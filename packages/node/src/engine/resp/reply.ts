@@ -33,7 +33,10 @@ export interface Reply {
    */
   bulkRoom?(length: number): number;
   readonly room?: DataView;
-  /** The used length of `room`. A caller that appends whole bulk strings there advances it. */
+  /**
+   * The number of bytes used in `room`, the view of the output buffer. A caller that appends whole bulk strings there
+   * advances it.
+   */
   writtenBytes?: number;
   /** Client replies only: appends bytes that are already RESP. */
   raw?(bytes: Uint8Array): void;
