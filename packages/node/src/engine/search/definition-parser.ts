@@ -137,7 +137,10 @@ function readIndexOptions(
   };
 }
 
-/** A legacy index does not stem, so any language will do. Only Chinese also changes how Redis splits text into words. */
+/**
+ * A legacy index (release 0.2.0) does not stem, so it accepts any language. Chinese is always refused, because Redis
+ * also splits it into words differently.
+ */
 function readLanguage(reader: ArgumentReader, isLegacy: boolean): string {
   const given = reader.text("LANGUAGE");
   const keyword = keywordOf(given);

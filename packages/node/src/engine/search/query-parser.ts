@@ -72,7 +72,7 @@ const IS_MISSING = /ismissing\s*\(\s*(?=@)/iy;
 const VECTOR_RANGE = /vector_range\b/iy;
 const TAG_SETS = /\((?=\{)/y;
 const COMPARISON = /[=!]=|[<>]=?/y;
-/** They only tune how Redis looks for approximate neighbours, or weigh a distance, which adds nothing to a score. */
+/** These attributes only tune Redis's approximate search, or weight a vector clause, which adds nothing to a score. */
 const IGNORED_VECTOR_ATTRIBUTES = new Set([
   "EPSILON",
   "HYBRID_POLICY",

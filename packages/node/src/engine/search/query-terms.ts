@@ -1,4 +1,7 @@
-/** Parses the leaves of a query: words, tags, ranges, circles and vectors. As in Redis, a stop word drops out, which null stands for. */
+/**
+ * Parses the leaves of a query: words, tags, ranges, circles and vectors. As in Redis, a stop word is dropped from the
+ * query; methods return null for it.
+ */
 import { Buffer } from "node:buffer";
 import { keywordOf } from "./argument-reader.ts";
 import { quoted, SearchError } from "./errors.ts";

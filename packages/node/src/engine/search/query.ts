@@ -3,7 +3,10 @@
  * normalized as `terms.ts` does it for documents.
  */
 
-/** `x`, `x*`, `*x`, `*x*`, `w'x?y*'`, and `%x%` with the edit distance as a number. */
+/**
+ * How a term matches. In query syntax these are, in order, `x`, `x*`, `*x`, `*x*` and `w'x?y*'`. A number is the edit
+ * distance of a fuzzy match (`%x%`).
+ */
 export type TermMatch = "exact" | "prefix" | "suffix" | "infix" | "wildcard" | 1 | 2 | 3;
 
 /** The positions of the TEXT fields that a word is searched in. Null means all of them. */

@@ -17,7 +17,7 @@ const YIELD = "YIELD_SCORE_AS";
 const DEFAULTS = { K: "10", WINDOW: "20", CONSTANT: "60", ALPHA: "0.3", BETA: "0.7" };
 const UNSUPPORTED_OPTIONS = new Set(["WITHCURSOR", "EXPLAINSCORE", "DIALECT", "FORMAT"]);
 
-/** These names are not byte strings, so no client can use them. */
+/** Internal names. They are outside latin1, so no name from a client can equal them. */
 export const HYBRID_DISTANCE = "\u0100";
 const UNNAMED_SCORES = ["\u0101", "\u0102"];
 

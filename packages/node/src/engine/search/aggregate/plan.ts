@@ -8,7 +8,7 @@ export interface Load {
   readonly kind: "key" | "field" | "hash" | "first" | "all";
   /** The hash field or JSONPath. */
   readonly source: string;
-  /** The position of a field whose value in the index is the same, or -1. */
+  /** The position of the index field from which this value can be read instead of from the document, or -1. */
   readonly indexedAs: number;
   readonly isNumeric: boolean;
   readonly foldsCase: boolean;
@@ -37,7 +37,7 @@ export type Reduction =
   | { readonly name: "RANDOM_SAMPLE"; readonly slot: number; readonly size: number }
   | { readonly name: "FIRST_VALUE"; readonly slot: number; readonly by: SortKey | null };
 
-/** The rows that it yields hold the keys and then the results of the reducers. */
+/** GROUPBY. Each output row holds the group's keys and then the results of the reducers. */
 export interface GroupStep {
   readonly kind: "group";
   readonly keys: readonly number[];

@@ -1,4 +1,7 @@
-/** The names that a step of a pipeline can use, and the values that must be loaded for them. */
+/**
+ * Resolves the property names that pipeline steps use to slots (positions in a row), and records the values that must
+ * be loaded for them.
+ */
 import { quoted, SearchError } from "../errors.ts";
 import { sortsWithoutCase, type IndexDefinition } from "../index-definition.ts";
 import type { Load, Plan } from "./plan.ts";
@@ -103,7 +106,10 @@ export class Properties {
     };
   }
 
-  /** As in Redis, a SORTABLE field that no LOAD names has the value by which it sorts. */
+  /**
+   * As in Redis, a SORTABLE field that is used without LOAD (`isImplicit`) yields its sort value, which may be
+   * lowercased.
+   */
   #load(source: string, name: string, isImplicit: boolean): void {
     const index = this.#index;
     const slot = this.define(name);
