@@ -1,4 +1,4 @@
-/** Keeps the first matches of a sort order. Keys break ties, so every node returns the same page. */
+/** Top-k selection of a search's matches. Keys break ties, so every node returns the same results. */
 import { kept, type Matches } from "./id-sets.ts";
 import type { SearchScope } from "./search-scope.ts";
 

@@ -25,7 +25,7 @@ import { PrefixRouter } from "./prefix-router.ts";
 import { runScan, runSearch, statisticsOf } from "./run-search.ts";
 import { AwaitedReply, SearchScope, type ThreadReply } from "./search-scope.ts";
 
-/** Charged for each step of catching up that a search takes itself. */
+/** The cost of each step when a search brings its index up to date itself. */
 const CATCH_UP_STEP_NS = 50_000;
 const OUT_OF_MEMORY =
   "OOM the index does not fit into this node's memory; raise maxmemory, delete keys or drop an index";
@@ -42,15 +42,18 @@ export interface DocumentIndexesOptions {
   readonly keyEvents: KeyEvents;
   readonly logger: ServerLogger;
   readonly limits?: Partial<DocumentIndexLimits>;
-  /** Tests replace the event loop and the thread. */
+  /** Tests replace the event loop and the worker thread for vectors. */
   readonly loop?: EventLoop;
   readonly startWorker?: () => Worker;
 }
 
-/** The state of a search that is kept between its runs. */
+/**
+ * The state of a search that is kept between its runs. A search that must wait for its index or for the vector thread
+ * ends without a reply, and runs again later.
+ */
 export interface SearchProgress {
   readonly sinceMs: number;
-  /** The contents whose IDs are in `replies`. */
+  /** The index contents to which the document IDs in `replies` refer. */
   contents: IndexContents | null;
   readonly replies: Map<string, ThreadReply>;
   /** Set by a run that has not replied. */
@@ -72,7 +75,7 @@ export class DocumentIndexes implements DocumentSearchView {
   #offered: { readonly progress: SearchProgress; readonly isFirstRun: boolean } | null = null;
   /** The definitions for which `refresh` last had nothing left to do. */
   #settledDefinitions: readonly IndexDefinition[] | null = null;
-  /** The memory of the small indexes. */
+  /** Memory that all small indexes share. */
   #host: OrderedMaps | null = null;
   #lastSpace = 0;
   #isSendPlanned = false;
@@ -325,7 +328,10 @@ export class DocumentIndexes implements DocumentSearchView {
     if (this.#indexes.size === 0) this.#host = null;
   }
 
-  /** Writes are refused before the ceiling, so an index that is being built is the likely cause. */
+  /**
+   * Drops an index if all indexes together exceed the memory limit. Writes are refused before that limit is reached, so
+   * an index that is being built is the likely cause and goes first.
+   */
   #checkMemory(): void {
     const { state, logger } = this.#options;
     const { usedBytes } = this;

@@ -1,5 +1,6 @@
 /**
- * Counts the words and stems in the TEXT fields of a document, as Redis does. All fields share one posting per word, with this value:
+ * Counts the words and stems in the TEXT fields of a document, as Redis does. A document has one posting (inverted
+ * index entry) per word, shared by all fields, with this value:
  *
  *   | weighted frequency: one byte below 255, or 255 and a u32 | the position of each field that has the word, one byte each |
  */

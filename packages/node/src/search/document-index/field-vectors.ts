@@ -1,4 +1,7 @@
-/** The vectors of one field in full precision, and their compact copies in the vector thread once there are many. */
+/**
+ * The vectors of one field in full precision. Once there are many, quantized copies also go to the vector thread, a
+ * worker that searches them by cosine. "Length" means the Euclidean norm here.
+ */
 import type { OrderedMap, OrderedMaps } from "@ferrite/storage";
 import type { VectorField } from "../../engine/search/index-definition.ts";
 import type { Vector } from "../../engine/search/query.ts";
@@ -34,13 +37,16 @@ export class FieldVectors {
   readonly field: VectorField;
   readonly #ports: VectorPorts;
   readonly #map: OrderedMap;
-  /** The thread's name for the field; 0 while the thread is not needed. */
+  /** The ID of this field's vectors in the thread; 0 while the thread is not needed. */
   #space = 0;
   /** Vectors that wait for room in the thread's queue. */
   #unsent = new Set<number>();
-  /** Documents that the thread cannot hold, because they have several vectors or one without an angle. */
+  /**
+   * Documents that the thread cannot hold, because they have several vectors, or one whose norm is zero or extreme
+   * (`hasAngle`).
+   */
   readonly #unheld = new Set<number>();
-  /** The range of lengths of all other vectors since the field was last empty. */
+  /** The range of lengths of the vectors that are not in `#unheld`, since the field was last empty. */
   #lengthMin = Infinity;
   #lengthMax = 0;
 
@@ -133,7 +139,7 @@ export class FieldVectors {
     return false;
   }
 
-  /** Resolves to null if the thread was lost. */
+  /** Resolves to null if the thread has crashed. */
   async ask(question: ThreadQuestion): Promise<Candidates | null> {
     const others = [...this.#unsent, ...this.#unheld];
     const found = await this.#ports.thread.find({ ...question, space: this.#space });
@@ -178,7 +184,10 @@ export class FieldVectors {
     return least;
   }
 
-  /** Every vector of the thread within `distance` of a query of this length has at least this cosine with it. */
+  /**
+   * Converts a maximum distance in the field's metric into a minimum cosine, by which the thread searches. Every vector
+   * of the thread within `distance` of a query of this length has at least that cosine with it.
+   */
   cosineMin(distance: number, queryLength: number): number {
     const bound = distance + ROUNDING * Math.max(1, Math.abs(distance));
     const [shortest, longest] = [this.#lengthMin, this.#lengthMax];

@@ -39,7 +39,7 @@ export class FilterPlan {
     return Math.min(this.#root.estimate, this.#scope.contents.documentCount);
   }
 
-  /** Returns the visible matches with their final scores. The IDs of `within` must be in use. */
+  /** Returns the unexpired matches that the user may read, with their final scores. The IDs of `within` must be in use. */
   run(within: Uint32Array | null = null): Matches {
     const scope = this.#scope;
     const scoring = this.#scoring;
@@ -52,7 +52,7 @@ export class FilterPlan {
     const scores = new Float64Array(ids.length);
     for (let at = 0; at < ids.length; at++) {
       const distance = operands.length < 2 ? 1 : distanceOf(this.#positions(operands, ids[at]));
-      // Extreme weights can overflow, and no order has a place for NaN.
+      // Extreme weights can overflow to NaN, which cannot be sorted.
       scores[at] = scoring.finish(sums === null ? 0 : sums[at], ids[at], distance) || 0;
     }
     return { ids, scores };
@@ -113,7 +113,7 @@ export class FilterPlan {
     return this.#ofVectorRange(query);
   }
 
-  /** A plan that needs all candidates. It comes last in an intersection. */
+  /** A plan that cannot find matches by itself and tests every candidate. It runs last in an intersection. */
   #ofAll(run: (ids: Uint32Array) => Matches): Plan {
     const scope = this.#scope;
     return {
@@ -188,7 +188,8 @@ export class FilterPlan {
   #ofVectorRange(range: VectorRange): Plan {
     const scope = this.#scope;
     const name = `range ${this.ranges.push(range)}`;
-    // The thread is preferred to other parts of the filter unless they have few matches.
+    // In an intersection, more selective operands run first. If they leave few candidates, those are compared directly
+    // instead of asking the vector thread.
     const estimate = scope.contents.vectors.get(range.field)!.size;
     const run = (within: Uint32Array | null): Matches => {
       const asks = scope.mayAsk(range, Math.min(estimate, within?.length ?? estimate));

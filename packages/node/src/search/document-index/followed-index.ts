@@ -10,7 +10,10 @@ import { IndexContents } from "./index-contents.ts";
 import type { DocumentIndexLimits } from "./limits.ts";
 import { comparePrefix, type PrefixRouter } from "./prefix-router.ts";
 
-/** An index holds expired keys and fields until they are removed, because only a removal is announced. */
+/**
+ * Reading at time 0 includes expired keys and fields. The index keeps them until they are deleted, because only
+ * deletion causes a key event.
+ */
 const BEFORE_ALL_TIME_MS = 0;
 const KEYS_PER_STEP = 16;
 

@@ -21,7 +21,7 @@ export interface DocumentIndexLimits extends ThreadLimits {
   readonly pathStepsMax: number;
   /** Vectors times dimensions, up to which a search compares every matching vector instead of asking the thread. */
   readonly scannedNumbersMax: number;
-  /** Indexes may take this much memory together even on a node that is above its ceiling. */
+  /** Indexes may take this much memory together even on a node that is above its memory limit. */
   readonly guaranteedBytes: number;
   /** An index that did not fit into memory is built again by a search that comes at least this much later. */
   readonly rebuildDelayMs: number;
@@ -39,7 +39,7 @@ export const DEFAULT_DOCUMENT_INDEX_LIMITS: DocumentIndexLimits = {
   scannedNumbersMax: 2 ** 20,
   guaranteedBytes: 16 * 1024 * 1024,
   rebuildDelayMs: 60_000,
-  // Small fields are scanned by the search itself.
+  // No vectors are kept on the main thread, because the search itself scans small fields.
   nearNumbersMax: 0,
   sentBytesMax: 8 * 1024 * 1024,
   restartDelayMs: 100,

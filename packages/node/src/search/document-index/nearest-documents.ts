@@ -1,7 +1,8 @@
 /**
- * Finds the nearest vectors among the documents that match a filter. Few matches are all compared. Otherwise the thread's graph names
- * candidates, which are filtered and compared in full precision. Where that must be exact, the thread then names every vector that
- * could be nearer than the last of them.
+ * Finds the nearest vectors among the documents that match a filter. Few matches are all compared. Otherwise the vector
+ * thread (a worker with an approximate graph index) returns candidates, which are filtered and compared in full
+ * precision. If the result must be exact, the thread is then asked for every vector that could be nearer than the
+ * farthest result so far.
  */
 import type { NearestQuery } from "../../engine/search/query.ts";
 import { leadsClearly } from "../../engine/vectors/rough-order.ts";
@@ -79,7 +80,8 @@ function fromGraph(
   const wanted = 2 * query.count + SPARE_CANDIDATES;
   const needed = (2 * wanted * size) / filter.estimate;
   const given = query.explored || (field.tuning["ef_runtime"] ?? 0);
-  // Rounded up to fixed steps, so that the next run finds the reply although the index has changed a little.
+  // Rounded up to fixed steps: the thread's reply is cached under this number, and the search must find it when it runs
+  // again, even if the index has changed a little.
   let explored = EXPLORED_MIN;
   while (explored < Math.max(needed, given) && explored <= EXPLORED_MAX) explored *= 2;
   for (; explored <= EXPLORED_MAX; explored *= EXPLORED_GROWTH) {

@@ -1,10 +1,12 @@
 /**
- * The documents that have each term or number. A posting is one key of an ordered map:
+ * The inverted index: the documents that have each term or number. A posting is one key of an ordered map, in one of
+ * two forms:
  *
- *   | term, with the bytes 0 and 1 escaped | 0 | document ID u32 |      | number, 8 bytes in its order | document ID u32 |
+ *   | term, with the bytes 0 and 1 escaped | 0 | document ID u32 |
+ *   | number, as 8 order-preserving bytes | document ID u32 |
  *
- * So a term, a prefix and a numeric range are each one run of keys, whose length follows from two ranks. The postings of words also
- * have a value (document-words.ts).
+ * So a term, a prefix and a numeric range are each one run of consecutive keys, whose length is the difference of two
+ * ranks. The postings of words also have a value (document-words.ts).
  */
 import {
   readScore,

@@ -115,7 +115,10 @@ class Found {
   /** With KNN, the same documents by ascending distance. */
   readonly nearest: readonly Match[] | null;
   readonly #scope: SearchScope;
-  /** A range gives a distance only to the documents within it. */
+  /**
+   * The vector queries whose distances are returned. A range query gives a distance only to the documents within its
+   * radius.
+   */
   readonly #named: readonly (readonly [query: VectorQuery, radius: number])[];
 
   constructor(scope: SearchScope, request: MatchRequest) {

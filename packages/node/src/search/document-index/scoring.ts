@@ -35,7 +35,7 @@ export class Scoring {
     this.#scorer = scorer;
     this.#contents = contents;
     this.#documentCount = documentCount;
-    // The statistics of all shards are a moment older than the contents, and may not have counted a document yet.
+    // Statistics gathered from all shards are slightly older than the contents, and may still be zero.
     this.#averageLength = totalLength / documentCount || 1;
     this.#frequencies = new Map(statistics?.frequencies);
     this.#charge = charge;

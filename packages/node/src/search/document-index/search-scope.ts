@@ -1,6 +1,7 @@
 /**
  * The context of one run of a search: the documents that are unexpired and readable, the work budget, and the vector
- * thread's replies.
+ * thread's replies. A search that needs a reply from that worker thread is aborted, and runs again when the reply is
+ * there.
  */
 import type { MapEntry } from "@ferrite/storage";
 import { SEEK_NS, WALK_NS } from "../../engine/commands/costs.ts";
@@ -30,7 +31,7 @@ const CHARGE_STEP_NS = 100_000;
 
 export interface ThreadReply {
   readonly question: ThreadQuestion;
-  /** Null: the thread was lost, so the search scans instead. */
+  /** Null: the thread has crashed, so the search scans instead. */
   readonly candidates: Candidates | null;
 }
 
@@ -65,7 +66,7 @@ interface Word {
 export class SearchScope {
   readonly contents: IndexContents;
   readonly #parts: ScopeParts;
-  /** Documents that have passed a deadline, as they are now; null if they are gone. */
+  /** The current values of documents whose key or an indexed field has expired; null if the document is gone. */
   readonly #due = new Map<number, FieldValues | null>();
   readonly #queryLengths = new Map<VectorQuery, number>();
   #unchargedNs = 0;
@@ -257,7 +258,10 @@ export class SearchScope {
     return hasThread && !vectors.isFew(count) && hasAngle(this.queryLength(query));
   }
 
-  /** The reply that an earlier run has asked for under this name. Otherwise it asks, and throws `AwaitedReply`. */
+  /**
+   * Returns the thread's reply if an earlier run has asked under this name. Otherwise asks the thread and throws
+   * `AwaitedReply`.
+   */
   ask(name: string, query: VectorQuery, question: ThreadQuestion): ThreadReply {
     const replies = this.#parts.replies!;
     const reply = replies.get(name);

@@ -21,7 +21,7 @@ import type { SearchScope } from "./search-scope.ts";
 import { stemmerOf } from "./stemmer.ts";
 import type { TermPattern } from "./term-patterns.ts";
 
-/** Looking up one posting takes as long as walking this many, and reading a document's record as long as walking that many. */
+/** The cost of looking up one posting, and of reading one document's record, in units of postings read in order. */
 const POSTINGS_PER_LOOKUP = 20;
 const POSTINGS_PER_RECORD = 40;
 const STEM_NS = 5000;

@@ -213,8 +213,8 @@ export class KeyFollower implements KeyListener {
 class WaitingKeys {
   #keys = new Set<string>();
   /**
-   * The iterator is kept because a new one would have to skip all deleted entries. It is never exhausted, since that is
-   * final.
+   * The iterator is kept because a new one would have to skip all deleted entries. It must never reach its end, because
+   * a finished iterator does not see later additions.
    */
   #next: Iterator<string> = this.#keys.values();
   #heard = 0;
@@ -247,7 +247,7 @@ class WaitingKeys {
     return key;
   }
 
-  /** Allocates a new Set, for the reason given in `engine/state-machine/releasing-map.ts`. */
+  /** Allocates a new Set instead of clearing the old one; see `engine/state-machine/releasing-map.ts`. */
   clear(): void {
     this.#keys = new Set();
     this.#next = this.#keys.values();

@@ -1,7 +1,8 @@
 /**
- * This node's index of semantic cache entries, by embedding, question text and ID. It is derived from the keyspace:
+ * This node's index of semantic cache entries, by embedding, question text and ID. It is derived from the keyspace. The
+ * arrows show how data flows between the files:
  *
- *   changed keys ─▶ key-follower ─▶ answer-table (main thread: the entries)
+ *   changed keys ─▶ key-follower ─▶ entry-table (main thread: the entries)
  *                                       └─▶ vector-feeder ─▶ vectors-thread (worker: their vectors)
  *   search ─▶ vectors-thread: candidates ─▶ rescored against the current keyspace
  */
@@ -33,14 +34,14 @@ import { VectorFeeder } from "./vector-feeder.ts";
 import { VectorsThread } from "../worker/vectors-thread.ts";
 
 /**
- * The share of a slice for sending vectors while keys are still being read. Exact matches work sooner, and the worker
- * stays busy.
+ * The share of a time slice for sending vectors while keys are still being read. It is small so that exact matches work
+ * soon, but enough to keep the worker busy.
  */
 const READING_SHARE = 1 / 4;
 
 export interface SemanticCacheIndexOptions {
   readonly state: StoredState;
-  /** Searches skip keys in hidden slots. Counts include them. */
+  /** Searches skip stored keys whose slots belong to another shard. Counts include them. */
   readonly shards?: Pick<ShardsView, "slots">;
   readonly keyEvents: KeyEvents;
   readonly logger: ServerLogger;

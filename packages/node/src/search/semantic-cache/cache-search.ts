@@ -1,6 +1,7 @@
 /**
- * Similarity search. The vector thread names candidates, which are rescored in full precision against the current
- * keyspace. Deleted and expired entries are not returned and do not hide live ones.
+ * Similarity search. The vector thread, a worker with an approximate index, returns candidates, which are rescored in
+ * full precision against the current keyspace. Deleted and expired entries are not returned and do not hide live ones.
+ * A space holds the entries of one namespace that have the same dimensions.
  */
 import type { DurationCounts } from "../../platform/os/duration-counts.ts";
 import type { EventLoop } from "../../platform/os/event-loop.ts";
@@ -160,7 +161,7 @@ export class CacheSearch {
     if (count < 1) return [];
     let wanted = Math.min(count, space.count) * CANDIDATES_PER_RESULT + SPARE_CANDIDATES;
     let kind: "rivals" | "nearest" = count === 1 ? "rivals" : "nearest";
-    // The first round has no threshold, because statistics record how near a miss came.
+    // The first request to the thread has no threshold, because statistics record how near a miss came.
     let least = -1;
     for (;;) {
       const search = { kind, space: space.number, query, count: wanted, similarityMin: least };
@@ -172,7 +173,8 @@ export class CacheSearch {
         wanted = Math.min(wanted * MORE_CANDIDATES, this.#ports.limits.rivalsMax);
         continue;
       }
-      // An omitted entry cannot be nearer than a rival, but that rival may have been deleted.
+      // A "rivals" search returns only the candidates that may be the nearest of all. If one of them has been deleted,
+      // an omitted entry may be the nearest now.
       const isEnough =
         kind === "rivals"
           ? found.length === namedCount
@@ -187,7 +189,7 @@ export class CacheSearch {
     }
   }
 
-  /** True if any of the `wanted` candidates may be the nearest, so that one beyond them may be too. */
+  /** Whether the `wanted` candidates are too close in similarity to rule out a nearer entry beyond them. */
   #needsMoreRivals({ found, namedCount }: Candidates, wanted: number, least: number): boolean {
     if (namedCount < wanted || wanted >= this.#ports.limits.rivalsMax) return false;
     const similarities = found.map(({ similarity }) => similarity);

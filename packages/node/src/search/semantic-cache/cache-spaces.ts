@@ -1,4 +1,7 @@
-/** The namespaces that have entries. A namespace has one space per embedding size, so nearly always exactly one. */
+/**
+ * The namespaces that have entries. The entries of a namespace are divided into spaces by embedding size, so it nearly
+ * always has exactly one space.
+ */
 import { readCacheEntryKey, type CacheNamespace } from "./cache-namespace.ts";
 import type { NamespaceFacts } from "./cache-view.ts";
 import { NO_ROW } from "./word-rows.ts";
@@ -20,9 +23,9 @@ export interface CacheSpace {
   /** Links to spaces with the same entry count; see `SpacesBySize`. */
   nextOfSize: CacheSpace | null;
   previousOfSize: CacheSpace | null;
-  /** The oldest entry whose vector has not been sent to the thread, or NO_ROW; see `VectorFeeder`. */
+  /** The oldest entry whose vector has not been sent to the vector thread, or NO_ROW; see `VectorFeeder`. */
   unsent: number;
-  /** The generation of the thread that `unsent` refers to. */
+  /** The generation of the vector thread that `unsent` refers to. A new generation starts without vectors. */
   thread: number;
   /** Membership and link in the feeder's send queue. */
   isInSendQueue: boolean;

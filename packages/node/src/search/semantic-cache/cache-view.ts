@@ -27,8 +27,8 @@ export interface NamespaceFacts {
 
 export interface SemanticCacheView {
   /**
-   * Resolves once all current entries are in the table; their vectors may follow later. Until then, the synchronous
-   * methods may miss recent entries, or all entries just after a start. Rejects with an `SemanticCacheError` on timeout, as
+   * Resolves once all current entries are indexed; their vectors may follow later. Until then, the synchronous methods
+   * may miss recent entries, or all entries just after a start. Rejects with a `SemanticCacheError` on timeout, as
    * searches do.
    */
   ready(): Promise<void>;
@@ -69,8 +69,8 @@ export interface SemanticCacheView {
   /** Increases whenever an entry may have been added or removed on this node. */
   readonly changeCount: number;
   /**
-   * The namespaces, ordered by their largest space, largest first. The iteration is lazy, as there can be a million,
-   * and must be synchronous.
+   * The namespaces, largest first, counting only the entries of their most common embedding size. The iteration is
+   * lazy, as there can be a million, and must be synchronous.
    */
   places(): Iterable<NamespaceFacts>;
   readonly count: number;
@@ -84,7 +84,7 @@ export interface SemanticCacheFacts {
   readonly tableBytes: number;
   /** Memory for the vectors. */
   readonly vectorBytes: number;
-  /** The number of times that the vector thread was lost. */
+  /** The number of times that the worker thread for vectors has crashed. */
   readonly vectorLosses: number;
   /** Why similarity searches are currently refused, or null. */
   readonly searchRefusal: string | null;

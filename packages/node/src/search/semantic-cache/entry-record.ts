@@ -5,8 +5,9 @@
  *         | format | exponent | dimensions | question u32 | answer u32 | parts u32 | tokens u32 | ms u32 | far u32 | 0 u32 |
  *   32    | embedding | question, UTF-8 | answer, UTF-8 | where each part of the answer ends, u32 |
  *
- * In format 1 the embedding is one float32 per dimension, and `exponent` and `far` are 0. In format 2 it is packed
- * (packed-floats.ts). Creation and expiry times come from the key. Parts are the chunks of a streamed response.
+ * In the header, `question` and `answer` are byte lengths, and `parts` counts the chunks of a streamed response. In
+ * format 1 the embedding is one float32 per dimension, and `exponent` and `far` are 0. In format 2 it is packed, and
+ * those two fields hold its `Packing` (packed-floats.ts). Creation and expiry times come from the key.
  */
 import { packedBytes, packFloats, packingOf, unpackFloats } from "./packed-floats.ts";
 

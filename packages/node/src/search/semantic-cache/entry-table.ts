@@ -1,9 +1,11 @@
 /**
  * The table of cache entries, without texts or vectors. It takes 64 bytes per entry, outside the JavaScript heap.
  *
- *   row, 14 words:   id (4) | space | since | by id (3) | by question (3) | of its space (2)
+ *   row, 14 32-bit words:   id (4) | space | since | by id (3) | by question (3) | of its space (2)
  *
- * The row number also identifies the entry's vector. Rows of deleted entries are reused.
+ * A space holds the entries of one namespace that have the same dimensions. The last three groups are the row's links
+ * in two hash indexes (`RowTrees`) and in its space's list. The row number also identifies the entry's vector. Rows of
+ * deleted entries are reused.
  */
 import { escapedId, namespacePrefix, type CacheNamespace } from "./cache-namespace.ts";
 import { CacheSpaces, type CacheSpace } from "./cache-spaces.ts";

@@ -15,14 +15,17 @@ export interface SemanticCacheLimits {
   /** Entries checked for one question, newest first. An entry behind this many expired ones matches only by similarity. */
   readonly sameQuestionsMax: number;
   readonly searchesMax: number;
-  /** Candidates that a query rescores when their compact forms are too alike. Beyond this, it may miss the nearest. */
+  /**
+   * The most candidates that a query rescores when their quantized vectors are too alike to rank. Beyond this, it may
+   * miss the nearest.
+   */
   readonly rivalsMax: number;
   /** How long a search waits for indexing and for the thread. `within` may take longer while it makes progress. */
   readonly searchMsMax: number;
   /** Sample size and time limit of `nearestOthers`, which returns a partial result on timeout. */
   readonly comparedMax: number;
   readonly comparingMsMax: number;
-  /** Delay before a lost thread is restarted. It quadruples with each loss, up to `restartDelayMsMax`. */
+  /** Delay before a crashed vector thread is restarted. It quadruples with each crash, up to `restartDelayMsMax`. */
   readonly restartDelayMs: number;
   readonly restartDelayMsMax: number;
 }

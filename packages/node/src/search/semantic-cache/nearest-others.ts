@@ -66,7 +66,7 @@ export class NearestOthers {
     return this.#alone(() => this.#compareEach(samples, (sample) => sample, endsAtMs));
   }
 
-  /** One comparison runs at a time, because other searches would have to wait for its hundreds. */
+  /** One comparison runs at a time, because each makes hundreds of searches that delay other queries. */
   async #alone<Result>(compare: () => Promise<Result>): Promise<Result> {
     if (this.#isAtWork) {
       const text =

@@ -2,10 +2,11 @@
  * Packs float32 values losslessly into about 28 bits each, using the fact that an embedding's exponents are close
  * together.
  *
- *   | sign and fraction, 3 bytes each | how far the exponent is below the greatest, 4 bits each | far exponents, a byte each |
+ *   | sign and fraction, 3 bytes each | distances, 4 bits each | far exponents, a byte each |
  *
- * The first of two distances is in the low half of their byte. A distance of 15 means that the exponent is the next far
- * exponent, as for a zero.
+ * A distance is how far a number's exponent is below the greatest one. The first of two distances is in the low half of
+ * their byte. A distance of 15 or more, as for a zero, is stored as 15, and the exponent itself is the next far
+ * exponent.
  */
 
 const REST_BYTES = 3;

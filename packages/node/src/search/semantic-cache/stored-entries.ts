@@ -38,7 +38,10 @@ export class StoredCacheEntries {
     return this.#value(key, this.#state.logicalNowMs());
   }
 
-  /** Like `living`, but includes hidden and expired keys. The removal of those is reported as a key change. */
+  /**
+   * Like `living`, but includes expired keys and those in slots of other shards. The index keeps these until their
+   * deletion is reported.
+   */
   present(key: string): Buffer | null {
     return this.#value(key, NEVER_MS);
   }

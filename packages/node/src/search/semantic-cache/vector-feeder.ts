@@ -1,6 +1,7 @@
 /**
- * Sends the vectors of entries to the vector thread, which is slower than the table. Unsent vectors stay in the
- * keyspace. Spaces that are being searched go first, smallest first.
+ * Sends the vectors of entries to the vector thread, a worker that indexes them more slowly than entries arrive in the
+ * table. Unsent vectors stay in the keyspace. A space holds the entries of one namespace that have the same dimensions;
+ * spaces that are being searched go first, smallest first.
  */
 import type { EventLoop } from "../../platform/os/event-loop.ts";
 import { copyEmbedding, DIMENSIONS_MAX } from "./entry-record.ts";
@@ -39,7 +40,7 @@ export class VectorFeeder {
   #lastQueued: CacheSpace | null = null;
   /** The thread's generation. A new generation has no vectors. */
   #thread = 1;
-  /** The next space number to resend after the thread was lost; 0 if none is left. */
+  /** The number of the next space to send again after the thread crashed; 0 if none is left. */
   #lostFrom = 0;
   #isPlanned = false;
 
@@ -80,7 +81,7 @@ export class VectorFeeder {
     this.#plan();
   }
 
-  /** Call when the thread was lost with all its vectors. */
+  /** Call when the thread has crashed and lost all its vectors. */
   lost(): void {
     this.#thread++;
     this.#lostFrom = 1;

@@ -1,9 +1,8 @@
 /**
- * Finds the nearest elements of large vector sets. Each node derives the index from its own keyspace:
- *
- *   VSIM ─▶ candidates ─▶ "later"          no reply yet; the client waits
- *              └▶ element-search ◀══ vector thread ◀── indexed-sets: new elements of searched sets
- *   VSIM ─▶ candidates ─▶ IDs              rescored against the current keyspace
+ * Finds the nearest elements of large vector sets. Each node derives the index from its own keyspace. VSIM runs twice:
+ * 1. `candidates` returns "later", and the client waits. element-search.ts asks the vector thread, a worker to which
+ *    indexed-sets.ts sends the elements of searched sets.
+ * 2. `candidates` returns the IDs that were found, and VSIM rescores them against the current keyspace.
  */
 import type { Worker } from "node:worker_threads";
 import type { VectorSets } from "@ferrite/storage";

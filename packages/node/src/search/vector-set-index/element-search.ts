@@ -1,6 +1,6 @@
 /**
- * Finds candidates for VSIM: the thread names near elements, and elements that it lacks are scanned here. The caller
- * rescores them against the keyspace.
+ * Finds candidates for VSIM: the vector thread, a worker with an approximate index, returns near elements, and elements
+ * that it lacks are scanned here. The caller rescores them against the keyspace.
  */
 import type { VectorSets } from "@ferrite/storage";
 import { BestElements } from "../../engine/commands/vector-set/best-elements.ts";
@@ -68,7 +68,7 @@ export class ElementSearch {
     return others === null ? null : new Set([...near, ...others]);
   }
 
-  /** The thread's candidates. Null if the thread was lost, or if too few candidates match. */
+  /** The thread's candidates. Null if the thread has crashed, or if too few candidates match. */
   async #near(
     set: IndexedSet,
     question: AskedQuestion,

@@ -1,6 +1,7 @@
 /**
- * Keeps the vector thread in step with the indexed sets. The key follower reports that a set has changed. Element IDs
- * rise, so the new elements are those after the last one that was sent. The keyspace reports each removed element.
+ * Keeps the vector thread, a worker that indexes vectors, in step with the indexed sets. The key follower reports that
+ * a set has changed. Element IDs rise, so the new elements are those after the last one that was sent. The keyspace
+ * reports each removed element.
  */
 import type { VectorSets } from "@ferrite/storage";
 import { byteString } from "../../engine/resp/byte-strings.ts";
@@ -16,7 +17,7 @@ const NUMBERS = 2 ** 32;
 /** The indexing state of one vector set. */
 export class IndexedSet {
   readonly uid: number;
-  /** The set's space number in the thread. */
+  /** The number that identifies the set in the thread. */
   readonly space: number;
   /** The oldest element's ID when the set was first searched. */
   readonly firstId: number;

@@ -7,8 +7,8 @@ export interface ElementIndexLimits extends ThreadLimits {
   /** Estimated nanoseconds up to which a search runs synchronously. Larger ones use time slices or the index. */
   readonly costAtOnceMax: number;
   /**
-   * Sets indexed at a time; others are scanned. A graph reserves 10 GB of address space, and a process has room for
-   * about 13,000.
+   * Sets indexed at a time; others are scanned. The graph of each set reserves 10 GB of virtual address space, so a
+   * process can hold about 13,000 graphs.
    */
   readonly setsMax: number;
   /** How long a set keeps its index after its key is gone. It may have been renamed, which the next search reveals. */
@@ -23,7 +23,7 @@ export const DEFAULT_ELEMENT_INDEX_LIMITS: ElementIndexLimits = {
   setsMax: 4096,
   missingMsMax: 10_000,
   idleMsMax: 3_600_000,
-  // The command scans small sets itself.
+  // No vectors are kept on the main thread, because VSIM itself scans small sets.
   nearNumbersMax: 0,
   sentBytesMax: 1024 * 1024,
   restartDelayMs: 100,

@@ -1,4 +1,7 @@
-/** Limits of a vector thread. */
+/**
+ * Limits of a vector thread, the worker that indexes and searches vectors. A space is a collection of vectors that is
+ * searched as a unit. A thread is "lost" when it crashes or exits.
+ */
 export interface ThreadLimits {
   /** Vectors times dimensions, up to which a space is searched on the main thread. */
   readonly nearNumbersMax: number;
@@ -15,7 +18,7 @@ export const NEAR = {
   bytesMax: 33_554_432,
 } as const;
 
-/** See linking-throttle.ts. */
+/** Tuning for the throttle on inserting ("linking") vectors into the search graph; see linking-throttle.ts. */
 export const LINKING = {
   /** More vectors are expected for this long after a change. */
   busyMs: 50,

@@ -1,7 +1,7 @@
 /**
- * Throttles the linking of vectors into the graph. While vectors arrive or the node is busy, linking gets little time,
- * because clients and other nodes on the machine need the CPU. Unlinked vectors are found too, but slow down every
- * search, so search time earns a multiple of linking time.
+ * Throttles linking, the insertion of vectors into the nearest-neighbour graph. While vectors arrive or the node is
+ * busy, linking gets little time, because clients and other nodes on the machine need the CPU. Unlinked vectors are
+ * found too, but slow down every search, so time spent on searches earns credit for linking without pauses.
  */
 import { availableParallelism } from "node:os";
 import { LINKING } from "./limits.ts";

@@ -1,6 +1,7 @@
 /**
- * The vectors of small spaces, which the main thread scans faster than it could ask the worker. A space moves to the
- * worker as a whole when it grows too large or the `NEAR` limits are reached, since there may be a million spaces.
+ * The vectors of small spaces (collections that are searched as a unit), which the main thread scans faster than it
+ * could ask the worker. A space moves to the worker as a whole when it grows too large, or when all spaces here
+ * together reach the `NEAR` limits.
  */
 import { NEAR } from "./limits.ts";
 import type { VectorRows, VectorSearch } from "./vector-messages.ts";

@@ -1,4 +1,7 @@
-/** Messages between the main thread and a vector thread. Each side handles them in order. */
+/**
+ * Messages between the main thread and a vector thread. Each side handles them in order. A space is a numbered
+ * collection of vectors that is searched as a unit.
+ */
 
 /** A batch of changes in two arrays. */
 export interface VectorChanges {

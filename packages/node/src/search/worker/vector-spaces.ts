@@ -1,4 +1,7 @@
-/** The vectors of one thread, in spaces that their owner identifies by number. */
+/**
+ * The vectors of one thread, in spaces: collections that are searched as a unit. The owner identifies each space by a
+ * number (`name`).
+ */
 import { VectorSpace, type Neighbour } from "../../engine/vectors/vector-space.ts";
 import type {
   VectorChanges,
@@ -13,8 +16,8 @@ export class VectorSpaces {
   readonly #spaces = new Map<number, VectorSpace>();
   readonly #untidy = new Set<VectorSpace>();
   /**
-   * Spaces awaiting review. That starts only when no space has indexing work left, because such spaces are slow to
-   * search.
+   * Spaces that wait for a review, which checks that their vectors are reachable in the graph. It starts only when no
+   * space has indexing work left, because a space with such work is slow to search.
    */
   readonly #unreviewed = new Set<VectorSpace>();
   /** The last space searched while it had indexing work; reset to -1 when any space finishes. */

@@ -1,6 +1,7 @@
 /**
- * The main thread's handle on a vector thread, which starts with the first large space. A lost thread is restarted
- * empty; its owner is notified and sends all vectors again.
+ * The main thread's handle on a vector thread, the worker that indexes and searches vectors. Vectors are grouped into
+ * numbered spaces. Small spaces stay on the main thread (`NearVectors`), and the worker starts with the first large
+ * one. A worker that crashes ("is lost") is restarted empty; its owner is notified and sends all vectors again.
  */
 import { Worker } from "node:worker_threads";
 import type { ServerLogger } from "../../platform/logging/server-logger.ts";
