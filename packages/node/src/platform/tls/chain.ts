@@ -34,7 +34,7 @@ const USAGE_TEXT: Readonly<Record<ChainUsage, string>> = {
   both: "serverAuth and clientAuth",
 };
 
-/** The CAs and revocation lists of one generation of files. */
+/** The CAs and revocation lists from one load of the certificate files. */
 export class TrustAnchors {
   readonly authorities: readonly X509Certificate[];
   readonly lists: RevocationLists;

@@ -6,7 +6,10 @@
 import type { X509Certificate } from "node:crypto";
 import type { SecureContextOptions } from "node:tls";
 
-/** Appears in logs, metrics (label `use`), INFO and the audit log. */
+/**
+ * What a set of certificates is used for, called its "use". Appears in logs, metrics (label `use`), INFO and the audit
+ * log.
+ */
 export type CredentialUse = "clients" | "peers" | "syslog";
 
 /** What a reload has changed. */
@@ -33,7 +36,7 @@ export interface CertificateRefusal {
   readonly text: string;
 }
 
-/** One immutable generation of validated files. */
+/** The validated contents of the files, as of one load (a generation). Immutable. */
 export interface LoadedCredentials {
   /** Increases with every change. */
   readonly generation: number;

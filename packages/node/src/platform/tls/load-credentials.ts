@@ -1,4 +1,4 @@
-/** Parses and validates one generation of certificate files, and tests it with a handshake. */
+/** Parses and validates one set of certificate files, and tests it with a handshake. */
 import type { KeyObject, X509Certificate } from "node:crypto";
 import { anchorProblems, readAuthorities } from "./authority-files.ts";
 import { comparableNamesOf, isSelfIssued } from "./certificate-contents.ts";

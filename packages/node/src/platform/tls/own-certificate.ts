@@ -19,7 +19,7 @@ export interface OwnCertificate {
   readonly keyFile: RawFile;
 }
 
-/** The extended key usages that each use requires. */
+/** The extended key usages that the certificate needs for each kind of connection. */
 const USAGES: Readonly<Record<CredentialUse, readonly (readonly [string, string])[]>> = {
   clients: [[SERVER_AUTH, "serverAuth"]],
   peers: [

@@ -36,8 +36,9 @@ export function checkPresented(
   const refusal = verify(chain);
   const isObstacle = refusal !== null && OBSTACLES.has(refusal.reason);
   if (!isObstacle || opensslVerifyError(socket) !== null) return { chain, refusal };
-  // OpenSSL found another path: the other side sent an old and a renewed certificate of one CA, and Node.js links only
-  // one to the leaf. `verify` caches the other, so this leaks memory only once per CA.
+  // OpenSSL found a valid path that `linkedChain` missed: the other side sent an old and a renewed certificate of one
+  // CA, and Node.js links only one to the leaf. `wholeChain` leaks memory (see above), but only once per CA, because
+  // `verify` caches the missing certificate.
   const whole = wholeChain(socket);
   return { chain: whole, refusal: verify(whole) };
 }

@@ -1,4 +1,7 @@
-/** Reads the raw files of one use, with a digest that detects changes. */
+/**
+ * Reads the raw certificate files for one kind of connection (clients, peers or syslog), with a digest that detects
+ * changes.
+ */
 import { createHash, webcrypto } from "node:crypto";
 import { join } from "node:path";
 import { TextFileError, type TextFileErrorCode } from "../files/index.ts";

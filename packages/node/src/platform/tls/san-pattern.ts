@@ -60,7 +60,10 @@ export function canonicalName(name: AlternativeName): string {
     : `${name.kind}:${[`${scheme}://${host}`, ...segments].join("/")}`;
 }
 
-/** Whether the pattern lacks `{name}`. A matching name must then be bound to the node. */
+/**
+ * Whether the pattern lacks `{name}`. A matching name then does not identify a node, so the caller must record which
+ * node uses it (see member-identity.ts).
+ */
 export function isAnonymous(pattern: string): boolean {
   return !pattern.includes(NAME_PLACEHOLDER);
 }

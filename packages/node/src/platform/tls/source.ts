@@ -1,4 +1,4 @@
-/** The files and requirements for the certificates of one use. */
+/** The certificate files and requirements for one kind of connection (`CredentialUse`). */
 import type { X509Certificate } from "node:crypto";
 import type { CredentialUse } from "./live-credentials.ts";
 

@@ -1,6 +1,6 @@
 /**
- * Keeps the credentials of one use in step with their files. It reloads them on file events, periodically and on
- * request, and detects changes by content alone.
+ * Keeps the credentials for one kind of connection (clients, peers or syslog) in step with their files. It reloads them
+ * on file events, periodically and on request, and detects changes by content alone.
  */
 import { ChainCache } from "./chain-cache.ts";
 import { subjectText } from "./chain.ts";
@@ -159,7 +159,8 @@ class WatchedCredentials implements ManagedCredentials {
 
   async prepare(source: CredentialSource): Promise<string | null> {
     this.#prepared = null;
-    // Only other settings change, so currently invalid files must not block that.
+    // This CONFIG SET leaves the certificate settings unchanged, so it must not fail because the files are currently
+    // invalid.
     if (source.key === this.#options.source.key) return null;
     try {
       const loaded = await this.#load(source);
