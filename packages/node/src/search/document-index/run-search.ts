@@ -20,6 +20,7 @@ import { nearestDocuments } from "./nearest-documents.ts";
 import { idOf, type IdRun } from "./postings.ts";
 import type { SearchScope } from "./search-scope.ts";
 
+const DISTANCE_BYTES = 48;
 const NO_DISTANCES: ReadonlyMap<string, number> = new Map();
 
 export function runSearch(scope: SearchScope, request: SearchRequest): SearchResult {
@@ -43,6 +44,7 @@ export function runSearch(scope: SearchScope, request: SearchRequest): SearchRes
       page.offer(id, scores && -found.scoreOf(id));
   }
   const hits = page.sorted().slice(offset);
+  scope.charge(0, hits.length * found.distanceCount * DISTANCE_BYTES);
   let scoreMax = 0;
   if (request.scorer === "BM25STD.NORM")
     for (const score of scores!) scoreMax = Math.max(scoreMax, score);
@@ -132,6 +134,10 @@ class Found {
       ...filter.ranges.map((range) => [range, range.radius] as const),
       ...(nearest === null ? [] : [[nearest, Infinity] as const]),
     ].filter(([query]) => query.distanceName !== null);
+  }
+
+  get distanceCount(): number {
+    return this.#named.length;
   }
 
   scoreOf(id: number): number {

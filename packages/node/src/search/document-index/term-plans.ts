@@ -61,7 +61,7 @@ export function wordPlan(scope: SearchScope, query: WordQuery, options: WordOpti
     match === "exact" ? [words.withTerm(term)] : expand(scope, words, scope.patternOf(term, match));
   const variants = runs.map((run): Variant => ({ run, isStem: false, fields }));
   if (query.isStemmed && options.language !== null && text.fields.length > 0) {
-    scope.charge(STEM_NS + 4 * SEEK_NS);
+    scope.charge(STEM_NS + 4 * SEEK_NS, 8 * (fields?.length ?? 0));
     const stem = stemmerOf(options.language)(term);
     const stemmed = fields?.filter((at) => {
       const field = definition.fields[at];
@@ -87,7 +87,7 @@ export function wordPlan(scope: SearchScope, query: WordQuery, options: WordOpti
       const named = (byName ??= new Map(found.map((variant) => [nameOf(variant), variant])));
       const has = (name: string, field: number): boolean => {
         const variant = named.get(name);
-        return variant !== undefined && (variant.fields?.includes(field) ?? true);
+        return variant !== undefined && includes(scope, variant.fields, field);
       };
       return scope.positionsOf(id, (word) => {
         const { field } = word;
@@ -198,7 +198,7 @@ function readVariant(
   const checksFields = fields !== null || scope.hasExpiredDocuments;
   let current = 0;
   const isWanted = (field: number): boolean =>
-    (fields === null || fields.includes(field)) && !scope.hasExpired(current, field);
+    includes(scope, fields, field) && !scope.hasExpired(current, field);
   const rate = (entry: MapEntry, id: number): number => {
     current = id;
     if (checksFields && !isInFields(entry, isWanted)) return NaN;
@@ -242,6 +242,13 @@ function readTerm(
     }
   }
   return { ids: ids.subarray(0, count), scores: scores && scores.subarray(0, count) };
+}
+
+function includes(scope: SearchScope, fields: Variant["fields"], field: number): boolean {
+  if (fields === null) return true;
+  // A comparison takes about a nanosecond.
+  scope.charge(fields.length);
+  return fields.includes(field);
 }
 
 function nameOf({ run, isStem }: Variant): string {

@@ -4,7 +4,7 @@ import { FEATURE_LEVEL_MAX, RANKED_SEARCH_LEVEL } from "../../../src/engine/feat
 import { parseDefinition } from "../../../src/engine/search/definition-parser.ts";
 import { parseQuery } from "../../../src/engine/search/query-parser.ts";
 import { DocumentWords } from "../../../src/search/document-index/document-words.ts";
-import { SearchedDocuments } from "./searched-documents.ts";
+import { blob, SearchedDocuments } from "./searched-documents.ts";
 
 function indexed(
   texts: readonly string[],
@@ -69,4 +69,30 @@ it("applies NOOFFSETS and NOFIELDS to an index of release 0.2.0 too", async () =
   const node = indexed(["x y", "y x"], definition, RANKED_SEARCH_LEVEL - 1);
   expect(await node.keys('"x y"')).toEqual([2, "d0", "d1"]);
   expect(await node.keys("@u:x")).toEqual([2, "d0", "d1"]);
+});
+
+it("charges for comparing the fields of a word with a long list of fields", async () => {
+  const names = Array.from({ length: 256 }, (_, at) => `f${at}`);
+  const node = indexed([], `SCHEMA ${names.map((name) => `${name} TEXT`).join(" ")}`);
+  const fields = names.slice(0, 128).flatMap((name) => [name, "x"]);
+  for (let at = 0; at < 200; at++) node.send(["HSET", `d${at}`, ...fields]);
+  await node.keys("*");
+  const { settings } = node.evaluator;
+  settings.current = { ...settings.current, workMsMax: 2 };
+  expect(await node.keys("@f255:x")).toEqual([0]);
+  expect(await node.keys(`@${names.slice(128).join("|")}:x`)).toMatch(/^-.*work/);
+});
+
+it("charges for the memory of each hit's distances", async () => {
+  const node = indexed([], "SCHEMA v VECTOR FLAT 6 TYPE FLOAT32 DIM 1 DISTANCE_METRIC L2");
+  for (let at = 0; at < 200; at++) node.send(["HSET", `d${at}`, "v", blob([0])]);
+  const ranges = Array.from(
+    { length: 100 },
+    (_, at) => `@v:[VECTOR_RANGE 1 $v]=>{$yield_distance_as: d${at}}`,
+  );
+  const search = (limit: string) =>
+    node.keys(ranges.join(" "), "LIMIT", "0", limit, "PARAMS", "2", "v", blob([0]));
+  limitMemory(node, 800_000);
+  expect(await search("1")).toEqual([200, "d0"]);
+  expect(await search("200")).toContain("request-memory-limit");
 });
