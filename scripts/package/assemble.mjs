@@ -11,8 +11,9 @@ import { dirname, join, posix } from "node:path";
  */
 
 const OURS = "@ferrite/";
-/** Matches imports as the compiler emits them: a one-line statement, or `import("x")` anywhere. */
-const IMPORT = /(^(?:import|export) (?:[^"\n]* from )?|\bimport\()"([^"\n]+)"/gm;
+/** Matches imports as the compiler emits them: a one-line statement, or `import("x")` or `import.meta.resolve("x")` anywhere. */
+const IMPORT =
+  /(^(?:import|export) (?:[^"\n]* from )?|\bimport(?:\.meta\.resolve)?\()"([^"\n]+)"/gm;
 /** Worker threads are referenced by file name. */
 const WORKER = /"(\.\/[\w-]+-worker\.js)"/g;
 /** Static assets are in a folder that the serving module names. */

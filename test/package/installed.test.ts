@@ -32,6 +32,8 @@ beforeAll(async () => {
   });
 });
 afterAll(async () => {
+  // If the package could not be built, no installation has begun.
+  for (const one of Object.values(installed)) one.begin(() => Promise.resolve(""));
   await Promise.allSettled(Object.values(installed).map(({ folder }) => folder));
   outside.remove();
 });
@@ -104,8 +106,15 @@ describe("the package", () => {
           const fields = (await client.call("FERRITE.GOSSIP")) as unknown[];
           return fields[fields.indexOf("neighbours") + 1] === 2;
         });
-        client.close();
       }
+      // The stemmer is loaded from a file of its own.
+      await clients[0].call("HSET", "doc", "text", "running");
+      await until(
+        "indexes exist",
+        async () => (await clients[0].call("FT.CREATE", "i", "SCHEMA", "text", "TEXT")) === "OK",
+      );
+      expect(await clients[0].call("FT.SEARCH", "i", "runs", "NOCONTENT")).toEqual([1, "doc"]);
+      for (const client of clients) client.close();
       const script = await fetch(`http://127.0.0.1:${ports.http[0]}/console/main.js`);
       expect([script.status, await script.text()]).toEqual([
         200,
