@@ -68,6 +68,17 @@ for (const name of readdirSync(program).filter((each) => each.endsWith(".js"))) 
 for (const name of readdirSync(join(program, PAGE))) {
   copy(join(program, PAGE, name), join(PROGRAM, PAGE, name));
 }
+// The stemmer is not in the bundle, because the program loads its WebAssembly file on first use.
+const STEMMER = "node_modules/multilingual-stemmer";
+for (const name of [
+  "LICENSE",
+  "package.json",
+  "dist/index.js",
+  "dist/browser/index.js",
+  "dist/browser/index_bg.wasm",
+]) {
+  copy(join(root, STEMMER, name), join(PROGRAM, STEMMER, name));
+}
 write(join(PROGRAM, "package.json"), '{ "type": "module" }\n');
 copy(join(root, "deploy/docker/health.cjs"), join(PROGRAM, "health.cjs"));
 copy(join(root, "LICENSE"), join(PROGRAM, "LICENSE"));

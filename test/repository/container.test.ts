@@ -12,6 +12,7 @@ import { parse } from "yaml";
 import { expectAwsSdk } from "../e2e/harness/aws-sdk.ts";
 import { isServed } from "../../scripts/package/assemble.mjs";
 import { freePorts } from "../e2e/harness/free-ports.ts";
+import { RespClient } from "../e2e/harness/resp-client.ts";
 import { ShardedCluster } from "../e2e/harness/sharded-cluster.ts";
 
 const { version } = JSON.parse(
@@ -68,36 +69,44 @@ test.runIf(isRoot)("the program runs with nothing but what is in the image", asy
   await (await ShardedCluster.start({ programOf })).close();
 });
 
-test.runIf(isRoot)("a node of the image's files serves all of the console", async () => {
-  const image = makeImage();
-  const [port, httpPort] = await freePorts(2);
-  const words = [
-    "--data-dir",
-    join(image, "data"),
-    "--port",
-    `${port}`,
-    "--http-port",
-    `${httpPort}`,
-  ];
-  const program = join(image, "usr/local/lib/ferrite/bin.js");
-  const node = spawn(process.execPath, [program, "start", ...words], { stdio: "ignore" });
-  const ended = once(node, "exit");
-  const get = async (path: string): Promise<string> =>
-    await (await fetch(`http://127.0.0.1:${httpPort}${path}`)).text();
-  try {
-    await expect.poll(() => get("/readyz")).toBe("ok\n");
-    const page = fileURLToPath(
-      new URL("../../packages/node/src/server/http/console/page", import.meta.url),
-    );
-    for (const name of readdirSync(page).filter(isServed)) {
-      const path = name === "index.html" ? "/console" : `/console/${name}`;
-      expect(await get(path)).toBe(readFileSync(join(page, name), "utf8"));
+test.runIf(isRoot)(
+  "a node of the image's files serves all of the console, and stems words",
+  async () => {
+    const image = makeImage();
+    const [port, httpPort] = await freePorts(2);
+    const words = [
+      "--data-dir",
+      join(image, "data"),
+      "--port",
+      `${port}`,
+      "--http-port",
+      `${httpPort}`,
+    ];
+    const program = join(image, "usr/local/lib/ferrite/bin.js");
+    const node = spawn(process.execPath, [program, "start", ...words], { stdio: "ignore" });
+    const ended = once(node, "exit");
+    const get = async (path: string): Promise<string> =>
+      await (await fetch(`http://127.0.0.1:${httpPort}${path}`)).text();
+    try {
+      await expect.poll(() => get("/readyz")).toBe("ok\n");
+      const page = fileURLToPath(
+        new URL("../../packages/node/src/server/http/console/page", import.meta.url),
+      );
+      for (const name of readdirSync(page).filter(isServed)) {
+        const path = name === "index.html" ? "/console" : `/console/${name}`;
+        expect(await get(path)).toBe(readFileSync(join(page, name), "utf8"));
+      }
+      const client = await RespClient.connect(port);
+      await expect.poll(() => client.call("FT.CREATE", "i", "SCHEMA", "text", "TEXT")).toBe("OK");
+      await client.call("HSET", "doc", "text", "running");
+      expect(await client.call("FT.SEARCH", "i", "runs", "NOCONTENT")).toEqual([1, "doc"]);
+      client.close();
+    } finally {
+      node.kill("SIGKILL");
+      await ended;
     }
-  } finally {
-    node.kill("SIGKILL");
-    await ended;
-  }
-});
+  },
+);
 
 test.runIf(isRoot)("the image has every file that the program names, in ASCII", () => {
   const program = join(makeImage(), "usr/local/lib/ferrite");
