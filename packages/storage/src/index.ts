@@ -95,7 +95,5 @@ export { readScore, SCORE_BYTES, writeScore } from "./keyspace/values/sorted-set
 // Earlier releases used these names.
 export type { AtRestPaths as AtRestPlaces } from "./disk/at-rest-inventory.ts";
 export { reserveSpareSpace as keepSpareRoom } from "./disk/files/spare-space.ts";
-export {
-  planEmptyLog as planAnew,
-  type RepairPaths as RepairPlaces,
-} from "./disk/repair/repair-plan.ts";
+export { planEmptyLog as planAnew } from "./disk/repair/repair-plan.ts";
+export type { RepairPaths as RepairPlaces } from "./disk/repair/repair-plan.ts";
