@@ -103,7 +103,7 @@ class DiskSpaceQuery {
     this.#space = space;
   }
 
-  /** Returns null on an error or a timeout. */
+  /** Returns null on an error or a timeout, so that a failing disk does not fail the whole scrape. */
   async get(): Promise<DiskSpace | null> {
     this.#looking ??= this.#space()
       .catch(() => null)

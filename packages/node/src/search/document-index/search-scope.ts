@@ -21,7 +21,7 @@ const WORD_NS = 30;
 const DIMENSION_NS = 3;
 /** Cost per ID of one pass over a set. */
 const ID_NS = 20;
-/** Looking up a document's key takes as long as walking this many keys in their order. */
+/** An estimate of how many keys can be walked in their order in the time of one lookup by ID. */
 const KEYS_PER_LOOKUP = 32;
 const KEY_BYTES = 64;
 /** Heap per byte of a text that is split into words, if the words are as short as possible. */

@@ -21,8 +21,9 @@ import type { SearchScope } from "./search-scope.ts";
 import { stemmerOf } from "./stemmer.ts";
 import type { TermPattern } from "./term-patterns.ts";
 
-/** The cost of looking up one posting, and of reading one document's record, in units of postings read in order. */
+/** An estimate of how many postings can be walked in the time of looking one up. */
 const POSTINGS_PER_LOOKUP = 20;
+/** The same for reading one document's record. */
 const POSTINGS_PER_RECORD = 40;
 const STEM_NS = 5000;
 const DISTANCE_NS = 600;
@@ -246,7 +247,7 @@ function readTerm(
 
 function includes(scope: SearchScope, fields: Variant["fields"], field: number): boolean {
   if (fields === null) return true;
-  // A comparison takes about a nanosecond.
+  // Each comparison is charged as one nanosecond.
   scope.charge(fields.length);
   return fields.includes(field);
 }
