@@ -2,6 +2,7 @@ export * from "./disk/files/file-system.ts";
 export { atRestKeyBytes } from "./disk/encryption/at-rest-keys.ts";
 export type { AtRestKey, AtRestKeys } from "./disk/encryption/at-rest-keys.ts";
 export * from "./disk/ports.ts";
+export type { ColdStore, SegmentRange } from "./disk/cold-store.ts";
 export { atRestInventory } from "./disk/at-rest-inventory.ts";
 export type {
   AtRestFile,
@@ -56,6 +57,8 @@ export { StorageError } from "./disk/errors.ts";
 export { shortageOf } from "./disk/errors.ts";
 export type { Shortage, StorageErrorCode } from "./disk/errors.ts";
 export * from "./keyspace/api.ts";
+export { COLD_VALUE_BYTES_MIN } from "./keyspace/cold/cold-entries.ts";
+export { segmentsOf } from "./keyspace/cold/ports.ts";
 export { copyBytes } from "./keyspace/entries/copy-bytes.ts";
 export { compareBytes } from "./keyspace/pages/byte-order.ts";
 export { copyWords, WORD_COPY_BYTES_MAX, wordsOf } from "./keyspace/entries/words.ts";

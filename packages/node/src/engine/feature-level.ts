@@ -15,7 +15,8 @@
  *   8  scripts may call INFO
  *   9  t-digests of huge numbers do not overflow; TOPK.INCRBY draws once for a run of attempts; DUMP returns no empty hash
  *  10  release 0.2.0: every request has a budget of work and memory; commands of Redis 8 and Valkey
- *  11  release 0.3.0: the cluster has a default read consistency; the work limit has its own setting; search ranks and stems
+ *  11  release 0.3.0: the cluster has a default read consistency; the work limit has its own setting; search ranks and stems;
+ *      values move to disk
  */
 
 /** The highest level this version understands. */
@@ -125,6 +126,9 @@ export const INDEPENDENT_SHARDS_LEVEL = 11;
 
 /** New search indexes stem and rank, and accept more options. Indexes can be altered and have aliases. */
 export const RANKED_SEARCH_LEVEL = 11;
+
+/** The setting `maxdisk`, and the entries that move values to disk. */
+export const TIERING_LEVEL = 11;
 
 /** The lowest level of a cluster that this version can still be a member of. */
 export const FEATURE_LEVEL_MIN = 0;

@@ -7,6 +7,8 @@
  * hold the same bytes.
  */
 
+import type { ColdEntries } from "./cold/cold-entries.ts";
+import type { ColdValues } from "./cold/ports.ts";
 import type { BroughtUse, UseCounting } from "./entries/access-clock.ts";
 import type { KeyPrefetcher } from "./entries/key-prefetcher.ts";
 import type { ByteRange, EntryRef, KeyspaceSnapshot, TouchMemory } from "./entries/ports.ts";
@@ -22,6 +24,7 @@ import type { VectorSets } from "./values/vector-set/vector-sets.ts";
 import type { Sizes } from "./sizes.ts";
 
 export type { ByteRange, EntryRef, KeyspaceSnapshot, SnapshotBytes } from "./entries/ports.ts";
+export type { ColdPlace, ColdRecord, ColdSegment, ColdValues } from "./cold/ports.ts";
 export type { UseCounting } from "./entries/access-clock.ts";
 export type { KeyObserver } from "./entries/key-observer.ts";
 export type { KeyPrefetcher } from "./entries/key-prefetcher.ts";
@@ -49,6 +52,8 @@ export interface KeyspaceOptions {
   readonly useCounting?: Readonly<UseCounting> | undefined;
   /** Pre-faults memory before it is used. No reply or limit depends on whether or when that happens. */
   readonly touchMemory?: TouchMemory | undefined;
+  /** Stores the segments of cold values. By default they stay in memory, and cannot be restored from a snapshot. */
+  readonly coldValues?: ColdValues | undefined;
 }
 
 export interface KeyspaceApi {
@@ -63,6 +68,7 @@ export interface KeyspaceApi {
   readonly vectorSets: VectorSets;
   readonly prefetcher: KeyPrefetcher;
   readonly sizes: Sizes;
+  readonly cold: ColdEntries;
   /**
    * The selected database, in which keys are found, created and scanned. Code that runs a client's command sets it first and restores it
    * afterwards. All other code uses database 0.
@@ -118,6 +124,7 @@ export interface KeyspaceApi {
   keyBuffer(ref: EntryRef): Uint8Array;
   keyStart(ref: EntryRef): number;
   valueLength(ref: EntryRef): number;
+  /** For a cold value this may block on the disk or throw COLD_UNREADABLE, unless the caller has loaded the value before. */
   valueBuffer(ref: EntryRef): Buffer;
   valueStart(ref: EntryRef): number;
   /** Copies a value of up to `WORD_COPY_BYTES_MAX` bytes to `target[at...]`. */

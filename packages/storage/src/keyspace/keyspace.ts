@@ -10,6 +10,8 @@ import type {
   KeyspaceSnapshot,
   ValueType,
 } from "./api.ts";
+import { ColdEntries } from "./cold/cold-entries.ts";
+import { ColdSegments, SegmentsInMemory } from "./cold/cold-segments.ts";
 import type { BroughtUse } from "./entries/access-clock.ts";
 import { assertInvariant, KeyspaceError } from "./entries/errors.ts";
 import { FlushedKeys } from "./entries/flushed-keys.ts";
@@ -23,6 +25,7 @@ import { RestoreSession, type TakeString } from "./restore-session.ts";
 import {
   FORMAT_VERSION,
   FORMAT_VERSION_OF_ONE_DATABASE,
+  FORMAT_VERSION_WITHOUT_COLD_VALUES,
   FORMAT_VERSION_WITHOUT_FLUSHED_KEYS,
   FORMAT_VERSION_WITHOUT_PAGES,
 } from "./entries/snapshot-format.ts";
@@ -64,6 +67,7 @@ export class Keyspace implements KeyspaceApi {
   readonly vectorSets: VectorSets;
   readonly prefetcher: KeyPrefetcher;
   readonly sizes: Sizes;
+  readonly cold: ColdEntries;
   readonly largeValues: LargeValues;
   readonly #live: LiveEntries;
   readonly #walks: KeyWalks;
@@ -76,7 +80,9 @@ export class Keyspace implements KeyspaceApi {
   /** `hasher` is for tests that need collisions. */
   constructor(options: KeyspaceOptions, hasher: Hasher = new KeyHasher(options.hashSeed)) {
     this.#hashSeed = options.hashSeed;
-    this.#live = new LiveEntries(hasher, options);
+    const segments = new ColdSegments(options.coldValues ?? new SegmentsInMemory());
+    this.#live = new LiveEntries(hasher, options, segments);
+    this.cold = new ColdEntries(this.#live, segments);
     this.prefetcher = new KeyPrefetcher(this.#live);
     this.#walks = new KeyWalks(this.#live);
     this.#flushed = new FlushedKeys(this.#live);
@@ -356,6 +362,7 @@ export class Keyspace implements KeyspaceApi {
 
   clear(): void {
     this.#live.clear();
+    this.cold.segments.clear();
     this.#pages.clear();
     this.#flushed.recount();
     this.vectorSets.changeListener?.allRemoved();
@@ -429,7 +436,8 @@ export class Keyspace implements KeyspaceApi {
 
   /** Chooses the oldest format that can represent the state, so that older releases can read the snapshot. */
   #formatVersion(): number {
-    if (this.#flushed.count > 0) return FORMAT_VERSION;
+    if (this.cold.segments.count > 0) return FORMAT_VERSION;
+    if (this.#flushed.count > 0) return FORMAT_VERSION_WITHOUT_COLD_VALUES;
     if (this.sizeOf(0) !== this.size) return FORMAT_VERSION_WITHOUT_FLUSHED_KEYS;
     return this.#pages.count === 0 ? FORMAT_VERSION_WITHOUT_PAGES : FORMAT_VERSION_OF_ONE_DATABASE;
   }
@@ -449,6 +457,7 @@ export class Keyspace implements KeyspaceApi {
       takeString,
       keys: this.#live,
       pages: this.#pages.live,
+      segments: this.cold.segments,
       check: () => {
         this.#flushed.recount();
         checkRestoredPages(this.#live, this.#pages, this.#collections);
@@ -477,6 +486,7 @@ export class Keyspace implements KeyspaceApi {
       live.store.checkInvariants((ref) => live.hashOf(ref));
     }
     checkPages(this.#live, this.#pages, this.#collections);
+    this.cold.checkInvariants();
   }
 
   #pagedOf(ref: EntryRef): PagedValue {

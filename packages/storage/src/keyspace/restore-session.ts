@@ -1,19 +1,23 @@
 /** Loads the entries of a snapshot atomically: a failed restore leaves the keyspace empty. */
+import { COLD_KEY_BYTES_MAX } from "./cold/cold-entries.ts";
+import type { ColdSegments } from "./cold/cold-segments.ts";
+import { readStub, STUB_BYTES } from "./entries/cold-stub.ts";
 import { DATABASES } from "./entries/entry-layout.ts";
 import { KeyspaceError } from "./entries/errors.ts";
 import type { LiveEntries } from "./entries/live-entries.ts";
 import { PAGE_TYPE_BYTE } from "./pages/pages.ts";
 import { SnapshotReader, type SnapshotRecord } from "./snapshot-reader.ts";
-import { isKnownType, isWellPacked } from "./values/stored-types.ts";
+import { isKnownType, isWellPacked, mayBeCold } from "./values/stored-types.ts";
 import { CHANGED_STRING_TYPE_BYTE, STRING_TYPE_BYTE } from "./values/strings.ts";
 
-/** Receives a string record that would otherwise be stored in the keyspace. The record is valid only during the call. */
+/** Receives a resident string's record that would otherwise be stored in the keyspace. The record is valid only during the call. */
 export type TakeString = (record: Readonly<SnapshotRecord>) => void;
 
 export interface RestoreTargets {
   readonly takeString: TakeString | null;
   readonly keys: LiveEntries;
   readonly pages: LiveEntries;
+  readonly segments: ColdSegments;
   /** Throws a KeyspaceError if the restored state is inconsistent. */
   readonly check: () => void;
   readonly clear: () => void;
@@ -36,6 +40,7 @@ export class RestoreSession {
       },
       onRecord: (record) => {
         const { typeByte, buffer, keyEnd, valueEnd } = record;
+        if (record.isCold) return addCold(keys, targets.segments, record);
         if (!record.isPage && !isWellPacked(typeByte, buffer, keyEnd, valueEnd)) {
           throw new KeyspaceError("RESTORE_MALFORMED", "a small collection cannot be read");
         }
@@ -102,6 +107,25 @@ function put(live: LiveEntries, record: SnapshotRecord): boolean {
   const made = live.make(typeByte, buffer, keyStart, keyEnd, valueEnd - keyEnd, expireAtMs, 0);
   store.entries.writeValue(made, buffer, keyEnd, valueEnd);
   store.index.insert(hash, made);
+  return true;
+}
+
+/** Returns false for a duplicate key. */
+function addCold(live: LiveEntries, segments: ColdSegments, record: SnapshotRecord): boolean {
+  const { typeByte, buffer, keyStart, keyEnd, valueEnd } = record;
+  const isShaped = valueEnd - keyEnd === STUB_BYTES && keyEnd - keyStart <= COLD_KEY_BYTES_MAX;
+  const stub = isShaped && mayBeCold(typeByte) ? readStub(buffer, keyEnd) : null;
+  if (stub === null || !segments.covers(stub)) {
+    throw new KeyspaceError("RESTORE_MALFORMED", "a cold value lies in no segment");
+  }
+  const { entries, index, volatile } = live.store;
+  const hash = live.hasher.hash(buffer, keyStart, keyEnd);
+  const { database, expireAtMs } = record;
+  if (live.inDatabase(database, () => index.find(hash, buffer, keyStart, keyEnd)) !== 0) return false;
+  const fields = { database, typeByte, epoch: live.epochs.current, accessClock: 0, expireAtMs };
+  const made = entries.createWide(fields, buffer, keyStart, keyEnd, stub);
+  if (expireAtMs !== 0) volatile.add(made, expireAtMs);
+  index.insert(hash, made);
   return true;
 }
 

@@ -6,9 +6,11 @@ import { DATABASES, KEY_BYTES_MAX, PARTITIONS, VALUE_BYTES_MAX } from "./entries
 import { KeyspaceError } from "./entries/errors.ts";
 import {
   FORMAT_VERSION,
+  FORMAT_VERSION_WITHOUT_COLD_VALUES,
   FORMAT_VERSION_WITHOUT_PAGES,
   FORMAT_VERSION_WITHOUT_FLUSHED_KEYS,
   databaseOfKind,
+  KIND_COLD,
   KIND_END,
   KIND_ENTRY,
   KIND_ENTRY_WITH_EXPIRY,
@@ -29,6 +31,8 @@ import {
 export interface SnapshotRecord {
   /** Whether the record is a page (a B+ tree node of a large collection) rather than a key. */
   isPage: boolean;
+  /** Whether the record's value is a stub, and the real value is in a segment. */
+  isCold: boolean;
   database: number;
   typeByte: number;
   /** 0 means no expiry. */
@@ -54,6 +58,7 @@ export class SnapshotReader {
   readonly #options: SnapshotReaderOptions;
   readonly #record: SnapshotRecord = {
     isPage: false,
+    isCold: false,
     database: 0,
     typeByte: 0,
     expireAtMs: 0,
@@ -69,6 +74,7 @@ export class SnapshotReader {
   #part: Buffer = Buffer.alloc(0);
   #partBytes = 0;
   #hasPages = false;
+  #hasColdValues = false;
   #databaseCount = 1;
   #entryCount = 0;
   #recordCount = 0;
@@ -179,9 +185,10 @@ export class SnapshotReader {
       throw malformed(`it has version ${version}, this program reads up to ${FORMAT_VERSION}`);
     }
     this.#hasPages = version !== FORMAT_VERSION_WITHOUT_PAGES;
+    this.#hasColdValues = version > FORMAT_VERSION_WITHOUT_COLD_VALUES && !this.#record.isPage;
     if (version < FORMAT_VERSION_WITHOUT_FLUSHED_KEYS || this.#record.isPage)
       this.#databaseCount = 1;
-    else this.#databaseCount = version === FORMAT_VERSION ? PARTITIONS : DATABASES;
+    else this.#databaseCount = version > FORMAT_VERSION_WITHOUT_FLUSHED_KEYS ? PARTITIONS : DATABASES;
     const high = buffer.readUInt32LE(start + OFFSET_COUNT_HIGH);
     this.#entryCount = high * 2 ** 32 + buffer.readUInt32LE(start + OFFSET_COUNT_LOW);
     this.#recordCount = 0;
@@ -214,10 +221,12 @@ export class SnapshotReader {
     const kind = byte & KIND_MASK;
     const database = databaseOfKind(byte);
     const isKnown = kind === KIND_ENTRY || kind === KIND_ENTRY_WITH_EXPIRY;
-    if (!isKnown || database >= this.#databaseCount) {
+    const isCold = (byte & KIND_COLD) !== 0;
+    if (!isKnown || database >= this.#databaseCount || (isCold && !this.#hasColdValues)) {
       throw malformed(`it has a record of unknown kind ${byte}`);
     }
     this.#record.database = database;
+    this.#record.isCold = isCold;
     return kind === KIND_ENTRY ? RECORD_HEADER_BYTES : RECORD_HEADER_BYTES_MAX;
   }
 

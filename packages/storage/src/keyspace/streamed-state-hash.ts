@@ -3,9 +3,10 @@
  * equals `Keyspace.stateHash` at the start of the snapshot.
  */
 import type { KeyspaceSnapshot, SnapshotBytes } from "./api.ts";
-import { LaneHash } from "./entries/lane-hash.ts";
+import { HASHED_COLD, LaneHash } from "./entries/lane-hash.ts";
 import {
   databaseOfKind,
+  KIND_COLD,
   KIND_END,
   KIND_ENTRY,
   KIND_ENTRY_WITH_EXPIRY,
@@ -115,7 +116,8 @@ class RecordHash implements SnapshotBytes {
     this.#valueLeft = header.readUInt32LE(OFFSET_VALUE_LENGTH);
     const hasExpiry = (header[0] & KIND_MASK) === KIND_ENTRY_WITH_EXPIRY;
     const expireAtMs = hasExpiry ? header.readDoubleLE(OFFSET_EXPIRY) : 0;
-    const kind = header[OFFSET_TYPE] | (databaseOfKind(header[0]) << 8);
+    const cold = (header[0] & KIND_COLD) === 0 ? 0 : HASHED_COLD;
+    const kind = header[OFFSET_TYPE] | (databaseOfKind(header[0]) << 8) | cold;
     this.#hash.begin(kind, this.#keyLeft, this.#valueLeft, expireAtMs);
     if (this.#keyLeft === 0) {
       this.#endKey();

@@ -122,6 +122,19 @@ export const AGREED_SETTINGS: SettingTable<Pick<AgreedSettings, AgreedField>> = 
       "`request-work-limit` is higher. Other values have no effect: clients wait for a running " +
       "script and never get BUSY. At feature level 10, every positive value is the work limit.",
   }),
+  maxDiskBytes: agreed("maxDiskBytes", {
+    kind: bytes({ min: 0, max: Number.MAX_SAFE_INTEGER }),
+    about:
+      "Maximum total size of the values that are kept on disk instead of in memory. When the " +
+      "data nears `maxmemory`, the least recently used values move there. Keys are evicted or " +
+      "writes refused only once this quota is reached too. 0 moves no further values.",
+  }),
+  debugSpillBytes: agreed("debugSpillBytes", {
+    kind: bytes({ min: 0, max: Number.MAX_SAFE_INTEGER }),
+    about:
+      "For tests. Every write moves its values of at least this size to disk at once, " +
+      "regardless of `maxmemory` and `maxdisk`, and no cold value is cached. 0 turns this off.",
+  }),
   requestMemoryBytesMax: agreed("requestMemoryBytesMax", {
     kind: bytes({ min: 1024 * 1024, max: Number.MAX_SAFE_INTEGER }),
     about:

@@ -11,6 +11,7 @@ import {
   INDEPENDENT_SHARDS_LEVEL,
   RANKED_SEARCH_LEVEL,
   REDIS_8_LEVEL,
+  TIERING_LEVEL,
   WORK_LIMIT_LEVEL,
 } from "../feature-level.ts";
 import type { DefaultConsistency } from "./arguments/consistency-levels.ts";
@@ -39,6 +40,10 @@ export interface AgreedSettings extends Readonly<CollectionLimits> {
   /** Stored and reported only: lists are never compressed. */
   readonly listCompressDepth: number;
   readonly maxMemoryPolicy: EvictionPolicy;
+  /** The limit on the total length of the values on disk. With 0, no value moves there. */
+  readonly maxDiskBytes: number;
+  /** For tests. Unless it is 0, every write moves its eligible values of at least this length to disk at once. */
+  readonly debugSpillBytes: number;
   /**
    * Nodes read this through `ClusterSettingsView.defaultConsistency`, which also covers a cluster that is still
    * forming.
@@ -83,6 +88,8 @@ export function defaultAgreedSettings(): AgreedSettings {
     ...defaultCollectionLimits(),
     listCompressDepth: 0,
     maxMemoryPolicy: "noeviction",
+    maxDiskBytes: 0,
+    debugSpillBytes: 0,
     defaultReadConsistency: "lease",
     isolatedShards: "serve",
     searchDialect: 1,
@@ -108,6 +115,8 @@ const NAMES: Readonly<Record<AgreedField, readonly [name: string, former?: strin
   streamNodeEntriesMax: ["stream-node-max-entries"],
   hllSparseBytesMax: ["hll-sparse-max-bytes"],
   maxMemoryPolicy: ["maxmemory-policy"],
+  maxDiskBytes: ["maxdisk"],
+  debugSpillBytes: ["debug-spill-bytes"],
   defaultReadConsistency: ["default-read-consistency"],
   isolatedShards: ["acl-isolated-shards"],
   searchDialect: ["search-default-dialect"],
@@ -143,6 +152,7 @@ export function levelOfField(field: keyof AgreedSettings): number {
   if (field === "defaultReadConsistency") return DEFAULT_CONSISTENCY_LEVEL;
   if (field === "isolatedShards") return INDEPENDENT_SHARDS_LEVEL;
   if (field === "searchDialect") return RANKED_SEARCH_LEVEL;
+  if (field === "maxDiskBytes" || field === "debugSpillBytes") return TIERING_LEVEL;
   if (field === "workMsMax") return WORK_LIMIT_LEVEL;
   if (field === "busyReplyThresholdMs" || field === "requestMemoryBytesMax") return BUDGET_LEVEL;
   if (field === "setPackedEntriesMax" || field === "setPackedValueBytesMax") return REDIS_8_LEVEL;

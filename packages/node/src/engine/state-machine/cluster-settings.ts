@@ -161,6 +161,8 @@ export class ClusterSettings {
       busyReplyThresholdMs: _threshold,
       requestMemoryBytesMax: _memory,
       keyspaceEvents: _events,
+      maxDiskBytes: _quota,
+      debugSpillBytes: _spilled,
       maxMemoryPolicy: policy,
       ...limits
     } = this.#current;

@@ -14,9 +14,10 @@ const FORMAT = 2;
 const FORMAT_WITH_MEMBERS = 3;
 /**
  * A header holds a few records per node, up to 8 MiB of users (AclLimits.tableBytesMax, at most 16 MiB encoded), 20 MiB of scripts and
- * functions (scripts/), and 9 MiB of index definitions and aliases (at most 18 MiB encoded). A larger header is invalid.
+ * functions (scripts/), and 9 MiB of index definitions and aliases (at most 18 MiB encoded), and the open segment of up to 16 MiB
+ * of cold values with the table of the sealed ones. A larger header is invalid.
  */
-export const SNAPSHOT_HEADER_BYTES_MAX: number = 64 * 1024 * 1024;
+export const SNAPSHOT_HEADER_BYTES_MAX: number = 96 * 1024 * 1024;
 
 export function encodeHeader(header: StateHeader): Buffer {
   const isPlain = (header.members?.level ?? 0) === 0;
@@ -79,7 +80,7 @@ function checkHeader(value: unknown): StateHeader {
     );
   }
   const { sessions, timeMs, users, anchors, members, settings, hashSeed } = header;
-  const { waiting, scripts, computations, searchIndexes, shard, changes } = header;
+  const { waiting, scripts, computations, searchIndexes, shard, changes, cold } = header;
   if (!Array.isArray(sessions) || typeof timeMs !== "number" || !Number.isFinite(timeMs)) {
     throw new ReplicaError("BAD_SNAPSHOT", "the snapshot's header lacks sessions or time");
   }
@@ -110,6 +111,7 @@ function checkHeader(value: unknown): StateHeader {
     ...(computations === undefined ? {} : { computations }),
     ...(searchIndexes === undefined ? {} : { searchIndexes }),
     ...(shard === undefined ? {} : { shard }),
+    ...(cold === undefined ? {} : { cold }),
     ...(hashSeed === undefined ? {} : { hashSeed }),
     ...(changes === undefined ? {} : { changes }),
   };

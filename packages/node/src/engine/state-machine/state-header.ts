@@ -1,6 +1,6 @@
 /** The replicated state outside the keyspace's records, in its snapshot form and as a hash. */
 import type { UserTable, UserTableRecord } from "@ferrite/acl";
-import type { Keyspace } from "@ferrite/storage";
+import type { ColdRecord, Keyspace } from "@ferrite/storage";
 import type { ComputationRecord, Computations } from "../commands/computations.ts";
 import { APPLICATIONS_LEVEL, COLLECTIONS_LEVEL } from "../feature-level.ts";
 import type { MembersSnapshot } from "../membership/member-schema.ts";
@@ -40,6 +40,8 @@ export interface StateHeader {
   readonly searchIndexes?: SearchIndexesRecord;
   /** Absent in an unsharded cluster. */
   readonly shard?: ShardRecord;
+  /** The segments of cold values. Absent until tiering is used. */
+  readonly cold?: ColdRecord;
   /** When keys changed last, for WATCH. Absent below `APPLICATIONS_LEVEL`. */
   readonly changes?: ChangeStampsRecord;
 }
@@ -67,6 +69,7 @@ export function headerOf(parts: StateParts): StateHeader {
   const scripts = parts.scripts.record();
   const computations = parts.computations.record();
   const searchIndexes = parts.searchIndexes.record();
+  const cold = parts.keyspace.cold.segments.record();
   return {
     sessions: parts.sessions.records(),
     timeMs: parts.timeMs,
@@ -79,6 +82,7 @@ export function headerOf(parts: StateParts): StateHeader {
     ...(computations === null ? {} : { computations }),
     ...(searchIndexes === null ? {} : { searchIndexes }),
     ...(parts.shards.record === null ? {} : { shard: parts.shards.record }),
+    ...(cold === null ? {} : { cold }),
     ...(parts.members.level < COLLECTIONS_LEVEL ? {} : { hashSeed: parts.keyspace.hashSeed }),
     ...(parts.members.level < APPLICATIONS_LEVEL ? {} : { changes: parts.changes.stamps.record() }),
   };
@@ -98,6 +102,7 @@ export function restoreParts(parts: StateParts, header: StateHeader): void {
   readable("computations", () => parts.computations.restore(header.computations ?? null));
   readable("search indexes", () => parts.searchIndexes.restore(header.searchIndexes ?? null));
   readable("slots", () => parts.shards.restore(header.shard ?? null));
+  readable("cold segments", () => parts.keyspace.cold.segments.restore(header.cold ?? null));
   const { level, levelVersion: version } = parts.members;
   checkLevel({ level, version, supportedLevel: parts.supportedLevel }, "BAD_SNAPSHOT");
   if (header.hashSeed !== undefined) parts.keyspace.hashSeed = header.hashSeed;
@@ -111,6 +116,7 @@ export function partsHash(parts: StateParts): string {
   const scripts = parts.scripts.digest();
   const computations = parts.computations.record();
   const searchIndexes = parts.searchIndexes.digest();
+  const cold = parts.keyspace.cold.segments.digest();
   const small = canonicalJson([
     parts.sessions.records(),
     parts.anchors.records(),
@@ -123,6 +129,7 @@ export function partsHash(parts: StateParts): string {
     ...(computations === null ? [] : [computations]),
     ...(searchIndexes === null ? [] : [{ searchIndexes }]),
     ...(parts.shards.record === null ? [] : [{ shard: parts.shards.record }]),
+    ...(cold === null ? [] : [{ cold }]),
   ]);
   return `${parts.timeMs}-${parts.users.stateHash()}-${small}`;
 }

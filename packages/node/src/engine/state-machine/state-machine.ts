@@ -75,6 +75,7 @@ export interface StateMachineOptions {
   readonly keyspaceChunksMax?: number | undefined;
   readonly useCounting?: KeyspaceOptions["useCounting"];
   readonly touchMemory?: KeyspaceOptions["touchMemory"];
+  readonly coldValues?: KeyspaceOptions["coldValues"];
   readonly collectGarbage?: BudgetParts["collectGarbage"];
 }
 
@@ -121,8 +122,8 @@ export class StateMachine {
   #begun: BegunEntry | null = null;
 
   constructor(options: StateMachineOptions) {
-    const { hashSeed, keyspaceChunksMax: chunksMax, useCounting, touchMemory } = options;
-    this.keyspace = new Keyspace({ hashSeed, chunksMax, useCounting, touchMemory });
+    const { hashSeed, keyspaceChunksMax: chunksMax, useCounting, touchMemory, coldValues } = options;
+    this.keyspace = new Keyspace({ hashSeed, chunksMax, useCounting, touchMemory, coldValues });
     this.#observer = options.observer;
     this.changes = new KeyChanges(this.keyspace);
     this.keyspace.observer = this.changes;

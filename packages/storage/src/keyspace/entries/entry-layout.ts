@@ -9,10 +9,12 @@
  *   HAS_EXPIRY  | expiry in Unix ms, a double       | place in the table of volatile keys |
  *   key bytes, value bytes
  *
- * flags: bit 0 HAS_EXPIRY, bit 1 WIDE, bits 3 to 7 the partition (see entry-store.ts). Type and encoding are one nibble each.
+ * flags: bit 0 HAS_EXPIRY, bit 1 WIDE, bit 2 COLD, bits 3 to 7 the partition (see entry-store.ts). Type and encoding are one nibble each.
  * An entry is wide when key, value and the longest narrow header do not fit the largest block. Its value then lies in a
  * Buffer of its own (value id), its key in the block, or in a Buffer of its own when it does not fit either (key id,
  * else 0). Whether an entry is wide depends on its lengths only, so equal contents have equal shapes on every node.
+ * A cold entry is wide regardless of its lengths. Its value is on disk, so the value id is 0 and a stub follows the key
+ * (cold-stub.ts).
  *
  * epoch: the snapshot epoch in which it was last written (see `snapshot-writer.ts`). access clock: see
  * access-clock.ts.
@@ -21,6 +23,7 @@ import { BLOCK_BYTES_MAX } from "./size-classes.ts";
 
 export const FLAG_EXPIRY = 1;
 export const FLAG_WIDE = 2;
+export const FLAG_COLD = 4;
 /**
  * The flag bits that hold the key's partition, which maps to its database. Pages, the B-tree nodes of large
  * collections, are entries in partition 0.

@@ -5,6 +5,7 @@
  * entry fits into its block; a wide one keeps its value in an external Buffer (entry-layout.ts).
  */
 import { Arena, CACHE_LINE_WORDS, CHUNK_SHIFT, UNIT_MASK } from "./arena.ts";
+import type { Stub, StubOwner } from "./cold-stub.ts";
 import { copyBytes } from "./copy-bytes.ts";
 import {
   DATABASES,
@@ -23,7 +24,6 @@ import {
   WORD_LENGTHS,
   WORD_META,
   WORD_WIDE_KEY_ID,
-  WORD_WIDE_VALUE_ID,
   WORD_WIDE_VALUE_LENGTH,
   type EntryFields,
 } from "./entry-layout.ts";
@@ -50,9 +50,9 @@ export class EntryStore {
   readonly #double: Float64Array = new Float64Array(1);
   readonly #doubleWords: Uint32Array = new Uint32Array(this.#double.buffer);
 
-  constructor(arena: Arena = new Arena()) {
+  constructor(arena: Arena = new Arena(), stubs?: StubOwner) {
     this.arena = arena;
-    this.wide = new WideEntries(arena, this.external);
+    this.wide = new WideEntries(arena, this.external, stubs);
   }
 
   get usedBytes(): number {
@@ -112,7 +112,7 @@ export class EntryStore {
   ): number {
     const keyLength = keyEnd - keyStart;
     if (keyLength + valueLength > NARROW_CONTENT_BYTES_MAX) {
-      return this.#createWide(fields, key, keyStart, keyEnd, valueLength);
+      return this.createWide(fields, key, keyStart, keyEnd, valueLength);
     }
     const expiryFlag = fields.expireAtMs === 0 ? 0 : FLAG_EXPIRY;
     const flags = expiryFlag | (this.#partitions[fields.database] << PARTITION_SHIFT);
@@ -133,12 +133,8 @@ export class EntryStore {
 
   /** An external Buffer is only dereferenced, because a snapshot may still have to write it. */
   destroy(ref: number): void {
-    const words = this.arena.words[ref >>> CHUNK_SHIFT];
-    const word = (ref & UNIT_MASK) << 1;
-    const sizeBytes = this.#blockContentBytes(words, word);
-    if ((words[word] & FLAG_WIDE) !== 0) {
-      this.wide.freeExternals(ref);
-    }
+    const sizeBytes = this.blockContentBytes(ref);
+    if (this.isWide(ref)) this.wide.freeExternals(ref);
     this.arena.free(ref, sizeBytes);
   }
 
@@ -184,7 +180,7 @@ export class EntryStore {
     const word = (ref & UNIT_MASK) << 1;
     return (words[word] & FLAG_WIDE) === 0
       ? this.arena.buffers[ref >>> CHUNK_SHIFT]
-      : this.external.buffers[words[word + WORD_WIDE_VALUE_ID]];
+      : this.wide.valueBuffer(ref);
   }
 
   valueStart(ref: number): number {
@@ -273,13 +269,8 @@ export class EntryStore {
 
   /** The size of the entry's block and external Buffers. */
   entryBytes(ref: number): number {
-    const words = this.arena.words[ref >>> CHUNK_SHIFT];
-    const word = (ref & UNIT_MASK) << 1;
-    let bytes = CLASS_BYTES[sizeClassOf(this.#blockContentBytes(words, word))];
-    if ((words[word] & FLAG_WIDE) !== 0) {
-      bytes += this.wide.externalBytes(ref);
-    }
-    return bytes;
+    const bytes = CLASS_BYTES[sizeClassOf(this.blockContentBytes(ref))];
+    return this.isWide(ref) ? bytes + this.wide.externalBytes(ref) : bytes;
   }
 
   /** The part of `entryBytes` that is spare capacity, which depends on the value's history. */
@@ -289,7 +280,12 @@ export class EntryStore {
 
   /** Bytes in use in its block. */
   blockContentBytes(ref: number): number {
-    return this.#blockContentBytes(this.arena.words[ref >>> CHUNK_SHIFT], (ref & UNIT_MASK) << 1);
+    const words = this.arena.words[ref >>> CHUNK_SHIFT];
+    const word = (ref & UNIT_MASK) << 1;
+    const flags = words[word];
+    if ((flags & FLAG_WIDE) !== 0) return this.wide.blockContentBytes(ref);
+    const lengths = words[word + WORD_LENGTHS];
+    return headerBytes(flags) + (lengths & LENGTH_MASK) + (lengths >>> LENGTH_BITS);
   }
 
   /** The IDs of the entry's external key and value, if any. */
@@ -398,12 +394,12 @@ export class EntryStore {
     }
     const keyStart = this.keyStart(ref);
     const keyEnd = keyStart + this.keyLength(ref);
-    const fields = this.#fields(ref, this.expireAtMs(ref));
+    const fields = this.fieldsOf(ref, this.expireAtMs(ref));
     const moved = this.create(fields, this.keyBuffer(ref), keyStart, keyEnd, valueLength);
     const kept = Math.min(valueLength, this.valueLength(ref));
     const valueStart = this.valueStart(ref);
     this.writeValue(moved, this.valueBuffer(ref), valueStart, valueStart + kept);
-    this.#finishMove(ref, moved);
+    this.finishMove(ref, moved);
     return moved;
   }
 
@@ -417,7 +413,7 @@ export class EntryStore {
     }
     const keyStart = this.keyStart(ref);
     const keyEnd = keyStart + this.keyLength(ref);
-    const fields = this.#fields(ref, expireAtMs);
+    const fields = this.fieldsOf(ref, expireAtMs);
     const key = this.keyBuffer(ref);
     if (this.isWide(ref)) return this.moveWide(ref, fields, key, keyStart, keyEnd);
     const moved = this.create(fields, key, keyStart, keyEnd, this.valueLength(ref));
@@ -428,9 +424,10 @@ export class EntryStore {
     return moved;
   }
 
-  /** Replaces a wide entry by one with these fields and this key, which takes over the value's Buffer. */
+  /** Replaces a wide entry by one with these fields and this key, which takes over the value's Buffer or stub. */
   moveWide(ref: number, fields: EntryFields, key: Uint8Array, start: number, end: number): number {
-    const moved = this.#createWide(fields, key, start, end, 0);
+    const value = this.wide.isCold(ref) ? this.wide.stubOf(ref) : 0;
+    const moved = this.createWide(fields, key, start, end, value);
     this.wide.moveValue(ref, moved);
     this.destroy(ref);
     return moved;
@@ -440,7 +437,7 @@ export class EntryStore {
     return this.arena.words[ref >>> CHUNK_SHIFT][(ref & UNIT_MASK) << 1];
   }
 
-  #fields(ref: number, expireAtMs: number): EntryFields {
+  fieldsOf(ref: number, expireAtMs: number): EntryFields {
     return {
       database: this.databaseOf(ref),
       typeByte: this.typeByte(ref),
@@ -451,23 +448,24 @@ export class EntryStore {
   }
 
   /** Copies the position in the expiry table, where the caller must then store the new reference. */
-  #finishMove(ref: number, moved: number): void {
+  finishMove(ref: number, moved: number): void {
     if (this.hasExpiry(ref)) {
       this.setVolatilePlace(moved, this.volatilePlace(ref));
     }
     this.destroy(ref);
   }
 
-  #createWide(
+  /** `value` is the value's length, or a stub for a cold entry. */
+  createWide(
     fields: EntryFields,
     key: Uint8Array,
     keyStart: number,
     keyEnd: number,
-    valueLength: number,
+    value: number | Stub,
   ): number {
     const expiryFlag = fields.expireAtMs === 0 ? 0 : FLAG_EXPIRY;
     const flags = expiryFlag | (this.#partitions[fields.database] << PARTITION_SHIFT);
-    const ref = this.wide.create(fields, flags, key, keyStart, keyEnd, valueLength);
+    const ref = this.wide.create(fields, flags, key, keyStart, keyEnd, value);
     if (expiryFlag !== 0) {
       this.setExpireAtMs(ref, fields.expireAtMs);
     }
@@ -485,14 +483,5 @@ export class EntryStore {
     this.#double[0] = expireAtMs;
     words[at] = this.#doubleWords[0]!;
     words[at + 1] = this.#doubleWords[1]!;
-  }
-
-  #blockContentBytes(words: Uint32Array, word: number): number {
-    const flags = words[word];
-    const lengths = words[word + WORD_LENGTHS];
-    if ((flags & FLAG_WIDE) === 0) {
-      return headerBytes(flags) + (lengths & LENGTH_MASK) + (lengths >>> LENGTH_BITS);
-    }
-    return headerBytes(flags) + (words[word + WORD_WIDE_KEY_ID] === 0 ? lengths : 0);
   }
 }

@@ -20,6 +20,8 @@ export type KeyspaceErrorCode =
   | "TREE_BROKEN"
   /** The allocator for entries has no addresses left. Other replicas may still have some, so this node must stop. */
   | "ARENA_FULL"
+  /** A cold value is missing from this node's disk or corrupt. Other replicas can probably read it. */
+  | "COLD_UNREADABLE"
   /** A bug or memory corruption broke an invariant. The node must stop. */
   | "INVARIANT";
 
@@ -33,9 +35,9 @@ export class KeyspaceError extends Error {
     this.code = code;
   }
 
-  /** Whether the cause is this node's memory rather than the request, so that other replicas may not fail. */
+  /** Whether the cause is this node's memory or disk rather than the request, so that other replicas may not fail. */
   get isOfThisNode(): boolean {
-    return this.code === "ARENA_FULL" || this.code === "INVARIANT";
+    return this.code === "ARENA_FULL" || this.code === "INVARIANT" || this.code === "COLD_UNREADABLE";
   }
 }
 

@@ -4,6 +4,9 @@
  */
 const LANE_MULTIPLIERS = [0x85ebca6b, 0xc2b2ae35, 0x27d4eb2f, 0x165667b1] as const;
 
+/** Set in the `kind` of a cold entry. */
+export const HASHED_COLD = 0x10000;
+
 export class LaneHash {
   /** The sum, least significant word first. */
   readonly #sum: Uint32Array = new Uint32Array(4);

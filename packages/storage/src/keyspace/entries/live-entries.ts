@@ -6,6 +6,7 @@ import { AccessClock, type UseCounting } from "./access-clock.ts";
 import { Compaction } from "./compaction.ts";
 import type { ByteRange, EntryRef } from "./ports.ts";
 import type { ArenaOptions } from "./arena.ts";
+import type { Stub, StubOwner } from "./cold-stub.ts";
 import { copyBytes } from "./copy-bytes.ts";
 import { CurrentRequest } from "./current-request.ts";
 import { type EntryFields, NARROW_CONTENT_BYTES_MAX } from "./entry-layout.ts";
@@ -53,6 +54,7 @@ export class LiveEntries {
   /** Counts the bytes that `splice` has added to or moved in values that are too long for a block. */
   splicedBytes = 0;
   readonly #options: ArenaOptions;
+  readonly #stubs: StubOwner | undefined;
   readonly #compaction: Compaction = new Compaction((from, to) => this.#follow(from, to));
   /** Reused for each new entry to avoid an allocation. */
   readonly #fields: EntryFields = {
@@ -63,12 +65,13 @@ export class LiveEntries {
     expireAtMs: 0.5,
   };
 
-  constructor(hasher: Hasher, options: LiveEntriesOptions) {
+  constructor(hasher: Hasher, options: LiveEntriesOptions, stubs?: StubOwner) {
     this.hasher = hasher;
     this.request = new CurrentRequest(hasher);
     this.access = new AccessClock(options.useCounting);
     this.#options = options;
-    this.store = new Store(options);
+    this.#stubs = stubs;
+    this.store = new Store(options, stubs);
   }
 
   hashOf(ref: EntryRef): number {
@@ -160,6 +163,30 @@ export class LiveEntries {
     }
   }
 
+  /** Replaces an entry by a cold one with this stub, or by a resident one for null. Its value and all else stay the same. */
+  relocate(ref: EntryRef, stub: Stub | null): EntryRef {
+    const { entries } = this.store;
+    const value = stub ?? entries.valueBuffer(ref);
+    this.epochs.preserve(this.store, ref, this.hashOf(ref));
+    const fields = entries.fieldsOf(ref, entries.expireAtMs(ref));
+    const key = entries.keyBuffer(ref);
+    const start = entries.keyStart(ref);
+    const end = start + entries.keyLength(ref);
+    let moved: EntryRef;
+    if (value instanceof Uint8Array) {
+      moved = entries.create(fields, key, start, end, value.length);
+      entries.writeValue(moved, value, 0, value.length);
+    } else moved = entries.createWide(fields, key, start, end, value);
+    entries.finishMove(ref, moved);
+    this.#follow(ref, moved);
+    return moved;
+  }
+
+  /** Makes a cold value resident, and returns the entry, which may have moved. */
+  resident(ref: EntryRef): EntryRef {
+    return this.store.entries.wide.isCold(ref) ? this.relocate(ref, null) : ref;
+  }
+
   /**
    * Resizes the value and returns the entry, which may have moved. Existing bytes are kept and new ones are uninitialized. Call this,
    * `splice` or `prepareWrite` before any write in place, so that a running snapshot can save the old image.
@@ -168,6 +195,7 @@ export class LiveEntries {
     checkValueLength(length);
     const { store, epochs } = this;
     const { entries } = store;
+    if (entries.wide.isCold(ref)) return this.resizeValue(this.relocate(ref, null), length);
     if (!epochs.isRunning && entries.valueLength(ref) === length) return ref;
     if (epochs.isRunning) {
       epochs.preserve(store, ref, this.hashOf(ref));
@@ -189,7 +217,7 @@ export class LiveEntries {
     return ref;
   }
 
-  /** Prepares an in-place write that keeps the length. The entry does not move, but its Buffer may be replaced. */
+  /** Prepares an in-place write to a resident value that keeps the length. The entry does not move, but its Buffer may be replaced. */
   prepareWrite(ref: EntryRef): void {
     if (this.epochs.isRunning) this.resizeValue(ref, this.store.entries.valueLength(ref));
   }
@@ -210,6 +238,7 @@ export class LiveEntries {
 
   #spliceWide(ref: EntryRef, at: number, removed: number, added: number): EntryRef {
     const { entries } = this.store;
+    if (entries.wide.isCold(ref)) return this.splice(this.relocate(ref, null), at, removed, added);
     const length = entries.valueLength(ref);
     const result = length - removed + added;
     if (result > NARROW_CONTENT_BYTES_MAX)
@@ -413,7 +442,7 @@ export class LiveEntries {
   /** A running snapshot continues with the old store. */
   clear(): void {
     const { database } = this.store.entries;
-    this.store = new Store(this.#options);
+    this.store = new Store(this.#options, this.#stubs);
     this.store.entries.database = database;
     this.listener?.cleared();
   }

@@ -8,13 +8,16 @@
  * Version 1 holds only keys. Version 2 adds a second section of the same form, after the end mark, for the pages of collections. Version 3
  * also allows keys in databases other than 0.
  * Version 4 also has flushed keys that are not freed yet, in the hidden databases 16 to 31.
+ * Version 5 also has cold entries, whose value is a stub (cold-stub.ts). The segments that they name are restored first.
  * From feature level 10, stream heads and consumers may be longer in any version; older releases refuse such a snapshot by its level.
  *
- * kind: bits 0 to 2 are 1 without and 2 with expiry (a double, Unix ms). The high half is the database, to which bit 3 adds 16.
+ * kind: bits 0 and 1 are 1 without and 2 with expiry (a double, Unix ms), and bit 2 marks a cold entry.
+ * The high half is the database, to which bit 3 adds 16.
  * The access clock is local to a node and is not stored. There is no checksum, because the snapshot store protects the whole file.
  */
 export const MAGIC_BYTES: readonly number[] = [0x46, 0x4b, 0x53];
-export const FORMAT_VERSION = 4;
+export const FORMAT_VERSION = 5;
+export const FORMAT_VERSION_WITHOUT_COLD_VALUES = 4;
 export const FORMAT_VERSION_WITHOUT_FLUSHED_KEYS = 3;
 export const FORMAT_VERSION_OF_ONE_DATABASE = 2;
 export const FORMAT_VERSION_WITHOUT_PAGES = 1;
@@ -23,8 +26,8 @@ export const START_BYTES = 12;
 export const KIND_ENTRY = 1;
 export const KIND_ENTRY_WITH_EXPIRY = 2;
 export const KIND_END = 255;
-/** The rest of the byte is the database. */
-export const KIND_MASK = 0x07;
+export const KIND_MASK = 0x03;
+export const KIND_COLD = 0x04;
 
 export function kindBitsOf(database: number): number {
   return ((database & 0x0f) << 4) | ((database & 0x10) >>> 1);

@@ -7,11 +7,13 @@
  * stamps the entries that it writes, so all entries share one epoch afterwards and 16 bits suffice.
  */
 import type { KeyspaceSnapshot, SnapshotBytes } from "./ports.ts";
+import { STUB_BYTES } from "./cold-stub.ts";
 import { assertInvariant, KeyspaceError } from "./errors.ts";
 import { HASH_END } from "./hash.ts";
 import { SavedImages } from "./saved-images.ts";
 import {
   kindBitsOf,
+  KIND_COLD,
   KIND_END,
   KIND_ENTRY,
   KIND_ENTRY_WITH_EXPIRY,
@@ -126,16 +128,26 @@ export class SnapshotWriter implements KeyspaceSnapshot {
       return;
     }
     entries.setEpoch(ref, this.#epoch);
-    if (entries.isWide(ref) || !this.#images.isEmpty) {
+    if (!this.#isInBlock(ref) || !this.#images.isEmpty) {
       this.#queueRecord(ref);
       return;
     }
     this.#recordCount += 1;
     out.append(this.#header, 0, this.#encodeHeader(ref));
     const start = entries.keyStart(ref);
-    // The entry is not wide, so its value follows the key in the same block.
-    const end = start + entries.keyLength(ref) + entries.valueLength(ref);
+    const end = start + entries.keyLength(ref) + this.#storedBytes(ref);
     out.append(entries.keyBuffer(ref), start, end);
+  }
+
+  /** Whether the value, or its stub, follows the key in the entry's block. */
+  #isInBlock(ref: number): boolean {
+    const { entries } = this.store;
+    return !entries.isWide(ref) || entries.wide.isCold(ref);
+  }
+
+  #storedBytes(ref: number): number {
+    const { entries } = this.store;
+    return entries.wide.isCold(ref) ? STUB_BYTES : entries.valueLength(ref);
   }
 
   #queueRecord(ref: number): void {
@@ -144,8 +156,8 @@ export class SnapshotWriter implements KeyspaceSnapshot {
     this.#images.copy(this.#header, 0, this.#encodeHeader(ref));
     const keyStart = entries.keyStart(ref);
     const keyEnd = keyStart + entries.keyLength(ref);
-    if (!entries.isWide(ref)) {
-      this.#images.copy(entries.keyBuffer(ref), keyStart, keyEnd + entries.valueLength(ref));
+    if (this.#isInBlock(ref)) {
+      this.#images.copy(entries.keyBuffer(ref), keyStart, keyEnd + this.#storedBytes(ref));
       return;
     }
     this.#images.copy(entries.keyBuffer(ref), keyStart, keyEnd);
@@ -158,14 +170,15 @@ export class SnapshotWriter implements KeyspaceSnapshot {
     const header = this.#header;
     const expireAtMs = entries.expireAtMs(ref);
     const database = kindBitsOf(this.#databases[entries.partitionOf(ref)]);
+    const kindBits = database | (entries.wide.isCold(ref) ? KIND_COLD : 0);
     header[OFFSET_TYPE] = entries.typeByte(ref);
     header.writeUInt32LE(entries.keyLength(ref), OFFSET_KEY_LENGTH);
-    header.writeUInt32LE(entries.valueLength(ref), OFFSET_VALUE_LENGTH);
+    header.writeUInt32LE(this.#storedBytes(ref), OFFSET_VALUE_LENGTH);
     if (expireAtMs === 0) {
-      header[0] = KIND_ENTRY | database;
+      header[0] = KIND_ENTRY | kindBits;
       return RECORD_HEADER_BYTES;
     }
-    header[0] = KIND_ENTRY_WITH_EXPIRY | database;
+    header[0] = KIND_ENTRY_WITH_EXPIRY | kindBits;
     header.writeDoubleLE(expireAtMs, OFFSET_EXPIRY);
     return RECORD_HEADER_BYTES_MAX;
   }

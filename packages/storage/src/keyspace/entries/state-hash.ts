@@ -2,20 +2,23 @@
  * A 128-bit hash of a set of entries that does not depend on their order: each entry is hashed by itself, the hashes are
  * added modulo 2^128. It finds replicas that differ by a bug, not by an adversary.
  */
+import { STUB_BYTES } from "./cold-stub.ts";
 import type { EntryStore } from "./entry-store.ts";
-import { LaneHash } from "./lane-hash.ts";
+import { HASHED_COLD, LaneHash } from "./lane-hash.ts";
 
 export class StateHash {
   readonly #hash: LaneHash = new LaneHash();
 
-  /** Adds database, type, encoding, expiry, key and value of an entry. */
+  /** Adds database, type, encoding, expiry, key and value of an entry. The stub stands for a cold value. */
   add(entries: EntryStore, ref: number): void {
     const keyLength = entries.keyLength(ref);
-    const valueLength = entries.valueLength(ref);
-    const kind = entries.typeByte(ref) | (entries.databaseOf(ref) << 8);
+    const isCold = entries.wide.isCold(ref);
+    const valueLength = isCold ? STUB_BYTES : entries.valueLength(ref);
+    const kind = entries.typeByte(ref) | (entries.databaseOf(ref) << 8) | (isCold ? HASHED_COLD : 0);
     this.#hash.begin(kind, keyLength, valueLength, entries.expireAtMs(ref));
     this.#absorbBytes(entries.keyBuffer(ref), entries.keyStart(ref), keyLength);
-    this.#absorbBytes(entries.valueBuffer(ref), entries.valueStart(ref), valueLength);
+    if (isCold) this.#absorbBytes(entries.keyBuffer(ref), entries.keyStart(ref) + keyLength, valueLength);
+    else this.#absorbBytes(entries.valueBuffer(ref), entries.valueStart(ref), valueLength);
     this.#hash.finish();
   }
 

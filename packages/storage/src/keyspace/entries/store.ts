@@ -1,5 +1,6 @@
 import { checkArena } from "./arena-check.ts";
 import { Arena, type ArenaOptions } from "./arena.ts";
+import type { StubOwner } from "./cold-stub.ts";
 import { EntryStore } from "./entry-store.ts";
 import { assertInvariant } from "./errors.ts";
 import { HashIndex } from "./hash-index.ts";
@@ -11,8 +12,8 @@ export class Store {
   readonly index: HashIndex;
   readonly volatile: VolatileTable;
 
-  constructor(options: ArenaOptions) {
-    this.entries = new EntryStore(new Arena(options));
+  constructor(options: ArenaOptions, stubs?: StubOwner) {
+    this.entries = new EntryStore(new Arena(options), stubs);
     this.index = new HashIndex(this.entries);
     this.volatile = new VolatileTable(this.entries);
   }

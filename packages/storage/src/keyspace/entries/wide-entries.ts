@@ -1,10 +1,12 @@
 /**
  * Handles wide entries: those too large for a block of the arena, whose value, and perhaps key, has a Buffer of its
- * own. `entry-layout.ts` describes their extra header words.
+ * own, and cold ones, whose value is on disk. `entry-layout.ts` describes their extra header words.
  */
 import { CHUNK_SHIFT, UNIT_MASK, type Arena } from "./arena.ts";
+import { readStub, STUB_BYTES, stubSegmentId, writeStub, type Stub, type StubOwner } from "./cold-stub.ts";
 import { copyBytes } from "./copy-bytes.ts";
 import {
+  FLAG_COLD,
   FLAG_WIDE,
   headerBytes,
   WIDE_INLINE_KEY_BYTES_MAX,
@@ -23,33 +25,41 @@ const GROWTH_SLACK_DIVISOR = 8;
 export class WideEntries {
   readonly #arena: Arena;
   readonly #external: ExternalValues;
+  readonly #stubs: StubOwner | undefined;
 
-  constructor(arena: Arena, external: ExternalValues) {
+  /** Without `stubs`, no entry may be cold. */
+  constructor(arena: Arena, external: ExternalValues, stubs?: StubOwner) {
+    this.#stubs = stubs;
     this.#arena = arena;
     this.#external = external;
   }
 
-  /** Creates an entry. If `narrowFlags` has the expiry flag, space is reserved and the caller writes the expiry. */
+  /**
+   * Creates an entry, which is cold if `value` is a stub instead of a length. If `narrowFlags` has the expiry flag, space is reserved and
+   * the caller writes the expiry.
+   */
   create(
     fields: EntryFields,
     narrowFlags: number,
     key: Uint8Array,
     keyStart: number,
     keyEnd: number,
-    valueLength: number,
+    value: number | Stub,
   ): number {
+    const isCold = typeof value !== "number";
+    const valueLength = isCold ? value.lengthBytes : value;
     const keyLength = keyEnd - keyStart;
     const keyInline = keyLength <= WIDE_INLINE_KEY_BYTES_MAX;
-    const flags = FLAG_WIDE | narrowFlags;
+    const flags = FLAG_WIDE | (isCold ? FLAG_COLD : 0) | narrowFlags;
     const header = headerBytes(flags);
-    const ref = this.#arena.allocate(header + (keyInline ? keyLength : 0));
+    const ref = this.#arena.allocate(header + (keyInline ? keyLength : 0) + (isCold ? STUB_BYTES : 0));
     const words = this.#arena.words[ref >>> CHUNK_SHIFT];
     const word = (ref & UNIT_MASK) << 1;
     words[word] = flags | (fields.typeByte << 8) | (fields.epoch << 16);
     words[word + WORD_CLOCK] = fields.accessClock;
     words[word + WORD_LENGTHS] = keyLength;
     words[word + WORD_WIDE_VALUE_LENGTH] = valueLength;
-    words[word + WORD_WIDE_VALUE_ID] = valueLength === 0 ? 0 : this.#external.allocate(valueLength);
+    words[word + WORD_WIDE_VALUE_ID] = isCold || valueLength === 0 ? 0 : this.#external.allocate(valueLength);
     if (keyInline) {
       words[word + WORD_WIDE_KEY_ID] = 0;
       const buffer = this.#arena.buffers[ref >>> CHUNK_SHIFT];
@@ -59,7 +69,46 @@ export class WideEntries {
       words[word + WORD_WIDE_KEY_ID] = id;
       copyBytes(key, keyStart, keyEnd, this.#external.buffers[id], 0);
     }
+    if (isCold) {
+      writeStub(value, this.#arena.buffers[ref >>> CHUNK_SHIFT], this.#stubStart(ref));
+      this.#stubs!.retain(value);
+    }
     return ref;
+  }
+
+  /** Any entry may be passed. */
+  isCold(ref: number): boolean {
+    return (this.#arena.words[ref >>> CHUNK_SHIFT][(ref & UNIT_MASK) << 1] & FLAG_COLD) !== 0;
+  }
+
+  stubOf(ref: number): Stub {
+    return readStub(this.#arena.buffers[ref >>> CHUNK_SHIFT], this.#stubStart(ref));
+  }
+
+  segmentIdOf(ref: number): number {
+    return stubSegmentId(this.#arena.buffers[ref >>> CHUNK_SHIFT], this.#stubStart(ref));
+  }
+
+  #stubStart(ref: number): number {
+    const words = this.#arena.words[ref >>> CHUNK_SHIFT];
+    const word = (ref & UNIT_MASK) << 1;
+    return (word << 2) + headerBytes(words[word]) + words[word + WORD_LENGTHS];
+  }
+
+  /** The value of a cold entry may have to be read from disk, and must not be modified. */
+  valueBuffer(ref: number): Buffer {
+    const words = this.#arena.words[ref >>> CHUNK_SHIFT];
+    const word = (ref & UNIT_MASK) << 1;
+    if ((words[word] & FLAG_COLD) !== 0) return this.#stubs!.read(this.stubOf(ref));
+    return this.#external.buffers[words[word + WORD_WIDE_VALUE_ID]];
+  }
+
+  /** The bytes in use in the entry's block. */
+  blockContentBytes(ref: number): number {
+    const words = this.#arena.words[ref >>> CHUNK_SHIFT];
+    const word = (ref & UNIT_MASK) << 1;
+    const keyBytes = words[word + WORD_WIDE_KEY_ID] === 0 ? words[word + WORD_LENGTHS] : 0;
+    return headerBytes(words[word]) + keyBytes + (this.isCold(ref) ? STUB_BYTES : 0);
   }
 
   /** Hands a value to another wide entry that has none. */
@@ -127,6 +176,7 @@ export class WideEntries {
 
   /** The spare capacity of the value's Buffer. A node that restored the entry from a snapshot has none. */
   idleBytes(ref: number): number {
+    if (this.isCold(ref)) return 0;
     const words = this.#arena.words[ref >>> CHUNK_SHIFT];
     const word = (ref & UNIT_MASK) << 1;
     const { length } = this.#external.buffers[words[word + WORD_WIDE_VALUE_ID]];
@@ -134,6 +184,7 @@ export class WideEntries {
   }
 
   freeExternals(ref: number): void {
+    if (this.isCold(ref)) return this.#stubs!.release(this.stubOf(ref));
     const words = this.#arena.words[ref >>> CHUNK_SHIFT];
     const word = (ref & UNIT_MASK) << 1;
     this.#external.idleBytes -= this.idleBytes(ref);

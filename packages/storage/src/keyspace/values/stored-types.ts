@@ -93,6 +93,21 @@ export function isKnownType(typeByte: number): boolean {
   return storedTypeOf(typeByte)?.encodings.includes(typeByte >>> 4) ?? false;
 }
 
+const COLD_TYPES: ReadonlySet<number> = new Set([
+  ValueType.String,
+  ValueType.List,
+  ValueType.Set,
+  ValueType.SortedSet,
+  ValueType.Hash,
+  ValueType.Json,
+]);
+
+/** Whether such a value can move to disk: a string, a JSON document, or a collection without pages. */
+export function mayBeCold(typeByte: number): boolean {
+  const isWhole = typeByte >>> 4 < ENCODING_PAGED && typeByte !== UNFINISHED_BYTES;
+  return isWhole && COLD_TYPES.has(typeByte & TYPE_MASK);
+}
+
 /** False only for a small collection whose bytes are not what its type byte says. */
 export function isWellPacked(
   typeByte: number,

@@ -81,6 +81,7 @@ export class Strings {
     const { store, epochs } = this.#live;
     const { entries } = store;
     if (!entries.isWide(ref) || entries.valueLength(ref) !== valueLength) return false;
+    if (entries.wide.isCold(ref)) return false;
     const buffer = entries.valueBuffer(ref);
     return buffer.length === valueLength && epochs.mayChange(buffer);
   }

@@ -84,8 +84,9 @@ export class PackedSortedSets {
   }
 
   /** Changes the score of the member last found, and shifts the members between its old and new positions. */
-  change(ref: EntryRef, member: ScoredMember): EntryRef {
+  change(entry: EntryRef, member: ScoredMember): EntryRef {
     const { live } = this.#entries;
+    const ref = live.resident(entry);
     const { entries } = live.store;
     const from = this.#offset;
     this.#seek(ref, member.buffer, 0, member.end);

@@ -1,0 +1,31 @@
+/** The interface to the files of cold values. Each holds one sealed segment and never changes, except for its wrapped key. */
+import type { ColdSegment } from "../keyspace/cold/ports.ts";
+
+export interface SegmentRange {
+  readonly segment: ColdSegment;
+  readonly offsetBytes: number;
+  readonly lengthBytes: number;
+}
+
+/**
+ * A file's name holds all three fields of its `ColdSegment`, so a file with other contents never passes for it. Reads
+ * return plaintext in a Buffer of its own. They authenticate encrypted blocks, but checksums are the caller's to verify.
+ */
+export interface ColdStore {
+  /** The segments that have a durable file. It does no I/O. */
+  list(): readonly ColdSegment[];
+  /** The total size of their files. */
+  readonly sizeBytes: number;
+  has(segment: ColdSegment): boolean;
+  /** Publishes the file atomically and durably, replacing any earlier one. After an error, nothing of it remains. */
+  write(segment: ColdSegment, bytes: Buffer, done: (error: Error | null) => void): void;
+  /** `done` is never called before this returns. A missing, truncated or tampered file is an error. */
+  read(range: SegmentRange, done: (error: Error | null, bytes: Buffer) => void): void;
+  /** `has` is false at once. Reads that have begun finish or fail. */
+  remove(segment: ColdSegment, done: (error: Error | null) => void): void;
+  /** Like `read` and `write`, but they block and throw. */
+  readSync(range: SegmentRange): Buffer;
+  writeSync(segment: ColdSegment, bytes: Buffer): void;
+  /** Closes the files that are held open for reading. */
+  close(): void;
+}

@@ -1,0 +1,220 @@
+/**
+ * The replicated table of segments, and the open segment to which cold values are appended. A sealed segment leaves the
+ * table with its last value. Its file is then the node's to delete.
+ */
+import { crc32 } from "node:zlib";
+import type { Stub, StubOwner } from "../entries/cold-stub.ts";
+import { assertInvariant } from "../entries/errors.ts";
+import {
+  segmentsOf,
+  type ColdPlace,
+  type ColdRecord,
+  type ColdSegment,
+  type ColdValues,
+} from "./ports.ts";
+
+const NO_BYTES = Buffer.alloc(0);
+
+export interface SegmentUse {
+  readonly segment: ColdSegment;
+  /** The bytes that stubs still refer to. */
+  readonly liveBytes: number;
+}
+
+export class ColdSegments implements StubOwner {
+  /** The number of cold values, and their total length. `maxdisk` limits the length. */
+  count = 0;
+  liveBytes = 0;
+  /** The size of all segments, including their unused bytes. */
+  storedBytes = 0;
+  /**
+   * The leader has found that moving values cannot free enough memory, because the quota is reached or nothing is
+   * eligible. Eviction and OOM then apply as without `maxdisk`.
+   */
+  isExhausted = false;
+  readonly #values: ColdValues;
+  readonly #sealed = new Map<number, { readonly segment: ColdSegment; liveBytes: number }>();
+  #openId = 1;
+  /** Bytes are only appended, so views of it stay valid. */
+  #open: Buffer = NO_BYTES;
+  #openBytes = 0;
+  #openLiveBytes = 0;
+
+  constructor(values: ColdValues) {
+    this.#values = values;
+  }
+
+  /** All sealed segments have lower IDs. */
+  get openId(): number {
+    return this.#openId;
+  }
+
+  get openBytes(): number {
+    return this.#openBytes;
+  }
+
+  /** The sealed segments by their IDs, in ascending order. */
+  get sealed(): ReadonlyMap<number, SegmentUse> {
+    return this.#sealed;
+  }
+
+  /** Copies a value into the open segment, which is sealed first if the value would take it beyond `segmentBytes`. */
+  append(value: Buffer, segmentBytes: number): Stub {
+    if (this.#openBytes + value.length > segmentBytes) this.seal();
+    const offsetBytes = this.#openBytes;
+    if (offsetBytes + value.length > this.#open.length) {
+      const grown = Buffer.allocUnsafeSlow(Math.max(segmentBytes, value.length));
+      this.#open.copy(grown, 0, 0, offsetBytes);
+      this.#open = grown;
+    }
+    this.#openBytes += value.copy(this.#open, offsetBytes);
+    this.storedBytes += value.length;
+    const checksum = crc32(value);
+    return { lengthBytes: value.length, segmentId: this.#openId, offsetBytes, checksum };
+  }
+
+  /** Ends the open segment and hands it to the node, unless none of its values is still in use. */
+  seal(): void {
+    if (this.#openBytes === 0) return;
+    const bytes = this.#open.subarray(0, this.#openBytes);
+    const liveBytes = this.#openLiveBytes;
+    const id = this.#openId;
+    this.#beginNext();
+    if (liveBytes === 0) {
+      this.storedBytes -= bytes.length;
+      return;
+    }
+    const segment = { id, sizeBytes: bytes.length, checksum: crc32(bytes) };
+    this.#sealed.set(id, { segment, liveBytes });
+    this.#values.sealed(segment, bytes);
+  }
+
+  /** Null for a value in the open segment, which is in memory. */
+  placeOf(stub: Stub): ColdPlace | null {
+    if (stub.segmentId === this.#openId) return null;
+    const { lengthBytes, segmentId, offsetBytes, checksum } = stub;
+    return { lengthBytes, segmentId, offsetBytes, checksum, segment: this.#use(stub).segment };
+  }
+
+  read(stub: Stub): Buffer {
+    const place = this.placeOf(stub);
+    if (place !== null) return this.#values.read(place);
+    return this.#open.subarray(stub.offsetBytes, stub.offsetBytes + stub.lengthBytes);
+  }
+
+  /** Whether a stub from a snapshot lies within a segment. */
+  covers({ segmentId, offsetBytes, lengthBytes }: Stub): boolean {
+    const isOpen = segmentId === this.#openId;
+    const sizeBytes = isOpen ? this.#openBytes : this.#sealed.get(segmentId)?.segment.sizeBytes;
+    return lengthBytes > 0 && offsetBytes + lengthBytes <= (sizeBytes ?? 0);
+  }
+
+  retain(stub: Stub): void {
+    this.count++;
+    this.liveBytes += stub.lengthBytes;
+    if (stub.segmentId === this.#openId) this.#openLiveBytes += stub.lengthBytes;
+    else this.#use(stub).liveBytes += stub.lengthBytes;
+  }
+
+  release(stub: Stub): void {
+    this.count--;
+    this.liveBytes -= stub.lengthBytes;
+    if (stub.segmentId === this.#openId) {
+      this.#openLiveBytes -= stub.lengthBytes;
+      return;
+    }
+    const use = this.#use(stub);
+    use.liveBytes -= stub.lengthBytes;
+    if (use.liveBytes > 0) return;
+    this.#sealed.delete(stub.segmentId);
+    this.storedBytes -= use.segment.sizeBytes;
+  }
+
+  /** All keys were removed. */
+  clear(): void {
+    if (this.#openBytes > 0) this.#beginNext();
+    this.#sealed.clear();
+    this.count = this.liveBytes = this.storedBytes = 0;
+    this.isExhausted = false;
+  }
+
+  /** Null until tiering is used, so that the state equals that of versions without it. */
+  record(): ColdRecord | null {
+    const { isExhausted } = this;
+    if (this.#openId === 1 && this.#openBytes === 0 && !isExhausted) return null;
+    const sealed = Array.from(
+      this.#sealed.values(),
+      ({ segment }) => [segment.id, segment.sizeBytes, segment.checksum] as const,
+    );
+    const open = this.#open.subarray(0, this.#openBytes);
+    return { sealed, openId: this.#openId, open, isExhausted };
+  }
+
+  /** A short form of `record`, for the state hash. */
+  digest(): string | null {
+    const record = this.record();
+    if (record === null) return null;
+    const table = crc32(record.sealed.join());
+    return [record.openId, table, crc32(record.open), record.isExhausted].join();
+  }
+
+  /** Call this before the entries are restored. Their stubs add up the live bytes. @throws RangeError */
+  restore(record: ColdRecord | null): void {
+    this.clear();
+    for (const segment of segmentsOf(record)) {
+      this.#sealed.set(segment.id, { segment, liveBytes: 0 });
+      this.storedBytes += segment.sizeBytes;
+    }
+    this.#openId = record?.openId ?? 1;
+    this.#open = record === null ? NO_BYTES : Buffer.from(record.open);
+    this.#openBytes = this.#open.length;
+    this.storedBytes += this.#openBytes;
+    this.isExhausted = record?.isExhausted === true;
+  }
+
+  /** Throws unless the accounting matches `stubs`, which are those of all entries. */
+  checkInvariants(stubs: readonly Stub[]): void {
+    const live = new Map<number, number>();
+    for (const stub of stubs) {
+      assertInvariant(this.covers(stub), "a stub lies outside its segment");
+      live.set(stub.segmentId, (live.get(stub.segmentId) ?? 0) + stub.lengthBytes);
+    }
+    let liveBytes = live.get(this.#openId) ?? 0;
+    let storedBytes = this.#openBytes;
+    assertInvariant(liveBytes === this.#openLiveBytes, "the open segment is miscounted");
+    for (const [id, use] of this.#sealed) {
+      assertInvariant(use.liveBytes === live.get(id), "a segment is miscounted");
+      liveBytes += use.liveBytes;
+      storedBytes += use.segment.sizeBytes;
+    }
+    const isRight = liveBytes === this.liveBytes && storedBytes === this.storedBytes;
+    assertInvariant(isRight && stubs.length === this.count, "the cold values are miscounted");
+  }
+
+  #beginNext(): void {
+    this.#openId++;
+    this.#open = NO_BYTES;
+    this.#openBytes = this.#openLiveBytes = 0;
+  }
+
+  #use({ segmentId }: Stub): { readonly segment: ColdSegment; liveBytes: number } {
+    const use = this.#sealed.get(segmentId);
+    assertInvariant(use !== undefined, "a stub names a segment that does not exist");
+    return use;
+  }
+}
+
+/** Keeps sealed segments in memory, for a keyspace that has no disk. */
+export class SegmentsInMemory implements ColdValues {
+  readonly #bytes = new WeakMap<ColdSegment, Buffer>();
+
+  sealed(segment: ColdSegment, bytes: Buffer): void {
+    this.#bytes.set(segment, bytes);
+  }
+
+  read({ segment, offsetBytes, lengthBytes }: ColdPlace): Buffer {
+    const bytes = this.#bytes.get(segment);
+    assertInvariant(bytes !== undefined, "a keyspace without a disk has restored cold values");
+    return bytes.subarray(offsetBytes, offsetBytes + lengthBytes);
+  }
+}
