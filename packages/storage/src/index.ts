@@ -3,6 +3,8 @@ export { atRestKeyBytes } from "./disk/encryption/at-rest-keys.ts";
 export type { AtRestKey, AtRestKeys } from "./disk/encryption/at-rest-keys.ts";
 export * from "./disk/ports.ts";
 export type { ColdStore, SegmentRange } from "./disk/cold-store.ts";
+export { ColdFiles } from "./disk/cold/cold-files.ts";
+export type { ColdFilesOptions } from "./disk/cold/cold-files.ts";
 export { atRestInventory } from "./disk/at-rest-inventory.ts";
 export type {
   AtRestFile,

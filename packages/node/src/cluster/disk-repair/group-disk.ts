@@ -10,6 +10,7 @@
 import type { LogPosition, SnapshotMeta } from "@ferrite/raft";
 import {
   carryOutRepair,
+  ColdFiles,
   endRepair,
   FileSnapshotStore,
   isDamage,
@@ -23,7 +24,6 @@ import {
   type FileSystem,
   type LogWriterEvents,
   type RecoveredLog,
-  type RepairPaths,
   type RepairPlan,
   type WorkerLogWriter,
 } from "@ferrite/storage";
@@ -31,11 +31,12 @@ import type { Logger } from "pino";
 import { TrackedSnapshots } from "../../security/encryption-at-rest/tracked-snapshots.ts";
 import { endDistrust, isStateDistrusted } from "./distrust.ts";
 import { RepairError } from "./errors.ts";
+import type { GroupPaths } from "./paths.ts";
 
 export interface GroupDiskOptions {
   readonly fileSystem: FileSystem;
   readonly dataDirectory: string;
-  readonly places: RepairPaths;
+  readonly places: GroupPaths;
   /** See LogOptions. */
   readonly heldBytes?: number;
   /** The setting `repair-damaged-disk`. */
@@ -56,6 +57,7 @@ export interface DamageFacts {
 export interface GroupDisk {
   readonly snapshots: TrackedSnapshots;
   readonly snapshot: SnapshotMeta | null;
+  readonly cold: ColdFiles;
   readonly writer: WorkerLogWriter;
   readonly recovered: RecoveredLog;
   readonly repair: RepairState;
@@ -111,6 +113,8 @@ export async function openGroupDisk(
   const { fileSystem, places } = options;
   openRepair(fileSystem, places);
   dropDistrustedState(options);
+  // A repair keeps the files of cold values, so that the node fetches only those that it lacks.
+  const cold = ColdFiles.open(fileSystem, places.cold);
   let opened: Opened;
   try {
     opened = await openBoth(options, events);
@@ -119,10 +123,10 @@ export async function openGroupDisk(
     repair(options, error);
     opened = await openBoth(options, events);
   }
-  return { ...opened, repair: stateOf(options, opened.recovered) };
+  return { ...opened, cold, repair: stateOf(options, opened.recovered) };
 }
 
-type Opened = Omit<GroupDisk, "repair">;
+type Opened = Omit<GroupDisk, "cold" | "repair">;
 
 async function openBoth(
   { places, heldBytes = Infinity }: GroupDiskOptions,

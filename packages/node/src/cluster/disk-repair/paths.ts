@@ -1,18 +1,22 @@
-/** The paths of the log, snapshots, votes and repair note in a data directory. */
-import type { AtRestKeys, RepairPaths } from "@ferrite/storage";
+/** The paths of the log, snapshots, cold values, votes and repair note in a data directory. */
+import type { AtRestKeys, ColdFilesOptions, RepairPaths } from "@ferrite/storage";
 import { placesIn } from "../../security/encryption-at-rest/node-disk.ts";
 import type { NodeConfig } from "../../config/node-config.ts";
 import { isLink } from "../../platform/files/index.ts";
 import type { RenewalPaths } from "./renewal.ts";
+
+export interface GroupPaths extends RepairPaths {
+  readonly cold: ColdFilesOptions;
+}
 
 export function repairPaths(node: {
   readonly dataDir: string;
   readonly clusterId: string;
   readonly logSegmentBytes: number;
   readonly encryption: AtRestKeys | null;
-}): RepairPaths {
+}): GroupPaths {
   const { dataDir, clusterId, encryption } = node;
-  const { logDirectory, snapshotDirectory } = placesIn(dataDir);
+  const { logDirectory, snapshotDirectory, coldDirectory } = placesIn(dataDir);
   const owner = { clusterId, groupId: 0, encryption };
   return {
     log: {
@@ -22,6 +26,7 @@ export function repairPaths(node: {
       segmentBytes: node.logSegmentBytes,
     },
     snapshots: { ...owner, directory: snapshotDirectory },
+    cold: { ...owner, directory: coldDirectory },
     notePath: `${dataDir}/repair`,
   };
 }

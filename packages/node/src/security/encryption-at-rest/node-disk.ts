@@ -108,13 +108,15 @@ export class NodeDisk implements DiskFiles {
   }
 }
 
-/** Where a node keeps its log and snapshots. */
+/** Where a node keeps its log, snapshots and cold values. */
 export function placesIn(dataDirectory: string): {
   readonly logDirectory: string;
   readonly snapshotDirectory: string;
+  readonly coldDirectory: string;
 } {
   return {
     logDirectory: `${dataDirectory}/log`,
     snapshotDirectory: `${dataDirectory}/snapshots`,
+    coldDirectory: `${dataDirectory}/cold`,
   };
 }

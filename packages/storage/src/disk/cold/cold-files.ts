@@ -1,0 +1,322 @@
+/** The segments of cold values of one node, one file each. The writes and the removal of a segment run in the order of the calls. */
+import { dirname } from "node:path";
+import { crc32 } from "node:zlib";
+import type { ColdSegment } from "../../keyspace/cold/ports.ts";
+import type { ColdStore, SegmentRange } from "../cold-store.ts";
+import type { AtRestKeys } from "../encryption/at-rest-keys.ts";
+import { checkAtRestKeys, makeEnvelope } from "../encryption/file-envelope.ts";
+import { randomBytesOfThisMachine, type RandomBytes } from "../encryption/random-bytes.ts";
+import { StorageError, systemErrorCode } from "../errors.ts";
+import { NodeCallbackFileSystem, ScheduledFileSystem } from "../files/callback-file-system.ts";
+import type { CallbackFile, CallbackFileSystem } from "../files/callback-file-system.ts";
+import { namesIn } from "../files/directory-names.ts";
+import type { FileSystem } from "../files/file-system.ts";
+import {
+  checkColdOwner,
+  coldFileBytes,
+  coldFileName,
+  coldIdentity,
+  corruptColdFile,
+  parseColdFileName,
+  type ColdOwner,
+} from "../formats/cold-file-format.ts";
+import { ColdReader, type OnRead } from "./cold-reader.ts";
+import { writeColdFile, type Done, type Slices } from "./cold-writing.ts";
+
+/** The default number of files that are held open for `read`, and again for `readSync`. */
+export const coldOpenFilesMax = 512;
+
+export interface ColdFilesOptions extends ColdOwner {
+  /** Created at the first write. */
+  readonly directory: string;
+  /** The keys for encrypting new files and reading encrypted ones. Default: null, no encryption. */
+  readonly encryption?: AtRestKeys | null;
+  /** The source of data keys. Defaults to the system's; the simulator passes its own. */
+  readonly randomBytes?: RandomBytes;
+  /** Default: `coldOpenFilesMax`. */
+  readonly openFilesMax?: number;
+}
+
+/** A way to reach the disk: through the thread pool, or blocking. */
+interface Access {
+  readonly files: CallbackFileSystem;
+  readonly reader: ColdReader;
+}
+
+interface Change {
+  readonly isRemoval: boolean;
+  readonly run: (done: Done) => void;
+  readonly done: Done;
+}
+
+export class ColdFiles implements ColdStore {
+  readonly #fileSystem: FileSystem;
+  readonly #options: ColdFilesOptions;
+  readonly #background: Access;
+  readonly #blocking: Access;
+  /** The steps of the blocking call in progress. A loop runs them, because a large value has too many for the stack. */
+  readonly #steps: (() => void)[] = [];
+  /** By file name. */
+  readonly #segments = new Map<string, ColdSegment>();
+  /** By file name. The first change of each list is running. */
+  readonly #changes = new Map<string, Change[]>();
+  /** The writes in progress, each with the keys that it began with. */
+  readonly #writes = new Set<{ readonly keys: AtRestKeys | null }>();
+  #keys: AtRestKeys | null;
+  #temporaryCount = 0;
+  #isDirectoryDurable = false;
+
+  /** Lists the files and removes unfinished ones. It reads none of them. Throws system errors. */
+  static open(
+    fileSystem: FileSystem,
+    options: ColdFilesOptions & { readonly files?: CallbackFileSystem },
+  ): ColdFiles {
+    checkColdOwner(options);
+    if (options.encryption) checkAtRestKeys(options.encryption);
+    const store = new ColdFiles(fileSystem, options.files ?? new NodeCallbackFileSystem(), options);
+    for (const name of namesIn(fileSystem, options.directory)) {
+      const parsed = parseColdFileName(name);
+      if (parsed === null) continue;
+      if (parsed.isTemporary) fileSystem.remove(`${options.directory}/${name}`);
+      else store.#segments.set(name, parsed.segment);
+    }
+    // After a process crash, the newest renames may not be durable yet, and the next snapshot relies on them.
+    if (store.#segments.size > 0) fileSystem.syncDirectory(options.directory);
+    return store;
+  }
+
+  private constructor(
+    fileSystem: FileSystem,
+    files: CallbackFileSystem,
+    options: ColdFilesOptions,
+  ) {
+    this.#fileSystem = fileSystem;
+    this.#options = options;
+    this.#keys = options.encryption ?? null;
+    const { openFilesMax = coldOpenFilesMax } = options;
+    const accessThrough = (through: CallbackFileSystem): Access => ({
+      files: through,
+      reader: new ColdReader(through, { ...options, openFilesMax, keys: () => this.#keys }),
+    });
+    this.#background = accessThrough(files);
+    this.#blocking = accessThrough(
+      new ScheduledFileSystem(fileSystem, (step) => this.#steps.push(step)),
+    );
+  }
+
+  list(): readonly ColdSegment[] {
+    return [...this.#segments.values()];
+  }
+
+  /** Computed from the names. While encryption is being turned on, it counts the tags (0.1 %) of plain files too. */
+  get sizeBytes(): number {
+    let total = 0;
+    for (const { sizeBytes } of this.#segments.values()) {
+      total += coldFileBytes(sizeBytes, this.#keys !== null);
+    }
+    return total;
+  }
+
+  has(segment: ColdSegment): boolean {
+    return this.#segments.has(coldFileName(segment));
+  }
+
+  /** Encrypts new files with `keys`, and opens files with them. Throws `limitExceeded` for an invalid key. */
+  useKeys(keys: AtRestKeys): void {
+    checkAtRestKeys(keys);
+    this.#keys = keys;
+    this.close();
+  }
+
+  /** Whether a write that began before the last `useKeys` is in progress. Its file needs the earlier key. */
+  hasEarlierWrites(): boolean {
+    return [...this.#writes].some(({ keys }) => keys !== this.#keys);
+  }
+
+  read(range: SegmentRange, done: OnRead): void {
+    this.#background.reader.read(range, done);
+  }
+
+  readSync(range: SegmentRange): Buffer {
+    return this.#block((done) => this.#blocking.reader.read(range, done));
+  }
+
+  write(segment: ColdSegment, bytes: Buffer, done: Done): void {
+    const slices = slicesOf(segment, bytes);
+    const run = (next: Done): void => this.#write(this.#background, { segment, slices }, next);
+    this.#enqueue(segment, { isRemoval: false, run, done });
+  }
+
+  writeSync(segment: ColdSegment, bytes: Buffer): void {
+    if (this.#isBeingRemoved(segment)) {
+      throw new StorageError("closed", `Segment ${segment.id} of cold values is being removed`);
+    }
+    const slices = slicesOf(segment, bytes);
+    this.#block<null>((done) =>
+      this.#write(this.#blocking, { segment, slices }, (error) => done(error, null)),
+    );
+  }
+
+  /**
+   * Replaces a file with a copy under the current keys, which encrypts a plain file. It holds one slice in memory, and leaves the file
+   * unchanged if its bytes do not match the segment's checksum. It does nothing if the segment has been removed.
+   */
+  rewrite(segment: ColdSegment, done: Done): void {
+    let checksum = 0;
+    const slices: Slices = (start, end, onRead) => {
+      this.read({ segment, offsetBytes: start, lengthBytes: end - start }, (error, bytes) => {
+        if (error !== null) return onRead(error, bytes);
+        checksum = crc32(bytes, checksum);
+        const isCorrupt = end === segment.sizeBytes && checksum !== segment.checksum;
+        const path = this.#pathOf(segment);
+        onRead(isCorrupt ? corruptColdFile("does not match its checksum", path, 0) : null, bytes);
+      });
+    };
+    const run = (next: Done): void =>
+      this.has(segment) ? this.#write(this.#background, { segment, slices }, next) : next(null);
+    this.#enqueue(segment, { isRemoval: false, run, done });
+  }
+
+  /** The removal is not synced, because a file that reappears after a crash is intact and is removed again. */
+  remove(segment: ColdSegment, done: Done): void {
+    this.#segments.delete(coldFileName(segment));
+    const run = (next: Done): void => {
+      this.#forget(segment);
+      this.#background.files.remove(this.#pathOf(segment), (error) => {
+        this.#forget(segment);
+        next(systemErrorCode(error) === "ENOENT" ? null : error);
+      });
+    };
+    this.#enqueue(segment, { isRemoval: true, run, done });
+  }
+
+  close(): void {
+    this.#background.reader.forgetAll();
+    this.#blocking.reader.forgetAll();
+    this.#runSteps();
+  }
+
+  #enqueue(segment: ColdSegment, change: Change): void {
+    const name = coldFileName(segment);
+    const changes = this.#changes.get(name) ?? [];
+    this.#changes.set(name, changes);
+    const start = ({ run, done }: Change): void =>
+      run((error) => {
+        changes.shift();
+        const [next] = changes;
+        if (next === undefined) this.#changes.delete(name);
+        done(error);
+        if (next !== undefined) start(next);
+      });
+    if (changes.push(change) === 1) start(change);
+  }
+
+  #isBeingRemoved(segment: ColdSegment): boolean {
+    return this.#changes.get(coldFileName(segment))?.some(({ isRemoval }) => isRemoval) ?? false;
+  }
+
+  #write(
+    access: Access,
+    { segment, slices }: { readonly segment: ColdSegment; readonly slices: Slices },
+    done: Done,
+  ): void {
+    const { files } = access;
+    const owner = this.#options;
+    const { directory, randomBytes = randomBytesOfThisMachine } = owner;
+    const keys = this.#keys;
+    const envelope = keys && makeEnvelope(coldIdentity(owner, segment), keys, randomBytes);
+    const path = this.#pathOf(segment);
+    this.#temporaryCount += 1;
+    const temporaryPath = `${path}.${this.#temporaryCount}.tmp`;
+    const write = { keys };
+    this.#writes.add(write);
+    const finish: Done = (error) => {
+      this.#writes.delete(write);
+      done(error);
+    };
+    // The write's error is the one to report. If the removal fails too, the next start finds the file.
+    const discard = (file: string, error: Error): void =>
+      files.remove(file, () => {
+        this.#forget(segment);
+        finish(error);
+      });
+    const publish = (): void => {
+      this.#forget(segment);
+      files.syncDirectory(directory, (error) => {
+        // A file that has replaced an earlier one stays, because it is now the only copy.
+        if (error !== null) return this.has(segment) ? finish(error) : discard(path, error);
+        if (!this.#isBeingRemoved(segment)) this.#segments.set(coldFileName(segment), segment);
+        finish(null);
+      });
+    };
+    this.#create(access, temporaryPath, (createError, file) => {
+      if (file === null) return discard(temporaryPath, createError as Error);
+      writeColdFile(file, { owner, segment, envelope, slices }, (writeError) => {
+        if (writeError !== null) return discard(temporaryPath, writeError);
+        files.rename(temporaryPath, path, (error) =>
+          error === null ? publish() : discard(temporaryPath, error),
+        );
+      });
+    });
+  }
+
+  /** Creates a file, and before it the directory if that is missing. */
+  #create(
+    { files, reader }: Access,
+    path: string,
+    done: (error: Error | null, file: CallbackFile | null) => void,
+  ): void {
+    const { directory } = this.#options;
+    const onOpened: typeof done = (openError, file) => {
+      if (file === null || this.#isDirectoryDurable) return done(openError, file);
+      // An earlier attempt may have created the directory and failed before it became durable.
+      files.syncDirectory(dirname(directory), (error) => {
+        if (error !== null) return file.close(() => done(error, null));
+        this.#isDirectoryDurable = true;
+        done(null, file);
+      });
+    };
+    reader.open(path, "create", (openError, file) => {
+      if (systemErrorCode(openError) !== "ENOENT") return onOpened(openError, file);
+      this.#isDirectoryDurable = false;
+      try {
+        this.#fileSystem.makeDirectory(directory);
+      } catch (error) {
+        return done(error as Error, null);
+      }
+      reader.open(path, "create", onOpened);
+    });
+  }
+
+  #forget(segment: ColdSegment): void {
+    const name = coldFileName(segment);
+    this.#background.reader.forget(name);
+    this.#blocking.reader.forget(name);
+    this.#runSteps();
+  }
+
+  #block<T>(start: (done: (error: Error | null, result: T) => void) => void): T {
+    let outcome!: { readonly error: Error | null; readonly result: T };
+    start((error, result) => {
+      outcome = { error, result };
+    });
+    this.#runSteps();
+    if (outcome.error !== null) throw outcome.error;
+    return outcome.result;
+  }
+
+  #runSteps(): void {
+    while (this.#steps.length > 0) this.#steps.shift()?.();
+  }
+
+  #pathOf(segment: ColdSegment): string {
+    return `${this.#options.directory}/${coldFileName(segment)}`;
+  }
+}
+
+function slicesOf(segment: ColdSegment, bytes: Buffer): Slices {
+  if (bytes.length !== segment.sizeBytes || bytes.length === 0) {
+    throw new RangeError(`Segment ${segment.id} cannot consist of ${bytes.length} bytes`);
+  }
+  return (start, end, done) => done(null, bytes.subarray(start, end));
+}
