@@ -5,7 +5,8 @@ export * from "./disk/ports.ts";
 export type { ColdStore, SegmentRange } from "./disk/cold-store.ts";
 export { ColdFiles } from "./disk/cold/cold-files.ts";
 export type { ColdFilesOptions } from "./disk/cold/cold-files.ts";
-export { atRestInventory } from "./disk/at-rest-inventory.ts";
+export type { ColdFile } from "./disk/cold/cold-inventory.ts";
+export { atRestInventory, coldFileNames, isEncryptedColdFile } from "./disk/at-rest-inventory.ts";
 export type {
   AtRestFile,
   AtRestInventory,

@@ -4,15 +4,17 @@
  * sector of each file, needs no keys, and may run at any time.
  */
 import { namesIn } from "./files/directory-names.ts";
+import { isBadBlock } from "./errors.ts";
 import { keySlotsOf } from "./encryption/file-envelope.ts";
 import type { FileSystem } from "./files/file-system.ts";
 import { encryptedIdentity, isUnused, openIfThere, readFirstSector } from "./files/first-sector.ts";
+import { parseColdFileName } from "./formats/cold-file-format.ts";
 import { segmentNumberOf } from "./formats/segment-format.ts";
 import { isSnapshotName } from "./formats/snapshot-format.ts";
 
 export interface AtRestFile {
   readonly path: string;
-  readonly kind: "log" | "snapshot" | "sealed";
+  readonly kind: "log" | "snapshot" | "sealed" | "cold";
   /** A log segment is preallocated, so this is its full size. */
   readonly sizeBytes: number;
   readonly encrypted: boolean;
@@ -48,7 +50,7 @@ export interface AtRestPaths {
   readonly sealedFiles?: readonly string[];
 }
 
-/** Throws system errors. */
+/** Omits the files of cold values, which are too many for a blocking scan (see `ColdFiles.inventory`). Throws system errors. */
 export function atRestInventory(fileSystem: FileSystem, places: AtRestPaths): AtRestInventory {
   const { logDirectory, snapshotDirectory } = places;
   const logs = namesIn(fileSystem, logDirectory).filter((name) => segmentNumberOf(name) !== null);
@@ -67,6 +69,31 @@ export function atRestInventory(fileSystem: FileSystem, places: AtRestPaths): At
   };
 }
 
+/** The names of the finished files of cold values, oldest first. Throws system errors. */
+export function coldFileNames(fileSystem: FileSystem, directory: string): string[] {
+  const names = namesIn(fileSystem, directory);
+  return names.filter((name) => parseColdFileName(name)?.isTemporary === false);
+}
+
+/** A file on a bad block counts as unencrypted, so that it does not prevent a start. Throws other system errors. */
+export function isEncryptedColdFile(fileSystem: FileSystem, path: string): boolean {
+  try {
+    return look(fileSystem, path, "cold")?.encrypted ?? false;
+  } catch (error) {
+    if (isBadBlock(error)) return false;
+    throw error;
+  }
+}
+
+export function encryptionOf(
+  sector: Uint8Array,
+  path: string,
+): Pick<AtRestFile, "encrypted" | "nodeKeyIds"> {
+  const encrypted = encryptedIdentity(sector, path) !== null;
+  const nodeKeyIds = encrypted ? keySlotsOf(sector).map((slot) => slot.nodeKeyId) : [];
+  return { encrypted, nodeKeyIds };
+}
+
 /** Returns null if the file is missing or still empty. */
 function look(fileSystem: FileSystem, path: string, kind: AtRestFile["kind"]): AtRestFile | null {
   const handle = openIfThere(fileSystem, path, "read");
@@ -78,9 +105,7 @@ function look(fileSystem: FileSystem, path: string, kind: AtRestFile["kind"]): A
     if (isUnused(sector)) {
       return null;
     }
-    const encrypted = encryptedIdentity(sector, path) !== null;
-    const nodeKeyIds = encrypted ? keySlotsOf(sector).map((slot) => slot.nodeKeyId) : [];
-    return { path, kind, sizeBytes: handle.sizeBytes(), encrypted, nodeKeyIds };
+    return { path, kind, sizeBytes: handle.sizeBytes(), ...encryptionOf(sector, path) };
   } finally {
     handle.close();
   }

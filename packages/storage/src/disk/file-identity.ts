@@ -2,7 +2,7 @@
 import { createHash } from "node:crypto";
 
 export interface FileIdentity {
-  /** What the file is for: `log`, `snapshot`, `votes`, or the kind of a small encrypted file (sealed-bytes.ts). */
+  /** What the file is for: `log`, `snapshot`, `cold`, `votes`, or the kind of a small encrypted file (sealed-bytes.ts). */
   readonly kind: string;
   /** The file name without its directory. It includes the segment number or snapshot position. */
   readonly name: string;

@@ -279,7 +279,9 @@ function keepPrefix(node: FileNode, survivor: Uint8Array, random: SeededRandom):
   let left = random.between(0, total);
   for (const { position, bytes } of node.unsynced) {
     const length = Math.max(0, Math.min(left, bytes.length, survivor.length - position));
-    survivor.set(bytes.subarray(0, length), position);
+    if (length > 0) {
+      survivor.set(bytes.subarray(0, length), position);
+    }
     left -= bytes.length;
     if (left <= 0) {
       break;

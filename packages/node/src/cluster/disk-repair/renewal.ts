@@ -3,7 +3,7 @@
  * promises. The node joins as a learner under its old name, catches up, and replaces its old ID in one membership change.
  *
  * A marker file, written first and removed last, makes this crash-safe. Nothing is deleted: the log, snapshots, votes and files encrypted
- * for the old ID are renamed.
+ * for the old ID are renamed. Plain files of cold values stay, because they are valid under any ID.
  */
 import {
   isSealed,

@@ -38,6 +38,7 @@ export class AtRestService implements AtRestView {
   readonly #parts: AtRestServiceParts;
   #attached: (AttachedParts & { readonly rewriting: Rewriting }) | null = null;
   #files: readonly DiskFile[] = [];
+  #coldFiles: readonly DiskFile[] = [];
   #failure: string | null = null;
   #rewraps = 0;
   #rewrapFailures = 0;
@@ -66,8 +67,9 @@ export class AtRestService implements AtRestView {
   attach(attached: AttachedParts): void {
     const { logger, isNew, keyring } = this.#parts;
     const rewriting = new Rewriting(attached.disk, () => this.keys(), {
-      onLooked: (files) => {
+      onLooked: (files, cold) => {
         this.#files = files;
+        this.#coldFiles = cold;
       },
       onSettled: () => this.#settle(),
       onFailed: (error) => {
@@ -84,6 +86,7 @@ export class AtRestService implements AtRestView {
     }
     this.#look();
     if (this.#isUnsettled()) rewriting.begin();
+    else void this.look();
     this.#watch.start();
   }
 
@@ -95,7 +98,7 @@ export class AtRestService implements AtRestView {
       keyEncryptionKeyId: this.#parts.keyring.wrappingKeyId,
       nodeKeyIds: keys.map(({ id }) => id),
       isRewriting: this.#isUnsettled(),
-      ...countFiles(this.#files, keys[0].id),
+      ...countFiles([...this.#files, ...this.#coldFiles], keys[0].id),
       failure: this.#failure,
       keyFailure: this.#watch.failure,
       rewraps: this.#rewraps,
@@ -103,13 +106,14 @@ export class AtRestService implements AtRestView {
     };
   }
 
-  look(): Promise<AtRestStatus> {
+  async look(): Promise<AtRestStatus> {
     try {
       this.#look();
+      this.#coldFiles = (await this.#attached?.disk.listCold()) ?? [];
     } catch (error) {
       this.#failure = (error as Error).message;
     }
-    return Promise.resolve(this.status());
+    return this.status();
   }
 
   async rewrap(from: ClientView | null): Promise<string | null> {

@@ -1,5 +1,5 @@
 /** The storage operations needed to bring all files under the current node key. node-disk.ts implements them. */
-import type { AtRestKeys } from "@ferrite/storage";
+import type { AtRestKeys, ColdFile } from "@ferrite/storage";
 import type { AtRestStatus, FileCount } from "../../engine/commands/views/at-rest-view.ts";
 
 /** A file that holds users' data. */
@@ -16,8 +16,10 @@ export interface DiskFiles {
   useKeys(keys: AtRestKeys): void;
   /** Resolves once the log has started a new segment. */
   roll(): Promise<void>;
-  /** Lists all files, including those being written. Throws file system errors. */
+  /** Lists all files except those of cold values, including those being written. Throws file system errors. */
   list(): readonly DiskFile[];
+  /** Lists the files of cold values, which are too many for a blocking scan. Rejects with file system errors. */
+  listCold(): Promise<readonly ColdFile[]>;
   /** Whether a write that began before the last `useKeys` is still in progress. Its file may not be listed yet. */
   hasEarlierWork(): boolean;
   /** Rewraps the data keys of encrypted files without changing their contents. Rejects with the first failure. */
@@ -27,6 +29,8 @@ export interface DiskFiles {
    * It does not wait for completion; the caller repeats it until no plaintext file remains.
    */
   renew(plain: readonly DiskFile[]): void;
+  /** Replaces a plaintext file of cold values with an encrypted copy, unless it has been removed. */
+  encryptCold(plain: ColdFile): Promise<void>;
 }
 
 /** Whether a file opens with the current node key, and with no other. */

@@ -1,5 +1,11 @@
-/** Implements DiskFiles for the log, snapshots and other encrypted ("sealed") files of a running node. */
-import { atRestInventory, type AtRestKeys, type FileSystem } from "@ferrite/storage";
+/** Implements DiskFiles for the log, snapshots, cold values and other encrypted ("sealed") files of a running node. */
+import {
+  atRestInventory,
+  type AtRestKeys,
+  type ColdFile,
+  type ColdFiles,
+  type FileSystem,
+} from "@ferrite/storage";
 import { copySnapshot } from "./copy-snapshot.ts";
 import type { DiskFile, DiskFiles } from "./disk-files.ts";
 import { rewrapFiles } from "./rewrap-files.ts";
@@ -16,6 +22,7 @@ export interface NodeDiskParts {
     compact(index: number): void;
   };
   readonly snapshots: TrackedSnapshots;
+  readonly cold: ColdFiles;
   readonly state: {
     /** The last entry of the log. */
     lastIndex(): number;
@@ -42,6 +49,7 @@ export class NodeDisk implements DiskFiles {
   useKeys(keys: AtRestKeys): void {
     this.#parts.log.useKeys(keys);
     this.#parts.snapshots.useKeys(keys);
+    this.#parts.cold.useKeys(keys);
   }
 
   async roll(): Promise<void> {
@@ -58,8 +66,18 @@ export class NodeDisk implements DiskFiles {
     return files.filter(({ kind, encrypted }) => kind !== "sealed" || encrypted);
   }
 
+  listCold(): Promise<readonly ColdFile[]> {
+    return this.#parts.cold.inventory();
+  }
+
+  encryptCold({ segment }: ColdFile): Promise<void> {
+    return new Promise((resolve, reject) => {
+      this.#parts.cold.rewrite(segment, (error) => (error === null ? resolve() : reject(error)));
+    });
+  }
+
   hasEarlierWork(): boolean {
-    return this.#parts.snapshots.hasEarlier();
+    return this.#parts.snapshots.hasEarlier() || this.#parts.cold.hasEarlierChanges();
   }
 
   async rewrap(files: readonly DiskFile[], keys: AtRestKeys): Promise<void> {

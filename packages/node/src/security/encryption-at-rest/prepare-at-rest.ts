@@ -26,7 +26,7 @@ export interface AtRestBoot {
   readonly findFiles: () => {
     /** The path of any one encrypted file, or null. */
     readonly encrypted: string | null;
-    /** Whether a plaintext log segment or snapshot exists. */
+    /** Whether a plaintext log segment, snapshot or file of cold values exists. */
     readonly hasPlain: boolean;
   };
   /** Returns the ID of the node that owns the directory, or null for a new directory. */

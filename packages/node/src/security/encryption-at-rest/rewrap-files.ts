@@ -3,7 +3,7 @@ import { Worker } from "node:worker_threads";
 import type { AtRestKeys } from "@ferrite/storage";
 import type { RewrapWork } from "./rewrap-worker.ts";
 
-/** Rejects with the first failure; files that were not reached stay as they are. */
+/** Tries every file, and then rejects with the first failure. */
 export function rewrapFiles(paths: readonly string[], keys: AtRestKeys): Promise<void> {
   // The worker has this file's extension, so that it is found both in the source tree and in the build.
   const file = import.meta.url.endsWith(".ts") ? "./rewrap-worker.ts" : "./rewrap-worker.js";

@@ -9,6 +9,14 @@ export interface RewrapWork {
 
 const { paths, keys } = workerData as RewrapWork;
 const fileSystem = new NodeFileSystem();
-for (const path of paths) rewrapFile(fileSystem, path, keys);
+const failures: unknown[] = [];
+for (const path of paths) {
+  try {
+    rewrapFile(fileSystem, path, keys);
+  } catch (error) {
+    failures.push(error);
+  }
+}
+if (failures.length > 0) throw failures[0];
 // oxlint-disable-next-line unicorn/require-post-message-target-origin -- a port has no origin
 parentPort?.postMessage("done");

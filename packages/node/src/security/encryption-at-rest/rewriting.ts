@@ -1,22 +1,24 @@
 /**
  * Brings every file under the newest node key in the background. Files under an older key get their data key rewrapped.
- * Plaintext files are replaced by a snapshot and then deleted.
+ * Plaintext files are replaced by a snapshot and then deleted, except those of cold values, which are copied.
  *
  *   new keys, new segment -> scan -> all current? -> settled
  *                             ^          no -> rewrap encrypted files, replace plaintext files -> wait -'
  *
  * Stopping is safe at any point: the keyring keeps every key until a scan finds all files current, and the next startup resumes.
  */
-import type { AtRestKeys } from "@ferrite/storage";
+import { shortageOf, type AtRestKeys, type ColdFile } from "@ferrite/storage";
 import { isCurrent, type DiskFile, type DiskFiles } from "./disk-files.ts";
 
 const PAUSE_MS = 200;
 /** The pause after a failure is longer, because a cause such as a full disk needs an operator. */
 const FAILURE_PAUSE_MS = 5000;
+/** The files of cold values that are encrypted between two scans, so that the status shows progress and the log is not kept waiting. */
+export const COLD_FILES_PER_PASS_MAX = 64;
 
 export interface RewritingEvents {
   /** Called with the result of every scan. */
-  onLooked(files: readonly DiskFile[]): void;
+  onLooked(files: readonly DiskFile[], cold: readonly DiskFile[]): void;
   /** Called when every file is current. If it throws, the step counts as failed and is retried. */
   onSettled(): void;
   /** A step failed; it is tried again. */
@@ -81,14 +83,33 @@ export class Rewriting {
     const keys = this.#keys();
     if (this.#hasNewKeys) await this.#announce(keys);
     const hadEarlierWork = this.#disk.hasEarlierWork();
+    const cold = await this.#disk.listCold();
     const files = this.#disk.list();
-    this.#events.onLooked(files);
-    const left = files.filter((file) => !isCurrent(file, keys.current.id));
+    this.#events.onLooked(files, cold);
+    const left = [...files, ...cold].filter((file) => !isCurrent(file, keys.current.id));
     const encrypted = left.filter((file) => file.encrypted);
     if (encrypted.length > 0) await this.#disk.rewrap(encrypted, keys);
-    const plain = left.filter((file) => !file.encrypted);
+    const plain = files.filter((file) => !file.encrypted);
     if (plain.length > 0 && this.#state === "running") this.#disk.renew(plain);
+    await this.#encryptCold(cold.filter((file) => !file.encrypted));
     return left.length === 0 && !hadEarlierWork;
+  }
+
+  /** Rejects with the first failure, but only after trying the other files, so that a corrupt one does not keep them in plaintext. */
+  async #encryptCold(plain: readonly ColdFile[]): Promise<void> {
+    let failure: Error | null = null;
+    let count = 0;
+    for (const file of plain) {
+      if (count === COLD_FILES_PER_PASS_MAX || this.#state !== "running") break;
+      try {
+        await this.#disk.encryptCold(file);
+        count += 1;
+      } catch (error) {
+        if (shortageOf(error) !== null) throw error;
+        failure ??= error as Error;
+      }
+    }
+    if (failure !== null) throw failure;
   }
 
   async #announce(keys: AtRestKeys): Promise<void> {

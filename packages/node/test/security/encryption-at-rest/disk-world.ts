@@ -1,6 +1,6 @@
 /** The real encryption service on a fake disk, whose file list shows the effect of re-encryption. */
 import { randomBytes } from "node:crypto";
-import { NodeFileSystem, type AtRestKeys } from "@ferrite/storage";
+import { NodeFileSystem, type AtRestKeys, type ColdFile } from "@ferrite/storage";
 import { onTestFinished, vi } from "vitest";
 import { AtRestService } from "../../../src/security/encryption-at-rest/at-rest-service.ts";
 import type { DiskFile, DiskFiles } from "../../../src/security/encryption-at-rest/disk-files.ts";
@@ -47,6 +47,14 @@ export class FakeDisk implements DiskFiles {
   list(): readonly DiskFile[] {
     if (this.failure !== null) throw this.failure;
     return [...this.files];
+  }
+
+  listCold(): Promise<readonly ColdFile[]> {
+    return Promise.resolve([]);
+  }
+
+  encryptCold(): Promise<void> {
+    return Promise.reject(new Error("this disk has no cold values"));
   }
 
   hasEarlierWork(): boolean {

@@ -1,9 +1,10 @@
 /** Rewriting on a real disk: log, snapshots and a sealed file of a made-up node. */
 import { randomBytes } from "node:crypto";
-import { readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { EntryKind, type SnapshotMeta } from "@ferrite/raft";
 import {
+  ColdFiles,
   FileSnapshotStore,
   NodeFileSystem,
   openLog,
@@ -16,9 +17,19 @@ import {
   type SnapshotStore,
 } from "@ferrite/storage";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
+import {
+  holds,
+  sampleOf,
+  write,
+  type Sample,
+} from "../../../../storage/test/disk/cold-fixtures.ts";
 import { copySnapshot } from "../../../src/security/encryption-at-rest/copy-snapshot.ts";
 import { isCurrent, type DiskFile } from "../../../src/security/encryption-at-rest/disk-files.ts";
 import { NodeDisk, placesIn } from "../../../src/security/encryption-at-rest/node-disk.ts";
+import {
+  COLD_FILES_PER_PASS_MAX,
+  Rewriting,
+} from "../../../src/security/encryption-at-rest/rewriting.ts";
 import { TrackedSnapshots } from "../../../src/security/encryption-at-rest/tracked-snapshots.ts";
 import { temporaryDirectory } from "../authorization/temporary-directory.ts";
 
@@ -75,6 +86,7 @@ interface World {
   readonly disk: NodeDisk;
   readonly log: KeyedLogWriter;
   readonly snapshots: TrackedSnapshots;
+  readonly cold: ColdFiles;
   readonly state: { last: number; applied: number; taken: number };
   readonly append: (index: number) => Promise<void>;
 }
@@ -85,7 +97,7 @@ async function world(keys: AtRestKeys | null): Promise<World> {
 }
 
 async function open(directory: string, encryption: AtRestKeys | null): Promise<World> {
-  const { logDirectory, snapshotDirectory } = placesIn(directory);
+  const { logDirectory, snapshotDirectory, coldDirectory } = placesIn(directory);
   const snapshots = new TrackedSnapshots(
     await FileSnapshotStore.open({ ...CLUSTER, directory: snapshotDirectory, encryption }),
   );
@@ -103,12 +115,19 @@ async function open(directory: string, encryption: AtRestKeys | null): Promise<W
   onTestFinished(() => closed(log));
   const last = recovered.entries.at(-1)?.index ?? latest?.index ?? 0;
   const state = { last, applied: last, taken: 0 };
+  const cold = ColdFiles.open(new NodeFileSystem(), {
+    ...CLUSTER,
+    directory: coldDirectory,
+    encryption,
+  });
+  onTestFinished(() => cold.close());
   const disk = new NodeDisk({
     fileSystem: new NodeFileSystem(),
     dataDirectory: directory,
     sealedFiles: [join(directory, "acl.conf")],
     log,
     snapshots,
+    cold,
     state: {
       lastIndex: () => state.last,
       appliedIndex: () => state.applied,
@@ -123,6 +142,7 @@ async function open(directory: string, encryption: AtRestKeys | null): Promise<W
     disk,
     log,
     snapshots,
+    cold,
     state,
     append: (index) =>
       new Promise((resolve) => {
@@ -282,6 +302,88 @@ describe("the disk of a node whose key is changed", () => {
     expect(disk.hasEarlierWork()).toBe(false);
     await expect.poll(() => readdirSync(join(directory, "snapshots"))).toHaveLength(1);
   });
+});
+
+describe("the files of cold values", () => {
+  function coldSample(id: number): Sample {
+    return sampleOf(id, Buffer.from(`${CANARY} ${id} `.repeat(20)));
+  }
+
+  /** Rewrites in the background, and records the number of plain files of cold values at each scan. */
+  function rewrite(
+    disk: NodeDisk,
+    keys: AtRestKeys,
+  ): { isSettled: boolean; failures: Error[]; plain: number[] } {
+    const seen = { isSettled: false, failures: [] as Error[], plain: [] as number[] };
+    const rewriting = new Rewriting(disk, () => keys, {
+      onLooked: (_, cold) => seen.plain.push(cold.filter((file) => !file.encrypted).length),
+      onSettled: () => void (seen.isSettled = true),
+      onFailed: (error) => seen.failures.push(error),
+    });
+    onTestFinished(() => rewriting.stop());
+    rewriting.begin();
+    return seen;
+  }
+
+  it("are encrypted in several passes when encryption is turned on (S40)", async () => {
+    const key = newKey(1);
+    const before = await world(null);
+    const samples = Array.from({ length: COLD_FILES_PER_PASS_MAX + 2 }, (_, at) =>
+      coldSample(at + 1),
+    );
+    await before.append(1);
+    await takeSnapshot(before.snapshots, metaAt(1), Buffer.from("body"));
+    await Promise.all(samples.map((each) => write(before.cold, each)));
+    await close(before);
+    const { disk, cold, directory } = await open(before.directory, keysOf(key, [], true));
+    const seen = rewrite(disk, keysOf(key, [], true));
+    await expect.poll(() => seen.isSettled, SOON).toBe(true);
+    expect(seen.plain.slice(0, 3)).toEqual([samples.length, 2, 0]);
+    expect(hasCanary(directory)).toBe(false);
+    cold.useKeys(keysOf(key, []));
+    for (const each of samples) expect(await holds(cold, each)).toBe(true);
+  });
+
+  it("need the earlier key while one is being written, and only the new key afterwards (S40)", async () => {
+    const [old, fresh] = [newKey(1), newKey(2)];
+    const { disk, cold } = await world(keysOf(old, []));
+    const keys = keysOf(fresh, [old]);
+    const writing = write(cold, coldSample(1));
+    disk.useKeys(keys);
+    expect(disk.hasEarlierWork()).toBe(true);
+    await writing;
+    const seen = rewrite(disk, keys);
+    await expect.poll(() => seen.isSettled, SOON).toBe(true);
+    disk.useKeys(keysOf(fresh, []));
+    expect(await holds(cold, coldSample(1))).toBe(true);
+  });
+
+  it.each([
+    ["key slot", 300, /wrapped key/],
+    ["magic number", 0, /corrupt header/],
+  ])(
+    "are rewritten past one with a corrupt %s, which is reported until it is deleted",
+    async (_, position, message) => {
+      const [old, fresh] = [newKey(1), newKey(2)];
+      const { disk, cold } = await world(keysOf(old, []));
+      for (const id of [1, 2]) await write(cold, coldSample(id));
+      const [{ path }] = await disk.listCold();
+      const bytes = readFileSync(path);
+      bytes[position] ^= 1;
+      writeFileSync(path, bytes);
+      const keys = keysOf(fresh, [old]);
+      const failing = rewrite(disk, keys);
+      await expect.poll(() => failing.failures[0]?.message, SOON).toMatch(message);
+      expect(failing.failures[0].message).toContain(path);
+      expect(failing.isSettled).toBe(false);
+      expect((await disk.listCold())[1].nodeKeyIds).toEqual([fresh.id]);
+      rmSync(path);
+      // A second rewrite spares the test the pause after a failure.
+      const again = rewrite(disk, keys);
+      await expect.poll(() => again.isSettled, SOON).toBe(true);
+      expect(again.failures).toEqual([]);
+    },
+  );
 });
 
 describe("a copy of a snapshot", () => {

@@ -20,6 +20,7 @@ import {
   parseColdFileName,
   type ColdOwner,
 } from "../formats/cold-file-format.ts";
+import { inspectColdFile, type ColdFile } from "./cold-inventory.ts";
 import { ColdReader, type OnRead } from "./cold-reader.ts";
 import { writeColdFile, type Done, type Slices } from "./cold-writing.ts";
 
@@ -45,6 +46,8 @@ interface Access {
 
 interface Change {
   readonly isRemoval: boolean;
+  /** The store's keys when the change was requested. */
+  readonly keys: AtRestKeys | null;
   readonly run: (done: Done) => void;
   readonly done: Done;
 }
@@ -60,8 +63,8 @@ export class ColdFiles implements ColdStore {
   readonly #segments = new Map<string, ColdSegment>();
   /** By file name. The first change of each list is running. */
   readonly #changes = new Map<string, Change[]>();
-  /** The writes in progress, each with the keys that it began with. */
-  readonly #writes = new Set<{ readonly keys: AtRestKeys | null }>();
+  /** What `inventory` has found, by file name. */
+  readonly #inspected = new Map<string, ColdFile>();
   #keys: AtRestKeys | null;
   #temporaryCount = 0;
   #isDirectoryDurable = false;
@@ -128,9 +131,31 @@ export class ColdFiles implements ColdStore {
     this.close();
   }
 
-  /** Whether a write that began before the last `useKeys` is in progress. Its file needs the earlier key. */
-  hasEarlierWrites(): boolean {
-    return [...this.#writes].some(({ keys }) => keys !== this.#keys);
+  /** Whether a write or removal from before the last `useKeys` is in progress. `inventory` may omit its file, which needs an earlier key. */
+  hasEarlierChanges(): boolean {
+    return [...this.#changes.values()].flat().some(({ keys }) => keys !== this.#keys);
+  }
+
+  /**
+   * Lists the files with the node keys that they need. It reads headers in the background, one at a time, and remembers those that no
+   * rewrap will change. Rejects with system errors.
+   */
+  async inventory(): Promise<ColdFile[]> {
+    const files: ColdFile[] = [];
+    for (const [name, segment] of new Map(this.#segments)) {
+      let file = this.#inspected.get(name) ?? null;
+      if (
+        file === null ||
+        (file.encrypted && file.nodeKeyIds.join() !== `${this.#keys?.current.id}`)
+      ) {
+        const isChanging = this.#changes.has(name);
+        // oxlint-disable-next-line no-await-in-loop -- the scan leaves the other threads of the pool to reads
+        file = await inspectColdFile(this.#background.reader, this.#pathOf(segment), segment);
+        if (file !== null && !isChanging && this.has(segment)) this.#inspected.set(name, file);
+      }
+      if (file !== null) files.push(file);
+    }
+    return files;
   }
 
   read(range: SegmentRange, done: OnRead): void {
@@ -159,7 +184,7 @@ export class ColdFiles implements ColdStore {
 
   /**
    * Replaces a file with a copy under the current keys, which encrypts a plain file. It holds one slice in memory, and leaves the file
-   * unchanged if its bytes do not match the segment's checksum. It does nothing if the segment has been removed.
+   * unchanged if its bytes do not match the segment's checksum. It does nothing if the file is gone.
    */
   rewrite(segment: ColdSegment, done: Done): void {
     let checksum = 0;
@@ -172,19 +197,25 @@ export class ColdFiles implements ColdStore {
         onRead(isCorrupt ? corruptColdFile("does not match its checksum", path, 0) : null, bytes);
       });
     };
-    const run = (next: Done): void =>
-      this.has(segment) ? this.#write(this.#background, { segment, slices }, next) : next(null);
+    const run = (next: Done): void => {
+      if (!this.has(segment)) return next(null);
+      this.#write(this.#background, { segment, slices }, (error) =>
+        next(systemErrorCode(error) === "ENOENT" ? null : error),
+      );
+    };
     this.#enqueue(segment, { isRemoval: false, run, done });
   }
 
-  /** The removal is not synced, because a file that reappears after a crash is intact and is removed again. */
+  /** The removal is synced, because a file that reappeared after a crash could need a key that has been dropped. */
   remove(segment: ColdSegment, done: Done): void {
     this.#segments.delete(coldFileName(segment));
     const run = (next: Done): void => {
       this.#forget(segment);
-      this.#background.files.remove(this.#pathOf(segment), (error) => {
+      const { files } = this.#background;
+      files.remove(this.#pathOf(segment), (error) => {
         this.#forget(segment);
-        next(systemErrorCode(error) === "ENOENT" ? null : error);
+        if (error === null) files.syncDirectory(this.#options.directory, next);
+        else next(systemErrorCode(error) === "ENOENT" ? null : error);
       });
     };
     this.#enqueue(segment, { isRemoval: true, run, done });
@@ -196,7 +227,8 @@ export class ColdFiles implements ColdStore {
     this.#runSteps();
   }
 
-  #enqueue(segment: ColdSegment, change: Change): void {
+  #enqueue(segment: ColdSegment, request: Omit<Change, "keys">): void {
+    const change = { ...request, keys: this.#keys };
     const name = coldFileName(segment);
     const changes = this.#changes.get(name) ?? [];
     this.#changes.set(name, changes);
@@ -228,25 +260,19 @@ export class ColdFiles implements ColdStore {
     const path = this.#pathOf(segment);
     this.#temporaryCount += 1;
     const temporaryPath = `${path}.${this.#temporaryCount}.tmp`;
-    const write = { keys };
-    this.#writes.add(write);
-    const finish: Done = (error) => {
-      this.#writes.delete(write);
-      done(error);
-    };
     // The write's error is the one to report. If the removal fails too, the next start finds the file.
     const discard = (file: string, error: Error): void =>
       files.remove(file, () => {
         this.#forget(segment);
-        finish(error);
+        done(error);
       });
     const publish = (): void => {
       this.#forget(segment);
       files.syncDirectory(directory, (error) => {
         // A file that has replaced an earlier one stays, because it is now the only copy.
-        if (error !== null) return this.has(segment) ? finish(error) : discard(path, error);
+        if (error !== null) return this.has(segment) ? done(error) : discard(path, error);
         if (!this.#isBeingRemoved(segment)) this.#segments.set(coldFileName(segment), segment);
-        finish(null);
+        done(null);
       });
     };
     this.#create(access, temporaryPath, (createError, file) => {
@@ -290,6 +316,7 @@ export class ColdFiles implements ColdStore {
 
   #forget(segment: ColdSegment): void {
     const name = coldFileName(segment);
+    this.#inspected.delete(name);
     this.#background.reader.forget(name);
     this.#blocking.reader.forget(name);
     this.#runSteps();

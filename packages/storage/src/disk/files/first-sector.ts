@@ -1,4 +1,5 @@
 /** Reads the encryption status of any file in the data directory from its first sector. */
+import { encryptedColdIdentity } from "../formats/cold-file-format.ts";
 import { encryptedSealIdentity } from "../formats/sealed-bytes.ts";
 import { encryptedSegmentIdentity, sectorBytes } from "../formats/segment-format.ts";
 import { encryptedSnapshotIdentity } from "../formats/snapshot-format.ts";
@@ -25,6 +26,7 @@ export function encryptedIdentity(sector: Uint8Array, path: string): FileIdentit
   return (
     encryptedSegmentIdentity(sector) ??
     encryptedSnapshotIdentity(sector, path) ??
+    encryptedColdIdentity(sector, path) ??
     encryptedSealIdentity(sector)
   );
 }

@@ -12,6 +12,7 @@
  * The note stays until the log has reached the floor again (`endRepair`). Every start until then passes the floor to Raft.
  */
 import type { LogPosition, Term } from "@ferrite/raft";
+import { coldFileNames, isEncryptedColdFile } from "../at-rest-inventory.ts";
 import { namesIn } from "../files/directory-names.ts";
 import type { StorageError } from "../errors.ts";
 import type { FileSystem } from "../files/file-system.ts";
@@ -35,7 +36,8 @@ export interface OpenRepair {
 }
 
 function directoriesOf(places: RepairPaths): readonly string[] {
-  return [places.log.directory, places.snapshots.directory, directoryOf(places.notePath)];
+  const { log, snapshots, cold, notePath } = places;
+  return [log.directory, snapshots.directory, directoryOf(notePath), cold?.directory ?? []].flat();
 }
 
 function directoryOf(path: string): string {
@@ -110,7 +112,10 @@ export function endRepair(fileSystem: FileSystem, places: RepairPaths): void {
   pruneQuarantines(fileSystem, directoriesOf(places));
 }
 
-/** Quarantines the log, the snapshots, the votes and `otherFiles`, so that the directory is that of a new node. */
+/**
+ * Quarantines the log, the snapshots, the votes and `otherFiles`, so that the directory is that of a new node. Of the files of cold
+ * values, it quarantines the encrypted ones, which are bound to the node's ID. The plain ones are valid on any node.
+ */
 export function quarantineAll(
   fileSystem: FileSystem,
   places: RepairPaths,
@@ -123,9 +128,20 @@ export function quarantineAll(
     quarantineFiles(fileSystem, directory, { names, number });
   }
   quarantineSegments(fileSystem, places.log, { firstSegment: Infinity, number });
+  if (places.cold !== undefined) quarantineEncryptedCold(fileSystem, places.cold.directory, number);
   for (const path of [places.log.voteFile ?? places.notePath, places.notePath, ...otherFiles]) {
     const name = path.slice(path.lastIndexOf("/") + 1);
     quarantineFiles(fileSystem, directoryOf(path), { names: [name], number });
+  }
+}
+
+function quarantineEncryptedCold(fileSystem: FileSystem, directory: string, number: number): void {
+  const names = coldFileNames(fileSystem, directory).filter((name) =>
+    isEncryptedColdFile(fileSystem, `${directory}/${name}`),
+  );
+  // The directory is synced even without such files, because an interrupted attempt may have renamed them.
+  if (namesIn(fileSystem, directory).length > 0) {
+    quarantineFiles(fileSystem, directory, { names, number });
   }
 }
 

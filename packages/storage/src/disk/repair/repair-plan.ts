@@ -23,6 +23,8 @@ import { laterVote, readVotes } from "../log/vote-file.ts";
 export interface RepairPaths {
   readonly log: LogOptions;
   readonly snapshots: SnapshotStoreOptions;
+  /** The files of cold values. A repair leaves them alone; only `quarantineAll` renames some. */
+  readonly cold?: { readonly directory: string };
   /** The path of the repair note (repair-note.ts). */
   readonly notePath: string;
 }

@@ -96,6 +96,7 @@ export interface RunningReplica {
 export interface RunningDisk {
   readonly log: WorkerLogWriter;
   readonly snapshots: TrackedSnapshots;
+  readonly cold: GroupDisk["cold"];
 }
 
 export async function openReplica(options: OpenReplicaOptions): Promise<RunningReplica> {
@@ -181,7 +182,7 @@ export async function openReplica(options: OpenReplicaOptions): Promise<RunningR
   signals.attach(replica);
   return new Running(
     replica,
-    { log: writer, snapshots },
+    { log: writer, snapshots, cold: disk.cold },
     { signals, links, failStop, repair, ticker, useCounting },
   );
 }

@@ -1,5 +1,10 @@
 /** Connects encryption at rest to a node: first its keys, then its log, snapshots and audit log. */
-import { atRestInventory, type FileSystem } from "@ferrite/storage";
+import {
+  atRestInventory,
+  coldFileNames,
+  isEncryptedColdFile,
+  type FileSystem,
+} from "@ferrite/storage";
 import type { AuditTrail } from "../../../security/audit/audit-trail.ts";
 import type { AtRestService } from "../../../security/encryption-at-rest/at-rest-service.ts";
 import { NodeDisk, placesIn } from "../../../security/encryption-at-rest/node-disk.ts";
@@ -27,9 +32,17 @@ export async function prepareNodeAtRest(parts: {
     dataDirectory: dataDir,
     config: () => settings.current(),
     findFiles: () => {
-      const { files, plain } = atRestInventory(fileSystem, placesIn(dataDir));
+      const places = placesIn(dataDir);
+      const files: { readonly path: string; readonly encrypted: boolean }[] = [
+        ...atRestInventory(fileSystem, places).files,
+        // The newest file of cold values stands for all, because reading every header would delay each start.
+        ...coldFileNames(fileSystem, places.coldDirectory)
+          .slice(-1)
+          .map((name) => `${places.coldDirectory}/${name}`)
+          .map((path) => ({ path, encrypted: isEncryptedColdFile(fileSystem, path) })),
+      ];
       const encrypted = files.find((file) => file.encrypted)?.path ?? null;
-      return { encrypted, hasPlain: plain.files > 0 };
+      return { encrypted, hasPlain: files.some((file) => !file.encrypted) };
     },
     storedNodeId: () => storedNodeId(fileSystem, dataDir),
     logger,
