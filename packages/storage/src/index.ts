@@ -3,7 +3,7 @@ export { atRestKeyBytes } from "./disk/encryption/at-rest-keys.ts";
 export type { AtRestKey, AtRestKeys } from "./disk/encryption/at-rest-keys.ts";
 export * from "./disk/ports.ts";
 export type { ColdStore, SegmentRange } from "./disk/cold-store.ts";
-export { ColdFiles } from "./disk/cold/cold-files.ts";
+export { ColdFiles, coldOpenFilesMax } from "./disk/cold/cold-files.ts";
 export type { ColdFilesOptions } from "./disk/cold/cold-files.ts";
 export type { ColdFile } from "./disk/cold/cold-inventory.ts";
 export { atRestInventory, coldFileNames, isEncryptedColdFile } from "./disk/at-rest-inventory.ts";

@@ -19,7 +19,7 @@ import { collectWhenIdle } from "../../platform/os/idle-gc.ts";
 import { openFilesMax } from "../../platform/os/open-files.ts";
 import { makeGlobalsPlain } from "../../platform/os/plain-globals.ts";
 import { ShutdownCommand, NodeShutdown } from "./shutdown/node-shutdown.ts";
-import { withinOpenFiles } from "./wiring/client-limits.ts";
+import { coldOpenFilesLimit, withinOpenFiles } from "./wiring/client-limits.ts";
 import { Draining } from "./shutdown/draining.ts";
 import { wasRestored } from "./identity/genesis-file.ts";
 import { checkRecoveredFits } from "./identity/settings-fit.ts";
@@ -185,6 +185,7 @@ async function assemble(starting: Starting, parts: Parts): Promise<NodeHandle> {
     links,
     table,
     encryption: atRest?.keys() ?? null,
+    coldOpenFilesMax: coldOpenFilesLimit(config, openFiles),
     logger,
     progress,
     onFailed: fail,

@@ -39,6 +39,8 @@ export interface GroupDiskOptions {
   readonly places: GroupPaths;
   /** See LogOptions. */
   readonly heldBytes?: number;
+  /** See `ColdFilesOptions.openFilesMax`. */
+  readonly coldOpenFilesMax: number;
   /** The setting `repair-damaged-disk`. */
   readonly mayRepair: boolean;
   /** Whether other nodes exist that can supply lost entries. */
@@ -114,7 +116,10 @@ export async function openGroupDisk(
   openRepair(fileSystem, places);
   dropDistrustedState(options);
   // A repair keeps the files of cold values, so that the node fetches only those that it lacks.
-  const cold = ColdFiles.open(fileSystem, places.cold);
+  const cold = ColdFiles.open(fileSystem, {
+    ...places.cold,
+    openFilesMax: options.coldOpenFilesMax,
+  });
   let opened: Opened;
   try {
     opened = await openBoth(options, events);

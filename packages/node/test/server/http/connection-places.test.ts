@@ -8,7 +8,10 @@ import { keepConnection } from "../../../src/server/http/connection-slots.ts";
 import { HTTP_LIMITS } from "../../../src/server/http/limits.ts";
 import type { HttpServerHandle } from "../../../src/server/http/listener.ts";
 import { serverContextOptions } from "../../../src/server/redis/tls/tls-context.ts";
-import { httpConnectionLimit } from "../../../src/app/startup/wiring/client-limits.ts";
+import {
+  coldOpenFilesLimit,
+  httpConnectionLimit,
+} from "../../../src/app/startup/wiring/client-limits.ts";
 import { testConfig } from "../redis/support/test-server.ts";
 import { TestCredentials } from "../redis/support/tls-fixture.ts";
 import { FakeNode } from "./fakes.ts";
@@ -191,4 +194,14 @@ it.each([
 ])("places take the open files that maxclients leaves: %o of %s", (change, files, places) => {
   const config = { ...testConfig(), maxClients: 10_000, maxClientsReserved: 5, ...change };
   expect(httpConnectionLimit(config, files)).toBe(places);
+});
+
+it.each([
+  [null, 512],
+  [65_536, 512],
+  [12_466, 100],
+  [10_138, 16],
+])("files of cold values take the descriptors that connections leave of %s", (files, limit) => {
+  const config = { ...testConfig(), maxClients: 10_000, maxClientsReserved: 5 };
+  expect(coldOpenFilesLimit(config, files)).toBe(limit);
 });

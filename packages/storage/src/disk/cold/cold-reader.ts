@@ -141,13 +141,16 @@ export class ColdReader {
 
   #fail(file: OpenFile, error: Error | null): void {
     if (this.#open.get(file.name) === file) this.#open.delete(file.name);
-    if (shortageOf(error) === "openFiles" && this.#open.size > 0) {
-      // The descriptor of another file becomes free when its reads have finished.
+    let failed = file.waiting;
+    if (shortageOf(error) === "openFiles") {
       for (const read of file.waiting) this.#queued.add(read);
-      return;
+      // The descriptor of another file becomes free when its reads have finished. Without one, waiting is pointless.
+      if (this.#open.size > 0) return;
+      failed = [...this.#queued];
+      this.#queued.clear();
     }
     this.#startQueued();
-    for (const { done } of file.waiting) done(error, noBytes);
+    for (const { done } of failed) done(error, noBytes);
   }
 
   #startQueued(): void {

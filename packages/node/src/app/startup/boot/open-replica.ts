@@ -55,6 +55,7 @@ export interface OpenReplicaOptions {
   readonly table: CommandTable;
   /** The keys for the log and snapshots, or null without encryption at rest. */
   readonly encryption: AtRestKeys | null;
+  readonly coldOpenFilesMax: number;
   readonly logger: Logger;
   readonly safeMode: NodeSafeMode;
   readonly progress: StartProgress;
@@ -124,6 +125,7 @@ export async function openReplica(options: OpenReplicaOptions): Promise<RunningR
       places: repairPaths({ ...config, ...genesis, encryption: options.encryption }),
       // The size to which a running node trims its log cache.
       heldBytes: config.logCacheBytesMax / 2,
+      coldOpenFilesMax: options.coldOpenFilesMax,
       mayRepair: config.repairDamagedDisk,
       hasPeers: hasPeers(options),
       logger,

@@ -1,7 +1,8 @@
 /**
- * Caps `maxclients` and `http-connections-max` by the open file limit, as Redis does. Otherwise clients could use up
- * the file descriptors and block the log, and thus all writes.
+ * Caps `maxclients`, `http-connections-max` and the open files of cold values by the open file limit. Otherwise they
+ * could use up the file descriptors and block the log, and thus all writes.
  */
+import { coldOpenFilesMax } from "@ferrite/storage";
 import type { Logger } from "pino";
 import type { NodeConfig } from "../../../config/node-config.ts";
 import { HTTP_LIMITS } from "../../../server/http/limits.ts";
@@ -10,6 +11,9 @@ import { StartError } from "../errors.ts";
 
 /** `maxclients-reserved` applies separately to local and remote clients. */
 const ORIGINS = 2;
+
+/** Twice this number fits into `OPEN_FILES_RESERVED` beside the other files of a node. */
+const COLD_OPEN_FILES_MIN = 16;
 
 /** The number of clients that the limit allows, excluding reserved slots. */
 function clientSlotsWithin(openFilesMax: number, { maxClientsReserved }: NodeConfig): number {
@@ -58,4 +62,13 @@ export function httpConnectionLimit(config: NodeConfig, openFilesMax: number | n
   const files = Math.floor((clientSlotsWithin(openFilesMax, config) - config.maxClients) / ports);
   const slots = files - 2 * HTTP_LIMITS.spareConnectionsMax;
   return Math.min(config.httpConnectionsMax, Math.max(slots, HTTP_LIMITS.connectionsMin));
+}
+
+/** How many files of cold values stay open for background reads, and again for blocking reads. They get what the connections leave. */
+export function coldOpenFilesLimit(config: NodeConfig, openFilesMax: number | null): number {
+  if (openFilesMax === null) return coldOpenFilesMax;
+  const ports = config.answersPort === null ? 1 : 2;
+  const http = ports * (config.httpConnectionsMax + 2 * HTTP_LIMITS.spareConnectionsMax);
+  const files = clientSlotsWithin(openFilesMax, config) - config.maxClients - http;
+  return Math.min(coldOpenFilesMax, Math.max(Math.floor(files / 2), COLD_OPEN_FILES_MIN));
 }
