@@ -121,7 +121,8 @@ function addCold(live: LiveEntries, segments: ColdSegments, record: SnapshotReco
   const { entries, index, volatile } = live.store;
   const hash = live.hasher.hash(buffer, keyStart, keyEnd);
   const { database, expireAtMs } = record;
-  if (live.inDatabase(database, () => index.find(hash, buffer, keyStart, keyEnd)) !== 0) return false;
+  if (live.inDatabase(database, () => index.find(hash, buffer, keyStart, keyEnd)) !== 0)
+    return false;
   const fields = { database, typeByte, epoch: live.epochs.current, accessClock: 0, expireAtMs };
   const made = entries.createWide(fields, buffer, keyStart, keyEnd, stub);
   if (expireAtMs !== 0) volatile.add(made, expireAtMs);

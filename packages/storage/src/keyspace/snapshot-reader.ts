@@ -188,7 +188,8 @@ export class SnapshotReader {
     this.#hasColdValues = version > FORMAT_VERSION_WITHOUT_COLD_VALUES && !this.#record.isPage;
     if (version < FORMAT_VERSION_WITHOUT_FLUSHED_KEYS || this.#record.isPage)
       this.#databaseCount = 1;
-    else this.#databaseCount = version > FORMAT_VERSION_WITHOUT_FLUSHED_KEYS ? PARTITIONS : DATABASES;
+    else
+      this.#databaseCount = version > FORMAT_VERSION_WITHOUT_FLUSHED_KEYS ? PARTITIONS : DATABASES;
     const high = buffer.readUInt32LE(start + OFFSET_COUNT_HIGH);
     this.#entryCount = high * 2 ** 32 + buffer.readUInt32LE(start + OFFSET_COUNT_LOW);
     this.#recordCount = 0;

@@ -25,6 +25,7 @@ import type { WatchedClock } from "./logical-clock.ts";
 import type { StateMachine } from "../../engine/state-machine/state-machine.ts";
 import type { Transport } from "./transport.ts";
 import type { WriteLookup } from "../../engine/state-machine/write-client.ts";
+import type { ColdTier } from "./tiering/cold-tier.ts";
 import type { SafeMode } from "./safe-mode/safe-mode.ts";
 import type { NodeMemory } from "../../engine/state-machine/budget/memory-ceiling.ts";
 
@@ -183,6 +184,8 @@ export interface ReplicaPorts {
   /** Reads what `log` has written, from `index` on. */
   readonly logCursor: (index: Index, termAt: TermLookup) => LogCursor;
   readonly snapshots: SnapshotStore;
+  /** The `coldValues` of the state machines. Without it, no value moves to disk. */
+  readonly cold?: ColdTier;
   readonly transport: Transport & { flush(): void };
   /** The highest feature level that a peer supports, or null if it is not connected. */
   featureLevelOf(peer: NodeId): number | null;

@@ -9,6 +9,7 @@ import type { TransferRequests } from "./transfer-requests.ts";
 import type { MajorityClock } from "./majority-clock.ts";
 import type { Proposals } from "./writes/proposals.ts";
 import type { SnapshotManager } from "./snapshots/snapshot-manager.ts";
+import type { ColdTier } from "./tiering/cold-tier.ts";
 import type { MessageWord, PeerPayload } from "./transport.ts";
 import type { UsersAccess } from "./users/users-access.ts";
 import type { SafeMode } from "./safe-mode/safe-mode.ts";
@@ -27,6 +28,7 @@ export interface PeerMessageHandlers {
   readonly followerLease: FollowerLease;
   readonly clocks: MajorityClock;
   readonly safeMode: SafeMode | undefined;
+  readonly cold: ColdTier | undefined;
   snapshots(): SnapshotManager;
   monotonicMs(): number;
 }
@@ -65,6 +67,9 @@ export class PeerMessageRouter {
       case "useQuestion":
       case "useAnswer":
         return this.#receivers.eviction.receive(from, payload);
+      case "segmentRead":
+      case "segmentBytes":
+        return this.#receivers.cold?.receive(from, payload);
       case "skipState":
         return this.#receivers.safeMode?.receive(from, payload);
       case "leaseRequest":

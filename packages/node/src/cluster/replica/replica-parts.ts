@@ -50,6 +50,7 @@ import { Rounds } from "./rounds.ts";
 import { ServiceState } from "./service-state.ts";
 import { SnapshotManager } from "./snapshots/snapshot-manager.ts";
 import type { StateChecks } from "./checks/state-checks.ts";
+import { tieringOf, type Tiering } from "./tiering/tiering.ts";
 import type { PeerPayload } from "./transport.ts";
 import { UsersAccess } from "./users/users-access.ts";
 import { readCeiling, writeCeiling } from "../../engine/state-machine/budget/memory-ceiling.ts";
@@ -68,6 +69,8 @@ export interface ReplicaCalls {
   ) => string | null;
   /** Calls `done(null)` when a read started now is linearizable here, or with an error text. */
   confirmRead(done: (errorText: string | null) => void): void;
+  /** The cold tier has run out of disk space, or has some again. */
+  spaceChanged(): void;
   /** Stops the replica with a fatal error. */
   fail(error: Error): void;
 }
@@ -89,6 +92,7 @@ export class ReplicaParts {
   readonly writeDurations: DurationCounts = new DurationCounts();
   readonly entries: EntryWriter;
   readonly eviction: Evictor;
+  readonly tiering: Tiering | undefined;
   readonly writes: ReadyWrites;
   readonly applied: AppliedState;
   // Reads.
@@ -195,7 +199,10 @@ export class ReplicaParts {
       connected: (peer) => ports.transport.connected(peer),
       submit: calls.submit,
     });
+    this.tiering =
+      ports.cold && tieringOf(ports.cold, this, ports.commands, () => calls.spaceChanged());
     this.applied = new AppliedState(recovered.machine, {
+      gate: this.tiering?.gate,
       safeMode: ports.safeMode,
       core: this.core,
       clock: this.clock,
@@ -259,6 +266,8 @@ export class ReplicaParts {
           plan();
         },
         append: (batch) => this.entries.append(batch),
+        compactor: this.tiering?.compactor,
+        plan,
       },
       { maxMemoryBytes: limits.maxMemoryBytes, samples: limits.maxMemorySamples, firstRequestId },
     );
@@ -375,6 +384,7 @@ export class ReplicaParts {
       access: this.access,
       leadership: this.leadership,
       eviction: this.eviction,
+      cold: ports.cold,
       clocks: this.clocks,
       leaseGrants: this.leaseGrants,
       followerLease: this.followerLease,
@@ -432,6 +442,7 @@ export class ReplicaParts {
     });
     this.snapshots = new SnapshotManager({
       retention: this.retention,
+      tiering: this.tiering,
       replica: options,
       latest: recovered.snapshot,
       core: this.core,

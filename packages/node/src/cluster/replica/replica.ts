@@ -60,6 +60,7 @@ export class Replica implements WritePath, TransportEvents {
   readonly settings: ReplicaParts["settings"];
   readonly shards: ReplicaParts["shards"];
   readonly eviction: ReplicaParts["eviction"];
+  readonly tiering: ReplicaParts["tiering"];
   readonly checks: ReplicaParts["checks"];
   readonly leadership: ReplicaParts["leadership"];
   readonly snapshots: ReplicaParts["snapshots"];
@@ -81,6 +82,7 @@ export class Replica implements WritePath, TransportEvents {
   readonly #readRunner: ReadRunner;
   /** The time spent in slow commands by which the timeouts of writes and reads have been postponed so far. */
   #postponedMs = 0;
+  #logLacks: Shortage | null = null;
 
   constructor(options: ReplicaOptions, ports: ReplicaPorts) {
     const parts = new ReplicaParts(options, ports, {
@@ -88,6 +90,7 @@ export class Replica implements WritePath, TransportEvents {
       submit: (bytes, userId, client, aclRevision) =>
         this.#submit(bytes, { start: 0, end: bytes.length }, client, { userId, aclRevision }),
       confirmRead: (done) => this.confirmRead(done),
+      spaceChanged: () => this.diskLacks(this.#logLacks),
       fail: (error) => this.#fail(error),
     });
     const work = new RoundWork(parts, ports, options.limits.applyRecordsPerRound);
@@ -105,6 +108,7 @@ export class Replica implements WritePath, TransportEvents {
     this.settings = parts.settings;
     this.shards = parts.shards;
     this.eviction = parts.eviction;
+    this.tiering = parts.tiering;
     this.checks = parts.checks;
     this.leadership = parts.leadership;
     this.snapshots = parts.snapshots;
@@ -119,6 +123,7 @@ export class Replica implements WritePath, TransportEvents {
     this.#reads = parts.reads;
     this.#leases = parts.leases;
     this.#readRunner = parts.readRunner;
+    if (ports.cold?.shortage) this.diskLacks(null);
     this.#catchUp();
     this.#plan();
   }
@@ -199,6 +204,10 @@ export class Replica implements WritePath, TransportEvents {
   #leasedReadIndex(): number {
     if (this.core.role() !== "leader") return this.followerLease.readIndex();
     return this.#leases.remainingMs() > 0 ? this.core.commitIndex() : Infinity;
+  }
+
+  coldReads(): ReturnType<WritePath["coldReads"]> {
+    return this.tiering?.isInUse === true ? this.tiering : null;
   }
 
   isNewLeader(): boolean {
@@ -326,6 +335,7 @@ export class Replica implements WritePath, TransportEvents {
     this.checks.tick();
     this.#ports.safeMode?.tick();
     this.snapshots.tick();
+    this.tiering?.tick(nowMs);
     this.#parts.stored.tick();
     this.#parts.retention.releaseIdleCache(this.machine.appliedIndex, nowMs);
     this.#parts.retention.trimDisk();
@@ -400,6 +410,7 @@ export class Replica implements WritePath, TransportEvents {
     }
     this.service.isStopped = true;
     this.snapshots.cancel();
+    this.#ports.cold?.files.close();
     this.#parts.blockedWrites.stop(!this.#proposals.isIdle);
     this.#proposals.failAll();
     this.#parts.blockedReads.stop();
@@ -411,9 +422,11 @@ export class Replica implements WritePath, TransportEvents {
   }
 
   /** The log reports which resource it lacks for further writes, or null once it has recovered. */
-  diskLacks(shortage: Shortage | null): void {
+  diskLacks(ofLog: Shortage | null): void {
+    this.#logLacks = ofLog;
+    const shortage = ofLog ?? this.#ports.cold?.shortage ?? null;
     this.service.shortage = shortage;
-    this.#parts.disk.diskFull(shortage !== null);
+    this.#parts.disk.diskFull(ofLog !== null);
     this.#ports.events.diskSpace(shortage);
     if (shortage !== null) this.#parts.stepDowns.leaveFull(this.#ports.clock.monotonicMs());
     this.#plan();

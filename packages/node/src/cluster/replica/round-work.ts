@@ -54,9 +54,11 @@ export class RoundWork {
     copies.check();
     let looksAgain = false;
     if (core.role() === "leader") {
+      this.#parts.tiering?.compactor.work();
       eviction.work();
       looksAgain = entries.work();
     }
+    this.#parts.tiering?.work();
     access.work();
     this.#parts.leaseGrants.revokeIfNeeded();
     // The commit index is not pushed at once, because the clients that get replies now will write again and their append carries it.
@@ -143,6 +145,7 @@ export class RoundWork {
     entries.leaderChanged();
     copies.leaderChanged();
     eviction.leaderChanged();
+    this.#parts.tiering?.compactor.leaderChanged();
     snapshots.leaderChanged();
     leadership.leaderChanged();
     access.leaderChanged();

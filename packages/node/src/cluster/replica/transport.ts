@@ -11,6 +11,7 @@ import type {
   SnapshotMeta,
   SnapshotSource,
 } from "@ferrite/raft";
+import type { ColdSegment } from "@ferrite/storage";
 import type {
   LeadershipResponse,
   LeadershipOperation,
@@ -65,6 +66,7 @@ export type PeerPayload =
   | SkipMessage
   | DelegationMessage
   | EvictionWord
+  | SegmentMessage
   | MessageWord;
 
 /**
@@ -112,6 +114,24 @@ export type EvictionWord =
   | { readonly kind: "useQuestion"; readonly requestId: number; readonly question: Uint8Array }
   /** `answer` is empty if the query could not be evaluated. */
   | { readonly kind: "useAnswer"; readonly requestId: number; readonly answer: Uint8Array };
+
+/** Messages that fetch segments of cold values (tiering/). A cluster has segments only once all members support them. */
+export type SegmentMessage = SegmentRead | SegmentBytes;
+
+export interface SegmentRead extends ColdSegment {
+  readonly kind: "segmentRead";
+  readonly requestId: number;
+  readonly offsetBytes: number;
+  readonly lengthBytes: number;
+}
+
+export interface SegmentBytes {
+  readonly kind: "segmentBytes";
+  readonly requestId: number;
+  /** "dropped" means that the segment has left the sender's state, and that its file is deleted. */
+  readonly state: "here" | "missing" | "dropped";
+  readonly data: Uint8Array;
+}
 
 /** Messages of a snapshot transfer that the leader directs and a follower serves (snapshots/snapshot-sources.ts). */
 export type DelegationMessage =

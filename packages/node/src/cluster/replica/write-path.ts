@@ -1,4 +1,6 @@
 /** The interface through which the RESP server submits reads and writes to the replica. */
+import type { ColdPlace } from "@ferrite/storage";
+import type { NeededValues } from "../../engine/state-machine/needed-values.ts";
 import type { Argv } from "../../engine/resp/argv.ts";
 import type { Reply } from "../../engine/resp/reply.ts";
 import type { ReadCommand, ReadRun } from "../../engine/commands/command.ts";
@@ -40,7 +42,37 @@ export interface BlockedWriteRequest extends BlockedRequest {
   withdraw(unanswered: () => void): void;
 }
 
+export interface ColdLoad {
+  readonly isDone: boolean;
+  /** Why a value could not be read. */
+  readonly error: Error | null;
+  /** Unpins the values, or abandons the load. It may be called repeatedly. */
+  release(): void;
+}
+
+/** Brings cold values into memory for the requests of clients. */
+export interface ColdReads {
+  /** An empty list of values, for the current state. */
+  needed(): NeededValues;
+  /** Whether reading the value now would block on the disk. */
+  lacks(place: ColdPlace): boolean;
+  /** Counts needed values that were in memory, and those that were not. */
+  count(hits: number, misses: number): void;
+  /**
+   * Loads and pins values, of which at least one must be lacking, and then calls `done`. They stay pinned for a second
+   * unless the load is released, or passed to `releaseAfterWrites`.
+   */
+  load(places: readonly ColdPlace[], done: () => void): ColdLoad;
+  /**
+   * Releases a load once the writes that are submitted by the end of this synchronous step have reached apply. That
+   * bounds the memory of the values that writes in flight make resident.
+   */
+  releaseAfterWrites(load: ColdLoad): void;
+}
+
 export interface WritePath {
+  /** Null while no value is on disk. */
+  coldReads(): ColdReads | null;
   /**
    * Adds a write to the current batch. Returns null, or an error reply, in which case the write is definitely not applied. The caller must
    * have authorized the write for `userId` against the current users, in the same synchronous step. If the users change before the write is

@@ -14,3 +14,6 @@ export const UNBLOCKED = "UNBLOCKED client unblocked via CLIENT UNBLOCK";
 export function invalidExpireTime(commandName: string): string {
   return `ERR invalid expire time in '${commandName}' command`;
 }
+
+export const COLD_UNREADABLE =
+  "IOERR a value of this request is on disk and cannot be read, and no other node has supplied a copy";

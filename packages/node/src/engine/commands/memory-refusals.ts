@@ -1,6 +1,6 @@
 /** The conditions and errors for rejecting writes that need memory. */
 import type { KeyspaceApi } from "@ferrite/storage";
-import type { EvictionPolicy } from "./agreed-settings.ts";
+import type { AgreedSettings, EvictionPolicy } from "./agreed-settings.ts";
 
 /** The error of Redis when `maxmemory` is reached and nothing can be evicted. */
 export const OOM = "OOM command not allowed when used memory > 'maxmemory'.";
@@ -25,6 +25,12 @@ export function hasEvictable(
 ): boolean {
   if (policy === "noeviction") return false;
   return isVolatileOnly(policy) ? volatileSize > 0 : size > 0;
+}
+
+/** Whether the leader frees memory when it runs short, so that writes wait for that instead of getting OOM. */
+export function freesMemory(settings: AgreedSettings, keyspace: KeyspaceApi): boolean {
+  const spills = settings.maxDiskBytes > 0 && !keyspace.cold.segments.isExhausted;
+  return spills || hasEvictable(settings.maxMemoryPolicy, keyspace);
 }
 
 export function isVolatileOnly(policy: EvictionPolicy): boolean {

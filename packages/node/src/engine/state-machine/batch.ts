@@ -3,15 +3,16 @@
  *
  *    0  u8   format (2)                     24  f64  incarnation of the origin's session
  *    1  u8   kind                           32  f64  sequence within the incarnation, from 1
- *    2  u16  database of keys to remove     40  f64  time in Unix ms      } stamped by the leader,
+ *    2  u16  database of the named keys     40  f64  time in Unix ms      } stamped by the leader,
  *    4  u32  number of records              48  u32  seed for random()    } zero before
  *    8  16B  origin: the node's UUID        52  u32  group id (0)
  *                                           56  f64  revision of the users
  *   64  records, each: u32 length, u32 user (0: the default user), bytes
  *
  * A record of kind "commands" is one command in RESP, from `*` to the last CRLF, or an internal write, which begins with a zero byte
- * (internal-writes.ts). A record of kind "expiry" or "eviction" is a key that the leader has chosen for removal. A "user expiry" batch has
- * no records. The kinds "raise" (of the feature level) and "leader" hold internal writes that only a leader makes. The revision is the ACL
+ * (internal-writes.ts). A record of kind "expiry" or "eviction" is a key that the leader has chosen for removal. A "spill" batch names keys
+ * whose values move to disk (spills.ts). A "user expiry" batch has no records.
+ * The kinds "raise" (of the feature level) and "leader" hold internal writes that only a leader makes. The revision is the ACL
  * revision under which the origin checked every record. All numbers are little-endian. The bytes pass unchanged to the leader, the log, the
  * followers and apply.
  *
@@ -36,6 +37,7 @@ export const BatchKind = {
   Raise: 4,
   Leader: 5,
   Eviction: 6,
+  Spill: 7,
 } as const;
 export type BatchKind = (typeof BatchKind)[keyof typeof BatchKind];
 
@@ -227,6 +229,10 @@ export function stampMemoryCeiling(batch: Buffer, bytes: number): void {
   batch.writeUInt16LE(units > 0xffff ? 0 : units, 2);
 }
 
+export function isSpill(batch: Uint8Array): boolean {
+  return batch[0] === FORMAT && batch[1] === BatchKind.Spill;
+}
+
 /** A copy of which only the first `count` records are read. */
 export function withFirstRecords(batch: Uint8Array, count: number): Buffer {
   const copy = Buffer.from(batch);
@@ -261,7 +267,7 @@ export class BatchReader {
     const buffer = asBuffer(data);
     if (buffer.length < BATCH_HEADER_BYTES || buffer[0] !== FORMAT) return false;
     const kind = buffer[1];
-    if (kind < BatchKind.Commands || kind > BatchKind.Eviction) return false;
+    if (kind < BatchKind.Commands || kind > BatchKind.Spill) return false;
     this.buffer = buffer;
     this.kind = kind as BatchKind;
     const databaseOrCeiling = buffer.readUInt16LE(2);

@@ -42,11 +42,11 @@ export interface ClusterSettingsRecord {
 type Change = readonly [keyof AgreedSettings, number | string];
 
 export class ClusterSettings {
-  readonly #keyspace: Pick<KeyspaceApi, "limits" | "countsUses">;
+  readonly #keyspace: Pick<KeyspaceApi, "limits" | "countsUses" | "cold">;
   #current: AgreedSettings = DEFAULTS;
   #revision = 0;
 
-  constructor(keyspace: Pick<KeyspaceApi, "limits" | "countsUses">) {
+  constructor(keyspace: Pick<KeyspaceApi, "limits" | "countsUses" | "cold">) {
     this.#keyspace = keyspace;
   }
 
@@ -64,7 +64,11 @@ export class ClusterSettings {
   change(words: readonly string[]): string | null {
     const changes = readChanges(words);
     if (typeof changes === "string") return changes;
+    const { maxDiskBytes } = this.#current;
     this.#take(changes);
+    // Writes must not get OOM between a rise of the quota and the leader's next move.
+    if (this.#current.maxDiskBytes !== maxDiskBytes)
+      this.#keyspace.cold.segments.isExhausted = false;
     this.#revision++;
     return null;
   }

@@ -12,6 +12,10 @@ export type ReplicaErrorCode =
   | "STATE_DIVERGED"
   /** A command that other nodes can run fails here, because memory is exhausted or corrupt. */
   | "OWN_MEMORY"
+  /** An entry needs a cold value that this node's disk cannot supply. */
+  | "OWN_DISK"
+  /** An entry needs a cold value that this node has lost and the others no longer keep. */
+  | "STATE_INCOMPLETE"
   /** An invariant was violated. The message names it. */
   | "DEFECT";
 
@@ -42,13 +46,21 @@ function isShortage(error: unknown): boolean {
 }
 
 /**
- * Returns a fatal error if a command failed because of this node's memory, since continuing would make the replicas diverge. Returns null
+ * Returns a fatal error if a command failed because of this node's memory or disk, since continuing would make the replicas diverge. Returns null
  * if the entry causes the same failure on every node.
  */
 export function ownMemoryError(command: string, error: unknown): ReplicaError | null {
   const isOwn = error instanceof KeyspaceError ? error.isOfThisNode : isShortage(error);
   if (!isOwn) return null;
   const reason = (error as Error).message;
+  if (isColdUnreadable(error)) {
+    return new ReplicaError(
+      "OWN_DISK",
+      `${command} cannot run on this node: ${reason}; the node is stopping to avoid diverging from ` +
+        "the other replicas. Restart it: it will then fetch the segment from them",
+      { cause: error },
+    );
+  }
   return new ReplicaError(
     "OWN_MEMORY",
     `${command} cannot run in the memory of this node: ${reason}; the node is stopping to avoid ` +
@@ -56,6 +68,10 @@ export function ownMemoryError(command: string, error: unknown): ReplicaError | 
       "give it more memory",
     { cause: error },
   );
+}
+
+export function isColdUnreadable(error: unknown): boolean {
+  return error instanceof KeyspaceError && error.code === "COLD_UNREADABLE";
 }
 
 /** The entry comes from a newer version, or has corruption that no checksum detected. */

@@ -2,6 +2,7 @@
 import type { KeyObserver } from "@ferrite/storage";
 import { KeyEvent } from "../commands/key-event.ts";
 import type { ApplyTimeSlice } from "./apply-time-slice.ts";
+import type { ChangedKey } from "./spills.ts";
 import { ChangeStamps } from "./change-stamps.ts";
 
 /** A local listener for key changes, such as WATCH, client-side caching or keyspace notifications. */
@@ -78,6 +79,8 @@ export class KeyChanges implements KeyObserver {
   isCounting = false;
   /** Called when all keys of database 0 are removed. */
   onFlush: (() => void) | null = null;
+  /** Collects the changed keys while `debug-spill-bytes` is set. */
+  changedKeys: ChangedKey[] | null = null;
   #expiredCount = 0;
 
   constructor(place: { readonly database: number }) {
@@ -90,6 +93,7 @@ export class KeyChanges implements KeyObserver {
     const { database } = this.#place;
     if (this.isCounting && kind !== KeyEvent.Expired)
       this.stamps.note(buffer, start, end, database);
+    this.changedKeys?.push({ key: Buffer.from(buffer.subarray(start, end)), database });
     const { changeListener, waiting, reads } = this;
     if (waiting !== null && waiting.isAwaited)
       waiting.keyChanged(buffer, start, end, database, event);
@@ -118,6 +122,7 @@ export class KeyChanges implements KeyObserver {
    */
   transferred(buffer: Uint8Array, start: number, end: number, event: "restore" | "del"): void {
     this.stamps.note(buffer, start, end);
+    this.changedKeys?.push({ key: Buffer.from(buffer.subarray(start, end)), database: 0 });
     const { changeListener } = this;
     if (changeListener === null || !changeListener.listens) return;
     changeListener.keyChanged(buffer, start, end, KeyEvent.Transferred, 0);

@@ -28,13 +28,36 @@ export function encodeHeader(header: StateHeader): Buffer {
   return bytes;
 }
 
+/** Parses the header from the first chunks of a snapshot's body, which may be split anywhere. */
+export class SnapshotHeaderReader {
+  #pieces: Buffer[] = [];
+  #bytes = 0;
+  #wantedBytes = 4;
+
+  /** Returns null until the header is complete, and then also the bytes behind it. @throws ReplicaError BAD_SNAPSHOT */
+  write(bytes: Uint8Array): { readonly header: StateHeader; readonly rest: Buffer } | null {
+    this.#pieces.push(Buffer.from(bytes));
+    this.#bytes += bytes.length;
+    if (this.#bytes < this.#wantedBytes) return null;
+    const head = Buffer.concat(this.#pieces);
+    this.#pieces = [head];
+    const length = head.readUInt32LE(0);
+    if (length > SNAPSHOT_HEADER_BYTES_MAX) {
+      throw new ReplicaError("BAD_SNAPSHOT", `the snapshot's header claims ${length} bytes`);
+    }
+    this.#wantedBytes = 4 + length;
+    if (head.length < this.#wantedBytes) return null;
+    const header = checkHeader(decodeMessagePack(head.subarray(4, 4 + length)));
+    return { header, rest: head.subarray(4 + length) };
+  }
+}
+
 /** Parses a snapshot's body from arbitrarily split chunks: first the header, then the keyspace's records. */
 export class SnapshotReader {
   readonly #restore: { write(bytes: Uint8Array): void; end(): void };
   readonly #onHeader: (header: StateHeader) => void;
-  #headPieces: Buffer[] = [];
-  #headBytes = 0;
-  #headerRead = false;
+  /** Null once the header has been read. */
+  #head: SnapshotHeaderReader | null = new SnapshotHeaderReader();
 
   constructor(keyspace: Keyspace, onHeader: (header: StateHeader) => void) {
     this.#restore = keyspace.restore();
@@ -43,28 +66,16 @@ export class SnapshotReader {
 
   /** Throws ReplicaError BAD_SNAPSHOT, or the keyspace's own error for its records. */
   write(bytes: Uint8Array): void {
-    if (this.#headerRead) {
-      this.#restore.write(bytes);
-      return;
-    }
-    this.#headPieces.push(Buffer.from(bytes));
-    this.#headBytes += bytes.length;
-    if (this.#headBytes < 4) return;
-    const head = Buffer.concat(this.#headPieces);
-    this.#headPieces = [head];
-    const length = head.readUInt32LE(0);
-    if (length > SNAPSHOT_HEADER_BYTES_MAX) {
-      throw new ReplicaError("BAD_SNAPSHOT", `the snapshot's header claims ${length} bytes`);
-    }
-    if (head.length < 4 + length) return;
-    this.#onHeader(checkHeader(decodeMessagePack(head.subarray(4, 4 + length))));
-    this.#headerRead = true;
-    this.#headPieces = [];
-    if (head.length > 4 + length) this.#restore.write(head.subarray(4 + length));
+    if (this.#head === null) return this.#restore.write(bytes);
+    const read = this.#head.write(bytes);
+    if (read === null) return;
+    this.#head = null;
+    this.#onHeader(read.header);
+    if (read.rest.length > 0) this.#restore.write(read.rest);
   }
 
   end(): void {
-    if (!this.#headerRead)
+    if (this.#head !== null)
       throw new ReplicaError("BAD_SNAPSHOT", "the snapshot ends inside its header");
     this.#restore.end();
   }

@@ -32,6 +32,7 @@ import { Lookahead } from "./lookahead.ts";
 import { applyEviction, applyExpiry } from "./removals-in-apply.ts";
 import { CommandsOfLevel } from "./scripts/commands-of-level.ts";
 import { Scripts } from "./scripts/scripts.ts";
+import { applySpill, readSpillParameters, spillChanged } from "./spills.ts";
 import { Sessions } from "./sessions.ts";
 import { headerOf, partsHash, restoreParts, type StateHeader } from "./state-header.ts";
 import { isTransaction } from "./transaction-record.ts";
@@ -122,7 +123,13 @@ export class StateMachine {
   #begun: BegunEntry | null = null;
 
   constructor(options: StateMachineOptions) {
-    const { hashSeed, keyspaceChunksMax: chunksMax, useCounting, touchMemory, coldValues } = options;
+    const {
+      hashSeed,
+      keyspaceChunksMax: chunksMax,
+      useCounting,
+      touchMemory,
+      coldValues,
+    } = options;
     this.keyspace = new Keyspace({ hashSeed, chunksMax, useCounting, touchMemory, coldValues });
     this.#observer = options.observer;
     this.changes = new KeyChanges(this.keyspace);
@@ -261,6 +268,7 @@ export class StateMachine {
       this.#lookahead.clear();
       if (!isDone) return;
       this.#begun = null;
+      if (this.changes.changedKeys !== null) this.#spillChanged(true);
       const expired = this.changes.takeExpiredCount();
       if (expired > 0) listener.expired(expired);
     } else if (entry.kind === EntryKind.Configuration) {
@@ -311,6 +319,8 @@ export class StateMachine {
     if (reader.timeMs > this.#timeMs) this.#timeMs = reader.timeMs;
     this.#context.nowMs = this.#timeMs;
     this.changes.isCounting = this.members.level >= APPLICATIONS_LEVEL;
+    this.changes.changedKeys = this.settings.current.debugSpillBytes > 0 ? [] : null;
+    if (reader.kind === BatchKind.Spill) return this.#applySpill(entry);
     if (reader.kind === BatchKind.Expiry || reader.kind === BatchKind.Eviction) {
       this.keyspace.database = reader.database;
       if (reader.kind === BatchKind.Expiry) this.#applyExpiry(reader, listener);
@@ -361,6 +371,7 @@ export class StateMachine {
       } else {
         this.#runCommand(reply, listener, client);
       }
+      if (this.changes.changedKeys !== null) this.#spillChanged(false);
       this.#observer?.commandFinished(begun.ran);
       const joined = waiting.takeJoined();
       if (joined === null) client?.writeApplied(entry.index);
@@ -425,6 +436,22 @@ export class StateMachine {
     if (this.shards.isSecondary) return;
     const outcome = this.users.expire(this.#timeMs);
     if (outcome.ok && outcome.change !== null) listener.usersChanged(outcome.change, index);
+  }
+
+  #applySpill({ index }: Entry): null {
+    const reader = this.#reader;
+    const parameters = readSpillParameters(reader);
+    if (parameters === null) throw unreadableEntry(index, "parameters");
+    this.keyspace.database = reader.database;
+    applySpill(this.keyspace, reader, parameters, this.settings.current.maxDiskBytes);
+    this.keyspace.database = 0;
+    return null;
+  }
+
+  #spillChanged(seals: boolean): void {
+    const bytesMin = this.settings.current.debugSpillBytes || Infinity;
+    spillChanged(this.keyspace, this.changes.changedKeys!, bytesMin);
+    if (seals) this.keyspace.cold.segments.seal();
   }
 
   #applyExpiry(reader: BatchReader, listener: ApplyListener): void {

@@ -31,6 +31,10 @@ beforeEach(() => {
         return () => void heldCount--;
       },
     },
+    cold: {
+      holdSnapshot: () => ({ segments: [], release: () => undefined }),
+      readSegment: () => undefined,
+    },
     monotonicMs: () => nowMs,
     confirm: (done) => done(confirmation),
     appliedEntries: (after) => (after < 5 ? null : []),

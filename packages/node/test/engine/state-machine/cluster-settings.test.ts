@@ -1,11 +1,11 @@
 import { describe, expect, it } from "vitest";
-import { defaultCollectionLimits } from "@ferrite/storage";
+import { defaultCollectionLimits, Keyspace } from "@ferrite/storage";
 import { defaultAgreedSettings } from "../../../src/engine/commands/agreed-settings.ts";
 import { ClusterSettings } from "../../../src/engine/state-machine/cluster-settings.ts";
 
 function fresh(): { readonly settings: ClusterSettings; readonly limits: object } {
-  const limits = defaultCollectionLimits();
-  return { settings: new ClusterSettings({ limits, countsUses: false }), limits };
+  const keyspace = new Keyspace({ hashSeed: 1 });
+  return { settings: new ClusterSettings(keyspace), limits: keyspace.limits };
 }
 
 const OLD_DEFAULTS = {

@@ -23,7 +23,8 @@ export const heldBytes: EntryMeasure = {
 /** A size that is equal on all nodes with the same keys. */
 export const agreedBytes: EntryMeasure = {
   isSampled: true,
-  bytesOf: ({ entries }, ref) => residentBytes(entries, ref) - entries.idleBytes(ref) + SHARE_BYTES_MAX,
+  bytesOf: ({ entries }, ref) =>
+    residentBytes(entries, ref) - entries.idleBytes(ref) + SHARE_BYTES_MAX,
 };
 
 export const exactBytes: EntryMeasure = { ...agreedBytes, isSampled: false };

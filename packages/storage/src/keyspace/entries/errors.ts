@@ -37,7 +37,9 @@ export class KeyspaceError extends Error {
 
   /** Whether the cause is this node's memory or disk rather than the request, so that other replicas may not fail. */
   get isOfThisNode(): boolean {
-    return this.code === "ARENA_FULL" || this.code === "INVARIANT" || this.code === "COLD_UNREADABLE";
+    return (
+      this.code === "ARENA_FULL" || this.code === "INVARIANT" || this.code === "COLD_UNREADABLE"
+    );
   }
 }
 

@@ -14,10 +14,12 @@ export class StateHash {
     const keyLength = entries.keyLength(ref);
     const isCold = entries.wide.isCold(ref);
     const valueLength = isCold ? STUB_BYTES : entries.valueLength(ref);
-    const kind = entries.typeByte(ref) | (entries.databaseOf(ref) << 8) | (isCold ? HASHED_COLD : 0);
+    const kind =
+      entries.typeByte(ref) | (entries.databaseOf(ref) << 8) | (isCold ? HASHED_COLD : 0);
     this.#hash.begin(kind, keyLength, valueLength, entries.expireAtMs(ref));
     this.#absorbBytes(entries.keyBuffer(ref), entries.keyStart(ref), keyLength);
-    if (isCold) this.#absorbBytes(entries.keyBuffer(ref), entries.keyStart(ref) + keyLength, valueLength);
+    if (isCold)
+      this.#absorbBytes(entries.keyBuffer(ref), entries.keyStart(ref) + keyLength, valueLength);
     else this.#absorbBytes(entries.valueBuffer(ref), entries.valueStart(ref), valueLength);
     this.#hash.finish();
   }

@@ -3,7 +3,14 @@
  * own, and cold ones, whose value is on disk. `entry-layout.ts` describes their extra header words.
  */
 import { CHUNK_SHIFT, UNIT_MASK, type Arena } from "./arena.ts";
-import { readStub, STUB_BYTES, stubSegmentId, writeStub, type Stub, type StubOwner } from "./cold-stub.ts";
+import {
+  readStub,
+  STUB_BYTES,
+  stubSegmentId,
+  writeStub,
+  type Stub,
+  type StubOwner,
+} from "./cold-stub.ts";
 import { copyBytes } from "./copy-bytes.ts";
 import {
   FLAG_COLD,
@@ -52,14 +59,17 @@ export class WideEntries {
     const keyInline = keyLength <= WIDE_INLINE_KEY_BYTES_MAX;
     const flags = FLAG_WIDE | (isCold ? FLAG_COLD : 0) | narrowFlags;
     const header = headerBytes(flags);
-    const ref = this.#arena.allocate(header + (keyInline ? keyLength : 0) + (isCold ? STUB_BYTES : 0));
+    const ref = this.#arena.allocate(
+      header + (keyInline ? keyLength : 0) + (isCold ? STUB_BYTES : 0),
+    );
     const words = this.#arena.words[ref >>> CHUNK_SHIFT];
     const word = (ref & UNIT_MASK) << 1;
     words[word] = flags | (fields.typeByte << 8) | (fields.epoch << 16);
     words[word + WORD_CLOCK] = fields.accessClock;
     words[word + WORD_LENGTHS] = keyLength;
     words[word + WORD_WIDE_VALUE_LENGTH] = valueLength;
-    words[word + WORD_WIDE_VALUE_ID] = isCold || valueLength === 0 ? 0 : this.#external.allocate(valueLength);
+    words[word + WORD_WIDE_VALUE_ID] =
+      isCold || valueLength === 0 ? 0 : this.#external.allocate(valueLength);
     if (keyInline) {
       words[word + WORD_WIDE_KEY_ID] = 0;
       const buffer = this.#arena.buffers[ref >>> CHUNK_SHIFT];

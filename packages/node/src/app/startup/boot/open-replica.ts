@@ -34,6 +34,8 @@ import { FailStop } from "../shutdown/fail-stop.ts";
 import type { ClusterLinks } from "./join-cluster.ts";
 import { keyspaceSeed } from "../identity/identity.ts";
 import type { DelayListener } from "./delays.ts";
+import { beginColdReplay, openColdTier } from "./cold-start.ts";
+import type { ColdTier } from "../../../cluster/replica/tiering/cold-tier.ts";
 import { ReplicaSignals } from "./replica-signals.ts";
 import { processCpuMs, StallLogger } from "./stall-logger.ts";
 import type { StartProgress } from "./start-progress.ts";
@@ -104,8 +106,6 @@ export async function openReplica(options: OpenReplicaOptions): Promise<RunningR
   const { config, genesis, logger, links, progress } = options;
   const access = accessPorts(options.table);
   const useCounting = { logFactor: config.lfuLogFactor, decayMinutes: config.lfuDecayMinutes };
-  const newMachine = (): StateMachine => createMachine(options, { access, useCounting });
-  const machine = newMachine();
   const signals = new ReplicaSignals({
     logger,
     fileSystem: options.fileSystem,
@@ -114,8 +114,7 @@ export async function openReplica(options: OpenReplicaOptions): Promise<RunningR
     onFailed: (error) => options.onFailed(error),
   });
   const failStop = new FailStop((error) => signals.failed(error));
-  // No closure may capture `machine`: it would keep that state in memory after a snapshot has replaced it.
-  let serving: { readonly machine: StateMachine } = { machine };
+  let serving: { readonly machine: StateMachine };
   const safeMode = await options.safeMode.open(() => serving.machine);
   progress.begins("reading the log");
   const disk = await openGroupDisk(
@@ -136,10 +135,18 @@ export async function openReplica(options: OpenReplicaOptions): Promise<RunningR
     },
   );
   const { snapshots, snapshot, writer, repair } = disk;
+  const cold = openColdTier(options, disk.cold, signals);
+  const newMachine = (): StateMachine =>
+    createMachine(options, { access, useCounting, coldValues: cold });
+  // No closure may capture `machine`: it would keep that state in memory after a snapshot has replaced it.
+  const machine = newMachine();
+  serving = { machine };
   const recovered = safeMode.planReplay(disk.recovered);
   try {
-    await loadState({ ...disk, recovered }, machine, { progress, safeMode, events: signals });
+    await loadState({ ...disk, recovered }, machine, { options, cold, safeMode, events: signals });
   } catch (error) {
+    signals.distrustAfter(error);
+    cold.files.close();
     await new Promise<void>((resolve) => writer.close(resolve));
     throw error;
   }
@@ -173,6 +180,7 @@ export async function openReplica(options: OpenReplicaOptions): Promise<RunningR
       log: signals.delays.ofLog(failStop.log(writer)),
       logCursor: (index, termAt) => writer.cursor(index, termAt),
       snapshots,
+      cold,
       transport: links.transport,
       featureLevelOf: (peer) => links.members.featureLevelOf(peer),
       commands: options.table,
@@ -215,7 +223,11 @@ function hasPeers({ config, genesis, identity }: OpenReplicaOptions): boolean {
 
 function createMachine(
   options: OpenReplicaOptions,
-  shared: { readonly access: AccessPorts; readonly useCounting: UseCounting },
+  shared: {
+    readonly access: AccessPorts;
+    readonly useCounting: UseCounting;
+    readonly coldValues: ColdTier;
+  },
 ): StateMachine {
   return new StateMachine({
     ...shared,
@@ -343,7 +355,8 @@ class Running implements RunningReplica {
 }
 
 interface Loading {
-  readonly progress: StartProgress;
+  readonly options: OpenReplicaOptions;
+  readonly cold: ColdTier;
   readonly safeMode: SafeMode;
   readonly events: ReplicaEvents;
 }
@@ -352,8 +365,9 @@ interface Loading {
 async function loadState(
   { snapshots, snapshot, writer, recovered: { left, entries } }: GroupDisk,
   machine: StateMachine,
-  { progress, events, safeMode }: Loading,
+  { options, cold, events, safeMode }: Loading,
 ): Promise<void> {
+  const { progress } = options;
   if (snapshot !== null) {
     progress.begins("restoring the snapshot");
     await new Promise<void>((resolve, reject) => {
@@ -366,10 +380,12 @@ async function loadState(
       );
     });
   }
+  const gate = beginColdReplay(options, cold, machine);
   if (left === undefined) return;
   progress.begins("applying the older part of the log");
   await promisify(replayOlderLog)(left, machine, {
     safeMode,
+    gate,
     tail: entries,
     logCursor: (index, termAt) => writer.cursor(index, termAt),
     defer: (run) => void setImmediate(run),

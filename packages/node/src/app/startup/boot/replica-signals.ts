@@ -1,9 +1,11 @@
 /** Logs the replica's events and forwards them to listeners. */
 import type { SnapshotMeta } from "@ferrite/raft";
 import { reserveSpareSpace, type FileSystem, type Shortage } from "@ferrite/storage";
+import type { ColdSegment } from "@ferrite/storage";
 import type { Logger } from "pino";
 import type { StateVerdict } from "../../../engine/commands/views/state-checks-view.ts";
 import { LogLimiter } from "../../../platform/logging/log-limiter.ts";
+import type { SegmentEvent } from "../../../cluster/replica/tiering/cold-tier.ts";
 import { distrustState } from "../../../cluster/disk-repair/distrust.ts";
 import type { ReplicaEvents } from "../../../cluster/replica/options.ts";
 import type { Replica } from "../../../cluster/replica/replica.ts";
@@ -22,6 +24,24 @@ const SHORTAGES: Readonly<Record<Shortage, string>> = {
   openFiles:
     "the open file limit is reached, so the log cannot grow: writes are refused until a file is " +
     "closed. Raise the limit (ulimit -n)",
+};
+
+const SEGMENT_LOG_INTERVAL_MS = 10_000;
+const SEGMENT_MESSAGES: Readonly<Record<SegmentEvent, readonly ["warn" | "error", string]>> = {
+  corrupt: [
+    "error",
+    "a segment of cold values is corrupt or missing; fetching it from another node. Check the disk",
+  ],
+  repaired: ["warn", "a segment of cold values was fetched from another node"],
+  unavailable: [
+    "error",
+    "no other node has supplied a corrupt or missing segment of cold values; requests for its unreadable values fail " +
+      "until one does. If no node has it, delete those keys or restore a backup",
+  ],
+  unremovable: [
+    "warn",
+    "an unused segment of cold values could not be deleted; the next start tries again",
+  ],
 };
 
 export interface ReplicaSignalsOptions {
@@ -52,6 +72,7 @@ export class ReplicaSignals implements ReplicaEvents {
   keysExpired: (count: number) => void = () => undefined;
   keysEvicted: (count: number) => void = () => undefined;
   readonly delays: Delays = new Delays();
+  readonly #segmentLimiter = new LogLimiter(SEGMENT_LOG_INTERVAL_MS);
   #hasFailed = false;
 
   constructor(options: ReplicaSignalsOptions) {
@@ -111,6 +132,12 @@ export class ReplicaSignals implements ReplicaEvents {
       { err: error },
       "the log could not be read for a follower; sending it a snapshot instead",
     );
+  }
+
+  coldSegment(event: SegmentEvent, { id }: ColdSegment, err?: Error): void {
+    const passed = this.#segmentLimiter.pass(event, this.#monotonicMs());
+    const [level, text] = SEGMENT_MESSAGES[event];
+    if (passed !== null) this.#logger[level]({ segment: id, err, ...passed }, text);
   }
 
   removing(cause: string | null): void {
@@ -182,7 +209,14 @@ export class ReplicaSignals implements ReplicaEvents {
   failed(error: Error): void {
     if (this.#hasFailed) return;
     this.#hasFailed = true;
-    if (error instanceof ReplicaError && error.code === "STATE_DIVERGED") this.#onDiverged(error);
+    this.distrustAfter(error);
     this.#onFailed(error);
+  }
+
+  /** Makes the next process fetch the state from the other nodes, if the error calls for that. */
+  distrustAfter(error: unknown): void {
+    if (!(error instanceof ReplicaError)) return;
+    if (error.code === "STATE_DIVERGED" || error.code === "STATE_INCOMPLETE")
+      this.#onDiverged(error);
   }
 }

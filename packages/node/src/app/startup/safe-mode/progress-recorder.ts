@@ -118,6 +118,12 @@ export class ProgressRecorder implements CommandObserver, BusyThread {
     if (this.#cells[MARKED] === 1) this.#writeNow();
   }
 
+  /** The running command fails through no fault of its own, so it must not count towards safe mode. */
+  commandExcused(): void {
+    this.#cells[STEP] &= ~1;
+    if (this.#cells[MARKED] === 1) this.#writeNow();
+  }
+
   hasFinished(place: CommandPosition): boolean {
     const current = { index: this.#entry[INDEX], command: this.#cells[STEP] >> 1 };
     return (

@@ -9,6 +9,7 @@ import type { ApplyListener } from "../../../engine/state-machine/apply-listener
 import { ReplicaError } from "../../../engine/state-machine/errors.ts";
 import type { StateMachine } from "../../../engine/state-machine/state-machine.ts";
 import type { ReplicaEvents, ReplicaPorts } from "../options.ts";
+import type { ReplayGate } from "../tiering/replay-gate.ts";
 import type { SafeMode } from "../safe-mode/safe-mode.ts";
 
 /** The bytes applied between yields to the event loop. Yielding lets the starting node respond to HTTP health probes. */
@@ -17,6 +18,7 @@ const PIECE_BYTES = 256 * 1024;
 export interface ReplayPorts
   extends Pick<ReplicaPorts, "logCursor" | "defer">, Pick<ReplicaEvents, "commandThrew"> {
   readonly safeMode: SafeMode;
+  readonly gate?: ReplayGate;
   /** The entries that follow the replayed ones. */
   readonly tail: readonly Entry[];
   onProgress?(appliedBytes: number): void;
@@ -50,7 +52,10 @@ export function replayOlderLog(
         const resume = (failure: Error | null): void =>
           failure === null ? apply(null, entries.slice(at)) : done(failure);
         if (ports.safeMode.holds(entry, ports.tail, resume)) return undefined;
-        machine.apply(ports.safeMode.admit(entry)!, listener);
+        const admitted = ports.safeMode.admit(entry)!;
+        if (ports.gate?.holds(admitted, () => resume(null)) === true) return undefined;
+        machine.apply(admitted, listener);
+        ports.gate?.passed();
         appliedBytes += entry.data.length;
       }
       ports.onProgress?.(appliedBytes);

@@ -5,11 +5,23 @@
 import type { EntryRef, KeyspaceApi } from "@ferrite/storage";
 import type { EvictionPolicy } from "../../../engine/commands/agreed-settings.ts";
 import { isVolatileOnly } from "../../../engine/commands/memory-refusals.ts";
+import {
+  BatchBuilder,
+  BatchKind,
+  NODE_ACTOR_ID,
+  NO_ORIGIN,
+} from "../../../engine/state-machine/batch.ts";
 
-export interface Candidate {
+/** The limit on the key names in one entry. */
+const ENTRY_BYTES_MAX = 256 * 1024;
+
+export interface NamedKey {
   /** A copy of the key's bytes. */
   readonly key: Buffer;
   readonly database: number;
+}
+
+export interface Candidate extends NamedKey {
   /** The memory that evicting the key frees. */
   readonly bytes: number;
   /** Higher ranks are evicted first. Another node's report of a later use lowers the rank. */
@@ -35,20 +47,46 @@ export class Candidates {
     const found: Candidate[] = [];
     const rankOf = rankBy(policy, keyspace, nowMs);
     const visit = (ref: EntryRef): void => {
-      const start = keyspace.keyStart(ref);
-      const key = keyspace.keyBuffer(ref).subarray(start, start + keyspace.keyLength(ref));
-      found.push({
-        key: Buffer.from(key),
-        database: keyspace.databaseOf(ref),
-        bytes: keyspace.entryBytes(ref),
-        rank: rankOf(ref),
-      });
+      const { key, database } = copyKey(keyspace, ref);
+      found.push({ key, database, bytes: keyspace.entryBytes(ref), rank: rankOf(ref) });
     };
     if (isVolatileOnly(policy)) keyspace.sampleVolatile(count, random, visit);
     else if (count >= keyspace.size) keyspace.scanAll(0n, Infinity, nowMs, visit);
     else this.#cursor = keyspace.scanAll(this.#cursor, count, nowMs, visit);
     return found;
   }
+}
+
+export function copyKey(keyspace: KeyspaceApi, ref: EntryRef): NamedKey {
+  const start = keyspace.keyStart(ref);
+  const key = keyspace.keyBuffer(ref).subarray(start, start + keyspace.keyLength(ref));
+  return { key: Buffer.from(key), database: keyspace.databaseOf(ref) };
+}
+
+const evictions = new BatchBuilder(BatchKind.Eviction);
+const spills = new BatchBuilder(BatchKind.Spill);
+
+/**
+ * Builds one batch for each database of the keys, or a single one without keys. It evicts them, or with `spillRecord`
+ * moves their values. Keys beyond the size limit are left out.
+ */
+export function keyBatches<Key extends NamedKey>(
+  keys: readonly Key[],
+  spillRecord: Buffer | null,
+): { readonly batch: Buffer; readonly named: readonly Key[] }[] {
+  const builder = spillRecord === null ? evictions : spills;
+  const databases = keys.length === 0 ? [0] : [...new Set(keys.map(({ database }) => database))];
+  return databases.map((database) => {
+    if (spillRecord !== null) builder.add(spillRecord, 0, spillRecord.length, NODE_ACTOR_ID);
+    const named: Key[] = [];
+    for (const one of keys) {
+      if (one.database !== database) continue;
+      if (named.length > 0 && builder.sizeBytes + one.key.length > ENTRY_BYTES_MAX) break;
+      builder.add(one.key, 0, one.key.length, NODE_ACTOR_ID);
+      named.push(one);
+    }
+    return { batch: builder.seal(NO_ORIGIN, database), named };
+  });
 }
 
 function rankBy(policy: EvictionPolicy, keyspace: KeyspaceApi, nowMs: number): RankOf {

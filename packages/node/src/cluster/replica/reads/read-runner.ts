@@ -18,6 +18,8 @@ import type { Reply } from "../../../engine/resp/reply.ts";
 import { SilentReply, RespReply } from "../../../engine/resp/encoder.ts";
 import { OverBudget } from "../../../engine/commands/views/budget-view.ts";
 import type { Budget } from "../../../engine/state-machine/budget/budget.ts";
+import { COLD_UNREADABLE } from "../../../engine/commands/error-texts.ts";
+import { isColdUnreadable } from "../../../engine/state-machine/errors.ts";
 import type { ClusterSettings } from "../../../engine/state-machine/cluster-settings.ts";
 import type { StateMachine } from "../../../engine/state-machine/state-machine.ts";
 import type { SearchIndexes } from "../../../engine/commands/search-indexes.ts";
@@ -120,10 +122,10 @@ export class ReadRunner {
       budget.admit(command.cost, argv, nowMs);
       command.run(context);
     } catch (error) {
-      if (!(error instanceof OverBudget)) throw error;
+      if (!(error instanceof OverBudget) && !isColdUnreadable(error)) throw error;
       if (output !== null) output.budget = null;
       output?.truncate(mark);
-      reply.error(error.replyText);
+      reply.error(error instanceof OverBudget ? error.replyText : COLD_UNREADABLE);
     } finally {
       if (output !== null) output.budget = null;
       if (database !== before) keyspace.database = before;

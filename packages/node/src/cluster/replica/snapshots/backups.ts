@@ -3,7 +3,7 @@
  * its client may be gone.
  */
 import type { Entry, Index, SnapshotMeta } from "@ferrite/raft";
-import { encodeEntries, type SnapshotStore } from "@ferrite/storage";
+import { encodeEntries, type ColdSegment, type SnapshotStore } from "@ferrite/storage";
 import type { BackupReader, BackupsView } from "../../../engine/commands/views/backups-view.ts";
 import type { SnapshotCallback } from "./snapshot-requests.ts";
 
@@ -31,6 +31,12 @@ interface Held extends Place {
 
 export interface BackupsPorts {
   readonly store: Pick<SnapshotStore, "read" | "hold">;
+  readonly cold: {
+    /** Protects the segment files of the newest snapshot from deletion. */
+    holdSnapshot(): { readonly segments: readonly ColdSegment[]; release(): void };
+    /** Reads a whole segment, verified and if necessary repaired from a peer. */
+    readSegment(segment: ColdSegment, done: (error: Error | null, bytes: Buffer) => void): void;
+  };
   monotonicMs(): number;
   /** See WritePath.confirmRead. */
   confirm(done: (errorText: string | null) => void): void;

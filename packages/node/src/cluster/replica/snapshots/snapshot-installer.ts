@@ -1,8 +1,20 @@
-/** Stores a snapshot from the leader's chunks and restores it into a new state machine, while the current one keeps serving. */
+/**
+ * Stores a snapshot from the leader's chunks and restores it into a new state machine, while the current one keeps serving.
+ * The segments of cold values that its header names are fetched meanwhile, and it is committed only once they are durable.
+ */
 import type { Index, SnapshotChunk, SnapshotMeta } from "@ferrite/raft";
-import type { SnapshotSink, SnapshotStore } from "@ferrite/storage";
+import {
+  segmentsOf,
+  type ColdSegment,
+  type SnapshotSink,
+  type SnapshotStore,
+} from "@ferrite/storage";
 import { ReplicaError } from "../../../engine/state-machine/errors.ts";
-import { SnapshotReader } from "../../../engine/state-machine/snapshot-format.ts";
+import {
+  SnapshotHeaderReader,
+  SnapshotReader,
+} from "../../../engine/state-machine/snapshot-format.ts";
+import type { ColdTier } from "../tiering/cold-tier.ts";
 import type { StateMachine } from "../../../engine/state-machine/state-machine.ts";
 
 const READ_BYTES = 1024 * 1024;
@@ -54,17 +66,26 @@ export function restoreSnapshot(
   next();
 }
 
+interface Incoming {
+  readonly meta: SnapshotMeta;
+  readonly sink: SnapshotSink;
+  nextOffsetBytes: number;
+  /** The last chunk has arrived. */
+  isWhole: boolean;
+  /** Null once the header has been read. */
+  head: SnapshotHeaderReader | null;
+  segments: readonly ColdSegment[];
+  lacksSegments: boolean;
+  /** Ends the fetching and the protection of the segments. */
+  release: (() => void) | null;
+}
+
 export class SnapshotInstaller {
   readonly #store: SnapshotStore;
   readonly #newMachine: () => StateMachine;
   readonly #events: SnapshotInstallerEvents;
-  #incoming: {
-    readonly meta: SnapshotMeta;
-    readonly sink: SnapshotSink;
-    nextOffsetBytes: number;
-    /** The last chunk has arrived. */
-    isWhole: boolean;
-  } | null = null;
+  readonly #cold: ColdTier | undefined;
+  #incoming: Incoming | null = null;
   /** The durable snapshot that is being loaded. */
   #restoring: SnapshotMeta | null = null;
 
@@ -72,7 +93,9 @@ export class SnapshotInstaller {
     store: SnapshotStore,
     newMachine: () => StateMachine,
     events: SnapshotInstallerEvents,
+    cold?: ColdTier,
   ) {
+    this.#cold = cold;
     this.#store = store;
     this.#newMachine = newMachine;
     this.#events = events;
@@ -91,10 +114,9 @@ export class SnapshotInstaller {
       incoming.meta.term !== chunk.meta.term ||
       chunk.offsetBytes === 0
     ) {
-      incoming?.sink.abort();
+      this.#abandon();
       if (chunk.offsetBytes !== 0) {
         // The chunk belongs to a transfer that this node has abandoned, so ask for the beginning.
-        this.#incoming = null;
         this.#events.onStored(chunk.meta, 0);
         return;
       }
@@ -103,6 +125,10 @@ export class SnapshotInstaller {
         sink: this.#store.create(chunk.meta),
         nextOffsetBytes: 0,
         isWhole: false,
+        head: new SnapshotHeaderReader(),
+        segments: [],
+        lacksSegments: false,
+        release: null,
       };
       this.#incoming = incoming;
     }
@@ -111,6 +137,8 @@ export class SnapshotInstaller {
       return;
     }
     const current = incoming;
+    this.#readHeader(current, chunk.data);
+    if (this.#incoming !== current) return;
     current.isWhole = chunk.done;
     current.nextOffsetBytes += chunk.data.length;
     const endOffsetBytes = current.nextOffsetBytes;
@@ -119,7 +147,34 @@ export class SnapshotInstaller {
       if (error !== null) this.#fail(current, error);
       else if (!chunk.done) this.#events.onStored(current.meta, endOffsetBytes);
     });
-    if (chunk.done) this.#commit(current);
+    this.#commitIfComplete(current);
+  }
+
+  #readHeader(current: Incoming, bytes: Uint8Array): void {
+    if (this.#cold === undefined || current.head === null) return;
+    try {
+      const read = current.head.write(bytes);
+      if (read === null) return;
+      current.head = null;
+      current.segments = segmentsOf(read.header.cold);
+    } catch (error) {
+      return this.#fail(current, error as Error);
+    }
+    if (current.segments.length === 0) return;
+    const { voters, votersOutgoing, learners } = current.meta.configuration;
+    current.lacksSegments = true;
+    const release = this.#cold.obtain(
+      current.segments,
+      [...voters, ...votersOutgoing, ...learners],
+      (error) => {
+        if (this.#incoming !== current) return;
+        if (error !== null) return this.#fail(current, error);
+        current.lacksSegments = false;
+        this.#commitIfComplete(current);
+      },
+    );
+    if (this.#incoming === current) current.release = release;
+    else release();
   }
 
   /**
@@ -129,22 +184,29 @@ export class SnapshotInstaller {
   caughtUp(appliedIndex: Index): void {
     const incoming = this.#incoming;
     if (incoming === null || incoming.isWhole || incoming.meta.index > appliedIndex) return;
-    incoming.sink.abort();
-    this.#incoming = null;
+    this.#abandon();
   }
 
   /** Abandons any transfer or restore in progress. */
   cancel(): void {
-    this.#incoming?.sink.abort();
-    this.#incoming = null;
+    this.#abandon();
     this.#restoring = null;
   }
 
-  #commit(current: { readonly meta: SnapshotMeta; readonly sink: SnapshotSink }): void {
+  #abandon(): void {
+    this.#incoming?.sink.abort();
+    this.#incoming?.release?.();
+    this.#incoming = null;
+  }
+
+  #commitIfComplete(current: Incoming): void {
+    if (this.#incoming !== current || !current.isWhole || current.lacksSegments) return;
     current.sink.commit((error) => {
       if (this.#incoming !== current) return;
       if (error !== null) return this.#fail(current, error);
       this.#incoming = null;
+      this.#cold?.files.snapshotSaved(current.segments);
+      current.release?.();
       return this.#restore(current.meta);
     });
   }
@@ -162,9 +224,8 @@ export class SnapshotInstaller {
     });
   }
 
-  #fail(failed: { readonly meta: SnapshotMeta; readonly sink: SnapshotSink }, error: Error): void {
-    failed.sink.abort();
-    this.#incoming = null;
+  #fail(failed: Incoming, error: Error): void {
+    this.#abandon();
     this.#events.onFailed(failed.meta, error);
   }
 }

@@ -8,10 +8,12 @@ import type {
   SnapshotMeta,
   SnapshotWanted,
 } from "@ferrite/raft";
+import type { SnapshotStore } from "@ferrite/storage";
 import type { LogRetention } from "../backlog/log-retention.ts";
 import type { ReplicaLimits, ReplicaOptions, ReplicaPorts } from "../options.ts";
 import { SnapshotRequests, type SnapshotCallback } from "./snapshot-requests.ts";
-import { Backups } from "./backups.ts";
+import type { ColdTier } from "../tiering/cold-tier.ts";
+import { Backups, type BackupsPorts } from "./backups.ts";
 import { Saves } from "./saves.ts";
 import { SnapshotInstaller } from "./snapshot-installer.ts";
 import { DelegatedSnapshots } from "./delegated-snapshots.ts";
@@ -19,6 +21,7 @@ import { SnapshotTaker } from "./snapshot-taker.ts";
 import { isSnapshotDue, snapshotTurn, type SnapshotTurn } from "./snapshot-turns.ts";
 import { ReplicaError } from "../../../engine/state-machine/errors.ts";
 import type { StateMachine } from "../../../engine/state-machine/state-machine.ts";
+import type { Tiering } from "../tiering/tiering.ts";
 import type { DelegationMessage } from "../transport.ts";
 
 /** After a failure the next attempt waits this long. */
@@ -30,6 +33,7 @@ export interface SnapshotManagerOptions {
   readonly core: RaftCoreApi;
   readonly ports: ReplicaPorts;
   readonly retention: LogRetention;
+  readonly tiering: Tiering | undefined;
   readonly replica: Pick<ReplicaOptions, "incarnation" | "limits" | "newMachine">;
   /** The newest snapshot on disk at startup. */
   readonly latest: SnapshotMeta | null;
@@ -65,6 +69,9 @@ export class SnapshotManager {
   readonly #core: RaftCoreApi;
   readonly #ports: ReplicaPorts;
   readonly #retention: LogRetention;
+  readonly #tiering: Tiering | undefined;
+  /** Ends the protection of the segments that the running snapshot names. */
+  #releaseSegments: (() => void) | undefined;
   readonly #limits: ReplicaLimits;
   readonly #entries: SnapshotManagerOptions["entries"];
   readonly #endOtherWalks: () => void;
@@ -93,6 +100,7 @@ export class SnapshotManager {
     this.#core = options.core;
     this.#ports = options.ports;
     this.#retention = options.retention;
+    this.#tiering = options.tiering;
     const { replica } = options;
     this.#limits = replica.limits;
     this.#latest = options.latest;
@@ -101,28 +109,33 @@ export class SnapshotManager {
     this.#schedule = () => options.schedule();
     this.#machine = () => options.machine();
     this.#logBytesSince = options.core.logBytes();
-    this.#installer = new SnapshotInstaller(options.ports.snapshots, () => replica.newMachine(), {
-      onStored: (meta, nextOffsetBytes) => {
-        this.#core.snapshotChunkStored(meta, nextOffsetBytes);
-        this.#schedule();
+    this.#installer = new SnapshotInstaller(
+      options.ports.snapshots,
+      () => replica.newMachine(),
+      {
+        onStored: (meta, nextOffsetBytes) => {
+          this.#core.snapshotChunkStored(meta, nextOffsetBytes);
+          this.#schedule();
+        },
+        onDurable: (meta) => this.#makeRoom(meta, options.maxMemoryBytes()),
+        onRestored: (meta, machine) => {
+          this.#giveUpTaking();
+          this.#latest = meta;
+          this.#latestKeys = machine.keyspace.size;
+          this.#takesSoon = false;
+          this.#logBytesSince = 0;
+          this.#ports.snapshots.prune(1);
+          options.onRestored(meta, machine);
+          this.#answerAsked(meta);
+        },
+        onFailed: (meta, error) => {
+          if (this.#entries.lacksKeys) return options.fail(nothingToServe(error));
+          this.#askAgain = { meta, atMs: this.#ports.clock.monotonicMs() + RECEIVE_AGAIN_MS };
+          this.#ports.events.snapshotFailed(error);
+        },
       },
-      onDurable: (meta) => this.#makeRoom(meta, options.maxMemoryBytes()),
-      onRestored: (meta, machine) => {
-        this.#giveUpTaking();
-        this.#latest = meta;
-        this.#latestKeys = machine.keyspace.size;
-        this.#takesSoon = false;
-        this.#logBytesSince = 0;
-        this.#ports.snapshots.prune(1);
-        options.onRestored(meta, machine);
-        this.#answerAsked(meta);
-      },
-      onFailed: (meta, error) => {
-        if (this.#entries.lacksKeys) return options.fail(nothingToServe(error));
-        this.#askAgain = { meta, atMs: this.#ports.clock.monotonicMs() + RECEIVE_AGAIN_MS };
-        this.#ports.events.snapshotFailed(error);
-      },
-    });
+      options.ports.cold,
+    );
     const { clock, snapshots, transport } = options.ports;
     this.saves = new Saves({
       monotonicMs: () => clock.monotonicMs(),
@@ -139,10 +152,11 @@ export class SnapshotManager {
         return entries && (safeMode?.admitAll(entries) ?? entries);
       },
       take: (done) => this.ask(done),
+      cold: backupPort(options.ports.cold),
     });
     this.#delegations = new DelegatedSnapshots({
       core: options.core,
-      store: snapshots,
+      store: { read: (...request) => this.#readForPeer(...request) },
       incarnation: replica.incarnation,
       electionTimeoutMs: replica.limits.electionTimeoutMs,
       firstRequestId: options.firstRequestId,
@@ -248,7 +262,7 @@ export class SnapshotManager {
     const source = chunk.source ?? null;
     if (source !== null) return this.#delegations.announce({ ...chunk, source });
     const range = { offsetBytes: chunk.offsetBytes, lengthBytes: chunk.lengthBytes };
-    this.#ports.snapshots.read(chunk.meta, range, (error, data) => {
+    this.#readForPeer(chunk.meta, range, (error, data) => {
       if (error === null && data.length === chunk.lengthBytes) {
         this.#sentBytes += data.length;
         send({ ...chunk, data });
@@ -259,6 +273,19 @@ export class SnapshotManager {
       if (error !== null) this.#readFailed(chunk.meta, error);
       this.#schedule();
     });
+  }
+
+  /** The peer will also need the snapshot's segments. Those of an older snapshot may be gone, so no transfer of one begins. */
+  #readForPeer(...[meta, range, onRead]: Parameters<SnapshotStore["read"]>): void {
+    if (this.#machine().keyspace.cold.segments.openId > 1) {
+      if (range.offsetBytes === 0 && meta.index < this.latestIndex) {
+        return this.#ports.defer(() =>
+          onRead(new Error("the snapshot is outdated"), new Uint8Array(0)),
+        );
+      }
+      this.#ports.cold?.holdForPeer();
+    }
+    this.#ports.snapshots.read(meta, range, onRead);
   }
 
   /** Handles a message of a follower-served transfer. */
@@ -310,7 +337,8 @@ export class SnapshotManager {
       loggedBytes: this.#logBytesSince,
       thresholdBytes: this.thresholdBytes,
     });
-    return due && this.#ports.clock.monotonicMs() >= this.#retryAtMs;
+    const freesSegments = this.#tiering?.wantsSnapshot === true;
+    return (due || freesSegments) && this.#ports.clock.monotonicMs() >= this.#retryAtMs;
   }
 
   #turnIn(configuration: Configuration): SnapshotTurn {
@@ -358,11 +386,17 @@ export class SnapshotManager {
     this.saves.began();
     const loggedBefore = this.#logBytesSince;
     const keys = this.#machine().keyspace.size;
+    const { cold } = this.#ports;
+    const segments = cold?.segments() ?? [];
+    this.#releaseSegments = cold?.files.hold(segments);
     this.#taker = new SnapshotTaker(this.#machine(), this.#ports.snapshots, {
+      beforeCommit: (done) => (cold === undefined ? done(null) : cold.files.whenWritten(done)),
       // Without a round, an idle node would pause for up to 250 ms after every 8 MiB.
       onRunnable: () => this.#schedule(),
       onTaken: (meta) => {
         this.#taker = null;
+        cold?.files.snapshotSaved(segments);
+        this.#releaseSegments?.();
         this.#latest = meta;
         this.#latestKeys = keys;
         this.#takenCount++;
@@ -377,6 +411,7 @@ export class SnapshotManager {
       },
       onFailed: (error) => {
         this.#taker = null;
+        this.#releaseSegments?.();
         this.saves.failed();
         this.#failed(error);
       },
@@ -386,6 +421,7 @@ export class SnapshotManager {
   #giveUpTaking(): void {
     this.#taker?.cancel();
     this.#taker = null;
+    this.#releaseSegments?.();
     this.saves.givenUp();
   }
 
@@ -407,6 +443,16 @@ export class SnapshotManager {
     this.#ports.events.snapshotFailed(error);
     this.#schedule();
   }
+}
+
+function backupPort(cold: ColdTier | undefined): BackupsPorts["cold"] {
+  return {
+    holdSnapshot: () => {
+      const segments = cold?.files.ofSnapshot ?? [];
+      return { segments, release: cold?.files.hold(segments) ?? ((): void => undefined) };
+    },
+    readSegment: (segment, done) => cold?.readSegment(segment, done),
+  };
 }
 
 function nothingToServe(cause: Error): ReplicaError {

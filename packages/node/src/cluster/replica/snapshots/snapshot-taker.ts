@@ -27,6 +27,8 @@ export type SnapshotState = Pick<
 >;
 
 export interface SnapshotTakerEvents {
+  /** Calls `done` once the segments of cold values that the snapshot names are durable. */
+  beforeCommit?(done: (error: Error | null) => void): void;
   /** The disk has caught up, so the traversal can continue. */
   onRunnable(): void;
   /** The snapshot is durable and is now the newest. */
@@ -77,6 +79,16 @@ export class SnapshotTaker {
     }
     if (!done) return;
     this.#state = "committing";
+    if (this.#events.beforeCommit === undefined) return this.#commit();
+    this.#events.beforeCommit((error) => {
+      if (this.#state !== "committing") return;
+      if (error === null) return this.#commit();
+      this.cancel();
+      this.#events.onFailed(error);
+    });
+  }
+
+  #commit(): void {
     this.#sink.commit((error) => {
       if (this.#state !== "committing") return;
       this.#state = "ended";

@@ -24,7 +24,7 @@ export function mayChangeUsers({ kind, data }: Entry): boolean {
   const reader = new BatchReader();
   if (!reader.open(data)) return true;
   if (reader.kind === BatchKind.Expiry || reader.kind === BatchKind.Eviction) return false;
-  if (reader.kind !== BatchKind.Commands) return true;
+  if (reader.kind !== BatchKind.Commands) return reader.kind !== BatchKind.Spill;
   while (reader.next()) {
     if (!isInternalWrite(reader.buffer, reader.recordStart, reader.recordEnd)) continue;
     if (!UNRELATED_WRITES.has(readInternalWrite(reader, new Argv())?.[0])) return true;

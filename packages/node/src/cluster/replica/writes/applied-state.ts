@@ -14,6 +14,7 @@ import type { WaitingListener } from "../../../engine/state-machine/waiting-list
 import type { AwaitedReads, KeyChangeListener } from "../../../engine/state-machine/key-changes.ts";
 import type { StateMachine } from "../../../engine/state-machine/state-machine.ts";
 import type { WriteClient } from "../../../engine/state-machine/write-client.ts";
+import type { EntryGate } from "../tiering/entry-gate.ts";
 import type { SafeMode } from "../safe-mode/safe-mode.ts";
 
 export interface AppliedStatePorts {
@@ -22,6 +23,7 @@ export interface AppliedStatePorts {
   readonly proposals: Proposals;
   readonly service: ServiceState;
   readonly safeMode: SafeMode | undefined;
+  readonly gate: EntryGate | undefined;
   readonly log: LogWriter;
   readonly events: ReplicaEvents;
   /** This node's ID in the form in which batches name their origin. */
@@ -55,7 +57,7 @@ export class AppliedState {
   constructor(machine: StateMachine, ports: AppliedStatePorts) {
     this.#machine = machine;
     this.#ports = ports;
-    this.#queue = new ApplyQueue(ports.safeMode);
+    this.#queue = new ApplyQueue(ports.safeMode, ports.gate);
     this.#listener = {
       batch: (reader, verdict) => this.#batchComesUp(reader, verdict),
       commandThrew: (name, error) => {

@@ -7,6 +7,7 @@ import type { ApplyListener } from "../../../engine/state-machine/apply-listener
 import type { ApplyTimeSlice } from "../../../engine/state-machine/apply-time-slice.ts";
 import type { StateMachine } from "../../../engine/state-machine/state-machine.ts";
 import type { SafeMode } from "../safe-mode/safe-mode.ts";
+import type { EntryGate } from "../tiering/entry-gate.ts";
 import { mayChangeUsers } from "../users/pending-changes.ts";
 
 /** Applied entries are removed from the array in bulk, once they reach either limit. */
@@ -43,11 +44,13 @@ export class ApplyQueue implements ApplyTimeSlice {
   /** No waiting entry up to this index can change the users. */
   #usersKeptIndex: Index = 0;
 
-  /** The next entry waits while the members vote on skipping one of its commands, which has crashed a node (safe-mode/). */
+  /** The next entry waits while the members vote on skipping one of its commands, which has crashed a node (safe-mode/), or for its cold values. */
   isHeld = false;
   readonly #safeMode: SafeMode | undefined;
+  readonly #gate: EntryGate | undefined;
 
-  constructor(safeMode?: SafeMode) {
+  constructor(safeMode?: SafeMode, gate?: EntryGate) {
+    this.#gate = gate;
     this.#safeMode = safeMode;
   }
 
@@ -114,6 +117,7 @@ export class ApplyQueue implements ApplyTimeSlice {
 
   /** Discards the queue, because a snapshot that contains its entries replaces the state. */
   clear(): void {
+    this.#gate?.passed();
     this.#entries = [];
     this.waitingBytes = this.#passedBytes = 0;
     this.#at = 0;
@@ -126,8 +130,9 @@ export class ApplyQueue implements ApplyTimeSlice {
   ): void {
     const stored = this.#entries[this.#at];
     const entry = this.#safeMode === undefined ? stored : this.#safeMode.admit(stored);
-    this.isHeld = entry === null;
-    if (entry === null) return;
+    this.isHeld =
+      entry === null || (!machine.isWithinEntry && this.#gate?.admits(entry, machine) === false);
+    if (entry === null || this.isHeld) return;
     this.#isApplying = true;
     machine.apply(entry, listener, throttle);
     this.#isApplying = false;
@@ -135,6 +140,7 @@ export class ApplyQueue implements ApplyTimeSlice {
   }
 
   #passOne(): void {
+    this.#gate?.passed();
     this.#isAwaited = false;
     const { length } = this.#entries[this.#at++].data;
     this.waitingBytes -= length;

@@ -59,6 +59,8 @@ export interface OwnBatch {
 export type SendBatch = (batch: OwnBatch) => boolean;
 
 export class Proposals {
+  /** The number of batches that have reached apply or failed. */
+  endedBatches = 0;
   readonly #nodeBytes: Buffer;
   readonly #limits: ProposalLimits;
   readonly #onTaken: ((sinceMs: number, writes: number) => void) | undefined;
@@ -110,6 +112,11 @@ export class Proposals {
   /** See WritePath. Pipelines share the free part of one half of the queue. The other half is for each client's first write. */
   get shareBytes(): number {
     return Math.max(this.#limits.queueBytesMax / 2 - this.queuedBytes, SHARE_BYTES_MIN);
+  }
+
+  /** The number of batches so far, including the one that is being filled. */
+  get begunBatches(): number {
+    return this.endedBatches + this.#batches.length + (this.#builder.count > 0 ? 1 : 0);
   }
 
   get isIdle(): boolean {
@@ -328,6 +335,7 @@ export class Proposals {
 
   #removeOldest(): OwnBatch {
     const batch = this.#batches.shift()!;
+    this.endedBatches++;
     this.#queuedBytes -= batch.bytes.length;
     if (this.#sent > 0) this.#sent--;
     return batch;

@@ -34,6 +34,10 @@ export class RenamedWrites implements WritePath {
     return this.#path.resubmit(...request);
   }
 
+  coldReads(): ReturnType<WritePath["coldReads"]> {
+    return this.#path.coldReads();
+  }
+
   expectLongWrite(): void {
     this.#path.expectLongWrite();
   }

@@ -87,6 +87,8 @@ export const FrameKind = {
   SkipState: 80,
   LeaseRequest: 81,
   LeaseGrant: 82,
+  SegmentRead: 83,
+  SegmentBytes: 84,
 } as const;
 export type FrameKind = (typeof FrameKind)[keyof typeof FrameKind];
 

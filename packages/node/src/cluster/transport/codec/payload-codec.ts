@@ -101,6 +101,21 @@ const LAYOUTS: Layouts = {
     { requestId: COUNT, incarnation: COUNT, index: COUNT, offsetBytes: COUNT, lengthBytes: COUNT },
   ],
   chunkBytes: [FrameKind.ChunkBytes, { requestId: COUNT, data: REMAINING_BYTES }],
+  segmentRead: [
+    FrameKind.SegmentRead,
+    {
+      requestId: COUNT,
+      id: COUNT,
+      sizeBytes: COUNT,
+      checksum: COUNT,
+      offsetBytes: COUNT,
+      lengthBytes: COUNT,
+    },
+  ],
+  segmentBytes: [
+    FrameKind.SegmentBytes,
+    { requestId: COUNT, state: enumeration(["here", "missing", "dropped"]), data: REMAINING_BYTES },
+  ],
   probeKey: [FrameKind.ProbeKey, { term: COUNT, serial: COUNT, secret: PROBE_SECRET }],
   memoryLimit: [FrameKind.MemoryLimit, { bytes: COUNT }],
   useQuestion: [FrameKind.UseQuestion, { requestId: COUNT, question: REMAINING_BYTES }],

@@ -173,8 +173,10 @@ export class Budget implements BudgetView {
   /** The running command starts a script, which keeps that command's temporary memory. */
   beginScript(): void {
     const { keyspace, settings, ceilingBytes } = this.#parts;
-    // Without eviction, a runaway script that passed `maxmemory` would leave the cluster refusing all writes.
-    const evicts = settings.current.maxMemoryPolicy !== "noeviction";
+    // Without eviction or tiering, a runaway script that passed `maxmemory` would leave the cluster refusing all writes.
+    const { maxMemoryPolicy, maxDiskBytes } = settings.current;
+    const evicts =
+      maxMemoryPolicy !== "noeviction" || (maxDiskBytes > 0 && !keyspace.cold.segments.isExhausted);
     this.#scriptDataBytesMax = evicts
       ? Infinity
       : Math.max(dataBytesBelow(ceilingBytes()), keyspace.sizes.totalBytes + MEMORY_ROOM_BYTES_MIN);

@@ -1,5 +1,5 @@
 /** Computes the cost of one command from its declaration, its arguments and the sizes of its keys. */
-import type { EntryRef, KeyspaceApi, ValueType } from "@ferrite/storage";
+import { ValueType, type EntryRef, type KeyspaceApi } from "@ferrite/storage";
 import { VALUE_TYPES } from "../../commands/value-types.ts";
 import type { Cost, Estimate, ValueSize } from "../../commands/views/budget-view.ts";
 import { Argv } from "../../resp/argv.ts";
@@ -10,6 +10,8 @@ const ARGUMENT_NS = 300;
 const ARGUMENT_BYTE_NS = 2;
 /** Where commands share a budget, an upper bound of work up to this is charged as it is, without counting the elements. */
 const NEGLIGIBLE_NS = 5000;
+/** The assumed size of an element of a cold collection. Such a collection is small, so the error is too. */
+const COLD_ELEMENT_BYTES = 16;
 const EMPTY: ValueSize = { elements: 0, bytes: 0 };
 
 /** The base cost of every command. */
@@ -107,7 +109,14 @@ export class CommandEstimate implements Estimate {
   }
 
   #lengthOf(ref: EntryRef): number {
-    return ref === 0 ? 0 : VALUE_TYPES[this.keyspace.type(ref)].length(this.keyspace, ref);
+    if (ref === 0) return 0;
+    const { keyspace } = this;
+    const type = keyspace.type(ref);
+    // Counting would read the value, even for a command that does not need it.
+    if (keyspace.cold.isCold(ref) && type !== ValueType.String && type !== ValueType.Json) {
+      return Math.ceil(keyspace.valueLength(ref) / COLD_ELEMENT_BYTES);
+    }
+    return VALUE_TYPES[type].length(keyspace, ref);
   }
 
   #expectedSize(index: number): ValueSize | undefined {

@@ -41,6 +41,7 @@ import type { Computations } from "../../commands/computations.ts";
 import type { KeyChanges } from "../key-changes.ts";
 import type { WriteCheck } from "../write-check.ts";
 import type { WriteLookup } from "../write-client.ts";
+import { ColdCharges } from "./cold-charges.ts";
 import { LuaReply } from "./lua-reply.ts";
 import { legacySteps, legacyWork } from "./legacy-charges.ts";
 import { levelInScripts } from "../../commands/registry/command-level.ts";
@@ -103,6 +104,8 @@ export class ScriptCommands {
   readonly #context: NestedContext;
   #user: User | undefined;
   #budget: ScriptBudget | null = null;
+  /** Null while no value is cold. */
+  #coldCharges: ColdCharges | null = null;
   #isRunning = false;
   #lacksMemory = false;
   /** The caller's database, restored afterwards because SELECT lasts only until the script finishes. */
@@ -129,6 +132,9 @@ export class ScriptCommands {
     this.#database = caller.keyspace.database;
     const hasSlot = this.#parts.shards.isSharded && call.keyCount > 0;
     this.#slot = hasSlot ? slotOf(caller.argv.bytes(FIRST_KEY)) : NO_SLOT;
+    const { keyspace, argv } = caller;
+    const hasCold = keyspace.cold.segments.count > 0;
+    this.#coldCharges = hasCold ? new ColdCharges(keyspace, argv, call.keyCount) : null;
     this.#context.begin(caller, call);
     call.outlet?.began(caller.argv, call.keyCount);
     this.answer.protocol = 2;
@@ -268,6 +274,7 @@ export class ScriptCommands {
     const { budget } = script;
     script.pause();
     try {
+      if (this.#coldCharges !== null) budget.require(this.#coldCharges.workNs(command, argv), 0);
       budget.admit(costOf(command), argv, nowMs);
       script.resume();
       this.#perform(command);

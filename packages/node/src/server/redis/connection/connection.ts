@@ -235,7 +235,7 @@ export class Connection extends ClientStream implements WriteClient, TurnTaker {
     const { turns, view } = this.host;
     const sentBefore = view.counters.netOutputBytes;
     turns.begin(performance.now());
-    this.#dispatcher.begin();
+    this.#dispatcher.begin(to);
     this.#decoding = true;
     // Another connection may be in the middle of this loop. It then parses its requests again.
     lookahead.clear();

@@ -14,7 +14,7 @@ import type {
   LateAnswer,
 } from "../../../engine/commands/command.ts";
 import {
-  hasEvictable,
+  freesMemory,
   isFull,
   KEYSPACE_FULL,
   OOM,
@@ -135,7 +135,7 @@ export function outOfMemory(host: ConnectionHost): string | null {
   const { replica } = host.view;
   const { keyspace, settings } = replica;
   if (keyspace.dataBytes + replica.searchIndexBytes() <= maxMemoryBytes) return null;
-  return hasEvictable(settings.current.maxMemoryPolicy, keyspace) ? null : OOM;
+  return freesMemory(settings.current, keyspace) ? null : OOM;
 }
 
 /** Runs a read or edge command now. `asRead` is set for a write that changes nothing in this call. */

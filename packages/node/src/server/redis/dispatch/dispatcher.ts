@@ -26,6 +26,8 @@ import {
   type ConnectionContext,
   isConfirmed,
 } from "./command-runner.ts";
+import { ColdRequests } from "./cold-request.ts";
+import type { ColdReads } from "../../../cluster/replica/write-path.ts";
 import { conditionalWrite } from "../../../engine/state-machine/conditional-write.ts";
 import { looksLikeHttp } from "./cross-protocol.ts";
 import { Deferred, type DeferredKind } from "./deferred-queue.ts";
@@ -67,6 +69,10 @@ export class Dispatcher {
   /** Created lazily, because few clients run scripts. */
   #scripts: ScriptHandler | null = null;
   #router: SlotRouter | null = null;
+  /** Null while no value is on disk. */
+  #coldReads: ColdReads | null = null;
+  #coldRequests: ColdRequests | null = null;
+  readonly #transaction: Transaction;
   /** The last request was a read that ran at `client.readsAtMs`, and nothing else has happened since. */
   #followsRead = false;
   /** No key expires between the time of the log and that of the last read. */
@@ -84,13 +90,19 @@ export class Dispatcher {
     this.#context = context;
     this.#pipeline = pipeline;
     this.#reads = reads;
+    this.#transaction = transaction;
     const confirmation = (sizeBytes: number): string | number | null =>
       this.#confirmation(sizeBytes, transaction);
     this.#transactions = new TransactionHandler({ client, transaction, pipeline, confirmation });
   }
 
-  /** Starts a batch of requests that have all arrived by now. */
-  begin(): void {
+  /** Starts a batch of requests that have all arrived by now, and end at `inputEnd` of their buffer. */
+  begin(inputEnd: number): void {
+    this.#coldReads = this.#client.host.writePath.coldReads();
+    if (this.#coldReads === null) this.#coldRequests = null;
+    else
+      (this.#coldRequests ??= new ColdRequests(this.#client, this.#transaction)).inputEnd =
+        inputEnd;
     this.#followsRead = false;
     this.#admitted = this.#admittedBefore = null;
     this.#pipeline.requestsArrived();
@@ -123,6 +135,11 @@ export class Dispatcher {
     if (host.view.shards.isSharded) {
       const outcome = this.#route(command, argv);
       if (outcome !== null) return outcome;
+    }
+    if (this.#coldRequests !== null) {
+      const outcome = this.#coldRequests.admit(this.#coldReads!, command, argv, end);
+      if (outcome !== null)
+        return typeof outcome === "string" ? this.#reject(command, argv, outcome) : outcome;
     }
     if (transactions.takes(command)) {
       if (!this.#decoder.isInline) return transactions.take(command, argv, buffer, start, end);
@@ -252,7 +269,7 @@ export class Dispatcher {
    * counts but is never rejected, because later commands would run in the wrong database.
    */
   #rateRefusal(command: RunnableCommand): string | null {
-    if (command.kind === "transaction") return null;
+    if (command.kind === "transaction" || this.#coldRequests?.isResuming === true) return null;
     const refusal = this.#client.host.guard.rateRefusal(this.#client);
     return refusal === null || command.name === "select" ? null : refusal;
   }

@@ -105,6 +105,10 @@ export class FakeReplica implements WritePath, ReplicaView {
     return Infinity;
   }
 
+  coldReads(): null {
+    return null;
+  }
+
   expectLongWrite(): void {
     this.longWrites++;
   }

@@ -1,0 +1,378 @@
+/**
+ * One node's storage for cold values: its segment files, its cache, and the repair of both from peers. Nothing here is
+ * replicated. It exists before the replica, because the replay at startup already reads and writes segments.
+ */
+import type { NodeId } from "@ferrite/raft";
+import {
+  KeyspaceError,
+  shortageOf,
+  type ColdPlace,
+  type ColdSegment,
+  type ColdStore,
+  type ColdValues,
+  type SegmentRange,
+  type Shortage,
+} from "@ferrite/storage";
+import type { StateMachine } from "../../../engine/state-machine/state-machine.ts";
+import type { SegmentBytes, SegmentMessage, SegmentRead, Transport } from "../transport.ts";
+import { cacheBytesMax, segmentBytes, UNWRITTEN_SEGMENTS_MAX } from "../eviction/memory-shares.ts";
+import { FETCH_CHUNK_BYTES, SegmentFetcher, type FetchFailure } from "./segment-fetcher.ts";
+import { isIntact, SegmentFiles } from "./segment-files.ts";
+import { ValueLoader } from "./value-loader.ts";
+
+const SWEEP_INTERVAL_MS = 250;
+/** A sweep visits every file, so many files lengthen the interval. */
+const SWEPT_FILES_PER_MS = 50;
+/** No file is deleted for this long after a peer has read a snapshot or a segment, because it may need more of them. */
+export const PEER_HOLD_MS = 10_000;
+/** The limit on reads for peers in flight. Each peer has at most `FETCHES_MAX`. */
+export const SERVED_READS_MAX = 64;
+/** The scrub verifies one file after the other at this rate, and at most one per `SCRUB_INTERVAL_MS_MIN`. */
+const SCRUBBED_BYTES_PER_MS = 256;
+export const SCRUB_INTERVAL_MS_MIN = 30_000;
+const OBTAINED_AT_ONCE = 64;
+const NO_BYTES = Buffer.alloc(0);
+
+export type SegmentEvent = "corrupt" | "repaired" | "unavailable" | "unremovable";
+
+export interface ColdTierPorts {
+  readonly nodeId: NodeId;
+  readonly store: ColdStore;
+  readonly transport: Pick<Transport, "send" | "connected">;
+  monotonicMs(): number;
+  readonly events: {
+    coldSegment?(event: SegmentEvent, segment: ColdSegment, error?: Error): void;
+    /**
+     * In apply, the node stops next. The next process must pass the ID to `restored`. `isLost` means that the peers have
+     * been asked for the segment in vain.
+     */
+    blockingReadFailed?(segment: ColdSegment, isLost: boolean): void;
+    /** The node must stop. */
+    failed(error: Error): void;
+  };
+}
+
+/** The replay at startup, and afterwards the replica. */
+export interface ColdTierOwner {
+  machine(): StateMachine;
+  /** 0 means no limit. */
+  maxMemoryBytes(): number;
+  leader(): NodeId | null;
+  /** Something that apply may be waiting for has happened. */
+  wake(): void;
+  /** `ColdTier.shortage` has changed. */
+  spaceChanged(): void;
+}
+
+/** No intact copy of a segment could be obtained. */
+export class SegmentUnavailable extends Error {
+  override readonly name: string = "SegmentUnavailable";
+  readonly failure: FetchFailure;
+
+  constructor({ id }: ColdSegment, failure: FetchFailure) {
+    super(
+      `segment ${id} of the cold values is corrupt or missing, and no other node has supplied it`,
+    );
+    this.failure = failure;
+  }
+}
+
+export class ColdTier implements ColdValues {
+  readonly files: SegmentFiles;
+  readonly loader: ValueLoader;
+  readonly fetcher: SegmentFetcher;
+  readonly store: ColdStore;
+  /** Must be set before any value is read or sealed. */
+  owner!: ColdTierOwner;
+  /** The resource that the write of a segment lacks, or null. */
+  shortage: Shortage | null = null;
+  blockingReads = 0;
+  fetchedSegments = 0;
+  /** As of the last sweep. */
+  missingSegments = 0;
+  readonly #ports: ColdTierPorts;
+  /** The members that a snapshot names while it is received. The state may not know them yet. */
+  #furtherPeers: readonly NodeId[] = [];
+  /** A command reads its value many times. */
+  #last: { readonly place: ColdPlace; readonly bytes: Buffer } | null = null;
+  #servedReads = 0;
+  #heldUntilMs = -Infinity;
+  #sweepAtMs = 0;
+  #scrubAtMs: number;
+  #scrubbedId = 0;
+
+  constructor(ports: ColdTierPorts) {
+    const { store, transport, events } = ports;
+    this.#ports = ports;
+    this.store = store;
+    this.#scrubAtMs = ports.monotonicMs() + SCRUB_INTERVAL_MS_MIN;
+    this.files = new SegmentFiles(store, {
+      written: () => {
+        this.fetcher.startMore();
+        this.owner.wake();
+      },
+      space: (lacks) => {
+        this.shortage = lacks;
+        this.owner.spaceChanged();
+      },
+      failed: (error) => events.failed(error),
+      removalFailed: (segment, error) => events.coldSegment?.("unremovable", segment, error),
+    });
+    this.loader = new ValueLoader({
+      cacheBytesMax: () => {
+        const isOff = this.owner.machine().settings.current.debugSpillBytes > 0;
+        return isOff ? 0 : cacheBytesMax(this.#maxMemoryBytes);
+      },
+      pinnedBytesMax: () => cacheBytesMax(this.#maxMemoryBytes),
+      unwritten: (place) => this.files.inMemory(place),
+      read: (place, done) => {
+        this.#readVerified(place, place.checksum, (error, bytes) => {
+          // The file of a segment that has left the state may have been deleted during the read.
+          done(this.#isLive(place.segment) ? error : null, bytes);
+        });
+      },
+    });
+    this.fetcher = new SegmentFetcher({
+      peers: () => this.peers(),
+      connected: (peer) => transport.connected(peer),
+      send: (to, request) => void transport.send(to, request),
+      monotonicMs: () => ports.monotonicMs(),
+      hasRoom: () => !this.isBacklogged,
+      fetched: (segment, bytes) => {
+        this.fetchedSegments++;
+        if (this.#isLive(segment)) events.coldSegment?.("repaired", segment);
+        this.files.add(segment, bytes);
+        this.owner.wake();
+      },
+      failed: (segment) => {
+        if (this.#isLive(segment)) events.coldSegment?.("unavailable", segment);
+        this.owner.wake();
+      },
+    });
+  }
+
+  /** Whether too many segments wait for the disk. */
+  get isBacklogged(): boolean {
+    return this.files.unwrittenBytes >= UNWRITTEN_SEGMENTS_MAX * segmentBytes(this.#maxMemoryBytes);
+  }
+
+  /** The other members. The leader comes last, because it has the most work. */
+  peers(): readonly NodeId[] {
+    const { voters, votersOutgoing, learners } = this.owner.machine().configuration;
+    const ids = new Set([...voters, ...votersOutgoing, ...learners, ...this.#furtherPeers]);
+    const leader = this.owner.leader();
+    if (leader !== null) {
+      ids.delete(leader);
+      ids.add(leader);
+    }
+    ids.delete(this.#ports.nodeId);
+    return [...ids];
+  }
+
+  sealed(segment: ColdSegment, bytes: Buffer): void {
+    this.files.add(segment, bytes);
+  }
+
+  read(place: ColdPlace): Buffer {
+    const last = this.#last;
+    if (last?.place.segmentId === place.segmentId && last.place.offsetBytes === place.offsetBytes) {
+      return last.bytes;
+    }
+    const bytes = this.loader.find(place) ?? this.#readBlocking(place);
+    this.#last = { place, bytes };
+    return bytes;
+  }
+
+  /** Reads and verifies a whole segment, and repairs it if necessary. */
+  readSegment(segment: ColdSegment, done: (error: Error | null, bytes: Buffer) => void): void {
+    const range = { segment, offsetBytes: 0, lengthBytes: segment.sizeBytes };
+    const unwritten = this.files.inMemory(range);
+    if (unwritten !== undefined) return done(null, unwritten);
+    this.#readVerified(range, segment.checksum, (error, bytes) => done(error, bytes ?? NO_BYTES));
+  }
+
+  /** The sealed segments of the current state. */
+  segments(): readonly ColdSegment[] {
+    return Array.from(this.#table().sealed.values(), ({ segment }) => segment);
+  }
+
+  /** The state is that of the newest snapshot, which was just loaded at startup. See `blockingReadFailed`. */
+  restored(corruptId: number | null): void {
+    if (corruptId !== null) this.files.corruptIds.add(corruptId);
+    this.files.snapshotSaved(this.segments());
+    this.#fetchMissing();
+  }
+
+  /**
+   * Fetches those segments of a received snapshot that this node lacks, and calls `done` when they are durable. One that
+   * no peer has stays missing. The returned function ends the fetching, and the protection of the files from deletion.
+   */
+  obtain(
+    segments: readonly ColdSegment[],
+    members: readonly NodeId[],
+    done: (error: Error | null) => void,
+  ): () => void {
+    const release = this.files.hold(segments);
+    const lacking = segments.filter((segment) => !this.files.has(segment));
+    this.#furtherPeers = members;
+    let isOver = false;
+    let running = 0;
+    const end = (error: Error | null): void => {
+      if (isOver) return;
+      isOver = true;
+      done(error);
+    };
+    // The list is worked off in small parts, so that an abandoned transfer leaves few fetches behind.
+    const next = (): void => {
+      const part = isOver ? [] : lacking.splice(-OBTAINED_AT_ONCE);
+      if (part.length === 0) return this.files.whenWritten(end);
+      running = part.length;
+      for (const segment of part) {
+        this.fetcher.fetch(segment, (failure) => {
+          if (failure !== null && failure !== "missing")
+            end(new SegmentUnavailable(segment, failure));
+          else if (--running === 0) next();
+        });
+      }
+    };
+    next();
+    return () => {
+      isOver = true;
+      release();
+    };
+  }
+
+  /** A peer has read from a snapshot or a segment. */
+  holdForPeer(): void {
+    this.#heldUntilMs = this.#ports.monotonicMs() + PEER_HOLD_MS;
+  }
+
+  receive(from: NodeId, message: SegmentMessage): void {
+    if (message.kind === "segmentBytes") this.fetcher.receive(from, message);
+    else this.#serve(from, message);
+  }
+
+  tick(): void {
+    const nowMs = this.#ports.monotonicMs();
+    this.#last = null;
+    this.files.tick(nowMs);
+    this.fetcher.tick();
+    const table = this.#table();
+    if (nowMs < this.#sweepAtMs || table.openId === 1) return;
+    this.#sweepAtMs = nowMs + Math.max(SWEEP_INTERVAL_MS, table.sealed.size / SWEPT_FILES_PER_MS);
+    if (nowMs >= this.#heldUntilMs) this.files.sweep(table);
+    this.#fetchMissing();
+    if (nowMs >= this.#scrubAtMs) this.#scrub();
+  }
+
+  get #maxMemoryBytes(): number {
+    return this.owner.maxMemoryBytes() || Infinity;
+  }
+
+  #table(): StateMachine["keyspace"]["cold"]["segments"] {
+    return this.owner.machine().keyspace.cold.segments;
+  }
+
+  #isLive({ id }: ColdSegment): boolean {
+    return this.#table().sealed.has(id);
+  }
+
+  #fetchMissing(): void {
+    const missing = this.segments().filter((segment) => !this.files.has(segment));
+    const ids = new Set(missing.map(({ id }) => id));
+    this.missingSegments = missing.length;
+    this.fetcher.forget((id) => ids.has(id));
+    for (const segment of missing) this.fetcher.fetch(segment);
+  }
+
+  /** Finds corruption in files that no client reads, before all their copies are lost. */
+  #scrub(): void {
+    const segments = this.segments();
+    const segment = segments.find(({ id }) => id > this.#scrubbedId) ?? segments.at(0);
+    if (segment === undefined) return;
+    this.#scrubbedId = segment.id;
+    const pauseMs = Math.max(segment.sizeBytes / SCRUBBED_BYTES_PER_MS, SCRUB_INTERVAL_MS_MIN);
+    this.#scrubAtMs = this.#ports.monotonicMs() + pauseMs;
+    this.readSegment(segment, (error, bytes) => {
+      // A failure has been reported already. If the file is marked as corrupt but intact again, this replaces it.
+      if (error === null && this.#isLive(segment)) this.files.add(segment, bytes);
+    });
+  }
+
+  #readBlocking(place: ColdPlace): Buffer {
+    this.blockingReads++;
+    try {
+      const bytes = this.store.readSync(place);
+      if (!isIntact(bytes, place.lengthBytes, place.checksum)) throw mismatch(place);
+      this.loader.remember(place, bytes);
+      return bytes;
+    } catch (error) {
+      this.#readFailed(place.segment, error as Error);
+      this.#ports.events.blockingReadFailed?.(place.segment, this.fetcher.hasFailed(place.segment));
+      const reason = `segment ${place.segmentId} of the cold values is unreadable: ${(error as Error).message}`;
+      throw new KeyspaceError("COLD_UNREADABLE", reason);
+    }
+  }
+
+  /** If the file fails, this fetches the segment and takes the range from that copy. */
+  #readVerified(
+    range: SegmentRange,
+    checksum: number,
+    done: (error: Error | null, bytes: Buffer | null) => void,
+  ): void {
+    const { segment } = range;
+    this.store.read(range, (error, bytes) => {
+      if (error === null && isIntact(bytes, range.lengthBytes, checksum)) return done(null, bytes);
+      const fromCopy = (): boolean => {
+        const copy = this.files.inMemory(range);
+        if (copy !== undefined) done(null, Buffer.from(copy));
+        return copy !== undefined;
+      };
+      if (fromCopy()) return;
+      const cause = error ?? mismatch(range);
+      if (shortageOf(cause) !== null || !(this.#isLive(segment) || this.files.isHeld(segment)))
+        return done(cause, null);
+      this.#readFailed(segment, cause);
+      this.fetcher.fetch(segment, (failure) => {
+        if (failure !== null) done(new SegmentUnavailable(segment, failure), null);
+        else if (!fromCopy()) done(cause, null);
+      });
+    });
+  }
+
+  #readFailed(segment: ColdSegment, error: Error): void {
+    if (shortageOf(error) !== null || !this.files.has(segment)) return;
+    this.#ports.events.coldSegment?.("corrupt", segment, error);
+    this.files.corruptIds.add(segment.id);
+    this.#sweepAtMs = 0;
+  }
+
+  /** The receiver verifies the segment, so the bytes are sent as they are. */
+  #serve(from: NodeId, request: SegmentRead): void {
+    const { requestId, id, sizeBytes, checksum, offsetBytes, lengthBytes } = request;
+    const segment = { id, sizeBytes, checksum };
+    const range = { segment, offsetBytes, lengthBytes };
+    const reply = (state: SegmentBytes["state"], data: Buffer = NO_BYTES): void =>
+      void this.#ports.transport.send(from, { kind: "segmentBytes", requestId, state, data });
+    if (!this.files.has(segment)) {
+      return reply(id < this.#table().openId && !this.#isLive(segment) ? "dropped" : "missing");
+    }
+    const isValid = lengthBytes <= FETCH_CHUNK_BYTES && offsetBytes + lengthBytes <= sizeBytes;
+    // Without a reply the peer tries again later, whereas "missing" would make it give up.
+    if (!isValid || this.#servedReads >= SERVED_READS_MAX) return;
+    this.holdForPeer();
+    const unwritten = this.files.inMemory(range);
+    if (unwritten !== undefined) return reply("here", unwritten);
+    this.#servedReads++;
+    this.store.read(range, (error, bytes) => {
+      this.#servedReads--;
+      if (error === null) return reply("here", bytes);
+      this.#readFailed(segment, error);
+      if (shortageOf(error) === null) reply("missing");
+    });
+  }
+}
+
+function mismatch({ offsetBytes }: SegmentRange): Error {
+  return new Error(`the bytes at offset ${offsetBytes} do not match their checksum`);
+}

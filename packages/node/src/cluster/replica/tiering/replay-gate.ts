@@ -1,0 +1,77 @@
+/** Owns the cold tier during the replay at startup, when no replica exists yet, and lets the replay wait for it. */
+import type { Entry, NodeId } from "@ferrite/raft";
+import type { StateMachine } from "../../../engine/state-machine/state-machine.ts";
+import type { WriteLookup } from "../../../engine/state-machine/write-client.ts";
+import type { PeerPayload } from "../transport.ts";
+import type { ColdTier } from "./cold-tier.ts";
+import { EntryGate } from "./entry-gate.ts";
+
+const TICK_MS = 20;
+
+export interface ReplayGatePorts {
+  readonly commands: WriteLookup;
+  readonly maxMemoryBytes: number;
+  monotonicMs(): number;
+  after(delayMs: number, run: () => void): void;
+  /** Starts passing the peers' messages to `receive`. It is called at most once, and only if a segment must be fetched. */
+  connect(receive: (from: NodeId, payload: PeerPayload) => void): void;
+}
+
+export class ReplayGate {
+  readonly #tier: ColdTier;
+  readonly #gate: EntryGate;
+  readonly #machine: StateMachine;
+  readonly #ports: ReplayGatePorts;
+  #resume: (() => void) | null = null;
+  #isTicking = false;
+  #isConnected = false;
+
+  constructor(tier: ColdTier, machine: StateMachine, ports: ReplayGatePorts) {
+    this.#tier = tier;
+    this.#gate = new EntryGate(tier, ports.commands, () => ports.monotonicMs());
+    this.#machine = machine;
+    this.#ports = ports;
+    tier.owner = {
+      machine: () => machine,
+      maxMemoryBytes: () => ports.maxMemoryBytes,
+      leader: () => null,
+      wake: () => this.#wake(),
+      spaceChanged: () => undefined,
+    };
+  }
+
+  /** Returns true if the entry must wait. `resume` is then called once, and the caller asks again. @throws ReplicaError */
+  holds(entry: Entry, resume: () => void): boolean {
+    if (this.#gate.admits(entry, this.#machine)) return false;
+    this.#resume = resume;
+    if (!this.#isTicking) this.#ports.after(TICK_MS, () => this.#tick());
+    this.#isTicking = true;
+    return true;
+  }
+
+  /** The entry was applied. */
+  passed(): void {
+    this.#gate.passed();
+  }
+
+  #tick(): void {
+    this.#isTicking = false;
+    if (this.#resume === null) return;
+    const tier = this.#tier;
+    if (tier.fetcher.isSeeking && !this.#isConnected) {
+      this.#isConnected = true;
+      this.#ports.connect((from, payload) => {
+        if (payload.kind === "segmentRead" || payload.kind === "segmentBytes")
+          tier.receive(from, payload);
+      });
+    }
+    tier.tick();
+    this.#wake();
+  }
+
+  #wake(): void {
+    const resume = this.#resume;
+    this.#resume = null;
+    resume?.();
+  }
+}

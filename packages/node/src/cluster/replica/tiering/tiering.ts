@@ -1,0 +1,180 @@
+/** Connects a node's cold tier to its replica: loads for clients, compaction, and the snapshots that free segments. */
+import type { RaftCoreApi } from "@ferrite/raft";
+import type { ColdPlace } from "@ferrite/storage";
+import type { TieringFacts } from "../../../engine/commands/views/tiering-facts.ts";
+import { NeededValues } from "../../../engine/state-machine/needed-values.ts";
+import type { WriteLookup } from "../../../engine/state-machine/write-client.ts";
+import type { ColdLoad, ColdReads } from "../write-path.ts";
+import type { ColdTier } from "./cold-tier.ts";
+import { Compactor, type CompactorPorts } from "./compactor.ts";
+import type { StateMachine } from "../../../engine/state-machine/state-machine.ts";
+import type { MemoryLimits } from "../eviction/memory-limits.ts";
+import { segmentBytes } from "../eviction/memory-shares.ts";
+import { EntryGate } from "./entry-gate.ts";
+
+/** The values of a request that has not resumed for this long are unpinned. Its client may be gone. */
+export const PINNED_MS_MAX = 1000;
+/** A leader hands over when its apply has waited for the disk or a repair for this long. */
+export const LEADER_WAIT_MS_MAX = 2000;
+/** A snapshot is taken when it would free this share of the cold bytes, plus half of what it has to write. */
+const SUPERSEDED_PART_MAX = 1 / 8;
+const SUPERSEDED_BYTES_MIN = 64 * 1024;
+
+interface TieringPorts extends CompactorPorts {
+  readonly core: Pick<RaftCoreApi, "role" | "transferLeadership">;
+  readonly commands: WriteLookup;
+  readonly proposals: { readonly begunBatches: number; readonly endedBatches: number };
+}
+
+/** The parts of a replica that tiering uses. Those that do not exist yet are not accessed before the first round. */
+interface Parts extends Pick<TieringPorts, "core" | "proposals"> {
+  readonly core: Pick<RaftCoreApi, "role" | "leader" | "transferLeadership">;
+  readonly machine: StateMachine;
+  readonly monotonicMs: () => number;
+  readonly rounds: { plan(): void };
+  readonly entries: Pick<CompactorPorts, "append">;
+  readonly eviction: { readonly limits: MemoryLimits };
+}
+
+/** Makes a replica the owner of the tier. */
+export function tieringOf(
+  tier: ColdTier,
+  parts: Parts,
+  commands: WriteLookup,
+  spaceChanged: () => void,
+): Tiering {
+  const { core, proposals, monotonicMs } = parts;
+  const machine = (): StateMachine => parts.machine;
+  const plan = (): void => parts.rounds.plan();
+  tier.owner = {
+    machine,
+    maxMemoryBytes: () => parts.eviction.limits.own,
+    leader: () => core.leader(),
+    wake: plan,
+    spaceChanged,
+  };
+  return new Tiering(tier, {
+    core,
+    commands,
+    proposals,
+    machine,
+    monotonicMs,
+    plan,
+    segmentBytes: () => segmentBytes(parts.eviction.limits.lowest(monotonicMs())),
+    append: (batch) => parts.entries.append(batch),
+  });
+}
+
+export class Tiering implements ColdReads {
+  readonly tier: ColdTier;
+  readonly gate: EntryGate;
+  readonly compactor: Compactor;
+  readonly #ports: TieringPorts;
+  /** The finished loads whose requests have not resumed, and when each is given up. */
+  readonly #unclaimed = new Map<ColdLoad, number>();
+  /** The loads of dispatched requests. `batches` is the count of batches that must end first, once it is known. */
+  #dispatched: { readonly load: ColdLoad; batches: number | null }[] = [];
+  #hits = 0;
+  #misses = 0;
+
+  constructor(tier: ColdTier, ports: TieringPorts) {
+    this.tier = tier;
+    this.#ports = ports;
+    this.gate = new EntryGate(tier, ports.commands, () => ports.monotonicMs());
+    this.compactor = new Compactor(tier, ports);
+  }
+
+  get isInUse(): boolean {
+    return this.#ports.machine().keyspace.cold.segments.sealed.size > 0;
+  }
+
+  /** Whether enough files are kept only for the newest snapshot to justify another one. */
+  get wantsSnapshot(): boolean {
+    const { supersededBytes } = this.tier.files;
+    if (supersededBytes < SUPERSEDED_BYTES_MIN) return false;
+    const { cold, dataBytes } = this.#ports.machine().keyspace;
+    return supersededBytes > cold.segments.liveBytes * SUPERSEDED_PART_MAX + dataBytes / 2;
+  }
+
+  needed(): NeededValues {
+    const { keyspace, timeMs } = this.#ports.machine();
+    return new NeededValues(keyspace, this.#ports.commands, timeMs);
+  }
+
+  lacks(place: ColdPlace): boolean {
+    return this.tier.loader.find(place) === undefined;
+  }
+
+  count(hits: number, misses: number): void {
+    this.#hits += hits;
+    this.#misses += misses;
+  }
+
+  load(places: readonly ColdPlace[], done: () => void): ColdLoad {
+    const load: ColdLoad = this.tier.loader.load(places, true, () => {
+      this.#unclaimed.set(load, this.#ports.monotonicMs() + PINNED_MS_MAX);
+      done();
+    });
+    return load;
+  }
+
+  releaseAfterWrites(load: ColdLoad): void {
+    this.#unclaimed.delete(load);
+    this.#dispatched.push({ load, batches: null });
+    this.#ports.plan();
+  }
+
+  /** Called in every round. */
+  work(): void {
+    if (this.#dispatched.length === 0) return;
+    const { begunBatches, endedBatches } = this.#ports.proposals;
+    const dispatched = this.#dispatched;
+    this.#dispatched = [];
+    for (const one of dispatched) {
+      if ((one.batches ??= begunBatches) <= endedBatches) one.load.release();
+      else this.#dispatched.push(one);
+    }
+  }
+
+  tick(nowMs: number): void {
+    this.tier.tick();
+    for (const [load, untilMs] of this.#unclaimed) {
+      if (nowMs < untilMs) break;
+      this.#unclaimed.delete(load);
+      load.release();
+    }
+    const { core } = this.#ports;
+    if (nowMs - this.gate.waitingSinceMs > LEADER_WAIT_MS_MAX && core.role() === "leader") {
+      this.gate.waitingSinceMs = nowMs;
+      core.transferLeadership();
+    }
+  }
+
+  facts(): TieringFacts {
+    const { keyspace, settings } = this.#ports.machine();
+    const { segments } = keyspace.cold;
+    const { store, files, loader, blockingReads, missingSegments, fetchedSegments } = this.tier;
+    const stored = store.list();
+    const unusedBytes = stored.reduce(
+      (sum, { id, sizeBytes }) => sum + sizeBytes - (segments.sealed.get(id)?.liveBytes ?? 0),
+      0,
+    );
+    return {
+      maxDiskBytes: settings.current.maxDiskBytes,
+      hotBytes: keyspace.dataBytes,
+      coldBytes: segments.liveBytes,
+      coldKeys: segments.count,
+      diskBytes: store.sizeBytes,
+      segments: stored.length,
+      reclaimableBytes: unusedBytes,
+      cacheBytes: loader.cacheBytes + files.unwrittenBytes + segments.openBytes,
+      cacheHits: this.#hits,
+      cacheMisses: this.#misses,
+      blockingReads,
+      writtenBytes: files.writtenBytes,
+      missingSegments,
+      fetchedSegments,
+      isExhausted: segments.isExhausted,
+    };
+  }
+}

@@ -1,0 +1,131 @@
+/**
+ * Finds the cold values that a request or a log entry will read, so that they can be loaded first. A value that is
+ * overlooked here is still read correctly, but that read blocks the event loop.
+ */
+import { EntryKind, type Entry } from "@ferrite/raft";
+import type { ColdPlace, EntryRef, KeyspaceApi } from "@ferrite/storage";
+import { usableDatabase, withDatabase } from "../commands/arguments/database.ts";
+import type { KeyFlag, RunnableCommand } from "../commands/command.ts";
+import { extractKeys, onlyKeyIndex } from "../commands/registry/key-extraction.ts";
+import { DATABASES_LEVEL } from "../feature-level.ts";
+import { Argv } from "../resp/argv.ts";
+import { BatchKind, BatchReader } from "./batch.ts";
+import { commandStart, databaseOfRecord, readCommandRecord } from "./command-record.ts";
+import { readSpillParameters } from "./spills.ts";
+import { TransactionReader } from "./transaction-record.ts";
+import type { WriteLookup } from "./write-client.ts";
+
+/** The limit on the values that are loaded for one request or entry. The first value may exceed it. */
+export const NEEDED_BYTES_MAX: number = 64 * 1024 * 1024;
+
+/** These commands use a key's type, length or expiry, although the flags of their keys suggest more. */
+const WITHOUT_VALUES: ReadonlySet<string> = new Set(
+  (
+    "type exists touch strlen watch setnx msetnx persist ttl pttl expiretime pexpiretime expire pexpire " +
+    "expireat pexpireat object|encoding object|freq object|idletime memory|usage ferricstore.key_info"
+  ).split(" "),
+);
+
+function readsValue({ name }: RunnableCommand, flags: readonly KeyFlag[]): boolean {
+  // RESTORE keeps the old value until it has validated the new one.
+  if (name === "restore") return true;
+  return flags.includes("access") || !(flags.includes("OW") || flags.includes("RM"));
+}
+
+/** Visits the cold keys of the selected database whose values the command may read, with the index of their argument. */
+export function forEachColdKey(
+  keyspace: KeyspaceApi,
+  command: RunnableCommand,
+  argv: Argv,
+  visit: (ref: EntryRef, index: number) => void,
+): void {
+  if (command.keySpecs.length === 0 || WITHOUT_VALUES.has(command.name)) return;
+  const coldRef = (index: number): EntryRef => {
+    const ref = keyspace.find(argv.buffer, argv.starts[index], argv.ends[index], 0);
+    return ref !== 0 && keyspace.cold.isCold(ref) ? ref : 0;
+  };
+  const only = onlyKeyIndex(command);
+  if (only > 0 && (only >= argv.count || coldRef(only) === 0)) return;
+  for (const { index, flags } of extractKeys(command, argv) ?? []) {
+    const ref = readsValue(command, flags) ? coldRef(index) : 0;
+    if (ref !== 0) visit(ref, index);
+  }
+}
+
+const batch = new BatchReader();
+const transaction = new TransactionReader();
+const recordArgv = new Argv();
+
+export class NeededValues {
+  readonly places: ColdPlace[] = [];
+  /** Other values may be read as well: those that a script has not declared, or those beyond the limit. */
+  isIncomplete = false;
+  readonly #keyspace: KeyspaceApi;
+  readonly #commands: WriteLookup;
+  readonly #timeMs: number;
+  #bytes = 0;
+
+  /** `timeMs` is that of the last applied entry. Keys that have expired by then are never read again. */
+  constructor(keyspace: KeyspaceApi, commands: WriteLookup, timeMs: number) {
+    this.#keyspace = keyspace;
+    this.#commands = commands;
+    this.#timeMs = timeMs;
+  }
+
+  add(ref: EntryRef): void {
+    const expireAtMs = this.#keyspace.expireAtMs(ref);
+    if (expireAtMs === 0 || expireAtMs >= this.#timeMs) this.#addPlace(ref);
+  }
+
+  addCommand(command: RunnableCommand, argv: Argv, database: number): void {
+    const keyspace = this.#keyspace;
+    if (command.group === "scripting" || command.unnamedKeysOf?.(argv)) this.isIncomplete = true;
+    withDatabase(keyspace, database, () => {
+      forEachColdKey(keyspace, command, argv, (ref) => this.add(ref));
+    });
+  }
+
+  /** Only the client's node runs the reads of a transaction, so others omit them. */
+  addRecord(buffer: Buffer, start: number, end: number, withReads: boolean): void {
+    if (!transaction.open(buffer, start, end)) {
+      if (!readCommandRecord(buffer, commandStart(buffer, start, end), end, recordArgv)) return;
+      const command = this.#commands.lookupWrite(recordArgv);
+      if (command !== null)
+        this.addCommand(command, recordArgv, databaseOfRecord(buffer, start, end));
+      return;
+    }
+    let { database } = transaction;
+    while (transaction.nextCommand(recordArgv)) {
+      const command = this.#commands.lookup(recordArgv);
+      if (command?.name === "select") {
+        const selected = usableDatabase(recordArgv, 1, DATABASES_LEVEL);
+        if (typeof selected === "number") database = selected;
+      } else if (command !== null && (withReads || command.kind === "write")) {
+        this.addCommand(command, recordArgv, database);
+      }
+    }
+  }
+
+  addEntry({ kind, data }: Entry): void {
+    if (kind !== EntryKind.Normal || !batch.open(data)) return;
+    if (batch.kind === BatchKind.Commands) {
+      while (batch.next()) this.addRecord(batch.buffer, batch.recordStart, batch.recordEnd, false);
+    } else if (batch.kind === BatchKind.Spill && readSpillParameters(batch)?.compacts === true) {
+      const keyspace = this.#keyspace;
+      withDatabase(keyspace, batch.database, () => {
+        while (batch.next()) {
+          const ref = keyspace.find(batch.buffer, batch.recordStart, batch.recordEnd, 0);
+          if (ref !== 0) this.#addPlace(ref);
+        }
+      });
+    }
+  }
+
+  #addPlace(ref: EntryRef): void {
+    const place = this.#keyspace.cold.placeOf(ref);
+    if (place === null) return;
+    this.#bytes += place.lengthBytes;
+    if (this.#bytes <= NEEDED_BYTES_MAX || this.places.length === 0) this.places.push(place);
+    else this.isIncomplete = true;
+  }
+}

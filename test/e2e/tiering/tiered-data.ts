@@ -1,0 +1,96 @@
+/** Fills a tiered cluster with values that follow from their keys, and reads them back. */
+import { createHash } from "node:crypto";
+import { readdirSync, statSync } from "node:fs";
+import { expect } from "vitest";
+import { TestCluster, until, type TestClusterOptions } from "../harness/cluster.ts";
+import type { RespValue } from "../harness/resp-client.ts";
+
+export const MEBIBYTE = 1024 * 1024;
+export const VALUE_BYTES = 4096;
+const PORTION = 250;
+
+export function valueOf(key: number, version = 0): string {
+  const hash = createHash("shake128", { outputLength: VALUE_BYTES / 2 });
+  return hash.update(`${key} ${version}`).digest("hex");
+}
+
+export async function startTiered(
+  settings: Readonly<Record<string, string>> = {},
+  options: TestClusterOptions = {},
+): Promise<TestCluster> {
+  const all = { maxmemory: "4mb", maxdisk: "1gb", ...settings };
+  const cluster = await TestCluster.start({ ...options, settings: all });
+  await cluster.newestLevel();
+  await until("the settings are committed", async () => {
+    return (await cluster.call(0, "CONFIG", "SET", "maxdisk", all.maxdisk)) === "OK";
+  });
+  return cluster;
+}
+
+/** Sends one command for each key, pipelined, and returns the replies. */
+export async function forKeys(
+  cluster: TestCluster,
+  node: number,
+  keys: readonly number[],
+  command: (key: number) => readonly [string, ...string[]],
+): Promise<RespValue[]> {
+  const client = await cluster.client(node);
+  const replies: RespValue[] = [];
+  for (let at = 0; at < keys.length; at += PORTION) {
+    const portion = keys.slice(at, at + PORTION);
+    replies.push(...(await Promise.all(portion.map((key) => client.call(...command(key))))));
+  }
+  client.close();
+  return replies;
+}
+
+export function range(from: number, to: number): number[] {
+  return Array.from({ length: to - from }, (_, at) => from + at);
+}
+
+export async function fill(
+  cluster: TestCluster,
+  node: number,
+  keys: readonly number[],
+  version = 0,
+): Promise<void> {
+  const replies = await forKeys(cluster, node, keys, (key) => [
+    "SET",
+    `k${key}`,
+    valueOf(key, version),
+  ]);
+  expect(replies.filter((reply) => reply !== "OK").slice(0, 1)).toEqual([]);
+}
+
+export async function expectValues(
+  cluster: TestCluster,
+  node: number,
+  keys: readonly number[],
+  expected: (key: number) => string = valueOf,
+): Promise<void> {
+  const replies = await forKeys(cluster, node, keys, (key) => ["GET", `k${key}`]);
+  const wrong = keys.flatMap((key, at) =>
+    replies[at] === expected(key) ? [] : [[key, JSON.stringify(replies[at]).slice(0, 100)]],
+  );
+  expect(wrong.slice(0, 3)).toEqual([]);
+}
+
+export async function expectEqualStates(cluster: TestCluster): Promise<void> {
+  await cluster.caughtUp();
+  const check = (await cluster.call(0, "FERRITE.STATE", "CHECK")) as readonly RespValue[];
+  expect(check[1]).toBe("equal");
+}
+
+/** The paths of a node's segment files, oldest first. */
+export function segmentFiles(cluster: TestCluster, node: number): string[] {
+  const directory = `${cluster.nodes[node].dataDir}/cold`;
+  const names = readdirSync(directory).filter((name) => !name.endsWith(".tmp"));
+  return names.toSorted().map((name) => `${directory}/${name}`);
+}
+
+export function segmentBytes(cluster: TestCluster, node: number): number {
+  const sizes = segmentFiles(cluster, node).map(
+    (path) => statSync(path, { throwIfNoEntry: false })?.size ?? 0,
+  );
+  return sizes.reduce((sum, size) => sum + size, 0);
+}
