@@ -99,8 +99,7 @@ const ENGINE = `${NODE_SOURCE}/engine`;
 /** The first rule whose folder contains a file applies to it. */
 export const folderRules: readonly FolderRule[] = [
   // The checksums of cold values come from `crc32`, which is a pure function.
-  { ...NOTHING, folder: "packages/storage/src/keyspace/cold", builtins: ["node:zlib"] },
-  { ...NOTHING, folder: "packages/storage/src/keyspace" },
+  { ...NOTHING, folder: "packages/storage/src/keyspace", builtins: ["node:zlib"] },
   { ...NOTHING, folder: `${ENGINE}/resp`, builtins: ["node:buffer"] },
   { ...NOTHING, folder: `${ENGINE}/rdb`, builtins: ["node:buffer"] },
   { ...NOTHING, folder: `${ENGINE}/json`, builtins: ["node:buffer"] },

@@ -31,7 +31,7 @@ import {
 } from "./entries/snapshot-format.ts";
 import { Sizes } from "./sizes.ts";
 import { LargeValues } from "./transfer/large-values.ts";
-import { StateHash } from "./entries/state-hash.ts";
+import { stateHashOf } from "./entries/state-hash.ts";
 import { defaultCollectionLimits, type CollectionLimits } from "./values/collection-limits.ts";
 import { CollectionEntries } from "./values/collection-entries.ts";
 import { Collections } from "./values/collections.ts";
@@ -467,14 +467,7 @@ export class Keyspace implements KeyspaceApi {
   }
 
   stateHash(): string {
-    const hash = new StateHash();
-    for (const { store } of [this.#live, this.#pages.live]) {
-      store.index.walk(0, Infinity, (ref) => {
-        hash.add(store.entries, ref);
-        return true;
-      });
-    }
-    return hash.hex();
+    return stateHashOf([this.#live.store, this.#pages.live.store]);
   }
 
   /**

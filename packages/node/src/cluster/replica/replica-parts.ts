@@ -1,5 +1,6 @@
 /** Constructs and wires the components of a replica. Their control flow is in replica.ts (external events) and round-work.ts (rounds). */
 import { RaftCore, type HardState, type NodeId } from "@ferrite/raft";
+import type { Shortage } from "@ferrite/storage";
 import { isAloneIn } from "../../engine/membership/configuration-roles.ts";
 import { uuidBytes, uuidText } from "../../engine/state-machine/batch.ts";
 import { NO_POOL, type EntryPool } from "../../engine/state-machine/entry-pool.ts";
@@ -69,8 +70,6 @@ export interface ReplicaCalls {
   ) => string | null;
   /** Calls `done(null)` when a read started now is linearizable here, or with an error text. */
   confirmRead(done: (errorText: string | null) => void): void;
-  /** The cold tier has run out of disk space, or has some again. */
-  spaceChanged(): void;
   /** Stops the replica with a fatal error. */
   fail(error: Error): void;
 }
@@ -119,6 +118,9 @@ export class ReplicaParts {
   // The disk.
   readonly disk: DiskWatch;
   readonly stepDowns: DiskStepDowns;
+  /** What the log lacks for further writes. The cold tier can lack space too. */
+  logShortage: Shortage | null = null;
+  readonly spaceChanged: () => void;
   // The replicated state besides the keys.
   readonly access: UsersAccess;
   readonly members: ReplicatedMembers;
@@ -169,6 +171,12 @@ export class ReplicaParts {
     this.disk = new DiskWatch(ports.log, diskWatchOptions(limits, monotonicMs));
     const { electionTimeoutMs } = limits;
     this.stepDowns = new DiskStepDowns(this.disk, { core: this.core, electionTimeoutMs, isAlone });
+    this.spaceChanged = () => {
+      this.service.shortage = this.logShortage ?? ports.cold?.shortage ?? null;
+      ports.events.diskSpace(this.service.shortage);
+      if (this.service.isDiskFull) this.stepDowns.leaveFull(monotonicMs());
+      plan();
+    };
     this.proposals = new Proposals({
       nodeBytes: uuidBytes(options.nodeId),
       incarnation: options.incarnation,
@@ -199,8 +207,7 @@ export class ReplicaParts {
       connected: (peer) => ports.transport.connected(peer),
       submit: calls.submit,
     });
-    this.tiering =
-      ports.cold && tieringOf(ports.cold, this, ports.commands, () => calls.spaceChanged());
+    this.tiering = ports.cold && tieringOf(ports.cold, this, ports.commands);
     this.applied = new AppliedState(recovered.machine, {
       gate: this.tiering?.gate,
       safeMode: ports.safeMode,

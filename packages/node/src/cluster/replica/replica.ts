@@ -82,7 +82,6 @@ export class Replica implements WritePath, TransportEvents {
   readonly #readRunner: ReadRunner;
   /** The time spent in slow commands by which the timeouts of writes and reads have been postponed so far. */
   #postponedMs = 0;
-  #logLacks: Shortage | null = null;
 
   constructor(options: ReplicaOptions, ports: ReplicaPorts) {
     const parts = new ReplicaParts(options, ports, {
@@ -90,7 +89,6 @@ export class Replica implements WritePath, TransportEvents {
       submit: (bytes, userId, client, aclRevision) =>
         this.#submit(bytes, { start: 0, end: bytes.length }, client, { userId, aclRevision }),
       confirmRead: (done) => this.confirmRead(done),
-      spaceChanged: () => this.diskLacks(this.#logLacks),
       fail: (error) => this.#fail(error),
     });
     const work = new RoundWork(parts, ports, options.limits.applyRecordsPerRound);
@@ -123,12 +121,8 @@ export class Replica implements WritePath, TransportEvents {
     this.#reads = parts.reads;
     this.#leases = parts.leases;
     this.#readRunner = parts.readRunner;
-    if (ports.cold?.shortage) this.diskLacks(null);
+    if (ports.cold?.shortage) parts.spaceChanged();
     this.#catchUp();
-    this.#plan();
-  }
-
-  #plan(): void {
     this.#rounds.plan();
   }
 
@@ -186,7 +180,7 @@ export class Replica implements WritePath, TransportEvents {
       userId: from.userId,
       aclRevision: from.aclRevision ?? this.#applied.machine.users.revision,
     });
-    if (error === null) this.#plan();
+    if (error === null) this.#rounds.plan();
     return error;
   }
 
@@ -197,7 +191,7 @@ export class Replica implements WritePath, TransportEvents {
     const index = level === "lease" ? this.#leasedReadIndex() : Infinity;
     if (index === Infinity) this.#reads.add(done, this.#ports.clock.monotonicMs());
     else this.#reads.addLeased(done, index, this.#ports.clock.monotonicMs());
-    this.#plan();
+    this.#rounds.plan();
   }
 
   /** An index that covers every committed entry, or Infinity without a lease. */
@@ -346,7 +340,7 @@ export class Replica implements WritePath, TransportEvents {
     this.leadership.tick();
     if (this.service.isDiskFull) this.#parts.stepDowns.leaveFull(nowMs);
     else if (this.core.role() === "leader") this.#lead(nowMs);
-    this.#plan();
+    this.#rounds.plan();
   }
 
   #postponeTimeouts(nowMs: number): void {
@@ -390,7 +384,7 @@ export class Replica implements WritePath, TransportEvents {
   /** Starts a leadership transfer if this node leads. Returns whether it started. */
   handOver(): boolean {
     const started = this.core.transferLeadership();
-    this.#plan();
+    this.#rounds.plan();
     return started;
   }
 
@@ -422,14 +416,10 @@ export class Replica implements WritePath, TransportEvents {
   }
 
   /** The log reports which resource it lacks for further writes, or null once it has recovered. */
-  diskLacks(ofLog: Shortage | null): void {
-    this.#logLacks = ofLog;
-    const shortage = ofLog ?? this.#ports.cold?.shortage ?? null;
-    this.service.shortage = shortage;
-    this.#parts.disk.diskFull(ofLog !== null);
-    this.#ports.events.diskSpace(shortage);
-    if (shortage !== null) this.#parts.stepDowns.leaveFull(this.#ports.clock.monotonicMs());
-    this.#plan();
+  diskLacks(shortage: Shortage | null): void {
+    this.#parts.logShortage = shortage;
+    this.#parts.disk.diskFull(shortage !== null);
+    this.#parts.spaceChanged();
   }
 
   // ---- From the peers ---------------------------------------------------------------------------------------
@@ -442,7 +432,7 @@ export class Replica implements WritePath, TransportEvents {
     if (payload.kind === "raft") this.#receiveMessage(from, payload.message, senderTimeMs);
     else this.#parts.router.receive(from, payload);
     const needsRound = !rarelyNeedsRound(payload) || !this.copies.isIdle;
-    if (needsRound || !this.#work.answer()) this.#plan();
+    if (needsRound || !this.#work.answer()) this.#rounds.plan();
   }
 
   #receiveMessage(from: NodeId, message: Message, senderTimeMs: number): void {
@@ -458,14 +448,14 @@ export class Replica implements WritePath, TransportEvents {
   onConnected(peer: NodeId): void {
     // Batches sent over the old link may be lost. Apply drops any duplicates.
     if (peer === this.core.leader()) this.#proposals.sendAllAgain();
-    this.#plan();
+    this.#rounds.plan();
   }
 
   onDisconnected(peer: NodeId): void {
     this.core.peerUnreachable(peer);
     this.snapshots.disconnected(peer);
     this.messages.disconnected(peer);
-    this.#plan();
+    this.#rounds.plan();
   }
 
   /**
@@ -475,7 +465,7 @@ export class Replica implements WritePath, TransportEvents {
   leaderSuspected(leader: NodeId): void {
     if (this.service.isStopped) return;
     this.core.peerUnreachable(leader);
-    this.#plan();
+    this.#rounds.plan();
   }
 
   /**

@@ -5,8 +5,20 @@
 import { STUB_BYTES } from "./cold-stub.ts";
 import type { EntryStore } from "./entry-store.ts";
 import { HASHED_COLD, LaneHash } from "./lane-hash.ts";
+import type { Store } from "./store.ts";
 
-export class StateHash {
+export function stateHashOf(stores: readonly Store[]): string {
+  const hash = new StateHash();
+  for (const { index, entries } of stores) {
+    index.walk(0, Infinity, (ref) => {
+      hash.add(entries, ref);
+      return true;
+    });
+  }
+  return hash.hex();
+}
+
+class StateHash {
   readonly #hash: LaneHash = new LaneHash();
 
   /** Adds database, type, encoding, expiry, key and value of an entry. The stub stands for a cold value. */

@@ -31,19 +31,15 @@ interface Parts extends Pick<TieringPorts, "core" | "proposals"> {
   readonly core: Pick<RaftCoreApi, "role" | "leader" | "transferLeadership">;
   readonly machine: StateMachine;
   readonly monotonicMs: () => number;
+  readonly spaceChanged: () => void;
   readonly rounds: { plan(): void };
   readonly entries: Pick<CompactorPorts, "append">;
   readonly eviction: { readonly limits: MemoryLimits };
 }
 
 /** Makes a replica the owner of the tier. */
-export function tieringOf(
-  tier: ColdTier,
-  parts: Parts,
-  commands: WriteLookup,
-  spaceChanged: () => void,
-): Tiering {
-  const { core, proposals, monotonicMs } = parts;
+export function tieringOf(tier: ColdTier, parts: Parts, commands: WriteLookup): Tiering {
+  const { core, proposals, monotonicMs, spaceChanged } = parts;
   const machine = (): StateMachine => parts.machine;
   const plan = (): void => parts.rounds.plan();
   tier.owner = {
