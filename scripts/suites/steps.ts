@@ -73,6 +73,8 @@ const manySeeds = simulator("sim seeds", 120, SEEDS, "--seeds", "500", "--jobs",
 const mutations = simulator("mutations", 120, "test/sim/mutations/main.ts", "--jobs", "2");
 const cost = program("cost", 120, "test/bench/cost/main.ts");
 const bench = program("bench smoke", 20, "test/bench/main.ts", "--quick", "--rows", SMOKE_ROWS);
+const SMALL_TIERING = ["--data", "64", "--maxmemory", "8", "--seconds", "0.5"];
+const tiering = simulator("tiering smoke", 20, "test/bench/tiering/main.ts", ...SMALL_TIERING);
 
 export const verification: Plan = [[[...checks, quick("repository", 2)]]];
 
@@ -112,8 +114,8 @@ export const tiers: ReadonlyMap<string, Plan> = new Map<Tier, Plan>([
         nice(LOW, [long("unit"), long("compat"), long("upgrade"), long("repository"), cost]),
         nice(BACKGROUND, [mutations, manySeeds, long("sim")]),
       ],
-      // The benchmark runs alone, because other suites would distort its figures.
-      [[bench]],
+      // The benchmarks run alone, because other suites would distort their figures.
+      [[bench, tiering]],
     ],
   ],
 ]);

@@ -44,6 +44,7 @@ const BENCHMARKS: ReadonlyMap<string, readonly [program: string, about: string]>
     "shards",
     ["shards/main.ts", "Growing from one shard to three under load, and a move of large values"],
   ],
+  ["tiering", ["tiering/main.ts", "Ten times `maxmemory` on disk, against memory and Kvrocks"]],
   ["vector-sets", ["vector-sets/main.ts", "Vector set searches against Redis 8"]],
 ]);
 const NODE_OPTIONS = ["--conditions=@ferrite/source", "--disable-warning=ExperimentalWarning"];

@@ -1,0 +1,256 @@
+/**
+ * `pnpm bench tiering [baseline verify cold-get hot-get restart catch-up churn]`: three nodes that hold ten times their
+ * `maxmemory` in incompressible 4 KiB values. A node is killed, and the run fails, if its resident memory passes the limit.
+ * Wrong values, client errors and elections during the catch-up fail it too. It needs Linux.
+ *
+ *   --data MIB           default 5120
+ *   --maxmemory MIB      default 512
+ *   --resident-max MIB   default 1024
+ *   --seconds S          measured time of each round of `hot-get`; default 5
+ *
+ * `baseline` first loads the same data into three nodes without `maxmemory`, for the ratios of the load rate and the restart.
+ * It needs 3.5 times the data in memory and up to 12 times on disk, in TMPDIR. `cold-get` compares with the program that KVROCKS
+ * names, or `kvrocks`: micromamba create --prefix DIR --channel conda-forge kvrocks=2.14.0
+ */
+import { rmSync } from "node:fs";
+import { join } from "node:path";
+import { parseArgs } from "node:util";
+import { pause, TestCluster } from "../../e2e/harness/cluster.ts";
+import { BenchError } from "../errors.ts";
+import { keysDrawn, keysInOrder } from "../load/key-sequence.ts";
+import { infoField, waitUntil } from "../peers/peer.ts";
+import { respCall } from "../peers/resp-call.ts";
+import { median } from "../statistics.ts";
+import { folderBytes } from "./files.ts";
+import { MemoryWatchdog } from "./memory-watchdog.ts";
+import { measureColdGets, measureHotGets } from "./reads.ts";
+import {
+  KEY_BYTES,
+  keyName,
+  loadValues,
+  runTraffic,
+  trafficDuring,
+  VALUE_BYTES,
+  withoutFailures,
+  type Traffic,
+} from "./value-client.ts";
+
+const MEBIBYTE = 1024 * 1024;
+const PARTS = ["baseline", "verify", "cold-get", "hot-get", "restart", "catch-up", "churn"];
+const RESTARTS = 3;
+const TIMEOUT_MS = 1_800_000;
+const RESTART_POLL_MS = 20;
+/** The churn writes this many times the data, and every second pipeline expires. */
+const CHURN = { turnovers: 2, expiryMs: 2000, sampleMs: 250 };
+
+const { values, positionals } = parseArgs({
+  allowPositionals: true,
+  options: {
+    data: { type: "string", default: "5120" },
+    maxmemory: { type: "string", default: "512" },
+    "resident-max": { type: "string", default: "1024" },
+    seconds: { type: "string", default: "5" },
+  },
+});
+const parts = positionals.length === 0 ? PARTS : positionals;
+if (!parts.every((part) => PARTS.includes(part))) {
+  throw new BenchError(`the parts are ${PARTS.join(", ")}; not ${parts.join(", ")}`);
+}
+for (const [name, value] of Object.entries(values)) {
+  if (!(Number(value) > 0)) throw new BenchError(`--${name} must be a positive number`);
+}
+const dataBytes = Math.floor(Number(values.data) * MEBIBYTE);
+const maxMemoryBytes = Math.floor(Number(values.maxmemory) * MEBIBYTE);
+const keyCount = Math.floor(dataBytes / VALUE_BYTES);
+const mebibytes = (bytes: number): string => `${(bytes / MEBIBYTE).toFixed(0)} MiB`;
+
+async function withCluster<T>(
+  settings: Readonly<Record<string, string>>,
+  work: (cluster: TestCluster) => Promise<T>,
+): Promise<T> {
+  // The harness tolerates stalled disks, which would hide elections. 0 is the product's default.
+  const cluster = await TestCluster.start({
+    settings: { "disk-stall-timeout-ms": "0", ...settings },
+  });
+  try {
+    await cluster.newestLevel();
+    return await work(cluster);
+  } finally {
+    await cluster.close();
+  }
+}
+
+/** Returns values per second. */
+async function load(cluster: TestCluster, name: string): Promise<number> {
+  const { port } = cluster.nodes[await cluster.leader()];
+  const { perSecond, slowestMs } = await loadValues(port, keysInOrder(keyCount));
+  console.log(
+    `load, ${name}: ${perSecond.toFixed(0)} values/s, ${mebibytes(perSecond * VALUE_BYTES)}/s; ` +
+      `slowest pipeline ${slowestMs.toFixed(0)} ms`,
+  );
+  await cluster.caughtUp();
+  return perSecond;
+}
+
+async function verify(cluster: TestCluster, index: number): Promise<void> {
+  const { port, name } = cluster.nodes[index];
+  const result = await runTraffic({
+    ports: [port],
+    connections: 8,
+    pipeline: 16,
+    keys: keysInOrder(keyCount),
+    send: (client, keys) => client.get(keys),
+  });
+  const { failures, requests, perSecond } = result;
+  console.log(`read back on ${name}: ${failures} of ${requests} wrong, ${perSecond.toFixed(0)}/s`);
+  withoutFailures("read back", result);
+}
+
+/** Starts a node, and returns the time until it has served the oldest and the newest key. */
+async function timeStart(cluster: TestCluster, index: number): Promise<number> {
+  const { port, name } = cluster.nodes[index];
+  const serves = async (key: string): Promise<boolean> =>
+    (await respCall(port, "GETRANGE", key, "0", String(KEY_BYTES - 1))) === key;
+  const startMs = performance.now();
+  cluster.spawn(index);
+  const check = async (): Promise<boolean> => {
+    if (!cluster.isRunning(index)) throw new Error(`${name} exited:\n${cluster.log(index)}`);
+    return (await serves(keyName(0))) && (await serves(keyName(keyCount - 1)));
+  };
+  await waitUntil(`start of ${name}`, TIMEOUT_MS, check, RESTART_POLL_MS);
+  return performance.now() - startMs;
+}
+
+const followerOf = async (cluster: TestCluster): Promise<number> =>
+  ((await cluster.leader()) + 1) % cluster.nodes.length;
+
+/** Returns the median in ms. The page cache stays as it is. */
+async function restart(cluster: TestCluster, name: string): Promise<number> {
+  const follower = await followerOf(cluster);
+  const timesMs: number[] = [];
+  for (let round = 0; round < RESTARTS; round++) {
+    await cluster.end(follower, "SIGKILL");
+    timesMs.push(await timeStart(cluster, follower));
+  }
+  const times = timesMs.map((ms) => ms.toFixed(0)).join(", ");
+  console.log(`restart of a follower after kill -9, ${name}: ${times} ms`);
+  return median(timesMs);
+}
+
+async function catchUp(cluster: TestCluster): Promise<void> {
+  const wiped = await followerOf(cluster);
+  const others = cluster.nodes.filter(({ index }) => index !== wiped);
+  const term = async (): Promise<number> => {
+    const states = await Promise.all(others.map(({ index }) => cluster.status(index)));
+    return Math.max(...states.map((state) => Number(state.get("term"))));
+  };
+  const termBefore = await term();
+  await cluster.end(wiped, "SIGKILL");
+  rmSync(cluster.nodes[wiped].dataDir, { recursive: true });
+  let sent = 0;
+  const traffic: Traffic = {
+    ports: others.map(({ port }) => port),
+    connections: 8,
+    pipeline: 1,
+    keys: keysDrawn(keyCount, 1),
+    send: (client, keys) => (sent++ % 2 === 0 ? client.set(keys) : client.get(keys)),
+  };
+  const [result, tookMs] = await trafficDuring(traffic, async () => {
+    const startMs = performance.now();
+    await timeStart(cluster, wiped);
+    await cluster.ready(wiped);
+    return performance.now() - startMs;
+  });
+  const elections = (await term()) - termBefore;
+  console.log(
+    `a wiped follower caught up in ${(tookMs / 1000).toFixed(1)} s, beside 8 clients with ` +
+      `${result.perSecond.toFixed(0)} GET and SET/s: ${elections} elections, ${result.failures} ` +
+      `client errors (target: none); slowest request ${result.slowestMs.toFixed(0)} ms`,
+  );
+  withoutFailures("catch-up", result);
+  if (elections > 0) throw new BenchError(`${elections} elections during the catch-up`);
+  if (parts.includes("verify")) await verify(cluster, wiped);
+}
+
+/** Live data is the length of the cold values. The resident values are left out, which makes the ratio larger. */
+async function churn(cluster: TestCluster): Promise<void> {
+  const { port } = cluster.nodes[await cluster.leader()];
+  const drawn = keysDrawn(keyCount, 2);
+  let writesLeft = CHURN.turnovers * keyCount;
+  let sent = 0;
+  const traffic: Traffic = {
+    ports: [port],
+    connections: 8,
+    pipeline: 16,
+    keys: { next: () => (writesLeft-- > 0 ? drawn.next() : -1) },
+    send: (client, keys) => client.set(keys, sent++ % 2 === 0 ? CHURN.expiryMs : undefined),
+  };
+  const peak = { ratio: 0, liveBytes: 0, directoryBytes: 0 };
+  const [result] = await trafficDuring(traffic, async () => {
+    for (let isLast = false; !isLast; await pause(CHURN.sampleMs)) {
+      isLast = writesLeft <= 0;
+      for (const node of cluster.nodes) {
+        const liveBytes = Number(await infoField(node.port, "tiering", "tiering_cold_bytes"));
+        const ratio = folderBytes(join(node.dataDir, "cold")) / liveBytes;
+        if (ratio > peak.ratio) Object.assign(peak, { ratio, liveBytes });
+        peak.directoryBytes = Math.max(peak.directoryBytes, folderBytes(node.dataDir));
+      }
+    }
+  });
+  console.log(
+    `overwrites and expiry, ${result.requests} writes at ${result.perSecond.toFixed(0)}/s: segment ` +
+      `files peaked at ${peak.ratio.toFixed(2)} times ${mebibytes(peak.liveBytes)} of live cold ` +
+      `values (target: below 2); largest data directory ${mebibytes(peak.directoryBytes)}; ` +
+      `slowest pipeline ${result.slowestMs.toFixed(0)} ms`,
+  );
+  withoutFailures("churn", result);
+}
+
+interface Baseline {
+  readonly perSecond: number;
+  readonly restartMs: number;
+}
+
+async function measureBaseline(cluster: TestCluster): Promise<Baseline> {
+  const perSecond = await load(cluster, "all in memory");
+  if (!parts.includes("restart")) return { perSecond, restartMs: Number.NaN };
+  // Without a log to replay, this is the baseline's fastest restart. The tiered node gets no such help.
+  const saved = await cluster.call(await followerOf(cluster), "SAVE");
+  if (saved !== "OK") throw new BenchError(`SAVE: ${JSON.stringify(saved)}`);
+  return { perSecond, restartMs: await restart(cluster, "all in memory, from a snapshot") };
+}
+
+async function measureTiered(cluster: TestCluster, baseline: Baseline | null): Promise<void> {
+  const compare = (value: number, field: keyof Baseline, target: string): void => {
+    if (baseline === null) return;
+    console.log(`  ratio to all in memory: ${(value / baseline[field]).toFixed(2)} (${target})`);
+  };
+  compare(await load(cluster, "tiered"), "perSecond", "target: at least 0.7");
+  const info = await cluster.info(await cluster.leader(), "tiering");
+  const size = (name: string): string => mebibytes(Number(info.get(`tiering_${name}_bytes`)));
+  console.log(`  ${size("hot")} hot, ${size("cold")} cold, ${size("disk")} of segment files`);
+  if (parts.includes("verify")) for (const { index } of cluster.nodes) await verify(cluster, index);
+  const loaded = { cluster, keyCount, maxMemoryBytes, durationMs: Number(values.seconds) * 1000 };
+  if (parts.includes("cold-get")) await measureColdGets(loaded);
+  if (parts.includes("restart")) {
+    compare(await restart(cluster, "tiered"), "restartMs", "target: at most 0.33");
+  }
+  if (parts.includes("hot-get")) await measureHotGets(loaded);
+  if (parts.includes("catch-up")) await catchUp(cluster);
+  // It comes last, because it lets keys expire.
+  if (parts.includes("churn")) await churn(cluster);
+}
+
+console.log(`${keyCount} values, ${mebibytes(dataBytes)}; maxmemory ${mebibytes(maxMemoryBytes)}`);
+const inMemory = parts.includes("baseline") ? await withCluster({}, measureBaseline) : null;
+const tiered = { maxmemory: String(maxMemoryBytes), maxdisk: String(2 * dataBytes) };
+await withCluster(tiered, async (cluster) => {
+  const watchdog = new MemoryWatchdog(cluster, Number(values["resident-max"]) * MEBIBYTE);
+  try {
+    await measureTiered(cluster, inMemory);
+  } finally {
+    // If the watchdog killed a node, its error replaces the one that the lost node caused.
+    watchdog.stop();
+    console.log(`peak resident memory of a node: ${mebibytes(watchdog.peakBytes)}`);
+  }
+});
