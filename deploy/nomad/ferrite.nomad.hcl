@@ -95,6 +95,12 @@ variable "maxmemory" {
   default     = ""
 }
 
+variable "maxdisk" {
+  description = "Quota for the values that move to disk at maxmemory, such as 20gb. If empty, all data stays in memory. It applies when the cluster is formed; on an existing cluster, use CONFIG SET maxdisk."
+  type        = string
+  default     = ""
+}
+
 locals {
   # The first shard has the names of an unsharded cluster, so raising `shards` keeps its allocations and volumes.
   suffixes = [for id in range(var.shards) : id == 0 ? "" : "-s${id}"]
@@ -325,6 +331,7 @@ job "ferrite" {
             node-name ferrite${shard.value}-{{ env "NOMAD_ALLOC_INDEX" }}
             dir /data
             maxmemory ${var.maxmemory == "" ? format("%dmb", floor(var.memory / 2)) : var.maxmemory}
+            ${var.maxdisk == "" ? "" : "maxdisk ${var.maxdisk}"}
 
             # Clients connect only over TLS and authenticate with certificates.
             port 0

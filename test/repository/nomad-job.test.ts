@@ -97,6 +97,17 @@ describe.skipIf(nomad === null)("The job for Nomad", () => {
     expect(warnings).toEqual([]);
   });
 
+  it.each([
+    ["", 0],
+    ["20gb", 20 * 1024 ** 3],
+  ])("passes maxdisk=%s to the nodes", async (maxdisk, maxDiskBytes) => {
+    const { Templates } = await taskOf(`maxdisk=${maxdisk}`);
+    const template = Templates.find(({ DestPath }) => DestPath.endsWith("/ferrite.conf"));
+    const file = { path: "ferrite.conf", content: filledIn(template!.EmbeddedTmpl, TOLD) };
+    const host = { hostname: "n", workingDirectory: "/", isTerminal: false };
+    expect(parseConfig({ file }, host).config).toMatchObject({ maxDiskBytes });
+  });
+
   it("gives each shard its own group, volumes, ports, names and peers", async () => {
     const groups = await groupsOf("shards=2");
     const ports = (redis: number, peer: number): unknown => [

@@ -227,6 +227,16 @@ describe.skipIf(canNotRun)("The manifests for Kubernetes", () => {
     expect(env[0].name).toBe("POD_IP");
   });
 
+  test.each([
+    ["4gb", "10Gi"],
+    ["5gb", "11Gi"],
+    ["600g", "1T"],
+  ])("maxdisk %s reaches the nodes with a volume of %s", (value, size) => {
+    const { env } = containerOf(renderChart(`maxdisk=${value}`, `storage.size=${size}`));
+    expect(env).toContainEqual({ name: "FERRITE_MAXDISK", value });
+    expect(renderChart(...BASE, "maxdisk=null")).toEqual(renderChart(...BASE));
+  });
+
   test.each(["yes", "true"])("with http-tls %s probes and Prometheus speak TLS", (value) => {
     const chart = renderChart(`settings.http-tls=${value}`, "monitoring.enabled=true");
     const probe = { httpGet: { scheme: "HTTPS" } };
@@ -307,6 +317,10 @@ describe.skipIf(canNotRun)("The manifests for Kubernetes", () => {
     ["shards=0", "shards"],
     ["shards=2,sentinel.enabled=true", "cannot be combined with shards"],
     ["settings.shard-id=1", "use the value shards"],
+    ["maxdisk=plenty", "maxdisk"],
+    ["maxdisk=5gb", "maxdisk 5gb needs a storage.size of at least 11Gi, but it is 10Gi"],
+    ["maxdisk=5gb,storage.size=11G", "at least 11Gi"],
+    ["maxdisk=1gb,maxmemory=3gb", "at least 13Gi"],
     ["replica=5", "replica"],
     ["replicas=many", "replicas"],
     ["resources.limits.memory=plenty", "specify it in Gi or Mi"],

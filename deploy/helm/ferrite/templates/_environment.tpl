@@ -46,6 +46,9 @@
 - { name: FERRITE_REQUIRE_TLS, value: {{ ternary "yes" "no" .Values.tls.required | quote }} }
 - { name: FERRITE_SHUTDOWN_DELAY_MS, value: {{ mul .Values.shutdownDelaySeconds 1000 | quote }} }
 - { name: FERRITE_MAXMEMORY, value: {{ include "ferrite.maxmemory" . | trim }} }
+{{- if .Values.maxdisk }}
+- { name: FERRITE_MAXDISK, value: {{ include "ferrite.maxdisk" . | quote }} }
+{{- end }}
 {{- if .Values.auth.aclSecret }}
 - { name: FERRITE_ACLFILE, value: /etc/ferrite/acl/users.acl }
 {{- end }}

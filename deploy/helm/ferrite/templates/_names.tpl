@@ -93,6 +93,27 @@ helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version | replace "+" "_" | 
 {{- end }}
 {{- end }}
 
+{{- /* Converts a size of Ferrite (4gb) or of Kubernetes (10Gi) to bytes. */ -}}
+{{- define "ferrite.bytes" -}}
+{{- $unit := regexFind "[A-Za-z]*$" . }}
+{{- $bytes := trimSuffix $unit . | float64 }}
+{{- $power := get (dict "k" 1 "m" 2 "g" 3 "t" 4 "p" 5 "e" 6) ($unit | lower | trunc 1) | default 0 }}
+{{- range until $power }}{{ $bytes = mulf $bytes (ternary 1024 1000 (eq (len $unit) 2)) }}{{ end }}
+{{- $bytes }}
+{{- end }}
+
+{{- /* Fails unless the volume holds the segment files at the quota, two snapshots and the log. */ -}}
+{{- define "ferrite.maxdisk" -}}
+{{- $quota := include "ferrite.bytes" .Values.maxdisk | float64 }}
+{{- $memory := include "ferrite.bytes" (include "ferrite.maxmemory" . | trim) | float64 }}
+{{- $neededGi := addf 2 (divf (addf (mulf 1.5 $quota) (mulf 3 $memory)) 1073741824) }}
+{{- $volumeGi := divf (include "ferrite.bytes" .Values.storage.size | float64) 1073741824 }}
+{{- if and (gt $quota 0.0) (lt $volumeGi $neededGi) }}
+{{- fail (printf "maxdisk %s needs a storage.size of at least %.0fGi, but it is %s" .Values.maxdisk (ceil $neededGi) .Values.storage.size) }}
+{{- end }}
+{{- .Values.maxdisk }}
+{{- end }}
+
 {{- /* Formats a setting: YAML parses yes as true, and Helm parses every number as a float. */ -}}
 {{- define "ferrite.setting" -}}
 {{- if kindIs "bool" . }}{{ ternary "yes" "no" . }}
