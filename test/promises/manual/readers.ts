@@ -292,6 +292,7 @@ done`]: { notRun: NO_KUBERNETES },
       },
     },
   },
+  "docs/operating/tiering.md": { has: CLUSTER },
   "docs/operating/monitoring.md": {
     has: CLUSTER,
     scenes: {
